@@ -73,6 +73,20 @@ func (s *State) WatchStorm(ctx context.Context, topologyID string, changed func(
 	return watch(ctx, s, stormsDir, topologyID, storm.NewStormBase, changed)
 }
 
+// WatchAssignment is WatchStorm for the assignment of a topology.
+func (s *State) WatchAssignment(ctx context.Context, topologyID string, changed func(*storm.Assignment)) error {
+	return watch(ctx, s, assignmentsDir, topologyID, storm.NewAssignment, changed)
+}
+
+// WatchWorkerBeat is WatchStorm for the statistics of the worker on a slot.
+func (s *State) WatchWorkerBeat(ctx context.Context, topologyID, node string, port int64, changed func(*storm.ClusterWorkerHeartbeat)) error {
+	dir, err := child(workerBeatsDir, topologyID)
+	if err != nil {
+		return err
+	}
+	return watch(ctx, s, dir, fmt.Sprintf("%s-%d", node, port), storm.NewClusterWorkerHeartbeat, changed)
+}
+
 // WatchLogConfig is WatchStorm for the log levels of a topology.
 func (s *State) WatchLogConfig(ctx context.Context, topologyID string, changed func(*storm.LogConfig)) error {
 	return watch(ctx, s, logConfigsDir, topologyID, storm.NewLogConfig, changed)

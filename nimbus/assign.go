@@ -104,8 +104,14 @@ func (p placement) startTimes(old *storm.Assignment, bySlot map[slotKey][]storm.
 	if times == nil {
 		times = map[storm.ExecutorID]int64{}
 	}
+	now := p.now
+	if before := p.topology.assignment; before != nil && len(p.topology.engines) > 0 {
+		for _, at := range before.ExecutorStartTimeSecs { // to a Go worker the same time means a move, also within one second
+			now = max(now, at+1)
+		}
+	}
 	for _, id := range restarted(old, bySlot) {
-		times[id] = p.now
+		times[id] = now
 	}
 	return times
 }

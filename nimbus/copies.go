@@ -106,7 +106,7 @@ func (n *Nimbus) lookAtStates(ctx context.Context, s *states, due bool) error {
 
 // homeOf says where a state's task runs, "" if nowhere, and how many copies its topology wants; -1: it does not run. anew: the submit drops the state.
 func (n *Nimbus) homeOf(d *stateapi.Definition) (node replica.Peer, copies int, anew bool) {
-	t := n.model.byName(d.Topology)
+	t := n.mover.forStates(n.model.byName(d.Topology))
 	if t == nil || !t.readable() || t.code.conf.String(config.TopologySubmitterUser, "") != d.Owner {
 		return "", -1, false
 	}

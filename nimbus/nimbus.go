@@ -25,7 +25,6 @@ import (
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/rpc"
-	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // Bounds on transfers that are open at once.
@@ -66,6 +65,7 @@ type Nimbus struct {
 	delays  delays
 	pusher  *pusher
 	events  *events
+	mover   mover
 
 	uploads       *sessions[*os.File]
 	blobUploads   *sessions[*blobUpload]
@@ -143,11 +143,11 @@ func New(cfg Config, deps Deps) *Nimbus {
 	server.Files = share()
 	server.MaxEncoded = rpc.LargeFrame
 	server.Encoded = n.encoded()
-	n.server = rpc.New(server, storm.NewNimbusProcessor(n), n.log.Named("thrift"))
+	n.server = rpc.New(server, n.processor(), n.log.Named("thrift"))
 	if cfg.TLS != nil {
 		secure := *cfg.TLS
 		secure.Files, secure.Encoded = share(), server.Encoded
-		n.tls = rpc.New(secure, storm.NewNimbusProcessor(n), n.log.Named("thrift-tls"))
+		n.tls = rpc.New(secure, n.processor(), n.log.Named("thrift-tls"))
 	}
 	return n
 }

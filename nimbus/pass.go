@@ -79,7 +79,7 @@ func (n *Nimbus) input(topologies []*topologyState, j judgement, afresh string, 
 		if !n.takesWork(id, now) {
 			continue
 		}
-		s := scheduler.Supervisor{ID: id, Host: info.Hostname, Ports: make([]int32, 0, len(info.Meta))}
+		s := scheduler.Supervisor{ID: id, Host: info.Hostname, Slow: n.mover.isSlow(id), Ports: make([]int32, 0, len(info.Meta))}
 		for _, port := range info.Meta {
 			if port > 0 && port <= math.MaxUint16 {
 				s.Ports = append(s.Ports, int32(port))
@@ -103,6 +103,7 @@ func (n *Nimbus) takesWork(node string, now time.Time) bool {
 func wishOf(t *topologyState, j judgement, afresh bool) scheduler.Topology {
 	w := scheduler.Topology{
 		ID: t.id, Workers: int(t.base.NumWorkers), Rebalance: afresh && t.broken == nil, Engines: t.engines, Executors: make([]scheduler.Executor, len(t.executors)),
+		Moves: true,
 	}
 	var assigned map[storm.ExecutorID]*storm.NodeInfo
 	if t.assignment != nil {

@@ -43,6 +43,7 @@ func (n *Nimbus) findStragglers(ctx context.Context) error {
 			continue
 		}
 		found := watch.Look(readings)
+		n.mover.noteSlow(found, n.now())
 		n.tellStragglers(known, found)
 		if !moved.IsZero() && n.now().Sub(moved) < betweenMoves {
 			continue

@@ -149,13 +149,18 @@ func (s *settings) ask(ctx context.Context, do func(*leader.Nimbus) error) error
 func hangUp(nimbus *leader.Nimbus) { _ = nimbus.Close() }
 
 func dialNimbus(ctx context.Context, conf config.Conf) (*leader.Nimbus, error) {
+	return dialNimbusFor(ctx, conf, time.Minute)
+}
+
+// dialNimbusFor connects for calls that may take so long.
+func dialNimbusFor(ctx context.Context, conf config.Conf, patience time.Duration) (*leader.Nimbus, error) {
 	cfg := leader.Config{
 		Seeds: conf.Strings(config.NimbusSeeds),
 		Port:  int(conf.Int(config.NimbusThriftPort, 6627)),
 		RPC: rpc.ClientConfig{
 			MaxFrame:       int(conf.Int(config.NimbusThriftMaxBufferSize, rpc.DefaultMaxFrame)),
 			ConnectTimeout: 10 * time.Second,
-			CallTimeout:    time.Minute,
+			CallTimeout:    patience,
 		},
 	}
 	if conf.Bool(config.NimbusThriftClientUseTls, false) {

@@ -57,6 +57,17 @@ func shares(workers int, groups [][]Executor) []int {
 	return out
 }
 
+// slotsOfEngine counts the slots that an engine has in a topology's present assignment.
+func slotsOfEngine(t *Topology, engine Engine) int {
+	slots := map[Slot]bool{}
+	for _, c := range t.Current {
+		if t.Engines[c.Executor] == engine {
+			slots[c.Slot] = true
+		}
+	}
+	return len(slots)
+}
+
 // spare is how many of the free slots topology i may take: it leaves one to each
 // later engine of its topology that has none yet, but one it always may have.
 func (p *pass) spare(i int32) int {

@@ -67,22 +67,28 @@ func (p *pass) place(i int32) {
 
 // nextSlots gives the first n free slots in the order of giving: nodes with the
 // most free slots first (equal ones by id), one port of each, lowest first,
-// then the second port of each, and so on. n is at most p.free.
+// then the second port of each, and so on; slow nodes after all others. n is at
+// most p.free.
 func (p *pass) nextSlots(n int) []slotRef {
 	order := p.bySpace()
 	out := make([]slotRef, 0, n)
-	for round := int32(0); ; round++ {
-		for _, i := range order {
-			nd := &p.nodes[i]
-			if nd.free <= round {
-				break // the rest have even fewer
-			}
-			out = append(out, p.freeSlot(nd, round))
-			if len(out) == n {
-				return out
+	for _, slow := range [...]bool{false, true} {
+		for round := range p.nodes[order[0]].free {
+			for _, i := range order {
+				nd := &p.nodes[i]
+				if nd.free <= round {
+					break // the rest have even fewer
+				}
+				if nd.slow != slow {
+					continue
+				}
+				if out = append(out, p.freeSlot(nd, round)); len(out) == n {
+					return out
+				}
 			}
 		}
 	}
+	return out
 }
 
 // freeSlot gives the free slot of a node that has skip free ones before it.
@@ -137,6 +143,9 @@ func (p *pass) freeBadSlots(i int32) {
 	total := min(w.workers, usable+p.spare(i))
 	if total <= 0 || (total <= len(w.used) && w.unplaced == 0) {
 		return
+	}
+	if total == w.had && total > len(w.used) {
+		return // each worker that died gets a successor, and the others stay as moves left them
 	}
 	small := int32(len(w.executors) / total)
 	bigLeft := len(w.executors) % total

@@ -32,6 +32,7 @@ type node struct {
 	first, end slotRef
 	free       int32 // slots that can be given
 	barred     bool  // blacklisted
+	slow       bool
 }
 
 // wish is a topology during a pass, or the part of one that runs on one engine.
@@ -42,6 +43,7 @@ type wish struct {
 	place     []slotRef
 	used      []slotRef // distinct slots in place
 	unplaced  int
+	had       int   // slots that moves may have filled, with a living worker or not; 0 where there are no moves
 	last      int32 // index behind the last wish of the same topology
 }
 
@@ -111,7 +113,7 @@ func (p *pass) addSupervisors(list []Supervisor) error {
 		for _, port := range ports {
 			p.slots = append(p.slots, slot{Slot: Slot{s.ID, port}, node: n, owner: -1})
 		}
-		p.nodes = append(p.nodes, node{id: s.ID, first: first, end: slotRef(len(p.slots))})
+		p.nodes = append(p.nodes, node{id: s.ID, slow: s.Slow, first: first, end: slotRef(len(p.slots))})
 	}
 	return nil
 }
@@ -145,7 +147,12 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 		})
 		if !t.Rebalance {
 			p.keepPlaced(i, a.current)
-			if w := &p.topologies[i]; len(groups) > 1 && len(w.used) > w.workers {
+			w := &p.topologies[i]
+			if t.Moves && w.workers > 0 && len(a.engines) > 0 && a.engines[k] != "" {
+				w.had = slotsOfEngine(t, a.engines[k])
+				w.workers = max(w.workers, w.had)
+			}
+			if len(groups) > 1 && len(w.used) > w.workers {
 				p.releaseAll(w) // the other engines would starve
 			}
 		}

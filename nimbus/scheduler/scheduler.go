@@ -42,6 +42,8 @@ type Supervisor struct {
 	ID    string
 	Host  string
 	Ports []int32
+	// Slow says that it gets work only when no other has a free slot.
+	Slow bool
 }
 
 // Topology is what one topology wants and has.
@@ -54,6 +56,9 @@ type Topology struct {
 	// Engines names the engine of each executor that does not run on Java; executors
 	// of different engines never share a slot.
 	Engines map[Executor]Engine
+	// Moves says that executors which do not run on Java may have been moved one by
+	// one. Their slots are kept though they be filled unevenly, or more than Workers.
+	Moves bool
 	// Current is its assignment as last written, in any order; empty if none.
 	Current []Current
 	// Rebalance drops Current: all executors are placed anew, and the slots that

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust move".
+
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/thrift/move"
+)
+
+// movePatience is how long the answer may take: keyed states are copied first.
+const movePatience = time.Hour
+
+func newMove() *cobra.Command {
+	var s settings
+	var r move.Request
+	cmd := &cobra.Command{
+		Use:   "move TOPOLOGY {COMPONENT | --task N}",
+		Short: "Take a running task to another supervisor, with its keyed state",
+		Long: "Moves the executor of a task, or all of a component one after the other, and returns when they are assigned to their new slots.\n" +
+			"A bolt on a Go worker goes alone, and the rest of its worker runs on. A spout, an acker and whatever runs on Java take their whole\n" +
+			"worker along, which needs a free slot. gust events names the tasks that straggle.",
+		Example: "  gust move words --task 7\n  gust move words count --to node3.example.org\n  gust move words --task 7 --json | jq '.[0].to.host'",
+		Args:    usage(cobra.RangeArgs(1, 2)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if r.Topology = args[0]; len(args) == 2 {
+				r.Component = args[1]
+			}
+			if (r.Component != "") == cmd.Flags().Changed("task") {
+				return usagef("name either a component or --task")
+			}
+			conf, _, err := s.load()
+			if err != nil {
+				return err
+			}
+			nimbus, err := dialNimbusFor(cmd.Context(), conf, movePatience)
+			if err != nil {
+				return err
+			}
+			defer hangUp(nimbus)
+			moved, err := move.Ask(cmd.Context(), nimbus.NimbusClient, r)
+			if err != nil {
+				return err
+			}
+			if s.json {
+				return printJSON(cmd.OutOrStdout(), moved)
+			}
+			return printMoved(cmd.OutOrStdout(), moved)
+		},
+	}
+	s.register(cmd)
+	s.registerJSON(cmd)
+	cmd.Flags().Int32Var(&r.Task, "task", 0, "the id of the task whose executor moves")
+	cmd.Flags().StringVar(&r.To, "to", "", "id or host of the supervisor to go to (default the least loaded one that is not known to be slow)")
+	return cmd
+}
+
+func printMoved(out io.Writer, moved []move.Moved) error {
+	var text strings.Builder
+	for _, m := range moved {
+		fmt.Fprintf(&text, "moved %s from %s:%d to %s:%d:", plural(len(m.Executors), "executor"), m.From.Host, m.From.Port, m.To.Host, m.To.Port)
+		for _, e := range m.Executors {
+			fmt.Fprintf(&text, " [%d-%d]", e[0], e[1])
+		}
+		text.WriteByte('\n')
+	}
+	if len(moved) == 0 {
+		text.WriteString("moved nothing: it runs there already\n")
+	}
+	_, err := io.WriteString(out, text.String())
+	return err
+}
