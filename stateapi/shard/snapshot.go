@@ -150,7 +150,8 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 		return t.add(&one)
 	case fault != nil:
 		return t.again(&one, before)
-	case changed > before || slices.ContainsFunc(one.Images, func(i image) bool { return t.spoiled[i.File] }):
+	case changed > before, len(one.Images) == 0, // what was adopted has keys that the journal never had
+		slices.ContainsFunc(one.Images, func(i image) bool { return t.spoiled[i.File] }):
 		images, err := t.images(ctx, n, one.Images, before)
 		switch {
 		case errors.Is(err, errGone):
