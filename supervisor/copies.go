@@ -76,6 +76,7 @@ func (k *states) newCopies(node string, key []byte, m *server.Machine) *copies {
 	c.Peers = peer.New(peer.Config{
 		Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: k.copies.CopyBytes,
 	}, k.log)
+	c.keeper.FeedFrom(c.Peers)
 	return c
 }
 

@@ -32,6 +32,7 @@ type Keeper struct {
 	dirty chan struct{} // holds a mark when Run has something to tidy up
 
 	crowded chan struct{} // see Crowded
+	owned   *Peers        // see FeedFrom
 
 	using sync.RWMutex // held for reading while files are read, for writing while they are removed
 

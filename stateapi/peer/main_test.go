@@ -42,6 +42,8 @@ type site struct {
 	words    map[stateapi.Name]replica.Word
 	homes    map[stateapi.Name]replica.Peer // where the scheduler has a task; none: where it is asked for
 	machines map[replica.Peer]*machine
+	heir     replica.Peer        // where all tasks are announced to move
+	complete chan replica.Report // if not nil it gets, in place of Nimbus, the report that an heir has all
 }
 
 func newSite(tb testing.TB, copies, machines int) *site {
@@ -99,6 +101,7 @@ func (s *site) start(id replica.Peer) {
 	key := []byte("the key of this site")
 	m.peers = peer.New(peer.Config{Self: id, Key: key, Store: m.store, Control: control{s}}, log)
 	m.store.SetCopies(m.peers)
+	m.keeper.FeedFrom(m.peers)
 	below, stopStore := context.WithCancel(context.WithoutCancel(s.t.Context()))
 	stored := make(chan error, 1)
 	go func() { stored <- m.store.Run(below) }()
@@ -141,6 +144,7 @@ func (s *site) lose(id replica.Peer) {
 func (s *site) decide(name stateapi.Name, reports ...replica.Report) {
 	s.mu.Lock()
 	v := replica.View{Home: s.homes[name], Copies: s.copies}
+	v.Heir = s.heir
 	for id := range s.machines {
 		v.Live = append(v.Live, replica.Candidate{Peer: id})
 	}
@@ -206,7 +210,9 @@ func (c control) Word(_ context.Context, name stateapi.Name) (replica.Word, erro
 }
 
 func (c control) Report(_ context.Context, r replica.Report) error {
-	c.decide(r.Def.Name, r)
+	if !c.withhold(r) {
+		c.decide(r.Def.Name, r)
+	}
 	return nil
 }
 

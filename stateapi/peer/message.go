@@ -52,6 +52,8 @@ type head struct {
 	From       replica.Peer `json:"from,omitempty"`       // hello
 	Generation int64        `json:"generation,omitempty"` // hello
 
+	Fed fed `json:"fed,omitzero"` // follow, tail
+
 	Base string `json:"base,omitempty"` // journal: the file that has the images
 	Old  string `json:"old,omitempty"`  // compact: the file in whose place it comes
 }

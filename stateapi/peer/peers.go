@@ -118,7 +118,7 @@ func (p *Peers) Configure(w replica.Word) {
 		t := p.tasks[w.Def.Name]
 		p.mu.Unlock()
 		switch {
-		case t == nil && w.Config.Owner != p.Self:
+		case t == nil && w.Config.Owner != p.Self && !w.Config.Heir.Is(p.Self):
 			return
 		case t != nil && t.def != w.Def: // it was what a client said of the state, or what was before a removal
 			t.retire()

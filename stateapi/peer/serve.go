@@ -71,6 +71,7 @@ type conversation struct {
 	conn     net.Conn
 	out      *bufio.Writer
 	incoming map[uint64]*incoming
+	feeding  feeding
 }
 
 // incoming is a shard on its way in.
@@ -105,6 +106,7 @@ func (k *Keeper) converse(ctx context.Context, c net.Conn, key []byte) error {
 	defer leave()
 	v := &conversation{keeper: k, conn: c, out: bufio.NewWriterSize(c, 64<<10), incoming: map[uint64]*incoming{}}
 	defer v.discard()
+	defer v.feeding.close()
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(mostRequests)
 	defer func() { _ = group.Wait() }()
@@ -188,6 +190,8 @@ func (v *conversation) answer(ctx context.Context, h head, body []byte, taken *i
 	var items []item
 	var err error
 	switch h.Kind {
+	case kindFollow, kindTail:
+		return v.feedHeir(ctx, h)
 	case kindSync, kindAppend:
 		items, err = v.keeper.durable(ctx, h, body, nil)
 	case kindInstall:

@@ -28,7 +28,8 @@ type task struct {
 	def   stateapi.Definition
 	wake  chan struct{} // holds a mark when run has something to look at
 
-	recovered uint64 // the epoch for which the state came from its copies; run's own
+	recovered uint64       // the epoch for which the state came from its copies; run's own
+	inherited replica.Heir // how this machine's last attempt as an heir ended; run's own
 
 	mu      sync.Mutex     // guards all below; taken before peers.mu, never after
 	asked   bool           // a client wants the state here
@@ -176,6 +177,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		if err = t.ask(ctx, asked); errors.Is(err, errUnused) {
 			return nil
 		}
+	case c.Heir.Is(t.peers.Self):
+		return t.inherit(ctx, c)
 	case c.Owner != t.peers.Self:
 		return t.leave(ctx, c)
 	case !open && c.Opened:
@@ -474,7 +477,7 @@ func (t *task) ready(ctx context.Context) error {
 		case t.config.Epoch != 0 && t.config.Owner == t.peers.Self && t.config.Epoch == t.adopted:
 			t.mu.Unlock()
 			return nil // to be read; begin takes no change yet
-		case t.config.Epoch != 0 && t.config.Owner != t.peers.Self:
+		case t.config.Epoch != 0 && t.config.Owner != t.peers.Self && !t.config.Heir.Is(t.peers.Self):
 			owner, epoch := t.config.Owner, t.config.Epoch
 			t.mu.Unlock()
 			return t.elsewhere(ctx, owner, epoch)
@@ -502,6 +505,8 @@ func (t *task) begin(kind shard.Kind, txid int64, batch []byte) ([]byte, error) 
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
+	case t.config.Heir.Stage == replica.Yielding, t.config.Epoch != 0 && t.config.Owner != t.peers.Self:
+		return nil, fmt.Errorf("the task has moved: %w", stateapi.ErrFenced)
 	case t.owner == nil:
 		return nil, fmt.Errorf("the state has come from its copies and is being written to the disk: %w", stateapi.ErrNotReady)
 	case t.owner.Fenced():

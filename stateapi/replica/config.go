@@ -16,6 +16,8 @@ type Config struct {
 	Copies   [][]Peer `json:"copies,omitempty"`   // what every answer waits for
 	Joining  [][]Peer `json:"joining,omitempty"`  // learners that the owner reported to be in step: waited for too
 	Learners [][]Peer `json:"learners,omitempty"` // sent everything, not waited for
+
+	Heir Heir `json:"heir,omitzero"` // of a planned move
 }
 
 // Site is what Nimbus knows when it decides.
@@ -55,11 +57,11 @@ func (c Config) withLearners(s Site) Config {
 	for i := range kept {
 		kept[i] = slices.Concat(c.Copies[i], c.Joining[i], c.Learners[i])
 	}
-	for i, peers := range Place(s.Task, s.Shards, s.Copies, c.Owner, s.Live, kept) {
+	for i, peers := range Place(s.Task, s.Shards, s.Copies, c.placedAround(), s.Live, kept) {
 		c.Learners[i] = slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
 			return slices.Contains(c.Copies[i], p) || slices.Contains(c.Joining[i], p)
 		})
-		if len(c.Learners[i]) == 0 {
+		if len(c.Learners[i]) == 0 && !c.Heir.Active() {
 			c.Copies[i] = slices.DeleteFunc(c.Copies[i], func(p Peer) bool { return !slices.Contains(peers, p) })
 		}
 	}
@@ -120,6 +122,7 @@ func (c Config) Repair(s Site) (Config, bool) {
 func (c Config) Succeed(s Site, owner Peer) (Config, bool) {
 	next := c.sized(s.Shards)
 	next.Epoch, next.Owner, next.Opened = c.Epoch+1, owner, false
+	next.Heir = c.Heir.failed("the source has lost the state or the task")
 	for i := range next.Copies {
 		sources := next.Copies[i]
 		if !c.Opened && slices.Contains(next.Sources[i], c.Owner) {

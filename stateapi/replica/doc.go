@@ -14,4 +14,7 @@
 // A new copy is first a learner: it is sent an image and then every record, and nobody waits for it. When it is in step it is
 // waited for like a copy, then it is reported, and only then Nimbus names it a copy. What was reported stays waited for, also after
 // the owner's process started anew, until Nimbus says otherwise.
+//
+// In a planned move the next owner is first an Heir, which mirrors the owner's store. It is named the owner only when the owner has stopped
+// and the mirror has its last change, and goes on as the owner itself would after a restart.
 package replica

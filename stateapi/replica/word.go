@@ -35,6 +35,8 @@ type Report struct {
 	Newer    uint64              `json:"newer,omitempty"`    // an epoch that a copy has seen, and that no word has had since the cluster state began
 	Lost     bool                `json:"lost,omitempty"`     // the owner's disk has lost the state
 	Gone     bool                `json:"gone,omitempty"`     // the state is to be forgotten, wherever it is
+
+	Heir Heir `json:"heir,omitzero"` // how far the sender has come as an heir
 }
 
 // View is what Nimbus sees around a task.
@@ -43,17 +45,18 @@ type View struct {
 	Home   Peer        // where the task runs or is to run, "" if nowhere
 	Copies int         // wanted beside the owner
 	After  uint64      // the newest epoch that a removed state has had
+	Heir   Peer        // where the task is announced to move, "" if nowhere
 }
 
 // Equal says whether two views call for the same word.
 func (v View) Equal(o View) bool {
-	return v.Home == o.Home && v.Copies == o.Copies && slices.Equal(v.Live, o.Live)
+	return v.Home == o.Home && v.Heir == o.Heir && v.Copies == o.Copies && slices.Equal(v.Live, o.Live)
 }
 
-// Concerns names who is to hear of a word in an older one's place: the owner, and the one before.
+// Concerns names who is to hear of a word in an older one's place: the owner and the heir, and those before.
 func (w Word) Concerns(old Word) []Peer {
 	var all []Peer
-	for _, p := range []Peer{w.Config.Owner, old.Config.Owner} {
+	for _, p := range []Peer{w.Config.Owner, old.Config.Owner, w.Config.Heir.Peer, old.Config.Heir.Peer} {
 		if p != "" && !slices.Contains(all, p) {
 			all = append(all, p)
 		}
@@ -63,7 +66,7 @@ func (w Word) Concerns(old Word) []Peer {
 
 // Peers are all that a config names, in order.
 func (c Config) Peers() []Peer {
-	all := []Peer{c.Owner}
+	all := []Peer{c.Owner, c.placedAround()}
 	for _, lists := range [][][]Peer{c.Sources, c.Copies, c.Joining, c.Learners} {
 		all = append(all, slices.Concat(lists...)...)
 	}
@@ -86,13 +89,14 @@ func (w Word) Decide(v View, reports []Report) Word {
 	if w.Config.Epoch == 0 || w.Config.Owner == "" {
 		return w
 	}
+	w.Config = w.Config.tendHeir(v)
 	s := w.site(v)
 	if s.alive(w.Config.Owner) {
 		if next, ok := w.Config.Repair(s); ok {
 			w.Config = next
 		}
 	}
-	if v.Home != "" && v.Home != w.Config.Owner {
+	if w.Config.goesByCopies(v.Home) {
 		w = w.move(s, v.Home)
 	}
 	w.Missing = w.missing(s, v.Home)
@@ -101,7 +105,7 @@ func (w Word) Decide(v View, reports []Report) Word {
 
 func (w Word) site(v View) Site {
 	s := Site{Task: w.Def.Key(), Shards: int(w.Def.Shards), Copies: w.Copies, Live: v.Live}
-	if v.Home != "" && v.Home != w.Config.Owner {
+	if w.Config.goesByCopies(v.Home) {
 		s.Copies = max(s.Copies, 1) // by which the state gets there
 	}
 	return s
@@ -121,6 +125,8 @@ func (w Word) heed(v View, r Report) Word {
 	switch {
 	case r.Gone:
 		next, ok = Config{Epoch: c.Epoch + 1}, true
+	case r.Heir.Stage != 0:
+		next, ok = c.heedHeir(r.From, r.Heir)
 	case r.Epoch != c.Epoch || r.From != c.Owner:
 	case r.HasState:
 		next, ok = c.HasState(r.Epoch)

@@ -40,8 +40,9 @@ type namespace struct {
 	drained chan struct{} // closed when nobody works any more
 	fault   error         // why the table is not up to date
 	gone    bool
-	unbuilt bool // the table is to be built from the disk
-	writing int  // records that are in the journal, or about to be, and not yet noted
+	unbuilt bool  // the table is to be built from the disk
+	writing int   // records that are in the journal, or about to be, and not yet noted
+	feed    *Feed // nil: nobody mirrors the namespace
 }
 
 // saved is what is known of a namespace, and what a snapshot's manifest has of it.

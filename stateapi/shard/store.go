@@ -204,6 +204,7 @@ func (s *Store) write(ctx context.Context, n *namespace, r record, batch []byte)
 	if err != nil {
 		return err
 	}
+	n.feed.add(r, batch)
 	older := n.saved.Session
 	if c, ok := n.saved.note(r, batch); ok {
 		c.position = end

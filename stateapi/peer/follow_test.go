@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peer_test
+
+// This file has planned moves, and machines that fail in the middle of them.
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// withhold keeps from Nimbus that an heir has all, where a test wants to act at that point.
+func (s *site) withhold(r replica.Report) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.complete == nil || r.Heir.Stage != replica.Complete {
+		return false
+	}
+	select {
+	case s.complete <- r:
+	default:
+	}
+	return true
+}
+
+// moving is a task on m0 that is to go to m1.
+type moving struct {
+	*site
+	bolt *bolt
+}
+
+func newMoving(t *testing.T, copies, machines int) moving {
+	t.Helper()
+	m := moving{newSite(t, copies, machines), &bolt{t: t, def: definition(), truth: map[string]string{}}}
+	m.assign("m0")
+	m.bolt.open(m.machines["m0"])
+	m.bolt.commit(1, values(1, 5000))
+	m.whole(m.bolt.def)
+	return m
+}
+
+func (m moving) config() replica.Config {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.words[m.bolt.def.Name].Config
+}
+
+func (m moving) assign(to replica.Peer) {
+	m.mu.Lock()
+	m.homes[m.bolt.def.Name] = to
+	m.mu.Unlock()
+	m.repair()
+}
+
+func (m moving) announce(to replica.Peer) {
+	m.mu.Lock()
+	m.heir = to
+	m.mu.Unlock()
+	m.repair()
+}
+
+func (m moving) ready(to replica.Peer) {
+	m.t.Helper()
+	m.until("the heir is ready", func() bool { return m.config().ReadyFor(to) })
+}
+
+// yield switches, and returns the heir's last report, which Nimbus has not heard.
+func (m moving) yield() (r replica.Report) {
+	m.t.Helper()
+	m.mu.Lock()
+	m.complete = make(chan replica.Report, 1)
+	m.mu.Unlock()
+	m.assign("m1")
+	select {
+	case r = <-m.complete:
+	case <-time.After(patience):
+		m.t.Fatalf("the heir never has all: %+v", m.config())
+	}
+	return r
+}
+
+// reboot starts a machine again with nothing but its disk.
+func (m moving) reboot(id replica.Peer) {
+	m.t.Helper()
+	m.machines[id].stop()
+	m.bolt.must(os.RemoveAll(m.machines[id].memory))
+	m.start(id)
+}
+
+// worksOn checks that the state is whole on a machine and takes changes there.
+func (m moving) worksOn(id replica.Peer) {
+	m.t.Helper()
+	m.assign(id)
+	m.bolt.open(m.machines[id])
+	m.bolt.check()
+	m.bolt.commit(9, values(9, 50))
+	m.bolt.check()
+}
+
+// writeUntilFenced commits new keys, as a task that does not know of its move.
+func (b *bolt) writeUntilFenced() error {
+	for {
+		v := map[string]string{fmt.Sprintf("new-%d", len(b.truth)): "x", "key-1": fmt.Sprint("at ", len(b.truth))}
+		if _, err := b.m.store.Write(b.t.Context(), b.session, batchOf(v)); err != nil {
+			return err
+		}
+		maps.Copy(b.truth, v)
+	}
+}
+
+func TestMoveWhileWriting(t *testing.T) {
+	for _, c := range []struct{ copies, machines int }{{0, 2}, {1, 2}, {1, 3}, {2, 4}} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			m := newMoving(t, c.copies, c.machines)
+			b := m.bolt
+			for i, to := range []replica.Peer{"m1", "m0", "m1"} {
+				txid, aside, old := int64(i+2), values(i+100, 20), b.m
+				b.must(b.m.store.Prepare(t.Context(), b.session, txid, batchOf(aside)))
+				ended := make(chan error, 1)
+				go func() { ended <- b.writeUntilFenced() }()
+				m.announce(to)
+				m.ready(to)
+				m.assign(to)
+				if err := <-ended; !errors.Is(err, stateapi.ErrFenced) {
+					t.Fatalf("the old owner says %v", err)
+				}
+				if prepared, got := b.open(m.machines[to]); !prepared || got != txid {
+					t.Fatalf("prepared %v under %d", prepared, got)
+				}
+				if now := m.config(); now.Heir != (replica.Heir{}) || len(now.Sources[0]) > 0 {
+					t.Fatalf("the state came from its copies: %+v", now)
+				}
+				b.check()
+				b.commitPrepared(txid)
+				maps.Copy(b.truth, aside)
+				m.until("the old owner has let go", func() bool { return len(old.store.Namespaces()) == 0 })
+			}
+			m.announce("")
+			m.reboot("m1")
+			m.worksOn("m1")
+			if c.copies > 0 {
+				m.lose("m1")
+				m.worksOn("m0")
+			}
+		})
+	}
+}
+
+func TestMoveWithFaults(t *testing.T) {
+	points := map[string]func(moving){
+		"copying":   func(moving) {},
+		"following": func(m moving) { m.ready("m1"); m.bolt.commit(2, values(2, 50)) },
+		"yielded":   func(m moving) { m.ready("m1"); m.bolt.commit(2, values(2, 50)); m.yield() },
+	}
+	faults := map[string]struct {
+		copies int
+		strike func(moving)
+		home   replica.Peer
+	}{
+		"target lost":     {0, func(m moving) { m.lose("m1") }, "m0"},
+		"target restarts": {0, func(m moving) { m.reboot("m1") }, "m1"},
+		"source restarts": {0, func(m moving) { m.reboot("m0") }, "m1"},
+		"source lost":     {1, func(m moving) { m.lose("m0") }, "m1"},
+		"nimbus forgets":  {0, func(m moving) { m.announce("") }, "m1"},
+		"task stays":      {1, func(m moving) { m.announce("") }, "m0"},
+	}
+	for point, reach := range points {
+		for name, fault := range faults {
+			t.Run(point+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				m := newMoving(t, fault.copies, 2)
+				m.announce("m1")
+				reach(m)
+				fault.strike(m)
+				m.mu.Lock()
+				m.complete = nil
+				m.mu.Unlock()
+				m.worksOn(fault.home)
+				for id, other := range m.machines {
+					m.until("nothing is left elsewhere", func() bool { return id == fault.home || fault.home == "m1" || len(other.store.Namespaces()) == 0 })
+				}
+			})
+		}
+	}
+}
+
+// What an heir reports to have is on its disk, also where nothing has changed since the images.
+func TestHeirIsDurable(t *testing.T) {
+	m := newMoving(t, 0, 2)
+	m.announce("m1")
+	m.ready("m1")
+	r := m.yield()
+	m.lose("m0")
+	m.machines["m1"].stop()
+	m.decide(r.Def.Name, r)
+	m.reboot("m1")
+	m.worksOn("m1")
+}
+
+// The only copy was on the target; the source has one by the time of the switch.
+func TestTargetLostRightAfterMove(t *testing.T) {
+	m := newMoving(t, 1, 2)
+	m.announce("m1")
+	m.ready("m1")
+	m.bolt.commit(2, values(2, 50))
+	r := m.yield()
+	m.lose("m1")
+	m.decide(r.Def.Name, r)
+	if c := m.config(); c.Owner != "m1" {
+		t.Fatalf("%+v", c)
+	}
+	m.worksOn("m0")
+}
+
+func TestRecoveredStateIsDurable(t *testing.T) {
+	m := newMoving(t, 1, 2)
+	m.lose("m0")
+	m.assign("m1")
+	m.until("the successor has the state", func() bool { return m.config().Opened })
+	m.reboot("m1")
+	m.worksOn("m1")
+}
