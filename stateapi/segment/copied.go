@@ -84,7 +84,7 @@ func (c *Copy) fixed8(seg []byte, hash, key uint64) (v Value, found bool, err er
 	if need := HeaderSize + uint64(blocks)*BlockSize; need > uint64(len(seg)) {
 		return Value{}, false, fmt.Errorf("%d blocks in %d bytes: %w", blocks, len(seg), ErrCorrupt)
 	}
-	at, _ := find8(seg, blocks, c.header[atDepth], hash, key)
+	at := find8(seg, blocks, c.header[atDepth], hash, key)
 	if at < 0 {
 		return Value{}, false, nil
 	}

@@ -23,7 +23,7 @@ func blockAt(seg []byte, i uint32) *block {
 
 // fixedSlots is the number of entries a block has room for.
 func fixedSlots(keySize, valueSize uint8) int {
-	return (BlockSize - 1) / (1 + int(keySize) + int(valueSize))
+	return int((BlockSize - 1) / (1 + uint32(keySize) + uint32(valueSize)))
 }
 
 // fixedTag is the tag of a key in its block.

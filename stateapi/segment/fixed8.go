@@ -21,19 +21,10 @@ func isFixed8(seg []byte) bool {
 	return binary.LittleEndian.Uint32(seg[atDepth:])>>8 == want
 }
 
-// line8 is the cache line of a block where the entry of a key lies if there is room: a search then reads it together with the tags, and does not wait for
-// memory twice.
-func line8(hash uint64) int { return int((hash>>8&0xffff)*slots8>>16+1) >> 2 }
-
-// lineSlots8 has a bit for each slot whose entry lies in a cache line.
-func lineSlots8(line int) uint64 { return 0xf << (4 * uint(line)) >> 1 }
-
 // find8 is where in seg the value of a key is, or below 0. It is short, since the processor works on several searches at once, as far as its window
-// reaches. What else it returns is nothing: it is there so that the compiler leaves
-// the read of the entry's line where it is. Where it looks is in bounds also while seg changes, so it serves all readers.
-func find8(seg []byte, blocks uint32, depth uint8, hash, key uint64) (at int, touched byte) { //nolint:unparam // touched: see above
-	i := Place(hash, depth, blocks)
-	line, tag := line8(hash)*64, fixedTag(hash)
+// reaches. Where it looks is in bounds also while seg changes, so it serves all readers.
+func find8(seg []byte, blocks uint32, depth uint8, hash, key uint64) int {
+	i, tag := Place(hash, depth, blocks), fixedTag(hash)
 	all := uint64(tag) * lowBits
 	for range blocks {
 		start := HeaderSize + int(i)*BlockSize
@@ -41,7 +32,6 @@ func find8(seg []byte, blocks uint32, depth uint8, hash, key uint64) (at int, to
 			break
 		}
 		b := (*block)(unsafe.Pointer(&seg[start])) // what it is all of has just been checked
-		touched |= b[line&(BlockSize-64)]
 		low := binary.LittleEndian.Uint64(b[0:8]) ^ all
 		high := binary.LittleEndian.Uint64(b[8:16]) ^ all
 		// The bit for slot s is 8*s of the first eight, 8*(s-8)+7 of the others; the spill byte has none.
@@ -51,7 +41,7 @@ func find8(seg []byte, blocks uint32, depth uint8, hash, key uint64) (at int, to
 			entry := (entries8 + 16*slot) & (BlockSize - 16)
 			// A bit may be wrong, and a free slot may have the key still.
 			if binary.LittleEndian.Uint64(b[entry:]) == key && b[slot&15] == tag {
-				return start + entry + 8, touched
+				return start + entry + 8
 			}
 		}
 		if b[slots8] == 0 {
@@ -61,13 +51,13 @@ func find8(seg []byte, blocks uint32, depth uint8, hash, key uint64) (at int, to
 			i = 0
 		}
 	}
-	return -1, touched
+	return -1
 }
 
 // put8 is Put for a segment and an entry of this form.
 func put8(seg []byte, hash, key, value uint64) Result {
 	blocks, depth := get32(seg, atBlocks), seg[atDepth]
-	if at, _ := find8(seg, blocks, depth, hash, key); at >= 0 {
+	if at := find8(seg, blocks, depth, hash, key); at >= 0 {
 		binary.LittleEndian.PutUint64(seg[at:], value)
 		return Replaced
 	}
@@ -96,16 +86,12 @@ func free8(b *block) uint64 {
 
 // insertFixed8 adds an entry that is not there, from block at on. It does not count it.
 func insertFixed8(seg []byte, blocks, at uint32, hash, key, value uint64) bool {
-	preferred := lineSlots8(line8(hash))
 	for range blocks {
 		b := blockAt(seg, at)
 		if b == nil {
 			return false
 		}
 		if free := free8(b); free != 0 {
-			if free&preferred != 0 {
-				free &= preferred
-			}
 			slot := bits.TrailingZeros64(free)
 			entry := (entries8 + 16*slot) & (BlockSize - 16)
 			binary.LittleEndian.PutUint64(b[entry:], key)
@@ -119,26 +105,4 @@ func insertFixed8(seg []byte, blocks, at uint32, hash, key, value uint64) bool {
 		}
 	}
 	return false
-}
-
-// rebuildFixed8 is rebuildFixed for this form.
-func rebuildFixed8(to [][]byte, from []byte) bool {
-	for i := range get32(from, atBlocks) {
-		b := blockAt(from, i)
-		for used := ^free8(b) & (1<<slots8 - 1); used != 0; used &= used - 1 {
-			entry := (entries8 + 16*bits.TrailingZeros64(used)) & (BlockSize - 16)
-			key, value := binary.LittleEndian.Uint64(b[entry:]), binary.LittleEndian.Uint64(b[entry+8:])
-			hash := hash8(key)
-			seg := taker(to, hash)
-			if seg == nil {
-				return false
-			}
-			blocks := get32(seg, atBlocks)
-			if !insertFixed8(seg, blocks, Place(hash, seg[atDepth], blocks), hash, key, value) {
-				return false
-			}
-			add32(seg, atEntries, 1)
-		}
-	}
-	return true
 }

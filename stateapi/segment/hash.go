@@ -13,8 +13,11 @@ import (
 
 // Hash is a key's hash: XXH64 with seed 0.
 func Hash(key []byte) uint64 {
-	if len(key) == 8 {
+	switch len(key) {
+	case 8:
 		return hash8(binary.LittleEndian.Uint64(key))
+	case 16:
+		return avalanche(absorb(absorb(prime5+16, binary.LittleEndian.Uint64(key)), binary.LittleEndian.Uint64(key[8:])))
 	}
 	return xxhash.Sum64(key)
 }
@@ -30,8 +33,16 @@ const (
 
 // hash8 is XXH64 of the 8 bytes of a little-endian number. It is small enough to go into loops, where several run at once.
 func hash8(key uint64) uint64 {
-	h := uint64(prime5+8) ^ bits.RotateLeft64(key*prime2, 31)*prime1
-	h = bits.RotateLeft64(h, 27)*prime1 + prime4
+	return avalanche(absorb(prime5+8, key))
+}
+
+// absorb takes in 8 bytes of a key of fewer than 32.
+func absorb(h, word uint64) uint64 {
+	return bits.RotateLeft64(h^bits.RotateLeft64(word*prime2, 31)*prime1, 27)*prime1 + prime4
+}
+
+// avalanche is XXH64's last step.
+func avalanche(h uint64) uint64 {
 	h = (h ^ h>>33) * prime2
 	h = (h ^ h>>29) * prime3
 	return h ^ h>>32

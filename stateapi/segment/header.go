@@ -73,6 +73,15 @@ func Kind(seg []byte) uint8 { return seg[atKind] }
 // Entries is the number of entries.
 func Entries(seg []byte) int { return int(binary.LittleEndian.Uint32(seg[atEntries:])) }
 
+// Places is how many places a search may begin at, behind the header, and how many bytes lie from one to the next.
+func Places(seg []byte) (n uint32, stride uint16) {
+	header := (*[HeaderSize]byte)(seg)
+	if stride = BlockSize; header[atKind] == Records {
+		stride = 4
+	}
+	return binary.LittleEndian.Uint32(header[atBlocks:]), stride
+}
+
 // Length is the segment's length, header included.
 func Length(seg []byte) int { return int(binary.LittleEndian.Uint32(seg[atLength:])) }
 

@@ -61,12 +61,16 @@ func packedEnd(b *block) int { return packedStart + min(int(b[0]), packedRoom) }
 // packedIn looks for a key in a block.
 func packedIn(b *block, key []byte) (packedEntry, bool) {
 	end := packedEnd(b)
+	var last byte // most other keys differ in it, which spares a call for each
+	if len(key) > 0 {
+		last = key[len(key)-1]
+	}
 	for i := packedStart; i < end; {
 		e, ok := parseEntry(b, i, end)
 		if !ok {
 			break
 		}
-		if e.value-e.key == len(key) && string(b[e.key:e.value]) == string(key) {
+		if e.value-e.key == len(key) && (b[(e.value-1)&255] == last || len(key) == 0) && string(b[e.key:e.value]) == string(key) {
 			return e, true
 		}
 		i = e.end

@@ -4,6 +4,11 @@
 
 package segment
 
+import (
+	"encoding/binary"
+	"unsafe"
+)
+
 // Rebuild adds the entries of from to the segments to, which do not have them yet: each goes to the first of them whose prefix is that of the
 // entry's hash. It says no when one of them is full, its kind does not fit, or nobody takes an entry; to is then of no more use. Entries come in the order
 // of places, so that memory is read and written from the left to the right.
@@ -12,9 +17,6 @@ func Rebuild(to [][]byte, from []byte) (bool, error) {
 		return false, err
 	}
 	if sameFixed(to, from) {
-		if isFixed8(from) {
-			return rebuildFixed8(to, from), nil
-		}
 		return rebuildFixed(to, from), nil
 	}
 	ok := true
@@ -67,40 +69,93 @@ func recordsFree(seg []byte, hash uint64) uint32 {
 	return words
 }
 
-// sameFixed says whether all are Fixed with entries of the same sizes.
+// sameFixed says whether all are Fixed with entries of the same sizes, and to are one or two empty ones, as when a segment grows or splits.
 func sameFixed(to [][]byte, from []byte) bool {
 	form := [3]byte(from[atKind:])
 	for _, seg := range to {
-		if [3]byte(seg[atKind:]) != form {
+		if [3]byte(seg[atKind:]) != form || Entries(seg) != 0 || checkHeader(seg) != nil {
 			return false
 		}
 	}
-	return form[0] == Fixed
+	return form[0] == Fixed && (len(to) == 1 || len(to) == 2)
 }
 
-// rebuildFixed is Rebuild between such segments.
+// filling is a segment of kind Fixed that is filled from nothing, so that a count tells each block's next free slot.
+type filling struct {
+	blocks       []block
+	prefix, mask uint64
+	depth        uint8
+	taken        [SlotSize / BlockSize]uint8
+}
+
+// rebuildFixed is Rebuild between such segments. An entry is moved some nine times in its life, so this is most of what inserts cost.
 func rebuildFixed(to [][]byte, from []byte) bool {
+	var fillings [2]filling
+	for i, seg := range to {
+		blocks := unsafe.Slice(blockAt(seg, 0), get32(seg, atBlocks)) // sameFixed has checked the header
+		fillings[i] = filling{blocks: blocks, prefix: Prefix(seg), mask: ^(^uint64(0) >> Depth(seg)), depth: Depth(seg)}
+	}
 	f := formOf(from, 0)
-	for i := range get32(from, atBlocks) {
+	var hashes [BlockSize]uint64
+	for i := range f.blocks {
 		b := blockAt(from, i)
-		for slot, tag := range b[:f.slots] {
-			if tag == 0 {
-				continue
-			}
-			start := f.entries + slot*(f.key+f.value)
-			key := b[start : start+f.key]
-			hash := Hash(key)
-			seg := taker(to, hash)
-			if seg == nil {
-				return false
-			}
-			into := f
-			into.blocks = get32(seg, atBlocks)
-			into.home = Place(hash, seg[atDepth], into.blocks)
-			if !fixedInsert(seg, &into, hash, key, f.valueAt(b, slot)) {
-				return false
-			}
+		hashBlock(hashes[:f.slots], b, f.key, f.key+f.value)
+		for half := range to {
+			fillings[half].take(b, hashes[:f.slots], f.key+f.value)
 		}
 	}
-	return true
+	moved := 0
+	for i, seg := range to {
+		for _, n := range fillings[i].taken[:len(fillings[i].blocks)] {
+			add32(seg, atEntries, int(n))
+			moved += int(n)
+		}
+	}
+	return moved == Entries(from)
 }
+
+// hashBlock hashes the key of each slot, free or not: without a branch between them the processor does several at once.
+func hashBlock(hashes []uint64, b *block, keySize, size int) {
+	entries := b[len(hashes)+1:]
+	if keySize == 8 {
+		for slot := range hashes {
+			hashes[slot] = hash8(binary.LittleEndian.Uint64(entries[slot*size:]))
+		}
+		return
+	}
+	for slot := range hashes {
+		hashes[slot] = Hash(entries[slot*size:][:keySize])
+	}
+}
+
+// take adds those entries of a block, each of size bytes, that have the segment's prefix, as long as there is room.
+func (t *filling) take(from *block, hashes []uint64, size int) {
+	slots, blocks := len(hashes), t.blocks
+	for slot, hash := range hashes {
+		tag := from[uint8(slot)]
+		if tag == 0 || (hash^t.prefix)&t.mask != 0 {
+			continue
+		}
+		at := Place(hash, t.depth, uint32(len(blocks)))
+		for home := at; int(t.taken[at]) == slots; {
+			spill(&blocks[at], slots)
+			if at++; int(at) == len(blocks) {
+				at = 0
+			}
+			if at == home {
+				return
+			}
+		}
+		b, free := &blocks[at], t.taken[at]
+		t.taken[at] = free + 1
+		b[free] = tag
+		if size == 16 {
+			sixteenths(b)[(free+1)&15] = sixteenths(from)[(slot+1)&15]
+			continue
+		}
+		copy(b[slots+1+int(free)*size:], from[slots+1+slot*size:][:size])
+	}
+}
+
+// sixteenths is a block of entries of 16 bytes: tags, then the entries.
+func sixteenths(b *block) *[16][2]uint64 { return (*[16][2]uint64)(unsafe.Pointer(b)) }

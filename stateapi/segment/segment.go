@@ -44,7 +44,7 @@ type Undo func(start, length int)
 // Find looks for a key. The value lies in seg. On damaged bytes it answers anything that is in seg.
 func Find(seg []byte, hash uint64, key []byte) (Value, bool) {
 	if isFixed8(seg) && len(key) == 8 {
-		if at, _ := find8(seg, get32(seg, atBlocks), seg[atDepth], hash, binary.LittleEndian.Uint64(key)); at >= 0 {
+		if at := find8(seg, get32(seg, atBlocks), seg[atDepth], hash, binary.LittleEndian.Uint64(key)); at >= 0 {
 			return Value{Bytes: seg[at : at+8 : at+8]}, true
 		}
 		return Value{}, false

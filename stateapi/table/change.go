@@ -55,6 +55,46 @@ func (c *change) end(seg []byte, changed bool) {
 	store(n, n.Load()+1)
 }
 
+// operation is a put or a delete of a batch.
+type operation struct {
+	hash       uint64
+	key, value []byte
+	kind       byte
+}
+
+// ahead is how many operations of a batch are on their way from memory while one is done.
+const ahead = 4
+
+// apply does the operations of a batch in their order.
+func (c *change) apply(batch []byte) error {
+	var waiting [ahead]operation
+	var n uint
+	err := stateapi.Operations(batch, func(kind byte, key, value []byte) error {
+		hash := segment.Hash(key)
+		c.t.hints.fetch(hash)
+		o := &waiting[n%ahead]
+		err := c.do(o)
+		o.hash, o.key, o.value, o.kind = hash, key, value, kind
+		n++
+		return err
+	})
+	for i := n; i < n+ahead && err == nil; i++ {
+		err = c.do(&waiting[i%ahead])
+	}
+	return err
+}
+
+// do does an operation; the zero value is none.
+func (c *change) do(o *operation) error {
+	switch o.kind {
+	case stateapi.OpPut:
+		return c.put(o.hash, o.key, o.value)
+	case stateapi.OpDelete:
+		return c.delete(o.hash, o.key)
+	}
+	return nil
+}
+
 // put sets a key to a value.
 func (c *change) put(hash uint64, key, value []byte) error {
 	if err := checkSizes(key, value); err != nil {
@@ -87,6 +127,7 @@ func (c *change) insert(hash uint64, key []byte, v segment.Value) error {
 			continue
 		}
 		seg := t.segment(e)
+		t.hints.learn(t.depth(), hash, seg)
 		old := t.runOf(seg, hash, key)
 		save := c.saver(offsetOf(e), seg)
 		begin(seg)

@@ -17,3 +17,6 @@ func fence() {}
 //
 //go:noinline
 func store(word *atomic.Uint64, value uint64) { *(*uint64)(unsafe.Pointer(word)) = value }
+
+// prefetch asks for the cache lines of a segment's header and of a block. Any addresses will do.
+func prefetch(header, block uintptr)

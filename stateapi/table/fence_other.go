@@ -21,3 +21,6 @@ func store(word *atomic.Uint64, value uint64) {
 	word.Store(value)
 	word.Load()
 }
+
+// prefetch does nothing here: searches wait for memory twice.
+func prefetch(_, _ uintptr) {}

@@ -28,6 +28,7 @@ type Reader struct {
 	copy     segment.Copy
 	outside  []byte
 	inflater *inflater
+	hints    hints
 }
 
 // NewReader reads the namespace with this id at a descriptor.
@@ -57,6 +58,7 @@ var errTorn = errors.New("changed while it was read")
 // Get appends the value of key to dst. After ErrRetired the namespace must be opened again; after ErrBusy its owner must be asked.
 func (r *Reader) Get(dst, key []byte) (value []byte, found bool, err error) {
 	hash := segment.Hash(key)
+	r.hints.fetch(hash)
 	value, found, err = r.try(dst, hash, key)
 	if err == nil {
 		return value, found, nil
@@ -116,6 +118,7 @@ func (r *Reader) try(dst []byte, hash uint64, key []byte) (value []byte, found b
 	if n%2 != 0 || !r.belongs(seg, hash, depthOf(e)) {
 		return dst, false, errTorn
 	}
+	r.hints.learn(depthOf(directory), hash, seg)
 	v, found, wrong := segment.FindCopied(seg, &r.copy, hash, key)
 	if fence(); number.Load() != n || !holds() {
 		return dst, false, errTorn

@@ -39,6 +39,7 @@ type Table struct {
 	offset   uint64 // of the descriptor
 	options  Options
 	inflater *inflater
+	hints    hints
 }
 
 // descriptor is a descriptor in place.
@@ -175,13 +176,16 @@ func (t *Table) give(offset, length uint64) {
 
 // Get appends the value of key to dst.
 func (t *Table) Get(dst, key []byte) (value []byte, found bool, err error) {
-	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	hash := segment.Hash(key)
+	t.hints.fetch(hash)
+	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	e := t.entry(hash)
 	if e == 0 {
 		return dst, false, nil
 	}
-	v, found := segment.Find(t.segment(e), hash, key)
+	seg := t.segment(e)
+	t.hints.learn(t.depth(), hash, seg)
+	v, found := segment.Find(seg, hash, key)
 	if !found {
 		return dst, false, nil
 	}
@@ -194,10 +198,12 @@ func (t *Table) Get(dst, key []byte) (value []byte, found bool, err error) {
 
 // Put sets a key. Positions stay as they are.
 func (t *Table) Put(key, value []byte) (err error) {
+	hash := segment.Hash(key)
+	t.hints.fetch(hash)
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	c := change{t: t}
 	defer c.close()
-	return c.put(segment.Hash(key), key, value)
+	return c.put(hash, key, value)
 }
 
 // Delete removes a key. Positions stay as they are.
@@ -217,14 +223,7 @@ func (t *Table) Apply(batch []byte, position uint64) (err error) {
 	}
 	c := change{t: t, position: position}
 	defer c.close()
-	err = stateapi.Operations(batch, func(op byte, key, value []byte) error {
-		hash := segment.Hash(key)
-		if op == stateapi.OpDelete {
-			return c.delete(hash, key)
-		}
-		return c.put(hash, key, value)
-	})
-	if err != nil {
+	if err := c.apply(batch); err != nil {
 		return fmt.Errorf("apply batch at %d: %w", position, err)
 	}
 	t.words[wordPosition].Store(position)
