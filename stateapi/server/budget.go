@@ -13,7 +13,8 @@ import (
 type budget struct {
 	mu   sync.Mutex // guards all below
 	left int64
-	huge time.Time // when the last request ended that is worth freeing; zero: none since rests last said yes
+	huge time.Time     // when the last request ended that is worth freeing
+	rest time.Duration // how long after huge rests says yes next; 0: no more
 }
 
 func (b *budget) take(n int64) bool {
@@ -34,17 +35,20 @@ func (b *budget) give(n int64) {
 	defer b.mu.Unlock()
 	b.left += n
 	if n >= worthFreeing {
-		b.huge = time.Now()
+		b.huge, b.rest = time.Now(), restAfter
 	}
 }
 
-// rests says, once, that a huge request has passed and no other comes: what it took is garbage by now, several times its size, which would stay for minutes.
+// rests says that a huge request has passed and no other comes: what it took, several times its size, would stay for minutes. It says so a few times, at
+// doubling distances, since a batch is garbage only when it is committed, applied and past the snapshot that it set off.
 func (b *budget) rests(now time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.huge.IsZero() || now.Sub(b.huge) < restAfter {
+	if b.rest == 0 || now.Sub(b.huge) < b.rest {
 		return false
 	}
-	b.huge = time.Time{}
+	if b.rest = 2 * now.Sub(b.huge); b.rest > lastRest {
+		b.rest = 0
+	}
 	return true
 }

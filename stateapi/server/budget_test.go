@@ -26,10 +26,14 @@ func TestMemoryOfHugeRequestsIsFreedOnceTheyRest(t *testing.T) {
 	if b.rests(time.Now()) {
 		t.Error("while more may come")
 	}
-	if !b.rests(later) {
-		t.Error("not after a huge one")
+	soon := time.Now().Add(restAfter)
+	if !b.rests(soon) || b.rests(soon) {
+		t.Error("not exactly once soon after a huge one")
 	}
-	if b.rests(later) {
-		t.Error("twice")
+	if !b.rests(later) {
+		t.Error("not again when its batch has passed")
+	}
+	if b.rests(later.Add(24 * time.Hour)) {
+		t.Error("for ever")
 	}
 }

@@ -58,6 +58,7 @@ const (
 	// worthFreeing is the size of a request after which it is worth while to give memory back, once no other such has come for restAfter.
 	worthFreeing = 8 << 20
 	restAfter    = 2 * time.Second
+	lastRest     = time.Minute
 	// acceptPause is the rest after a client could not be taken in.
 	acceptPause = 50 * time.Millisecond
 )
