@@ -225,8 +225,7 @@ final class Changes {
             if (word == 0) {
                 continue;
             }
-            int at = (int) word - 1;
-            int slot = home(XxHash64.hash(log, keyAt(at), keyLength(at)));
+            int slot = home(word);
             while (index[slot] != 0) {
                 slot = slot + 1 & index.length - 1;
             }
@@ -234,8 +233,9 @@ final class Changes {
         }
     }
 
+    /** Where the search for a hash begins. It takes bits that an index word has too, so growing reads no key. */
     private int home(long hash) {
-        return (int) hash & index.length - 1;
+        return (int) (hash >>> 32) & index.length - 1;
     }
 
     /** The index word of a key, or the free one where it would come. */

@@ -216,6 +216,7 @@ final class Reader {
     }
 
     private boolean packed(byte[] key) {
+        byte last = key.length == 0 ? 0 : key[key.length - 1]; // most other keys differ in it
         for (int blocks = count; blocks > 0; blocks--) {
             block();
             int end = 2 + (block[0] & 0xFF);
@@ -234,7 +235,7 @@ final class Reader {
                 if (next > end) {
                     return false;
                 }
-                if (keyLength == key.length && Arrays.equals(block, i, middle, key, 0, keyLength)) {
+                if (keyLength == key.length && (block[middle - 1] == last || keyLength == 0) && Arrays.equals(block, i, middle, key, 0, keyLength)) {
                     value = Arrays.copyOfRange(block, middle, next);
                     return true;
                 }
