@@ -15,7 +15,10 @@ import (
 // eventsNode holds the newest events of the site. The leading Nimbus alone writes it.
 const eventsNode = "/gust-events"
 
-// eventsVersion is the version of the node's form. Another kind of event, or another field, does not change it: readers pass over
+// stragglersNode has, in the same form, an event for each executor that straggles now. It goes with the session of the Nimbus that looks.
+const stragglersNode = "/gust-stragglers"
+
+// eventsVersion is the version of the nodes' form. Another kind of event, or another field, does not change it: readers pass over
 // what they do not know.
 const eventsVersion = 1
 
@@ -112,21 +115,46 @@ func (s *State) AddEvents(ctx context.Context, added []Event) error {
 		event.Number = number
 		events = append(events, event)
 	}
-	events = events[max(0, len(events)-MostEvents):]
-	for {
+	data, err := encodeEvents(events)
+	if err != nil {
+		return fmt.Errorf("write %s: %w", eventsNode, err)
+	}
+	return s.set(ctx, eventsNode, data)
+}
+
+// encodeEvents leaves out the first events where there are too many.
+func encodeEvents(events []Event) ([]byte, error) {
+	for events = events[max(0, len(events)-MostEvents):]; ; events = events[len(events)/2:] {
 		text, err := json.Marshal(eventLog{eventsVersion, events})
 		if err != nil {
-			return fmt.Errorf("write %s: %w", eventsNode, err)
+			return nil, err
 		}
 		data, err := Pack(text)
-		if err != nil {
-			return fmt.Errorf("write %s: %w", eventsNode, err)
+		if err != nil || len(data) <= mostEventBytes || len(events) <= 1 {
+			return data, err
 		}
-		if len(data) <= mostEventBytes || len(events) <= 1 {
-			return s.set(ctx, eventsNode, data)
-		}
-		events = events[len(events)/2:]
 	}
+}
+
+// SetStragglers says which executors straggle now, for as long as this session lasts.
+func (s *State) SetStragglers(ctx context.Context, events []Event) error {
+	if len(events) == 0 {
+		return s.remove(ctx, stragglersNode)
+	}
+	data, err := encodeEvents(events)
+	if err != nil {
+		return fmt.Errorf("write %s: %w", stragglersNode, err)
+	}
+	return s.setEphemeral(ctx, stragglersNode, data)
+}
+
+// Stragglers returns an event for each executor that straggles now, with the time when it was found and the figures of the last look.
+func (s *State) Stragglers(ctx context.Context) ([]Event, error) {
+	data, err := s.get(ctx, stragglersNode)
+	if err != nil {
+		return nil, err
+	}
+	return s.decodeEvents(data), nil
 }
 
 // Events returns the newest events of the site, the oldest of them first. A log that is not readable is logged and counts as empty.

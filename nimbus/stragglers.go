@@ -23,6 +23,7 @@ import (
 func (n *Nimbus) findStragglers(ctx context.Context) error {
 	every := time.NewTicker(max(n.cfg.StragglersEvery, time.Millisecond))
 	defer every.Stop()
+	listed := true // the cluster state may name stragglers, at first those of the Nimbus before
 	var watch straggler.Watch
 	known := map[straggler.Executor]cluster.Event{}
 	var moved time.Time
@@ -45,6 +46,9 @@ func (n *Nimbus) findStragglers(ctx context.Context) error {
 		found := watch.Look(readings)
 		n.mover.noteSlow(found, n.now())
 		n.tellStragglers(known, found)
+		if listed || len(found) > 0 {
+			listed = !n.listStragglers(ctx, known, found) || len(found) > 0
+		}
 		if !moved.IsZero() && n.now().Sub(moved) < betweenMoves {
 			continue
 		}
@@ -79,9 +83,23 @@ func (n *Nimbus) tellStragglers(known map[straggler.Executor]cluster.Event, foun
 	}
 }
 
+// listStragglers writes down who straggles now, for the REST API, and says whether that went well.
+func (n *Nimbus) listStragglers(ctx context.Context, known map[straggler.Executor]cluster.Event, found []straggler.Straggler) bool {
+	list := make([]cluster.Event, len(found))
+	for i, s := range found {
+		list[i] = stragglerEvent(s, n.hostOf(s.Supervisor))
+		list[i].Time = known[s.Executor].Time
+	}
+	err := n.cluster.SetStragglers(ctx, list)
+	if err != nil && ctx.Err() == nil {
+		n.log.Warn("stragglers not written, tried again", zap.Error(err))
+	}
+	return err == nil
+}
+
 func stragglerEvent(s straggler.Straggler, host string) cluster.Event {
 	e := cluster.Event{
-		Kind: cluster.StragglerFound, Topology: s.Topology, Supervisor: s.Supervisor, Host: host,
+		Kind: cluster.StragglerFound, Topology: s.Topology, Supervisor: s.Supervisor, Host: host, Time: time.Now().UnixMilli(),
 		Straggler: &cluster.Straggler{
 			Component: s.Component, FirstTask: s.First, LastTask: s.Last, Port: s.Port, Cause: string(s.Cause), Slower: s.Slower, More: s.More, Busy: s.Busy,
 		},

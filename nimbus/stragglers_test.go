@@ -96,9 +96,18 @@ func TestStragglersAreTold(t *testing.T) {
 		!strings.Contains(found.Why, "10.0 times as long as on other machines") {
 		t.Errorf("found %+v, %+v", found, s)
 	}
+	listed := func(want int) {
+		t.Helper()
+		nimbustest.Until(t, "the cluster state says who straggles", func() bool {
+			list, err := site.State.Stragglers(t.Context())
+			return err == nil && len(list) == want && (want == 0 || list[0].Straggler.FirstTask == s.FirstTask && list[0].Time > 0)
+		})
+	}
+	listed(1)
 	if cured := last("", cluster.StragglerCured); *cured.Straggler != *s {
 		t.Errorf("cured %+v", cured)
 	}
+	listed(0)
 	events, err := site.State.Events(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -117,4 +126,19 @@ func TestStragglersAreTold(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "must be report, move or off") {
 		t.Errorf("a policy that is none: %v", err)
 	}
+}
+
+// TestStragglersOfAnEarlierNimbusGo has the list of a Nimbus whose session has not ended yet.
+func TestStragglersOfAnEarlierNimbusGo(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	site.StopNimbus()
+	if err := site.State.SetStragglers(t.Context(), []cluster.Event{{Kind: cluster.StragglerFound}}); err != nil {
+		t.Fatal(err)
+	}
+	site.StartNimbus(t, func(c *nimbus.Config) { c.StragglersEvery = time.Millisecond })
+	nimbustest.Until(t, "nobody straggles", func() bool {
+		list, err := site.State.Stragglers(t.Context())
+		return err == nil && len(list) == 0
+	})
 }

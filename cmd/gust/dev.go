@@ -22,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/internal/run"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
+	"github.com/gust-stream/gust/ui"
 )
 
 func newDev() *cobra.Command {
@@ -30,7 +31,7 @@ func newDev() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run everything of one machine in one process",
-		Long: "Runs the cluster state, Nimbus and a supervisor in the foreground, on the ports of Storm's own keys, and prints a line that\n" +
+		Long: "Runs the cluster state, Nimbus, a supervisor and the REST API in the foreground, on the ports of Storm's own keys, and prints a line that\n" +
 			"starts with \"gust ready\" when topologies can be submitted. Everything it writes lies in --dir; what it leaves there is taken\n" +
 			"up again by the next start. Ctrl-C ends it and its workers; after a kill -9 the workers run on and are adopted.",
 		Example: "  gust dev --dir /tmp/gust\n  gust dev --dir /tmp/gust -c supervisor.slots.ports='[6700, 6701]' -c nimbus.thrift.port=16627",
@@ -50,10 +51,11 @@ func newDev() *cobra.Command {
 				return err
 			}
 			warn(log, sources)
-			out := cmd.OutOrStdout()
-			return runDev(cmd.Context(), devSite{conf: conf, sources: sources, bind: d.bind, log: log, confDir: sources.ConfDir}, func(context.Context) error {
-				return announce(out, conf, sources)
-			})
+			site := devSite{conf: conf, sources: sources, bind: d.bind, log: log, confDir: sources.ConfDir}
+			if err := site.openUI(cmd.Context()); err != nil {
+				return err
+			}
+			return runDev(cmd.Context(), site, func(context.Context) error { return announce(cmd.OutOrStdout(), site) })
 		},
 	}
 	d.register(cmd, "127.0.0.1")
@@ -61,9 +63,13 @@ func newDev() *cobra.Command {
 	return cmd
 }
 
-func announce(out io.Writer, conf config.Conf, sources config.Sources) error {
-	_, err := fmt.Fprintf(out, "gust ready: nimbus %s:%d, cluster state port %d, slots %v, conf %s\n", conf.String(config.StormLocalHostname, ""),
-		conf.Int(config.NimbusThriftPort, 0), conf.Int(config.StormZookeeperPort, 0), conf.Ints(config.SupervisorSlotsPorts), sources.ConfDir)
+func announce(out io.Writer, site devSite) error {
+	conf, rest := site.conf, ""
+	if site.ui != nil {
+		rest = fmt.Sprintf(" REST http://%s/api/v1,", site.ui.Addr())
+	}
+	_, err := fmt.Fprintf(out, "gust ready: nimbus %s:%d, cluster state port %d, slots %v,%s conf %s\n", conf.String(config.StormLocalHostname, ""),
+		conf.Int(config.NimbusThriftPort, 0), conf.Int(config.StormZookeeperPort, 0), conf.Ints(config.SupervisorSlotsPorts), rest, site.confDir)
 	return err
 }
 
@@ -74,6 +80,9 @@ type devSite struct {
 	bind    string
 	log     *zap.Logger
 	confDir string // where the conf is written, "" for nowhere
+
+	ui       net.Listener // of the REST API, nil for none
+	uiConfig ui.Config
 }
 
 // runDev starts the parts, calls ready once topologies can be submitted, and stops them when ctx ends or ready fails. The
@@ -152,6 +161,9 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		return nil, err
 	}
 	stack.Start("supervisor", s.Run)
+	if site.ui != nil {
+		stack.Start("ui", ui.New(site.uiConfig, ui.Deps{Listener: site.ui, Cluster: state, Files: files.Share(), Log: site.log.Named("ui")}).Run)
+	}
 	return n, nil
 }
 

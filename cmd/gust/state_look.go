@@ -20,18 +20,11 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
-
-// stateLine is a component's states on a supervisor.
-type stateLine struct {
-	Node string `json:"node"`
-	Host string `json:"host"`
-	cluster.StateComponent
-	Copies *stateCopies `json:"copies,omitempty"`
-}
 
 // stateTask is the state of a task.
 type stateTask struct {
@@ -51,7 +44,7 @@ type stateTask struct {
 	Connected bool   `json:"connected"`
 	Damage    string `json:"damage,omitempty"`
 
-	Copies *stateCopies `json:"copies,omitempty"` // where the cluster state was asked
+	Copies *stateview.Copies `json:"copies,omitempty"` // where the cluster state was asked
 }
 
 func stateTaskOf(i *wire.Info) stateTask {
@@ -97,7 +90,7 @@ func newStateList() *cobra.Command {
 }
 
 // reports reads what the supervisors told.
-func (s *stateSettings) reports(ctx context.Context) ([]stateLine, error) {
+func (s *stateSettings) reports(ctx context.Context) ([]stateview.Line, error) {
 	conf, _, err := s.load()
 	if err != nil {
 		return nil, err
@@ -107,28 +100,10 @@ func (s *stateSettings) reports(ctx context.Context) ([]stateLine, error) {
 		return nil, err
 	}
 	defer state.Close()
-	reports, err := state.StateReports(ctx)
-	if err != nil {
-		return nil, err
-	}
-	lines := []stateLine{}
-	for _, node := range slices.Sorted(maps.Keys(reports)) {
-		for _, c := range reports[node].Components {
-			lines = append(lines, stateLine{Node: node, Host: reports[node].Host, StateComponent: c})
-		}
-	}
-	words, _, err := state.StateWords(ctx)
-	if err != nil {
-		return nil, err
-	}
-	lines = addCopies(lines, words)
-	slices.SortStableFunc(lines, func(a, b stateLine) int {
-		return cmp.Or(cmp.Compare(a.Topology, b.Topology), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Component, b.Component))
-	})
-	return lines, nil
+	return stateview.Read(ctx, state)
 }
 
-func printStateLines(out io.Writer, lines []stateLine, asJSON bool) error {
+func printStateLines(out io.Writer, lines []stateview.Line, asJSON bool) error {
 	if asJSON {
 		return printStateJSON(out, lines)
 	}
@@ -240,7 +215,7 @@ func showStates(out io.Writer, infos []wire.Info, words map[stateapi.Name]*repli
 	for i := range infos {
 		t := stateTaskOf(&infos[i])
 		if w := words[infos[i].Name]; w != nil {
-			t.Copies = copiesOf(w)
+			t.Copies = stateview.CopiesOf(w)
 		}
 		tasks = append(tasks, t)
 	}

@@ -26,6 +26,8 @@ const (
 	ZooKeeper = "zookeeper"
 	Nimbus    = "nimbus"
 	Dev       = "dev"
+	// UI is started only by who asks for it.
+	UI = "ui"
 )
 
 // Options say what a site consists of.
@@ -58,8 +60,8 @@ type Options struct {
 // Site is a gust of several processes on this machine.
 type Site struct {
 	Options
-	// NimbusPort and ZooKeeperPort are where clients connect.
-	NimbusPort, ZooKeeperPort int
+	// NimbusPort, ZooKeeperPort and UIPort are where clients connect.
+	NimbusPort, ZooKeeperPort, UIPort int
 
 	home, binary string
 	ports        map[string][]int // of each supervisor: Thrift, then slots
@@ -82,15 +84,15 @@ func New(o Options) (*Site, error) {
 	if o.Dev {
 		o.Supervisors = map[string]string{Dev: "localhost"}
 	}
-	ports, err := testbed.Ports(2 + len(o.Supervisors)*(2+o.Slots))
+	ports, err := testbed.Ports(3 + len(o.Supervisors)*(2+o.Slots))
 	if err != nil {
 		return nil, err
 	}
 	s := &Site{
-		Options: o, NimbusPort: ports[0], ZooKeeperPort: ports[1], home: home, binary: binary,
+		Options: o, NimbusPort: ports[0], ZooKeeperPort: ports[1], UIPort: ports[2], home: home, binary: binary,
 		ports: map[string][]int{}, daemons: map[string]*Daemon{},
 	}
-	ports = ports[2:]
+	ports = ports[3:]
 	for _, name := range slices.Sorted(maps.Keys(o.Supervisors)) {
 		s.ports[name], ports = ports[:2+o.Slots], ports[2+o.Slots:]
 	}
@@ -140,7 +142,7 @@ func (s *Site) conf(daemon string) string {
 
 // write makes the folders and confs.
 func (s *Site) write() error {
-	for _, daemon := range append(s.names(), "") {
+	for _, daemon := range append(s.names(), UI, "") {
 		for _, dir := range []string{s.conf(daemon), s.LocalDir(daemon)} {
 			if err := os.MkdirAll(dir, 0o755); err != nil {
 				return fmt.Errorf("lay out a site: %w", err)
@@ -170,6 +172,7 @@ func (s *Site) lines(daemon string) []string {
 		fmt.Sprintf("nimbus.thrift.port: %d", s.NimbusPort),
 		`storm.zookeeper.servers: ["` + center + `"]`,
 		fmt.Sprintf("storm.zookeeper.port: %d", s.ZooKeeperPort),
+		fmt.Sprintf("ui.port: %d", s.UIPort),
 		`worker.childopts: "-Xmx96m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"`,
 	}
 	if ports != "" {
@@ -196,7 +199,7 @@ func (s *Site) Daemon(name string) *Daemon { return s.daemons[name] }
 
 // Stop ends all daemons and then every worker, and leaves no process behind.
 func (s *Site) Stop() error {
-	for _, name := range slices.Backward(s.names()) {
+	for _, name := range slices.Backward(append(s.names(), UI)) {
 		if d := s.daemons[name]; d != nil {
 			d.Stop()
 		}

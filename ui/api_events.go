@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file answers with what the site decided by itself.
+
+package ui
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strconv"
+
+	"github.com/gust-stream/gust/cluster"
+)
+
+// events lists those of the site, or of the topology in the path, which may have ended.
+func (s *Server) events(ctx context.Context, r *http.Request) (any, error) {
+	text := cmp.Or(r.URL.Query().Get("after"), "0")
+	after, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		return nil, refuse(http.StatusBadRequest, "after takes the number of an event, not %q", text)
+	}
+	all, err := s.cluster.Events(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if n := len(all); n > 0 && all[n-1].Number < after {
+		after = 0 // the log was begun anew
+	}
+	id, list := r.PathValue("id"), []cluster.Event{}
+	for i := range all {
+		if all[i].Number > after && (id == "" || all[i].Topology == id) {
+			list = append(list, all[i])
+		}
+	}
+	return map[string]any{"events": list}, nil
+}

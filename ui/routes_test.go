@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file asks every route of a server over a real cluster state. "go test -rewrite" writes testdata/routes.txt anew.
+
+package ui
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+	"go.uber.org/goleak"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+type bed struct {
+	*Server
+	tb   testing.TB
+	site *nimbustest.Site
+}
+
+func must(tb testing.TB, errs ...error) {
+	tb.Helper()
+	if err := errors.Join(errs...); err != nil {
+		tb.Fatal(err)
+	}
+}
+
+// start runs a server over a cluster state that nobody else writes to.
+func start(tb testing.TB, timeout time.Duration, files *openfiles.Share) *bed {
+	tb.Helper()
+	site := nimbustest.Start(tb, nimbustest.Options{Quiet: true})
+	site.StopNimbus()
+	l, err := (&net.ListenConfig{}).Listen(tb.Context(), "tcp", "127.0.0.1:0")
+	must(tb, err)
+	cfg, err := ConfigFrom(site.Conf)
+	must(tb, err)
+	cfg.Timeout = timeout
+	s := New(cfg, Deps{Listener: l, Cluster: site.State, Files: files, Log: site.Log})
+	nimbustest.Background(tb, "ui", s.Run)
+	return &bed{Server: s, tb: tb, site: site}
+}
+
+// call asks on a new connection, as a page of another origin would.
+func (b *bed) call(method, path string) (status int, body string) {
+	b.tb.Helper()
+	r, err := http.NewRequestWithContext(b.tb.Context(), method, "http://"+b.listener.Addr().String()+path, http.NoBody)
+	must(b.tb, err)
+	r.Close = true
+	r.Header.Set("Origin", "http://other.example")
+	answer, err := (&http.Client{Timeout: nimbustest.Limit}).Do(r)
+	must(b.tb, err)
+	text, err := io.ReadAll(answer.Body)
+	must(b.tb, err, answer.Body.Close())
+	if h := answer.Header; h.Get("Access-Control-Allow-Origin") != "" || !strings.HasPrefix(h.Get("Content-Type"), "application/json") {
+		b.tb.Errorf("%s %s has the headers %v", method, path, h)
+	}
+	return answer.StatusCode, string(text)
+}
+
+func TestRoutes(t *testing.T) {
+	t.Parallel()
+	b, ctx := start(t, nimbustest.Limit, nil), t.Context()
+	for _, name := range []string{"words", "ü %41 <b>"} {
+		must(t, b.cluster.SetStorm(ctx, name+"-1-2", &storm.StormBase{Name: name, Status: storm.TopologyStatus_ACTIVE, Owner: new("alice")}))
+	}
+	slow := cluster.Event{
+		Time: 2000, Kind: cluster.StragglerFound, Topology: "words-1-2", Supervisor: "s1", Host: "h1", Why: "a move helps",
+		Straggler: &cluster.Straggler{Component: "count", FirstTask: 3, LastTask: 4, Port: 6700, Cause: "slow machine", Slower: 10, More: 1, Busy: 0.9},
+	}
+	must(t, b.cluster.SetStragglers(ctx, []cluster.Event{slow, {Topology: "words-1-2"}}),
+		b.cluster.AddEvents(ctx, []cluster.Event{slow, {Time: 3000, Kind: cluster.SupervisorLost, Supervisor: "s2"}}),
+		b.cluster.SetStateReport(ctx, "s1", cluster.StateReport{Host: "h1", Components: []cluster.StateComponent{
+			{Topology: "words", Owner: "alice", Component: "count", Tasks: 2, Here: []int32{1}, Entries: 5, Bytes: 640, Opened: 1000},
+			{Topology: "words", Owner: "bob", Component: "count", Tasks: 1, Here: []int32{0}},
+		}}))
+	unasked := b.routes()
+	datadriven.RunTest(t, "testdata/routes.txt", func(_ *testing.T, d *datadriven.TestData) string {
+		_, pattern := b.handler().(*http.ServeMux).Handler(httptest.NewRequestWithContext(ctx, d.Cmd, d.Input, http.NoBody))
+		delete(unasked, pattern)
+		status, body := b.call(d.Cmd, d.Input)
+		return fmt.Sprint(status, " ", body)
+	})
+	for pattern := range unasked {
+		t.Errorf("testdata/routes.txt does not ask %s", pattern)
+	}
+}
+
+func TestClusterStateAway(t *testing.T) {
+	t.Parallel()
+	b := start(t, 5*time.Second, nil)
+	b.site.StopZooKeeper()
+	if status, body := b.call(http.MethodGet, "/api/v1/events"); status != http.StatusServiceUnavailable {
+		t.Errorf("%d %s", status, body)
+	}
+	b.site.StartZooKeeper(t)
+	nimbustest.Until(t, "it answers again", func() bool {
+		status, _ := b.call(http.MethodGet, "/api/v1/events")
+		return status == http.StatusOK
+	})
+}
+
+func TestProtectionThatIsNotThereIsRefused(t *testing.T) {
+	t.Parallel()
+	for key, value := range (config.Conf{config.UiFilter: "a.b.Filter", config.UiHttpsPort: int64(8443)}) {
+		if _, err := ConfigFrom(config.Conf{key: value}); err == nil || !strings.Contains(err.Error(), key) {
+			t.Errorf("%s: %v", key, err)
+		}
+	}
+}
