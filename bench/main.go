@@ -51,7 +51,7 @@ func execute(args []string) int {
 	flags.IntVar(&o.pend, "pending", 0, "another topology.max.spout.pending where the rows set one, below 0 none; for tries")
 	flags.DurationVar(&o.prof, "profile", 0, "profile gust's workers so long, into .pprof files beside what they write; with --keep")
 	flags.StringVar(&o.json, "json", "", "also write every sample to this file, as JSON")
-	flags.StringVar(&o.plot, "plot", "", "also draw the bytes of an entry over growth into this file, as SVG (group state-table)")
+	flags.StringVar(&o.plot, "plot", "", "also draw into this folder: state-size.svg (group state-table), state-recovery.svg (group recovery)")
 	flags.StringVar(&o.dir, "dir", "", "folder for all that is written (default a temporary one)")
 	flags.StringVar(&o.lock, "lock", "", "hold flock(2) on this file while something is measured, for machines that others use too")
 	flags.StringVar(&o.side, "side", "", "measure only this side, stock or gust; for a look at what is slow, since nothing is compared then")
@@ -141,7 +141,7 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 		return err
 	}
 	if o.plot != "" {
-		faults = append(faults, report.WritePlot(o.plot, "Memory of keyed state while it grows", "million entries", "bytes an entry", m.Curves))
+		faults = append(faults, m.WritePlots(o.plot))
 	}
 	if o.json != "" {
 		faults = append(faults, r.WriteJSON(o.json))

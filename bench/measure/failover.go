@@ -111,7 +111,7 @@ func (r *Run) lose(ctx context.Context, l loss, rep int) error {
 		if err := pause(ctx, l.age-time.Since(assigned)); err != nil {
 			return err
 		}
-		took, err := moveAway(ctx, c, before)
+		took, err := moveAway(ctx, c, "moved", before)
 		if err != nil {
 			return err
 		}
@@ -122,8 +122,8 @@ func (r *Run) lose(ctx context.Context, l loss, rep int) error {
 }
 
 // moveAway kills the supervisor that has the worker, and the worker, and gives
-// the time until the other supervisor's worker acks.
-func moveAway(ctx context.Context, c *rig.Cluster, before rig.Stamp) (time.Duration, error) {
+// the time until the other supervisor's worker acks, by the ledgers in that folder.
+func moveAway(ctx context.Context, c *rig.Cluster, ledgers string, before rig.Stamp) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, takeOver)
 	defer cancel()
 	for node := range 2 {
@@ -138,7 +138,7 @@ func moveAway(ctx context.Context, c *rig.Cluster, before rig.Stamp) (time.Durat
 		if err := errors.Join(c.KillSupervisor(node), testbed.Kill(before.PID)); err != nil {
 			return 0, err
 		}
-		after, err := c.AwaitAck(ctx, "moved", began)
+		after, err := c.AwaitAck(ctx, ledgers, began)
 		if err != nil {
 			return 0, err
 		}

@@ -15,6 +15,7 @@ import (
 type Curve struct {
 	Name   string
 	Points [][2]float64
+	Marked bool // each point has a dot and its value
 }
 
 // Measures of the drawing.
@@ -73,6 +74,11 @@ func drawCurve(b *strings.Builder, i int, c Curve, x, y func(float64) float64) {
 		fmt.Fprintf(b, "%c%.1f %.1f", command, x(p[0]), y(p[1]))
 	}
 	b.WriteString(`"/>` + "\n")
+	if c.Marked {
+		for _, p := range c.Points {
+			fmt.Fprintf(b, `<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/><text x="%.1f" y="%.1f">%.3g</text>`+"\n", x(p[0]), y(p[1]), color, x(p[0])+6, y(p[1])-6, p[1])
+		}
+	}
 	at := plotTop + 18*i
 	fmt.Fprintf(b, `<path d="M%d %dh20" stroke="%s" stroke-width="3"/><text x="%d" y="%d">%s</text>`+"\n",
 		plotWidth-plotRight+12, at, color, plotWidth-plotRight+38, at+4, c.Name)

@@ -2,6 +2,8 @@
 
 package org.gust.compat.part;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import org.apache.storm.state.KeyValueState;
 import org.apache.storm.task.OutputCollector;
@@ -50,7 +52,11 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
         counts = state;
         int words = words(conf);
         boolean texts = texts(conf);
+        String filled = (String) conf.get("bench.filled"); // a file that says that the words were committed
         if (words > 0 && state.get(word(0, texts)) == null) {
+            if (filled != null && Files.exists(Path.of(filled))) {
+                throw new IllegalStateException("the state is lost");
+            }
             for (int i = 0; i < words; i++) {
                 state.put(word(i, texts), texts ? i : 0L);
             }
