@@ -40,6 +40,10 @@ var ErrChanged = errors.New("the cluster state has changed meanwhile")
 type StatePeer struct {
 	Addr string `json:"addr"`           // host:port
 	Full bool   `json:"full,omitempty"` // its disk has no room for more
+	// Domain names what it fails together with; "" is its host.
+	Domain string `json:"domain,omitempty"`
+	// Version is that of its protocol and of the layout of images; 0 is 1.
+	Version int `json:"version,omitempty"`
 }
 
 // StateWord is Nimbus's word on a task's state as it was read.

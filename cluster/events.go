@@ -41,6 +41,8 @@ const (
 	ExecutorsMoved EventKind = "moved"
 	// ExecutorsWaiting tells that executors of a topology have no slot.
 	ExecutorsWaiting EventKind = "no room"
+	// StateUncopied tells of a topology that was submitted with gust.state.copies 0.
+	StateUncopied EventKind = "no copies"
 	// StragglerFound tells of an executor that holds its component up, StragglerCured that it does no more.
 	StragglerFound EventKind = "straggler"
 	StragglerCured EventKind = "straggler cured"

@@ -90,6 +90,9 @@ keys:
   - key: gust.state.copy.mb.per.sec
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: MB a second that a supervisor sends at most when it makes copies anew, so that streams do not suffer; unset means no bound. Bringing a lost state back is not bounded.
+  - key: gust.state.failure.domain
+    checks: [{is: IsString}]
+    doc: What a supervisor's machine fails together with, such as the name of its rack; copies of keyed states go to other domains. Unset means its host.
   - key: gust.state.peers.port
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0

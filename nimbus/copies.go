@@ -79,6 +79,7 @@ func (n *Nimbus) lookAtStates(ctx context.Context, s *states, due bool) error {
 			return err
 		}
 		s.load(words, after, n.now().Add(n.cfg.TaskTimeout))
+		s.copies = int(max(n.cfg.Conf.Int(config.GustStateCopies, defaultCopies), 0))
 	}
 	var reports []cluster.CopyReport
 	if due {
@@ -100,6 +101,7 @@ func (n *Nimbus) lookAtStates(ctx context.Context, s *states, due bool) error {
 		return err
 	}
 	s.taken(steps)
+	n.stateful.Store(new(s.topologies()))
 	n.tellOfStates(steps)
 	return nil
 }

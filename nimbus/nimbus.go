@@ -84,6 +84,8 @@ type Nimbus struct {
 	elections chan struct{}
 	// stateWake makes keepStates look around.
 	stateWake chan struct{}
+	// stateful has the names of topologies with keyed states, as keepStates saw them last.
+	stateful atomic.Pointer[map[string]bool]
 	// suspects goes from the owner to the prober.
 	suspects chan map[string]bool
 	// changing is held while the state of a topology is read, changed and written: calls and the owner both do that.

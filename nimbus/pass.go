@@ -89,6 +89,9 @@ func (n *Nimbus) input(topologies []*topologyState, j judgement, afresh string, 
 	}
 	for i, t := range topologies {
 		in.Topologies[i] = wishOf(t, j, t.id == afresh)
+		if stateful := n.stateful.Load(); stateful != nil {
+			in.Topologies[i].Stateful = (*stateful)[t.base.Name]
+		}
 	}
 	return in
 }

@@ -67,7 +67,11 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 		return err
 	}
 	defer free()
-	return n.store(ctx, s)
+	if err := n.store(ctx, s); err != nil {
+		return err
+	}
+	n.warnOfNoCopies(s.state)
+	return nil
 }
 
 // submit is a topology that was checked and is ready to be stored.

@@ -56,6 +56,16 @@ func completeState(nimbus, saved config.Conf, topo *storm.StormTopology) error {
 	return nil
 }
 
+// warnOfNoCopies says what a topology that was just submitted risks. Storm's submit has no way to warn its caller.
+func (n *Nimbus) warnOfNoCopies(t *topologyState) {
+	if t.code.conf.Int(config.GustStateCopies, defaultCopies) > 0 {
+		return
+	}
+	const why = "gust.state.copies is 0: the loss of a machine loses the keyed states on it"
+	n.log.Warn(why, zap.String("topology_id", t.id))
+	n.events.note(cluster.Event{Kind: cluster.StateUncopied, Topology: t.id, Why: why})
+}
+
 // The values of gust.state.on.change.
 const (
 	refuseChange = "refuse"

@@ -23,6 +23,9 @@ type states struct {
 	peers  map[string]cluster.StatePeer
 	until  map[string]time.Time // until when each supervisor counts as one that has its copies
 	live   []replica.Candidate  // those that do, in order
+
+	last   map[string]cluster.StatePeer // what each of them registered last; it counts for a while after its entry went
+	copies int                          // of a state that begins without a topology
 }
 
 // knownState is a state with what was seen when its word was decided upon.
@@ -33,7 +36,7 @@ type knownState struct {
 }
 
 func newStates() *states {
-	return &states{words: map[stateapi.Name]*knownState{}, until: map[string]time.Time{}}
+	return &states{words: map[stateapi.Name]*knownState{}, until: map[string]time.Time{}, last: map[string]cluster.StatePeer{}, copies: defaultCopies}
 }
 
 // load replaces all words. Supervisors that they name count as alive until patience ends, or they could not come back after a start of all.
@@ -58,6 +61,11 @@ func (s *states) load(words []cluster.StateWord, after uint64, patience time.Tim
 // alive are the supervisors that count as having their copies, in order. One that is only started again loses none.
 func (s *states) alive(infos map[string]*storm.SupervisorInfo, h heard, grace time.Duration, now time.Time) []replica.Candidate {
 	for id, peer := range s.peers {
+		if info := infos[id]; info != nil && peer.Domain == "" {
+			peer.Domain = info.Hostname
+		}
+		peer.Version = max(peer.Version, 1)
+		s.last[id] = peer
 		silence, _ := h.supervisorSilence(id, now)
 		silence = min(silence, h.peerSilence(id, now))
 		if until := now.Add(grace - silence); !peer.Full && until.After(s.until[id]) {
@@ -68,16 +76,38 @@ func (s *states) alive(infos map[string]*storm.SupervisorInfo, h heard, grace ti
 	for id, until := range s.until {
 		if !now.Before(until) || s.peers[id].Full {
 			delete(s.until, id)
+			delete(s.last, id)
 			continue
 		}
-		c := replica.Candidate{Peer: replica.Peer(id)}
-		if info := infos[id]; info != nil {
-			c.Domain = info.Hostname
-		}
-		live = append(live, c)
+		live = append(live, replica.Candidate{Peer: replica.Peer(id), Domain: s.last[id].Domain})
 	}
 	slices.SortFunc(live, func(a, b replica.Candidate) int { return cmp.Compare(a.Peer, b.Peer) })
 	return live
+}
+
+// liveFor leaves out those with whom an owner that lives and has the state cannot talk, or its commits would wait for them for ever. A state that
+// is yet to be fetched gives up no copy. byVersion keeps the answers.
+func (s *states) liveFor(c replica.Config, byVersion map[int][]replica.Candidate) []replica.Candidate {
+	owner, lives := s.last[string(c.Owner)]
+	if !lives || !c.Opened {
+		return s.live
+	}
+	if byVersion[owner.Version] == nil {
+		byVersion[owner.Version] = slices.DeleteFunc(slices.Clone(s.live), func(c replica.Candidate) bool {
+			other, known := s.last[string(c.Peer)]
+			return known && other.Version != owner.Version
+		})
+	}
+	return byVersion[owner.Version]
+}
+
+// topologies are the names of those that have states.
+func (s *states) topologies() map[string]bool {
+	names := map[string]bool{}
+	for name := range s.words {
+		names[name.Topology] = true
+	}
+	return names
 }
 
 // decide says what Nimbus's next words are. home is Nimbus.homeOf.
@@ -86,12 +116,13 @@ func (s *states) decide(reports []cluster.CopyReport, home func(*stateapi.Defini
 	for _, r := range reports {
 		told[r.Def.Name] = append(told[r.Def.Name], r)
 		if s.words[r.Def.Name] == nil {
-			s.words[r.Def.Name] = &knownState{StateWord: cluster.StateWord{Word: replica.Word{Def: r.Def, Copies: defaultCopies}}}
+			s.words[r.Def.Name] = &knownState{StateWord: cluster.StateWord{Word: replica.Word{Def: r.Def, Copies: s.copies}}}
 		}
 	}
 	var steps []cluster.StateStep
+	byVersion := map[int][]replica.Candidate{}
 	for name, k := range s.words {
-		v := replica.View{Live: s.live, After: s.after}
+		v := replica.View{Live: s.liveFor(k.Config, byVersion), After: s.after}
 		var anew bool
 		if v.Home, v.Copies, anew = home(&k.Def); v.Copies < 0 {
 			v.Copies = k.Copies

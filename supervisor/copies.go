@@ -40,14 +40,16 @@ const (
 
 // CopiesConfig says how copies of keyed states come here and go to others.
 type CopiesConfig struct {
-	Port      int // 0: any
-	CopyBytes int // a second, when copies are made anew; 0: no bound
+	Port      int    // 0: any
+	CopyBytes int    // a second, when copies are made anew; 0: no bound
+	Domain    string // what this machine fails together with; "": its host
 }
 
 func copiesConfig(conf config.Conf) CopiesConfig {
 	return CopiesConfig{
 		Port:      int(conf.Int(config.GustStatePeersPort, 0)),
 		CopyBytes: int(max(conf.Int(config.GustStateCopyMbPerSec, 0), 0)) << 20,
+		Domain:    conf.String(config.GustStateFailureDomain, ""),
 	}
 }
 
@@ -59,6 +61,7 @@ type copies struct {
 	key     []byte
 	listen  string // host:port
 	host    string // by which others reach this machine
+	domain  string
 	dir     string // of the copies
 	merge   string // folder on a tmpfs
 	log     *zap.Logger
@@ -70,7 +73,7 @@ var _ server.Copies = (*copies)(nil)
 func (k *states) newCopies(node string, key []byte, m *server.Machine) *copies {
 	dir := filepath.Join(k.cfg.Dir, copiesFolder)
 	c := &copies{
-		dir: dir, keeper: peer.NewKeeper(dir, k.log), control: newControl(k.cluster, node), key: key,
+		dir: dir, keeper: peer.NewKeeper(dir, k.log), control: newControl(k.cluster, node), key: key, domain: k.copies.Domain,
 		listen: net.JoinHostPort(k.bind, strconv.Itoa(k.copies.Port)), host: k.host, merge: filepath.Join(m.Memory(), mergeFolder), log: k.log,
 	}
 	c.Peers = peer.New(peer.Config{
@@ -121,7 +124,7 @@ func tcpPort(l net.Listener) int {
 
 // register tells others where this supervisor takes in copies, again with each session.
 func (c *copies) register(ctx context.Context, port int) error {
-	me := cluster.StatePeer{Addr: net.JoinHostPort(c.host, strconv.Itoa(port))}
+	me := cluster.StatePeer{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version}
 	c.log.Info("copies of other supervisors' states are taken in", zap.String("address", me.Addr))
 	full := make(chan bool)
 	group, ctx := errgroup.WithContext(ctx)

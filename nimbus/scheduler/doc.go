@@ -53,6 +53,8 @@
 //     driven by events, not by a ten-second tick. All vanishing together count nothing.
 //   - Topologies are served in the order given (nimbus gives the oldest first).
 //     Storm takes the order of a hash map, which changes with the Java release.
+//   - Workers with keyed state that are placed in one pass go to as many nodes as have
+//     room, also those of different topologies. Storm gives each the emptiest node.
 //   - A topology that asks for no worker but holds one is left alone; Storm's
 //     pass dies of it.
 //   - Where several slots hold the same number of executors and not all can

@@ -50,7 +50,11 @@ func (p *pass) place(i int32) {
 	if n <= 0 || w.unplaced == 0 {
 		return
 	}
-	targets := p.nextSlots(min(n, w.unplaced))
+	next := p.nextSlots
+	if w.stateful {
+		next = p.nextReceivers
+	}
+	targets := next(min(n, w.unplaced))
 	k := 0
 	for e := range w.place {
 		if w.place[e] != none {
@@ -87,6 +91,27 @@ func (p *pass) nextSlots(n int) []slotRef {
 				}
 			}
 		}
+	}
+	return out
+}
+
+// nextReceivers is nextSlots for workers whose states are fetched. These come from
+// many peers at once, so the receiver's link is the limit: each slot is on the
+// node that fetches least so far, for whichever topology, then on the emptiest.
+func (p *pass) nextReceivers(n int) []slotRef {
+	order := p.bySpace()
+	given := make([]int32, len(p.nodes))
+	out := make([]slotRef, n)
+	for k := range out {
+		best := int32(-1)
+		for _, i := range order {
+			if given[i] < p.nodes[i].free && (best < 0 || p.nodes[i].fetches < p.nodes[best].fetches) {
+				best = i
+			}
+		}
+		out[k] = p.freeSlot(&p.nodes[best], given[best])
+		given[best]++
+		p.nodes[best].fetches++
 	}
 	return out
 }

@@ -33,6 +33,7 @@ type node struct {
 	free       int32 // slots that can be given
 	barred     bool  // blacklisted
 	slow       bool
+	fetches    int32 // workers that it got in this pass and has to fetch states for
 }
 
 // wish is a topology during a pass, or the part of one that runs on one engine.
@@ -45,6 +46,7 @@ type wish struct {
 	unplaced  int
 	had       int   // slots that moves may have filled, with a living worker or not; 0 where there are no moves
 	last      int32 // index behind the last wish of the same topology
+	stateful  bool
 }
 
 // asked is a topology of the input with its wishes, topologies[first:last] of the pass.
@@ -144,6 +146,7 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 		i := int32(len(p.topologies))
 		p.topologies = append(p.topologies, wish{
 			workers: workers[k], executors: group, place: slices.Repeat([]slotRef{none}, len(group)), unplaced: len(group), last: a.last,
+			stateful: t.Stateful,
 		})
 		if !t.Rebalance {
 			p.keepPlaced(i, a.current)

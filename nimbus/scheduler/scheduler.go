@@ -64,6 +64,8 @@ type Topology struct {
 	// Rebalance drops Current: all executors are placed anew, and the slots that
 	// they hold are free for this very pass.
 	Rebalance bool
+	// Stateful says that keyed states follow its executors over the network.
+	Stateful bool
 }
 
 // Input is everything a pass looks at.

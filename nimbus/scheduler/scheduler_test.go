@@ -247,3 +247,21 @@ func BenchmarkNoSlots(b *testing.B) {
 		mustSchedule(b, in)
 	}
 }
+
+func TestStatesOfALostNodeGoToManyNodes(t *testing.T) {
+	t.Parallel()
+	for stateful, want := range map[bool][]string{false: {"big:1", "big:2", "big:3", "big:4"}, true: {"big:1", "x:1", "y:1", "big:2"}} {
+		in := Input{Supervisors: []Supervisor{supervisor("big", "h1", 1, 2, 3, 4, 5), supervisor("x", "h2", 1), supervisor("y", "h3", 1)}}
+		for port := range int32(4) {
+			in.Topologies = append(in.Topologies, Topology{
+				ID: string('a' + port), Workers: 1, Executors: executors(1), Stateful: stateful,
+				Current: []Current{{Placement: Placement{Executor{1, 1}, Slot{"lost", port}}}},
+			})
+		}
+		for i, o := range mustSchedule(t, in).Topologies {
+			if got := perSlot(o); got[want[i]] != 1 {
+				t.Errorf("stateful %t: %s is on %v, want %s", stateful, o.ID, got, want[i])
+			}
+		}
+	}
+}

@@ -27,7 +27,7 @@ var errKey = errors.New("the peer does not know this site's key")
 func greet(rw io.ReadWriter, key []byte, dialed bool) error {
 	mine := make([]byte, 0, helloSize)
 	mine = append(mine, magic...)
-	mine = binary.LittleEndian.AppendUint32(mine, version)
+	mine = binary.LittleEndian.AppendUint32(mine, Version)
 	nonce := make([]byte, nonceSize)
 	_, _ = rand.Read(nonce) // never fails
 	mine = append(mine, nonce...)
@@ -41,8 +41,8 @@ func greet(rw io.ReadWriter, key []byte, dialed bool) error {
 	if string(theirs[:len(magic)]) != magic {
 		return errors.New("greet: not a peer")
 	}
-	if v := binary.LittleEndian.Uint32(theirs[len(magic):]); v != version {
-		return fmt.Errorf("greet: the peer speaks version %d, this is %d", v, version)
+	if v := binary.LittleEndian.Uint32(theirs[len(magic):]); v != Version {
+		return fmt.Errorf("greet: the peer speaks version %d, this is %d", v, Version)
 	}
 	dialer, listener := mine, theirs
 	if !dialed {

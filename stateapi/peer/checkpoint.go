@@ -54,8 +54,8 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 	if err := json.Unmarshal(data, &c); err != nil {
 		return 0, fmt.Errorf("read %s: %w: %w", path, stateapi.ErrCorrupt, err)
 	}
-	if c.Version != version {
-		return 0, fmt.Errorf("%s has layout version %d, this is %d: remove %s, its copies are made again", path, c.Version, version, k.dir)
+	if c.Version != Version {
+		return 0, fmt.Errorf("%s has layout version %d, this is %d: remove %s, its copies are made again", path, c.Version, Version, k.dir)
 	}
 	k.baseFile, k.saved = c.BaseFile, c.From
 	for _, saved := range c.Tasks {
@@ -71,7 +71,7 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 // saveCheckpoint writes the file and cuts the journal to what it still needs.
 func (k *Keeper) saveCheckpoint(ctx context.Context) error {
 	k.mu.Lock()
-	c := checkpoint{Version: version, From: k.journal.End(), BaseFile: k.baseFile}
+	c := checkpoint{Version: Version, From: k.journal.End(), BaseFile: k.baseFile}
 	keep := c.From
 	for _, t := range k.tasks {
 		saved := savedTask{Task: t.def, Fence: t.fence, Shards: map[int]heldShard{}}

@@ -9,11 +9,13 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"math/rand/v2"
 	"net"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -233,4 +235,24 @@ func FuzzReadFrame(f *testing.F) {
 			t.Errorf("parts of %d bytes are not the body", len(body))
 		}
 	})
+}
+
+func TestAPeerOfAnotherVersion(t *testing.T) {
+	t.Parallel()
+	_, addr := listening(t)
+	for _, other := range []uint32{Version - 1, Version + 1} {
+		hello := append(binary.LittleEndian.AppendUint32([]byte(magic), other), make([]byte, nonceSize)...)
+		c := dialed(t, addr)
+		if _, err := c.Write(hello); err != nil {
+			t.Fatal(err)
+		}
+		if got := ended(t, c); len(got) != helloSize {
+			t.Errorf("version %d is sent %q, more than which one this is", other, got)
+		}
+		err := greet(bytes.NewBuffer(hello), siteKey, true)
+		if want := fmt.Sprintf("speaks version %d, this is %d", other, Version); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("who dials version %d is told: %v", other, err)
+		}
+	}
+	works(t, addr)
 }

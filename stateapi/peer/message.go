@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// version is the protocol's; peers of another do not talk.
-const version = 1
+// Version is that of the protocol and of the layout of the images in it; peers of another do not talk.
+const Version = 1
 
 const (
 	maxHead = 1 << 20

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file asks a running Nimbus where keyed states and their copies go.
+
+package nimbus_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// keepsCopies registers a supervisor as one that takes in copies.
+func keepsCopies(t *testing.T, site *nimbustest.Site, id string, peer cluster.StatePeer) {
+	t.Helper()
+	if err := site.State.SetStatePeer(t.Context(), id, peer); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// stateIsOn has the supervisor "a" ask for a topology's state, and waits until Nimbus names just these for it and its copies.
+func stateIsOn(t *testing.T, site *nimbustest.Site, topology string, want ...replica.Peer) {
+	t.Helper()
+	def := stateapi.Definition{Name: stateapi.Name{Topology: topology, Component: "count"}, Tasks: 1, Shards: 32}
+	if err := site.State.ReportCopies(t.Context(), replica.Report{Def: def, From: "a", Wanted: true}); err != nil {
+		t.Fatal(err)
+	}
+	nimbustest.Until(t, fmt.Sprint("the state is on ", want), func() bool {
+		w, err := site.State.StateWord(t.Context(), def.Name)
+		return err == nil && slices.Equal(w.Config.Peers(), want)
+	})
+}
+
+func TestCopiesGoToOtherDomainsOfTheSameVersion(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	for id, peer := range map[string]cluster.StatePeer{
+		"a": {Domain: "left", Version: 2}, "b": {Domain: "left", Version: 2}, "c": {Domain: "right", Version: 2}, "d": {Domain: "right"},
+	} {
+		site.Supervisor(t, id, 6700)
+		keepsCopies(t, site, id, peer)
+	}
+	stateIsOn(t, site, "words", "a", "c")
+	keepsCopies(t, site, "d", cluster.StatePeer{Domain: "right", Version: 2})
+	stateIsOn(t, site, "words", "a", "c", "d")
+	keepsCopies(t, site, "c", cluster.StatePeer{Domain: "right", Version: 3})
+	stateIsOn(t, site, "words", "a", "d")
+}
+
+func TestStatefulWorkersOfALostSupervisorAreSpread(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) { c.Detection = 3 * time.Second }})
+	lost := site.Supervisor(t, "a", 6700, 6701)
+	var ids []string
+	for _, name := range []string{"first", "second"} {
+		stateIsOn(t, site, name, "a")
+		id := nimbustest.Submit(t, site.Client(t), name, nil, stateful(1))
+		nimbustest.Until(t, "it runs", func() bool { return lost.Executors(id) > 0 })
+		ids = append(ids, id)
+	}
+	others := []*nimbustest.Supervisor{site.Supervisor(t, "big", 6700, 6701, 6702, 6703), site.Supervisor(t, "small", 6700)}
+	lost.Stop()
+	for _, other := range others {
+		nimbustest.Until(t, "each supervisor has one", func() bool { return other.Executors(ids[0])+other.Executors(ids[1]) > 0 })
+	}
+}
+
+func TestASubmitWithoutCopiesIsWarnedOf(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	nimbustest.Submit(t, site.Client(t), "safe", nil, stateful(1))
+	id := nimbustest.Submit(t, site.Client(t), "bold", config.Conf{config.GustStateCopies: int64(0)}, stateful(1))
+	nimbustest.Until(t, "one topology is warned of", func() bool {
+		events, err := site.State.Events(t.Context())
+		events = slices.DeleteFunc(events, func(e cluster.Event) bool { return e.Kind != cluster.StateUncopied })
+		return err == nil && len(events) == 1 && events[0].Topology == id
+	})
+}
