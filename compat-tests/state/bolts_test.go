@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -52,7 +53,7 @@ func TestBoltsUnderFaults(t *testing.T) {
 	b.killWorkers()
 	b.restart(server, statetest.Retire)
 	b.acked(numbers)
-	b.judge(b.killWorkers)
+	b.replaysExplain(b.judge(b.killWorkers))
 }
 
 // TestBoltsUnderGust has the state server where users have it, and kills that with all of gust but the workers.
@@ -66,7 +67,7 @@ func TestBoltsUnderGust(t *testing.T) {
 	b.killWorkers()
 	b.killGust()
 	b.acked(numbers)
-	b.judge(b.killWorkers)
+	b.replaysExplain(b.judge(b.killWorkers))
 	b.storm("kill", "keyed", "-w", "0")
 	b.await("the topology to be gone", func() bool { return !strings.Contains(b.storm("list"), "keyed") })
 	// More ackers shift the task ids of all bolts. The next topology of the same name finds the states all the same.
@@ -80,6 +81,14 @@ func startBolts(t *testing.T, more ...string) *bolts {
 	if err != nil {
 		t.Fatal(err)
 	}
+	b := boltsOn(t, cluster)
+	b.submit()
+	return b
+}
+
+// boltsOn starts a cluster, which ends with the test.
+func boltsOn(t *testing.T, cluster harness.Cluster) *bolts {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), boltsLimit)
 	t.Cleanup(cancel)
 	t.Cleanup(func() {
@@ -90,9 +99,7 @@ func startBolts(t *testing.T, more ...string) *bolts {
 	if err := cluster.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
-	b := &bolts{t: t, ctx: ctx, cluster: cluster, conf: cluster.Settings().Conf(), workers: cluster.Workers, out: t.TempDir()}
-	b.submit()
-	return b
+	return &bolts{t: t, ctx: ctx, cluster: cluster, conf: cluster.Settings().Conf(), workers: cluster.Workers, out: t.TempDir()}
 }
 
 func (b *bolts) submit(conf ...string) {
@@ -192,9 +199,40 @@ func (b *bolts) restart(server *bed, how statetest.Restart) {
 	}
 }
 
-// judge has the bolts begin once more, so that they tell what their states have.
-func (b *bolts) judge(begin func()) {
+// kept is what the states have, by key.
+type kept struct {
+	sets    map[string][]int // ascending
+	amounts map[string]int
+}
+
+// replaysExplain sees that each key was counted as often as it was acked at least, and as often as it was emitted at most. What is between was
+// rolled back or never arrived.
+func (b *bolts) replaysExplain(k kept) {
 	b.t.Helper()
+	book := b.book()
+	byKey := func(verb string) map[string]int {
+		counts := map[string]int{}
+		for _, line := range book.Verb("numbers", verb) {
+			n, err := strconv.Atoi(line.Cells[0])
+			if err != nil {
+				b.t.Fatal(err)
+			}
+			counts["key"+strconv.Itoa(n%keys)]++
+		}
+		return counts
+	}
+	emitted := byKey("emitted")
+	for key, acked := range byKey("acked") {
+		if amount := k.amounts[key]; amount < acked || amount > emitted[key] {
+			b.t.Errorf("%s was counted %d times, acked %d and emitted %d times", key, amount, acked, emitted[key])
+		}
+	}
+}
+
+// judge has the bolts begin once more, so that they tell what their states have.
+func (b *bolts) judge(begin func()) kept {
+	b.t.Helper()
+	k := kept{sets: map[string][]int{}, amounts: map[string]int{}}
 	before := map[string]bool{}
 	for _, component := range []string{"ids", "amounts", "recent"} {
 		for _, line := range b.book().Verb(component, "init") {
@@ -228,7 +266,9 @@ func (b *bolts) judge(begin func()) {
 				b.t.Fatalf("%s has %s: seen %t, %v", cells[0], number, seen[number], err)
 			}
 			seen[number] = true
+			k.sets[cells[0]] = append(k.sets[cells[0]], n)
 		}
+		slices.Sort(k.sets[cells[0]])
 	}
 	if len(seen) != numbers {
 		b.t.Errorf("the sets have %d of %d acked numbers", len(seen), numbers)
@@ -240,6 +280,7 @@ func (b *bolts) judge(begin func()) {
 			b.t.Errorf("%s has the amount %s, at least %d were acked: %v", cells[0], cells[1], numbers/keys, err)
 		}
 		sum += amount
+		k.amounts[cells[0]] = amount
 	}
 	recent := has("recent", 1)
 	amount, err := strconv.Atoi(recent[0][0])
@@ -256,4 +297,5 @@ func (b *bolts) judge(begin func()) {
 		b.t.Errorf("%d of %d numbers were in a window", len(windows), numbers)
 	}
 	b.t.Logf("sets of %d; amounts of %d, %d by replays; windows of %d", len(seen), sum, sum-numbers, amount)
+	return k
 }

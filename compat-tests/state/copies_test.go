@@ -26,12 +26,16 @@ type writer struct {
 	truth map[string]string
 }
 
+func (w *writer) dial(machine string, wait time.Duration) (*client.State, error) {
+	return client.Open(w.ctx, client.Config{Socket: filepath.Join(w.memory(machine), "state.sock"), Wait: wait}, stateapi.Definition{
+		Name: stateapi.Name{Topology: "alone", Component: "bolt", Task: 1}, Tasks: 1, Shards: 8, Encoder: "bytes",
+	})
+}
+
 // open opens the state on a machine.
 func (w *writer) open(machine string) {
 	w.t.Helper()
-	s, err := client.Open(w.ctx, client.Config{Socket: filepath.Join(w.memory(machine), "state.sock"), Wait: time.Minute}, stateapi.Definition{
-		Name: stateapi.Name{Topology: "alone", Component: "bolt", Task: 1}, Tasks: 1, Shards: 8, Encoder: "bytes",
-	})
+	s, err := w.dial(machine, time.Minute)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -64,7 +68,7 @@ func (w *writer) check() {
 	for key, want := range w.truth {
 		got, there, err := w.state.Get(nil, []byte(key))
 		if err != nil || !there || string(got) != want {
-			w.t.Fatalf("%s is %q (%t), want %q: %v", key, got, there, want, err)
+			w.t.Fatalf("%s is %.40q (%t), want %.40q: %v", key, got, there, want, err)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/gust-stream/gust/compat-tests/netns"
 	"github.com/gust-stream/gust/compat-tests/site"
 )
 
@@ -29,6 +30,12 @@ func newMachines(t *testing.T, names ...string) *machines {
 // newMachinesWith has more lines in every storm.yaml.
 func newMachinesWith(t *testing.T, more []string, names ...string) *machines {
 	t.Helper()
+	return newMachinesOn(t, nil, more, names...)
+}
+
+// newMachinesOn has each in its namespace of a network, unless that is nil.
+func newMachinesOn(t *testing.T, network *netns.Network, more []string, names ...string) *machines {
+	t.Helper()
 	o := site.Options{
 		Dir: t.TempDir(), Supervisors: map[string]string{}, Slots: 2, MoreOf: map[string][]string{},
 		More: []string{`topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`, "gust.worker.cds.enabled: false"},
@@ -45,6 +52,9 @@ func newMachinesWith(t *testing.T, more []string, names ...string) *machines {
 			}
 		})
 		o.Supervisors[name], o.MoreOf[name] = "localhost", []string{`gust.state.dir: "` + memory + `"`}
+	}
+	if network != nil {
+		o.Supervisors, o.Center, o.Under = network.Hosts, network.Center, network.Under()
 	}
 	s, err := site.New(o)
 	if err != nil {
@@ -137,5 +147,5 @@ func TestBoltsLoseMachines(t *testing.T) {
 	m.acked(numbers / 6)
 	m.lose(m.busy()[0])
 	m.acked(numbers)
-	m.judge(m.killWorkers)
+	m.replaysExplain(m.judge(m.killWorkers))
 }

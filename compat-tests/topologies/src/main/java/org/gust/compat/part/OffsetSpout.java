@@ -25,7 +25,7 @@ import org.apache.storm.utils.Utils;
  *
  * <p>{@code OUT/offsets/COMPONENT} holds, as eight bytes, the smallest number that is not acked: every smaller one is.
  * The ledger has a line {@code open} with the number that this start begins with, then {@code acked} or {@code failed}
- * with a number. What fails is emitted again.
+ * with a number, and where numbers have an end also {@code emitted}. What fails is emitted again.
  */
 public final class OffsetSpout extends BaseRichSpout {
     private static final String PAUSE = "compat.pause.ms";
@@ -68,6 +68,9 @@ public final class OffsetSpout extends BaseRichSpout {
             }
             number = next++;
             open.add(number);
+        }
+        if (end != Long.MAX_VALUE) {
+            ledger.line("emitted", number);
         }
         collector.emit(new Values(number), number);
         if (pauseMillis > 0) {
