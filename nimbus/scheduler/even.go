@@ -105,7 +105,7 @@ func (p *pass) nextReceivers(n int) []slotRef {
 	for k := range out {
 		best := int32(-1)
 		for _, i := range order {
-			if given[i] < p.nodes[i].free && (best < 0 || p.nodes[i].fetches < p.nodes[best].fetches) {
+			if given[i] < p.nodes[i].free && (best < 0 || p.nodes[i].receivesBefore(&p.nodes[best])) {
 				best = i
 			}
 		}
@@ -114,6 +114,14 @@ func (p *pass) nextReceivers(n int) []slotRef {
 		p.nodes[best].fetches++
 	}
 	return out
+}
+
+// receivesBefore orders nodes for nextReceivers; slow ones come last there too.
+func (n *node) receivesBefore(other *node) bool {
+	if n.slow != other.slow {
+		return other.slow
+	}
+	return n.fetches < other.fetches
 }
 
 // freeSlot gives the free slot of a node that has skip free ones before it.
