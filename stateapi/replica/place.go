@@ -69,10 +69,9 @@ func rank(task string, shard int, peers []Peer) []Peer {
 	return ranked
 }
 
-// eligible are the peers outside the owner's domain, where there are enough other domains, else all but the owner; in order.
+// eligible are the peers outside the owner's domain, where there are enough of them, else all but the owner; in order.
 func eligible(domains map[Peer]string, owner Peer, copies int) []Peer {
 	var all, outside []Peer
-	others := map[string]bool{}
 	for _, p := range slices.Sorted(maps.Keys(domains)) {
 		if p == owner {
 			continue
@@ -80,10 +79,9 @@ func eligible(domains map[Peer]string, owner Peer, copies int) []Peer {
 		all = append(all, p)
 		if domains[p] != domains[owner] {
 			outside = append(outside, p)
-			others[domains[p]] = true
 		}
 	}
-	if len(others) >= copies {
+	if len(outside) >= copies {
 		return outside
 	}
 	return all

@@ -78,6 +78,17 @@ func TestPlaceUsesOtherDomains(t *testing.T) {
 	}
 }
 
+// TestPlaceOutlivesTheOwnersDomain has fewer other domains than copies, and most peers beside the owner.
+func TestPlaceOutlivesTheOwnersDomain(t *testing.T) {
+	t.Parallel()
+	live := append(candidates(8, 1), replica.Candidate{Peer: "x", Domain: "small"}, replica.Candidate{Peer: "y", Domain: "small"})
+	for shard, peers := range replica.Place("t", 32, 2, "s0", live, nil) {
+		if !slices.Contains(peers, "x") && !slices.Contains(peers, "y") {
+			t.Errorf("shard %d is on %v, all in the owner's rack", shard, peers)
+		}
+	}
+}
+
 // TestPlaceUsesNewPeers has peers join: they get shards, and then nothing moves any more.
 func TestPlaceUsesNewPeers(t *testing.T) {
 	t.Parallel()
