@@ -39,6 +39,11 @@ const (
 	SupervisorBack EventKind = "supervisor back"
 	// ExecutorsMoved tells that executors of a topology got other slots.
 	ExecutorsMoved EventKind = "moved"
+	// MoveAnnounced tells that a target gets ready for executors, MoveGivenUp that they stay where they are after all.
+	MoveAnnounced EventKind = "move announced"
+	MoveGivenUp   EventKind = "move given up"
+	// MoveByRecovery tells that executors have moved and a keyed state was not handed over: it comes as after a failure.
+	MoveByRecovery EventKind = "move recovers"
 	// ExecutorsWaiting tells that executors of a topology have no slot.
 	ExecutorsWaiting EventKind = "no room"
 	// StateUncopied tells of a topology that was submitted with gust.state.copies 0.

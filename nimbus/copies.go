@@ -74,6 +74,9 @@ func (n *Nimbus) keepStates(ctx context.Context) error {
 // lookAtStates says what follows from what has changed. Without due, only somebody's silence can have changed something.
 func (n *Nimbus) lookAtStates(ctx context.Context, s *states, due bool) error {
 	if !s.loaded {
+		if err := n.withdrawOrphan(ctx); err != nil {
+			return err
+		}
 		words, after, err := n.cluster.StateWords(ctx)
 		if err != nil {
 			return err
@@ -96,12 +99,19 @@ func (n *Nimbus) lookAtStates(ctx context.Context, s *states, due bool) error {
 		return nil
 	}
 	s.live = live
+	if move := n.announced.move.Load(); s.move == nil || s.move == move {
+		s.move = move
+	} else { // one round without any, so that the next move does not find the heirs of the last
+		s.move = nil
+		n.stirStates()
+	}
 	steps := s.decide(reports, n.homeOf)
 	if err := n.cluster.TakeStateSteps(ctx, steps); err != nil {
 		return err
 	}
 	s.taken(steps)
 	n.stateful.Store(new(s.topologies()))
+	s.move.see(s.words)
 	n.tellOfStates(steps)
 	return nil
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Taking executors to other supervisors, off slow machines or because an operator says so. moveplan.go says where to. Their keyed states follow
-// them, see copies.go.
+// them, see handover.go.
 
 package nimbus
 
@@ -111,19 +111,13 @@ func (n *Nimbus) move(ctx context.Context, m plannedMove) error {
 		return errors.New("another move is under way")
 	}
 	defer n.mover.turn.Unlock()
-	n.changing.Lock()
-	defer n.changing.Unlock()
-	t := n.model.byID(m.topology)
-	if t == nil {
-		return unknownID(m.topology)
-	}
-	return n.switchOver(ctx, t, m)
+	return n.handOver(ctx, m)
 }
 
 // switchOver writes the assignment that a move leads to, if the move would still be planned so. The caller holds changing.
 func (n *Nimbus) switchOver(ctx context.Context, t *topologyState, m plannedMove) error {
 	if !m.fits(t, usedPorts(n.model.all())) {
-		return errors.New("the topology or its slots have changed meanwhile")
+		return errChangedMeanwhile
 	}
 	slots := slotMap(t.assignment)
 	for _, id := range m.executors {

@@ -86,6 +86,8 @@ type Nimbus struct {
 	stateWake chan struct{}
 	// stateful has the names of topologies with keyed states, as keepStates saw them last.
 	stateful atomic.Pointer[map[string]bool]
+	// announced is the planned move that is under way.
+	announced announced
 	// suspects goes from the owner to the prober.
 	suspects chan map[string]bool
 	// changing is held while the state of a topology is read, changed and written: calls and the owner both do that.
@@ -222,6 +224,7 @@ func (n *Nimbus) run(ctx context.Context) error {
 	}
 	defer n.closeTransfers()
 	group, ctx := errgroup.WithContext(ctx)
+	context.AfterFunc(ctx, func() { n.announced.stopping.Store(true) })
 	group.Go(func() error { return n.server.Run(ctx) })
 	if n.tls != nil {
 		group.Go(func() error { return n.tls.Run(ctx) })

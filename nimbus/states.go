@@ -26,6 +26,7 @@ type states struct {
 
 	last   map[string]cluster.StatePeer // what each of them registered last; it counts for a while after its entry went
 	copies int                          // of a state that begins without a topology
+	move   *handover                    // that is announced, or nil
 }
 
 // knownState is a state with what was seen when its word was decided upon.
@@ -122,7 +123,7 @@ func (s *states) decide(reports []cluster.CopyReport, home func(*stateapi.Defini
 	var steps []cluster.StateStep
 	byVersion := map[int][]replica.Candidate{}
 	for name, k := range s.words {
-		v := replica.View{Live: s.liveFor(k.Config, byVersion), After: s.after}
+		v := replica.View{Live: s.liveFor(k.Config, byVersion), After: s.after, Heir: s.move.heirOf(&k.Def)}
 		var anew bool
 		if v.Home, v.Copies, anew = home(&k.Def); v.Copies < 0 {
 			v.Copies = k.Copies

@@ -211,11 +211,9 @@ func (c Config) check() error {
 func (c Config) limits(t *localizer.Topology, a *storm.LocalAssignment) slot.Limits {
 	beat := max(c.WorkerTimeout, time.Duration(t.Conf.Int(config.TopologyWorkerTimeoutSecs, 0))*time.Second)
 	twin := c.Conf.Bool(config.GustWorkerTwinEnabled, false) || t.Conf.Bool(config.GustWorkerTwinEnabled, false)
-	if twin {
-		program, err := c.program(t, a)
-		twin = program == "" && err == nil
-	}
-	return slot.Limits{FirstHeartbeat: max(c.StartTimeout, beat), Heartbeat: beat, Twin: twin}
+	program, err := c.program(t, a)
+	java := program == "" && err == nil
+	return slot.Limits{FirstHeartbeat: max(c.StartTimeout, beat), Heartbeat: beat, Twin: twin && java, Java: java}
 }
 
 // hostname is storm.local.hostname, or else the machine's full name as its resolver knows it.

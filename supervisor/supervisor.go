@@ -47,6 +47,7 @@ type ClusterState interface {
 	SetStateReport(ctx context.Context, supervisorID string, report cluster.StateReport) error
 	StateReports(ctx context.Context) (map[string]cluster.StateReport, error)
 	StateControl
+	MoveControl
 }
 
 // StateControl is what supervisors and Nimbus tell each other about copies of keyed states; see package cluster.
@@ -197,6 +198,7 @@ func (s *Supervisor) serve(ctx context.Context) error {
 	group.Go(func() error { return s.tellBeats(ctx) })
 	group.Go(func() error { return s.pollAssignments(ctx) })
 	group.Go(func() error { return s.followProfiles(ctx) })
+	group.Go(func() error { return s.expectMoves(ctx) })
 	group.Go(func() error {
 		s.endStrays(ctx, strays)
 		s.mu.Lock()

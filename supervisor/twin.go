@@ -6,6 +6,7 @@ package supervisor
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -20,6 +21,7 @@ import (
 type twin struct {
 	process *container.Twin // nil until it was started
 	dropped bool            // it is to be ended as soon as it was started
+	warm    atomic.Bool     // it has loaded what a worker needs
 }
 
 // prepareTwin starts a twin and follows it until it has ended or is used. Its id is not approved before that.
@@ -54,6 +56,7 @@ func (p *port) prepareTwin(order slot.Prepare) {
 			case container.Up:
 				p.post(func() slot.Event { return slot.Prepared{Seq: seq} })
 			case container.Warm:
+				t.warm.Store(true)
 				p.log.Info("twin stands by", zap.String("worker_id", process.ID()), zap.Duration("took", time.Since(start)))
 			}
 		})

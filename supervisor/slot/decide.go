@@ -5,6 +5,7 @@ package slot
 // This file holds the transitions: for each state, what follows from what the machine knows.
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -176,8 +177,9 @@ func (m *Machine) hold(a *storm.LocalAssignment) *holding {
 
 // releaseUnused gives back the files of topologies that are neither served nor wanted here any more.
 func (m *Machine) releaseUnused() {
+	next := cmp.Or(m.want, m.expected)
 	for _, id := range slices.Sorted(maps.Keys(m.held)) {
-		if (m.want == nil || m.want.TopologyID != id) && (m.cur == nil || m.cur.TopologyID != id) {
+		if (next == nil || next.TopologyID != id) && (m.cur == nil || m.cur.TopologyID != id) {
 			delete(m.held, id)
 			m.do(Release{TopologyID: id})
 		}

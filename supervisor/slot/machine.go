@@ -5,6 +5,7 @@ package slot
 // This file is the machine's memory, and how each event changes what it knows; decide.go says what follows from that.
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -21,7 +22,9 @@ type Machine struct {
 	state State
 	// want is what Nimbus assigned last, cur is what the worker was launched for and what is saved.
 	want, cur *storm.LocalAssignment
-	// held are the topologies whose files this slot has a reference on: those of want and cur.
+	// expected is what Nimbus has announced for a port without an assignment, see expect.go.
+	expected *storm.LocalAssignment
+	// held are the topologies whose files this slot has a reference on: those of want, cur and expected.
 	held   map[string]*holding
 	worker *worker
 
@@ -103,6 +106,7 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.now = max(m.now, now)
 	m.out = nil
 	m.learn(ev)
+	m.tendExpected()
 	m.dropTwin() // before its files are touched
 	for m.decide() {
 	}
@@ -121,6 +125,9 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 	}
 	switch m.state {
 	case Empty:
+		if at, ok := m.twinDeadline(); ok {
+			consider(at)
+		}
 	case WaitingForBlobLocalization:
 		if h := m.held[m.want.TopologyID]; h.stale {
 			consider(h.giveUp)
@@ -143,8 +150,8 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 	case WaitingForBlobUpdate:
 		consider(m.held[m.cur.TopologyID].giveUp)
 	}
-	if m.want != nil {
-		if h := m.held[m.want.TopologyID]; !h.ready && h.attempt == 0 {
+	if next := cmp.Or(m.want, m.expected); next != nil {
+		if h := m.held[next.TopologyID]; !h.ready && h.attempt == 0 {
 			consider(h.retryAt)
 		}
 	}
@@ -156,6 +163,8 @@ func (m *Machine) learn(ev Event) {
 	switch ev := ev.(type) {
 	case Assigned:
 		m.assigned(ev.Assignment)
+	case Expected:
+		m.expect(ev.Assignment)
 	case Adopted:
 		m.adopted(ev)
 	case Localized:

@@ -58,6 +58,8 @@ func (s State) String() string {
 // Limits are the ages at which a worker of one topology counts as hung, and whether it has a twin. They come from the supervisor's and the
 // topology's conf together, so they are known once the topology's conf is on the disk.
 type Limits struct {
+	// Java says that the worker is a JVM, so that one that is expected gets a twin whatever Twin says.
+	Java bool
 	// FirstHeartbeat is the longest time from launch to the first heartbeat.
 	FirstHeartbeat time.Duration
 	// Heartbeat is the longest time between two heartbeats.

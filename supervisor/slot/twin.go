@@ -5,6 +5,7 @@ package slot
 // This file decides when a twin stands by for the worker, and when it becomes one.
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/gust-stream/gust/thrift/storm"
@@ -16,6 +17,7 @@ type twin struct {
 	assignment *storm.LocalAssignment
 	since      time.Duration // of the Prepare
 	up         bool
+	first      bool // it is for an expected worker
 }
 
 // scheduleTwin sets the time of the twin of a worker that has just begun to run. One whose forerunners died at their start
@@ -42,20 +44,24 @@ func (m *Machine) tendTwin() {
 	}
 	if m.twin == nil && m.twinDue() && m.now >= m.twinAt {
 		m.count++
-		m.twin = &twin{seq: m.count, assignment: m.cur, since: m.now}
-		m.do(Prepare{Seq: m.count, Assignment: m.cur})
+		m.twin = &twin{seq: m.count, assignment: cmp.Or(m.cur, m.expected), since: m.now, first: m.cur == nil}
+		m.do(Prepare{Seq: m.count, Assignment: m.twin.assignment})
 	}
 }
 
 // twinFits says whether a worker launched next would be what the twin was prepared for, on the same files.
 func (m *Machine) twinFits() bool {
-	if m.state != Running && m.state != KillAndRelaunch {
+	first := m.twin.first && (m.state == Empty || m.state == WaitingForBlobLocalization)
+	if !first && m.state != Running && m.state != KillAndRelaunch {
 		return false
 	}
-	return Equivalent(m.want, m.twin.assignment) && !m.held[m.twin.assignment.TopologyID].stale
+	return Equivalent(cmp.Or(m.want, m.expected), m.twin.assignment) && !m.held[m.twin.assignment.TopologyID].stale
 }
 
 func (m *Machine) twinDue() bool {
+	if m.expectedHere() {
+		return m.held[m.expected.TopologyID].limits.Java && m.twinFaults == 0
+	}
 	return m.state == Running && m.held[m.cur.TopologyID].limits.Twin
 }
 

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nimbus_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/move"
+)
+
+func TestMoveWaitsForItsTarget(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	source := site.Supervisor(t, "source", 6700)
+	id := nimbustest.Submit(t, site.Client(t), "wc", config.Conf{config.TopologyWorkers: int64(1)}, nimbustest.WordCount(1, 1, 1))
+	nimbustest.Until(t, "the topology runs", func() bool { return source.Executors(id) > 0 })
+	target := site.Supervisor(t, "target", 6701)
+	target.Stop()
+	target.MaxFrame = 1 << 20 // as one of gust's
+	target.Restart(t)
+	answer := func(refusal string) func(cluster.Announcement) {
+		return func(a cluster.Announcement) {
+			if err := site.State.AnswerMove(t.Context(), cluster.MoveAnswer{ID: a.ID, Refusal: refusal}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	restart := func(cluster.Announcement) {
+		site.CrashNimbus()
+		site.StartNimbus(t, nil)
+	}
+	restart(cluster.Announcement{}) // so that it has read the target's newest entry
+	for _, c := range []struct {
+		then func(cluster.Announcement)
+		kind cluster.EventKind
+		why  string
+	}{
+		{answer("no files"), cluster.MoveGivenUp, "no files"},
+		{restart, cluster.MoveGivenUp, "the nimbus that announced it"},
+		{answer(""), cluster.ExecutorsMoved, "operator"},
+	} {
+		client, ended := site.Client(t), make(chan error, 1)
+		go func() {
+			_, err := move.Ask(t.Context(), client, move.Request{Topology: "wc", Component: "count", To: "target"})
+			ended <- err
+		}()
+		var a cluster.Announcement
+		announced := func() bool {
+			var err error
+			if a, err = site.State.Announcement(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			return a.ID != ""
+		}
+		nimbustest.Until(t, "the move is announced", announced)
+		if a.Worker == nil || len(a.Worker.Executors) != source.Executors(id) || a.Worker.Resources == nil || target.Executors(id) > 0 {
+			t.Fatalf("announced %+v, the target has %d executors", a, target.Executors(id))
+		}
+		c.then(a)
+		if err := <-ended; (err == nil) != (c.kind == cluster.ExecutorsMoved) {
+			t.Fatalf("%s: %v", c.why, err)
+		}
+		nimbustest.Until(t, "an event says "+c.why, func() bool {
+			events, err := site.State.Events(t.Context())
+			return err == nil && !announced() && slices.ContainsFunc(events, func(e cluster.Event) bool { return e.Kind == c.kind && strings.Contains(e.Why, c.why) })
+		})
+	}
+	nimbustest.Until(t, "the target has the work", func() bool { return target.Executors(id) > 0 })
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package supervisor
+
+// This file gets a port ready for a worker that Nimbus has announced, and tells Nimbus when it is.
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/supervisor/slot"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	// expectLook is the pause between two looks whether the port is ready.
+	expectLook = 50 * time.Millisecond
+	// filesWithin is when a move is refused whose files have not come, warmWithin when its twin is no longer waited for.
+	filesWithin = 5 * time.Minute
+	warmWithin  = 30 * time.Second
+	// expectLinger is how long a port stays ready after the announcement: the assignment comes another way, and may come later.
+	expectLinger = 5 * time.Second
+)
+
+// MoveControl is what Nimbus and the target of a move tell each other; see package cluster.
+type MoveControl interface {
+	WatchAnnouncement(ctx context.Context, changed func(cluster.Announcement)) error
+	AnswerMove(ctx context.Context, answer cluster.MoveAnswer) error
+}
+
+// expectation is an announced worker.
+type expectation struct {
+	id      string
+	since   time.Time
+	port    *port // nil: it is refused
+	refusal error
+}
+
+// expectMoves gets ready for the moves that lead here, until ctx ends.
+func (s *Supervisor) expectMoves(ctx context.Context) error {
+	news := make(chan cluster.Announcement)
+	go func() { // the loop below reads until this has ended
+		defer close(news)
+		_ = s.state.WatchAnnouncement(ctx, func(a cluster.Announcement) { news <- a }) // it ends with ctx or with the cluster state
+	}()
+	var e expectation
+	var look, over <-chan time.Time
+	for {
+		select {
+		case a, ok := <-news:
+			switch {
+			case !ok:
+				return nil
+			case a.Worker == nil || a.Move.To.Supervisor != s.id:
+				look, over = nil, time.After(expectLinger)
+			case a.ID != e.id:
+				e.end()
+				e, look, over = s.expect(a), time.After(0), nil
+			}
+		case <-over:
+			e.end()
+			e = expectation{}
+		case <-look:
+			if !s.answerMove(ctx, e) {
+				look = time.After(expectLook)
+			}
+		}
+	}
+}
+
+// expect tells a port of its next worker.
+func (s *Supervisor) expect(a cluster.Announcement) expectation {
+	e, number := expectation{id: a.ID, since: time.Now()}, int(a.Move.To.Port)
+	if e.refusal = checkAssignment(a.Worker.TopologyID, &storm.Assignment{Owner: a.Worker.Owner}); e.refusal != nil {
+		return e
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.cfg.Enabled && slices.Contains(s.cfg.Ports, number) && !slices.Contains(a.Worker.Executors, nil) {
+		e.port = s.port(number)
+	}
+	if e.port == nil {
+		e.refusal = fmt.Errorf("the target runs no such worker on port %d", number)
+		return e
+	}
+	e.port.log.Info("a worker is announced", zap.String("topology_id", a.Topology))
+	e.port.post(func() slot.Event { return slot.Expected{Assignment: a.Worker} })
+	return e
+}
+
+func (e expectation) end() {
+	if e.port != nil {
+		e.port.post(func() slot.Event { return slot.Expected{} })
+	}
+}
+
+// answerMove tells Nimbus that the port is ready or will not be, and says whether it did.
+func (s *Supervisor) answerMove(ctx context.Context, e expectation) bool {
+	ctx, cancel := context.WithTimeout(ctx, tellTime)
+	defer cancel()
+	answer := cluster.MoveAnswer{ID: e.id}
+	if e.port == nil {
+		answer.Refusal = e.refusal.Error()
+		return s.state.AnswerMove(ctx, answer) == nil
+	}
+	switch r, age := e.port.readiness(ctx), time.Since(e.since); {
+	case r == slot.Unready && age < filesWithin, r == slot.Twinning && age < warmWithin:
+		return false
+	case r == slot.Unready:
+		answer.Refusal = fmt.Sprintf("the topology's files have not come to the target within %v", filesWithin)
+	}
+	return s.state.AnswerMove(ctx, answer) == nil
+}
+
+// readiness asks the port's goroutine; a twin that has warmed up makes the port Ready.
+func (p *port) readiness(ctx context.Context) slot.Readiness {
+	answer := make(chan slot.Readiness, 1)
+	p.post(func() slot.Event {
+		r := p.machine.Readiness()
+		if t := p.twins[p.machine.Twin()]; t != nil && t.warm.Load() {
+			r = slot.Ready
+		}
+		answer <- r
+		return nil
+	})
+	select {
+	case r := <-answer:
+		return r
+	case <-ctx.Done():
+		return slot.Unready
+	}
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package slot
+
+// This file gets an empty slot ready for a worker that is announced to move here: its files, and a twin.
+
+import "github.com/gust-stream/gust/thrift/storm"
+
+// Expected tells what Nimbus is about to assign to this port; nil: nothing any more. A port that has an assignment ignores it.
+type Expected struct{ Assignment *storm.LocalAssignment }
+
+func (Expected) event() {}
+
+// Readiness is how far a slot has come with what it expects.
+type Readiness int
+
+// The degrees of readiness.
+const (
+	// Unready: the files are not here, or the worker before has not ended.
+	Unready Readiness = iota
+	// Twinning: the files are here and a twin was ordered; Twin says when it is up.
+	Twinning
+	// Ready: nothing more is done before the assignment comes.
+	Ready
+)
+
+// Readiness says how far the slot has come since Expected.
+func (m *Machine) Readiness() Readiness {
+	switch {
+	case m.expected == nil:
+		return Ready
+	case !m.expectedHere():
+		return Unready
+	case m.twin != nil:
+		return Twinning
+	}
+	return Ready
+}
+
+func (m *Machine) expect(a *storm.LocalAssignment) {
+	if m.want == nil {
+		m.expected, m.twinFaults, m.twinAt = a, 0, 0
+	}
+}
+
+// tendExpected orders the files of what is expected. An assignment ends the expectation, and so do newer files, whose exchange it would hold up.
+func (m *Machine) tendExpected() {
+	if m.expected != nil && (m.want != nil || m.hold(m.expected).stale) {
+		m.expected = nil
+	}
+}
+
+// expectedHere says whether the slot is empty and has the files of what it expects.
+func (m *Machine) expectedHere() bool {
+	return m.expected != nil && m.state == Empty && m.held[m.expected.TopologyID].ready
+}

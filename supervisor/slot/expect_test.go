@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package slot
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+func TestExpected(t *testing.T) {
+	t.Parallel()
+	a, other := &storm.LocalAssignment{TopologyID: "a"}, &storm.LocalAssignment{TopologyID: "b"}
+	files := Localized{Attempt: 1, Limits: Limits{Java: true, FirstHeartbeat: time.Minute}}
+	for name, c := range map[string]struct {
+		events    []Event
+		actions   string
+		readiness Readiness
+	}{
+		"no files yet":       {nil, "", Unready},
+		"go worker":          {[]Event{Localized{Attempt: 1}}, "", Ready},
+		"java worker":        {[]Event{files, Assigned{}}, "Prepare", Twinning},
+		"twin is the worker": {[]Event{files, Prepared{Seq: 2}, Assigned{Assignment: a}, Expected{}}, "Prepare Save Launch(2)", Ready},
+		"given up":           {[]Event{files, Expected{}}, "Prepare Discard Release", Ready},
+		"another comes":      {[]Event{files, Assigned{Assignment: other}}, "Prepare Discard Localize Release", Ready},
+		"newer files":        {[]Event{files, BlobsChanged{TopologyID: "a"}}, "Prepare Discard Release", Ready},
+		"twin dies":          {[]Event{files, TwinEnded{Seq: 2}, Assigned{Assignment: a}}, "Prepare Discard Save Launch(0)", Ready},
+	} {
+		m := New(DefaultConfig())
+		m.Step(0, Expected{Assignment: a})
+		var got []string
+		for _, ev := range c.events {
+			for _, action := range m.Step(0, ev) {
+				switch action := action.(type) {
+				case Note:
+				case Launch:
+					got = append(got, fmt.Sprintf("Launch(%d)", action.Twin))
+				default:
+					got = append(got, strings.TrimPrefix(fmt.Sprintf("%T", action), "slot."))
+				}
+			}
+		}
+		if strings.Join(got, " ") != c.actions || m.Readiness() != c.readiness {
+			t.Errorf("%s: %v, readiness %d", name, got, m.Readiness())
+		}
+	}
+}
