@@ -266,7 +266,9 @@ func (in *incomingShard) images(piece []byte) error {
 		}
 		piece = piece[8+n:]
 	}
-	in.rest = slices.Clone(piece)
+	if len(piece) != len(in.rest) { // else it is all there; a long image would be copied once for each of its pieces
+		in.rest = slices.Clone(piece)
+	}
 	return nil
 }
 
