@@ -7,6 +7,7 @@ package state
 import (
 	"encoding/json"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -125,11 +126,16 @@ func TestCopiesOutliveEverybody(t *testing.T) {
 		}
 	}
 	w.check()
+	const fetched = "state has come from its copies"
+	if log, err := os.ReadFile(w.site.Daemon("one").Log); err != nil || strings.Contains(string(log), fetched) {
+		t.Errorf("the loss of a process had something fetched: %v\n%s", err, log)
+	}
 	for i, next := range []string{"two", "three"} {
 		w.whole()
 		w.commit()
 		w.lose(names[i])
 		w.open(next)
+		w.await("the fetch to be logged", func() bool { return strings.Contains(w.site.Daemon(next).Output(), fetched) })
 		w.check()
 		w.commit()
 	}

@@ -183,6 +183,21 @@ func TestTheFirstCommitIsKnownElsewhere(t *testing.T) {
 	b.check()
 }
 
+func TestTheFetchBeginsWithTheDecision(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 1, 2)
+	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
+	b.open(s.machines["m0"])
+	b.commit(1, values(1, 10))
+	s.whole(b.def)
+	s.lose("m0")
+	s.move(b.def, "m1")
+	s.until("the state is there though nobody has opened it", func() bool {
+		there := s.machines["m1"].store.Namespaces()
+		return len(there) == 1 && there[0].Entries == 10
+	})
+}
+
 func TestAnOldOwnerIsFenced(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 3)

@@ -4,9 +4,13 @@ package peer
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"go.uber.org/zap"
 	"pgregory.net/rapid"
 )
 
@@ -30,6 +34,20 @@ func TestPiecesEndWithImages(t *testing.T) {
 		})
 		if err != nil || size != int64(len(all)) || !bytes.Equal(joined, all) {
 			t.Fatalf("%d of %d bytes, %v", size, len(all), err)
+		}
+	})
+}
+
+func TestCopiesKeepToTheirBandwidth(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		p := pieces{ctx: t.Context(), peers: New(Config{CopyBytes: 1 << 20}, zap.NewNop()), send: func([]byte) error { return nil }}
+		began := time.Now()
+		if err := errors.Join(p.image(make([]byte, 4<<20)), p.flush()); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(began).Round(time.Second); took != 4*time.Second {
+			t.Errorf("4 MB at 1 MB a second took %v of a fake clock", took)
 		}
 	})
 }
