@@ -75,10 +75,13 @@ keys:
   - key: gust.state.memory.max.mb
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Memory in MB that all keyed states of a machine may take together; unset means as much as the tmpfs has.
+  - key: gust.state.compress.min.bytes
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Length from which a supervisor deflates the values of keyed states, where that saves an eighth or more; unset means never.
   - key: gust.state.retain.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 604800
-    doc: Seconds after which a keyed state that no task has opened is removed.
+    doc: Seconds after which a keyed state that no task has had open is removed.
   - key: gust.state.shards
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 32

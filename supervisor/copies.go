@@ -76,6 +76,7 @@ func (k *states) newCopies(node string, key []byte, m *server.Machine) *copies {
 		dir: dir, keeper: peer.NewKeeper(dir, k.log), control: newControl(k.cluster, node), key: key, domain: k.copies.Domain,
 		listen: net.JoinHostPort(k.bind, strconv.Itoa(k.copies.Port)), host: k.host, merge: filepath.Join(m.Memory(), mergeFolder), log: k.log,
 	}
+	c.keeper.Table = k.cfg.Table
 	c.Peers = peer.New(peer.Config{
 		Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: k.copies.CopyBytes,
 	}, k.log)

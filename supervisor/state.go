@@ -28,6 +28,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/stateapi/shard"
+	"github.com/gust-stream/gust/stateapi/table"
 	"github.com/gust-stream/gust/supervisor/localizer"
 )
 
@@ -55,6 +56,7 @@ func stateConfig(conf config.Conf, layout localstate.Layout) server.MachineConfi
 		Dir: dir, Memory: cmp.Or(conf.String(config.GustStateDir, ""), server.MemoryFolder(dir)),
 		MemoryMax: uint64(max(conf.Int(config.GustStateMemoryMaxMb, 0), 0)) << 20,
 		Retain:    time.Duration(conf.Int(config.GustStateRetainSecs, 0)) * time.Second,
+		Table:     table.Options{Compress: int(conf.Int(config.GustStateCompressMinBytes, 0))},
 		Shared:    conf.Bool(config.SupervisorRunWorkerAsUser, false),
 	}
 }

@@ -34,6 +34,7 @@ func TestStateIsKeptAsTheConfSays(t *testing.T) {
 	}
 	conf[config.GustStateDir], conf[config.GustStateMemoryMaxMb], conf[config.GustStateRetainSecs] = "/mem", int64(5), int64(60)
 	want = server.MachineConfig{Dir: "/var/storm/state", Memory: "/mem", MemoryMax: 5 << 20, Retain: time.Minute}
+	conf[config.GustStateCompressMinBytes], want.Table.Compress = int64(500), 500
 	if diff := cmp.Diff(want, stateConfig(conf, layout)); diff != "" {
 		t.Fatal(diff)
 	}

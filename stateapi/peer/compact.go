@@ -174,7 +174,7 @@ func (k *Keeper) mergeFiles(ctx context.Context, w merging, arenaDir string) (na
 		return "", 0, err
 	}
 	defer func() { err = errors.Join(err, a.Retire(), a.Close()) }()
-	t, err := table.New(a, 1, int(w.task.Shards), nil)
+	t, err := table.New(a, 1, int(w.task.Shards), &k.Table)
 	if err != nil {
 		return "", 0, err
 	}

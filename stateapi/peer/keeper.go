@@ -22,11 +22,15 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/journal"
 	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/table"
 )
 
 // Keeper has copies of other machines' shards, on the disk only. Every change is a record of its journal before it is answered for; a
 // start plays the journal over the newest checkpoint.
 type Keeper struct {
+	// Table is how changes are merged into images, which a successor uses as they are. It is set before Run.
+	Table table.Options
+
 	dir   string
 	log   *zap.Logger
 	dirty chan struct{} // holds a mark when Run has something to tidy up

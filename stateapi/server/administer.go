@@ -51,15 +51,21 @@ func (c *client) administer(f *wire.Frame, fields *wire.Fields) error {
 	return nil
 }
 
-func (c *client) list() {
+// connected are the sessions that clients hold.
+func (s *Server) connected() map[uint64]struct{} {
 	open := map[uint64]struct{}{}
-	for _, other := range c.server.all() {
-		other.mu.Lock()
-		for session := range other.sessions {
+	for _, c := range s.all() {
+		c.mu.Lock()
+		for session := range c.sessions {
 			open[session] = struct{}{}
 		}
-		other.mu.Unlock()
+		c.mu.Unlock()
 	}
+	return open
+}
+
+func (c *client) list() {
+	open := c.server.connected()
 	all := c.server.store.Namespaces()
 	c.out.U32(uint32(len(all)))
 	for i := range all {

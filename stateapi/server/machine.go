@@ -26,6 +26,7 @@ import (
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
+	"github.com/gust-stream/gust/stateapi/table"
 )
 
 const (
@@ -46,6 +47,7 @@ type MachineConfig struct {
 	Socket    string        // "" is SocketName in Memory
 	MemoryMax uint64        // bytes that all states together may take in Memory; 0: as many as there are
 	Retain    time.Duration // a state that nobody opened for so long goes; 0: never
+	Table     table.Options // of every state
 	NewArena  bool          // do not go on with the arena of an earlier process
 	Shared    bool          // users other than this process's have states of their own
 	// FreeOnStop gives the memory back at the end of Run; the next one reads the disk. Otherwise the next one finds all in place.
@@ -101,11 +103,13 @@ func NewMachine(cfg MachineConfig, log *zap.Logger) (*Machine, error) {
 	if cfg.Dir == "" {
 		return nil, errors.New("no folder for states is named")
 	}
-	store := shard.New(shard.Config{Dir: cfg.Dir, ArenaDir: cfg.Memory, NewArena: cfg.NewArena, Retain: cfg.Retain, MemoryMax: cfg.MemoryMax}, log)
-	return &Machine{
-		cfg: cfg, log: log, store: store, ready: make(chan struct{}),
-		server: New(Config{Socket: cfg.Socket, Shared: cfg.Shared, Files: cfg.Files, Opened: cfg.Opened}, store, log),
-	}, nil
+	m := &Machine{cfg: cfg, log: log, ready: make(chan struct{})}
+	m.store = shard.New(shard.Config{
+		Dir: cfg.Dir, ArenaDir: cfg.Memory, NewArena: cfg.NewArena, Retain: cfg.Retain, MemoryMax: cfg.MemoryMax, Table: cfg.Table,
+		Connected: func() map[uint64]struct{} { return m.server.connected() },
+	}, log)
+	m.server = New(Config{Socket: cfg.Socket, Shared: cfg.Shared, Files: cfg.Files, Opened: cfg.Opened}, m.store, log)
+	return m, nil
 }
 
 // MemoryFolder is the folder on tmpfs that belongs to a folder on the disk where nothing else is said.

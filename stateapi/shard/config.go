@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/table"
 )
 
 // Defaults of a Config.
@@ -24,9 +25,12 @@ type Config struct {
 	NewArena bool   // build a new arena even if the old one could be adopted
 
 	MemoryMax uint64 // bytes that the arena may take; 0: what there is
+	Table     table.Options
 
 	SnapshotBytes int64         // bytes of journal after which a snapshot is taken; 0: DefaultSnapshotBytes
-	Retain        time.Duration // a namespace that nobody opened for so long is removed; 0: never
+	Retain        time.Duration // a namespace that nobody used for so long is removed; 0: never
+	// Connected gives the sessions that clients hold. They use their namespaces, also by reading in place, of which the store sees nothing. nil: none.
+	Connected func() map[uint64]struct{}
 }
 
 // Opened is what opening a namespace answers.

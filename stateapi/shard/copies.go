@@ -121,7 +121,7 @@ func (s *Store) ExportShard(ctx context.Context, name stateapi.Name, shard int, 
 
 // pickShard yields images of those entries of an image that belong to a shard.
 func (s *Store) pickShard(from []byte, shard, shards int, yield func(image []byte) error) error {
-	t, err := table.New(s.arena, newID(), shards, nil)
+	t, err := table.New(s.arena, newID(), shards, &s.config.Table)
 	if err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ type Finish struct {
 // BeginAdoption begins to take in a namespace. Nobody sees it before Finish.
 func (s *Store) BeginAdoption(def stateapi.Definition) (*Adopting, error) {
 	id := newID()
-	t, err := table.New(s.arena, id, int(def.Shards), nil)
+	t, err := table.New(s.arena, id, int(def.Shards), &s.config.Table)
 	if err != nil {
 		return nil, err
 	}

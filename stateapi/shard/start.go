@@ -63,7 +63,7 @@ func (s *Store) tidy(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
-			s.expire(ctx)
+			s.expire(ctx, time.Now())
 		case <-s.full:
 			if err := s.Snapshot(ctx); err != nil && ctx.Err() == nil {
 				s.log.Error("no snapshot was taken, the journal grows", zap.Error(err))
@@ -73,12 +73,24 @@ func (s *Store) tidy(ctx context.Context) error {
 }
 
 // expire removes namespaces that nobody used for too long.
-func (s *Store) expire(ctx context.Context) {
+func (s *Store) expire(ctx context.Context, now time.Time) {
 	if s.config.Retain <= 0 {
 		return
 	}
+	if s.config.Connected != nil {
+		for session := range s.config.Connected() {
+			s.mu.Lock()
+			n := s.sessions[session]
+			s.mu.Unlock()
+			if n != nil {
+				n.mu.Lock()
+				n.saved.Used = now
+				n.mu.Unlock()
+			}
+		}
+	}
 	for _, i := range s.Namespaces() {
-		if time.Since(i.Opened) < s.config.Retain || time.Since(s.began) < s.config.Retain {
+		if now.Sub(i.Opened) < s.config.Retain || now.Sub(s.began) < s.config.Retain {
 			continue
 		}
 		if err := s.Remove(ctx, i.Name); err != nil {
@@ -289,7 +301,7 @@ func (s *Store) openArena() (map[uint64]*table.Table, error) {
 func (s *Store) adopt(a *arena.Arena) (map[uint64]*table.Table, error) {
 	tables := map[uint64]*table.Table{}
 	for offset, id := range a.Descriptors() {
-		t, err := table.Open(a, offset, nil)
+		t, err := table.Open(a, offset, &s.config.Table)
 		if err != nil {
 			s.log.Warn("a state in memory is damaged, it is read from the disk", zap.Uint64("namespace", id), zap.Error(err))
 			a.Drop(offset)
@@ -305,7 +317,7 @@ func (s *Store) adopt(a *arena.Arena) (map[uint64]*table.Table, error) {
 
 // build makes a table of what a snapshot has. Nobody finds it yet.
 func (s *Store) build(ctx context.Context, of *saved) (*table.Table, error) {
-	t, err := table.NewHidden(s.arena, of.ID, int(of.Def.Shards), nil)
+	t, err := table.NewHidden(s.arena, of.ID, int(of.Def.Shards), &s.config.Table)
 	if err != nil {
 		return nil, err
 	}

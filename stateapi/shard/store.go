@@ -171,7 +171,7 @@ func (s *Store) namespaceOf(d stateapi.Definition) (*namespace, error) {
 		return n, nil
 	}
 	n := newNamespace(saved{ID: newID(), Def: d, Used: time.Now()})
-	t, err := table.New(s.arena, n.id, int(d.Shards), nil)
+	t, err := table.New(s.arena, n.id, int(d.Shards), &s.config.Table)
 	if err != nil {
 		return nil, fmt.Errorf("begin a state: %w", err)
 	}
