@@ -6,6 +6,7 @@ package sim
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -27,9 +28,11 @@ const (
 type client struct {
 	at      int // the machine, -1: nowhere
 	phase   phase
-	truth   keys // every value that was answered for
-	batch   keys // of the txid under way
-	extra   keys // of a plain write under way, nil: none. It may come between a prepare and its commit.
+	truth   keys   // every value that was answered for
+	batch   keys   // of the txid under way
+	extra   keys   // of a plain write under way, nil: none. It may come between a prepare and its commit.
+	doubts  []keys // what else the state may be: until an owner answers for something, the next may judge an unanswered write otherwise
+	torn    bool   // a successor has passed over a copy since the last answer: the next may find an unanswered write in some shards only
 	value   int
 	txid    int64
 	prepare replica.Record
@@ -88,8 +91,9 @@ func (c *client) step(w *world) {
 	}
 }
 
-// answered takes the answer to what the bolt had asked for.
-func (c *client) answered(r replica.Record) {
+// answered takes the answer to what the bolt had asked for. succeeded: Nimbus has named another owner already.
+func (c *client) answered(r replica.Record, succeeded bool) {
+	c.doubts, c.torn = nil, c.torn && succeeded
 	switch {
 	case r.Kind == replica.Write && c.extra != nil:
 		maps.Copy(c.truth, c.extra)
@@ -117,23 +121,38 @@ func (c *client) open(w *world) {
 		maps.Copy(have, n.own.keys[i])
 	}
 	first := n.server.core.Position(0)
-	c.at = n.id
 	// One thing was under way at most.
 	under := c.extra
 	committed := c.phase == committing && first.CommittedTx == c.txid
 	if committed {
+		if len(n.server.core.Waiting()) > 0 {
+			return // a commit is answered again only when the copies have it
+		}
 		under = c.batch
 	}
+	c.at = n.id
 	with := maps.Clone(c.truth)
 	maps.Copy(with, under)
-	switch {
-	case maps.Equal(have, with):
-		c.truth = with
-	case committed || !maps.Equal(have, c.truth):
+	if committed {
+		c.doubts = []keys{with}
+	} else {
+		c.doubts = append(c.doubts, c.truth, with)
+	}
+	if !c.possible(have) {
 		w.fail("the state is %v, answered for was %v, under way %v in phase %d", have, c.truth, under, c.phase)
 	}
-	c.extra = nil
+	c.truth, c.extra = have, nil
 	c.resume(w, n, first.Pending, committed)
+}
+
+// possible says whether a state is among the doubts, or made of them where a write may be torn.
+func (c *client) possible(have keys) bool {
+	for key := range keyCount {
+		if !slices.ContainsFunc(c.doubts, func(k keys) bool { return k[key] == have[key] }) {
+			return false
+		}
+	}
+	return c.torn || slices.ContainsFunc(c.doubts, func(k keys) bool { return maps.Equal(k, have) })
 }
 
 // resume goes on as Storm does: a commit is repeated until it succeeds, anything else begins with a rollback.

@@ -8,13 +8,13 @@ import "github.com/gust-stream/gust/stateapi/replica"
 
 type nimbus struct {
 	word        replica.Config
-	wanted      int // copies
+	wanted      replica.Redundancy
 	down        bool
 	successions int
 }
 
-func (b *nimbus) begin(w *world) {
-	b.wanted = 1 + w.rng.IntN(2)
+func (b *nimbus) begin(w *world, coded bool) {
+	b.want(w, coded)
 	b.word = replica.First(b.site(w), 0, peer(0))
 	n := w.nodes[0]
 	n.own = &ownDisk{epoch: b.word.Epoch}
@@ -22,8 +22,17 @@ func (b *nimbus) begin(w *world) {
 	w.read(n)
 }
 
+// want is a submit with whole copies or with a code.
+func (b *nimbus) want(w *world, coded bool) {
+	b.wanted = replica.Redundancy{Copies: 1 + w.rng.IntN(2)}
+	if coded {
+		b.wanted.Data = 2 + w.rng.IntN(2)
+		b.wanted.Copies += b.wanted.Data
+	}
+}
+
 func (b *nimbus) site(w *world) replica.Site {
-	s := replica.Site{Task: "task", Shards: shards, Copies: b.wanted}
+	s := replica.Site{Task: "task", Shards: shards, Copies: b.wanted.Copies, Data: b.wanted.Data}
 	for _, n := range w.nodes {
 		if n.up {
 			s.Live = append(s.Live, replica.Candidate{Peer: peer(n.id)})
@@ -35,7 +44,7 @@ func (b *nimbus) site(w *world) replica.Site {
 func (b *nimbus) set(w *world, why string, c replica.Config, ok bool) {
 	if ok {
 		b.word = c
-		w.tell("nimbus, %s: epoch %d owner %s copies %v joining %v learners %v", why, c.Epoch, c.Owner, c.Copies, c.Joining, c.Learners)
+		w.tell("nimbus, %s: epoch %d owner %s copies %v joining %v learners %v data %d need %d", why, c.Epoch, c.Owner, c.Copies, c.Joining, c.Learners, c.Data, c.Need)
 	}
 }
 

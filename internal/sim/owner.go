@@ -29,6 +29,11 @@ func (w *world) pump(n *node) {
 			}
 		}
 	}
+	w.code(n, s)
+	if s.core.Coded() {
+		c, ok := w.nimbus.word.Recoded(s.named)
+		w.nimbus.set(w, "recoded", c, ok)
+	}
 	w.finish(n)
 }
 
@@ -37,13 +42,15 @@ func (w *world) sync(n *node, s *server, y replica.Sync) {
 	w.send(n.id, to.id, "sync", func() {
 		c := &to.copies[y.Shard]
 		verdict, effect := c.Sync(y.Epoch, y.Position, y.Current)
-		apply(effect, 0, &c.keys, &c.aside, nil)
+		c.take(effect, 0, nil)
+		stripe := c.Stripe
 		w.send(to.id, n.id, "synced", func() {
 			switch {
 			case n.server != s:
 			case verdict == replica.Taken:
+				s.core.Holds(y.To, y.Shard, stripe)
 				s.core.Synced(y.To, y.Shard, y.Epoch, y.Position)
-			case verdict == replica.Gap:
+			case verdict == replica.Gap && !s.core.Lacks(y.To, y.Shard):
 				w.image(n, s, y)
 			case verdict == replica.Refused:
 				s.core.Answered(y.To, y.Shard, y.Epoch, 0, replica.Refused)
@@ -59,11 +66,12 @@ func (w *world) image(n *node, s *server, y replica.Sync) {
 	w.send(n.id, to.id, "image", func() {
 		c := &to.copies[y.Shard]
 		if c.Install(y.Epoch, at) {
-			c.keys, c.aside = have, held
+			*c = diskCopy{Copy: c.Copy, Shelf: replica.Shelf{Floor: at.Level()}, keys: have, aside: held}
 		}
 		ok := c.Epoch == y.Epoch
 		w.send(to.id, n.id, "installed", func() {
 			if n.server == s && ok {
+				s.core.Holds(y.To, y.Shard, replica.Stripe{})
 				s.core.Synced(y.To, y.Shard, y.Epoch, at)
 			}
 		})
@@ -76,7 +84,7 @@ func (w *world) append(n *node, s *server, x replica.Send) {
 	w.send(n.id, to.id, "append", func() {
 		c := &to.copies[x.Shard]
 		verdict, effect := c.Append(x.Epoch, x.Record, x.Previous)
-		apply(effect, x.Record.Kind, &c.keys, &c.aside, part)
+		c.take(effect, x.Record.Kind, part)
 		w.send(to.id, n.id, "answer", func() {
 			if n.server == s {
 				s.core.Answered(x.To, x.Shard, x.Epoch, x.Record.Number, verdict)
@@ -131,11 +139,11 @@ func (w *world) finish(n *node) {
 	n.own.number = record.Number
 	w.tell("%d: record %d is done", n.id, record.Number)
 	if w.client.at == n.id {
-		w.client.answered(record)
+		w.client.answered(record, !w.nimbus.word.Opened)
 	}
 }
 
-// recover asks one copy of each shard, sealing it, and makes the state out of what they say.
+// recover asks copies of each shard until they are enough, sealing them, and makes the state out of what they say.
 func (w *world) recover(n *node) {
 	s := n.server
 	c := w.nimbus.word
@@ -199,13 +207,20 @@ func (w *world) source(c replica.Config, shard int) *node {
 func (w *world) fetch(n *node, s *server, from *node, shard int) {
 	w.send(n.id, from.id, "fetch", func() {
 		c := &from.copies[shard]
-		if !c.Seal(s.epoch) || !c.Complete {
+		if !c.Seal(s.epoch) {
 			return
 		}
-		f := diskCopy{Copy: c.Copy, keys: clone(c.keys), aside: c.aside}
+		f := *c
 		w.send(from.id, n.id, "fetched", func() {
-			if n.server == s && s.core == nil {
-				s.found[shard] = f
+			if n.server != s || s.core != nil {
+				return
+			}
+			if s.offers[shard] == nil {
+				s.offers[shard] = map[int]diskCopy{}
+			}
+			s.offers[shard][from.id] = f
+			if whole, ok := w.gather(shard, s.offers[shard]); ok {
+				s.found[shard] = whole
 			}
 		})
 	})

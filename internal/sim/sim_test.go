@@ -6,28 +6,41 @@ package sim
 
 import (
 	"flag"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/stateapi/replica"
 )
 
 // run plays one schedule of chaos, then heals the site and sees that it goes on.
-func run(seed uint64) *world {
-	w := newWorld(seed)
+func run(seed uint64, telling bool) *world {
+	w := newWorld(seed, false, telling)
 	for range 400 {
 		w.chaos()
 		if w.problem != "" {
 			return w
 		}
 	}
-	w.tell("healing")
+	return w.heal()
+}
+
+// wake starts all that is down.
+func (w *world) wake() {
 	w.nimbus.down = false
 	for _, n := range w.nodes {
 		if !n.up && !n.gone {
 			w.restart(n)
 		}
 	}
+}
+
+// heal sees that the bolt goes on once nothing breaks any more.
+func (w *world) heal() *world {
+	w.tell("healing")
+	w.wake()
 	before := w.client.commits
-	for range 4000 {
+	for range 20_000 {
 		w.calm()
 		if w.problem != "" || w.client.commits > before+2 {
 			return w
@@ -59,6 +72,8 @@ func (w *world) chaos() {
 		w.client.step(w)
 	case p < 50:
 		w.pump(n)
+	case p < 53:
+		w.tidy(n)
 	default:
 		w.deliver()
 	}
@@ -81,29 +96,70 @@ func (w *world) calm() {
 	}
 }
 
-// mayLose says whether a machine can be lost without the last copy of anything: that is more than copies are for.
+// mayLose says whether a machine can be lost and leave enough of every shard: more is not what copies are for.
 func (w *world) mayLose(n *node) bool {
+	left := 0
 	for _, o := range w.nodes {
-		if o.gone {
-			return false
+		if !o.gone {
+			left++
 		}
 	}
 	c := w.nimbus.word
+	if owner := w.node(c.Owner); c.Opened && owner != n && !owner.gone {
+		return left > 2 // the owner has it all
+	}
 	for i := range shards {
-		safe := len(c.Copies[i])
-		if c.Owner != peer(n.id) && c.Opened {
-			continue // the owner has it all
-		}
-		for _, p := range c.Copies[i] {
-			if p == peer(n.id) {
-				safe--
-			}
-		}
-		if safe < 1 {
+		if len(slices.DeleteFunc(w.counted(i), func(p replica.Peer) bool { return p == peer(n.id) })) < max(c.Need, 1) {
 			return false
 		}
 	}
-	return true
+	return left > 2
+}
+
+// runCoded plays a schedule with an erasure code. A round takes many messages, so calm spells let some get far before the next blow. At the end the
+// owner is lost, with as many keepers as the code allows.
+func runCoded(seed uint64, telling bool) *world {
+	w := newWorld(seed, true, telling)
+	for range 12 {
+		for range w.rng.IntN(400) {
+			w.calm()
+		}
+		for range 40 {
+			w.chaos()
+			w.audit()
+		}
+		if w.rng.IntN(10) == 0 {
+			w.nimbus.want(w, w.rng.IntN(3) > 0)
+		}
+		if w.rng.IntN(2) == 0 {
+			w.wake()
+		}
+		if w.problem != "" {
+			return w
+		}
+	}
+	for _, i := range append([]int{w.node(w.nimbus.word.Owner).id}, w.rng.Perm(len(w.nodes))...) {
+		if w.mayLose(w.nodes[i]) {
+			w.crash(w.nodes[i], true)
+		}
+	}
+	return w.heal()
+}
+
+func TestCodedSchedules(t *testing.T) {
+	t.Parallel()
+	count, commits, decoded := *schedules/5, 0, 0 // each is some seven times as long
+	for seed := range uint64(count) {
+		w := runCoded(seed+*first, false)
+		if w.problem != "" {
+			t.Fatalf("seed %d: %s\n%s", seed+*first, w.problem, strings.Join(runCoded(seed+*first, true).story, "\n"))
+		}
+		commits, decoded = commits+w.client.commits, decoded+w.decoded
+	}
+	t.Logf("%d schedules, %d commits, %d shards decoded", count, commits, decoded)
+	if commits < count || decoded < count {
+		t.Error("too calm to show anything")
+	}
 }
 
 func TestSchedules(t *testing.T) {
@@ -111,8 +167,9 @@ func TestSchedules(t *testing.T) {
 	count := *schedules
 	commits, successions := 0, 0
 	for seed := range uint64(count) {
-		w := run(seed + *first)
+		w := run(seed+*first, false)
 		if w.problem != "" {
+			w = run(seed+*first, true)
 			tail := w.story[max(0, len(w.story)-120):]
 			t.Fatalf("seed %d: %s\n%s", seed+*first, w.problem, strings.Join(tail, "\n"))
 		}

@@ -16,6 +16,9 @@ import (
 // shards is the number of shards of the one task that a world has.
 const shards = 4
 
+// mostNodes bounds the machines of a world.
+const mostNodes = 7
+
 // keys is what a shard holds: by key the number of the client's batch that set it.
 type keys map[int]int
 
@@ -23,11 +26,15 @@ type keys map[int]int
 type world struct {
 	rng     *rand.Rand
 	nodes   []*node
-	links   map[link]*[]message
+	links   [mostNodes][mostNodes][]message // by sender, then receiver
 	nimbus  nimbus
 	client  client
+	telling bool // the story is kept, which takes most of the time
 	story   []string
 	problem string
+
+	snapshots []keys // by their stripe's ID - 1
+	decoded   int    // shards that were made of pieces
 }
 
 type link struct{ from, to int }
@@ -36,6 +43,7 @@ type link struct{ from, to int }
 type message struct {
 	what    string
 	deliver func()
+	lost    func() // the asker gives up; may be nil
 }
 
 // node is a machine: a disk that survives its processes, and a state server's memory that does not.
@@ -52,7 +60,9 @@ type node struct {
 // diskCopy is a copy of a shard on a disk.
 type diskCopy struct {
 	replica.Copy
-	keys  keys
+	replica.Shelf
+	keys  keys // the snapshot, where it is whole
+	tail  []batch
 	aside aside
 }
 
@@ -72,22 +82,25 @@ type ownDisk struct {
 
 // server is the memory of an owner's process.
 type server struct {
-	epoch uint64           // with which it became owner
-	core  *replica.Owner   // nil while it recovers
-	found map[int]diskCopy // recovering: what came from copies
+	epoch  uint64                   // with which it became owner
+	core   *replica.Owner           // nil while it recovers
+	found  map[int]diskCopy         // recovering: what came from copies
+	offers [shards]map[int]diskCopy // recovering: sealed copies by machine
+	named  uint64                   // the newest epoch that core was told
+	rounds [shards]*round
 }
 
-func newWorld(seed uint64) *world {
-	w := &world{rng: rand.New(rand.NewPCG(seed, 17)), links: map[link]*[]message{}}
+func newWorld(seed uint64, coded, telling bool) *world {
+	w := &world{rng: rand.New(rand.NewPCG(seed, 17)), telling: telling}
 	n := 3 + w.rng.IntN(3)
+	if coded {
+		n += 2
+	}
 	w.client.at = -1
 	for i := range n {
 		w.nodes = append(w.nodes, &node{id: i, up: true})
-		for j := range n {
-			w.links[link{i, j}] = &[]message{}
-		}
 	}
-	w.nimbus.begin(w)
+	w.nimbus.begin(w, coded)
 	return w
 }
 
@@ -103,7 +116,9 @@ func (w *world) node(p replica.Peer) *node {
 }
 
 func (w *world) tell(format string, args ...any) {
-	w.story = append(w.story, fmt.Sprintf(format, args...))
+	if w.telling {
+		w.story = append(w.story, fmt.Sprintf(format, args...))
+	}
 }
 
 func (w *world) fail(format string, args ...any) {
@@ -115,19 +130,23 @@ func (w *world) fail(format string, args ...any) {
 
 // send puts a message on a link; it is lost when the link breaks.
 func (w *world) send(from, to int, what string, deliver func()) {
-	q := w.links[link{from, to}]
-	*q = append(*q, message{what: what, deliver: deliver})
+	w.post(from, to, message{what: what, deliver: deliver})
+}
+
+func (w *world) post(from, to int, m message) {
+	q := &w.links[from][to]
+	*q = append(*q, m)
 }
 
 // quiet says whether nothing is on the way between two machines: else what was asked may still be answered.
-func (w *world) quiet(a, b int) bool { return len(*w.links[link{a, b}])+len(*w.links[link{b, a}]) == 0 }
+func (w *world) quiet(a, b int) bool { return len(w.links[a][b])+len(w.links[b][a]) == 0 }
 
 // deliver takes the first message of a random link that has one.
 func (w *world) deliver() {
 	var busy []link
 	for i := range w.nodes {
 		for j := range w.nodes {
-			if len(*w.links[link{i, j}]) > 0 {
+			if len(w.links[i][j]) > 0 {
 				busy = append(busy, link{i, j})
 			}
 		}
@@ -136,20 +155,26 @@ func (w *world) deliver() {
 		return
 	}
 	l := busy[w.rng.IntN(len(busy))]
-	q := w.links[l]
+	q := &w.links[l.from][l.to]
 	m := (*q)[0]
 	*q = (*q)[1:]
 	if w.nodes[l.to].up && w.nodes[l.from].up {
 		w.tell("%d -> %d: %s", l.from, l.to, m.what)
 		m.deliver()
+	} else if m.lost != nil {
+		m.lost()
 	}
 }
 
 // cut breaks the connection between two machines: what is on it is lost, and an owner notices.
 func (w *world) cut(a, b int) {
-	*w.links[link{a, b}] = nil
-	*w.links[link{b, a}] = nil
 	for _, pair := range []link{{a, b}, {b, a}} {
+		for _, m := range w.links[pair.from][pair.to] {
+			if m.lost != nil {
+				m.lost()
+			}
+		}
+		w.links[pair.from][pair.to] = nil
 		if s := w.nodes[pair.from].server; s != nil && s.core != nil {
 			s.core.Lost(peer(pair.to))
 		}
@@ -195,10 +220,11 @@ func (w *world) read(n *node) {
 			w.client.leave(n.id)
 		}
 		n.server, n.own = nil, nil
-	case n.server != nil && n.server.core != nil:
+	case n.server != nil && n.server.core != nil && c.Opened:
 		w.configure(n)
 	case n.server == nil && !c.Opened, n.server != nil && n.server.epoch < c.Epoch:
-		n.server = &server{epoch: c.Epoch, found: map[int]diskCopy{}}
+		w.client.leave(n.id)
+		n.server, n.own = &server{epoch: c.Epoch, found: map[int]diskCopy{}}, nil
 	}
 }
 
@@ -218,6 +244,8 @@ func (w *world) configure(n *node) {
 	if c.Owner != peer(n.id) {
 		return
 	}
+	n.server.named = c.Epoch
+	n.server.core.Code(c.Data)
 	for i := range shards {
 		n.server.core.Configure(i, c.Epoch, c.Copies[i], c.Joining[i], c.Learners[i])
 	}

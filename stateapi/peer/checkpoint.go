@@ -24,6 +24,8 @@ import (
 const (
 	checkpointFile = "checkpoint.json"
 	basePrefix     = "base-"
+	// layout is the version of a keeper's folder. 2 has pieces; 1 is read as it is.
+	layout = 2
 )
 
 // checkpoint is the file: all copies as of a position of the journal.
@@ -37,7 +39,12 @@ type checkpoint struct {
 type savedTask struct {
 	Task   stateapi.Definition
 	Fence  uint64 `json:",omitempty"`
-	Shards map[int]heldShard
+	Shards map[int]savedShard
+}
+
+type savedShard struct {
+	heldShard
+	LastWrite uint64 `json:",omitempty"` // Position.Written, which the part of that name hides from JSON
 }
 
 // loadCheckpoint reads the file and returns where the journal goes on.
@@ -54,14 +61,15 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 	if err := json.Unmarshal(data, &c); err != nil {
 		return 0, fmt.Errorf("read %s: %w: %w", path, stateapi.ErrCorrupt, err)
 	}
-	if c.Version != Version {
-		return 0, fmt.Errorf("%s has layout version %d, this is %d: remove %s, its copies are made again", path, c.Version, Version, k.dir)
+	if c.Version < 1 || c.Version > layout {
+		return 0, fmt.Errorf("%s has layout version %d, this is %d: remove %s, its copies are made again", path, c.Version, layout, k.dir)
 	}
 	k.baseFile, k.saved = c.BaseFile, c.From
 	for _, saved := range c.Tasks {
 		t := &heldTask{def: saved.Task, fence: saved.Fence, shards: map[int]*heldShard{}}
 		for i, s := range saved.Shards {
-			t.shards[i] = &s
+			s.Position.Written = s.LastWrite
+			t.shards[i] = &s.heldShard
 		}
 		k.tasks[saved.Task.Name] = t
 	}
@@ -71,12 +79,12 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 // saveCheckpoint writes the file and cuts the journal to what it still needs.
 func (k *Keeper) saveCheckpoint(ctx context.Context) error {
 	k.mu.Lock()
-	c := checkpoint{Version: Version, From: k.journal.End(), BaseFile: k.baseFile}
+	c := checkpoint{Version: layout, From: k.journal.End(), BaseFile: k.baseFile}
 	keep := c.From
 	for _, t := range k.tasks {
-		saved := savedTask{Task: t.def, Fence: t.fence, Shards: map[int]heldShard{}}
+		saved := savedTask{Task: t.def, Fence: t.fence, Shards: map[int]savedShard{}}
 		for i, s := range t.shards {
-			saved.Shards[i] = *s
+			saved.Shards[i] = savedShard{*s, s.Position.Written}
 			keep = min(keep, s.oldest(keep))
 		}
 		c.Tasks = append(c.Tasks, saved)
@@ -104,8 +112,8 @@ func (k *Keeper) saveCheckpoint(ctx context.Context) error {
 
 // oldest is the position of the oldest part that a shard needs, or none.
 func (s *heldShard) oldest(none uint64) uint64 {
-	if len(s.Tail) > 0 {
-		none = min(none, s.Tail[0].Position)
+	if first := s.spilled(); first < len(s.Tail) {
+		none = min(none, s.Tail[first].Position)
 	}
 	for _, x := range s.aside() {
 		none = min(none, x.part.Position)
@@ -127,11 +135,13 @@ func (k *Keeper) sweep() error {
 	}
 	for name, t := range k.tasks {
 		for i, s := range t.shards {
-			if s.Base != "" && !there[s.Base] {
-				k.log.Error("a file of a copy is missing, its owner has to send it again", zap.String("file", s.Base), zap.Int("shard", i), zap.Any("state", name))
-				s.Complete = false
+			for _, file := range s.files() {
+				if !there[file] {
+					k.log.Error("a file of a copy is missing, its owner has to send it again", zap.String("file", file), zap.Int("shard", i), zap.Any("state", name))
+					s.lose(file)
+				}
+				delete(there, file)
 			}
-			delete(there, s.Base)
 		}
 	}
 	for name := range there {
@@ -156,7 +166,9 @@ func (k *Keeper) unname(name string) {
 func (k *Keeper) unnameUntaken(h head) {
 	k.mu.Lock()
 	t := k.tasks[h.Task.Name]
-	taken := t != nil && slices.ContainsFunc(h.Items, func(it item) bool { return t.shards[it.Shard] != nil && t.shards[it.Shard].Base == h.Base })
+	taken := t != nil && slices.ContainsFunc(h.Items, func(it item) bool {
+		return t.shards[it.Shard] != nil && slices.Contains(t.shards[it.Shard].files(), h.Base)
+	})
 	k.mu.Unlock()
 	if !taken {
 		k.unname(h.Base)

@@ -75,10 +75,14 @@ func (k *Keeper) Run(ctx context.Context, arenaDir string) error {
 		k.mu.Lock()
 		due := k.journal.End()-k.saved > checkpointEvery
 		k.mu.Unlock()
-		if !due {
-			continue
+		var err error
+		if k.forgot.Swap(false) {
+			k.removeUnnamed()
+			err = k.draw(func() error { return k.saveCheckpoint(ctx) })
+		} else if due {
+			err = k.saveCheckpoint(ctx)
 		}
-		if err := k.saveCheckpoint(ctx); err != nil {
+		if err != nil {
 			k.log.Warn("copies are not written down, their journal grows", zap.Error(err))
 		}
 	}
@@ -102,8 +106,9 @@ func (k *Keeper) nextMerge() (merging, bool) {
 			if idle {
 				most = int64(spareTail * float64(s.BaseBytes))
 			}
-			holdsUp := len(s.Tail) > 0 && end-s.Tail[0].Position > journalMost
-			if s.Complete && (holdsUp || s.tailBytes() > most) {
+			first := s.spilled()
+			holdsUp := first < len(s.Tail) && end-s.Tail[first].Position > journalMost
+			if s.Complete && (holdsUp || !s.Stripe.Coded() && s.tailBytes() > most) {
 				return merging{t.def, i, *s}, true
 			}
 		}
@@ -115,8 +120,8 @@ func (k *Keeper) nextMerge() (merging, bool) {
 func (k *Keeper) spoil(w merging) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if t := k.tasks[w.task.Name]; t != nil && t.shards[w.shard] != nil && t.shards[w.shard].Base == w.held.Base {
-		t.shards[w.shard].Complete = false
+	if s := k.shard(w.task.Name, w.shard); s != nil && s.Base == w.held.Base && s.Stripe == w.held.Stripe {
+		s.Complete = false
 	}
 }
 
@@ -155,6 +160,9 @@ func (k *Keeper) carry(ctx context.Context) {
 
 // merge makes a new base file of a shard's base and the parts behind it.
 func (k *Keeper) merge(ctx context.Context, w merging, arenaDir string) error {
+	if w.held.Stripe.Coded() {
+		return k.spill(ctx, w)
+	}
 	name, size, err := k.mergeFiles(ctx, w, arenaDir)
 	if err != nil {
 		return err

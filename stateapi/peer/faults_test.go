@@ -178,7 +178,7 @@ func TestADiskWithoutRoomForCopies(t *testing.T) {
 	s.whole(b.def)
 	b.open(b.m) // as clients do after they were told that the state is not ready
 	b.commit(2, values(2, 100))
-	if err := full.keeper.Forget(t.Context(), "m1", 0, control{s}.Word); err != nil && !errors.Is(err, stateapi.ErrNoRoom) {
+	if err := full.keeper.Forget(t.Context(), "m1", 0, control{s}.Word); err != nil {
 		t.Errorf("to forget copies on a full disk: %v", err)
 	}
 	s.lose("m0")

@@ -8,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
 	"go.uber.org/zap"
@@ -29,6 +31,7 @@ func (t *heldTask) newest() uint64 {
 // Forget removes the copies that are not this machine's to keep any more. word reads Nimbus's newest word on a task. Tasks of which a peer
 // wanted something within calm are left alone: their owner may know a newer word than this machine.
 func (k *Keeper) Forget(ctx context.Context, self replica.Peer, calm time.Duration, word func(context.Context, stateapi.Name) (replica.Word, error)) error {
+	k.reserve()
 	began := time.Now()
 	k.mu.Lock()
 	var quiet []stateapi.Definition
@@ -58,9 +61,11 @@ func (k *Keeper) Forget(ctx context.Context, self replica.Peer, calm time.Durati
 			continue
 		}
 		// Should an owner begin to use them in this moment, it is told that they are incomplete, and sends them again.
-		if _, err := k.durable(ctx, h, nil, nil); err != nil {
+		if _, err := k.urgent(ctx, h, nil); err != nil {
 			return err
 		}
+		k.forgot.Store(true)
+		k.tidy()
 		k.log.Info("copies that nobody needs any more are removed", zap.Any("state", def.Name), zap.Int("shards", len(h.Items)))
 	}
 	return nil
@@ -69,9 +74,53 @@ func (k *Keeper) Forget(ctx context.Context, self replica.Peer, calm time.Durati
 // lookAgain is after how many times calm a task is looked at again that had nothing to remove.
 const lookAgain = 10
 
+// The reserve is a file that holds room for what a keeper must record on a full disk: that it forgets copies, and that it has sealed them.
+const (
+	reserveFile  = "reserve"
+	reserveBytes = 1 << 20
+	// reserveStep is given up at a time, since others may take what is free.
+	reserveStep = 32 << 10
+)
+
+// reserve fills the reserve up. Where there is no room for that, the next call tries again.
+func (k *Keeper) reserve() {
+	if f, err := os.OpenFile(filepath.Join(k.dir, reserveFile), os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
+		_ = unix.Fallocate(int(f.Fd()), 0, 0, reserveBytes)
+		_ = f.Close()
+	}
+}
+
+// draw runs a write, and again with room from the reserve as long as it finds none.
+func (k *Keeper) draw(write func() error) error {
+	path := filepath.Join(k.dir, reserveFile)
+	for {
+		err := write()
+		if !noRoom(err) {
+			return err
+		}
+		left, fault := os.Stat(path)
+		if fault != nil || left.Size() == 0 || os.Truncate(path, max(left.Size()-reserveStep, 0)) != nil {
+			return err
+		}
+	}
+}
+
+// urgent is durable for a request without a body that may draw on the reserve.
+func (k *Keeper) urgent(ctx context.Context, h head, also func()) (items []item, err error) {
+	err = k.draw(func() (err error) {
+		items, err = k.durable(ctx, h, nil, also)
+		return err
+	})
+	return items, err
+}
+
+func noRoom(err error) bool {
+	return errors.Is(err, stateapi.ErrNoRoom) || errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
+}
+
 // noted tells Crowded when a write found no room.
 func (k *Keeper) noted(err error) error {
-	if errors.Is(err, stateapi.ErrNoRoom) || errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
+	if noRoom(err) {
 		select {
 		case k.crowded <- struct{}{}:
 		default:

@@ -13,7 +13,9 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -37,6 +39,7 @@ type Keeper struct {
 
 	crowded chan struct{} // see Crowded
 	owned   *Peers        // see FeedFrom
+	forgot  atomic.Bool   // copies were forgotten: their share of the journal can go
 
 	using sync.RWMutex // held for reading while files are read, for writing while they are removed
 
@@ -59,14 +62,17 @@ type heldTask struct {
 	looked time.Time // when it was last seen to by Forget
 }
 
-// heldShard is one shard: images in a base file, then parts of batches in the journal.
+// heldShard is one shard: images in a base file or a piece of them, then parts of batches in the journal.
 type heldShard struct {
 	replica.Copy
+	replica.Shelf
 	Base      string `json:",omitempty"` // file name in the keeper's folder; empty: no key
 	BaseBytes int64  `json:",omitempty"`
 	Tail      []part `json:",omitempty"` // the parts behind the base that count
 	Prepared  part   `json:",omitzero"`  // of Pending
 	Written   part   `json:",omitzero"`  // of Writing
+
+	damaged uint64 // the stripe whose piece was found to have a bad block
 }
 
 // part says where the journal has a shard's share of a batch.
@@ -74,7 +80,9 @@ type part struct {
 	Position uint64 // of the record
 	Offset   int    // in the record's body
 	Size     int
-	Sum      uint32 // CRC-32C
+	Sum      uint32        // CRC-32C
+	Level    replica.Level `json:",omitzero"`  // in a tail: keys of this level have the part
+	File     string        `json:",omitempty"` // it was moved into this file, at Offset
 }
 
 // emptyPart is the size of a batch without operations: shard 0 gets one where it has no share.
@@ -115,6 +123,7 @@ func (k *Keeper) Open() error {
 			return fmt.Errorf("read copies at %d: %w", r.Position, err)
 		}
 	}
+	k.reserve()
 	return k.sweep()
 }
 
@@ -129,7 +138,7 @@ func (k *Keeper) damaged(d *journal.DamageError) {
 			continue
 		}
 		for _, s := range t.shards {
-			*s = heldShard{Copy: replica.Copy{Epoch: s.Epoch}}
+			*s = heldShard{Copy: replica.Copy{Epoch: s.Epoch}, Shelf: replica.Shelf{Pieces: s.Pieces}}
 		}
 	}
 }
@@ -161,7 +170,7 @@ func (k *Keeper) change(h head, body []byte, at part) ([]item, error) {
 		if t != nil { // it was removed and began anew
 			next.fence = t.newest()
 			for _, s := range t.shards {
-				k.unnamed = append(k.unnamed, s.Base)
+				k.unnamed = append(k.unnamed, s.files()...)
 			}
 		}
 		t = next
@@ -174,7 +183,7 @@ func (k *Keeper) change(h head, body []byte, at part) ([]item, error) {
 		if h.Kind == kindForget {
 			if s != nil {
 				t.fence = max(t.fence, s.Epoch)
-				k.unnamed = append(k.unnamed, s.Base)
+				k.unnamed = append(k.unnamed, s.files()...)
 				delete(t.shards, it.Shard)
 			}
 			continue
@@ -183,15 +192,16 @@ func (k *Keeper) change(h head, body []byte, at part) ([]item, error) {
 			s = &heldShard{Copy: replica.Copy{Epoch: t.fence}}
 			t.shards[it.Shard] = s
 		}
-		base := s.Base
+		old := *s
 		v, err := s.change(h, it, own[i])
 		if err != nil {
 			return nil, err
 		}
-		if s.Base != base && base != "" {
-			k.unnamed = append(k.unnamed, base)
+		if h.Kind != kindAppend { // which is frequent, and frees no file
+			kept := s.files()
+			k.unnamed = append(k.unnamed, slices.DeleteFunc(old.files(), func(name string) bool { return slices.Contains(kept, name) })...)
 		}
-		answers[i] = item{Shard: it.Shard, Epoch: s.Epoch, Verdict: v}
+		answers[i] = item{Shard: it.Shard, Epoch: s.Epoch, Verdict: v, Stripe: s.Stripe, Stale: s.stale()}
 	}
 	return answers, nil
 }
@@ -219,17 +229,30 @@ func (s *heldShard) change(h head, it item, own part) (v replica.Verdict, err er
 	case kindInstall:
 		if s.Install(it.Epoch, it.Position) {
 			v = replica.Taken
-			s.Base, s.BaseBytes, s.Tail, s.Prepared, s.Written = h.Base, it.Bytes, nil, part{}, part{}
+			*s = heldShard{Copy: s.Copy, Shelf: replica.Shelf{Floor: it.Position.Level()}, Base: h.Base, BaseBytes: it.Bytes}
 			if it.Position.Pending.Number != 0 {
 				s.Prepared = own
 			}
 		}
+	case kindStage:
+		s.Seal(it.Epoch) // an older owner's piece does no harm, and this one's records may have brought a newer epoch
+		v, it.Piece.File = replica.Taken, h.Base
+		s.Stage(it.Piece)
+	case kindAnchor:
+		v = s.anchor(it)
+	case kindReplace:
+		v = s.replace(it, own)
+	case kindSpill:
+		v = s.spill(h.Base, it)
 	case kindFetch:
 		if s.Seal(it.Epoch) {
 			v = replica.Taken
 		}
 	case kindCompact:
-		if s.Base == h.Old && it.Parts <= len(s.Tail) {
+		if s.Base == h.Old && !s.Stripe.Coded() && it.Parts <= len(s.Tail) {
+			for _, p := range s.Tail[:it.Parts] {
+				s.Floor = s.Floor.With(p.Level)
+			}
 			v = replica.Taken
 			s.Base, s.BaseBytes, s.Tail = h.Base, it.Bytes, s.Tail[it.Parts:]
 		}
@@ -251,10 +274,12 @@ func (s *heldShard) change(h head, it item, own part) (v replica.Verdict, err er
 // take does to a shard's parts what the rules say.
 func (s *heldShard) take(e replica.Effect) {
 	for _, x := range []struct {
-		step replica.Step
-		part *part
-	}{{e.Writing, &s.Written}, {e.Pending, &s.Prepared}} {
+		step  replica.Step
+		part  *part
+		level replica.Level
+	}{{e.Writing, &s.Written, replica.Level{Written: s.Position.Written}}, {e.Pending, &s.Prepared, replica.Level{Committed: s.Committed}}} {
 		if x.step == replica.Apply && x.part.Size != emptyPart {
+			x.part.Level = x.level
 			s.Tail = append(s.Tail, *x.part)
 		}
 		if x.step != replica.Leave {
@@ -345,8 +370,12 @@ func readEntry(entry []byte) (head, []byte, error) {
 }
 
 // readPart reads a shard's share of a batch. The caller holds using.
-func (k *Keeper) readPart(p part) ([]byte, error) {
-	body, err := k.journal.ReadPart(p.Position, p.Offset, p.Size)
+func (k *Keeper) readPart(p part) (body []byte, err error) {
+	if p.File != "" {
+		body, err = k.readAt(p.File, int64(p.Offset), p.Size)
+	} else {
+		body, err = k.journal.ReadPart(p.Position, p.Offset, p.Size)
+	}
 	if err == nil && sum(body) != p.Sum {
 		err = stateapi.ErrCorrupt
 	}

@@ -37,6 +37,7 @@ const patience = time.Minute
 type site struct {
 	t      testing.TB
 	copies int
+	data   int // the k of an erasure code
 
 	mu       sync.Mutex
 	words    map[stateapi.Name]replica.Word
@@ -143,7 +144,7 @@ func (s *site) lose(id replica.Peer) {
 // decide has Nimbus look at a task, with reports or without, and tells everybody.
 func (s *site) decide(name stateapi.Name, reports ...replica.Report) {
 	s.mu.Lock()
-	v := replica.View{Home: s.homes[name], Copies: s.copies}
+	v := replica.View{Home: s.homes[name], Copies: s.copies, Data: s.data}
 	v.Heir = s.heir
 	for id := range s.machines {
 		v.Live = append(v.Live, replica.Candidate{Peer: id})

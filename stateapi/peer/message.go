@@ -32,9 +32,17 @@ const (
 	kindInstall = "install" // replace a shard: frames of images, then a last one with the pending part
 	kindFetch   = "fetch"   // seal shards and send them: a head with what there is, frames of each shard, a last frame
 
+	// These are about coded snapshots.
+	kindStage   = "stage"   // keep a piece: frames of its bytes, then a last one that says what it is
+	kindAnchor  = "anchor"  // let a copy go on from a staged piece
+	kindReplace = "replace" // install, with a staged piece in the place of images
+	kindSurvey  = "survey"  // seal shards and say what there is of them
+	kindBlock   = "block"   // send a piece's block of one row
+
 	// These are in a keeper's journal only.
 	kindCompact = "compact" // a base file took the place of another and of some parts behind it
 	kindCarry   = "carry"   // a pending part, again, because the journal is cut before it
+	kindSpill   = "spill"   // parts behind a piece went from the journal into a file
 	kindForget  = "forget"  // shards that no word names any more
 )
 
@@ -71,6 +79,12 @@ type item struct {
 	Copy     replica.Copy     `json:"copy,omitzero"`      // fetch: what the keeper has
 	Bytes    int64            `json:"bytes,omitempty"`    // size of a base file
 	Parts    int              `json:"parts,omitempty"`    // compact: how many parts it took in
+
+	Stripe replica.Stripe  `json:"stripe,omitzero"`  // that is meant; fetch: that the successor has; in answers: in which the copy is anchored
+	Stale  bool            `json:"stale,omitempty"`  // in answers: the keeper wants the shard coded anew
+	Piece  replica.Piece   `json:"piece,omitzero"`   // stage
+	Pieces []replica.Piece `json:"pieces,omitempty"` // survey: what the keeper has
+	Row    int64           `json:"row,omitempty"`    // block
 }
 
 // What a frame of a fetched shard is.
@@ -161,12 +175,15 @@ func split(items []item, body []byte) ([][]byte, error) {
 
 // hasParts says whether the body has a part for each item.
 func (h head) hasParts() bool {
-	return h.Kind == kindAppend || h.Kind == kindInstall || h.Kind == kindCarry
+	return h.Kind == kindAppend || h.Kind == kindInstall || h.Kind == kindReplace || h.Kind == kindCarry
 }
+
+// hasFile says whether frames before the request's last one have the bytes of a file.
+func (h head) hasFile() bool { return h.Kind == kindInstall || h.Kind == kindStage }
 
 // isOwn says whether the keeper says it to itself.
 func (h head) isOwn() bool {
-	return h.Kind == kindCompact || h.Kind == kindCarry || h.Kind == kindForget
+	return h.Kind == kindCompact || h.Kind == kindSpill || h.Kind == kindCarry || h.Kind == kindForget
 }
 
 // check sees to it that what a peer says of shards cannot reach outside.
@@ -178,6 +195,9 @@ func (h head) check() error {
 	for _, it := range h.Items {
 		if it.Shard < 0 || it.Shard >= int(h.Task.Shards) || seen[it.Shard] {
 			return fmt.Errorf("shard %d of %d: %w", it.Shard, h.Task.Shards, stateapi.ErrCorrupt)
+		}
+		if h.Kind == kindStage && (h.Base == "" || !it.Piece.Valid() || pieceBytes(it.Piece.Stripe) != it.Bytes) {
+			return fmt.Errorf("%d bytes as piece %+v: %w", it.Bytes, it.Piece, stateapi.ErrCorrupt)
 		}
 		seen[it.Shard] = true
 	}

@@ -8,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -55,8 +57,9 @@ type Config struct {
 // Peers is this machine as an owner of states. It is the store's shard.Copies.
 type Peers struct {
 	Config
-	log   *zap.Logger
-	limit *rate.Limiter // nil: none
+	log    *zap.Logger
+	limit  *rate.Limiter // nil: none
+	rounds chan struct{} // holds a mark for each round under way
 
 	mu      sync.Mutex      // guards all below
 	ctx     context.Context //nolint:containedctx // that of Run
@@ -68,6 +71,7 @@ type Peers struct {
 // New makes Peers.
 func New(c Config, log *zap.Logger) *Peers {
 	p := &Peers{Config: c, log: log.Named("peers"), remotes: map[replica.Peer]*remote{}, tasks: map[stateapi.Name]*task{}}
+	p.rounds = make(chan struct{}, roundsAtOnce)
 	if c.CopyBytes > 0 {
 		p.limit = rate.NewLimiter(rate.Limit(c.CopyBytes), max(c.CopyBytes/10, chunk))
 	}
@@ -128,6 +132,27 @@ func (p *Peers) Configure(w replica.Word) {
 	}
 }
 
+// Reread reads Nimbus's words on all tasks that are known here, for a machine that was away and may have missed some.
+func (p *Peers) Reread(ctx context.Context) error {
+	for _, t := range p.all() {
+		t.mu.Lock()
+		named := t.config.Epoch != 0
+		t.mu.Unlock()
+		if !named { // it asks by itself
+			continue
+		}
+		switch w, err := p.Control.Word(ctx, t.def.Name); {
+		case err != nil:
+			return err
+		case w.Config.Epoch == 0: // removed, or the cluster state was lost: the disk is left as a start would leave it
+			t.retire()
+		default:
+			p.Configure(w)
+		}
+	}
+	return nil
+}
+
 // task finds what is known of a task, or begins with it.
 func (p *Peers) task(def stateapi.Definition) *task {
 	p.mu.Lock()
@@ -139,6 +164,21 @@ func (p *Peers) task(def stateapi.Definition) *task {
 		p.start(t)
 	}
 	return t
+}
+
+// all are the tasks that are known now.
+func (p *Peers) all() []*task {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Values(p.tasks))
+}
+
+// pace waits until so many bytes of new copies, at most a chunk, may be sent.
+func (p *Peers) pace(ctx context.Context, bytes int) error {
+	if p.limit == nil {
+		return nil
+	}
+	return p.limit.WaitN(ctx, bytes)
 }
 
 // start runs a task. The caller holds mu.

@@ -77,7 +77,12 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 	for i := range r.left {
 		r.left[i] = slices.Clone(of(c.Sources, i))
 	}
-	if err := r.fetch(ctx); err != nil {
+	if slices.ContainsFunc(r.left, func(sources []replica.Peer) bool { return len(sources) > 1 }) {
+		err = r.gather(ctx, c)
+	} else {
+		err = r.fetch(ctx)
+	}
+	if err != nil {
 		return err
 	}
 	fetched := time.Now()
@@ -89,71 +94,48 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 	return nil
 }
 
-// fetch gets one copy of each shard, from as many peers at once as there are; where one fails, from the next.
+// fetch gets the only copy of each shard, from all peers at once.
 func (r *recovery) fetch(ctx context.Context) error {
-	missing := make([]int, len(r.left))
-	for i := range missing {
-		missing[i] = i
-	}
-	var faults error
-	for len(missing) > 0 {
-		plan, err := r.plan(missing)
-		if err != nil {
-			return errors.Join(err, faults)
-		}
-		group, gctx := errgroup.WithContext(ctx)
-		for p, shards := range plan {
-			group.Go(func() error {
-				err := r.from(gctx, p, shards)
-				if err != nil && !errors.Is(err, errNewer) {
-					r.mu.Lock()
-					faults = errors.Join(faults, fmt.Errorf("peer %s: %w", p, err))
-					r.mu.Unlock()
-					return nil
-				}
-				return err
-			})
-		}
-		if err := group.Wait(); err != nil {
-			return err
-		}
-		missing = slices.DeleteFunc(missing, func(i int) bool { return r.found[i].Complete })
-	}
-	return ctx.Err()
-}
-
-// plan names a source for each missing shard, so that each has about as many to send.
-func (r *recovery) plan(missing []int) (map[replica.Peer][]int, error) {
 	plan := map[replica.Peer][]int{}
-	for _, i := range missing {
-		if len(r.left[i]) == 0 {
-			return nil, fmt.Errorf("no peer has shard %d whole: %w", i, stateapi.ErrNotReady)
+	for i, sources := range r.left {
+		for _, p := range sources {
+			plan[p] = append(plan[p], i)
 		}
-		best := slices.MinFunc(r.left[i], func(a, b replica.Peer) int { return len(plan[a]) - len(plan[b]) })
-		plan[best] = append(plan[best], i)
-		r.left[i] = slices.DeleteFunc(r.left[i], func(p replica.Peer) bool { return p == best })
 	}
-	return plan, nil
+	var group errgroup.Group
+	for p, shards := range plan {
+		group.Go(func() error {
+			if err := r.from(ctx, p, replica.Stripe{}, shards); err != nil {
+				return fmt.Errorf("peer %s: %w", p, err)
+			}
+			return nil
+		})
+	}
+	err := group.Wait()
+	if i := slices.IndexFunc(r.found, func(c replica.Copy) bool { return !c.Complete }); i >= 0 {
+		return errors.Join(fmt.Errorf("no peer has shard %d whole: %w", i, stateapi.ErrNotReady), err)
+	}
+	return err
 }
 
 // errNewer means that a copy has seen a newer epoch: another machine is to have the state.
 var errNewer = errors.New("a newer epoch has begun")
 
-// from fetches shards from one peer.
-func (r *recovery) from(ctx context.Context, p replica.Peer, shards []int) error {
+// from fetches shards from one peer; with a stripe that is here already, what comes behind it.
+func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe, shards []int) error {
 	remote := r.task.peers.remote(p)
 	_, bulk := remote.links()
-	err := r.stream(ctx, bulk, shards)
+	err := r.stream(ctx, bulk, have, shards)
 	if err != nil && !errors.Is(err, errRefused) && !errors.Is(err, errNewer) {
 		remote.reset(bulk)
 	}
 	return err
 }
 
-func (r *recovery) stream(ctx context.Context, bulk *link, shards []int) (err error) {
+func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, shards []int) (err error) {
 	h := head{Kind: kindFetch, Task: r.task.def}
 	for _, i := range shards {
-		h.Items = append(h.Items, item{Shard: i, Epoch: r.epoch})
+		h.Items = append(h.Items, item{Shard: i, Epoch: r.epoch, Stripe: have})
 	}
 	x, err := bulk.begin(ctx, h)
 	if err != nil {

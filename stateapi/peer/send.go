@@ -45,6 +45,7 @@ func (t *task) pump() {
 		}
 		t.notify()
 	}
+	t.recode()
 	for _, p := range t.members() {
 		if t.busy[p] || t.pauses[p] {
 			continue
@@ -78,12 +79,16 @@ func (t *task) sync(ctx context.Context, owner *replica.Owner, p replica.Peer, s
 		for i, y := range syncs {
 			switch verdictOf(answer, i, y.Shard) {
 			case replica.Taken:
+				owner.Holds(p, y.Shard, answer.Items[i].Stripe)
 				owner.Synced(p, y.Shard, y.Epoch, y.Position)
+				renew(owner, p, answer.Items[i])
 			case replica.Refused:
 				t.newer = max(t.newer, answer.Items[i].Epoch)
 				owner.Answered(p, y.Shard, y.Epoch, 0, replica.Refused)
 			case replica.Gap:
-				t.install(target{p, y.Shard})
+				if !owner.Lacks(p, y.Shard) {
+					t.install(target{p, y.Shard})
+				}
 			}
 		}
 	})
@@ -110,9 +115,17 @@ func (t *task) send(ctx context.Context, owner *replica.Owner, p replica.Peer, s
 			}
 			if v != 0 {
 				owner.Answered(p, s.Shard, s.Epoch, s.Record.Number, v)
+				renew(owner, p, answer.Items[i])
 			}
 		}
 	})
+}
+
+// renew hands on a keeper's wish to have a shard coded anew.
+func renew(owner *replica.Owner, p replica.Peer, answer item) {
+	if answer.Stale {
+		owner.Renew(p, answer.Shard, answer.Stripe)
+	}
 }
 
 // keeps says whether a record has keys with it.
@@ -164,9 +177,11 @@ func (t *task) pause(p replica.Peer) {
 
 // install is a shard on its way to a peer: its images, then the records that were made meanwhile.
 type install struct {
-	cancel context.CancelFunc
-	queue  []queued
-	bytes  int
+	cancel  context.CancelFunc
+	stripe  replica.Stripe // of the snapshot
+	pending []byte         // the part that is prepared at the snapshot's position
+	queue   []queued
+	bytes   int
 }
 
 type queued struct {
@@ -192,25 +207,30 @@ func (in *install) add(r replica.Record, previous uint64, part []byte, shard int
 	}
 }
 
-// install begins to send a shard to a peer. The caller holds mu.
-func (t *task) install(at target) {
-	if t.installs[at] != nil {
-		return
-	}
+// newInstall begins to collect the records that a copy needs behind a snapshot at a position. The caller holds mu.
+func (t *task) newInstall(at target, position replica.Position) *install {
 	in := &install{cancel: func() {}}
 	t.installs[at] = in
-	position := t.images[at.shard]
-	var pending []byte
 	if n := position.Pending.Number; n != 0 {
 		if t.parts[n] == nil {
 			t.peers.log.DPanic("a pending part is missing", zap.Any("state", t.def.Name))
 		} else {
-			pending = t.parts[n][at.shard]
+			in.pending = t.parts[n][at.shard]
 		}
 	}
 	if t.durable && t.last.Number > position.Last {
 		in.add(t.last, t.before[at.shard], t.parts[t.last.Number][at.shard], at.shard)
 	}
+	return in
+}
+
+// install begins to send a shard to a peer. The caller holds mu.
+func (t *task) install(at target) {
+	if t.installs[at] != nil {
+		return
+	}
+	position := t.images[at.shard]
+	in := t.newInstall(at, position)
 	owner := t.owner
 	t.peers.spawn(func(ctx context.Context) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -219,10 +239,12 @@ func (t *task) install(at target) {
 		in.cancel = cancel
 		t.mu.Unlock()
 		began := time.Now()
-		err := t.transfer(ctx, owner, at, position, pending, in)
+		err := t.transfer(ctx, owner, at, position, in)
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		delete(t.installs, at)
+		if t.installs[at] == in {
+			delete(t.installs, at)
+		}
 		if err != nil && t.owner == owner {
 			t.peers.log.Info("a copy was not made", zap.Any("state", t.def.Name), zap.Int("shard", at.shard), zap.String("peer", string(at.peer)),
 				zap.Duration("after", time.Since(began)), zap.Error(err))
@@ -234,45 +256,13 @@ func (t *task) install(at target) {
 }
 
 // transfer sends images as of at least position, then all that was made since, until the copy is in step.
-func (t *task) transfer(ctx context.Context, owner *replica.Owner, at target, position replica.Position, pending []byte, in *install) error {
+func (t *task) transfer(ctx context.Context, owner *replica.Owner, at target, position replica.Position, in *install) error {
 	r := t.peers.remote(at.peer)
 	_, bulk := r.links()
-	err := t.sendImages(ctx, owner, bulk, at, position, pending)
-	for err == nil {
-		epoch, ok := t.epochOf(owner, at)
-		if !ok {
-			return errNotMember
-		}
-		t.mu.Lock()
-		queue := in.queue
-		in.queue, in.bytes = nil, 0
-		position = owner.Position(at.shard)
-		it := item{Shard: at.shard, Epoch: epoch, Position: position}
-		if current := owner.Current(); t.durable && current.Touches(at.shard) {
-			it.Current = current.Number
-		}
-		t.mu.Unlock()
-		for _, q := range queue {
-			h := head{Kind: kindAppend, Task: t.def, Record: q.record, Items: []item{{Shard: at.shard, Epoch: epoch, Previous: q.previous, Size: len(q.part)}}}
-			if err = expect(ctx, bulk, h, q.part); err != nil {
-				break
-			}
-		}
-		if err != nil {
-			break
-		}
-		if err = expect(ctx, bulk, head{Kind: kindSync, Task: t.def, Items: []item{it}}); err != nil {
-			break
-		}
-		t.mu.Lock()
-		there := len(in.queue) == 0 && owner.Position(at.shard).Last == position.Last
-		if there && t.owner == owner {
-			owner.Synced(at.peer, at.shard, epoch, position)
-			delete(t.installs, at)
-		}
-		t.mu.Unlock()
-		if there {
-			return nil
+	err := t.sendImages(ctx, owner, bulk, at, position, in.pending)
+	if err == nil {
+		if err = t.catchUp(ctx, owner, bulk, at, in); err == nil || errors.Is(err, errNotMember) {
+			return err
 		}
 	}
 	if !errors.Is(err, errRefused) && !errors.Is(err, errVerdict) {
@@ -281,12 +271,66 @@ func (t *task) transfer(ctx context.Context, owner *replica.Owner, at target, po
 	return err
 }
 
+// catchUp sends the records that were made since a copy's snapshot, until it is in step.
+func (t *task) catchUp(ctx context.Context, owner *replica.Owner, bulk *link, at target, in *install) error {
+	for {
+		t.mu.Lock()
+		queue := in.queue
+		in.queue, in.bytes = nil, 0
+		it := item{Shard: at.shard, Position: owner.Position(at.shard)}
+		if current := owner.Current(); t.durable && current.Touches(at.shard) {
+			it.Current = current.Number
+		}
+		t.mu.Unlock()
+		for _, q := range queue {
+			h := head{Kind: kindAppend, Task: t.def, Record: q.record, Items: []item{{Shard: at.shard, Previous: q.previous, Size: len(q.part)}}}
+			if _, err := t.insist(ctx, owner, at, bulk, h, q.part); err != nil {
+				return err
+			}
+		}
+		epoch, err := t.insist(ctx, owner, at, bulk, head{Kind: kindSync, Task: t.def, Items: []item{it}}, nil)
+		if err != nil {
+			return err
+		}
+		t.mu.Lock()
+		there := len(in.queue) == 0 && owner.Position(at.shard).Last == it.Position.Last
+		if there && t.owner == owner {
+			owner.Holds(at.peer, at.shard, in.stripe)
+			owner.Synced(at.peer, at.shard, epoch, it.Position)
+			delete(t.installs, at)
+			t.pump()
+			t.notify()
+		}
+		t.mu.Unlock()
+		if there {
+			return nil
+		}
+	}
+}
+
+// insist sends a request about one shard under the newest epoch, which it returns; again if it was not taken and there is a newer one by then.
+func (t *task) insist(ctx context.Context, owner *replica.Owner, at target, l *link, h head, body []byte) (epoch uint64, err error) {
+	for {
+		newest, ok := t.epochOf(owner, at)
+		switch {
+		case !ok:
+			return 0, errNotMember
+		case newest == epoch:
+			return 0, err
+		}
+		epoch, h.Items[0].Epoch = newest, newest
+		if err = expect(ctx, l, h, body); !errors.Is(err, errVerdict) {
+			return epoch, err
+		}
+	}
+}
+
 // epochOf is the epoch under which a peer is to have a copy of a shard; Nimbus may name others while an image is on its way.
 func (t *task) epochOf(owner *replica.Owner, at target) (epoch uint64, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	member := slices.Contains(slices.Concat(of(t.config.Copies, at.shard), of(t.config.Joining, at.shard), of(t.config.Learners, at.shard)), at.peer)
-	return t.config.Epoch, member && t.owner == owner
+	return t.config.Epoch, member && t.owner == owner && t.config.Owner == t.peers.Self
 }
 
 var errNotMember = errors.New("nimbus has named other copies meanwhile")
@@ -376,10 +420,8 @@ func (p *pieces) flush() error {
 }
 
 func (p *pieces) piece(b []byte) error {
-	if p.peers.limit != nil {
-		if err := p.peers.limit.WaitN(p.ctx, len(b)); err != nil {
-			return err
-		}
+	if err := p.peers.pace(p.ctx, len(b)); err != nil {
+		return err
 	}
 	return p.send(b)
 }

@@ -115,14 +115,14 @@ func (k *Keeper) converse(ctx context.Context, c net.Conn, key []byte) error {
 		if err != nil {
 			return err
 		}
-		if h.Kind == kindInstall && !h.Last { // in order, so that the frames of an image stay so
+		if h.hasFile() && !h.Last { // in order, so that the frames of an image stay so
 			if err := v.takeIn(h.ID, body); err != nil {
 				return err
 			}
 			continue
 		}
 		var taken *incoming
-		if h.Kind == kindInstall {
+		if h.hasFile() {
 			taken = v.incoming[h.ID]
 			delete(v.incoming, h.ID)
 		}
@@ -188,13 +188,18 @@ func (k *Keeper) enter(ctx context.Context, hello head, c net.Conn) (leave func(
 // answer does what a request asks for. Its error is the connection's.
 func (v *conversation) answer(ctx context.Context, h head, body []byte, taken *incoming) error {
 	var items []item
+	var block []byte
 	var err error
 	switch h.Kind {
 	case kindFollow, kindTail:
 		return v.feedHeir(ctx, h)
-	case kindSync, kindAppend:
+	case kindSync, kindAppend, kindAnchor, kindReplace:
 		items, err = v.keeper.durable(ctx, h, body, nil)
-	case kindInstall:
+	case kindSurvey:
+		items, err = v.keeper.survey(ctx, h)
+	case kindBlock:
+		block, err = v.keeper.block(h)
+	case kindInstall, kindStage:
 		items, err = v.keeper.install(ctx, h, body, taken)
 	case kindFetch:
 		return v.fetch(ctx, h)
@@ -205,7 +210,7 @@ func (v *conversation) answer(ctx context.Context, h head, body []byte, taken *i
 	if err != nil {
 		answer.Error = err.Error()
 	}
-	return v.write(answer, nil)
+	return v.write(answer, block)
 }
 
 func (v *conversation) write(h head, body []byte) error {
@@ -250,7 +255,7 @@ func (v *conversation) discard() {
 	}
 }
 
-// install makes a shard that came in whole the copy.
+// install makes a shard that came in whole the copy, or stages a piece.
 func (k *Keeper) install(ctx context.Context, h head, body []byte, in *incoming) ([]item, error) {
 	h.Base = "" // a peer names no files
 	if in != nil {
@@ -282,13 +287,15 @@ func (v *conversation) fetch(ctx context.Context, h head) error {
 		k.using.RUnlock()
 		k.tidy() // what could not be removed meanwhile
 	}()
-	var held []heldShard
-	items, err := k.durable(ctx, h, nil, func() { held = k.seen(h) })
+	items, held, err := k.seal(ctx, h)
 	if err != nil {
 		return v.write(head{ID: h.ID, Error: err.Error(), Last: true}, nil)
 	}
 	for i := range items {
 		items[i].Copy, items[i].Bytes = held[i].Copy, held[i].BaseBytes
+		if held[i].Stripe != h.Items[i].Stripe { // batches are of no use without the snapshot that they go on from
+			items[i].Copy.Complete = false
+		}
 	}
 	if err := v.write(head{ID: h.ID, Items: items}, nil); err != nil {
 		return err
@@ -303,6 +310,13 @@ func (v *conversation) fetch(ctx context.Context, h head) error {
 		}
 	}
 	return v.write(head{ID: h.ID, Last: true}, nil)
+}
+
+// seal closes shards to older owners, and says what the keeper has of them.
+func (k *Keeper) seal(ctx context.Context, h head) (items []item, held []heldShard, err error) {
+	h.Kind = kindFetch
+	items, err = k.urgent(ctx, h, func() { held = k.seen(h) })
+	return items, held, err
 }
 
 // seen copies what the keeper has of shards. The caller holds mu.

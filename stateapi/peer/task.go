@@ -51,6 +51,7 @@ type task struct {
 	inStep  map[int][]replica.Peer // reported, not yet in Nimbus's word
 
 	installs map[target]*install
+	coding   uint64 // bit i: a round of shard i runs or waits for its turn
 }
 
 // target is a shard on its way to a peer.
@@ -82,7 +83,8 @@ func (t *task) configure(c replica.Config) bool {
 		return true
 	}
 	t.config = c
-	if t.owner != nil && t.owner.Fenced() { // should the state be here again, it is opened anew
+	// Should the state be here again, it is opened anew: nothing may be answered for while Nimbus takes the sources for the state.
+	if t.owner != nil && (t.owner.Fenced() || !c.Opened) {
 		t.giveUp()
 	}
 	if c.Owner == t.peers.Self && t.owner != nil {
@@ -121,6 +123,7 @@ func (t *task) end() {
 // apply hands the newest word to the owner.
 func (t *task) apply() {
 	c := t.config
+	t.owner.Code(c.Data)
 	for i := range t.def.Shards {
 		t.owner.Configure(int(i), c.Epoch, of(c.Copies, int(i)), of(c.Joining, int(i)), of(c.Learners, int(i)))
 	}
@@ -170,6 +173,7 @@ func (t *task) over() bool {
 func (t *task) step(ctx context.Context) <-chan time.Time {
 	t.mu.Lock()
 	c, open, inStep, asked, newer := t.config, t.owner != nil, len(t.inStep) > 0, t.asked, t.newer
+	recoded := open && c.Need > c.Data && t.owner.Coded()
 	t.mu.Unlock()
 	var err error
 	switch {
@@ -191,6 +195,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		return t.overtake(ctx, c, newer)
 	case inStep:
 		return t.report(ctx)
+	case recoded:
+		return t.tell(ctx, replica.Report{Epoch: c.Epoch, Recoded: true})
 	default:
 		return nil
 	}
@@ -285,7 +291,7 @@ func (t *task) report(ctx context.Context) <-chan time.Time {
 	t.inStep = maps.Clone(r.Ready) // pump adds to it while the report is on its way
 	t.mu.Unlock()
 	if len(r.Ready) == 0 {
-		return nil
+		return time.After(0) // there may be more to tell
 	}
 	return t.tell(ctx, r)
 }
@@ -595,7 +601,7 @@ func (t *task) spread(ctx context.Context) error {
 		switch {
 		case t.owner == nil || t.owner.Fenced():
 			return stateapi.ErrFenced
-		case t.owner.Current().Number == 0:
+		case t.owner.Current().Number == 0 && len(t.owner.Waiting()) == 0: // a successor may have found a commit that not all copies have
 			return nil
 		case t.owner.Done():
 			return t.finish()

@@ -4,7 +4,10 @@
 
 package replica
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Config is Nimbus's word on one task's state. Every change has a new epoch. Lists are by shard.
 type Config struct {
@@ -16,6 +19,8 @@ type Config struct {
 	Copies   [][]Peer `json:"copies,omitempty"`   // what every answer waits for
 	Joining  [][]Peer `json:"joining,omitempty"`  // learners that the owner reported to be in step: waited for too
 	Learners [][]Peer `json:"learners,omitempty"` // sent everything, not waited for
+	Data     int      `json:"data,omitempty"`     // the k with which the owner codes snapshots; 0: copies are whole
+	Need     int      `json:"need,omitempty"`     // the highest k that a copy may still have: a successor needs as many copies of each shard
 
 	Heir Heir `json:"heir,omitzero"` // of a planned move
 }
@@ -25,11 +30,17 @@ type Site struct {
 	Task   string      // the task's name, for Place
 	Shards int         // of the task
 	Copies int         // wanted
+	Data   int         // wanted: how many of them make a snapshot; 0: each
 	Live   []Candidate // the peers that it takes to be alive
 }
 
 func (s Site) alive(p Peer) bool {
 	return slices.ContainsFunc(s.Live, func(c Candidate) bool { return c.Peer == p })
+}
+
+// keeps says whether a peer is alive and has room for copies.
+func (s Site) keeps(p Peer) bool {
+	return slices.ContainsFunc(s.Live, func(c Candidate) bool { return c.Peer == p && !c.Full })
 }
 
 // First is the word on a task that has no state: its owner begins with nothing. after is the newest epoch that a state of this name may have
@@ -57,11 +68,19 @@ func (c Config) withLearners(s Site) Config {
 	for i := range kept {
 		kept[i] = slices.Concat(c.Copies[i], c.Joining[i], c.Learners[i])
 	}
-	for i, peers := range Place(s.Task, s.Shards, s.Copies, c.placedAround(), s.Live, kept) {
+	placed := Place(s.Task, s.Shards, s.Copies, c.placedAround(), s.Live, kept)
+	if len(placed) > 0 {
+		c = c.withCode(s, len(placed[0]))
+	}
+	for i, peers := range placed {
+		// Learners keep their order, on which Place goes next time.
+		slices.SortStableFunc(peers, func(a, b Peer) int {
+			return cmp.Compare(uint(slices.Index(kept[i], a)), uint(slices.Index(kept[i], b)))
+		})
 		c.Learners[i] = slices.DeleteFunc(slices.Clone(peers), func(p Peer) bool {
 			return slices.Contains(c.Copies[i], p) || slices.Contains(c.Joining[i], p)
 		})
-		if len(c.Learners[i]) == 0 && !c.Heir.Active() {
+		if len(c.Learners[i]) == 0 && c.Need == c.Data && !c.Heir.Active() {
 			c.Copies[i] = slices.DeleteFunc(c.Copies[i], func(p Peer) bool { return !slices.Contains(peers, p) })
 		}
 	}
@@ -103,7 +122,7 @@ func (c Config) Repair(s Site) (Config, bool) {
 		return c, false
 	}
 	next, changed := c.sized(s.Shards), false
-	dead := func(p Peer) bool { return !s.alive(p) }
+	dead := func(p Peer) bool { return !s.keeps(p) }
 	for i := range next.Copies {
 		next.Copies[i] = slices.DeleteFunc(slices.Concat(next.Copies[i], next.Joining[i]), dead)
 		next.Learners[i] = slices.DeleteFunc(next.Learners[i], dead)
@@ -114,23 +133,23 @@ func (c Config) Repair(s Site) (Config, bool) {
 		changed = changed || i >= len(c.Copies) || !slices.Equal(next.Copies[i], c.Copies[i]) || !slices.Equal(next.Learners[i], c.Learners[i])
 	}
 	next.Epoch++
-	return next, changed
+	return next, changed || next.Data != c.Data
 }
 
-// Succeed names another owner. False: of some shard no living peer has all that was answered for, so the task has to wait for one to come
-// back. An owner that never had the state leaves its own old copies among the sources.
+// Succeed names another owner. False: of some shard the living peers do not have all that was answered for, so the task has to wait for one to come
+// back. An owner that never had the state leaves the sources as they were.
 func (c Config) Succeed(s Site, owner Peer) (Config, bool) {
 	next := c.sized(s.Shards)
 	next.Epoch, next.Owner, next.Opened = c.Epoch+1, owner, false
 	next.Heir = c.Heir.failed("the source has lost the state or the task")
 	for i := range next.Copies {
 		sources := next.Copies[i]
-		if !c.Opened && slices.Contains(next.Sources[i], c.Owner) {
-			sources = append(slices.Clone(sources), c.Owner)
+		if !c.Opened {
+			sources = next.Sources[i]
 		}
 		next.Sources[i] = sources
 		next.Copies[i] = slices.DeleteFunc(slices.Clone(sources), func(p Peer) bool { return !s.alive(p) })
-		if len(next.Copies[i]) == 0 {
+		if !c.enough(s, sources) {
 			return c, false
 		}
 		next.Copies[i] = slices.DeleteFunc(next.Copies[i], func(p Peer) bool { return p == owner })

@@ -17,4 +17,7 @@
 //
 // In a planned move the next owner is first an Heir, which mirrors the owner's store. It is named the owner only when the owner has stopped
 // and the mirror has its last change, and goes on as the owner itself would after a restart.
+//
+// With a k-of-n erasure code a shard has n copies of its batches, but each has only a piece of the snapshot that they go on from (Stripe, Shelf).
+// A successor then needs one complete copy and k pieces of its stripe (Ways); the owner replaces stripes so that any k copies have that (Round).
 package replica

@@ -105,7 +105,7 @@ func (c Config) tendHeir(v View) Config {
 		h = Heir{Peer: v.Heir, Since: c.Epoch + 1, Stage: Copying}
 	}
 	switch {
-	case !s.alive(h.Peer):
+	case !s.keeps(h.Peer):
 		h = h.failed("the target is away or keeps no state")
 	case !s.alive(c.Owner):
 		h = h.failed("the source is away")

@@ -44,12 +44,14 @@ type Owner struct {
 	current Record // the record under way; Number 0: none
 	inStep  bool   // every copy of every shard was in step once
 	fenced  bool
+	data    int // Config.Data
 }
 
 type ownedShard struct {
 	epoch   uint64
 	at      Position // before the record under way
 	members []*member
+	coding
 }
 
 // member is a peer of a shard. A learner is sent everything and not waited for.
@@ -59,6 +61,7 @@ type member struct {
 	reported bool
 	synced   bool
 	taken    uint64 // the newest record that it has
+	holding
 }
 
 // NewOwner makes the owner of a task whose shards are at the given positions. Its records are numbered from number + 1 on; current is the record
@@ -101,7 +104,7 @@ func (o *Owner) Configure(shard int, epoch uint64, copies, joining, learners []P
 func (o *Owner) Syncs(to Peer) []Sync {
 	var out []Sync
 	o.each(to, func(shard int, s *ownedShard, m *member) {
-		if !m.synced {
+		if !m.synced && !m.gap {
 			y := Sync{To: m.peer, Shard: shard, Epoch: s.epoch, Position: s.at}
 			if o.current.Touches(shard) {
 				y.Current = o.current.Number
@@ -125,9 +128,9 @@ func (o *Owner) Synced(from Peer, shard int, epoch uint64, at Position) {
 	})
 }
 
-// Lost takes note that the connection to a peer is gone.
+// Lost takes note that the connection to a peer, or with an empty name to all, is gone.
 func (o *Owner) Lost(peer Peer) {
-	o.each(peer, func(_ int, _ *ownedShard, m *member) { m.synced = false })
+	o.each(peer, func(_ int, _ *ownedShard, m *member) { m.synced, m.heard, m.gap = false, false, false })
 }
 
 // Propose begins a record for the shards that its keys touch; there must be none under way. It is sent by Sends once it is on the owner's disk.
@@ -142,6 +145,11 @@ func (o *Owner) Abandon() { o.current = Record{} }
 
 // Sends lists the parts of the record under way that a peer, or with an empty name all, lacks; also to send it again after a Lost.
 func (o *Owner) Sends(to Peer) []Send {
+	// To a successor a newer record says that every Write before it counts, so none goes out while a copy may have one that this owner dropped.
+	behind := func(m *member) bool { return !m.learner && !m.synced }
+	if !o.inStep && slices.ContainsFunc(o.shards, func(s ownedShard) bool { return slices.ContainsFunc(s.members, behind) }) {
+		return nil
+	}
 	var out []Send
 	o.each(to, func(shard int, s *ownedShard, m *member) {
 		if m.synced && o.current.Touches(shard) && m.taken < o.current.Number {
@@ -210,7 +218,7 @@ func (o *Owner) Ready() map[int][]Peer {
 		if o.current.Touches(shard) {
 			want = o.current.Number
 		}
-		if m.learner && m.synced && m.taken >= want {
+		if m.learner && m.synced && m.taken >= want && s.fits(m, o.data) {
 			m.learner, m.reported = false, true
 			ready[shard] = append(ready[shard], m.peer)
 		}

@@ -17,6 +17,7 @@ import (
 type Candidate struct {
 	Peer   Peer
 	Domain string // what fails together, such as a rack; empty: itself
+	Full   bool   // its disk has no room: it gives what it has, and takes nothing
 }
 
 // Place names the copies of each of a task's shards, at most copies each, never on the owner: those that are kept already and still live, then
@@ -25,7 +26,9 @@ type Candidate struct {
 func Place(task string, shards, copies int, owner Peer, live []Candidate, kept [][]Peer) [][]Peer {
 	domains := map[Peer]string{}
 	for _, c := range live {
-		domains[c.Peer] = cmp.Or(c.Domain, string(c.Peer))
+		if !c.Full || c.Peer == owner {
+			domains[c.Peer] = cmp.Or(c.Domain, string(c.Peer))
+		}
 	}
 	peers := eligible(domains, owner, copies)
 	placed := make([][]Peer, shards)
@@ -38,7 +41,7 @@ func Place(task string, shards, copies int, owner Peer, live []Candidate, kept [
 	for i := range min(len(kept), shards) {
 		for _, p := range kept[i] {
 			// Who has too many gives some to peers that came later, or these would be no help when a state has to come back. With several copies that
-			// could go on for ever, since a shard's own peers are no choice for it.
+			// could go on for ever, since a shard's own peers are no choice for it: see level.
 			if slices.Contains(peers, p) && len(placed[i]) < copies && (copies > 1 || held[p] <= mean) {
 				placed[i] = append(placed[i], p)
 				held[p]++
@@ -55,7 +58,60 @@ func Place(task string, shards, copies int, owner Peer, live []Candidate, kept [
 			held[p]++
 		}
 	}
+	if copies > 1 {
+		l := leveling{placed: placed, domains: domains, held: held, mean: mean}
+		l.level(task, peers, kept)
+	}
 	return placed
+}
+
+// leveling hands copies from peers with many to peers with few.
+type leveling struct {
+	placed  [][]Peer
+	domains map[Peer]string
+	held    map[Peer]int
+	mean    int // rounded down
+}
+
+// level first confirms the moves that are under way, then finds others. Each goes from above the mean to below, so they come to an end in whatever
+// order they are completed.
+func (l leveling) level(task string, peers []Peer, kept [][]Peer) {
+	for i := range min(len(kept), len(l.placed)) {
+		for _, p := range kept[i] {
+			if slices.Contains(peers, p) {
+				l.hand(i, p)
+			}
+		}
+	}
+	for i := range l.placed {
+		if slices.ContainsFunc(l.placed[i], func(p Peer) bool { return l.held[p] > l.mean }) {
+			for _, p := range rank(task, i, peers) {
+				l.hand(i, p)
+			}
+		}
+	}
+}
+
+// hand gives a peer the copy of a shard whose keeper has most, if that is more even and leaves the shard in as many domains.
+func (l leveling) hand(shard int, to Peer) {
+	keepers := l.placed[shard]
+	if l.held[to] > l.mean || slices.Contains(keepers, to) {
+		return
+	}
+	beside := func(p Peer) int {
+		return len(slices.DeleteFunc(slices.Clone(keepers), func(o Peer) bool { return l.domains[o] != l.domains[p] }))
+	}
+	from, most := -1, max(l.mean, l.held[to]+1)
+	for i, p := range keepers {
+		if l.held[p] > most && (l.domains[p] == l.domains[to] || beside(to) < beside(p)) {
+			from, most = i, l.held[p]
+		}
+	}
+	if from >= 0 {
+		l.held[keepers[from]]--
+		l.held[to]++
+		keepers[from] = to
+	}
 }
 
 // rank orders the peers by their rendezvous hash for a shard.

@@ -13,15 +13,16 @@ import (
 // Word is what Nimbus keeps of one task's state.
 type Word struct {
 	Def    stateapi.Definition `json:"def"`
-	Copies int                 `json:"copies"` // wanted beside the owner
-	Config Config              `json:"config"` // Epoch 0: there is no state; no Owner: it was removed
+	Copies int                 `json:"copies"`         // wanted beside the owner
+	Data   int                 `json:"data,omitempty"` // wanted: how many of the copies make a snapshot; 0: each
+	Config Config              `json:"config"`         // Epoch 0: there is no state; no Owner: it was removed
 	// Missing are machines that the task waits for: of some shard nobody else has all. Empty: it waits for nobody.
 	Missing []Peer `json:"missing,omitempty"`
 }
 
 // Same says whether two words on one task say the same. An epoch has one Config, but for Opened.
 func (w Word) Same(o Word) bool {
-	return w.Def == o.Def && w.Copies == o.Copies && w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && slices.Equal(w.Missing, o.Missing)
+	return w.Def == o.Def && w.Copies == o.Copies && w.Data == o.Data && w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && slices.Equal(w.Missing, o.Missing)
 }
 
 // Report is what an owner, or one that would be, tells Nimbus.
@@ -32,6 +33,7 @@ type Report struct {
 	Wanted   bool                `json:"wanted,omitempty"`   // a client has asked for the state there
 	HasState bool                `json:"hasState,omitempty"` // the owner of this epoch has the state
 	Ready    map[int][]Peer      `json:"ready,omitempty"`    // learners in step, by shard
+	Recoded  bool                `json:"recoded,omitempty"`  // all copies have this epoch's code
 	Newer    uint64              `json:"newer,omitempty"`    // an epoch that a copy has seen, and that no word has had since the cluster state began
 	Lost     bool                `json:"lost,omitempty"`     // the owner's disk has lost the state
 	Gone     bool                `json:"gone,omitempty"`     // the state is to be forgotten, wherever it is
@@ -44,13 +46,14 @@ type View struct {
 	Live   []Candidate // the peers that it takes to be alive
 	Home   Peer        // where the task runs or is to run, "" if nowhere
 	Copies int         // wanted beside the owner
+	Data   int         // wanted: how many of the copies make a snapshot; 0: each
 	After  uint64      // the newest epoch that a removed state has had
 	Heir   Peer        // where the task is announced to move, "" if nowhere
 }
 
 // Equal says whether two views call for the same word.
 func (v View) Equal(o View) bool {
-	return v.Home == o.Home && v.Heir == o.Heir && v.Copies == o.Copies && slices.Equal(v.Live, o.Live)
+	return v.Home == o.Home && v.Heir == o.Heir && v.Copies == o.Copies && v.Data == o.Data && slices.Equal(v.Live, o.Live)
 }
 
 // Concerns names who is to hear of a word in an older one's place: the owner and the heir, and those before.
@@ -76,7 +79,7 @@ func (c Config) Peers() []Peer {
 
 // Decide is Nimbus's next word, after reports that came since the last one. It is the same word where nothing changes.
 func (w Word) Decide(v View, reports []Report) Word {
-	w.Copies = v.Copies
+	w.Copies, w.Data = v.Copies, v.Data
 	for _, r := range reports {
 		if r.Wanted && v.Home == "" {
 			v.Home = r.From // nobody else can be meant
@@ -104,7 +107,7 @@ func (w Word) Decide(v View, reports []Report) Word {
 }
 
 func (w Word) site(v View) Site {
-	s := Site{Task: w.Def.Key(), Shards: int(w.Def.Shards), Copies: w.Copies, Live: v.Live}
+	s := Site{Task: w.Def.Key(), Shards: int(w.Def.Shards), Copies: w.Copies, Data: w.Data, Live: v.Live}
 	if w.Config.goesByCopies(v.Home) {
 		s.Copies = max(s.Copies, 1) // by which the state gets there
 	}
@@ -132,6 +135,8 @@ func (w Word) heed(v View, r Report) Word {
 		next, ok = c.HasState(r.Epoch)
 	case r.Newer > c.Epoch:
 		next.Epoch, ok = r.Newer+1, true
+	case r.Recoded:
+		next, ok = c.Recoded(r.Epoch)
 	case r.Lost:
 		s := w.site(v)
 		if next, ok = c.Succeed(s, r.From); !ok && !c.copied() {
@@ -174,8 +179,8 @@ func (w Word) missing(s Site, home Peer) []Peer {
 		away = append(away, c.Owner)
 	}
 	for _, peers := range c.sources() {
-		if !slices.ContainsFunc(peers, s.alive) {
-			away = append(away, peers...)
+		if !c.enough(s, peers) {
+			away = append(away, slices.DeleteFunc(slices.Clone(peers), s.alive)...)
 		}
 	}
 	slices.Sort(away)

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the form of a stripe's pieces. A snapshot is cut into rows of k blocks, Reed-Solomon adds the others, and piece i is block i of
+// every row, each with a checksum. Blocks of the last row are as short as they can be. One row is in memory at a time.
+
+package peer
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/klauspost/reedsolomon"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// blockSize is that of all blocks but the last row's, without the checksum. It is part of the layout on the disk.
+const blockSize = 256<<10 - crc32.Size
+
+// rowsOf is how many rows a stripe has.
+func rowsOf(s replica.Stripe) int64 {
+	row := int64(s.Data) * blockSize
+	return (s.Bytes + row - 1) / row
+}
+
+// rowBytes is how much of the snapshot a row has.
+func rowBytes(s replica.Stripe, row int64) int {
+	whole := int64(s.Data) * blockSize
+	return int(min(whole, s.Bytes-row*whole))
+}
+
+// blockAt is where a piece has its block of a row, checksum included.
+func blockAt(s replica.Stripe, row int64) (offset int64, size int) {
+	return row * (blockSize + crc32.Size), (rowBytes(s, row)+s.Data-1)/s.Data + crc32.Size
+}
+
+// pieceBytes is the size of each of a stripe's pieces.
+func pieceBytes(s replica.Stripe) int64 {
+	if !s.Coded() || s.Bytes == 0 {
+		return s.Bytes
+	}
+	offset, size := blockAt(s, rowsOf(s)-1)
+	return offset + int64(size)
+}
+
+// blockSum covers a block's place too: a sound block of another stripe, piece or row would decode to rubbish.
+func blockSum(id uint64, index int, row int64, block []byte) uint32 {
+	var place []byte
+	for _, n := range []uint64{id, uint64(index), uint64(row)} {
+		place = binary.LittleEndian.AppendUint64(place, n)
+	}
+	return crc32.Update(sum(place), crc32.MakeTable(crc32.Castagnoli), block)
+}
+
+// checkBlock returns a block without its checksum, or stateapi.ErrCorrupt.
+func checkBlock(s replica.Stripe, index int, row int64, stored []byte) ([]byte, error) {
+	_, size := blockAt(s, row)
+	end := size - crc32.Size
+	if len(stored) != size || binary.LittleEndian.Uint32(stored[end:]) != blockSum(s.ID, index, row, stored[:end]) {
+		return nil, fmt.Errorf("row %d of piece %d: %w", row, index, stateapi.ErrCorrupt)
+	}
+	return stored[:end], nil
+}
+
+func codeOf(s replica.Stripe) (reedsolomon.Encoder, error) {
+	return reedsolomon.New(s.Data, s.Pieces-s.Data, reedsolomon.WithMaxGoroutines(1)) // shards are coded side by side
+}
+
+// striper codes the images of a shard as they come.
+type striper struct {
+	stripe replica.Stripe // Bytes counts what was coded
+	code   reedsolomon.Encoder
+	send   func(index int, stored []byte) error // may not keep the bytes
+	rest   []byte                               // less than a row
+	blocks [][]byte
+}
+
+func newStriper(s replica.Stripe, send func(index int, stored []byte) error) (*striper, error) {
+	code, err := codeOf(s)
+	return &striper{stripe: s, code: code, send: send, blocks: make([][]byte, s.Pieces)}, err
+}
+
+// image adds an image, as base files have it.
+func (w *striper) image(image []byte) error {
+	w.rest = appendImage(w.rest, image)
+	left := w.rest
+	for size := w.stripe.Data * blockSize; len(left) >= size; left = left[size:] {
+		if err := w.row(left[:size]); err != nil {
+			return err
+		}
+	}
+	w.rest = w.rest[:copy(w.rest, left)]
+	return nil
+}
+
+// flush sends the last row.
+func (w *striper) flush() error {
+	if len(w.rest) == 0 {
+		return nil
+	}
+	return w.row(w.rest)
+}
+
+func (w *striper) row(data []byte) error {
+	if err := w.encode(data); err != nil {
+		return fmt.Errorf("code a snapshot: %w", err)
+	}
+	w.stripe.Bytes += int64(len(data))
+	for i, block := range w.blocks {
+		if err := w.send(i, block); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// encode fills blocks with the next row.
+func (w *striper) encode(data []byte) error {
+	if !w.stripe.Coded() { // each piece is a base file
+		w.blocks = slices.Repeat([][]byte{data}, len(w.blocks))
+		return nil
+	}
+	size := (len(data) + w.stripe.Data - 1) / w.stripe.Data
+	for i := range w.blocks {
+		w.blocks[i] = slices.Grow(w.blocks[i][:0], size+crc32.Size)[:size]
+		n := copy(w.blocks[i], data)
+		clear(w.blocks[i][n:])
+		data = data[n:]
+	}
+	if err := w.code.Encode(w.blocks); err != nil {
+		return err
+	}
+	for i, block := range w.blocks {
+		w.blocks[i] = binary.LittleEndian.AppendUint32(block, blockSum(w.stripe.ID, i, rowsOf(w.stripe), block))
+	}
+	return nil
+}
+
+// decodeRow gives a row's bytes of the snapshot. blocks are by index, checked, nil where one is missing.
+func decodeRow(code reedsolomon.Encoder, s replica.Stripe, row int64, blocks [][]byte) ([]byte, error) {
+	if err := code.ReconstructData(blocks); err != nil {
+		return nil, fmt.Errorf("decode row %d: %w", row, err)
+	}
+	return slices.Concat(blocks[:s.Data]...)[:rowBytes(s, row)], nil
+}

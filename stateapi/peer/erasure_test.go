@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peer_test
+
+// This file has states whose snapshots are erasure-coded.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// bulky are values of 1 KB.
+func bulky(txid, count int) map[string]string {
+	v := values(txid, count)
+	for key := range v {
+		v[key] = strings.Repeat(fmt.Sprintf("%12s%8d", key, txid), 50)
+	}
+	return v
+}
+
+// want changes the conf to a code, with k = 0 to whole copies.
+func (s *site) want(k, n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.data, s.copies = k, n
+}
+
+func (s *site) word(def stateapi.Definition) replica.Word {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.words[def.Name]
+}
+
+// coded waits until each shard has n copies that count, all of one stripe of k, and no others.
+func (s *site) coded(def stateapi.Definition, k, n int) {
+	s.t.Helper()
+	s.until(fmt.Sprintf("copies are %d-of-%d", k, n), func() bool {
+		s.repair()
+		c := s.word(def).Config
+		return c.Opened && c.Data == k && c.Need == k && len(slices.Concat(c.Learners...)) == 0 && s.machines[c.Owner].peers.AtRest(def) &&
+			!slices.ContainsFunc(c.Copies, func(peers []replica.Peer) bool { return len(peers) != n })
+	})
+}
+
+// kept are the files with snapshots and pieces that a machine keeps for others.
+func (m *machine) kept() []string {
+	paths, _ := filepath.Glob(filepath.Join(m.dir, "copies", "base-*")) // the pattern is good
+	return paths
+}
+
+// disk waits until the site keeps so many such files, and gives their size.
+func (s *site) disk(files int) (bytes int64) {
+	s.t.Helper()
+	s.until("old files are removed", func() bool {
+		s.forget()
+		found := 0
+		bytes = 0
+		for _, m := range s.machines {
+			for _, path := range m.kept() {
+				if info, err := os.Stat(path); err == nil {
+					found, bytes = found+1, bytes+info.Size()
+				}
+			}
+		}
+		return found == files
+	})
+	return bytes
+}
+
+// filled is a site with a state of 4 MB in two shards on m0, without copies.
+func filled(t *testing.T, machines int) (*site, *bolt) {
+	t.Helper()
+	s := newSite(t, 0, machines)
+	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
+	b.def.Shards = 2
+	b.open(s.machines["m0"])
+	b.commit(1, bulky(1, 4000))
+	b.commit(2, values(2, 10))
+	return s, b
+}
+
+// succeed loses the owner together with others, and checks the state on another machine.
+func (b *bolt) succeed(s *site, next replica.Peer, lost ...replica.Peer) {
+	b.t.Helper()
+	for _, p := range append(lost, b.m.id) {
+		s.lose(p)
+	}
+	s.move(b.def, next)
+	b.open(s.machines[next])
+	b.check()
+}
+
+// TestCodedStateTakesHalfTheDisk compares 4-of-6 with three whole copies: both outlive the owner and two keepers.
+func TestCodedStateTakesHalfTheDisk(t *testing.T) {
+	t.Parallel()
+	s, b := filled(t, 7)
+	s.want(0, 3)
+	s.coded(b.def, 0, 3)
+	whole := s.disk(2 * 3)
+	s.want(4, 6)
+	s.coded(b.def, 4, 6)
+	coded := s.disk(2 * 6)
+	t.Logf("three copies: %d bytes, 4-of-6: %d", whole, coded)
+	if whole < 3*4e6 || coded > whole*53/100 {
+		t.Error("4-of-6 should take half")
+	}
+	b.commit(3, values(3, 500))
+	prepared := values(900, 100)
+	b.must(b.m.store.Prepare(t.Context(), b.session, 4, batchOf(prepared)))
+	b.succeed(s, "m1", "m2", "m5")
+	b.commitPrepared(4)
+	maps.Copy(b.truth, prepared)
+	s.coded(b.def, 0, 3) // three machines are left for copies, two of which may still be lost
+	b.succeed(s, "m6", "m3", "m4")
+}
+
+// TestKeepersAreReplacedWhileCommitsGoOn ends with none of the machines that had the first pieces.
+func TestKeepersAreReplacedWhileCommitsGoOn(t *testing.T) {
+	t.Parallel()
+	s, b := filled(t, 4)
+	s.want(2, 3)
+	s.coded(b.def, 2, 3)
+	txid := 2
+	for old, next := range map[replica.Peer]replica.Peer{"m1": "m4", "m2": "m5", "m3": "m6"} {
+		s.start(next)
+		s.lose(old)
+		s.until("the new keeper counts", func() bool {
+			s.repair()
+			txid++
+			b.commit(int64(txid), bulky(txid*10, 60))
+			return len(slices.Concat(s.word(b.def).Config.Copies...)) == 2*3
+		})
+	}
+	b.succeed(s, "m4", "m6")
+}
+
+// TestBatchesBehindPiecesStayFew writes a state over and over, with all processes started anew in between.
+func TestBatchesBehindPiecesStayFew(t *testing.T) {
+	t.Parallel()
+	s, b := filled(t, 4)
+	s.want(2, 3)
+	for txid := 3; txid < 6; txid++ {
+		s.coded(b.def, 2, 3)
+		b.commit(int64(txid), bulky(txid, 3000))
+		s.until("the batch is in new pieces", func() bool {
+			b.m.peers.Audit()
+			s.coded(b.def, 2, 3)
+			return s.machines["m1"].keeper.TailBytes() == 0
+		})
+		b.commit(int64(txid+10), values(txid*100, 50))
+		for _, id := range []replica.Peer{"m0", "m1", "m2", "m3"} {
+			if id != "m3" { // which plays its journal instead
+				b.must(s.machines[id].keeper.LeaveJournal(t.Context()))
+			}
+			s.machines[id].stop()
+			s.start(id)
+		}
+		b.open(s.machines["m0"])
+	}
+	b.succeed(s, "m1", "m3")
+}
+
+// flip changes a byte of each piece that a machine keeps.
+func (m *machine) flip(t *testing.T, at int) {
+	t.Helper()
+	for _, path := range m.kept() {
+		piece, err := os.ReadFile(path)
+		if err == nil {
+			piece[at] ^= 1
+			err = os.WriteFile(path, piece, 0o600)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestDamagedPieces(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]func(t *testing.T, s *site, b *bolt){
+		"EachInAnotherRow": func(t *testing.T, s *site, b *bolt) {
+			t.Helper()
+			for row, id := range []replica.Peer{"m1", "m2", "m3"} {
+				s.machines[id].flip(t, row*256<<10+100)
+			}
+			b.succeed(s, "m1")
+		},
+		"FoundAndReplaced": func(t *testing.T, s *site, b *bolt) {
+			t.Helper()
+			s.machines["m1"].flip(t, 100)
+			b.must(os.Truncate(s.machines["m2"].kept()[0], 1000))
+			for _, m := range s.machines {
+				m.keeper.Scrub(t.Context())
+			}
+			b.m.peers.Audit()
+			s.coded(b.def, 2, 3)
+			b.succeed(s, "m1", "m3")
+		},
+		"TooMany": func(t *testing.T, s *site, b *bolt) {
+			t.Helper()
+			s.lose("m0")
+			s.lose("m3")
+			s.machines["m2"].flip(t, 100)
+			s.move(b.def, "m1")
+			s.until("the state is refused with the reason", func() bool {
+				ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+				defer cancel()
+				_, err := s.machines["m1"].store.Open(ctx, b.def, 0)
+				if !errors.Is(err, stateapi.ErrNotReady) {
+					t.Fatalf("open: %v", err)
+				}
+				return strings.Contains(err.Error(), "too few sound pieces") && strings.Contains(err.Error(), "peer m2")
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, b := filled(t, 4)
+			s.want(2, 3)
+			s.coded(b.def, 2, 3)
+			s.disk(2 * 3)
+			test(t, s, b)
+		})
+	}
+}
+
+func TestTooFewPiecesAreWaitedFor(t *testing.T) {
+	t.Parallel()
+	s, b := filled(t, 4)
+	s.want(2, 3)
+	s.coded(b.def, 2, 3)
+	away := s.machines["m2"]
+	for _, id := range []replica.Peer{"m0", "m2", "m3"} {
+		s.lose(id)
+	}
+	s.decide(b.def.Name, replica.Report{Def: b.def, From: "m1", Wanted: true})
+	if w := s.word(b.def); w.Config.Owner != "m0" || !slices.Equal(w.Missing, []replica.Peer{"m0", "m2", "m3"}) {
+		t.Fatalf("with one piece: %+v", w)
+	}
+	s.mu.Lock()
+	s.machines["m2"] = away
+	s.mu.Unlock()
+	s.start("m2")
+	s.move(b.def, "m1")
+	b.open(s.machines["m1"])
+	b.check()
+}
+
+// TestMissedWordsAreReadAgain has an owner miss that its keeper was replaced: its commits would wait for that one for ever.
+func TestMissedWordsAreReadAgain(t *testing.T) {
+	t.Parallel()
+	s, b := filled(t, 2)
+	s.want(0, 1)
+	s.coded(b.def, 0, 1)
+	s.lose("m1")
+	s.mu.Lock()
+	s.words[b.def.Name] = s.words[b.def.Name].Decide(replica.View{Copies: 1, Live: []replica.Candidate{{Peer: "m0"}}}, nil)
+	s.mu.Unlock()
+	b.must(b.m.peers.Reread(t.Context()))
+	b.commit(3, values(3, 10))
+}
+
+// TestCodedStateMovesToOneOfItsKeepers has the old owner take the heir's place among the keepers.
+func TestCodedStateMovesToOneOfItsKeepers(t *testing.T) {
+	t.Parallel()
+	m := newMoving(t, 0, 4)
+	m.want(2, 3)
+	m.coded(m.bolt.def, 2, 3)
+	m.announce("m1")
+	m.ready("m1")
+	m.worksOn("m1")
+	m.announce("")
+	m.bolt.succeed(m.site, "m0", "m2")
+}

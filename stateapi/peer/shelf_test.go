@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peer
+
+// This file tests the form of pieces and a keeper's folder, and lets the tests of whole sites look inside.
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// AtRest says whether all copies of a state are of its code, and no round is due.
+func (p *Peers) AtRest(def stateapi.Definition) bool {
+	t := p.task(def)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	w, _ := p.Control.Word(context.Background(), def.Name)
+	return t.owner != nil && t.config.Epoch == w.Config.Epoch && t.owner.Coded() && t.coding == 0
+}
+
+func (k *Keeper) held() (all []merging) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, t := range k.tasks {
+		for i, s := range t.shards {
+			all = append(all, merging{t.def, i, *s})
+		}
+	}
+	return all
+}
+
+// TailBytes is what all batches behind snapshots take.
+func (k *Keeper) TailBytes() (n int64) {
+	for _, w := range k.held() {
+		n += w.held.tailBytes()
+	}
+	return n
+}
+
+// LeaveJournal does what Run does with coded shards once the journal is long.
+func (k *Keeper) LeaveJournal(ctx context.Context) error {
+	for _, w := range k.held() {
+		if err := k.merge(ctx, w, ""); err != nil {
+			return err
+		}
+	}
+	for _, w := range k.held() {
+		if len(w.held.Tail) == 0 || w.held.oldest(k.journal.End()) < k.journal.End() {
+			return errors.New("a shard has no batches, or needs the journal for them")
+		}
+	}
+	return k.saveCheckpoint(ctx)
+}
+
+func noFault(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestAnyKPiecesMakeTheSnapshot(t *testing.T) {
+	t.Parallel()
+	for _, s := range []replica.Stripe{{ID: 1, Data: 2, Pieces: 3}, {ID: 2, Data: 3, Pieces: 7}, {ID: 3, Data: 2, Pieces: 2}} {
+		row := s.Data * blockSize
+		for _, size := range []int{8, 9, row - 1, row, row + 1, 2*row + 77} {
+			image, pieces := make([]byte, size-8), make([][]byte, s.Pieces)
+			_, _ = rand.NewChaCha8([32]byte{}).Read(image)
+			w, err := newStriper(s, func(i int, b []byte) error {
+				pieces[i] = append(pieces[i], b...)
+				return nil
+			})
+			noFault(t, err)
+			noFault(t, errors.Join(w.image(image), w.flush()))
+			var got []byte
+			for row := range rowsOf(w.stripe) {
+				blocks := make([][]byte, s.Pieces)
+				offset, n := blockAt(w.stripe, row)
+				for _, i := range rand.Perm(s.Pieces)[:s.Data] {
+					blocks[i], err = checkBlock(w.stripe, i, row, pieces[i][offset:][:n])
+					noFault(t, err)
+					if _, err := checkBlock(w.stripe, i+1, row, pieces[i][offset:][:n]); err == nil {
+						t.Error("a block passes for another piece's")
+					}
+				}
+				data, err := decodeRow(w.code, w.stripe, row, blocks)
+				noFault(t, err)
+				got = append(got, data...)
+			}
+			if !bytes.Equal(got, appendImage(nil, image)) || int64(len(pieces[0])) != pieceBytes(w.stripe) {
+				t.Errorf("%+v: %d bytes from pieces of %d", w.stripe, len(got), len(pieces[0]))
+			}
+		}
+	}
+}
+
+func TestPiecesWithNonsense(t *testing.T) {
+	t.Parallel()
+	k, addr := listening(t)
+	l := &link{key: siteKey, addr: func(context.Context) (string, error) { return addr, nil }, hello: head{Kind: kindHello, From: "bad", Generation: 1}}
+	defer l.close()
+	stage := func(p replica.Piece) error {
+		x, err := l.begin(t.Context(), head{Kind: kindStage}, make([]byte, 9))
+		noFault(t, err)
+		defer x.end()
+		noFault(t, x.more(head{Kind: kindStage, Last: true, Task: task1(), Items: []item{{Piece: p}}}))
+		_, _, err = x.next(t.Context())
+		return err
+	}
+	good := replica.Stripe{ID: 1, Data: 2, Pieces: 3, Bytes: 10}
+	for _, p := range []replica.Piece{
+		{},
+		{Stripe: good, Index: -1},
+		{Stripe: good, Index: 3},
+		{Stripe: replica.Stripe{ID: 1, Data: 2, Pieces: 3, Bytes: 2 << 30}},
+		{Stripe: replica.Stripe{ID: 1, Data: 2, Pieces: 1 << 40, Bytes: 10}},
+	} {
+		if err := stage(p); !errors.Is(err, errRefused) {
+			t.Errorf("%+v: %v", p, err)
+		}
+	}
+	noFault(t, stage(replica.Piece{Stripe: good, File: "../secret"}))
+	k.removeUnnamed()
+	if files := k.bases(t); len(files) != 1 || filepath.Base(files[0]) != k.held()[0].held.Pieces[0].File {
+		t.Errorf("files %v for %+v", files, k.held())
+	}
+	for _, items := range [][]item{nil, {{Shard: -1}}, {{}}, {{Stripe: good, Row: -1}}, {{Stripe: good, Row: 1 << 60}}, {{Stripe: good}}} {
+		for _, kind := range []string{kindBlock, kindSpill} {
+			if _, err := l.call(t.Context(), head{Kind: kind, Task: task1(), Items: items}); !errors.Is(err, errRefused) {
+				t.Errorf("%s %+v: %v", kind, items, err)
+			}
+		}
+	}
+	if err := expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: replica.Stripe{ID: 2}}}}); !errors.Is(err, errVerdict) {
+		t.Errorf("a copy of a piece that is not there: %v", err)
+	}
+	noFault(t, expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: good}}}))
+	if answer, err := l.call(t.Context(), head{Kind: kindFetch, Task: task1(), Items: []item{{}}}); err != nil || answer.Items[0].Copy.Complete {
+		t.Errorf("a successor that knows of no pieces is answered %+v, %v", answer, err)
+	}
+}
+
+func TestCheckpointsOfEachLayout(t *testing.T) {
+	t.Parallel()
+	k, at := newKeeper(t), replica.Position{Last: 7, Committed: 5, Written: 7}
+	_, err := k.install(t.Context(), head{Kind: kindInstall, Task: task1(), Items: []item{{Position: at}}}, nil, nil)
+	noFault(t, errors.Join(err, k.saveCheckpoint(t.Context())))
+	path := filepath.Join(k.dir, checkpointFile)
+	text, err := os.ReadFile(path)
+	noFault(t, err)
+	for number, known := range map[string]bool{"1": true, "2": true, "3": false} {
+		noFault(t, os.WriteFile(path, []byte(strings.Replace(string(text), `"Version":2`, `"Version":`+number, 1)), 0o600))
+		next := NewKeeper(k.dir, zap.NewNop())
+		if _, err := next.loadCheckpoint(); (err == nil) != known || known && next.held()[0].held.Position != at {
+			t.Errorf("layout %s: %+v, %v", number, next.held(), err)
+		}
+	}
+}
+
+// TestAFullDiskSealsAndForgets leaves no byte free, not even in the journal's file.
+func TestAFullDiskSealsAndForgets(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	if err := unix.Mount("gust-test", dir, "tmpfs", 0, "size=8m"); err != nil {
+		t.Fatalf("mount a tmpfs (tests of full disks need the right to; run them as root): %v", err)
+	}
+	defer func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }()
+	k := NewKeeper(dir, zap.NewNop())
+	noFault(t, k.Open())
+	defer func() { noFault(t, k.Close(t.Context())) }()
+	f, err := k.newBase()
+	noFault(t, err)
+	h := head{Kind: kindInstall, Task: task1(), Items: []item{{Epoch: 1}}}
+	_, err = k.install(t.Context(), h, nil, &incoming{file: f})
+	noFault(t, err)
+	fill := func() {
+		for size := 1 << 20; size > 0; {
+			if _, _, err := k.journal.Append(1, make([]byte, size)); err != nil {
+				size /= 2
+			}
+		}
+	}
+	fill()
+	_, _, err = k.seal(t.Context(), h)
+	noFault(t, err)
+	fill()
+	noFault(t, k.Forget(t.Context(), "me", 0, func(context.Context, stateapi.Name) (replica.Word, error) { return replica.Word{}, nil }))
+	k.removeUnnamed()
+	if left := k.bases(t); len(left) > 0 {
+		t.Errorf("%v are left", left)
+	}
+}

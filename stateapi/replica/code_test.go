@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests how Nimbus's word follows the code and the machines.
+
+package replica_test
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+func TestParseRedundancy(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"", "4", "4/6", "1-of-3", "3-of-3", "4-of-17", "-2-of-3", "2-of-3 ", "2-of-99999999999999999999"} {
+		if r, err := replica.ParseRedundancy(1, text); err == nil {
+			t.Errorf("%q is %+v", text, r)
+		}
+	}
+	for copies, want := range []replica.Redundancy{{}, {Copies: 6, Data: 4}} {
+		if r, err := replica.ParseRedundancy(copies, "4-of-6"); r != want || err != nil {
+			t.Errorf("with %d copies: %+v, %v", copies, r, err)
+		}
+	}
+}
+
+// settle has learners get in step one at a time, in any order, and returns how many did.
+func settle(t *rapid.T, c *replica.Config, s replica.Site) (made int) {
+	for range 5000 {
+		next, changed := c.Repair(s)
+		var waiting []int
+		for shard, peers := range next.Learners {
+			if len(peers) > 0 {
+				waiting = append(waiting, shard)
+			}
+		}
+		if *c = next; len(waiting) > 0 && !changed { // the word comes to rest without them, too
+			shard := rapid.SampledFrom(waiting).Draw(t, "shard")
+			*c, _ = c.Reported("s0", map[int][]replica.Peer{shard: c.Learners[shard][:1]})
+			made++
+		} else if !changed {
+			return made
+		}
+	}
+	t.Fatalf("copies never come to rest: %+v", c)
+	return made
+}
+
+func TestSeveralCopiesGoToMachinesThatJoin(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		copies, racks := rapid.IntRange(2, 5).Draw(t, "copies"), rapid.SampledFrom([]int{0, 0, 2, 4}).Draw(t, "racks")
+		few := copies + rapid.IntRange(1, 3).Draw(t, "few")
+		many := few + rapid.IntRange(1, 8).Draw(t, "more")
+		s := replica.Site{Task: "t", Shards: 16, Copies: copies, Live: candidates(few, racks)}
+		c := replica.First(s, 0, "s0")
+		settle(t, &c, s)
+		s.Live = candidates(many, racks)
+		made, held, mean := settle(t, &c, s), loads(c.Copies), 16*copies/(many-1)
+		if racks > 0 { // they come first; that all comes to rest is what counts
+			return
+		}
+		for _, m := range s.Live[1:] {
+			if held[m.Peer] < mean || held[m.Peer] > mean+1 {
+				t.Fatalf("not even: %v", held)
+			}
+		}
+		if made > (many-few)*(mean+1)*3/2 {
+			t.Fatalf("%d copies were made for %v", made, held)
+		}
+	})
+}
+
+func TestAFullMachineGivesAndDoesNotTake(t *testing.T) {
+	t.Parallel()
+	c := replica.Config{Epoch: 3, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"full"}}}
+	s := replica.Site{Shards: 1, Copies: 1, Live: []replica.Candidate{{Peer: "full", Full: true}, {Peer: "b"}, {Peer: "c"}}}
+	c, ok := c.Succeed(s, "b")
+	if !ok {
+		t.Fatal("the state waits for room")
+	}
+	c, _ = c.HasState(c.Epoch)
+	if c, _ = c.Repair(s); len(c.Copies[0]) > 0 || !slices.Equal(c.Learners[0], []replica.Peer{"c"}) {
+		t.Errorf("%+v", c)
+	}
+}
