@@ -64,6 +64,8 @@ type cleaner struct {
 	n *Nimbus
 	// gone are when ids that do not exist were first seen to have left something.
 	gone map[string]time.Time
+	// absent are the supervisors with a folder of letters that were away at the last look.
+	absent []string
 }
 
 // old removes JARs from the inbox and entries from the history that are past their age.
@@ -80,7 +82,8 @@ func (c *cleaner) old() {
 	}
 }
 
-// stateReports removes what supervisors told of their keyed states that are away for longer than states are kept.
+// stateReports removes what supervisors told of their keyed states that are away for longer than states are kept, and letters to
+// those that were away at the last call too.
 func (c *cleaner) stateReports(ctx context.Context) error {
 	reports, err := c.n.cluster.StateReports(ctx)
 	if err != nil {
@@ -94,7 +97,8 @@ func (c *cleaner) stateReports(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	c.absent, err = c.n.cluster.DropStateLetters(ctx, c.absent)
+	return err
 }
 
 // leftovers removes what topologies left that ended long enough ago. The delay keeps what a supervisor may still be downloading, and

@@ -34,6 +34,9 @@ const (
 	mergeFolder  = "merge"
 	// tendEvery is the pause between two looks for copies that nobody needs; whose peers were heard of since the last one are let alone.
 	tendEvery = time.Minute
+	// auditEvery is the pause between two questions to keepers about their pieces, scrubEvery that between two readings of all pieces kept here.
+	auditEvery = 10 * time.Minute
+	scrubEvery = 6 * time.Hour
 	// leastRoom is what the disk must have again, once it was full, before copies come here.
 	leastRoom = 256 << 20
 )
@@ -129,7 +132,11 @@ func (c *copies) register(ctx context.Context, port int) error {
 	c.log.Info("copies of other supervisors' states are taken in", zap.String("address", me.Addr))
 	full := make(chan bool)
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return c.control.register(ctx, me, full) })
+	group.Go(func() error { return c.control.register(ctx, me, full, c.Reread) })
+	group.Go(func() error {
+		c.check(ctx)
+		return nil
+	})
 	group.Go(func() error {
 		c.tend(ctx, full)
 		return nil
@@ -166,6 +173,16 @@ func (c *copies) tend(ctx context.Context, full chan<- bool) {
 			}
 		case <-tick.C:
 		}
+	}
+}
+
+// check looks for damaged pieces of coded snapshots until ctx ends.
+func (c *copies) check(ctx context.Context) {
+	for passed := time.Duration(0); clock.Wait(ctx, auditEvery) == nil; passed += auditEvery {
+		if passed%scrubEvery == 0 {
+			c.keeper.Scrub(ctx)
+		}
+		c.Audit()
 	}
 }
 
@@ -234,8 +251,9 @@ func (c *control) follow(ctx context.Context, take func(replica.Word)) error {
 	return c.persist(ctx, func(ctx context.Context) error { return c.cluster.WatchStateLetters(ctx, c.node, take) })
 }
 
-// register keeps an entry in the cluster state until ctx ends; full says what has become of the disk's room.
-func (c *control) register(ctx context.Context, me cluster.StatePeer, full <-chan bool) error {
+// register keeps an entry in the cluster state until ctx ends; full says what has become of the disk's room. Nimbus removes
+// letters to supervisors without an entry, so reread is called behind each.
+func (c *control) register(ctx context.Context, me cluster.StatePeer, full <-chan bool, reread func(context.Context) error) error {
 	defer func() {
 		gone, cancel := context.WithTimeout(context.WithoutCancel(ctx), tellTime)
 		defer cancel()
@@ -247,6 +265,9 @@ func (c *control) register(ctx context.Context, me cluster.StatePeer, full <-cha
 			defer cancel()
 			return c.cluster.SetStatePeer(ctx, c.node, me)
 		})
+		if err == nil {
+			err = c.persist(ctx, reread)
+		}
 		if err != nil {
 			return err
 		}
