@@ -48,6 +48,8 @@ const (
 	ExecutorsWaiting EventKind = "no room"
 	// StateUncopied tells of a topology that was submitted with gust.state.copies 0.
 	StateUncopied EventKind = "no copies"
+	// FewCopies tells at a submit that there are too few supervisors for the copies that keyed states are to have.
+	FewCopies EventKind = "few copies"
 	// StragglerFound tells of an executor that holds its component up, StragglerCured that it does no more.
 	StragglerFound EventKind = "straggler"
 	StragglerCured EventKind = "straggler cured"

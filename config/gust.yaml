@@ -90,6 +90,11 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 1
     doc: "Copies of each keyed state on other machines, beside the one on the machine that runs its task; 0: the loss of a machine loses its states. A topology may set it."
+  - key: gust.state.erasure
+    type: string
+    checks: [{is: NotNull}]
+    default: none
+    doc: "An erasure code such as 4-of-6 in the place of whole copies: 6 other machines keep a quarter of each snapshot, and any 4 bring it back, see state.md. A topology may set it."
   - key: gust.state.copy.mb.per.sec
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: MB a second that a supervisor sends at most when it makes copies anew, so that streams do not suffer; unset means no bound. Bringing a lost state back is not bounded.

@@ -81,8 +81,8 @@ func (n *Nimbus) lookAtStates(ctx context.Context, s *states, due bool) error {
 		if err != nil {
 			return err
 		}
+		s.site, _ = redundancyOf(n.cfg.Conf) // every submit names a bad code
 		s.load(words, after, n.now().Add(n.cfg.TaskTimeout))
-		s.copies = int(max(n.cfg.Conf.Int(config.GustStateCopies, defaultCopies), 0))
 	}
 	var reports []cluster.CopyReport
 	if due {
@@ -116,14 +116,14 @@ func (n *Nimbus) lookAtStates(ctx context.Context, s *states, due bool) error {
 	return nil
 }
 
-// homeOf says where a state's task runs, "" if nowhere, and how many copies its topology wants; -1: it does not run. anew: the submit drops the state.
-func (n *Nimbus) homeOf(d *stateapi.Definition) (node replica.Peer, copies int, anew bool) {
+// homeOf says where a state's task runs, "" if nowhere, and what copies its topology wants; -1 of them: it does not run. anew: the submit drops the state.
+func (n *Nimbus) homeOf(d *stateapi.Definition) (node replica.Peer, wanted replica.Redundancy, anew bool) {
 	t := n.mover.forStates(n.model.byName(d.Topology))
 	if t == nil || !t.readable() || t.code.conf.String(config.TopologySubmitterUser, "") != d.Owner {
-		return "", -1, false
+		return "", replica.Redundancy{Copies: -1}, false
 	}
-	copies = int(max(t.code.conf.Int(config.GustStateCopies, defaultCopies), 0))
-	return t.nodeOf(d), copies, d.Dropped(t.code.conf.Strings(config.GustStateDrop))
+	wanted, _ = redundancyOf(t.code.conf) // the submit has checked it
+	return t.nodeOf(d), wanted, d.Dropped(t.code.conf.Strings(config.GustStateDrop))
 }
 
 // nodeOf is where the task of a state is to run, "" if nowhere.
@@ -146,6 +146,11 @@ func (t *topologyState) nodeOf(d *stateapi.Definition) replica.Peer {
 
 // defaultCopies is gust.state.copies where no conf has it.
 const defaultCopies = 1
+
+// redundancyOf is what a conf wants for keyed states; whole copies together with an error.
+func redundancyOf(conf config.Conf) (replica.Redundancy, error) {
+	return replica.ParseRedundancy(int(conf.Int(config.GustStateCopies, defaultCopies)), conf.String(config.GustStateErasure, replica.NoCode))
+}
 
 // tellOfStates logs what people should know, a line for each topology.
 func (n *Nimbus) tellOfStates(steps []cluster.StateStep) {

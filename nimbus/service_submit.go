@@ -70,7 +70,7 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if err := n.store(ctx, s); err != nil {
 		return err
 	}
-	n.warnOfNoCopies(s.state)
+	n.warnOfCopies(s.state)
 	return nil
 }
 

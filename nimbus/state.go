@@ -39,6 +39,9 @@ func completeState(nimbus, saved config.Conf, topo *storm.StormTopology) error {
 	if change := saved.String(config.GustStateOnChange, refuseChange); change != refuseChange && change != dropChanged {
 		return invalid("%s is '%s'; it must be %s or %s", config.GustStateOnChange, change, refuseChange, dropChanged)
 	}
+	if _, err := redundancyOf(saved); err != nil {
+		return invalid("%s: %v", config.GustStateErasure, err)
+	}
 	delete(saved, config.GustStateDrop)
 	if !checkpoints(topo) {
 		return nil
@@ -56,14 +59,17 @@ func completeState(nimbus, saved config.Conf, topo *storm.StormTopology) error {
 	return nil
 }
 
-// warnOfNoCopies says what a topology that was just submitted risks. Storm's submit has no way to warn its caller.
-func (n *Nimbus) warnOfNoCopies(t *topologyState) {
-	if t.code.conf.Int(config.GustStateCopies, defaultCopies) > 0 {
-		return
+// warnOfCopies says what a topology that was just submitted risks. Storm's submit has no way to warn its caller.
+func (n *Nimbus) warnOfCopies(t *topologyState) {
+	wanted, _ := redundancyOf(t.code.conf) // the submit has checked it
+	event := cluster.Event{Kind: cluster.FewCopies, Topology: t.id, Why: wanted.Warning(len(n.model.supervisorsNow()))}
+	if wanted.Copies == 0 {
+		event.Kind = cluster.StateUncopied
 	}
-	const why = "gust.state.copies is 0: the loss of a machine loses the keyed states on it"
-	n.log.Warn(why, zap.String("topology_id", t.id))
-	n.events.note(cluster.Event{Kind: cluster.StateUncopied, Topology: t.id, Why: why})
+	if event.Why != "" {
+		n.log.Warn("keyed states lack copies", zap.String("topology_id", t.id), zap.String("why", event.Why))
+		n.events.note(event)
+	}
 }
 
 // The values of gust.state.on.change.

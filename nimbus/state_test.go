@@ -3,6 +3,7 @@
 package nimbus_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -161,5 +162,24 @@ func TestStatesThatAreKeptForEverCount(t *testing.T) {
 	}
 	if err := c.SubmitTopology(t.Context(), "wc", nimbustest.Upload(t, c), "{}", stateful(2)); err == nil || !strings.Contains(err.Error(), "keyed state of 9 tasks") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestASubmitIsToldOfItsCopies(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	c := site.Client(t)
+	err := c.SubmitTopology(t.Context(), "bad", nimbustest.Upload(t, c), `{"gust.state.erasure": "6-of-4"}`, stateful(1))
+	if err == nil || !strings.Contains(err.Error(), "gust.state.erasure: '6-of-4' is neither") {
+		t.Errorf("a bad code: %v", err)
+	}
+	for want, id := range map[string]string{
+		"need 7 supervisors for 4-of-6": nimbustest.Submit(t, c, "coded", config.Conf{config.GustStateErasure: "4-of-6"}, stateful(1)),
+		"the loss of a machine loses":   nimbustest.Submit(t, c, "bare", config.Conf{config.GustStateCopies: int64(0)}, stateful(1)),
+	} {
+		nimbustest.Until(t, want, func() bool {
+			events, err := site.State.Events(t.Context())
+			return err == nil && slices.ContainsFunc(events, func(e cluster.Event) bool { return e.Topology == id && strings.Contains(e.Why, want) })
+		})
 	}
 }

@@ -19,14 +19,14 @@ import (
 type states struct {
 	loaded bool // words and after are what the cluster state has
 	words  map[stateapi.Name]*knownState
-	after  uint64 // the newest epoch that a removed state has had
+	after  uint64             // the newest epoch that a removed state has had
+	site   replica.Redundancy // of states that begin without a topology
 	peers  map[string]cluster.StatePeer
 	until  map[string]time.Time // until when each supervisor counts as one that has its copies
 	live   []replica.Candidate  // those that do, in order
 
-	last   map[string]cluster.StatePeer // what each of them registered last; it counts for a while after its entry went
-	copies int                          // of a state that begins without a topology
-	move   *handover                    // that is announced, or nil
+	last map[string]cluster.StatePeer // what each of them registered last; it counts for a while after its entry went
+	move *handover                    // that is announced, or nil
 }
 
 // knownState is a state with what was seen when its word was decided upon.
@@ -37,7 +37,7 @@ type knownState struct {
 }
 
 func newStates() *states {
-	return &states{words: map[stateapi.Name]*knownState{}, until: map[string]time.Time{}, last: map[string]cluster.StatePeer{}, copies: defaultCopies}
+	return &states{words: map[stateapi.Name]*knownState{}, until: map[string]time.Time{}, last: map[string]cluster.StatePeer{}, site: replica.Redundancy{Copies: defaultCopies}}
 }
 
 // load replaces all words. Supervisors that they name count as alive until patience ends, or they could not come back after a start of all.
@@ -69,18 +69,18 @@ func (s *states) alive(infos map[string]*storm.SupervisorInfo, h heard, grace ti
 		s.last[id] = peer
 		silence, _ := h.supervisorSilence(id, now)
 		silence = min(silence, h.peerSilence(id, now))
-		if until := now.Add(grace - silence); !peer.Full && until.After(s.until[id]) {
+		if until := now.Add(grace - silence); until.After(s.until[id]) {
 			s.until[id] = until
 		}
 	}
 	var live []replica.Candidate
 	for id, until := range s.until {
-		if !now.Before(until) || s.peers[id].Full {
+		if !now.Before(until) {
 			delete(s.until, id)
 			delete(s.last, id)
 			continue
 		}
-		live = append(live, replica.Candidate{Peer: replica.Peer(id), Domain: s.last[id].Domain})
+		live = append(live, replica.Candidate{Peer: replica.Peer(id), Domain: s.last[id].Domain, Full: s.last[id].Full})
 	}
 	slices.SortFunc(live, func(a, b replica.Candidate) int { return cmp.Compare(a.Peer, b.Peer) })
 	return live
@@ -112,12 +112,12 @@ func (s *states) topologies() map[string]bool {
 }
 
 // decide says what Nimbus's next words are. home is Nimbus.homeOf.
-func (s *states) decide(reports []cluster.CopyReport, home func(*stateapi.Definition) (replica.Peer, int, bool)) []cluster.StateStep {
+func (s *states) decide(reports []cluster.CopyReport, home func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool)) []cluster.StateStep {
 	told := map[stateapi.Name][]cluster.CopyReport{}
 	for _, r := range reports {
 		told[r.Def.Name] = append(told[r.Def.Name], r)
 		if s.words[r.Def.Name] == nil {
-			s.words[r.Def.Name] = &knownState{StateWord: cluster.StateWord{Word: replica.Word{Def: r.Def, Copies: s.copies}}}
+			s.words[r.Def.Name] = &knownState{StateWord: cluster.StateWord{Word: replica.Word{Def: r.Def, Copies: s.site.Copies, Data: s.site.Data}}}
 		}
 	}
 	var steps []cluster.StateStep
@@ -125,8 +125,10 @@ func (s *states) decide(reports []cluster.CopyReport, home func(*stateapi.Defini
 	for name, k := range s.words {
 		v := replica.View{Live: s.liveFor(k.Config, byVersion), After: s.after, Heir: s.move.heirOf(&k.Def)}
 		var anew bool
-		if v.Home, v.Copies, anew = home(&k.Def); v.Copies < 0 {
-			v.Copies = k.Copies
+		var wanted replica.Redundancy
+		v.Home, wanted, anew = home(&k.Def)
+		if v.Copies, v.Data = wanted.Copies, wanted.Data; v.Copies < 0 {
+			v.Copies, v.Data = k.Copies, k.Data
 		}
 		news := told[name]
 		if len(news) == 0 && !anew && v.Equal(k.view) {

@@ -46,7 +46,9 @@ func TestAWordThatWasNotWrittenIsSaidAgain(t *testing.T) {
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
 	}}}
 	s := newStates()
-	home := func(*stateapi.Definition) (replica.Peer, int, bool) { return "a", 1, false }
+	home := func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
+		return "a", replica.Redundancy{Copies: 1}, false
+	}
 	s.load([]cluster.StateWord{word}, 0, time.Time{})
 	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}}
 	if steps := s.decide(nil, home); len(steps) > 0 {
@@ -66,7 +68,9 @@ func TestAWordThatWasNotWrittenIsSaidAgain(t *testing.T) {
 func TestStatesOfOtherTasksAreForgotten(t *testing.T) {
 	t.Parallel()
 	s := newStates()
-	home := func(d *stateapi.Definition) (replica.Peer, int, bool) { return "a", 0, d.Dropped([]string{"count=6"}) }
+	home := func(d *stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
+		return "a", replica.Redundancy{}, d.Dropped([]string{"count=6"})
+	}
 	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}}
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 4, Shards: 1}
 	s.load([]cluster.StateWord{{Word: replica.Word{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/gust-stream/gust/cluster"
@@ -53,21 +54,30 @@ type Copies struct {
 	Complete bool           `json:"complete"`          // every shard has as many
 	Nodes    map[string]int `json:"nodes"`             // shards by the supervisor that keeps them
 	Missing  []replica.Peer `json:"missing,omitempty"` // supervisors for which tasks wait: nobody else has all of their states
+	Data     int            `json:"data,omitempty"`    // the k of the k-of-Wanted erasure code; 0: copies are whole
+	Making   bool           `json:"making,omitempty"`  // copies are on their way
+	Lacking  int            `json:"lacking,omitempty"` // how many more supervisors it takes to have what is wanted
 }
 
 // CopiesOf tells of one task's.
 func CopiesOf(w *replica.Word) *Copies {
-	c := &Copies{Wanted: w.Copies, Complete: w.Config.Opened, Nodes: map[string]int{}, Missing: w.Missing}
+	c := &Copies{Wanted: w.Copies, Data: w.Data, Nodes: map[string]int{}, Missing: w.Missing}
+	c.Making = !w.Config.Opened || w.Config.Need != w.Config.Data
 	for shard := range int(w.Def.Shards) {
-		var peers []replica.Peer
-		if shard < len(w.Config.Copies) {
-			peers = w.Config.Copies[shard]
+		of := func(lists [][]replica.Peer) []replica.Peer {
+			if shard < len(lists) {
+				return lists[shard]
+			}
+			return nil
 		}
-		c.Complete = c.Complete && len(peers) >= w.Copies
+		peers := of(w.Config.Copies)
+		named := min(w.Copies, len(peers)+len(of(w.Config.Joining))+len(of(w.Config.Learners))) // Nimbus names as many as it can
+		c.Making, c.Lacking = c.Making || len(peers) < named, max(c.Lacking, w.Copies-named)
 		for _, p := range peers {
 			c.Nodes[string(p)]++
 		}
 	}
+	c.Complete = !c.Making && c.Lacking == 0
 	return c
 }
 
@@ -83,6 +93,7 @@ func (c *Copies) with(o *Copies) *Copies {
 	slices.Sort(c.Missing)
 	c.Missing = slices.Compact(c.Missing)
 	c.Wanted, c.Complete = max(c.Wanted, o.Wanted), c.Complete && o.Complete
+	c.Data, c.Making, c.Lacking = max(c.Data, o.Data), c.Making || o.Making, max(c.Lacking, o.Lacking)
 	return c
 }
 
@@ -99,10 +110,19 @@ func (c *Copies) String() string {
 		return "lost with " + strings.Join(names, ", ")
 	case c.Wanted == 0:
 		return "none wanted"
-	case !c.Complete:
-		return fmt.Sprintf("being made, on %d", len(c.Nodes))
 	}
-	return fmt.Sprintf("%d, on %d", c.Wanted, len(c.Nodes))
+	wanted := replica.Redundancy{Copies: c.Wanted, Data: c.Data}
+	have := wanted.On(c.Wanted - c.Lacking).String()
+	if c.Making {
+		have = "being made"
+	} else if c.Complete && c.Data == 0 {
+		have = strconv.Itoa(c.Wanted)
+	}
+	text := fmt.Sprintf("%s, on %d", have, len(c.Nodes))
+	if c.Lacking > 0 {
+		text += fmt.Sprintf(": %d more supervisor%s needed for %s", c.Lacking, strings.Repeat("s", min(c.Lacking-1, 1)), wanted)
+	}
+	return text
 }
 
 // addCopies puts what Nimbus says of copies into the lines of the supervisors that own the states. Tasks that wait for supervisors which are away

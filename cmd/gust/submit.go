@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -69,8 +70,9 @@ func newSubmit() *cobra.Command {
 type submitted struct {
 	packed
 
-	Name string `json:"name"`
-	ID   string `json:"id"`
+	Name    string `json:"name"`
+	ID      string `json:"id"`
+	Warning string `json:"warning,omitempty"`
 }
 
 func (s *settings) submit(cmd *cobra.Command, d *described, inactive bool) error {
@@ -125,11 +127,35 @@ func (s *settings) submit(cmd *cobra.Command, d *described, inactive bool) error
 	if done.ID, err = topologyID(ctx, nimbus, d.name); err != nil {
 		return err
 	}
+	if done.Warning = copiesWarning(ctx, nimbus, done.ID); done.Warning != "" {
+		_, _ = fmt.Fprintln(progress, "Warning:", done.Warning) // the topology runs all the same
+	}
 	if s.json {
 		return printJSON(cmd.OutOrStdout(), done)
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Submitted topology: %s (%s, %d files, %d bytes)\n", done.Name, done.ID, done.Files, done.Bytes)
 	return err
+}
+
+// copiesWarning is what Nimbus notes as an event, which Thrift's submit has no way to answer. "": nothing, or Nimbus does not tell.
+func copiesWarning(ctx context.Context, nimbus storm.Nimbus, id string) string {
+	text, err := nimbus.GetTopologyConf(ctx, id)
+	if err != nil {
+		return ""
+	}
+	conf, err := config.ParseJSON([]byte(text))
+	if err != nil {
+		return ""
+	}
+	wanted, err := replica.ParseRedundancy(int(conf.Int(config.GustStateCopies, 1)), conf.String(config.GustStateErasure, replica.NoCode))
+	if err != nil || wanted.Warning(0) == "" {
+		return ""
+	}
+	site, err := nimbus.GetClusterInfo(ctx)
+	if err != nil {
+		return ""
+	}
+	return wanted.Warning(len(site.Supervisors))
 }
 
 // upload sends a file to Nimbus and gives the name that Nimbus knows it by.
