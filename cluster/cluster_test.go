@@ -277,6 +277,9 @@ func TestTooLargeIsNotSent(t *testing.T) {
 	if err := b.Commit(ctx); !errors.Is(err, cluster.ErrTooLarge) {
 		t.Errorf("a batch is answered with %v", err)
 	}
+	if _, err := s.Supervisor(ctx, strings.Repeat("x", 1200<<10)); err == nil || len(err.Error()) > 200 {
+		t.Errorf("a read by a long name is answered with %.200v", err)
+	}
 	creds.Creds["a"] = string(noise[:cluster.MaxWrite-8<<10])
 	if err := s.SetCredentials(ctx, "wc-1-1", creds); err != nil {
 		t.Errorf("a large write is answered with %v", err)

@@ -37,8 +37,14 @@ func roots() []string {
 	}
 }
 
-// child joins a parent path and a name that comes from outside; a name that would leave the parent is an error.
+// maxName bounds a node's name in bytes. A server closes the connection over a request that is too long, be it a read.
+const maxName = 4 << 10
+
+// child joins a parent path and a name that comes from outside; a name that would leave the parent, or is too long, is an error.
 func child(dir, name string) (string, error) {
+	if len(name) > maxName {
+		return "", fmt.Errorf("%.20q... is no name for a child of %s: %d bytes, at most %d", name, dir, len(name), maxName)
+	}
 	if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
 		return "", fmt.Errorf("%q is no name for a child of %s", name, dir)
 	}

@@ -69,7 +69,7 @@ func TestServiceTellsWhoLives(t *testing.T) {
 		site.ok(err)
 		return lives
 	})
-	for _, id := range []string{"", "nope", "../nimbuses", "a/b", "127.0.0.1:22", strings.Repeat("x", 100_000)} {
+	for _, id := range []string{"", "nope", "../nimbuses", "a/b", "127.0.0.1:22", "\x00", "\x01\xff", strings.Repeat("x", 100_000)} {
 		if lives, err := witness.Ask(t.Context(), addr.String(), id); lives || err != nil {
 			t.Errorf("%.20q lives: %t, %v", id, lives, err)
 		}

@@ -4,8 +4,11 @@ package witness_test
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"net"
+	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -56,6 +59,44 @@ func TestAsk(t *testing.T) {
 	}
 	if got, err := witness.Ask(t.Context(), start(t, nil), "well"); got || err == nil {
 		t.Errorf("Storm's supervisor, which does not know the call: %t, %v", got, err)
+	}
+}
+
+// TestHostileClients sends arguments that are no id. Each is answered or closes its connection, and the next client is served.
+func TestHostileClients(t *testing.T) {
+	t.Parallel()
+	addr := start(t, func(_ context.Context, id string) bool {
+		if id != "" && id != "well" {
+			t.Errorf("%.20q was taken for an id", id)
+		}
+		return id == "well"
+	})
+	for name, args := range map[string]string{
+		"none":            "",
+		"half an id":      "\x0b\x00\x01\x00\x00\x00\x04we",
+		"2 GiB announced": "\x0b\x00\x01\x7f\xff\xff\xffwe",
+		"negative length": "\x0b\x00\x01\xff\xff\xff\xff\x00",
+		"a number":        "\x08\x00\x01\x00\x00\x00\x07\x00",
+		"unknown type":    "\x63\x00\x01\x00",
+		"endless list":    "\x0f\x00\x02\x0c\x7f\xff\xff\xff",
+		"endless depth":   strings.Repeat("\x0c\x00\x02", 100_000),
+	} {
+		conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		call := "\x80\x01\x00\x01\x00\x00\x00\x13gustSupervisorLives\x00\x00\x00\x01" + args
+		_, err = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(call))), call...))
+		if err := errors.Join(err, conn.SetDeadline(time.Now().Add(time.Minute))); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := conn.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("%s: neither answered nor closed", name)
+		}
+		_ = conn.Close()
+		if lives, err := witness.Ask(t.Context(), addr, "well"); !lives || err != nil {
+			t.Errorf("after %s: %t, %v", name, lives, err)
+		}
 	}
 }
 
