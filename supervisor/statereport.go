@@ -7,10 +7,10 @@ package supervisor
 import (
 	"cmp"
 	"context"
+	"reflect"
 	"slices"
 	"time"
 
-	gocmp "github.com/google/go-cmp/cmp"
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
@@ -34,7 +34,7 @@ func (k *states) tell(ctx context.Context, node string, store *shard.Store) {
 	var at time.Time
 	for {
 		report := cluster.StateReport{Host: k.host, Components: summarize(store.Namespaces())}
-		if at.IsZero() || !sameStates(last, report) || time.Since(at) > tellSizes && !gocmp.Equal(last, report) {
+		if at.IsZero() || !sameStates(last, report) || time.Since(at) > tellSizes && !reflect.DeepEqual(last, report) {
 			calling, cancel := context.WithTimeout(ctx, tellTime)
 			err := k.cluster.SetStateReport(calling, node, report)
 			cancel()

@@ -146,10 +146,14 @@ func quiet(err error) error {
 	return err
 }
 
-// settleAfter is when a daemon has long started, in a normal start.
-const settleAfter = 5 * time.Second
+const (
+	// settleAfter is when a daemon has long started, in a normal start.
+	settleAfter = 5 * time.Second
+	// settleEvery keeps the garbage of heartbeats from filling the heap up to Go's goal.
+	settleEvery = 30 * time.Second
+)
 
-// settled runs a daemon, and after a while gives back the memory that only its start needed.
+// settled runs a daemon, and beside it gives back the memory that it does not use.
 func settled(ctx context.Context, log *zap.Logger, daemon func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var beside sync.WaitGroup
@@ -160,11 +164,15 @@ func settled(ctx context.Context, log *zap.Logger, daemon func(context.Context) 
 	return err
 }
 
+// settle gives memory back once after the start, and from then on whenever the daemon has been idle, until ctx ends.
 func settle(ctx context.Context, log *zap.Logger) {
-	if clock.Wait(ctx, settleAfter) != nil {
-		return
-	}
-	if err := footprint.Shrink(); err != nil {
-		log.Debug("memory of the start is kept", zap.Error(err))
+	var watch footprint.Watch
+	for pause := settleAfter; clock.Wait(ctx, pause) == nil; pause = settleEvery {
+		if !watch.Idle() && pause == settleEvery {
+			continue
+		}
+		if err := footprint.Shrink(); err != nil {
+			log.Debug("unused memory is kept", zap.Error(err))
+		}
 	}
 }

@@ -110,7 +110,6 @@ func runDev(ctx context.Context, site devSite, ready func(context.Context) error
 	}
 	stack.Start("settle", func(ctx context.Context) error {
 		settle(ctx, site.log)
-		<-ctx.Done()
 		return nil
 	})
 	return stack.Wait(ctx)

@@ -219,3 +219,14 @@ func prefix(s source) string {
 	}
 	return fmt.Sprintf("Package %s ", s.file.Name.Name)
 }
+
+// TestNoLibraryOfTests keeps go-cmp out of the binary. It looks methods up by reflection, so that the linker has to keep every exported
+// method of every type: megabytes, which idle daemons map.
+func TestNoLibraryOfTests(t *testing.T) {
+	t.Parallel()
+	for _, s := range sources(t) {
+		if !s.test() && !strings.HasSuffix(s.pkg(), "test") && strings.Contains(s.text, `"github.com/google/go-cmp/`) {
+			t.Errorf("%s imports go-cmp, which is for tests only", s.path)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"strconv"
 	"strings"
@@ -18,6 +19,7 @@ import (
 
 // Shrink gives back what it can. An error means that the program file's pages stay mapped, which harms nobody.
 func Shrink() error {
+	runtime.GC() // what lies in a sync.Pool outlives one collection
 	debug.FreeOSMemory()
 	program, err := os.Readlink("/proc/self/exe")
 	if err != nil {

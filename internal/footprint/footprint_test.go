@@ -7,6 +7,7 @@ package footprint
 import (
 	"encoding/json"
 	"os"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -42,6 +43,18 @@ func TestShrinkLetsGoOfTheProgramsPages(t *testing.T) {
 	// Code and tables that were let go still work.
 	if text, err := json.Marshal(map[string]any{"a": []int{1}}); err != nil || string(text) != `{"a":[1]}` {
 		t.Errorf("got %s, %v", text, err)
+	}
+}
+
+func TestWatchTellsBusyFromIdle(t *testing.T) {
+	var watch Watch
+	watch.Idle()
+	runtime.KeepAlive(make([]byte, 2*idleBytes))
+	if watch.Idle() {
+		t.Error("idle right after work")
+	}
+	if !watch.Idle() {
+		t.Error("busy without work")
 	}
 }
 
