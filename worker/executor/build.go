@@ -372,7 +372,8 @@ func (b *builder) system(c *core) error {
 	counting.Bolt = true
 	stats := metrics.New(counting).Task()
 	stats.Process()
-	c.system = &systemTask{stats, out{source(streams, tuple.SystemComponent, tuple.MetricsStream, tuple.SystemTask), route, stats.Output(tuple.MetricsStream)}}
+	points := out{source(streams, tuple.SystemComponent, tuple.MetricsStream, tuple.SystemTask), route, stats.Output(tuple.MetricsStream)}
+	c.system = &systemTask{stats, points, newSampler(counting.Rate)}
 	return nil
 }
 

@@ -63,6 +63,7 @@ func (c *core) base() *core { return c }
 type systemTask struct {
 	stats *metrics.Task
 	out   out
+	emits sampler
 }
 
 // task finds a task of the executor.

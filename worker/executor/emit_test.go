@@ -229,3 +229,25 @@ func TestDataPoints(t *testing.T) {
 		}
 	})
 }
+
+// TestDataPointsAreSampled counts the tuples that carry data points as all others: one in twenty, as twenty.
+func TestDataPointsAreSampled(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		top := component.NewTopology("points").Ackers(0).Set("topology.stats.sample.rate", 0.05).
+			Set("topology.metrics.consumer.register", []any{map[string]any{"class": "org.apache.storm.metric.LoggingMetricsConsumer", "parallelism.hint": 1}}).
+			Set("topology.enable.v2.metrics.tick", true).Set("topology.v2.metrics.tick.interval.seconds", 1)
+		top.Spout("spout", numbers(0, func(int) {})).Output("n")
+		b := build(t, top, local.Options{Metrics: func(string) {}})
+		b.run()
+		pass(40500 * time.Millisecond)
+		b.stop()
+		var most int64
+		for _, stats := range b.Stats() {
+			most = max(most, stats.Emitted[":all-time"]["__metrics"])
+		}
+		if most != 40 {
+			t.Errorf("40 tuples were counted as %d", most)
+		}
+	})
+}

@@ -47,14 +47,14 @@ func (c *core) refresh(now int64) {
 func (c *core) collect(interval int) {
 	now := time.Now()
 	for _, t := range c.tasks {
-		c.sendPoints(&t.metrics, t.stats.Collect(now, interval), t.id, interval, now)
+		c.sendPoints(&t.metrics, &t.emits, t.stats.Collect(now, interval), t.id, interval, now)
 	}
 	if s := c.system; s != nil {
-		c.sendPoints(&s.out, s.stats.Collect(now, interval), tuple.SystemTask, interval, now)
+		c.sendPoints(&s.out, &s.emits, s.stats.Collect(now, interval), tuple.SystemTask, interval, now)
 	}
 }
 
-func (c *core) sendPoints(o *out, points []tuple.DataPoint, task int32, interval int, now time.Time) {
+func (c *core) sendPoints(o *out, emits *sampler, points []tuple.DataPoint, task int32, interval int, now time.Time) {
 	if len(points) == 0 {
 		return
 	}
@@ -71,7 +71,9 @@ func (c *core) sendPoints(o *out, points []tuple.DataPoint, task int32, interval
 	if err != nil {
 		return // a direct grouping, which no metrics consumer has
 	}
-	o.stats.Emitted(len(to))
+	if emits.hit() {
+		o.stats.Emitted(len(to))
+	}
 	for _, task := range to {
 		c.router.Send(task, c.tuple(o.source, values))
 	}
