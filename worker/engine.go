@@ -70,4 +70,6 @@ type Setup struct {
 	// all others is.
 	Log          *zap.Logger
 	ComponentLog func(component string, task int32) *zap.Logger
+	// Events takes the lines of event loggers, Metrics those of the metrics consumer that logs.
+	Events, Metrics func(line string)
 }

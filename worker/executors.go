@@ -55,6 +55,7 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 	n.Engine, err = executor.New(executor.Config{
 		TopologyID: s.TopologyID, Host: s.Host, Port: s.Port, Conf: s.Conf, Topology: s.Topology, Tasks: s.Tasks, Executors: s.Executors,
 		Registry: registry, Credentials: s.Credentials, Resources: s.Resources, Pids: s.Pids, Report: s.Report, Log: s.Log, ComponentLog: s.ComponentLog,
+		Events: s.Events, Metrics: s.Metrics,
 		Remote: n.peers, Sources: sources.Of, Blocked: n.server.SetBlocked, Drain: drain(s.Conf),
 	})
 	return n, err

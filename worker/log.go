@@ -29,6 +29,8 @@ type logs struct {
 	levels *levels
 	file   *logFile
 	core   zapcore.Core
+
+	metrics, events sideLog
 }
 
 // openLogs opens the log in dir. maxBytes is the size at which it is cut, keep how many older parts stay.

@@ -69,13 +69,13 @@ func run(ctx context.Context, args []string, factory Factory) (int, error) {
 	switch {
 	case errors.Is(err, errReassigned):
 		w.log.Info("worker ends", zap.String("reason", err.Error()))
-		return exitFailed, logs.file.Close()
+		return exitFailed, logs.close()
 	case err != nil:
 		w.log.Error("worker ends", zap.Error(err))
-		return exitFailed, errors.Join(err, logs.file.Close())
+		return exitFailed, errors.Join(err, logs.close())
 	}
 	w.log.Info("worker ended")
-	return exitDone, logs.file.Close()
+	return exitDone, logs.close()
 }
 
 // forceEnd ends the process if it is to end and does not in time.

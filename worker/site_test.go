@@ -170,7 +170,7 @@ func (s *site) run() (stop func() error) {
 	go func() { ended <- w.Run(ctx) }()
 	once := sync.OnceValue(func() error {
 		cancel()
-		return errors.Join(<-ended, logs.file.Close())
+		return errors.Join(<-ended, logs.close())
 	})
 	s.t.Cleanup(func() { _ = once() })
 	s.engine.ended = ended

@@ -154,7 +154,7 @@ func (w *Worker) makeEngine(assignment *storm.Assignment, creds *storm.Credentia
 		TopologyID: w.args.TopologyID, Node: w.args.SupervisorID, Port: w.args.Port, Host: w.host,
 		Conf: conf, Topology: w.plan.system, Tasks: w.plan.tasks, Executors: w.executors,
 		Resources: w.layout.TopologyResources(w.args.TopologyID), Pids: w.layout.WorkerPids(w.args.WorkerID),
-		Report: w.reporter.report, Log: w.logs.logger(), ComponentLog: w.logs.component,
+		Report: w.reporter.report, Log: w.logs.logger(), ComponentLog: w.logs.component, Events: w.logs.event, Metrics: w.logs.metric,
 	}
 	if creds != nil {
 		w.credentials = creds.Creds
