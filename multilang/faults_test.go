@@ -528,6 +528,17 @@ func TestForks(t *testing.T) {
 	}
 }
 
+// TestForkThatEscapes has a daemon without the mark hold the pipes: the child's end is noticed and named all the same.
+func TestForkThatEscapes(t *testing.T) {
+	t.Parallel()
+	// The daemon lets the child end once it has escaped, and ends itself when its stderr is cut off.
+	b := startBolt(t, Settings{}, "sh", "-c", `printf '{"pid":1}\nend\n'; trap 'exit 3' USR1
+		setsid env -i /bin/sh -c "kill -USR1 $$; while echo >&2; do sleep 1; done" & wait`)
+	if end := b.end(); !errors.Is(end, ErrExited) || !strings.Contains(end.Error(), "exit code 3") {
+		t.Error(end)
+	}
+}
+
 // TestSweep has an orphan that ends while its child lives on. It runs alone: it looks at all children of the test.
 func TestSweep(t *testing.T) { //nolint:paralleltest // see above
 	b := startBolt(t, Settings{}, "sh", "-c", `printf '{"pid":1}\nend\n'; sh -c 'sleep 1000 & printf "{\"command\":\"log\",\"msg\":\"%d\"}\nend\n" $!'; exec sleep 1000`)

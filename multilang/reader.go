@@ -125,8 +125,8 @@ func (c *child) endOfOutput(r *codec.Reader, err error, exited <-chan struct{}) 
 		c.fault(fmt.Errorf("%w in the middle of a message: %s", ended, excerpt(r.Rest(), nil)))
 	case errors.As(err, &long):
 		c.fault(fmt.Errorf("%w: %w (%s)", ErrProtocol, err, keyMessageBytes))
-	default:
-		c.fault(fmt.Errorf("read from the child: %w", err))
+	default: // also where a dead child's pipe, which something else held open, was cut off
+		c.gone(exited, fmt.Errorf("read from the child: %w", err))
 	}
 }
 
