@@ -6,7 +6,8 @@
 // through all of it. After each round everything acknowledged must be there, and
 // daemons must not grow. Another run does the same to Python components on Go
 // workers: children, workers and gust are killed or stand still, each number has to be
-// acked and to have arrived, and task ids have to be those of their emits.
+// acked and to have arrived, and task ids have to be those of their emits. Workers must not
+// grow, and the dead leave no zombie, pid file or folder.
 //
 // Its tests need the build tag soak and are run by `make soak`; -soak.for says how
 // long each takes, -soak.seed repeats a run's order of faults.

@@ -28,12 +28,8 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-const (
-	// children and workers are those of testdata/ledger.yaml.
-	children, workers = 6, 2
-	// maxWorkerMemory and maxWorkerFiles bound a Go worker.
-	maxWorkerMemory, maxWorkerFiles = 96 << 20, 128
-)
+// children and workers are those of testdata/ledger.yaml.
+const children, workers = 6, 2
 
 // ledger is the topology of testdata under faults.
 type ledger struct {
@@ -41,6 +37,10 @@ type ledger struct {
 	dir    string // of all that gust writes
 	out    string // of what the components note
 	random *rand.Rand
+
+	spared  int          // pid of the worker that is not killed
+	lives   map[int]life // of the workers that run, by pid
+	longest life
 }
 
 // TestMultilang kills and stops children and workers, and gust itself, of a topology whose bolt reads the task ids of its emits.
@@ -53,21 +53,24 @@ func TestMultilang(t *testing.T) {
 	l := newLedger(t, seed)
 	faults := []func(context.Context) (string, error){l.killChild, l.killChild, l.killChild, l.stopChild, l.killSome, l.killGust}
 	done := map[string]int{}
-	for began := time.Now(); time.Since(began) < *given.length; {
-		name, err := faults[l.random.IntN(len(faults))](t.Context())
-		if err == nil {
-			err = l.well(t.Context())
+	for range workers { // a leak shows only in a process that grows old, so each worker is spared for its share of the time
+		l.spared = l.mortal()[0]
+		for began := time.Now(); time.Since(began) < *given.length/workers; {
+			name, err := faults[l.random.IntN(len(faults))](t.Context())
+			if err == nil {
+				err = l.well(t.Context())
+			}
+			if err != nil {
+				t.Fatalf("%s (-soak.seed=%d, rounds so far %v): %v\n%s", name, seed, done, err, l.logs())
+			}
+			done[name]++
 		}
-		if err != nil {
-			t.Fatalf("%s (-soak.seed=%d, rounds so far %v): %v\n%s", name, seed, done, err, l.logs())
-		}
-		done[name]++
 	}
 	acked, taken, err := l.settle(t.Context())
 	if err != nil {
 		t.Fatalf("%v\n%s", err, l.logs())
 	}
-	t.Logf("rounds %v; %d numbers acked, taken %d times", done, acked, taken)
+	t.Logf("rounds %v; %d numbers acked, taken %d times; the oldest worker had %v", done, acked, taken, l.longest)
 }
 
 func newLedger(t *testing.T, seed uint64) *ledger {
@@ -141,7 +144,7 @@ func (l *ledger) submit(ctx context.Context, dir string) error {
 	return nil
 }
 
-// well waits until as many processes run as should, and tuples flow; it fails when a worker has grown or ids were wrong.
+// well waits until as many processes run as should, and tuples flow; it fails when something leaks or ids were wrong.
 func (l *ledger) well(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -162,20 +165,15 @@ func (l *ledger) well(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, pid := range l.workers() {
-		pss, err := testbed.PSS(pid)
-		if err != nil {
-			return err
-		}
-		files, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid))
-		if err != nil {
-			return err
-		}
-		if pss > maxWorkerMemory || len(files) > maxWorkerFiles {
-			return fmt.Errorf("worker %d has %d MiB and %d open files", pid, pss>>20, len(files))
-		}
+	var left []string
+	err = harness.Await(ctx, "nothing to be left of the dead", func() (bool, error) {
+		left, err = l.leftovers()
+		return len(left) == 0, err
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %q", err, left)
 	}
-	return l.right()
+	return errors.Join(l.weigh(), l.right())
 }
 
 // right fails when a bolt got task ids that are not those of its emit.
@@ -286,6 +284,11 @@ func (l *ledger) workers() []int {
 	})
 }
 
+// mortal are the workers that may be killed.
+func (l *ledger) mortal() []int {
+	return slices.DeleteFunc(l.workers(), func(pid int) bool { return pid == l.spared })
+}
+
 func (l *ledger) children() []int {
 	return slices.DeleteFunc(l.processes(), func(pid int) bool {
 		argv := testbed.Argv(pid)
@@ -317,7 +320,7 @@ func (l *ledger) stopChild(context.Context) (string, error) {
 // killSome kills a worker, and one or two children at the same time.
 func (l *ledger) killSome(context.Context) (string, error) {
 	pids := l.children()
-	for _, victims := range [][]int{l.workers(), pids, pids} {
+	for _, victims := range [][]int{l.mortal(), pids, pids} {
 		if err := l.signal(victims, syscall.SIGKILL); err != nil {
 			return "kill a worker and children", err
 		}
