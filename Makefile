@@ -14,7 +14,7 @@ export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build state-jar storm-home storm-older storm-stock storm-redis topologies multilang-children jres demo test unit lint gen gen-check compat compat-cut compat-record bench soak fmt tidy clean
+.PHONY: help setup build state-jar storm-home storm-older storm-stock storm-redis topologies multilang-children jres demo test unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -75,7 +75,7 @@ compat: build storm-home storm-older storm-stock storm-redis topologies jres mul
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers
 	@scripts/compat record
 
-bench: build storm-home storm-stock storm-redis topologies ## stock Storm and gust side by side, ratios printed
+bench: build storm-home storm-stock storm-redis topologies multilang-children ## stock Storm and gust side by side, ratios printed
 	@scripts/bench
 
 soak: build storm-home topologies ## long runs under faults
@@ -87,6 +87,7 @@ fmt: ## format the Go code
 tidy: ## tidy the Go modules
 	go mod tidy
 	cd compat-tests && go mod tidy
+	cd bench && go mod tidy
 
 clean: ## remove what was built
 	rm -rf bin build
