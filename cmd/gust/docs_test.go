@@ -73,3 +73,32 @@ func TestPythonBoltPage(t *testing.T) {
 		t.Errorf("ran %+v", done.Components)
 	}
 }
+
+// TestGoBoltPage compiles the files that docs/go-bolt.md shows and runs their test.
+func TestGoBoltPage(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "go-bolt.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	shown := regexp.MustCompile("(?s)`([a-z_]+\\.go)`:\n```go\n(.*?)```\n").FindAllSubmatch(page, -1)
+	if len(shown) != 3 {
+		t.Fatalf("the page shows %d files", len(shown))
+	}
+	if lines := bytes.Count(shown[0][2], []byte("\n")) + bytes.Count(shown[1][2], []byte("\n")); lines >= 40 {
+		t.Errorf("a bolt and its test take %d lines", lines)
+	}
+	test := exec.CommandContext(t.Context(), "go", "test", "-trimpath", "-vet=off")
+	test.Env = append(os.Environ(), "CGO_ENABLED=0") // as make build has it, whose packages are in the cache
+	dir := t.TempDir()
+	for _, file := range shown {
+		path := filepath.Join(dir, string(file[1]))
+		if err := os.WriteFile(path, file[2], 0o600); err != nil {
+			t.Fatal(err)
+		}
+		test.Args = append(test.Args, path)
+	}
+	if out, err := test.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
