@@ -24,6 +24,7 @@ type Bolt struct {
 	unused []uint32 // places in slots
 	held   int      // slots in use
 	silent int64    // tuples delivered since the child said something
+	syncs  int64    // answers to heartbeats that were applied
 	over   int      // tuples that it acked or failed in this batch
 
 	out    chunk  // messages on their way to the outbox
@@ -67,7 +68,7 @@ func (b *Bolt) core() *executorSide { return &b.executorSide }
 
 // Room is how many tuples the child takes now. After a 0 a batch comes when there is room again; look after each.
 func (b *Bolt) Room() int {
-	if !b.up || b.broken {
+	if !b.Up() {
 		return 0
 	}
 	c := b.child
@@ -131,6 +132,29 @@ func (b *Bolt) Outstanding() []*tuple.Tuple {
 
 // Held is how many tuples the child has.
 func (b *Bolt) Held() int { return b.held }
+
+// Tracked is how many of those belong to trees. It looks at each.
+func (b *Bolt) Tracked() (n int) {
+	for _, s := range b.slots {
+		if s.tuple != nil && s.tuple.Tracked() {
+			n++
+		}
+	}
+	return n
+}
+
+// Up says whether the child has shaken hands and is not given up.
+func (b *Bolt) Up() bool { return b.up && !b.broken }
+
+// Sync lets what was delivered go out to a child that is up, and a heartbeat behind it.
+func (b *Bolt) Sync() {
+	b.child.life.beatSent(b.child.now())
+	b.out.text = heartbeat(b.out.text, b.child.out.format)
+	b.out = chunk{text: b.child.out.put(b.out)}
+}
+
+// Synced says that the child has answered all heartbeats: it has worked through what came before Sync, and what it said to that is applied.
+func (b *Bolt) Synced() bool { return b.syncs >= b.child.life.sent.Load() }
 
 func (b *Bolt) hold(t *tuple.Tuple) (ref, uint32) {
 	if len(b.unused) == 0 {

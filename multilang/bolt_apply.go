@@ -38,6 +38,8 @@ func (b *Bolt) apply(m *message) error {
 		return nil
 	case kindLog:
 		b.unsaid(m)
+	case kindSync:
+		b.syncs++
 	default:
 	}
 	return b.say(m)

@@ -29,6 +29,7 @@ type life struct {
 	// stride is how many tuples may follow each other without a heartbeat while the child is silent. It makes sure that a slow child
 	// which answers nothing else, however many tuples wait in front of it, has a heartbeat to answer every second or so.
 	stride atomic.Int64
+	sent   atomic.Int64 // heartbeats
 
 	mu    sync.Mutex // guards beats
 	beats []int64    // when heartbeats without an answer were sent
@@ -44,6 +45,7 @@ func (l *life) beatRoom(now int64) bool {
 		return false
 	}
 	l.beats = append(l.beats, now)
+	l.sent.Add(1)
 	return true
 }
 
@@ -52,6 +54,7 @@ func (l *life) beatSent(now int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.beats = append(l.beats, now)
+	l.sent.Add(1)
 }
 
 // beatAnswered takes a sync.

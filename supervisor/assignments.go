@@ -94,6 +94,15 @@ func localAssignments(nodeID, topologyID string, a *storm.Assignment) map[int]*s
 	return locals
 }
 
+// sinceOf is the start time of a slot's executors, 0 if it has none or Nimbus has not told yet.
+func sinceOf(assignments map[string]*storm.Assignment, local *storm.LocalAssignment) int64 {
+	if local == nil || len(local.Executors) == 0 || assignments[local.TopologyID] == nil {
+		return 0
+	}
+	first := local.Executors[0]
+	return assignments[local.TopologyID].ExecutorStartTimeSecs[storm.ExecutorID{int64(first.TaskStart), int64(first.TaskEnd)}]
+}
+
 // isNode says whether node is this supervisor or a NUMA zone of it; zones have ids that begin with the supervisor's.
 func isNode(node, id string) bool {
 	rest, ok := strings.CutPrefix(node, id)

@@ -213,7 +213,7 @@ func (c Config) limits(t *localizer.Topology, a *storm.LocalAssignment) slot.Lim
 	twin := c.Conf.Bool(config.GustWorkerTwinEnabled, false) || t.Conf.Bool(config.GustWorkerTwinEnabled, false)
 	program, err := c.program(t, a)
 	java := program == "" && err == nil
-	return slot.Limits{FirstHeartbeat: max(c.StartTimeout, beat), Heartbeat: beat, Twin: twin && java, Java: java}
+	return slot.Limits{FirstHeartbeat: max(c.StartTimeout, beat), Heartbeat: beat, Twin: twin && java, Java: java, Follows: program != ""}
 }
 
 // hostname is storm.local.hostname, or else the machine's full name as its resolver knows it.

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -117,8 +118,8 @@ func (s *Supervisor) deliver() {
 		}
 	}
 	for number, p := range s.ports {
-		want := slots[number]
-		if before, told := s.given[number]; told && sameAssignment(before, want) {
+		want := slot.Assigned{Assignment: slots[number], Since: sinceOf(s.assignments, slots[number])}
+		if before, told := s.given[number]; told && before.Since == want.Since && sameAssignment(before.Assignment, want.Assignment) {
 			continue
 		}
 		s.given[number] = want

@@ -101,8 +101,8 @@ func (p *port) post(r report) {
 	}
 }
 
-func (p *port) assign(a *storm.LocalAssignment) {
-	p.post(func() slot.Event { return slot.Assigned{Assignment: a} })
+func (p *port) assign(a slot.Assigned) {
+	p.post(func() slot.Event { return a })
 }
 
 // run drives the slot until ctx ends.

@@ -99,7 +99,7 @@ func (s *Supervisor) adopt(ctx context.Context, id string, number int, a *storm.
 		return false
 	}
 	s.ports[number] = p
-	s.given[number] = a
+	s.given[number] = slot.Assigned{Assignment: a}
 	p.adopt(w, a, topology)
 	logger.Info("worker adopted", zap.Int("pid", w.Pid()))
 	return true

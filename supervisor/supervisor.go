@@ -26,6 +26,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/supervisor/container"
 	"github.com/gust-stream/gust/supervisor/localizer"
+	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/thrift/witness"
@@ -87,10 +88,10 @@ type Supervisor struct {
 	assignments map[string]*storm.Assignment // what Nimbus said last; nil before it said anything
 	pushes      int                          // how often Nimbus pushed
 	saved       map[int]*storm.LocalAssignment
-	cleared     bool                           // no worker of an earlier supervisor is left but those adopted
-	ports       map[int]*port                  // by number
-	given       map[int]*storm.LocalAssignment // what each port was told last
-	start       func(*port)                    // runs a port; nil before Run
+	cleared     bool                  // no worker of an earlier supervisor is left but those adopted
+	ports       map[int]*port         // by number
+	given       map[int]slot.Assigned // what each port was told last
+	start       func(*port)           // runs a port; nil before Run
 }
 
 // Deps are what a supervisor is given to work with.
@@ -132,7 +133,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 		}, logger),
 		states: newStates(cfg, deps.Cluster, logger.Named("state")),
 		board:  newBoard(), poll: make(chan struct{}, 1), ready: make(chan struct{}),
-		ports: map[int]*port{}, given: map[int]*storm.LocalAssignment{},
+		ports: map[int]*port{}, given: map[int]slot.Assigned{},
 	}
 	processor := storm.NewSupervisorProcessor(&service{s})
 	witness.Serve(processor, s.lives)

@@ -2,7 +2,7 @@
 
 package worker
 
-// This file reads an assignment: what this worker runs, and where everything else is.
+// This file reads and follows the assignment: what this worker runs, and where everything else is.
 
 import (
 	"cmp"
@@ -10,7 +10,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"time"
@@ -57,59 +59,99 @@ func peersOf(a *storm.Assignment, node string, port int) map[int32]Peer {
 // maxTasks bounds an executor that an assignment names: task ids are below it.
 const maxTasks = 1 << 15
 
-// fetchAssignment asks the supervisor, and the cluster state if that does not know or does not answer.
-func (w *Worker) fetchAssignment(ctx context.Context) (*storm.Assignment, error) {
-	a, err := w.upstream.assignment(ctx, w.args.TopologyID)
-	if a != nil && err == nil {
-		return a, nil
-	}
-	a, err2 := w.cluster.Assignment(ctx, w.args.TopologyID)
-	if err2 != nil {
-		return nil, errors.Join(err, err2)
-	}
-	return a, nil
+// share is what an assignment says to one worker. It is not changed.
+type share struct {
+	executors []Executor
+	peers     map[int32]Peer
+	// since is the start time of its executors, which Nimbus leaves as it is in a move and in no other change of them; 0 if they have none.
+	since    int64
+	memoryMB int64 // 0 if it is not said
 }
 
-// followAssignment looks for changes of the assignment. It returns an error when the slot's executors are others.
-func (w *Worker) followAssignment(ctx context.Context) error {
-	peers := w.peers
-	trouble := newTrouble(w.log, "assignment could not be read", "the assignment can be read again")
-	ticker := time.NewTicker(w.times.refresh)
-	defer ticker.Stop()
-	for {
+// shareOf reads an assignment, which may be nil.
+func (w *Worker) shareOf(a *storm.Assignment) *share {
+	if a == nil {
+		return &share{}
+	}
+	node, port := w.args.SupervisorID, w.args.Port
+	s := &share{executors: executorsOn(a, node, port), peers: peersOf(a, node, port)}
+	if len(s.executors) > 0 {
+		s.since = a.ExecutorStartTimeSecs[storm.ExecutorID{int64(s.executors[0][0]), int64(s.executors[0][1])}]
+	}
+	for at, resources := range a.WorkerResources {
+		if at.Node == node && slices.Contains(at.Port, int64(port)) {
+			s.memoryMB = int64(math.Ceil(resources.GetMemOnHeap()))
+		}
+	}
+	return s
+}
+
+// deserted says that the slot has no executors, while the topology runs on elsewhere.
+func (s *share) deserted() bool { return len(s.executors) == 0 && len(s.peers) > 0 }
+
+// watchAssignment sends each state of the assignment until ctx ends.
+func (w *Worker) watchAssignment(ctx context.Context, shares chan<- *share) error {
+	return ended(w.cluster.WatchAssignment(ctx, w.args.TopologyID, func(a *storm.Assignment) {
 		select {
+		case shares <- w.shareOf(a):
 		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
 		}
-		asking, cancel := context.WithTimeout(ctx, callTimeout)
-		a, err := w.fetchAssignment(asking)
-		cancel()
-		if ctx.Err() != nil {
-			return nil
+	}))
+}
+
+// lastLook bounds the look at the assignment of a worker that is told to end.
+const lastLook = 200 * time.Millisecond
+
+// followAssignment follows what comes; the engine runs until it returns. Where that takes a new worker it leaves the first move to the supervisor, which
+// would else take its end for a death, and returns errReassigned after task.refresh.poll.secs.
+func (w *Worker) followAssignment(ctx context.Context, shares <-chan *share) error {
+	var fault error
+	var overdue <-chan time.Time
+	for !w.share.Load().deserted() {
+		select {
+		case next := <-shares:
+			if fault = w.take(next); fault == nil {
+				overdue = nil
+			} else if overdue == nil {
+				overdue = time.After(w.times.refresh)
+			}
+		case <-overdue:
+			return fmt.Errorf("%w: %w", errReassigned, fault)
+		case <-ctx.Done(): // the supervisor may have heard of the last bolt's move sooner than the watch
+			asking, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastLook)
+			a, err := w.cluster.Assignment(asking, w.args.TopologyID)
+			cancel()
+			if next := w.shareOf(a); err != nil || !next.deserted() || w.take(next) != nil {
+				return nil //nolint:nilerr // it ends as it was told
+			}
 		}
-		trouble.report(err)
-		if err != nil {
-			continue
+	}
+	<-time.After(2 * drain(w.local.Conf)) // for tuples that are still to be sent on
+	if ctx.Err() != nil {
+		return nil
+	}
+	return fmt.Errorf("%w: its executors have moved", errReassigned)
+}
+
+// take puts a new share in force, or says why that takes a new worker.
+func (w *Worker) take(next *share) error {
+	switch old := w.share.Load(); {
+	case slices.Equal(next.executors, old.executors):
+		if !maps.Equal(next.peers, old.peers) {
+			w.log.Info("other workers have moved", zap.Int("tasks", len(next.peers)))
+			w.engine.SetPeers(next.peers)
 		}
-		if err := w.checkAssignment(a); err != nil {
+	case next.deserted() || next.since != 0 && next.since == old.since:
+		if err := w.engine.Follow(next.executors, next.peers); err != nil {
 			return err
 		}
-		if now := peersOf(a, w.args.SupervisorID, w.args.Port); !maps.Equal(now, peers) {
-			w.log.Info("other workers have moved", zap.Int("tasks", len(now)))
-			peers = now
-			w.engine.SetPeers(now)
+		if next.memoryMB > 0 {
+			debug.SetMemoryLimit(next.memoryMB << 20)
 		}
+		w.log.Info("executors have moved", zap.Any("came", without(next.executors, old.executors)), zap.Any("left", without(old.executors, next.executors)))
+	default:
+		return fmt.Errorf("it had executors %v, now %v", old.executors, next.executors)
 	}
-}
-
-// checkAssignment says whether the slot is still what this worker was started for.
-func (w *Worker) checkAssignment(a *storm.Assignment) error {
-	if a == nil {
-		return fmt.Errorf("%w: topology %s has no assignment", errReassigned, w.args.TopologyID)
-	}
-	if now := executorsOn(a, w.args.SupervisorID, w.args.Port); !slices.Equal(now, w.executors) {
-		return fmt.Errorf("%w: it had executors %v, now %v", errReassigned, w.executors, now)
-	}
+	w.share.Store(next)
 	return nil
 }

@@ -22,7 +22,7 @@ const systemExecutor = -1
 func (w *Worker) beatLocally(ctx context.Context) error {
 	writer := localstate.NewHeartbeatWriter(w.layout.WorkerHeartbeats(w.args.WorkerID))
 	trouble := newTrouble(w.log, "heartbeat could not be written", "heartbeats are written again")
-	every(ctx, w.times.beat, func() {
+	every(ctx, w.times.beat, nil, func() {
 		now := time.Now()
 		trouble.report(writer.Write(now, &storm.LSWorkerHeartbeat{
 			TimeSecs: seconds(now), TopologyID: w.args.TopologyID, Executors: w.executorInfos(), Port: int32(w.args.Port), //nolint:gosec // a port
@@ -34,7 +34,7 @@ func (w *Worker) beatLocally(ctx context.Context) error {
 // beatRemotely tells the supervisor.
 func (w *Worker) beatRemotely(ctx context.Context) error {
 	trouble := newTrouble(w.log, "heartbeat could not be sent", "heartbeats are sent again")
-	every(ctx, w.times.beat, func() {
+	every(ctx, w.times.beat, nil, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		err := w.upstream.beat(ctx, &storm.SupervisorWorkerHeartbeat{
@@ -47,10 +47,10 @@ func (w *Worker) beatRemotely(ctx context.Context) error {
 	return nil
 }
 
-// tellStats writes the statistics that Nimbus and the UI show.
+// tellStats writes the statistics that Nimbus and the UI show. By them Nimbus also learns that an executor has left.
 func (w *Worker) tellStats(ctx context.Context) error {
 	trouble := newTrouble(w.log, "statistics could not be written", "statistics are written again")
-	every(ctx, w.times.stats, func() {
+	every(ctx, w.times.stats, w.moved, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		err := w.cluster.SetWorkerBeat(ctx, w.args.TopologyID, w.args.SupervisorID, int64(w.args.Port), w.statsBeat(time.Now()))
@@ -75,8 +75,9 @@ func (w *Worker) statsBeat(now time.Time) *storm.ClusterWorkerHeartbeat {
 
 // executorInfos lists the executors of this worker with the system's one, as a Java worker does.
 func (w *Worker) executorInfos() []*storm.ExecutorInfo {
-	infos := make([]*storm.ExecutorInfo, 0, len(w.executors)+1)
-	for _, e := range w.executors {
+	executors := w.share.Load().executors
+	infos := make([]*storm.ExecutorInfo, 0, len(executors)+1)
+	for _, e := range executors {
 		infos = append(infos, &storm.ExecutorInfo{TaskStart: e[0], TaskEnd: e[1]})
 	}
 	return append(infos, &storm.ExecutorInfo{TaskStart: systemExecutor, TaskEnd: systemExecutor})
@@ -84,8 +85,8 @@ func (w *Worker) executorInfos() []*storm.ExecutorInfo {
 
 func seconds(t time.Time) int32 { return int32(t.Unix()) } //nolint:gosec // until 2038, as the field itself
 
-// every calls do at once and then again and again, until ctx ends.
-func every(ctx context.Context, pause time.Duration, do func()) {
+// every calls do at once and then again and again, also when sooner says so, until ctx ends.
+func every(ctx context.Context, pause time.Duration, sooner <-chan struct{}, do func()) {
 	ticker := time.NewTicker(pause)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
@@ -93,6 +94,7 @@ func every(ctx context.Context, pause time.Duration, do func()) {
 		select {
 		case <-ctx.Done():
 		case <-ticker.C:
+		case <-sooner:
 		}
 	}
 }

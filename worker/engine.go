@@ -28,6 +28,9 @@ type Engine interface {
 	SetCredentials(creds map[string]string)
 	// SetPeers says where the tasks of other workers are. It is called before Run and whenever that changes.
 	SetPeers(peers map[int32]Peer)
+	// Follow is SetPeers with other executors here: those that came are opened, those that left are closed and their tuples sent on. An error says
+	// that this takes a new worker. It is not called beside SetPeers or itself.
+	Follow(executors []Executor, peers map[int32]Peer) error
 	// Connected is closed once every peer was connected once.
 	Connected() <-chan struct{}
 	// Stats gives the statistics of all executors.
@@ -66,6 +69,8 @@ type Setup struct {
 	Resources, Pids string
 	// Report makes an error known as the component's. It does not block.
 	Report func(component string, task int32, err error)
+	// Moved is called when Stats has other executors than before. It does not block.
+	Moved func()
 	// Log is the engine's logger; ComponentLog makes the one of a component's task, whose lines appear whatever the level of
 	// all others is.
 	Log          *zap.Logger

@@ -38,10 +38,13 @@ type node struct {
 	setup  Setup
 	server *link.Server
 	peers  *peers
+	// executors are those of now; placed says that SetPeers was called before.
+	executors []Executor
+	placed    bool
 }
 
 func newNode(s Setup, registry component.Registry) (*node, error) {
-	n := &node{setup: s}
+	n := &node{setup: s, executors: s.Executors}
 	sources := sourcesOf(s.Topology, s.Tasks)
 	n.peers = newPeers(func(addr string) peer { return n.dial(addr, sources) }, s.Log)
 	n.server = link.NewServer(link.ServerConfig{
@@ -55,7 +58,7 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 	n.Engine, err = executor.New(executor.Config{
 		TopologyID: s.TopologyID, Host: s.Host, Port: s.Port, Conf: s.Conf, Topology: s.Topology, Tasks: s.Tasks, Executors: s.Executors,
 		Registry: registry, Credentials: s.Credentials, Resources: s.Resources, Pids: s.Pids, Report: s.Report, Log: s.Log, ComponentLog: s.ComponentLog,
-		Events: s.Events, Metrics: s.Metrics,
+		Events: s.Events, Metrics: s.Metrics, Moved: s.Moved,
 		Remote: n.peers, Sources: sources.Of, Blocked: n.server.SetBlocked, Drain: drain(s.Conf),
 	})
 	return n, err
@@ -70,9 +73,20 @@ func drain(conf config.Conf) time.Duration {
 // together miss each other by milliseconds, and no spout opens before all are connected.
 const firstWait = 10 * time.Millisecond
 
+// startWait is how long tuples are kept for a worker that a new assignment names, until it listens.
+const startWait = 10 * time.Second
+
+// dial makes the link to an address; "" is this worker.
 func (n *node) dial(addr string, sources *frame.Sources) peer {
+	if addr == "" {
+		return loopback{n.Engine}
+	}
+	expect := time.Duration(0)
+	if n.placed {
+		expect = startWait
+	}
 	return link.NewClient(link.ClientConfig{
-		Address: addr, Sources: sources, Log: n.setup.Log,
+		Address: addr, Sources: sources, Log: n.setup.Log, Expect: expect,
 		Notify:  n.notice,
 		Refused: func(m tuple.Message, err error) { n.refuse(m.Tuple.Task, m.Tuple, err) },
 		MinWait: firstWait, MaxWait: time.Duration(n.setup.Conf.Int(config.StormMessagingNettyMaxWaitMs, 1000)) * time.Millisecond,
@@ -132,11 +146,15 @@ func (n *node) SetPeers(peers map[int32]Peer) {
 	for task, p := range peers {
 		places.Tasks[task] = grouping.Place{Node: p.Node, Port: p.Port}
 	}
-	for _, task := range tasksOf(n.setup.Executors) {
-		places.Tasks[task] = places.Here
+	ways := map[int32]Peer{}
+	maps.Copy(ways, peers)
+	for _, task := range tasksOf(n.executors) {
+		places.Tasks[task], ways[task] = places.Here, Peer{}
 	}
 	n.SetPlaces(places)
-	n.peers.set(peers)
+	n.peers.set(ways)
+	n.placed = true
+	n.Wake() // the link that somebody waits for may be another one now
 }
 
 // Connected is closed once every peer was connected once.

@@ -32,3 +32,5 @@ func (e idle) SetPeers(map[int32]Peer)                  {}
 func (e idle) Connected() <-chan struct{}               { return e.connected }
 func (e idle) Stats() map[Executor]*storm.ExecutorStats { return nil }
 func (e idle) SetDebug(map[string]float64)              {}
+
+func (idle) Follow([]Executor, map[int32]Peer) error { return nil }

@@ -100,9 +100,9 @@ func TestProcessIsForcedToEnd(t *testing.T) {
 	s := newSite(t, map[string]any{config.SupervisorWorkerShutdownSleepSecs: int64(1)})
 	for name, end := range map[string]func(*exec.Cmd){
 		"Told":       func(cmd *exec.Cmd) { s.ok(cmd.Process.Signal(syscall.SIGTERM)) },
-		"Reassigned": func(*exec.Cmd) { s.sup.set(assignment(slot+1, "127.0.0.1")) },
+		"Reassigned": func(*exec.Cmd) { s.assign(assignment(slot+1, "127.0.0.1")) },
 	} {
-		s.sup.set(assignment(slot, "127.0.0.1"))
+		s.assign(assignment(slot, "127.0.0.1"))
 		cmd := s.start("stubborn")
 		beat := s.heartbeat()
 		s.await("a heartbeat", func() bool {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -64,6 +65,9 @@ func newPeers(dial func(addr string) peer, log *zap.Logger) *peers {
 	return p
 }
 
+// linger is how long a link that is needed no more stays open, for senders that found it just before.
+const linger = 500 * time.Millisecond
+
 // set says where the tasks of other workers are. Links that stay are left as they are.
 func (p *peers) set(tasks map[int32]Peer) {
 	p.mu.Lock()
@@ -94,7 +98,7 @@ func (p *peers) set(tasks map[int32]Peer) {
 		}
 		delete(p.byAddr, addr)
 		if link.stop != nil {
-			link.stop()
+			time.AfterFunc(linger, link.stop)
 		}
 	}
 	p.look()

@@ -87,8 +87,18 @@ func newSite(t *testing.T, conf map[string]any) *site {
 	t.Cleanup(s.state.Close)
 	s.layOut(conf)
 	s.setState(storm.TopologyStatus_ACTIVE)
-	s.sup.set(assignment(slot, "127.0.0.1"))
+	s.assign(assignment(slot, "127.0.0.1"))
 	return s
+}
+
+// assign tells the cluster state and the supervisor, as Nimbus does; nil is no assignment.
+func (s *site) assign(a *storm.Assignment) {
+	if a == nil {
+		s.ok(s.state.RemoveAssignment(s.t.Context(), topologyID))
+	} else {
+		s.ok(s.state.SetAssignment(s.t.Context(), topologyID, a))
+	}
+	s.sup.set(a)
 }
 
 func portOf(a net.Addr) int {
@@ -149,6 +159,20 @@ func assignment(port int64, otherHost string) *storm.Assignment {
 	a.ExecutorNodePort[storm.ExecutorID{1, 1}] = here
 	a.ExecutorNodePort[storm.ExecutorID{2, 2}] = here
 	a.ExecutorNodePort[storm.ExecutorID{3, 4}] = there
+	for e := range a.ExecutorNodePort {
+		a.ExecutorStartTimeSecs[e] = started
+	}
+	return a
+}
+
+// started is the start time of all executors at first.
+const started = 1000
+
+// withoutTask2 has that task on the other slot, and gives the one that stays a start time.
+func withoutTask2(since int64) *storm.Assignment {
+	a := assignment(slot, "127.0.0.1")
+	a.ExecutorNodePort[storm.ExecutorID{2, 2}] = a.ExecutorNodePort[storm.ExecutorID{3, 4}]
+	a.ExecutorStartTimeSecs[storm.ExecutorID{1, 1}] = since
 	return a
 }
 
@@ -308,6 +332,11 @@ func (e *fakeEngine) Run(ctx context.Context) error {
 	case err := <-e.fail:
 		return err
 	}
+}
+
+func (e *fakeEngine) Follow(executors []Executor, _ map[int32]Peer) error {
+	e.note("follow %v", executors)
+	return nil
 }
 
 func (e *fakeEngine) SetActive(active bool)               { e.note("active %v", active) }

@@ -12,6 +12,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -21,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/worker/transfer"
 )
 
 // Worker is the frame around the executors of one slot.
@@ -37,14 +39,14 @@ type Worker struct {
 	upstream *upstream
 	asked    <-chan os.Signal // for profiles; nil if nobody can ask
 	ending   chan struct{}    // closed when the executors are told to end
+	moved    chan struct{}    // room for one: statistics are due, since they are of other executors
 
 	// Set by start, before any goroutine that reads them.
-	cluster   *cluster.State
-	plan      *plan
-	executors []Executor
-	peers     map[int32]Peer
-	engine    Engine
-	reporter  *reporter
+	cluster  *cluster.State
+	plan     *plan
+	share    atomic.Pointer[share] // replaced by followAssignment
+	engine   Engine
+	reporter *reporter
 
 	credentials map[string]string // at the start
 }
@@ -69,7 +71,7 @@ func newWorker(args Args, local localstate.GoWorker, logs *logs, factory Factory
 			refresh: secs(config.TaskRefreshPollSecs, 10),
 		},
 		factory: factory, logs: logs, log: logs.logger().Named("worker"), started: time.Now(),
-		upstream: newUpstream(conf, host, args.SupervisorPort), ending: make(chan struct{}),
+		upstream: newUpstream(conf, host, args.SupervisorPort), ending: make(chan struct{}), moved: make(chan struct{}, 1),
 	}
 }
 
@@ -87,7 +89,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	}
 	defer w.cluster.Close()
 	w.log.Info("worker runs", zap.String("topology_id", w.args.TopologyID), zap.Int("port", w.args.Port), zap.String("worker_id", w.args.WorkerID),
-		zap.Int("executors", len(w.executors)), zap.Duration("took", time.Since(w.started)))
+		zap.Int("executors", len(w.share.Load().executors)), zap.Duration("took", time.Since(w.started)))
 	err := w.serve(ctx)
 	w.leave()
 	return err
@@ -142,17 +144,17 @@ func (w *Worker) makeEngine(assignment *storm.Assignment, creds *storm.Credentia
 	if assignment == nil {
 		return fmt.Errorf("%w: topology %s has no assignment", errReassigned, w.args.TopologyID)
 	}
-	w.executors = executorsOn(assignment, w.args.SupervisorID, w.args.Port)
-	if len(w.executors) == 0 {
+	own := w.shareOf(assignment)
+	if len(own.executors) == 0 {
 		return fmt.Errorf("%w: it has no executors of topology %s", errReassigned, w.args.TopologyID)
 	}
-	w.peers = peersOf(assignment, w.args.SupervisorID, w.args.Port)
+	w.share.Store(own)
 	conf := w.plan.conf
 	w.reporter = newReporter(w.host, w.args.Port, time.Duration(conf.Int(config.TopologyErrorThrottleIntervalSecs, 10))*time.Second,
 		int(conf.Int(config.TopologyMaxErrorReportPerInterval, 5)), w.logs.component)
 	setup := Setup{
 		TopologyID: w.args.TopologyID, Node: w.args.SupervisorID, Port: w.args.Port, Host: w.host,
-		Conf: conf, Topology: w.plan.system, Tasks: w.plan.tasks, Executors: w.executors,
+		Conf: conf, Topology: w.plan.system, Tasks: w.plan.tasks, Executors: own.executors, Moved: func() { transfer.Wake(w.moved) },
 		Resources: w.layout.TopologyResources(w.args.TopologyID), Pids: w.layout.WorkerPids(w.args.WorkerID),
 		Report: w.reporter.report, Log: w.logs.logger(), ComponentLog: w.logs.component, Events: w.logs.event, Metrics: w.logs.metric,
 	}
@@ -164,7 +166,7 @@ func (w *Worker) makeEngine(assignment *storm.Assignment, creds *storm.Credentia
 	if w.engine, err = w.factory(setup); err != nil {
 		return err
 	}
-	w.engine.SetPeers(w.peers)
+	w.engine.SetPeers(own.peers)
 	w.applyBase(base)
 	return nil
 }
@@ -175,18 +177,24 @@ func (w *Worker) serve(ctx context.Context) error {
 	context.AfterFunc(ctx, func() { close(w.ending) })
 	// Heartbeats and reports go on while the components are closed.
 	beside, stop := context.WithCancel(context.WithoutCancel(ctx))
+	running, end := context.WithCancel(context.WithoutCancel(ctx))
+	shares := make(chan *share)
+	group.Go(func() error { return w.watchAssignment(ctx, shares) })
+	group.Go(func() error {
+		defer end()
+		return w.followAssignment(ctx, shares)
+	})
 	group.Go(func() error {
 		defer stop()
-		err := w.engine.Run(ctx)
-		if err == nil && ctx.Err() == nil {
+		err := w.engine.Run(running)
+		if err == nil && running.Err() == nil {
 			err = errors.New("the executors have ended")
 		}
 		return err
 	})
 	group.Go(func() error { return w.beatLocally(beside) })
 	group.Go(func() error { return w.beatRemotely(beside) })
-	group.Go(func() error { return w.tellStats(ctx) })
-	group.Go(func() error { return w.followAssignment(ctx) })
+	group.Go(func() error { return w.tellStats(running) })
 	group.Go(func() error { return w.followStorm(ctx) })
 	group.Go(func() error { return w.followLevels(ctx) })
 	group.Go(func() error { return w.followCredentials(ctx) })

@@ -104,8 +104,18 @@ func TestPeersMove(t *testing.T) {
 	s := newSite(t, nil)
 	s.run()
 	s.await("the engine", func() bool { return s.engine.noted("run") })
-	s.sup.set(assignment(slot, "moved"))
+	s.assign(assignment(slot, "moved"))
 	s.await("the new addresses", func() bool { return s.engine.noted("peers map[3:{other 6800 moved:6800} 4:{other 6800 moved:6800}]") })
+}
+
+func TestMovesAreFollowed(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, map[string]any{config.TaskRefreshPollSecs: int64(3600)})
+	stop := s.run()
+	s.await("a heartbeat file", func() bool { return s.heartbeat() != nil })
+	s.assign(withoutTask2(started))
+	s.await("heartbeats without it", func() bool { return s.engine.noted("follow [[1 1]]") && len(s.heartbeat().Executors) == 2 })
+	s.ok(stop())
 }
 
 // A worker whose slot is another's by now ends by itself; so does one whose topology is gone, and one whose executors cannot go on.
@@ -116,8 +126,9 @@ func TestWorkerEndsByItself(t *testing.T) {
 		change func(*site)
 		want   error
 	}{
-		"OtherExecutors": {func(s *site) { s.sup.set(assignment(slot+1, "127.0.0.1")) }, errReassigned},
-		"NoAssignment":   {func(s *site) { s.sup.set(nil) }, errReassigned},
+		"OtherExecutors": {func(s *site) { s.assign(assignment(slot+1, "127.0.0.1")) }, errReassigned},
+		"NoAssignment":   {func(s *site) { s.assign(nil) }, errReassigned},
+		"Rebalanced":     {func(s *site) { s.assign(withoutTask2(started + 1)) }, errReassigned},
 		"EngineFails":    {func(s *site) { s.engine.fail <- broken }, broken},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -142,8 +153,8 @@ func TestWorkerEndsByItself(t *testing.T) {
 func TestNothingToRunIsAnError(t *testing.T) {
 	t.Parallel()
 	for name, spoil := range map[string]func(*site){
-		"NoAssignment": func(s *site) { s.sup.set(nil) },
-		"NoExecutors":  func(s *site) { s.sup.set(assignment(slot+1, "127.0.0.1")) },
+		"NoAssignment": func(s *site) { s.assign(nil) },
+		"NoExecutors":  func(s *site) { s.assign(assignment(slot+1, "127.0.0.1")) },
 		"NoCode":       func(s *site) { s.ok(os.Remove(filepath.Join(s.layout.Topology(topologyID), "stormcode.ser"))) },
 		"BadConf": func(s *site) {
 			s.ok(os.WriteFile(filepath.Join(s.layout.Topology(topologyID), "stormconf.ser"), []byte("no gzip"), 0o600))

@@ -42,6 +42,8 @@ type ClientConfig struct {
 	// Mark is how many waiting tuples block, Hard from how many on tuples are refused; messages about trees are not. Without a connection
 	// Mark is the bound of both, and what comes is lost.
 	Mark, Hard int
+	// Expect is how long a worker that is about to start counts as connected: tuples for it wait and block, and none is lost.
+	Expect time.Duration
 	// Dial makes connections.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }
@@ -96,7 +98,7 @@ type Client struct {
 	queue, spare []tuple.Message
 	// flow counts the tuples for each task if the server gives credit, else it is nil.
 	flow []flow
-	open bool // there is a connection
+	open bool // there is a connection, or the first one is expected
 
 	// full says that the queue is above its mark, blocked that a task wants no more. They are changed under mu.
 	full    atomic.Bool
@@ -116,7 +118,7 @@ func NewClient(cfg ClientConfig) *Client {
 	cfg.setDefaults()
 	return &Client{
 		cfg: cfg, log: cfg.Log.Named("link").With(zap.String("peer", cfg.Address)), wake: make(chan struct{}, 1),
-		blocked: make([]atomic.Bool, cfg.Sources.Tasks()),
+		blocked: make([]atomic.Bool, cfg.Sources.Tasks()), open: cfg.Expect > 0,
 	}
 }
 
@@ -187,7 +189,8 @@ func (c *Client) count(batch []tuple.Message) {
 	}
 }
 
-// Blocked says whether a task of the other worker, or the link itself, wants no more for now. It is false while there is no connection.
+// Blocked says whether a task of the other worker, or the link itself, wants no more for now. It is false while there is no connection
+// and none is expected.
 func (c *Client) Blocked(task int32) bool {
 	if c.full.Load() {
 		return true

@@ -424,3 +424,22 @@ func TestNoServer(t *testing.T) {
 		t.Errorf("%+v", st)
 	}
 }
+
+// Tuples for a worker that is about to start wait and hold their senders up, but not for ever.
+func TestExpectedServer(t *testing.T) {
+	t.Parallel()
+	got := newSink()
+	_, address, _ := serve(t, link.ServerConfig{Deliver: got.deliver})
+	client := func(expect time.Duration, address string) *link.Client {
+		c := link.NewClient(link.ClientConfig{Address: address, Sources: sources(), Log: zap.NewNop(), Mark: 10, Expect: expect})
+		if c.Send(words(0, 100)); !c.Blocked(2) {
+			t.Error("senders are not held up")
+		}
+		start(t, c.Run)
+		return c
+	}
+	client(time.Hour, address)
+	got.wait(t, 100)
+	vain := client(time.Millisecond, "127.0.0.1:1")
+	await(t, "the end of the wait", func() bool { return !vain.Blocked(2) })
+}

@@ -75,6 +75,8 @@ type Server struct {
 	blocked []atomic.Bool
 	over    []atomic.Int64
 	load    atomic.Pointer[map[int32]float64]
+	// tasks are the own ones once some were added; the slice is replaced, never changed.
+	tasks atomic.Pointer[[]int32]
 	// statuses numbers what is said about back-pressure.
 	statuses atomic.Int64
 
@@ -111,13 +113,28 @@ func (s *Server) SetBlocked(task int32, blocked bool) {
 	}
 }
 
+// AddTasks makes further tasks the worker's own. One goroutine calls it.
+func (s *Server) AddTasks(tasks []int32) {
+	all := slices.Concat(s.own(), tasks)
+	slices.Sort(all)
+	all = slices.Compact(all)
+	s.tasks.Store(&all)
+}
+
+func (s *Server) own() []int32 {
+	if tasks := s.tasks.Load(); tasks != nil {
+		return *tasks
+	}
+	return s.cfg.Tasks
+}
+
 // status is the back-pressure of all tasks.
 func (s *Server) status() kryo.Status {
 	out := kryo.Status{ID: s.statuses.Add(1), Worker: s.cfg.Worker}
 	if !s.cfg.StormOnly {
 		out.Worker = greet(s.cfg.Worker)
 	}
-	for _, task := range s.cfg.Tasks {
+	for _, task := range s.own() {
 		if s.isBlocked(task) {
 			out.Blocked = append(out.Blocked, task)
 		} else {

@@ -28,9 +28,14 @@ const maxFromServer = 1 << 20
 func (c *Client) Run(ctx context.Context) error {
 	wait := c.cfg.MinWait
 	level := zap.WarnLevel
+	began, expected := time.Now(), c.cfg.Expect > 0
 	for ctx.Err() == nil {
 		if c.attempt(ctx, level) {
 			wait = c.cfg.MinWait
+		}
+		if expected && time.Since(began) >= c.cfg.Expect {
+			expected = false
+			c.end()
 		}
 		// Said once until there was a connection again.
 		level = zap.DebugLevel

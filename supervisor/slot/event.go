@@ -12,7 +12,11 @@ type Event interface{ event() }
 
 // Assigned tells the assignment that Nimbus wants on this port now; nil wants none. The machine keeps the pointer, so
 // the struct must not change afterwards.
-type Assigned struct{ Assignment *storm.LocalAssignment }
+type Assigned struct {
+	Assignment *storm.LocalAssignment
+	// Since is the start time that Nimbus gave the slot's executors, 0 if it is not known. It stays the same when an executor is moved.
+	Since int64
+}
 
 // Adopted tells a worker that was running before this supervisor started. It is meant to be the first event, if any.
 type Adopted struct {

@@ -22,6 +22,7 @@ type Machine struct {
 	state State
 	// want is what Nimbus assigned last, cur is what the worker was launched for and what is saved.
 	want, cur *storm.LocalAssignment
+	since     int64 // of want, see Assigned
 	// expected is what Nimbus has announced for a port without an assignment, see expect.go.
 	expected *storm.LocalAssignment
 	// held are the topologies whose files this slot has a reference on: those of want, cur and expected.
@@ -162,7 +163,7 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 func (m *Machine) learn(ev Event) {
 	switch ev := ev.(type) {
 	case Assigned:
-		m.assigned(ev.Assignment)
+		m.assigned(ev)
 	case Expected:
 		m.expect(ev.Assignment)
 	case Adopted:
@@ -216,7 +217,18 @@ func (m *Machine) learn(ev Event) {
 	}
 }
 
-func (m *Machine) assigned(a *storm.LocalAssignment) {
+// follows says whether an assignment is the worker's own but for executors that were moved, which it opens and closes by itself.
+func (m *Machine) follows(ev Assigned) bool {
+	return (m.state == WaitingForWorkerStart || m.state == Running) && ev.Assignment != nil && ev.Assignment.TopologyID == m.cur.TopologyID &&
+		m.held[m.cur.TopologyID].limits.Follows && ev.Since != 0 && ev.Since == m.since
+}
+
+func (m *Machine) assigned(ev Assigned) {
+	a := ev.Assignment
+	if m.follows(ev) {
+		m.setCurrent(a)
+	}
+	m.since = ev.Since
 	if a == nil || m.want == nil || a.TopologyID != m.want.TopologyID {
 		m.streak, m.launchAt, m.mute = 0, 0, 0
 		m.twinFaults, m.twinAt = 0, 0

@@ -66,6 +66,8 @@ type Limits struct {
 	Heartbeat time.Duration
 	// Twin says that a twin shall stand by for the worker.
 	Twin bool
+	// Follows says that the worker follows moves of executors by itself: it is a Go worker.
+	Follows bool
 }
 
 // Config holds a supervisor's times; each must be above 0.

@@ -76,10 +76,11 @@ func eventOf(t *testing.T, d *datadriven.TestData) Event {
 		FirstHeartbeat: durationArg(t, d, "first", 120*time.Second),
 		Heartbeat:      durationArg(t, d, "beat", 30*time.Second),
 		Twin:           d.HasArg("twin"),
+		Follows:        d.HasArg("follows"),
 	}
 	switch d.Cmd {
 	case "assigned":
-		return Assigned{Assignment: assignmentOf(t, d)}
+		return Assigned{Assignment: assignmentOf(t, d), Since: int64(durationArg(t, d, "since", 0).Seconds())}
 	case "withdrawn":
 		return Assigned{}
 	case "adopted":

@@ -32,7 +32,7 @@ const (
 	maxHeld = 1 << 17
 )
 
-// runLinked is one life of linked bolts, until the worker ends.
+// runLinked is one life of linked bolts, until the worker ends or they move.
 func (b *bolt) runLinked() error {
 	b.setTimers()
 	b.bolts, b.outputs, b.held, b.sweepAt = nil, nil, nil, minSweep
@@ -59,7 +59,7 @@ func (b *bolt) runLinked() error {
 	}
 	b.tickTimer(b.tick)
 	b.resume(b.now())
-	for b.engine.phase() != closing {
+	for !b.stops() {
 		if b.more() {
 			b.work()
 			continue
@@ -70,6 +70,12 @@ func (b *bolt) runLinked() error {
 			b.sleep(never, true)
 		}
 		b.awake()
+	}
+	if b.leaving { // a bolt gives off what it has at a tick or when it is closed; what it keeps even then fails, see end
+		if b.tickSecs > 0 {
+			b.tick(0)
+		}
+		b.close()
 	}
 	return nil
 }
@@ -87,7 +93,7 @@ func (b *bolt) work() {
 			}
 			b.attend(now)
 			b.show()
-			if b.engine.phase() == closing {
+			if b.stops() {
 				return
 			}
 		}
@@ -98,7 +104,7 @@ func (b *bolt) work() {
 	b.finish()
 }
 
-// room waits until receivers have room; false says that the worker ends.
+// room waits until receivers have room; false says that this life ends.
 func (c *core) room() bool {
 	if !c.router.Full() {
 		return true
@@ -106,14 +112,14 @@ func (c *core) room() bool {
 	c.router.Flush()
 	c.show()
 	for !c.router.Room(c.wake) {
-		if c.engine.phase() == closing {
+		if c.stops() {
 			return false
 		}
 		c.sleep(never, false)
 		c.awake()
 	}
 	c.resume(c.now())
-	return true
+	return !c.stops()
 }
 
 func (b *bolt) execute(index int, t *tuple.Tuple) {

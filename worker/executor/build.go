@@ -27,9 +27,10 @@ import (
 	"github.com/gust-stream/gust/worker/transfer"
 )
 
-// builder is what is known while an engine is made.
+// builder is what is known to make executors, at the start and when one is adopted.
 type builder struct {
 	*Engine
+	*roster // the next one
 
 	commons   map[string]*storm.ComponentCommon
 	tasks     map[string][]int32 // of each component
@@ -61,9 +62,10 @@ func New(cfg Config) (*Engine, error) {
 	}
 	b := &builder{
 		Engine: &Engine{
-			config: cfg, started: time.Now().Add(-time.Second), pool: &transfer.Pool{}, byTask: make([]*core, len(cfg.Tasks)+1),
+			config: cfg, started: time.Now().Add(-time.Second), pool: &transfer.Pool{},
 			vigils: multilang.NewVigils(runtime.GOMAXPROCS(0) / 2), opened: make(chan struct{}),
 		},
+		roster:    &roster{byTask: make([]*core, len(cfg.Tasks)+1)},
 		commons:   map[string]*storm.ComponentCommon{},
 		tasks:     map[string][]int32{},
 		consumers: map[string]map[string][]transfer.Consumer{},
@@ -80,6 +82,8 @@ func New(cfg Config) (*Engine, error) {
 	if err := b.build(); err != nil {
 		return nil, fmt.Errorf("engine of topology %s: %w", cfg.TopologyID, err)
 	}
+	b.builder = b
+	b.crew.Store(b.roster)
 	return b.Engine, nil
 }
 
@@ -138,7 +142,7 @@ func (b *builder) build() error {
 	return errors.Join(faults...)
 }
 
-// table makes a source for each task and stream when first asked, which is only while the engine is made.
+// table makes a source for each task and stream when first asked, which is only while executors are made.
 func (b *builder) table() func(task int32, stream string) *tuple.Source {
 	known := map[int32]map[string]*tuple.Source{}
 	return func(task int32, stream string) *tuple.Source {
@@ -227,6 +231,9 @@ func (b *builder) executor(e [2]int32) error {
 		notify = func(over bool) {
 			for _, task := range tasks {
 				tell(task, over)
+			}
+			if c.adopted && !over {
+				c.engine.Wake() // senders here wait for it as for a task of another worker
 			}
 		}
 	}

@@ -70,7 +70,7 @@ type nursery struct {
 
 // plan is what an executor waits for.
 type plan struct {
-	over  bool  // nothing: the worker ends
+	over  bool  // nothing: the worker ends, or the executor has left
 	until int64 // a time
 	heed  bool  // its inbox
 	deaf  bool  // not its children

@@ -28,7 +28,7 @@ type Config struct {
 	// Topology is the topology with the system's components, Tasks says which component each task belongs to.
 	Topology *storm.StormTopology
 	Tasks    topology.Tasks
-	// Executors are those of this worker, as first and last task, without the system's own one.
+	// Executors are those of this worker at its start, as first and last task, without the system's own one.
 	Executors [][2]int32
 	// Registry has the components that are linked into this binary, nil if there are none. All others are child processes.
 	Registry component.Registry
@@ -42,6 +42,8 @@ type Config struct {
 	Sources func(task int32, stream string) *tuple.Source
 	// Blocked is told when the inbox of a task's executor has come to its mark, and when it has room again. nil if nobody wants to know.
 	Blocked func(task int32, blocked bool)
+	// Moved is told when an executor that was released has closed its bolts, and when it is back. It does not block, and may be nil.
+	Moved func()
 	// Report makes an error known as the component's. It does not block.
 	Report func(component string, task int32, err error)
 	Log    *zap.Logger

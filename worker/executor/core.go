@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/worker/transfer"
 )
 
-// core is one executor without what its kind does. All but inbox and wake belong to the executor's goroutine.
+// core is one executor without what its kind does. All but inbox, wake and the atomics belong to the executor's goroutine.
 type core struct {
 	engine    *Engine
 	self      runner
@@ -55,6 +55,11 @@ type core struct {
 	alarm   *time.Timer
 	alarmAt int64
 	pace    pace
+
+	// away says that it is assigned to another worker, leaving that its present life ends for that, gone that it only forwards.
+	away, gone atomic.Bool
+	leaving    bool
+	adopted    bool // it came after the start
 }
 
 func (c *core) base() *core { return c }

@@ -31,12 +31,16 @@ type Engine struct {
 	ackers     []int32 // tasks, none: nothing is tracked
 	tickSource *tuple.Source
 	pool       *transfer.Pool
-	runners    []runner
-	byTask     []*core   // nil where a task is not here
-	deliveries sync.Pool // of *transfer.Router
+	crew       atomic.Pointer[roster]
+	strays     atomic.Int64 // tuples that holdStrays has
 
-	vigils   *multilang.Vigils // of all children
-	killWait time.Duration     // how long children take to end at most, 0 if there are none
+	vigils *multilang.Vigils // of all children
+
+	mu        sync.Mutex // guards what follows, and the replacing of crew; no tuple takes it
+	builder   *builder
+	launch    func(runner)       // starts an executor; nil unless the engine runs
+	debugging map[string]float64 // as SetDebug was told
+	killWait  time.Duration      // how long children take to end at most, 0 if there are none
 
 	places atomic.Pointer[grouping.Places]
 	load   atomic.Pointer[snapshot]
@@ -52,7 +56,7 @@ type Engine struct {
 // runner is an executor of any kind.
 type runner interface {
 	base() *core
-	// live is one life of the executor's components; nil means that the worker ends.
+	// live is one life of the executor's components; nil means that the worker ends, or that the executor moves.
 	live(ctx context.Context) error
 	// end puts away what is left of a life.
 	end()
@@ -76,7 +80,7 @@ func (e *Engine) enter(phase int32) {
 
 // Wake has every executor look again at what it waits for.
 func (e *Engine) Wake() {
-	for _, r := range e.runners {
+	for _, r := range e.crew.Load().runners {
 		transfer.Wake(r.base().wake)
 	}
 }
@@ -100,24 +104,31 @@ func (e *Engine) SetCredentials(credentials map[string]string) {
 // Run runs all executors until ctx ends. Then spouts stop emitting, what is under way gets a while to arrive, and all components are closed. The
 // error names executors that did not end in time.
 func (e *Engine) Run(ctx context.Context) error {
-	ended := make(chan *core, len(e.runners))
 	components, cancel := context.WithCancel(context.WithoutCancel(ctx)) // they end in order, not with ctx
 	defer cancel()
-	for _, r := range e.runners {
+	ended := make(chan *core, len(e.config.Tasks))
+	left := map[*core]bool{}
+	e.mu.Lock()
+	e.launch = func(r runner) {
+		left[r.base()] = true
 		go func() {
 			e.supervise(components, r)
 			ended <- r.base()
 		}()
 	}
+	for _, r := range e.crew.Load().runners {
+		e.launch(r)
+	}
+	e.mu.Unlock()
 	<-ctx.Done()
+	e.mu.Lock()
+	e.launch = nil
+	grace := e.killWait + time.Second // how long ends may take beyond what a component gets
+	e.mu.Unlock()
 	e.enter(draining)
 	e.drain()
 	e.enter(closing)
-	left := map[*core]bool{}
-	for _, r := range e.runners {
-		left[r.base()] = true
-	}
-	limit := time.NewTimer(e.config.Drain + e.grace())
+	limit := time.NewTimer(e.config.Drain + grace)
 	defer limit.Stop()
 	for len(left) > 0 {
 		select {
@@ -134,9 +145,6 @@ func (e *Engine) Run(ctx context.Context) error {
 	return nil
 }
 
-// grace is how long ends may take beyond what a component gets.
-func (e *Engine) grace() time.Duration { return e.killWait + time.Second }
-
 func (c *core) String() string {
 	return fmt.Sprintf("%s [%d %d]", c.component, c.first, c.last())
 }
@@ -150,7 +158,7 @@ func (e *Engine) drain() {
 	defer again.Stop()
 	for quiet := 0; quiet < 2; { // twice, since something may be on its way from one that was asked later
 		quiet++
-		for _, r := range e.runners {
+		for _, r := range e.crew.Load().runners {
 			if c := r.base(); c.inbox.Size() > 0 || c.underway.Load() > 0 {
 				quiet = 0
 			}
@@ -163,27 +171,43 @@ func (e *Engine) drain() {
 	}
 }
 
-// Deliver takes tuples from other workers. The slice is only lent. What is for no task of this worker is dropped, as Storm does.
+// Deliver takes tuples from other workers. The slice is only lent. What is for a bolt elsewhere is sent on; for any other task
+// that is not here it is dropped, as Storm does.
 func (e *Engine) Deliver(batch []tuple.Message) {
-	router := e.borrowRouter()
+	crew := e.crew.Load()
+	router := e.borrowRouter(crew)
+	var strays []tuple.Message
 	for _, m := range batch {
-		if m.Task < 1 || int(m.Task) >= len(e.byTask) || e.byTask[m.Task] == nil {
+		c := crew.find(m.Task)
+		if c == nil {
+			if e.Moves(m.Task) {
+				strays = append(strays, m)
+			}
 			continue
 		}
-		if c := e.byTask[m.Task]; !c.takesTrees {
+		if !c.takesTrees {
 			router.Send(m.Task, m.Tuple)
 		} else if tree, ok := fromTuple(m.Tuple); ok {
 			router.Tell(m.Task, tree)
 		}
 	}
 	router.Flush()
-	e.deliveries.Put(router)
+	crew.deliveries.Put(router)
+	if strays != nil {
+		e.holdStrays(strays)
+	}
 }
 
 // supervise gives an executor one life after the other, until the worker ends.
 func (e *Engine) supervise(ctx context.Context, r runner) {
 	c := r.base()
 	for {
+		if c.away.Load() {
+			if c.forward(); e.phase() == closing {
+				return
+			}
+		}
+		c.leaving = false
 		began := time.Now()
 		err := guard(func() error { return r.live(ctx) })
 		if s := c.tasks[0].spout; s != nil {
@@ -192,8 +216,11 @@ func (e *Engine) supervise(ctx context.Context, r runner) {
 		r.end()
 		c.router.Flush()
 		c.show()
-		if err == nil || e.phase() == closing {
+		if e.phase() == closing {
 			return
+		}
+		if err == nil {
+			continue // it moves
 		}
 		c.tasks[0].Report(err)
 		c.show()
@@ -216,18 +243,16 @@ func guard(f func() error) (err error) {
 	return f()
 }
 
-// pause waits; false says that the worker ends.
+// pause waits, unless the executor moves; false says that the worker ends.
 func (c *core) pause(wait time.Duration) bool {
 	alarm := time.NewTimer(wait)
 	defer alarm.Stop()
-	for {
+	for !c.stops() {
 		select {
 		case <-alarm.C:
 			return c.engine.phase() != closing
 		case <-c.wake:
-			if c.engine.phase() == closing {
-				return false
-			}
 		}
 	}
+	return c.engine.phase() != closing
 }

@@ -29,12 +29,18 @@ type link struct {
 	mu      sync.Mutex
 	blocked map[int32]bool // guarded by mu
 	from    *executor.Engine
+	// home is a task that is in from, as far as this link knows; 0 for none.
+	home atomic.Int32
 }
 
 func (l *link) Send(batch []tuple.Message) {
 	kept := make([]tuple.Message, 0, len(batch))
 	for _, m := range batch {
 		if l.lose() {
+			continue
+		}
+		if m.Task == l.home.Load() {
+			l.from.Deliver([]tuple.Message{m})
 			continue
 		}
 		over := *m.Tuple // as if it had been written and read
@@ -44,6 +50,9 @@ func (l *link) Send(batch []tuple.Message) {
 }
 
 func (l *link) Blocked(task int32) bool {
+	if task == l.home.Load() {
+		return l.from.Full(task)
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.blocked[task]
@@ -63,6 +72,7 @@ type pair struct {
 	t      *testing.T
 	errors book
 	one    [2]*executor.Engine
+	links  [2]*link
 }
 
 func newPair(t *testing.T, top *component.Topology, lose func() bool) *pair {
@@ -93,6 +103,7 @@ func newPair(t *testing.T, top *component.Topology, lose func() bool) *pair {
 		shares[i%2] = append(shares[i%2], [2]int32{e.Start, e.End})
 	}
 	links := [2]*link{{lose: lose, blocked: map[int32]bool{}}, {lose: lose, blocked: map[int32]bool{}}}
+	p.links = links
 	places := &grouping.Places{Here: grouping.Place{Node: "here", Port: 1}, Tasks: map[int32]grouping.Place{}, Racks: map[string]string{"here": "rack"}}
 	for i := range tasks {
 		places.Tasks[int32(i+1)] = places.Here

@@ -18,6 +18,10 @@ type shellBolt struct {
 	nursery   nursery
 	processes sampler
 	executes  sampler
+
+	// While it leaves: until when the children are waited for, 0 before, and how many tuples they had at the last look.
+	leaveBy int64
+	had     int
 }
 
 // queued is how many tuples may wait for a child before the executor takes no more from its inbox. It is not none, so that the other tasks
@@ -31,6 +35,7 @@ func newShellBolt(c *core, rate int) *shellBolt {
 }
 
 func (b *shellBolt) live(ctx context.Context) error {
+	b.leaveBy = 0
 	b.setTimers()
 	b.tickTimer(b.tick)
 	return b.nursery.run(ctx)
@@ -40,6 +45,9 @@ func (b *shellBolt) live(ctx context.Context) error {
 func (b *shellBolt) turn(now int64) plan {
 	if b.engine.phase() == closing {
 		return plan{over: true}
+	}
+	if b.leaves() {
+		return b.leave(now)
 	}
 	b.timers.run(now)
 	until := b.nursery.start(now, func(*child) {})
@@ -52,6 +60,40 @@ func (b *shellBolt) turn(now int64) plan {
 	until = min(until, b.nursery.flush(now, busy && !full))
 	b.show()
 	return plan{until: until, heed: space, deaf: full}
+}
+
+// leave is a turn of an executor that moves. Its children get a last tick and nothing more, and are waited for as long as they get on with what they have.
+func (b *shellBolt) leave(now int64) plan {
+	first, has, done := b.leaveBy == 0, 0, true
+	for _, c := range b.nursery.children {
+		if !c.running || !c.bolt.Up() {
+			continue
+		}
+		if first {
+			if b.tickSecs > 0 {
+				b.deliver(c, b.tuple(b.engine.tickSource, []any{b.tickSecs}))
+			}
+			c.bolt.Sync()
+		}
+		has += c.bolt.Tracked()
+		done = done && c.bolt.Synced()
+	}
+	if held := b.waiting(); first || held < b.had {
+		b.leaveBy, b.had = now+int64(b.engine.config.Drain), held
+	}
+	b.router.Flush()
+	return plan{over: done && has == 0 || now >= b.leaveBy, until: b.leaveBy}
+}
+
+// unqueue takes the tuples that no child was given.
+func (b *shellBolt) unqueue() (queued []tuple.Message) {
+	for _, c := range b.nursery.children {
+		for _, t := range c.queue {
+			queued = append(queued, tuple.Message{Task: c.task.id, Tuple: t})
+		}
+		c.queue, c.tick = nil, nil
+	}
+	return queued
 }
 
 // feed gives the children what they have room for. It says whether more is welcome.
@@ -150,7 +192,7 @@ func (b *shellBolt) waiting() int {
 	return n
 }
 
-// end fails what the children had if they end because of the worker's own fault. At the end of the worker nobody would hear it.
+// end fails what the children had if they end because of the worker's own fault, or a move. At the end of the worker nobody would hear it.
 func (b *shellBolt) end() {
 	if b.engine.phase() == closing {
 		return

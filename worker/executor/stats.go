@@ -17,13 +17,14 @@ import (
 	"github.com/gust-stream/gust/worker/transfer"
 )
 
-// Stats gives the statistics of all executors, for heartbeats.
+// Stats gives the statistics of all executors that have not left, for heartbeats.
 func (e *Engine) Stats() map[[2]int32]*storm.ExecutorStats {
 	now := time.Now()
-	all := make(map[[2]int32]*storm.ExecutorStats, len(e.runners))
-	for _, r := range e.runners {
-		c := r.base()
-		all[[2]int32{c.first, c.last()}] = c.meter.Render(now)
+	all := make(map[[2]int32]*storm.ExecutorStats)
+	for _, r := range e.crew.Load().runners {
+		if c := r.base(); !c.gone.Load() {
+			all[[2]int32{c.first, c.last()}] = c.meter.Render(now)
+		}
 	}
 	return all
 }
@@ -31,7 +32,7 @@ func (e *Engine) Stats() map[[2]int32]*storm.ExecutorStats {
 // Counts gives what each component has done.
 func (e *Engine) Counts() map[string]Counts {
 	all := map[string]Counts{}
-	for _, r := range e.runners {
+	for _, r := range e.crew.Load().runners {
 		c := r.base()
 		sum := all[c.component]
 		for _, t := range c.tasks {
@@ -45,8 +46,11 @@ func (e *Engine) Counts() map[string]Counts {
 // Load is how full the inbox of each task of this worker is, from 0 to 1.
 func (e *Engine) Load() map[int32]float64 {
 	load := map[int32]float64{}
-	for _, r := range e.runners {
+	for _, r := range e.crew.Load().runners {
 		c := r.base()
+		if c.gone.Load() {
+			continue
+		}
 		for _, t := range c.tasks {
 			load[t.id] = c.inbox.Load()
 		}
@@ -67,8 +71,8 @@ func (e *Engine) loads(now int64) grouping.Load {
 	}
 	s := &snapshot{at: now, load: e.Load()}
 	if e.config.Remote != nil {
-		for i := 1; i < len(e.byTask); i++ {
-			if e.byTask[i] != nil {
+		for i := 1; i <= len(e.config.Tasks); i++ {
+			if _, here := s.load[int32(i)]; here {
 				continue
 			}
 			if load, ok := e.config.Remote.Load(int32(i)); ok {
@@ -85,35 +89,43 @@ func (e *Engine) SetPlaces(p *grouping.Places) { e.places.Store(p) }
 
 // SetDebug says how many of what each component emits go to the event loggers, in percent. "" is for components that are not named.
 func (e *Engine) SetDebug(percent map[string]float64) {
-	for _, r := range e.runners {
-		c := r.base()
-		p, ok := percent[c.component]
-		if !ok {
-			p = percent[""]
-		}
-		if strings.HasPrefix(c.component, "__") {
-			p = 0
-		}
-		c.debug.Store(int64(p * debugScale))
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.debugging = percent
+	for _, r := range e.crew.Load().runners {
+		r.base().setDebug(percent)
 	}
+}
+
+func (c *core) setDebug(percent map[string]float64) {
+	p, ok := percent[c.component]
+	if !ok {
+		p = percent[""]
+	}
+	if strings.HasPrefix(c.component, "__") {
+		p = 0
+	}
+	c.debug.Store(int64(p * debugScale))
 }
 
 // Refuse fails the trees of a tuple that could not be sent, or not be read, in the name of a task of this worker, and makes err an error of it.
 func (e *Engine) Refuse(task int32, anchors []tuple.Anchor, err error) {
-	if task < 1 || int(task) >= len(e.byTask) || e.byTask[task] == nil {
+	crew := e.crew.Load()
+	c := crew.find(task)
+	if c == nil {
 		return
 	}
-	t := e.byTask[task].task(task)
+	t := c.task(task)
 	e.config.Report(t.component, task, err)
 	if len(e.ackers) == 0 {
 		return
 	}
-	router := e.borrowRouter()
+	router := e.borrowRouter(crew)
 	for _, a := range anchors {
 		e.tellFail(router, t, a.Root)
 	}
 	router.Flush()
-	e.deliveries.Put(router)
+	crew.deliveries.Put(router)
 }
 
 // tellFail fails a tree in the name of a task, on a goroutine that is not its executor's.
@@ -127,13 +139,13 @@ func (e *Engine) tellFail(router *transfer.Router, t *task, root int64) {
 }
 
 // borrowRouter gives a router for a goroutine that is no executor's. It heeds nothing, so that nobody waits.
-func (e *Engine) borrowRouter() *transfer.Router {
-	if r, ok := e.deliveries.Get().(*transfer.Router); ok {
+func (e *Engine) borrowRouter(crew *roster) *transfer.Router {
+	if r, ok := crew.deliveries.Get().(*transfer.Router); ok {
 		return r
 	}
-	targets := make([]*transfer.Target, len(e.byTask))
+	targets := make([]*transfer.Target, len(crew.byTask))
 	byExecutor := map[*core]*transfer.Target{}
-	for task, c := range e.byTask {
+	for task, c := range crew.byTask {
 		switch {
 		case task == 0:
 		case c == nil:
@@ -152,7 +164,7 @@ func (e *Engine) borrowRouter() *transfer.Router {
 
 // refused is told of tuples from other workers that an inbox here, at its limit, did not take.
 func (e *Engine) refused(r *transfer.Router, m tuple.Message) {
-	c := e.byTask[m.Task]
+	c := e.crew.Load().byTask[m.Task]
 	t := c.task(m.Task)
 	if to := m.Tuple; to.Tracked() && len(e.ackers) > 0 {
 		e.tellFail(r, t, to.Anchor.Root)

@@ -47,7 +47,9 @@ func (c *core) refresh(now int64) {
 func (c *core) collect(interval int) {
 	now := time.Now()
 	for _, t := range c.tasks {
-		c.sendPoints(&t.metrics, &t.emits, t.stats.Collect(now, interval), t.id, interval, now)
+		if !c.gone.Load() {
+			c.sendPoints(&t.metrics, &t.emits, t.stats.Collect(now, interval), t.id, interval, now)
+		}
 	}
 	if s := c.system; s != nil {
 		c.sendPoints(&s.out, &s.emits, s.stats.Collect(now, interval), tuple.SystemTask, interval, now)

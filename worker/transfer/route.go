@@ -26,6 +26,14 @@ type Route struct {
 	choices []grouping.Grouping
 	direct  []int32 // tasks that take what is sent to them directly
 	regular []int32 // tasks that do not
+	near    []near
+}
+
+// near is what a choice is made of that prefers the tasks of this worker.
+type near struct {
+	choice int
+	spec   *storm.Grouping
+	grouping.Context
 }
 
 // Errors of components that take a stream for what it is not. The texts say as much as Storm's.
@@ -49,6 +57,9 @@ func NewRoute(consumers []Consumer, c grouping.Context) (*Route, error) {
 		case len(to.Tasks) <= 1 || to.Grouping.All != nil:
 			r.fixed = append(r.fixed, to.Tasks...)
 		default:
+			if to.Grouping.LocalOrShuffle != nil {
+				r.near = append(r.near, near{len(r.choices), to.Grouping, c})
+			}
 			r.choices = append(r.choices, g)
 		}
 		r.regular = append(r.regular, to.Tasks...)
@@ -93,6 +104,9 @@ func (r *Route) Empty() bool { return len(r.regular)+len(r.direct) == 0 }
 
 // Refresh tells the choices about load and places.
 func (r *Route) Refresh(load grouping.Load, places *grouping.Places) {
+	if places != nil {
+		r.follow(places)
+	}
 	for _, g := range r.choices {
 		if g, ok := g.(grouping.Refresher); ok {
 			g.Refresh(load, places)
@@ -100,9 +114,24 @@ func (r *Route) Refresh(load grouping.Load, places *grouping.Places) {
 	}
 }
 
+// follow makes choices anew whose tasks have come to this worker or left it.
+func (r *Route) follow(places *grouping.Places) {
+	elsewhere := func(task int32) bool { return places.Tasks[task] != places.Here }
+	for i := range r.near {
+		n := &r.near[i]
+		if !slices.ContainsFunc(n.Tasks, func(task int32) bool { return elsewhere(task) == slices.Contains(n.Local, task) }) {
+			continue
+		}
+		n.Local = slices.DeleteFunc(slices.Clone(n.Tasks), elsewhere)
+		if g, err := grouping.New(n.spec, n.Context); err == nil { // it was made of the same before
+			r.choices[n.choice] = g
+		}
+	}
+}
+
 // Refreshes says whether load and places matter to it.
 func (r *Route) Refreshes() bool {
-	return slices.ContainsFunc(r.choices, func(g grouping.Grouping) bool {
+	return len(r.near) > 0 || slices.ContainsFunc(r.choices, func(g grouping.Grouping) bool {
 		_, ok := g.(grouping.Refresher)
 		return ok
 	})
