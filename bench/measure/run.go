@@ -26,7 +26,7 @@ type Group struct {
 
 // Groups are all rows, in the order of the table.
 func Groups() []Group {
-	return []Group{control(), workers(), failover(), calls(), passes(), goWorkers(), stateTable(), stateBolts(), recovery(), outage()}
+	return []Group{control(), workers(), failover(), calls(), passes(), goWorkers(), stateTable(), stateBolts(), recovery(), outage(), moves()}
 }
 
 // Run is one call of the bench.
@@ -94,7 +94,7 @@ func (r *Run) with(ctx context.Context, kind rig.Kind, shape rig.Shape, do func(
 		if err != nil {
 			return err
 		}
-		return errors.Join(do(c), c.Stop())
+		return errors.Join(do(c), c.Stop(), c.DropStateMemory())
 	})
 }
 

@@ -239,6 +239,14 @@ func (c *Cluster) StateMemory() (sum int64, err error) {
 	return sum, nil
 }
 
+// DropStateMemory gives back the shared memory of keyed states, which supervisors keep for their next start. The cluster has stopped.
+func (c *Cluster) DropStateMemory() (err error) {
+	for i := range c.shape.Hosts {
+		err = errors.Join(err, os.RemoveAll(server.MemoryFolder(filepath.Join(c.folder(i), "local", "state"))))
+	}
+	return err
+}
+
 // Daemons are the pids of the control plane.
 func (c *Cluster) Daemons() []int {
 	var pids []int

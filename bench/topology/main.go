@@ -15,5 +15,6 @@ func topology() *component.Topology {
 	t := component.NewTopology("bench").Workers(1).Ackers(1)
 	t.Spout("spout", func() component.Spout { return &rateSpout{} }).Output("value")
 	t.Bolt("sink", func() component.Bolt { return &tallyBolt{} }).From("spout").Shuffle()
+	t.Bolt("keeper", func() component.Bolt { return &keeperBolt{} }).From("spout").Shuffle()
 	return t
 }
