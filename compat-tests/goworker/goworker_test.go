@@ -266,14 +266,21 @@ func TestTwoSupervisors(t *testing.T) {
 	r.goesOn()
 }
 
-// TestGoTopology runs a topology's own program as its workers.
-func TestGoTopology(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "gotopology")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./gotopology")
+// buildProgram builds the topology in a folder below this one.
+func buildProgram(t *testing.T, folder string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), folder)
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./"+folder)
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
+	return program
+}
+
+// TestGoTopology runs a topology's own program as its workers.
+func TestGoTopology(t *testing.T) {
+	program := buildProgram(t, "gotopology")
 	r, gust := newRig(t)
 	for _, workers := range []int{1, 2} {
 		t.Run(strconv.Itoa(workers), func(t *testing.T) {

@@ -59,12 +59,12 @@ func newRig(t *testing.T) (*rig, *harness.Gust) {
 }
 
 // newSiteRig is a gust of several processes, with two supervisors.
-func newSiteRig(t *testing.T) (*rig, *site.Site) {
+func newSiteRig(t *testing.T, conf ...string) (*rig, *site.Site) {
 	t.Helper()
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	check(t, err)
 	s, err := site.New(site.Options{
-		Dir: dir, Supervisors: map[string]string{"one": "localhost", "two": "localhost"}, Slots: 4, More: quick(),
+		Dir: dir, Supervisors: map[string]string{"one": "localhost", "two": "localhost"}, Slots: 4, More: append(quick(), conf...),
 	})
 	check(t, err)
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
@@ -106,23 +106,32 @@ func (r *rig) ask(call func(ctx context.Context, n *leader.Nimbus) error) error 
 // submit submits the word count and returns the topology's id.
 func (r *rig) submit(conf map[string]any) (id string) {
 	r.t.Helper()
-	conf["test.out"], conf["topology.message.timeout.secs"] = r.out, 5
+	conf["topology.message.timeout.secs"] = 5
+	return r.submitWith(wordCount(), conf, map[string]string{
+		"sentences.py": "testdata/sentences.py", "split.py": "testdata/split.py", "count.py": "testdata/count.py",
+	})
+}
+
+// submitWith submits a topology with resources, given as their names and paths.
+func (r *rig) submitWith(code *storm.StormTopology, conf map[string]any, resources map[string]string) (id string) {
+	r.t.Helper()
+	conf["test.out"] = r.out
 	text, err := json.Marshal(conf)
 	check(r.t, err)
-	jar, err := resourceJar()
+	jar, err := resourceJar(resources)
 	check(r.t, err)
 	check(r.t, r.ask(func(ctx context.Context, n *leader.Nimbus) error {
 		location, err := site.UploadFrom(ctx, n, bytes.NewReader(jar))
 		if err != nil {
 			return err
 		}
-		return n.SubmitTopology(ctx, name, location, string(text), wordCount())
+		return n.SubmitTopology(ctx, name, location, string(text), code)
 	}))
 	return r.summary().ID
 }
 
-// resourceJar holds the scripts, and storm.py out of the JAR of test topologies.
-func resourceJar() ([]byte, error) {
+// resourceJar holds the resources, and storm.py out of the JAR of test topologies.
+func resourceJar(resources map[string]string) ([]byte, error) {
 	topologies, err := harness.Jar()
 	if err != nil {
 		return nil, err
@@ -137,12 +146,12 @@ func resourceJar() ([]byte, error) {
 		return nil, err
 	}
 	files := map[string]io.Reader{"storm.py": library}
-	for _, script := range []string{"sentences.py", "split.py", "count.py"} {
-		text, err := os.ReadFile(filepath.Join("testdata", script))
+	for file, path := range resources {
+		text, err := os.ReadFile(path)
 		if err != nil {
 			return nil, err
 		}
-		files[script] = bytes.NewReader(text)
+		files[file] = bytes.NewReader(text)
 	}
 	var jar bytes.Buffer
 	z := zip.NewWriter(&jar)
