@@ -135,12 +135,15 @@ func TestMixedFileOnCluster(t *testing.T) {
 		"log":       "java java: Java class org.apache.storm.topology.BasicBoltExecutor",
 		"__acker":   "go system: all spouts run on Go",
 		"__system":  "both system: part of every worker",
+
+		"__metrics_org.apache.storm.metric.LoggingMetricsConsumer": "java system: a component runs on Java",
 	}, got); diff != "" {
 		t.Errorf("explained, want -, got +:\n%s", diff)
 	}
 	// LogInfoBolt prints tuples, whose values are a word and its count.
 	counted := regexp.MustCompile(`LogInfoBolt.*\[[a-z]+, [0-9]{2,}\]`)
 	await(t, s, "words to be counted", counted)
+	await(t, s, "a Go worker's data points to reach the consumer on Java", regexp.MustCompile(`:split\s+__execute-count\S*\s+[1-9]`))
 	gust(t, s, "storm", "kill", "mixed", "-w", "0")
 
 	// The bolt calls getInteger, which takes an Integer only, and passes it on.
@@ -166,7 +169,7 @@ func logged(t *testing.T, dir string, line *regexp.Regexp) bool {
 	t.Helper()
 	found := false
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || entry.Name() != "worker.log" {
+		if err != nil || entry.IsDir() || entry.Name() != "worker.log" && entry.Name() != "worker.log.metrics" {
 			return nil
 		}
 		file, err := os.Open(path)

@@ -2,6 +2,9 @@ name: mixed
 config:
   topology.workers: 1
   topology.worker.childopts: -Xmx96m
+  topology.enable.v2.metrics.tick: true
+  topology.v2.metrics.tick.interval.seconds: 1
+  topology.metrics.consumer.register: [{class: org.apache.storm.metric.LoggingMetricsConsumer, parallelism.hint: 1}]
 spouts:
   - id: sentences
     className: org.apache.storm.flux.wrappers.spouts.FluxShellSpout
