@@ -148,7 +148,7 @@ func runCoded(seed uint64, telling bool) *world {
 
 func TestCodedSchedules(t *testing.T) {
 	t.Parallel()
-	count, commits, decoded := *schedules/5, 0, 0 // each is some seven times as long
+	count, commits, decoded := *codedSchedules, 0, 0
 	for seed := range uint64(count) {
 		w := runCoded(seed+*first, false)
 		if w.problem != "" {
@@ -183,6 +183,7 @@ func TestSchedules(t *testing.T) {
 }
 
 var (
-	schedules = flag.Int("schedules", 10_000, "how many schedules to run")
-	first     = flag.Uint64("first", 1, "the first seed")
+	schedules      = flag.Int("schedules", 10_000, "how many schedules to run")
+	codedSchedules = flag.Int("coded", 600, "how many schedules with an erasure code to run; each takes ten times as long")
+	first          = flag.Uint64("first", 1, "the first seed")
 )

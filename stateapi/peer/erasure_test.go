@@ -283,3 +283,24 @@ func TestCodedStateMovesToOneOfItsKeepers(t *testing.T) {
 	m.announce("")
 	m.bolt.succeed(m.site, "m0", "m2")
 }
+
+// TestAStateThatNobodyOpensIsCoded has an owner start anew: its last change counts as under way until a client comes.
+func TestAStateThatNobodyOpensIsCoded(t *testing.T) {
+	t.Parallel()
+	s, b := filled(t, 4)
+	s.want(0, 3)
+	s.coded(b.def, 0, 3)
+	s.machines["m3"].stop()
+	s.until("a change is left under way", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		err := b.m.store.Prepare(ctx, b.session, 3, batchOf(values(3, 10)))
+		return err != nil && strings.Contains(err.Error(), "[m3]")
+	})
+	b.m.stop()
+	s.start("m0")
+	s.start("m3")
+	s.want(2, 3)
+	s.coded(b.def, 2, 3)
+	b.succeed(s, "m1", "m2")
+}

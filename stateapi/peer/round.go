@@ -77,7 +77,15 @@ func (t *task) code(ctx context.Context, shard int) error {
 		return err
 	}
 	t.mu.Lock()
-	staged, under := t.owner == r.owner && r.owner.Staged(r.Round), r.owner.Current()
+	under := r.owner.Current()
+	t.mu.Unlock()
+	if len(r.Gaps) == 0 { // the change does not wait for this round; until Staged, the next attempt's pieces replace these
+		if err := r.settled(ctx, under); err != nil {
+			return err
+		}
+	}
+	t.mu.Lock()
+	staged := t.owner == r.owner && r.owner.Staged(r.Round)
 	t.mu.Unlock()
 	if !staged {
 		return errNotMember
@@ -231,9 +239,10 @@ func (r *round) settled(ctx context.Context, under replica.Record) error {
 	defer cancel()
 	for under.Touches(r.Shard) {
 		r.task.mu.Lock()
-		current, changed := r.owner.Current(), r.task.changed
+		// Without a client a change stays under way although all have it.
+		everywhere, changed := r.owner.Current().Number != under.Number || len(r.owner.Waiting()) == 0, r.task.changed
 		r.task.mu.Unlock()
-		if current.Number != under.Number {
+		if everywhere {
 			break
 		}
 		select {
