@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -114,7 +115,13 @@ func TestSlowReaders(t *testing.T) {
 	t.Parallel()
 	stall := func(timeout time.Duration, readers int) *bed {
 		b := start(t, timeout, nil)
-		must(t, b.cluster.AddEvents(t.Context(), []cluster.Event{{Why: strings.Repeat("<", 1<<20)}})) // six bytes each in an answer
+		tcp, _ := b.listener.(*net.TCPListener)
+		raw, err := tcp.SyscallConn()
+		must(t, err)
+		must(t, raw.Control(func(fd uintptr) { // so the kernel cannot take a whole answer
+			must(t, syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_SNDBUF, 4096))
+		}))
+		must(t, b.cluster.AddEvents(t.Context(), []cluster.Event{{Why: strings.Repeat("x", 512<<10)}}))
 		for range readers {
 			_, _ = b.send(strings.Repeat(head+"\r\n", 100)).Read(make([]byte, 1)) // the answer has begun, or was given up
 		}

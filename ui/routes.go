@@ -41,7 +41,7 @@ func refuse(status int, format string, args ...any) error {
 	return refusalError{fmt.Errorf(format, args...), status}
 }
 
-func (s *Server) handler() http.Handler {
+func (s *Server) handler() *http.ServeMux {
 	mux := http.NewServeMux()
 	for pattern, route := range s.routes() {
 		mux.Handle(pattern, s.serve(route))

@@ -90,7 +90,7 @@ func TestRoutes(t *testing.T) {
 		}}))
 	unasked := b.routes()
 	datadriven.RunTest(t, "testdata/routes.txt", func(_ *testing.T, d *datadriven.TestData) string {
-		_, pattern := b.handler().(*http.ServeMux).Handler(httptest.NewRequestWithContext(ctx, d.Cmd, d.Input, http.NoBody))
+		_, pattern := b.handler().Handler(httptest.NewRequestWithContext(ctx, d.Cmd, d.Input, http.NoBody))
 		delete(unasked, pattern)
 		status, body := b.call(d.Cmd, d.Input)
 		return fmt.Sprint(status, " ", body)

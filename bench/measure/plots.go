@@ -30,7 +30,8 @@ func (r *Run) WritePlots(dir string) error {
 	}
 	return errors.Join(
 		draw("state-size.svg", "Memory of keyed state while it grows", "million entries", "bytes an entry", r.Curves),
-		draw("state-recovery.svg", "512 MB of keyed states of a lost machine come back", "peers, each sending 200 Mbit/s", "seconds", recoveries))
+		draw("state-recovery.svg", "512 MB of keyed states of a lost machine come back", "peers, each sending 200 Mbit/s", "seconds", recoveries),
+	)
 }
 
 // recoveryCurves are the times by the number of peers, and the least that their links allow.

@@ -62,7 +62,11 @@ func TestUsersOfOneMachine(t *testing.T) {
 	must(err)
 	done := make(chan error, 1)
 	go func() { done <- m.Run(t.Context()) }()
-	t.Cleanup(func() { <-done })
+	t.Cleanup(func() {
+		if err := <-done; err != nil && !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	})
 	must(keepSecret(t.Context(), m.Socket(), "root"), m.Store().Snapshot(t.Context()))
 	paths := []string{m.Socket()}
 	for _, pattern := range []string{m.Memory() + "/arena-*", dir + "/state/journal-*", dir + "/state/images-*", dir + "/state/snapshot*.json"} {
