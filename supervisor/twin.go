@@ -14,7 +14,6 @@ import (
 	"github.com/gust-stream/gust/supervisor/container"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/supervisor/slot"
-	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // twin is a process that stands by, or is about to.
@@ -35,7 +34,7 @@ func (p *port) prepareTwin(order slot.Prepare) {
 	p.twins[seq] = t
 	p.jobs.run(func(ctx context.Context) {
 		start := time.Now()
-		process, err := p.prepare(topology, order.Assignment)
+		process, err := p.prepare(topology, order)
 		if err != nil {
 			p.post(func() slot.Event {
 				delete(p.twins, seq)
@@ -66,11 +65,12 @@ func (p *port) prepareTwin(order slot.Prepare) {
 	})
 }
 
-func (p *port) prepare(topology *localizer.Topology, a *storm.LocalAssignment) (*container.Twin, error) {
-	cmd, err := p.freshCommand(topology, a)
+func (p *port) prepare(topology *localizer.Topology, order slot.Prepare) (*container.Twin, error) {
+	cmd, err := p.freshCommand(topology, order.Assignment)
 	if err != nil {
 		return nil, err
 	}
+	cmd.Awaited = order.Awaited
 	return p.workers.Prepare(cmd)
 }
 

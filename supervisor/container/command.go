@@ -30,6 +30,8 @@ type Command struct {
 	Program string
 	// TwinJar is the jar of the class that a twin begins with, "" for the command line of a worker.
 	TwinJar string
+	// Awaited says that a move waits for the twin, so that it loads with a worker's priority.
+	Awaited bool
 }
 
 // Host is what is the same for all workers of a supervisor.

@@ -123,7 +123,7 @@ func (t *Twin) start(path string, invocation *Invocation) error {
 		return errors.Join(err, ours.Close())
 	}
 	t.conn = ours
-	t.slow = slowDown(t.w.main.pid)
+	t.slow = !t.cmd.Awaited && slowDown(t.w.main.pid)
 	return nil
 }
 

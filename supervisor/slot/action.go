@@ -53,6 +53,8 @@ type Launch struct {
 type Prepare struct {
 	Seq        int
 	Assignment *storm.LocalAssignment
+	// Awaited says that it is for an expected worker: a move waits for it.
+	Awaited bool
 }
 
 // Discard orders the end of a twin that was not used, and its directories removed. No answer.

@@ -45,7 +45,7 @@ func (m *Machine) tendTwin() {
 	if m.twin == nil && m.twinDue() && m.now >= m.twinAt {
 		m.count++
 		m.twin = &twin{seq: m.count, assignment: cmp.Or(m.cur, m.expected), since: m.now, first: m.cur == nil}
-		m.do(Prepare{Seq: m.count, Assignment: m.twin.assignment})
+		m.do(Prepare{Seq: m.count, Assignment: m.twin.assignment, Awaited: m.twin.first})
 	}
 }
 
