@@ -105,6 +105,10 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0
     doc: Port on which a supervisor takes in copies of keyed states of other supervisors; 0 takes any free one.
+  - key: gust.state.replay.early
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: true
+    doc: Whether a Java worker with keyed state that takes another's place has the checkpoint and the tuples that were lost with that one time out at once. A topology may set it.
   - key: gust.state.on.change
     checks: [{is: IsString}]
     default: refuse

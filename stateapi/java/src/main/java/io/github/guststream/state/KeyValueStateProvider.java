@@ -16,6 +16,7 @@ import org.apache.storm.task.TopologyContext;
 public final class KeyValueStateProvider implements StateProvider {
     static final String SOCKET = "GUST_STATE_SOCKET";
     private static final String SHARDS = "gust.state.shards";
+    private static final Rejoin REJOIN = new Rejoin(); // one for the worker; Storm makes a provider for each state
 
     @Override
     public State newState(String namespace, Map<String, Object> conf, TopologyContext context) {
@@ -23,12 +24,14 @@ public final class KeyValueStateProvider implements StateProvider {
         if (socket == null || socket.isEmpty()) {
             throw new IllegalStateException("state of " + namespace + ": " + SOCKET + " is not set: the supervisor of this worker keeps no state");
         }
-        return open(socket, namespace, conf, context);
+        State state = open(socket, namespace, conf, context);
+        REJOIN.begin(conf, context);
+        return state;
     }
 
     static <K, V> TableState<K, V> open(String socket, String namespace, Map<String, Object> conf, TopologyContext context) {
         Encoding<K, V> encoding = Encoding.of(conf, context);
-        return new TableState<>(new TaskState(socket, definition(namespace, conf, context, encoding.name()), patience(conf), false), encoding);
+        return new TableState<>(new TaskState(socket, definition(namespace, conf, context, encoding.name()), patience(conf), false), encoding, REJOIN);
     }
 
     /** How long calls wait for an absent server, in nanoseconds: two thirds of the time after which Storm replays the tuple. */

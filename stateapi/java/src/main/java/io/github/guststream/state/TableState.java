@@ -4,14 +4,17 @@ package io.github.guststream.state;
 
 import java.util.Iterator;
 import java.util.Map;
+import org.apache.storm.spout.CheckPointState;
 import org.apache.storm.state.KeyValueState;
 
 /** A task's state as Storm's bolts see it. A value is encoded when it is put: who changes an object that was put, puts it again. */
 final class TableState<K, V> implements KeyValueState<K, V> {
     private final TaskState state;
     private final Encoding<K, V> encoding;
+    private final Rejoin rejoin;
 
-    TableState(TaskState state, Encoding<K, V> encoding) {
+    TableState(TaskState state, Encoding<K, V> encoding, Rejoin rejoin) {
+        this.rejoin = rejoin;
         this.state = state;
         this.encoding = encoding;
     }
@@ -19,6 +22,9 @@ final class TableState<K, V> implements KeyValueState<K, V> {
     @Override
     public void put(K key, V value) {
         state.put(encoding.keys().serialize(key), encoding.values().serialize(value));
+        if (value instanceof CheckPointState checkpoint) {
+            rejoin.saved(checkpoint);
+        }
     }
 
     @Override
@@ -48,12 +54,14 @@ final class TableState<K, V> implements KeyValueState<K, V> {
 
     @Override
     public void prepareCommit(long txid) {
+        rejoin.preparing();
         state.prepare(txid);
     }
 
     @Override
     public void commit(long txid) {
         state.commit(txid);
+        rejoin.committed();
     }
 
     @Override
@@ -64,5 +72,6 @@ final class TableState<K, V> implements KeyValueState<K, V> {
     @Override
     public void rollback() {
         state.rollback();
+        rejoin.stepped();
     }
 }

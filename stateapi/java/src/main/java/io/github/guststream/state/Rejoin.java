@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.state;
+
+import java.io.File;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.storm.generated.Assignment;
+import org.apache.storm.spout.CheckPointState;
+import org.apache.storm.spout.CheckpointSpout;
+import org.apache.storm.task.TopologyContext;
+import org.apache.storm.utils.ConfigUtils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gets a topology going again when this worker has taken another's place.
+ *
+ * <p>A new stateful bolt does nothing until the checkpoint spout recovers, which that does when its open checkpoint times out: after one to two message
+ * timeouts. Other spouts wait as long where lost tuples fill their bound. Here both time out early. That is always safe, since Storm lets any tuple time out.
+ */
+final class Rejoin {
+    private static final Logger LOG = LoggerFactory.getLogger(Rejoin.class);
+    private static final String ENABLED = "gust.state.replay.early";
+    private static final long LEAST_PATIENCE_MS = 500;
+
+    private final AtomicBoolean begun = new AtomicBoolean();
+    private final AtomicBoolean stepped = new AtomicBoolean(); // recovery has come further since the last look
+    private final CountDownLatch preparing = new CountDownLatch(1); // recovery is over: all workers reach each other
+    private final CountDownLatch committed = new CountDownLatch(1); // the first checkpoint after it is through
+
+    /** Starts the work in a thread that ends by itself; only the first call does. */
+    void begin(Map<String, Object> conf, TopologyContext context) {
+        if (begun.getAndSet(true) || Boolean.FALSE.equals(conf.get(ENABLED)) || Boolean.FALSE.equals(conf.get("topology.enable.message.timeouts"))
+                || context.getComponentTasks(CheckpointSpout.CHECKPOINT_COMPONENT_ID).isEmpty()
+                || context.getThisWorkerTasks().containsAll(context.getTaskToComponent().keySet())) {
+            return;
+        }
+        Thread thread = new Thread(() -> {
+            try {
+                run(conf, context);
+            } catch (Exception | LinkageError e) {
+                LOG.warn("what was lost with the worker before this one waits for its time-out", e);
+            }
+        }, "gust-rejoin");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    /** Tells that a task has done a step of a recovery. */
+    void stepped() {
+        stepped.set(true);
+    }
+
+    /** Tells that a task prepares a checkpoint. */
+    void preparing() {
+        preparing.countDown();
+    }
+
+    /** Tells that a task has committed one. */
+    void committed() {
+        stepped();
+        if (preparing.getCount() == 0) {
+            committed.countDown();
+        }
+    }
+
+    /** Tells the same of the checkpoint spout, by what it saves. */
+    void saved(CheckPointState checkpoint) {
+        switch (checkpoint.getState()) {
+            case PREPARING -> preparing();
+            case COMMITTED -> committed();
+            default -> stepped();
+        }
+    }
+
+    private void run(Map<String, Object> conf, TopologyContext context) throws Exception {
+        boolean again = ranHereBefore(conf, context);
+        Assignment assignment = Ticks.assignment(conf, context);
+        if (!again && !assignedLater(assignment, context.getThisTaskId())) {
+            return; // the topology begins: nothing is lost, and an early time-out would count tuples twice
+        }
+        long interval = number(conf, "topology.state.checkpoint.interval.ms", 1000);
+        long timeout = TimeUnit.SECONDS.toMillis(number(conf, "topology.message.timeout.secs", 30));
+        try (Ticks ticks = new Ticks(conf, context, assignment)) {
+            if (!recover(ticks, context, interval, timeout)) {
+                return;
+            }
+            // With a whole checkpoint between the two ticks, what was only waiting for one is acked before the second.
+            List<Integer> spouts = javaSpouts(conf, context);
+            ticks.send(spouts, 1);
+            long missed = committed.getCount() == 0 ? interval : 0; // this thread came late: the next checkpoint has to do
+            if (committed.await(timeout, TimeUnit.MILLISECONDS)) {
+                Thread.sleep(missed + interval / 5); // the latter for the acks
+                ticks.send(spouts, 1);
+                LOG.info("checkpoints go on; spout tasks {} replay what was lost", spouts);
+            }
+        }
+    }
+
+    /** Has the open checkpoint time out until a recovery gets through, ever more seldom, for it may only be slow. False: Storm's own time-out is as near. */
+    private boolean recover(Ticks ticks, TopologyContext context, long interval, long timeout) throws InterruptedException {
+        List<Integer> spout = context.getComponentTasks(CheckpointSpout.CHECKPOINT_COMPONENT_ID);
+        if (context.getThisWorkerTasks().containsAll(spout)) {
+            stepped(); // it is new too, and recovers by itself unless its first tuple is lost
+        }
+        for (long patience = Math.max(interval, LEAST_PATIENCE_MS); preparing.getCount() > 0 && patience < timeout; patience += patience / 2) {
+            if (!stepped.getAndSet(false)) {
+                ticks.send(spout, 2);
+            }
+            preparing.await(patience, TimeUnit.MILLISECONDS);
+        }
+        return preparing.getCount() == 0;
+    }
+
+    /** Whether this slot has had a worker of this topology, by a mark beside its logs. */
+    private static boolean ranHereBefore(Map<String, Object> conf, TopologyContext context) throws IOException {
+        return !new File(ConfigUtils.workerArtifactsRoot(conf, context.getStormId(), context.getThisWorkerPort()), "state.opened").createNewFile();
+    }
+
+    /** Whether a task got its slot later than another one. */
+    private static boolean assignedLater(Assignment assignment, int task) {
+        Map<List<Long>, Long> times = assignment.get_executor_start_time_secs();
+        return times.get(Ticks.executorOf(assignment, task)) > Collections.min(assignment.get_executor_node_port().keySet().stream().map(times::get).toList());
+    }
+
+    /** The tasks of the topology's own spouts. Go workers keep time without ticks. */
+    private static List<Integer> javaSpouts(Map<String, Object> conf, TopologyContext context) {
+        Map<?, ?> onGo = conf.get("gust.topology.engines") instanceof Map<?, ?> engines ? engines : Map.of();
+        List<Integer> tasks = new ArrayList<>();
+        for (String spout : context.getRawTopology().get_spouts().keySet()) {
+            if (!spout.equals(CheckpointSpout.CHECKPOINT_COMPONENT_ID) && !onGo.containsKey(spout)) {
+                tasks.addAll(context.getComponentTasks(spout));
+            }
+        }
+        return tasks;
+    }
+
+    private static long number(Map<String, Object> conf, String key, long otherwise) {
+        return conf.get(key) instanceof Number number ? number.longValue() : otherwise;
+    }
+}
