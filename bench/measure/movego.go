@@ -29,8 +29,14 @@ func moves() Group {
 	rows := []report.Row{{
 		ID: moveGo, Title: "a Go task with 512 MB of keyed state moves to another supervisor: the slowest tuple at the switch, from emit to ack",
 		Gust: moveGo, Unit: report.Seconds, Factor: 0.2, Target: "under 200 ms",
-	}}
-	return Group{ID: "moves", Name: "tasks that move with their keyed state", Rows: rows, Measure: measureMoveGo}
+	}, moveJavaRow()}
+	both := func(ctx context.Context, r *Run) error {
+		if err := measureMoveGo(ctx, r); err != nil {
+			return err
+		}
+		return measureMoveJava(ctx, r)
+	}
+	return Group{ID: "moves", Name: "tasks that move with their keyed state", Rows: rows, Measure: both}
 }
 
 func measureMoveGo(ctx context.Context, r *Run) error {

@@ -50,7 +50,7 @@ func (m *machines) pause(more int) time.Duration {
 	acks := func() int { return len(m.book().Verb("numbers", "acked")) }
 	known, last := acks(), time.Now()
 	var longest time.Duration
-	enough := known + more
+	enough := min(known+more, numbers)
 	m.await("acks after a pause", func() bool {
 		now := acks()
 		longest = max(longest, time.Since(last))
@@ -65,7 +65,6 @@ func (m *machines) pause(more int) time.Duration {
 func TestBoltsLeaveSlowMachine(t *testing.T) {
 	// On a starved machine a supervisor could be taken for lost, which moves workers too.
 	m := newMachinesWith(t, []string{"gust.nimbus.detection.timeout.secs: 30"}, "one", "two", "three")
-	// Storm has bolts begin again when a checkpoint that a lost task should have answered times out.
 	m.submit("gust.straggler.policy=move", "compat.pause.ms=5", "topology.max.spout.pending=50", "topology.message.timeout.secs=15")
 	defer func() {
 		if t.Failed() {

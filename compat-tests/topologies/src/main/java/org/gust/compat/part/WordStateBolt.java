@@ -5,6 +5,7 @@ package org.gust.compat.part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.SplittableRandom;
 import org.apache.storm.state.KeyValueState;
 import org.apache.storm.task.OutputCollector;
 import org.apache.storm.task.TopologyContext;
@@ -50,6 +51,7 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
     @Override
     public void initState(KeyValueState<String, Long> state) {
         counts = state;
+        ballast(((Number) conf.getOrDefault("bench.ballast.mb", 0)).intValue());
         int words = words(conf);
         boolean texts = texts(conf);
         String filled = (String) conf.get("bench.filled"); // a file that says that the words were committed
@@ -61,6 +63,26 @@ public final class WordStateBolt extends BaseStatefulBolt<KeyValueState<String, 
                 state.put(word(i, texts), texts ? i : 0L);
             }
         }
+    }
+
+    /** Gives a new state so many MB more, in values of 1 KB that nobody reads. */
+    @SuppressWarnings("unchecked")
+    private void ballast(int megabytes) {
+        KeyValueState<String, byte[]> state = (KeyValueState<String, byte[]>) (KeyValueState<String, ?>) counts;
+        int entries = megabytes << 10;
+        if (entries == 0 || state.get("ballast-" + entries) != null) {
+            return;
+        }
+        SplittableRandom random = new SplittableRandom();
+        byte[] value = new byte[1 << 10];
+        for (int i = 1; i <= entries; i++) {
+            random.nextBytes(value);
+            state.put("ballast-" + i, value);
+            if (i % 8192 == 0) {
+                state.commit();
+            }
+        }
+        state.commit();
     }
 
     @Override
