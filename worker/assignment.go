@@ -127,10 +127,7 @@ func (w *Worker) followAssignment(ctx context.Context, shares <-chan *share) err
 		}
 	}
 	<-time.After(2 * drain(w.local.Conf)) // for tuples that are still to be sent on
-	if ctx.Err() != nil {
-		return nil
-	}
-	return fmt.Errorf("%w: its executors have moved", errReassigned)
+	return ended(cmp.Or(ctx.Err(), fmt.Errorf("%w: its executors have moved", errReassigned)))
 }
 
 // take puts a new share in force, or says why that takes a new worker.

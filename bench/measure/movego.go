@@ -6,7 +6,9 @@ package measure
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -39,12 +41,18 @@ func moves() Group {
 	return Group{ID: "moves", Name: "tasks that move with their keyed state", Rows: rows, Measure: both}
 }
 
-func measureMoveGo(ctx context.Context, r *Run) error {
+func measureMoveGo(ctx context.Context, r *Run) (err error) {
 	if !r.Wanted[moveGo] || r.skips(rig.Three) {
 		return nil
 	}
+	site, inMemory := *r.Site, *r
+	inMemory.Site = &site
+	if site.Dir, err = os.MkdirTemp("/dev/shm", "gust-bench-"); err != nil { // else both machines would share one disk
+		return fmt.Errorf("make a folder: %w", err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(site.Dir)) }()
 	shape := rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: []string{"gust.worker.cds.enabled: false"}}
-	return r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
+	return inMemory.with(ctx, rig.Three, shape, func(c *rig.Cluster) error {
 		ctx, cancel := context.WithTimeout(ctx, 2*recoveryLimit)
 		defer cancel()
 		bundle, err := r.Site.NewBundle(ctx)
@@ -74,7 +82,7 @@ func measureMoveGo(ctx context.Context, r *Run) error {
 // submitKeeper runs a spout and the bolt with the state in one worker, an acker and a sink in another. It returns when the state is full.
 func (s *side) submitKeeper(ctx context.Context, b *rig.Bundle) error {
 	l := load{spouts: 1, sinks: 1, workers: 2, pending: 10_000, conf: map[string]any{
-		"bench.rate": 5000, "bench.state.bytes": 512 << 20, "topology.message.timeout.secs": int(recoveryLimit.Seconds()),
+		"bench.rate": 1000, "bench.state.bytes": 512 << 20, "topology.message.timeout.secs": int(recoveryLimit.Seconds()),
 	}}
 	code := l.topology(s.Kind, b)
 	code.Bolts[keeperID] = &storm.Bolt{BoltObject: l.own(s.Kind, ""), Common: shuffled(spoutID, common(1))}

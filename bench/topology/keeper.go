@@ -17,7 +17,9 @@ const (
 	// entryBytes is a key and its value together.
 	entryBytes = 1024
 	// commitEvery is how many changes make a commit.
-	commitEvery = 100
+	commitEvery = 20
+	// fillEvery is the same while the state is filled.
+	fillEvery = 1000
 )
 
 // keeperBolt changes one entry of its state for each tuple, and acks after the commit. Its first life fills the state to bench.state.bytes.
@@ -52,7 +54,7 @@ func (b *keeperBolt) fill() error {
 	for i := range b.entries {
 		_, _ = random.Read(value) // it never fails
 		err := b.Put(keyOf(i), value)
-		if err == nil && i%(10*commitEvery) == 0 {
+		if err == nil && i%fillEvery == 0 {
 			err = b.CommitNow()
 		}
 		if err != nil {
