@@ -63,12 +63,23 @@ func (t *Table) grow(e uint64, seg []byte, more entrySize, again bool) error {
 	if now := segment.ShapeOf(seg); again && shape.Kind == now.Kind && shape.Length <= now.Length {
 		shape = now.Larger()
 	}
-	if s.Entries <= segment.MaxEntries {
+	if s.Entries <= segment.MaxEntries && !t.oneSided(seg) {
 		if done, err := t.rebuild(e, seg, shape); done || err != nil {
 			return err
 		}
 	}
 	return t.split(e, seg)
+}
+
+// oneSided says whether a segment of several shards has many keys, all in one half, as when keys come shard by shard from copies. They crowd into
+// a few of its blocks, so it should split rather than grow.
+func (t *Table) oneSided(seg []byte) bool {
+	const many = 256
+	if 1<<segment.Depth(seg) >= t.Shards() || segment.Entries(seg) < many {
+		return false
+	}
+	halves, err := segment.MeasureHalves(seg)
+	return err == nil && min(halves[0].Entries, halves[1].Entries) == 0
 }
 
 // rebuild moves a segment's entries to a new one of at least this shape. It says no if that would be longer than a segment can be.
@@ -123,17 +134,10 @@ func (t *Table) split(e uint64, seg []byte) error {
 			halves[i].shape = segment.ShapeOf(seg)
 		}
 	}
-	built := false
-	for range mostTries {
-		if built, err = t.buildHalves(&halves, depth, seg); built || err != nil {
-			break
-		}
-		// Nobody says which half was too small, and the other one may have no room to grow.
-		for i := range halves {
-			if larger := halves[i].shape.Larger(); larger.Length <= segment.SlotSize {
-				halves[i].shape = larger
-			}
-		}
+	built, err := t.fitHalves(&halves, depth, seg)
+	if !built && err == nil { // keys that crowd fit no Packed of any size, but the kind that they are in
+		halves[0].shape, halves[1].shape = segment.ShapeOf(seg), segment.ShapeOf(seg)
+		built, err = t.fitHalves(&halves, depth, seg)
 	}
 	if err != nil {
 		return err
@@ -155,6 +159,23 @@ func (t *Table) split(e uint64, seg []byte) error {
 	}
 	t.giveSegment(e, seg)
 	return nil
+}
+
+// fitHalves builds both halves, larger than their shapes if need be; it says no if the largest are too small.
+func (t *Table) fitHalves(halves *[2]half, depth uint8, from []byte) (bool, error) {
+	for grown := true; grown; {
+		if built, err := t.buildHalves(halves, depth, from); built || err != nil {
+			return built, err
+		}
+		// Nobody says which half was too small, and the other one may have no room to grow.
+		grown = false
+		for i := range halves {
+			if larger := halves[i].shape.Larger(); larger.Length <= segment.SlotSize {
+				halves[i].shape, grown = larger, true
+			}
+		}
+	}
+	return false, nil
 }
 
 // buildHalves fills both halves; it says no if one is too small.
