@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.storm.generated.Assignment;
@@ -29,11 +28,11 @@ final class Rejoin {
     private static final Logger LOG = LoggerFactory.getLogger(Rejoin.class);
     private static final String ENABLED = "gust.state.replay.early";
     private static final long LEAST_PATIENCE_MS = 500;
+    private static final long NONE = Long.MIN_VALUE;
 
     private final AtomicBoolean begun = new AtomicBoolean();
     private final AtomicBoolean stepped = new AtomicBoolean(); // recovery has come further since the last look
-    private final CountDownLatch preparing = new CountDownLatch(1); // recovery is over: all workers reach each other
-    private final CountDownLatch committed = new CountDownLatch(1); // the first checkpoint after it is through
+    private volatile long prepared = NONE; // the newest checkpoint that a task here has begun; with the first, recovery is over
 
     /** Starts the work in a thread that ends by itself; only the first call does. */
     void begin(Map<String, Object> conf, TopologyContext context) {
@@ -59,25 +58,27 @@ final class Rejoin {
     }
 
     /** Tells that a task prepares a checkpoint. */
-    void preparing() {
-        preparing.countDown();
-    }
-
-    /** Tells that a task has committed one. */
-    void committed() {
-        stepped();
-        if (preparing.getCount() == 0) {
-            committed.countDown();
-        }
+    synchronized void preparing(long txid) {
+        prepared = Math.max(prepared, txid);
+        notifyAll();
     }
 
     /** Tells the same of the checkpoint spout, by what it saves. */
     void saved(CheckPointState checkpoint) {
-        switch (checkpoint.getState()) {
-            case PREPARING -> preparing();
-            case COMMITTED -> committed();
-            default -> stepped();
+        if (checkpoint.getState() == CheckPointState.State.PREPARING) {
+            preparing(checkpoint.getTxid());
+        } else {
+            stepped();
         }
+    }
+
+    /** Waits until a checkpoint after that one has begun, and says whether it has. */
+    private synchronized boolean awaitAfter(long txid, long millis) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+        while (prepared <= txid && deadline - System.nanoTime() > 0) {
+            TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
+        }
+        return prepared > txid;
     }
 
     private void run(Map<String, Object> conf, TopologyContext context) throws Exception {
@@ -95,9 +96,7 @@ final class Rejoin {
             // With a whole checkpoint between the two ticks, what was only waiting for one is acked before the second.
             List<Integer> spouts = javaSpouts(conf, context);
             ticks.send(spouts, 1);
-            long missed = committed.getCount() == 0 ? interval : 0; // this thread came late: the next checkpoint has to do
-            if (committed.await(timeout, TimeUnit.MILLISECONDS)) {
-                Thread.sleep(missed + interval / 5); // the latter for the acks
+            if (awaitAfter(prepared + 1, timeout)) {
                 ticks.send(spouts, 1);
                 LOG.info("checkpoints go on; spout tasks {} replay what was lost", spouts);
             }
@@ -110,13 +109,13 @@ final class Rejoin {
         if (context.getThisWorkerTasks().containsAll(spout)) {
             stepped(); // it is new too, and recovers by itself unless its first tuple is lost
         }
-        for (long patience = Math.max(interval, LEAST_PATIENCE_MS); preparing.getCount() > 0 && patience < timeout; patience += patience / 2) {
+        for (long patience = Math.max(interval, LEAST_PATIENCE_MS); prepared == NONE && patience < timeout; patience += patience / 2) {
             if (!stepped.getAndSet(false)) {
                 ticks.send(spout, 2);
             }
-            preparing.await(patience, TimeUnit.MILLISECONDS);
+            awaitAfter(NONE, patience);
         }
-        return preparing.getCount() == 0;
+        return prepared != NONE;
     }
 
     /** Whether this slot has had a worker of this topology, by a mark beside its logs. */

@@ -54,14 +54,14 @@ final class TableState<K, V> implements KeyValueState<K, V> {
 
     @Override
     public void prepareCommit(long txid) {
-        rejoin.preparing();
+        rejoin.preparing(txid);
         state.prepare(txid);
     }
 
     @Override
     public void commit(long txid) {
         state.commit(txid);
-        rejoin.committed();
+        rejoin.stepped();
     }
 
     @Override
