@@ -59,6 +59,9 @@ func (r *Run) disturbJava(ctx context.Context, series string, megabytes int, dis
 		if _, err := c.Start(ctx); err != nil {
 			return err
 		}
+		if err := c.AwaitArchive(ctx); err != nil { // or it would be made beside the first run
+			return err
+		}
 		err := c.SubmitByJar(ctx, rig.StateMain, movedJava, "compat.out="+filepath.Join(c.Out(), movedJava), "topology.workers=2", "bench.words=1000",
 			"bench.rate=2000", fmt.Sprintf("bench.ballast.mb=%d", megabytes), "topology.state.checkpoint.interval.ms=100",
 			"topology.state.provider=io.github.guststream.state.KeyValueStateProvider")

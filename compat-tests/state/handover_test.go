@@ -110,7 +110,12 @@ func TestPlannedMovesWithoutCopies(t *testing.T) {
 
 func TestPlannedMovesAreGivenUp(t *testing.T) {
 	m := newMovable(t)
-	to := m.idle()
+	busy, to := m.busy(), m.idle() // before a twin looks like a worker
+	state, err := m.site.State(m.ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer state.Close()
 	restart := func(daemon string) {
 		if err := m.site.StartDaemon(m.ctx, daemon); err != nil {
 			t.Fatal(err)
@@ -125,10 +130,13 @@ func TestPlannedMovesAreGivenUp(t *testing.T) {
 		{"the source", func(from string) { m.lose(from); m.signal(to, syscall.SIGCONT) }, func(string) {}},
 	} {
 		m.pause(90)
+		m.await("all supervisors to keep state", func() bool {
+			peers, err := state.StatePeers(m.ctx)
+			return err == nil && len(peers) == 3
+		})
 		m.signal(to, syscall.SIGSTOP) // so that the move cannot be over before the fault
 		answer := m.move("amounts", to)
 		port := int(m.nth(i+1, cluster.MoveAnnounced).Moves[0].From.Port)
-		busy := m.busy()
 		from := busy[slices.IndexFunc(busy, func(name string) bool { return slices.Contains(m.site.SlotPorts(name), port) })]
 		fault.strike(from)
 		if e, err := m.nth(i+1, cluster.MoveGivenUp), <-answer; err == nil || !strings.Contains(e.Why, fault.why) {

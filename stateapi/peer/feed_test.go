@@ -61,7 +61,7 @@ func scripted(l net.Listener, frames []head) error {
 			err = writeFrame(c, frames[0], []byte{9, 9, 9})
 		}
 		if err != nil {
-			return nil //nolint:nilerr // the heir hangs up
+			return nil // the heir hangs up
 		}
 	}
 }
