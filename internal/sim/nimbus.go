@@ -4,11 +4,16 @@
 
 package sim
 
-import "github.com/gust-stream/gust/stateapi/replica"
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi/replica"
+)
 
 type nimbus struct {
 	word        replica.Config
 	wanted      replica.Redundancy
+	said        []replica.Config // all words, as letters bring them
 	down        bool
 	successions int
 }
@@ -16,6 +21,7 @@ type nimbus struct {
 func (b *nimbus) begin(w *world, coded bool) {
 	b.want(w, coded)
 	b.word = replica.First(b.site(w), 0, peer(0))
+	b.said = append(b.said, b.word)
 	n := w.nodes[0]
 	n.own = &ownDisk{epoch: b.word.Epoch}
 	n.server = &server{epoch: b.word.Epoch, core: replica.NewOwner(n.own.at[:], replica.FirstNumber(b.word.Epoch), replica.Record{})}
@@ -43,13 +49,18 @@ func (b *nimbus) site(w *world) replica.Site {
 
 func (b *nimbus) set(w *world, why string, c replica.Config, ok bool) {
 	if ok {
-		b.word = c
+		b.word, b.said = c, append(b.said, c)
 		w.tell("nimbus, %s: epoch %d owner %s copies %v joining %v learners %v data %d need %d", why, c.Epoch, c.Owner, c.Copies, c.Joining, c.Learners, c.Data, c.Need)
 	}
 }
 
-// report notes that a learner of an owner is in step.
+// report notes that a learner of an owner is in step. The owner takes back those that a word which it has yet to read leaves out.
 func (b *nimbus) report(w *world, owner *node, ready map[int][]replica.Peer) {
+	for _, c := range b.said {
+		for shard := range ready {
+			ready[shard] = slices.DeleteFunc(ready[shard], func(p replica.Peer) bool { return c.Epoch > owner.server.named && !c.Names(p, shard) })
+		}
+	}
 	c, ok := b.word.Reported(peer(owner.id), ready)
 	b.set(w, "report", c, ok)
 }

@@ -16,6 +16,9 @@ import (
 // run plays one schedule of chaos, then heals the site and sees that it goes on.
 func run(seed uint64, telling bool) *world {
 	w := newWorld(seed, false, telling)
+	for range seed % 2 * 200 { // half of them have copies before anything breaks
+		w.calm()
+	}
 	for range 400 {
 		w.chaos()
 		if w.problem != "" {

@@ -244,6 +244,15 @@ func (w *world) configure(n *node) {
 	if c.Owner != peer(n.id) {
 		return
 	}
+	for _, older := range w.nimbus.said {
+		if named := n.server.named; named != 0 && older.Epoch > named && older.Epoch < c.Epoch {
+			n.hear(older)
+		}
+	}
+	n.hear(c)
+}
+
+func (n *node) hear(c replica.Config) {
 	n.server.named = c.Epoch
 	n.server.core.Code(c.Data)
 	for i := range shards {

@@ -137,6 +137,10 @@ func (p *Peers) Reread(ctx context.Context) error {
 	for _, t := range p.all() {
 		t.mu.Lock()
 		named := t.config.Epoch != 0
+		if t.owner != nil { // a word that was missed may have let a keeper forget its copy
+			t.owner.Lost("")
+			t.pump()
+		}
 		t.mu.Unlock()
 		if !named { // it asks by itself
 			continue

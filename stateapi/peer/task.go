@@ -123,6 +123,9 @@ func (t *task) end() {
 // apply hands the newest word to the owner.
 func (t *task) apply() {
 	c := t.config
+	for shard, peers := range t.inStep { // one that is dropped may forget its copy before it is named again
+		t.inStep[shard] = slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return !c.Names(p, shard) })
+	}
 	t.owner.Code(c.Data)
 	for i := range t.def.Shards {
 		t.owner.Configure(int(i), c.Epoch, of(c.Copies, int(i)), of(c.Joining, int(i)), of(c.Learners, int(i)))
