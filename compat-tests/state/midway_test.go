@@ -17,6 +17,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -197,7 +198,7 @@ func TestPeersAreLostInAChange(t *testing.T) {
 					call = w.state.Commit
 				}
 				for _, name := range victims {
-					w.site.Daemon(name).Signal(syscall.SIGSTOP)
+					w.freeze(name)
 				}
 				done := make(chan error, 1)
 				go func() { done <- call(w.txid) }()
@@ -217,6 +218,20 @@ func TestPeersAreLostInAChange(t *testing.T) {
 			})
 		}
 	}
+}
+
+// freeze stops a supervisor and waits for each of its threads: until then one of them could still read.
+func (w *writer) freeze(name string) {
+	d := w.site.Daemon(name)
+	d.Signal(syscall.SIGSTOP)
+	w.await(name+" to stand still", func() bool {
+		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", d.PID()))
+		w.must(err)
+		return !slices.ContainsFunc(threads, func(path string) bool {
+			stat, err := os.ReadFile(path)
+			return err != nil || !strings.Contains(string(stat), ") T ")
+		})
+	})
 }
 
 // unread says whether bytes wait at a machine's port for copies.
