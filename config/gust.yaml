@@ -29,6 +29,42 @@ keys:
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 9
     doc: Number of rotated files of captured output that are kept for each worker, beside the current one.
+  - key: gust.site.name
+    checks: [{is: IsString}]
+    doc: Name of this cluster as a site, of a-z, 0-9 and -; unset means that it is none. See sites.md.
+  - key: gust.site.certificate
+    checks: [{is: IsString}]
+    doc: PEM file with the site's certificate, which has its name as a DNS name, and then the chain. gust site init makes one.
+  - key: gust.site.key
+    checks: [{is: IsString}]
+    doc: PEM file with the key of that certificate. Only the gateway reads it.
+  - key: gust.federation.peers
+    checks: [{is: IsListEntryType, type: java.util.Map}]
+    doc: "The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run and steer) and workers (most that it gets here)."
+  - key: gust.federation.port
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 6629
+    doc: Port on which the gateway takes calls of other sites.
+  - key: gust.gateway.host
+    checks: [{is: IsString}]
+    doc: Host at which this site's workers reach its gateway; unset means that of Nimbus. A topology keeps the one of its submit.
+  - key: gust.gateway.ports
+    checks: [{is: IsListEntryType, type: java.lang.Number}, {is: NotNull}]
+    default: [6900, 6999]
+    doc: First and last of the gateway's ports for this site's workers. A topology takes one for each other site that it spans.
+  - key: gust.gateway.buffer.mb
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 1024
+    doc: MB of tuples that wait on the gateway's disk, for each topology and other site, before their senders are held back.
+  - key: gust.topology.sites
+    checks: [{is: IsType, type: java.util.Map}]
+    doc: 'Where components run: component id, or "*" for all others, to a site or a list of sites. What is not named stays where it is submitted.'
+  - key: gust.topology.site.workers
+    checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.Number}]
+    doc: Workers of a topology by site; a site that is not named gets topology.workers.
+  - key: gust.topology.border.pending
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Tuples from other sites that a task may have unacked; unset begins with 256 and follows how fast they are acked.
   - key: gust.topology.engines
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.String}]
     doc: Which components run on Go workers, component id to "go". Nimbus sets it when a topology is submitted, whatever the submitter says.

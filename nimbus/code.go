@@ -7,6 +7,7 @@ package nimbus
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
@@ -87,18 +88,21 @@ func (n *Nimbus) readCode(ctx context.Context, id string) (*code, error) {
 func (t *topologyState) setCode(c *code) {
 	t.code, t.broken = c, nil
 	executors := topology.Executors(c.tasks, t.base.ComponentExecutors)
+	t.first = map[string]int64{}
+	for _, e := range slices.Backward(executors) {
+		t.first[e.Component] = int64(e.Start)
+	}
+	if t.span != nil {
+		executors = t.span.Plan.Divide(t.span.here, executors)[t.span.here]
+	}
 	t.executors = make([]storm.ExecutorID, len(executors))
 	t.components = make(map[storm.ExecutorID]string, len(executors))
-	t.first = map[string]int64{}
 	t.engines = nil
 	engines := config.Conf(c.conf.Map(config.GustTopologyEngines))
 	for i, e := range executors {
 		id := storm.ExecutorID{int64(e.Start), int64(e.End)}
 		t.executors[i] = id
 		t.components[id] = e.Component
-		if t.first[e.Component] == 0 {
-			t.first[e.Component] = id[0]
-		}
 		if engine := engines.String(e.Component, ""); engine != "" {
 			if t.engines == nil {
 				t.engines = map[scheduler.Executor]scheduler.Engine{}

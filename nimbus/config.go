@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -60,6 +61,9 @@ type Config struct {
 	BlobDelay time.Duration
 	// HistoryKeep is how long killed topologies stay in the history.
 	HistoryKeep time.Duration
+	// Site is who this cluster is to others, GatewayPorts the first and last port of its gateway for workers.
+	Site         sites.Config
+	GatewayPorts [2]int
 }
 
 // sessionTimeout is Storm's nimbus.file.copy.expiration.secs where the conf has none.
@@ -71,7 +75,9 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 	kind, err := scheduler.ParseKind(conf.String(config.StormScheduler, ""))
 	_, err2 := config.ParseStragglerPolicy(conf[config.GustStragglerPolicy])
 	tls, err3 := tlsServer(conf, listen)
-	if err := errors.Join(err, err2, err3, checkPlugins(conf)); err != nil {
+	site, err4 := sites.ConfigFrom(conf)
+	ports, err5 := gatewayPorts(conf)
+	if err := errors.Join(err, err2, err3, err4, err5, checkPlugins(conf)); err != nil {
 		return Config{}, fmt.Errorf("nimbus: %w", err)
 	}
 	dir, err := filepath.Abs(config.LocalDir(conf, stormHome))
@@ -108,6 +114,8 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 			Workers:  int(conf.Int(config.NimbusThriftThreads, rpc.DefaultWorkers)),
 			QueueLen: int(conf.Int(config.NimbusQueueSize, rpc.DefaultQueueLen)),
 		},
+		Site:            site,
+		GatewayPorts:    ports,
 		Scheduler:       kind,
 		Blacklist:       limits,
 		EnforceACL:      conf.Bool(config.StormBlobstoreAclValidationEnabled, false),
@@ -123,6 +131,16 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		BlobDelay:       time.Duration(conf.Int(config.NimbusTopologyBlobstoreDeletionDelayMs, 300_000)) * time.Millisecond,
 		HistoryKeep:     time.Duration(conf.Int(config.LogviewerCleanupAgeMins, 10080)) * time.Minute,
 	}, nil
+}
+
+func gatewayPorts(conf config.Conf) (ports [2]int, err error) {
+	if p := conf.Ints(config.GustGatewayPorts); len(p) == 2 && 0 < p[0] && p[0] <= p[1] && p[1] < 1<<16 {
+		return [2]int{int(p[0]), int(p[1])}, nil
+	}
+	if conf.Has(config.GustSiteName) {
+		err = fmt.Errorf("%s takes a first and a last port, not %v", config.GustGatewayPorts, conf[config.GustGatewayPorts])
+	}
+	return ports, err
 }
 
 // checkPlugins refuses classes that this Nimbus does not have an equal for. Going on without them would let through what the cluster's

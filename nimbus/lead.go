@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -231,13 +232,20 @@ func (n *Nimbus) readTopology(ctx context.Context, id string) (*topologyState, e
 	}
 	t := &topologyState{id: id, base: base, assignment: assignment}
 	c, err := n.readCode(ctx, id)
+	if err != nil || span.Wanted(c.conf) {
+		fault := n.readSpanning(ctx, t)
+		if fault != nil && !n.damaged(ctx, fault) {
+			return nil, fault
+		}
+		err = errors.Join(err, fault)
+	}
 	if err != nil {
 		n.log.Error("topology cannot be scheduled: its blobs are not readable", topologyField(id), zap.Error(err))
 		t.setBroken(err)
 	} else {
 		t.setCode(c)
 	}
-	t.placed = placedBefore(assignment, n.now())
+	t.placed = placedBefore(t.assignment, n.now())
 	return t, nil
 }
 

@@ -92,6 +92,9 @@ type Nimbus struct {
 	suspects chan map[string]bool
 	// changing is held while the state of a topology is read, changed and written: calls and the owner both do that.
 	changing sync.Mutex
+	// ordering is held while a topology that spans sites is stored or given an order, and taken before changing. It guards portsGiven.
+	ordering   sync.Mutex
+	portsGiven int
 	// reconciled says that the folder of blobs was compared with the cluster state; only the goroutine that stands reads and writes it.
 	reconciled bool
 	// owner is what only the owner goroutine touches.

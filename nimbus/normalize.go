@@ -28,6 +28,11 @@ func savedConf(nimbus, submitted config.Conf, topo *storm.StormTopology, sub sub
 	if err != nil {
 		return nil, err
 	}
+	return withSite(nimbus, own, sub), nil
+}
+
+// withSite completes a topology's own conf, which it changes, with what the cluster that runs it decides.
+func withSite(nimbus, own config.Conf, sub submission) config.Conf {
 	own[config.StormId] = sub.id
 	own[config.TopologyName] = sub.name
 	own[config.TopologySubmitterPrincipal] = sub.principal
@@ -43,7 +48,7 @@ func savedConf(nimbus, submitted config.Conf, topo *storm.StormTopology, sub sub
 	}
 	saved := config.Merge(nimbus, own)
 	delete(saved, config.StormLocalHostname)
-	return saved, nil
+	return saved
 }
 
 // withUser adds the submitter to the users of a topology. Storm adds its null caller when callers are not authenticated, and the

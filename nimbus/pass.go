@@ -219,14 +219,14 @@ func (n *Nimbus) writeAssignments(ctx context.Context, changes []change) error {
 }
 
 func (n *Nimbus) writeAssignment(ctx context.Context, c change) error {
-	id := c.topology.id
+	id, whole := c.topology.id, c.topology.withOtherSites(c.next)
 	if c.first {
 		batch := n.cluster.Batch() // a batch expects a new node, a plain write an old one
-		batch.SetAssignment(ctx, id, c.next)
+		batch.SetAssignment(ctx, id, whole)
 		if err := batch.Commit(ctx); err != nil {
 			return err
 		}
-	} else if err := n.cluster.SetAssignment(ctx, id, c.next); err != nil {
+	} else if err := n.cluster.SetAssignment(ctx, id, whole); err != nil {
 		return err
 	}
 	now := n.now()
@@ -242,7 +242,7 @@ func (n *Nimbus) writeAssignment(ctx context.Context, c change) error {
 			}
 			placed[e] = now
 		}
-		t.assignment, t.placed, t.mute = c.next, placed, mute
+		t.assignment, t.whole, t.placed, t.mute = c.next, whole, placed, mute
 		return t
 	})
 	n.pusher.tell(changedNodes(c.topology.assignment, c.next))

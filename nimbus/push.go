@@ -157,7 +157,7 @@ func (n *Nimbus) findTarget(node string) (pushTarget, bool) {
 		}
 		for _, host := range t.assignment.NodeHost {
 			if host == info.Hostname {
-				set[t.id] = t.assignment
+				set[t.id] = t.told()
 				break
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -67,27 +68,44 @@ func (n *Nimbus) Rebalance(ctx context.Context, name string, options *storm.Reba
 	if err != nil {
 		return err
 	}
+	checked, err := n.checkRebalance(ctx, t, options)
+	if err != nil {
+		return err
+	}
+	return n.transitName(ctx, t, lifecycle.Request{Event: lifecycle.Rebalance, Rebalance: checked})
+}
+
+// checkRebalance returns the options as they may be applied.
+func (n *Nimbus) checkRebalance(ctx context.Context, t *topologyState, options *storm.RebalanceOptions) (*storm.RebalanceOptions, error) {
 	checked := storm.RebalanceOptions{}
 	if options != nil {
 		checked = *options
 	}
 	checked.Principal = nil // callers do not say who they are
-	if err := topology.CheckRebalance(name, t.code.user, &checked); err != nil {
-		return err
+	if err := topology.CheckRebalance(t.name(), t.code.user, &checked); err != nil {
+		return nil, err
 	}
 	if checked.NumWorkers != nil && *checked.NumWorkers < 0 {
-		return invalid("Number of workers must not be negative, it is %d", *checked.NumWorkers)
+		return nil, invalid("Number of workers must not be negative, it is %d", *checked.NumWorkers)
+	}
+	if t.span != nil {
+		if checked.GetTopologyConfOverrides() != "" || len(checked.TopologyResourcesOverrides) > 0 {
+			return nil, invalid("Topology %s spans sites, which all keep the conf and the resources of its submit; submit it again", t.name())
+		}
+		if err := n.checkQuota(t, checked.GetNumWorkers()); err != nil {
+			return nil, err
+		}
 	}
 	if checked.TopologyConfOverrides != nil && *checked.TopologyConfOverrides != "" {
 		text, err := n.checkOverrides(t, *checked.TopologyConfOverrides)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		checked.TopologyConfOverrides = &text
 	}
 	if len(checked.TopologyResourcesOverrides) > 0 {
 		if err := n.checkResources(t, checked.TopologyResourcesOverrides); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	asked := *t.base // as it will be when the options are applied, which it keeps
@@ -96,9 +114,9 @@ func (n *Nimbus) Rebalance(ctx context.Context, name string, options *storm.Reba
 	maps.Copy(asked.ComponentExecutors, t.base.ComponentExecutors)
 	maps.Copy(asked.ComponentExecutors, checked.NumExecutors)
 	if err := checkBase(ctx, &asked); err != nil {
-		return err
+		return nil, err
 	}
-	return n.transitName(ctx, t, lifecycle.Request{Event: lifecycle.Rebalance, Rebalance: &checked})
+	return &checked, nil
 }
 
 // notOverridden are the keys that a rebalance may not set.
@@ -106,7 +124,7 @@ func notOverridden() []string {
 	return []string{
 		config.TopologySubmitterPrincipal, config.TopologySubmitterUser, config.StormZookeeperSuperACL, config.StormZookeeperTopologyAuthScheme,
 		config.StormZookeeperTopologyAuthPayload, config.StormLocalHostname, config.StormWorkersArtifactsDir, config.StormId, config.TopologyName,
-		config.TopologyUsers, config.StormCgroupHierarchyDir, config.WorkerMetrics,
+		config.TopologyUsers, config.StormCgroupHierarchyDir, config.WorkerMetrics, config.GustTopologySites,
 	}
 }
 
@@ -261,7 +279,7 @@ func (n *Nimbus) named(name string) (*topologyState, error) {
 	if err := n.assertLeader(); err != nil {
 		return nil, err
 	}
-	if t := n.model.byName(name); t != nil {
+	if t := n.bySiteName(name); t != nil {
 		return t, nil
 	}
 	return nil, unknownName(name)
@@ -269,7 +287,7 @@ func (n *Nimbus) named(name string) (*topologyState, error) {
 
 // transitName applies an event to a topology that a client named.
 func (n *Nimbus) transitName(ctx context.Context, t *topologyState, r lifecycle.Request) error {
-	err := n.transit(ctx, t.id, r)
+	err := n.ordered(ctx, t, func() error { return n.transit(ctx, t.id, r) }, func(o *span.Order) { noteRequest(o, r) })
 	if _, gone := errors.AsType[*storm.NotAliveException](err); gone {
 		return unknownName(t.name())
 	}

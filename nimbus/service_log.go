@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -19,20 +20,22 @@ func (n *Nimbus) SetLogConfig(ctx context.Context, id string, change *storm.LogC
 	if err != nil {
 		return err
 	}
-	n.changing.Lock()
-	defer n.changing.Unlock()
-	old, err := n.cluster.LogConfig(ctx, t.id)
-	if err != nil {
-		return err
-	}
-	if old == nil {
-		old = storm.NewLogConfig()
-	}
-	next, err := mergeLogConfig(old, change, n.now())
-	if err != nil {
-		return err
-	}
-	return n.cluster.SetLogConfig(ctx, t.id, next)
+	var next *storm.LogConfig
+	return n.ordered(ctx, t, func() error {
+		n.changing.Lock()
+		defer n.changing.Unlock()
+		old, err := n.cluster.LogConfig(ctx, t.id)
+		if err != nil {
+			return err
+		}
+		if old == nil {
+			old = storm.NewLogConfig()
+		}
+		if next, err = mergeLogConfig(old, change, n.now()); err != nil {
+			return err
+		}
+		return n.cluster.SetLogConfig(ctx, t.id, next)
+	}, func(o *span.Order) { o.Levels = next })
 }
 
 // mergeLogConfig applies a change to the log levels as they are. Neither is changed.

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -18,6 +19,8 @@ import (
 func (n *Nimbus) processor() *storm.NimbusProcessor {
 	p := storm.NewNimbusProcessor(n)
 	move.Serve(p, n.moveAsked)
+	span.ShareCall().Serve(p, n.shareAsked)
+	span.StepCall().Serve(p, n.stepAsked)
 	return p
 }
 

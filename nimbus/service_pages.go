@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // windows are the spans over which statistics are kept, in seconds, as keys of maps.
@@ -44,6 +45,7 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, _ string, sys bool
 	for component := range t.code.system.Spouts {
 		page.IDToSpoutAggStats[component] = aggregate(t, component, storm.ComponentType_SPOUT, sizes[component])
 	}
+	delete(page.IDToSpoutAggStats, topology.BorderID)
 	for component := range t.code.system.Bolts {
 		if !isSystemID(component) || sys {
 			page.IDToBoltAggStats[component] = aggregate(t, component, storm.ComponentType_BOLT, sizes[component])

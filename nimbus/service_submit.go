@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -95,8 +96,14 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if err := n.checkSubmitted(submitted, topo); err != nil {
 		return nil, err
 	}
-	now := n.now()
-	sub := submission{id: newTopologyID(name, n.submitted.Add(1), now), name: name, owner: n.cfg.User}
+	stem := name
+	if _, own := submitted[config.GustTopologySites]; span.Wanted(submitted) || !own && span.Wanted(n.cfg.Conf) {
+		if topo, err = topology.WithBorder(topo); err != nil {
+			return nil, err
+		}
+		stem += "-" + n.cfg.Site.Name // the id must be its alone in every site
+	}
+	sub := submission{id: newTopologyID(stem, n.submitted.Add(1), n.now()), name: name, owner: n.cfg.User}
 	saved, err := savedConf(n.cfg.Conf, submitted, topo, sub)
 	if err != nil {
 		return nil, asInvalid(err)
@@ -108,7 +115,6 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if err != nil {
 		return nil, asInvalid(err)
 	}
-	t := &topologyState{id: sub.id}
 	c, err := newCode(saved, user)
 	if err != nil {
 		return nil, asInvalid(err)
@@ -119,26 +125,42 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if err := n.checkStates(ctx, c); err != nil {
 		return nil, err
 	}
-	t.base = &storm.StormBase{
-		Name: name, Status: status, NumWorkers: int32(saved.Int(config.TopologyWorkers, 0)),
-		ComponentExecutors: topology.ComponentExecutors(c.system), Owner: &sub.owner, Principal: &sub.principal,
-		ComponentDebug: map[string]*storm.DebugOptions{},
-	}
-	launched := int32(now.Unix())
-	t.base.LaunchTimeSecs = &launched
-	if saved.Has(config.TopologyVersion) {
-		version := saved.String(config.TopologyVersion, "")
-		t.base.TopologyVersion = &version
-	}
-	if err := checkBase(ctx, t.base); err != nil {
+	t, err := n.newTopology(ctx, sub, n.cfg.Site.Name, c, status)
+	if err != nil {
 		return nil, err
 	}
-	t.setCode(c)
 	s := &submit{id: sub.id, state: t}
 	if options.Creds != nil {
 		s.creds = &storm.Credentials{Creds: maps.Clone(options.Creds.Creds), TopoOwner: options.Creds.TopoOwner}
 	}
 	return s, ctx.Err()
+}
+
+// newTopology is a topology as it begins. home is the site that it was submitted to.
+func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c *code, status storm.TopologyStatus) (t *topologyState, err error) {
+	t = &topologyState{id: sub.id}
+	t.base = &storm.StormBase{
+		Name: sub.name, Status: status, NumWorkers: int32(c.conf.Int(config.TopologyWorkers, 0)),
+		ComponentExecutors: topology.ComponentExecutors(c.system), Owner: &sub.owner, Principal: &sub.principal,
+		ComponentDebug: map[string]*storm.DebugOptions{},
+	}
+	launched := int32(n.now().Unix())
+	t.base.LaunchTimeSecs = &launched
+	if c.conf.Has(config.TopologyVersion) {
+		version := c.conf.String(config.TopologyVersion, "")
+		t.base.TopologyVersion = &version
+	}
+	if err := checkBase(ctx, t.base); err != nil {
+		return nil, err
+	}
+	if span.Wanted(c.conf) {
+		if t.span, err = n.newSpanning(sub, home, c, status == storm.TopologyStatus_ACTIVE); err != nil {
+			return nil, err
+		}
+		t.base.NumWorkers = span.Workers(c.conf, t.span.here)
+	}
+	t.setCode(c)
+	return t, nil
 }
 
 // reserve takes the name, waiting for another submit of the same name to end: if that one fails, this one may still win.
@@ -161,6 +183,13 @@ func (n *Nimbus) reserve(ctx context.Context, name string) (free func(), err err
 
 // store writes the three blobs, which nobody sees yet, and then everything else at once: the topology exists from that write on.
 func (n *Nimbus) store(ctx context.Context, s *submit) error {
+	if s.state.span != nil {
+		n.ordering.Lock()
+		defer n.ordering.Unlock()
+		if err := n.makeRoom(s.state); err != nil {
+			return err
+		}
+	}
 	defer n.model.expectBlobs(s.id)()
 	conf, encoded, err := s.state.code.encode(ctx)
 	if err != nil {
@@ -197,6 +226,9 @@ func (n *Nimbus) storeState(ctx context.Context, s *submit) error {
 	}
 	if s.creds != nil {
 		batch.SetCredentials(ctx, s.id, s.creds)
+	}
+	if s.state.span != nil {
+		batch.SetSpan(&s.state.span.Span)
 	}
 	batch.MakeTopology(s.id)
 	batch.SetStorm(ctx, s.id, s.state.base)

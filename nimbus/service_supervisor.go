@@ -141,7 +141,7 @@ func (n *Nimbus) GetSupervisorAssignments(_ context.Context, node string) (*stor
 	for _, t := range n.model.all() {
 		if t.assignment != nil {
 			if _, here := t.assignment.NodeHost[node]; here {
-				set[t.id] = t.assignment
+				set[t.id] = t.told()
 			}
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // GetTopologyInfo returns executors and all kept errors of a topology.
@@ -72,7 +73,7 @@ func (n *Nimbus) errorsOf(ctx context.Context, t *topologyState, choice storm.Nu
 	}
 	out := map[string][]*storm.ErrorInfo{}
 	for _, component := range t.code.tasks {
-		if _, done := out[component]; done {
+		if _, done := out[component]; done || component == topology.BorderID {
 			continue
 		}
 		list := []*storm.ErrorInfo{}

@@ -114,6 +114,7 @@ func (n *Nimbus) removeTopology(ctx context.Context, id string) error {
 	batch.RemoveCredentials(id)
 	batch.RemoveLogConfig(id)
 	batch.RemoveStorm(id)
+	endSpan(batch, t)
 	if err := batch.Commit(ctx); err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ type route func(ctx context.Context, r *http.Request) (any, error)
 func (s *Server) routes() map[string]route {
 	return map[string]route{
 		"GET /api/v1/events":                   s.events,
+		"GET /api/v1/sites":                    s.sites,
 		"GET /api/v1/state":                    s.states,
 		"GET /api/v1/topology/{id}/events":     s.events,
 		"GET /api/v1/topology/{id}/state":      s.topologyStates,

@@ -28,18 +28,22 @@ import (
 func newDev() *cobra.Command {
 	var d daemonSettings
 	var dir string
+	var sites int
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run everything of one machine in one process",
 		Long: "Runs the cluster state, Nimbus, a supervisor and the REST API in the foreground, on the ports of Storm's own keys, and prints a line that\n" +
 			"starts with \"gust ready\" when topologies can be submitted. Everything it writes lies in --dir; what it leaves there is taken\n" +
 			"up again by the next start. Ctrl-C ends it and its workers; after a kill -9 the workers run on and are adopted.",
-		Example: "  gust dev --dir /tmp/gust\n  gust dev --dir /tmp/gust -c supervisor.slots.ports='[6700, 6701]' -c nimbus.thrift.port=16627",
+		Example: "  gust dev --dir /tmp/gust\n  gust dev --dir /tmp/gust -c supervisor.slots.ports='[6700, 6701]' -c nimbus.thrift.port=16627\n  gust dev --dir /tmp/sites --sites 3",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log, err := newLogger(d.level)
 			if err != nil {
 				return err
+			}
+			if most := len(devSiteNames()); sites < 0 || sites > most {
+				return usagef("--sites takes a number up to %d", most)
 			}
 			held, err := lockDir(dir)
 			if err != nil {
@@ -52,6 +56,9 @@ func newDev() *cobra.Command {
 			}
 			warn(log, sources)
 			site := devSite{conf: conf, sources: sources, bind: d.bind, log: log, confDir: sources.ConfDir}
+			if sites > 0 {
+				return runDevSites(cmd.Context(), cmd.OutOrStdout(), site, sites)
+			}
 			if err := site.openUI(cmd.Context()); err != nil {
 				return err
 			}
@@ -60,6 +67,7 @@ func newDev() *cobra.Command {
 	}
 	d.register(cmd, "127.0.0.1")
 	cmd.Flags().StringVar(&dir, "dir", "", "folder for all that is written (required)")
+	cmd.Flags().IntVar(&sites, "sites", 0, "run so many sites, called eu, us, asia and so on; each has its ports 1000 above the one before")
 	return cmd
 }
 
@@ -67,6 +75,9 @@ func announce(out io.Writer, site devSite) error {
 	conf, rest := site.conf, ""
 	if site.ui != nil {
 		rest = fmt.Sprintf(" REST http://%s/api/v1,", site.ui.Addr())
+	}
+	if name := conf.String(config.GustSiteName, ""); name != "" {
+		rest += " site " + name + ","
 	}
 	_, err := fmt.Fprintf(out, "gust ready: nimbus %s:%d, cluster state port %d, slots %v,%s conf %s\n", conf.String(config.StormLocalHostname, ""),
 		conf.Int(config.NimbusThriftPort, 0), conf.Int(config.StormZookeeperPort, 0), conf.Ints(config.SupervisorSlotsPorts), rest, site.confDir)
@@ -153,6 +164,13 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		}
 	}
 	stack.Start("nimbus", n.Run)
+	if site.conf.Has(config.GustSiteName) { // before workers, which wait for it
+		build, err := prepareGateway(site.conf, site.sources, site.bind, site.log)
+		if err != nil {
+			return nil, err
+		}
+		stack.Start("gateway", build(state).Run)
+	}
 	s, err := buildSupervisor(site.conf, site.sources, site.bind, supervisor.Deps{
 		Cluster: state, Files: files.Share(), StateFiles: files.Share(), Log: site.log,
 	}, true)

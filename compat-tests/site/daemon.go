@@ -31,6 +31,8 @@ func (s *Site) StartDaemon(ctx context.Context, name string) error {
 	switch name {
 	case Dev:
 		ready = "gust ready"
+	case Gateway:
+		ready = "gateway listens"
 	case UI:
 		ready = "REST API is served"
 	case ZooKeeper:
@@ -56,7 +58,7 @@ func (s *Site) Launch(name string) (*Daemon, error) {
 		argv = append(argv, "--dir", s.Dir, "--config", filepath.Join(s.conf(Dev), "storm.yaml"))
 	case ZooKeeper:
 		argv = append(argv, "--dir", s.StateDir())
-	case Nimbus, UI:
+	case Nimbus, Gateway, UI:
 	default:
 		argv[1] = "supervisor"
 	}

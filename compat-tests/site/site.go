@@ -25,6 +25,7 @@ import (
 const (
 	ZooKeeper = "zookeeper"
 	Nimbus    = "nimbus"
+	Gateway   = "gateway" // only by StartDaemon
 	Dev       = "dev"
 	// UI is started only by who asks for it.
 	UI = "ui"
@@ -142,7 +143,7 @@ func (s *Site) conf(daemon string) string {
 
 // write makes the folders and confs.
 func (s *Site) write() error {
-	for _, daemon := range append(s.names(), UI, "") {
+	for _, daemon := range append(s.names(), Gateway, UI, "") {
 		for _, dir := range []string{s.conf(daemon), s.LocalDir(daemon)} {
 			if err := os.MkdirAll(dir, 0o755); err != nil {
 				return fmt.Errorf("lay out a site: %w", err)
@@ -199,7 +200,7 @@ func (s *Site) Daemon(name string) *Daemon { return s.daemons[name] }
 
 // Stop ends all daemons and then every worker, and leaves no process behind.
 func (s *Site) Stop() error {
-	for _, name := range slices.Backward(append(s.names(), UI)) {
+	for _, name := range slices.Backward(append(s.names(), Gateway, UI)) {
 		if d := s.daemons[name]; d != nil {
 			d.Stop()
 		}

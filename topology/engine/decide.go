@@ -69,7 +69,9 @@ func system(id string) bool { return strings.HasPrefix(id, "__") }
 
 func (d *decision) gather() error {
 	for id, s := range d.in.Topology.Spouts {
-		d.all = append(d.all, &component{id: id, object: s.SpoutObject, common: s.Common, spout: true})
+		if id != topology.BorderID { // it runs nowhere
+			d.all = append(d.all, &component{id: id, object: s.SpoutObject, common: s.Common, spout: true})
+		}
 	}
 	for id, b := range d.in.Topology.Bolts {
 		d.all = append(d.all, &component{id: id, object: b.BoltObject, common: b.Common})

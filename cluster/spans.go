@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds what Nimbus and the gateway tell each other of topologies that span sites. Storm has nothing like it.
+
+package cluster
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/span"
+)
+
+const (
+	// spansDir has a node for each topology that spans sites, and is written itself with each of them, so that one watch sees all changes.
+	spansDir = "/gust-spans"
+	// siteNode has the gateway's last SiteReport.
+	siteNode = "/gust-site"
+)
+
+// SetSpan adds the write of a span.
+func (b *Batch) SetSpan(s *span.Span) {
+	data, err := packVersioned(s)
+	b.err = errors.Join(b.err, err)
+	b.writes = append(b.writes, write{node: spansDir, data: nodeMark()})
+	b.add(spansDir, s.ID, write{data: data})
+}
+
+// RemoveSpan adds the removal of a span.
+func (b *Batch) RemoveSpan(topologyID string) {
+	b.writes = append(b.writes, write{node: spansDir, data: nodeMark()})
+	b.remove(spansDir, topologyID)
+}
+
+// Span returns that of a topology, or nil.
+func (s *State) Span(ctx context.Context, topologyID string) (*span.Span, error) {
+	node, err := child(spansDir, topologyID)
+	if err != nil {
+		return nil, err
+	}
+	one, _, err := readVersioned[*span.Span](ctx, s, node)
+	if one == nil || err != nil {
+		return nil, err
+	}
+	// Names in it become folders.
+	faults := []error{one.Plan.Check()}
+	for _, site := range one.Plan.Sites() {
+		faults = append(faults, sites.CheckName(site))
+	}
+	if err := errors.Join(faults...); err != nil {
+		return nil, fmt.Errorf("read %s: %w", node, err)
+	}
+	one.ID = topologyID
+	return one, nil
+}
+
+// Spans returns all, by id. One that is not readable is an error: left out, it would be taken for ended.
+func (s *State) Spans(ctx context.Context) ([]span.Span, error) {
+	ids, err := s.sorted(ctx, spansDir)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]span.Span, 0, len(ids))
+	for _, id := range ids {
+		one, err := s.Span(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		if one != nil {
+			all = append(all, *one)
+		}
+	}
+	return all, nil
+}
+
+// WatchSpans calls changed at once and after each change of any span, until ctx ends.
+func (s *State) WatchSpans(ctx context.Context, changed func()) error {
+	return s.watchData(ctx, spansDir, func([]byte) { changed() })
+}
+
+// GatewayProof is a secret that only those know who can read the cluster state. It is derived from the key of MakeStateKey, and tells nothing of it.
+func (s *State) GatewayProof(ctx context.Context) ([]byte, error) {
+	key, err := s.get(ctx, stateKeyNode)
+	if err != nil {
+		return nil, err
+	}
+	if len(key) == 0 {
+		return nil, errors.New("no Nimbus of gust has led this site yet")
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte("gateway"))
+	return mac.Sum(nil), nil
+}
+
+// SiteReportEvery is how often a gateway writes its report.
+const SiteReportEvery = 2 * time.Second
+
+// SiteReport is how a site's gateway sees the others.
+type SiteReport struct {
+	Site string `json:"site"`
+	// Time is when it was written, in milliseconds since 1970. Stale says that several reports are overdue: the gateway is down.
+	Time  int64          `json:"time"`
+	Stale bool           `json:"stale"`
+	Peers []sites.Status `json:"peers"`
+	Flows []span.Flow    `json:"flows"`
+}
+
+// SetSiteReport writes the report, which stays when the gateway goes.
+func (s *State) SetSiteReport(ctx context.Context, report SiteReport) error {
+	data, err := packVersioned(report)
+	if err != nil {
+		return err
+	}
+	return s.set(ctx, siteNode, data)
+}
+
+// SiteReport returns the last one; its Site is "" if no gateway has ever run.
+func (s *State) SiteReport(ctx context.Context) (SiteReport, error) {
+	report, _, err := readVersioned[SiteReport](ctx, s, siteNode)
+	report.Stale = time.Since(time.UnixMilli(report.Time)) > 5*SiteReportEvery
+	return report, err
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust dev --sites": several sites that trust each other, in one process.
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
+)
+
+// siteStride is how far each site's ports lie above those of the one before.
+const siteStride = 1000
+
+func devSiteNames() []string { return []string{"eu", "us", "asia", "africa", "latam", "oceania"} }
+
+// runDevSites runs n sites, each in a folder of its name below dir. The first has the ports of the conf, so commands find it as any gust dev.
+func runDevSites(ctx context.Context, out io.Writer, first devSite, n int) error {
+	names, dir := devSiteNames()[:n], filepath.Dir(first.confDir)
+	all := make([]devSite, n)
+	for i, name := range names {
+		if err := sites.NewIdentity(filepath.Join(dir, name), name); err != nil && !errors.Is(err, fs.ErrExist) {
+			return err
+		}
+		all[i] = first.asSite(dir, names, i)
+		if err := errors.Join(validate(all[i].conf), all[i].openUI(ctx)); err != nil {
+			return fmt.Errorf("site %s: %w", name, err)
+		}
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	var mu sync.Mutex // guards n
+	for _, site := range all {
+		group.Go(func() error {
+			return runDev(ctx, site, func(context.Context) (err error) {
+				mu.Lock()
+				defer mu.Unlock()
+				if n--; n == 0 { // who waits for "gust ready" finds them all
+					for _, site := range all {
+						err = errors.Join(err, announce(out, site))
+					}
+				}
+				return err
+			})
+		})
+	}
+	return group.Wait()
+}
+
+// asSite is the i-th of the named sites.
+func (s *devSite) asSite(dir string, names []string, i int) devSite {
+	home, shift := filepath.Join(dir, names[i]), int64(i*siteStride)
+	certificate, key := sites.Files(home, names[i])
+	var peers []any
+	for j, name := range names {
+		if certificate, _ := sites.Files(filepath.Join(dir, name), name); j != i {
+			peers = append(peers, map[string]any{
+				"name": name, "certificate": certificate, "may": []any{string(sites.Run), string(sites.Steer)},
+				"address": fmt.Sprint("localhost:", s.conf.Int(config.GustFederationPort, 0)+int64(j*siteStride)),
+			})
+		}
+	}
+	own := config.Conf{
+		config.GustSiteName: names[i], config.GustSiteCertificate: certificate, config.GustSiteKey: key, config.GustFederationPeers: peers,
+		config.StormLocalDir: filepath.Join(home, "local"), config.StormLogDir: filepath.Join(home, "logs"),
+	}
+	for _, key := range []string{config.NimbusThriftPort, config.StormZookeeperPort, config.SupervisorThriftPort, config.GustFederationPort} {
+		own[key] = s.conf.Int(key, 0) + shift
+	}
+	for _, key := range []string{config.SupervisorSlotsPorts, config.GustGatewayPorts} {
+		var ports []any
+		for _, port := range s.conf.Ints(key) {
+			ports = append(ports, port+shift)
+		}
+		own[key] = ports
+	}
+	site := *s
+	site.conf, site.log, site.confDir = config.Merge(s.conf, own), s.log.Named(names[i]), filepath.Join(home, "conf")
+	site.conf[config.UiPort] = s.conf.Int(config.UiPort, 0) + shift // still nobody's choice, if it was none
+	site.sources.ConfDir, site.sources.Of = site.confDir, maps.Clone(s.sources.Of)
+	for key := range own {
+		site.sources.Of[key] = "dev"
+	}
+	return site
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust gateway".
+
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/gateway"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+func newGateway() *cobra.Command {
+	var d daemonSettings
+	cmd := &cobra.Command{
+		Use:   "gateway",
+		Short: "Run a site's gateway: its door to other sites",
+		Long: "Keeps one TLS connection to each site of gust.federation.peers, and carries tuples and topologies over it. A site has one gateway, on\n" +
+			"gust.gateway.host or else beside Nimbus. Tuples that wait for another site lie in storm.local.dir.",
+		Example: "  gust gateway --config /etc/storm/storm.yaml",
+		Args:    usage(cobra.NoArgs),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			conf, sources, log, err := d.start()
+			if err != nil {
+				return err
+			}
+			build, err := prepareGateway(conf, sources, d.bind, log)
+			if err != nil {
+				return err
+			}
+			state, err := connectCluster(cmd.Context(), conf, log)
+			if err != nil {
+				return told(cmd.Context(), err)
+			}
+			defer state.Close()
+			return quiet(settled(cmd.Context(), log, build(state).Run))
+		},
+	}
+	d.register(cmd, "")
+	return cmd
+}
+
+// prepareGateway finds what is wrong with conf and certificates before anybody waits for the cluster state.
+func prepareGateway(conf config.Conf, sources config.Sources, bind string, log *zap.Logger) (func(*cluster.State) *gateway.Gateway, error) {
+	cfg, err := gateway.ConfigFrom(conf, sources.StormHome, bind)
+	if err != nil {
+		return nil, err
+	}
+	identity, err := sites.LoadIdentity(cfg.Site)
+	if err != nil {
+		return nil, err
+	}
+	nimbus := func(ctx context.Context) (*leader.Nimbus, error) { return dialNimbus(ctx, conf) }
+	return func(state *cluster.State) *gateway.Gateway {
+		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: nimbus, Log: log})
+	}, nil
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust site": a site's identity, and how it sees the others.
+
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sites"
+)
+
+func newSite() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "site", Short: "Make this cluster a site, and see the others", Example: "  gust site init eu --dir /etc/gust\n  gust site ls",
+		Args: usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(newSiteInit(), newSiteList())
+	return cmd
+}
+
+func newSiteInit() *cobra.Command {
+	var dir string
+	cmd := &cobra.Command{
+		Use:     "init NAME",
+		Short:   "Make a site's key and certificate",
+		Long:    "Writes NAME.key and a self-signed NAME.crt, and prints the lines for storm.yaml. Give the certificate to the other sites. Nothing is overwritten.",
+		Example: "  gust site init eu --dir /etc/gust >> /etc/storm/storm.yaml",
+		Args:    usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			dir, err := filepath.Abs(dir)
+			if err != nil {
+				return err
+			}
+			if err := sites.NewIdentity(dir, args[0]); err != nil {
+				return err
+			}
+			certificate, key := sites.Files(dir, args[0])
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "gust.site.name: %q\ngust.site.certificate: %q\ngust.site.key: %q\n", args[0], certificate, key)
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&dir, "dir", ".", "folder for the two files")
+	return cmd
+}
+
+func newSiteList() *cobra.Command {
+	var s settings
+	cmd := &cobra.Command{
+		Use:     "ls",
+		Short:   "List the other sites, and what flows to and from them",
+		Long:    "Shows the last report of this site's gateway. WAITING is what another site has not processed yet; counts begin with the gateway's start.",
+		Example: "  gust site ls\n  gust site ls --json | jq '.peers[] | select(.up | not)'",
+		Args:    usage(cobra.NoArgs),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			conf, _, err := s.load()
+			if err != nil {
+				return err
+			}
+			state, err := connectCluster(cmd.Context(), conf, zap.NewNop())
+			if err != nil {
+				return err
+			}
+			defer state.Close()
+			report, err := state.SiteReport(cmd.Context())
+			switch {
+			case err != nil:
+				return err
+			case report.Site == "":
+				return errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
+			case s.json:
+				return printJSON(cmd.OutOrStdout(), report)
+			}
+			return printSites(cmd.OutOrStdout(), report)
+		},
+	}
+	s.register(cmd)
+	s.registerJSON(cmd)
+	return cmd
+}
+
+func printSites(out io.Writer, r cluster.SiteReport) error {
+	if r.Stale {
+		fmt.Fprintf(out, "The gateway of site %s is silent. This is its report of %s.\n\n", r.Site, timeText(r.Time))
+	}
+	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
+	fmt.Fprintln(table, "SITE\tSINCE\tROUND TRIP\tSEES\tSENT\tRECEIVED\tSTATUS")
+	for _, p := range r.Peers {
+		status, trip := "away: "+p.Why, "-"
+		if p.Up {
+			status, trip = "up", p.RoundTrip.Round(10*time.Microsecond).String()
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", p.Name, timeText(p.Since), trip, cmp.Or(strings.Join(p.Sees, ","), "-"),
+			bytesText(uint64(p.Sent)), bytesText(uint64(p.Received)), status)
+	}
+	if len(r.Flows) > 0 {
+		fmt.Fprintln(table, "\nTOPOLOGY\tSITE\tTUPLES OUT\tDROPPED\tWAITING\tTUPLES IN\tREPEATED\tSTATUS")
+	}
+	for _, f := range r.Flows {
+		status := cmp.Or(f.Why, "ok")
+		if f.Blocked {
+			status = strings.TrimSuffix("buffer full, senders wait; "+f.Why, "; ")
+		}
+		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%d\t%d\t%s\n", f.Topology, f.Site, f.Sent, f.Dropped, bytesText(uint64(f.Waiting)), f.Received, f.Repeated, status)
+	}
+	return table.Flush()
+}

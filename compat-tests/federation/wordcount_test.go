@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has a word count with spouts in two sites and counts in a third.
+
+package federation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func until(t *testing.T, what string, holds func() (bool, error)) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	must(t, testbed.Await(ctx, what, 250*time.Millisecond, holds))
+}
+
+// start brings up sites that let each other run topologies.
+func start(t *testing.T, conf string, names ...string) (all []*site.Site) {
+	t.Helper()
+	dir := t.TempDir()
+	ports, err := testbed.Ports(len(names))
+	must(t, err)
+	for _, name := range names {
+		must(t, sites.NewIdentity(dir, name))
+	}
+	for i, name := range names {
+		certificate, key := sites.Files(dir, name)
+		lines := []string{
+			conf, "gust.site.name: " + name, "gust.site.certificate: " + certificate, "gust.site.key: " + key, "gust.gateway.buffer.mb: 1",
+			fmt.Sprintf("gust.gateway.ports: [%d, %d]", 6910+10*i, 6919+10*i), fmt.Sprint("gust.federation.port: ", ports[i]), "gust.federation.peers:",
+		}
+		for j, peer := range names {
+			if certificate, _ := sites.Files(dir, peer); j != i {
+				lines = append(lines, fmt.Sprintf(`  - {name: %s, address: "localhost:%d", certificate: %q, may: [run]}`, peer, ports[j], certificate))
+			}
+		}
+		s, err := site.New(site.Options{Dir: filepath.Join(dir, name), Supervisors: map[string]string{"one": "localhost"}, Slots: 1, More: lines})
+		must(t, err)
+		t.Cleanup(func() {
+			if must(t, s.Stop()); t.Failed() {
+				t.Log(name, testbed.Tail(filepath.Join(s.Dir, site.Gateway+".out")))
+			}
+		})
+		must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), site.Gateway))
+		all = append(all, s)
+	}
+	return all
+}
+
+// wordsOf is the length of a sentence of the class Rows, by the arithmetic of java.util.Random.
+func wordsOf(index uint64) int {
+	const multiplier, mask = 0x5DEECE66D, 1<<48 - 1
+	seed := (0x67757374*31 + index*0x9E3779B97F4A7C15) ^ multiplier
+	return 1 + int((seed*multiplier+11)&mask>>17%6)
+}
+
+// books is the folder of the tasks' ledgers.
+type books string
+
+// acked waits until each of the two spouts has had more acks.
+func (b books) acked(t *testing.T) {
+	t.Helper()
+	var before map[int]int
+	until(t, "more acks in both sites", func() (bool, error) {
+		book, err := ledger.Read(string(b))
+		now, grown := map[int]int{}, 0
+		for _, line := range book.Verb("sentences", "acked") {
+			now[line.Task]++
+		}
+		if before == nil {
+			before = now
+		}
+		for task := range now {
+			if now[task] > before[task]+300 { // more than may be pending
+				grown++
+			}
+		}
+		return grown == 2, err
+	})
+}
+
+// counted waits until each word of every sentence that is acked by now has been counted, and says how many words came twice.
+func (b books) counted(t *testing.T) (twice int) {
+	t.Helper()
+	then, err := ledger.Read(string(b))
+	must(t, err)
+	acked := then.Verb("sentences", "acked")
+	until(t, "all acked words to be counted", func() (bool, error) {
+		book, err := ledger.Read(string(b))
+		seen := map[[2]string]bool{}
+		for _, line := range book["count"] {
+			seen[[2]string(line.Cells[2:])] = true
+		}
+		twice = len(book["count"]) - len(seen)
+		for _, line := range acked {
+			index, err := strconv.ParseUint(line.Cells[0], 10, 64)
+			must(t, err)
+			for position := range wordsOf(index) {
+				if !seen[[2]string{line.Cells[0], strconv.Itoa(position)}] {
+					return false, nil
+				}
+			}
+		}
+		return true, err
+	})
+	t.Logf("%d sentences acked and counted, %d words twice", len(acked), twice)
+	return twice
+}
+
+func TestWordCountOverThreeSites(t *testing.T) {
+	all := start(t, `gust.topology.sites: {"*": [eu, us], count: asia}`, "eu", "us", "asia")
+	eu, us, asia, ctx, out := all[0], all[1], all[2], t.Context(), books(t.TempDir())
+
+	t.Log("spouts open and trees complete while the far site has never been there")
+	asia.Daemon(site.Gateway).Kill()
+	must(t, eu.JavaSubmit(ctx, "org.gust.compat.WordCount", "words", string(out), "compat.rows=1000000", "compat.pause.ms=1", "topology.acker.executors=2",
+		"topology.message.timeout.secs=15"))
+	out.acked(t)
+
+	t.Log("the buffer fills until it holds the spout back")
+	state, err := eu.State(ctx)
+	must(t, err)
+	defer state.Close()
+	sent, reported := int64(-1), int64(0)
+	until(t, "two reports of a full buffer with no tuple between them", func() (bool, error) {
+		r, err := state.SiteReport(ctx)
+		if len(r.Flows) == 0 || !r.Flows[0].Blocked || r.Time == reported {
+			return false, err
+		}
+		still := r.Flows[0].Sent == sent && r.Flows[0].Dropped == 0
+		sent, reported = r.Flows[0].Sent, r.Time
+		return still, err
+	})
+
+	t.Log("what waits outlives its gateway, which needs no Nimbus")
+	us.Daemon(site.Nimbus).Kill()
+	us.Daemon(site.Gateway).Kill()
+	must(t, us.StartDaemon(ctx, site.Gateway), asia.StartDaemon(ctx, site.Gateway))
+	out.acked(t)
+	out.counted(t)
+	must(t, us.StartDaemon(ctx, site.Nimbus))
+
+	t.Log("the far gateway dies, then the far worker")
+	asia.Daemon(site.Gateway).Kill()
+	must(t, asia.StartDaemon(ctx, site.Gateway))
+	out.counted(t)
+	workers, err := asia.Workers()
+	if must(t, err); len(workers) != 1 {
+		t.Fatalf("workers of asia: %v", workers)
+	}
+	must(t, workers[0].Kill())
+	out.acked(t)
+	must(t, eu.Ask(ctx, func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, "eu/words") }))
+	out.counted(t)
+
+	t.Log("a kill reaches all sites")
+	must(t, eu.KillTopology(ctx, "words"))
+	for _, s := range all {
+		until(t, "no worker and no buffer", func() (bool, error) {
+			workers, err := s.Workers()
+			buffers, _ := filepath.Glob(filepath.Join(s.LocalDir(site.Gateway), "gateway", "words*"))
+			return len(workers)+len(buffers) == 0, err
+		})
+	}
+}

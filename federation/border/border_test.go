@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests a border's rules without workers; compat-tests/federation has stock ones.
+
+package border
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/messaging/frame"
+	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/tuple"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// inUS has the bolt, task 3, of a spout in eu, task 4.
+func inUS() *Border {
+	return New(Config{Site: "us", Span: span.Span{Plan: span.Plan{TimeoutSecs: 30, Components: []span.Component{
+		{ID: topology.BorderID, First: 1, Last: 1, Streams: []string{tuple.InitStream}},
+		{ID: topology.AckerID, First: 2, Last: 2, Streams: []string{tuple.AckStream}},
+		{ID: "bolt", First: 3, Last: 3, Streams: []string{tuple.AckStream, "default"}, Sites: []string{"us"}},
+		{ID: "spout", First: 4, Last: 4, Streams: []string{tuple.InitStream, "default"}, Sites: []string{"eu"}},
+	}}}}, zap.NewNop())
+}
+
+var good = crossing{task: 3, source: 4, stream: 2, values: []byte("values")}
+
+func onWire(end uint64, c crossing, times int) []byte {
+	var body []byte
+	for range times {
+		body = c.appendToBatch(body)
+	}
+	return append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, end), uint32(len(body))), body...)
+}
+
+// receive plays a stream from eu that ends after these bytes.
+func receive(ctx context.Context, b *Border, incarnation uint64, parts ...[]byte) (from uint64, err error) {
+	near, far := net.Pipe()
+	go func() {
+		_, _ = io.ReadFull(near, make([]byte, 8))
+		_, _ = (*net.Buffers)(&parts).WriteTo(near)
+		_ = near.Close()
+	}()
+	err = b.Receive(ctx, "eu", Hello{Incarnation: incarnation}, far, func(at uint64) error { from = at; return nil })
+	return from, err
+}
+
+func roots(b *Border, now time.Duration) (all []int64) {
+	b.trees.deliver(now, func(r ref) stage { all = append(all, r.root()); return pending })
+	return all
+}
+
+func TestRepeatsAreDroppedWithinAnIncarnation(t *testing.T) {
+	b := inUS()
+	for _, c := range []struct{ incarnation, from, fresh uint64 }{{1, 0, 2}, {1, 200, 0}, {2, 0, 2}} {
+		from, _ := receive(t.Context(), b, c.incarnation, onWire(100, good, 1), onWire(200, good, 1), onWire(100, good, 1))
+		if fresh := len(roots(b, 0)); from != c.from || fresh != int(c.fresh) {
+			t.Errorf("%+v: from %d, %d tuples", c, from, fresh)
+		}
+	}
+}
+
+func TestATupleComesAgainUntilAnyOfItsRootsIsAcked(t *testing.T) {
+	b := inUS()
+	_, _ = receive(t.Context(), b, 1, onWire(100, good, 1))
+	in, first := b.inlets["eu"], roots(b, 0)[0]
+	again := func(now time.Duration, want int) []int64 {
+		b.trees.expire(in, now, false)
+		got := roots(b, now)
+		if len(got) != want || in.released != 0 {
+			t.Fatalf("at %v: %d tuples, released %d", now, len(got), in.released)
+		}
+		return got
+	}
+	b.trees.hear(answer{root: first, stream: tuple.ResetStream}, 20*time.Second)
+	again(40*time.Second, 0)
+	b.trees.hear(answer{root: again(50*time.Second, 1)[0], stream: tuple.FailStream}, 50*time.Second)
+	again(51*time.Second, 1)
+	if b.trees.hear(answer{root: first, stream: tuple.AckStream}, 52*time.Second); in.released != 100 || len(b.trees.batches) != 0 {
+		t.Errorf("released %d", in.released)
+	}
+}
+
+func TestASlowBoltIsNotBuriedUnderRepeats(t *testing.T) {
+	b := inUS()
+	_, _ = receive(t.Context(), b, 1, onWire(100, good, 4000))
+	in, executed := b.inlets["eu"], 0
+	var inbox []int64
+	for now := time.Duration(0); in.released == 0 && executed < 8000; now += time.Second / 4 {
+		b.trees.expire(in, now, false)
+		inbox = append(inbox, roots(b, now)...)
+		b.trees.hear(answer{root: inbox[0], stream: tuple.AckStream}, now)
+		inbox, executed = inbox[1:], executed+1
+	}
+	if executed > 4400 {
+		t.Errorf("%d executions of 4000 tuples", executed)
+	}
+}
+
+func TestTuplesWaitForAWorkerThatHasTheTaskAndAnswers(t *testing.T) {
+	b, w := inUS(), &worker{}
+	_, _ = receive(t.Context(), b, 1, onWire(100, good, 1))
+	check := func(when string, want bool) {
+		b.Assign(map[int32]string{2: "w", 3: "w"})
+		if got := strings.Contains(string(w.out), "values"); got != want {
+			t.Errorf("%s: delivered: %t", when, got)
+		}
+	}
+	b.workers["w"], w.status.Free = w, []int32{2, 3}
+	check("before its acker has answered", false)
+	w.status.Free = []int32{2}
+	check("without the task", false)
+	b.hear([]answer{{root: b.probe, acker: 2}})
+	check("without the task, answered", false)
+	w.status.Blocked = []int32{3}
+	check("under back-pressure", false)
+	w.status.Blocked, w.status.Free = nil, []int32{2, 3}
+	check("in the end", true)
+}
+
+func TestHostileSite(t *testing.T) {
+	huge := crossing{3, 4, 2, make([]byte, window)}
+	for want, parts := range map[string][][]byte{
+		"to task 2":         {onWire(1, crossing{2, 4, 2, nil}, 1)},
+		"to task 99":        {onWire(1, crossing{99, 4, 2, nil}, 1)},
+		"from task 3":       {onWire(1, crossing{3, 3, 2, nil}, 1)},
+		"stream 1":          {onWire(1, crossing{3, 4, 1, nil}, 1)},
+		"stream 0":          {onWire(1, crossing{3, 4, 0, nil}, 1)},
+		"tuples in a batch": {onWire(1, good, batchTuples+1)},
+		"2147483648 bytes":  {{0, 0, 0, 0, 0, 0, 0, 1, 0x80, 0, 0, 0}},
+		"beyond its credit": {onWire(1, huge, 1), onWire(2, good, 1)},
+	} {
+		if _, err := receive(t.Context(), inUS(), 1, parts...); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", want, err)
+		}
+	}
+}
+
+func FuzzTuples(f *testing.F) {
+	f.Add(good.appendToBatch(nil))
+	f.Add(good.appendFrame(nil, 1, 2)[frameHead:])
+	f.Add([]byte{3, 2, 0xff, 0xff, 0xff, 0xff, 0x7f})
+	b := inUS()
+	f.Fuzz(func(t *testing.T, data []byte) {
+		for task := range int16(6) {
+			r := reading{outlet: b.outlets[0]}
+			if _ = r.add(frame.Frame{Code: task, Payload: data}); r.tuples > 0 {
+				t.Errorf("a tuple for task %d leaves, and eu has no bolt", task)
+			}
+		}
+		tuples, _ := b.tasks.index(nil, data, "eu", "us")
+		for _, h := range tuples {
+			if h.task != 3 {
+				t.Errorf("a tuple for task %d", h.task)
+			}
+		}
+	})
+}
+
+func TestBufferKeepsWhatIsNotReleased(t *testing.T) {
+	dir, ctx := t.TempDir(), t.Context()
+	b, err := openBuffer(ctx, dir, zap.NewNop())
+	must(t, err)
+	must(t, b.add([]byte("a")), b.release(b.journal.End()), b.add([]byte("b")), b.close(ctx))
+	for _, want := range []string{"b", "ab"} {
+		b, err = openBuffer(ctx, dir, zap.NewNop())
+		must(t, err)
+		start, end := b.extent()
+		batches, err := b.read(nil, start, end)
+		var got []byte
+		for _, one := range batches {
+			got = append(got, one.Body...)
+		}
+		if string(got) != want || b.release(end+1) == nil {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		must(t, err, b.close(ctx), os.WriteFile(filepath.Join(dir, "released"), []byte("sixteen bad bytes"), 0o600))
+	}
+}

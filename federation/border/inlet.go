@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file takes the stream of batches from one other site, and tells it what has been processed.
+
+package border
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/messaging/frame"
+)
+
+// inlet is what has come from one other site. It outlives streams, so that nothing comes twice after a cut. Border.mu guards it.
+type inlet struct {
+	budget      *frame.Budget // for half batches of all its streams, also those that count no more; never changed
+	incarnation uint64
+	// received and released are positions in the other site's buffer; batches are what lies between, and bytes their size.
+	received, released uint64
+	batches            []*batch
+	bytes              int
+	tuples, repeats    int64
+
+	stream net.Conn // the one that counts
+	toTell signal   // of that stream
+}
+
+// advance releases the batches at the front that are done.
+func (in *inlet) advance() {
+	for len(in.batches) > 0 && in.batches[0].open == 0 {
+		in.released, in.bytes = in.batches[0].end, in.bytes-in.batches[0].cost()
+		in.batches[0], in.batches = nil, in.batches[1:]
+		in.toTell.raise()
+	}
+}
+
+// Receive takes batches from a site until the stream, ctx or the Border ends. It calls begin with the position from which it wants them, unless the
+// site has no part in the topology. A later stream of the same site takes the place of this one.
+func (b *Border) Receive(ctx context.Context, site string, hello Hello, conn net.Conn, begin func(from uint64) error) error {
+	in, toTell := b.inlets[site], newSignal()
+	if in == nil {
+		return fmt.Errorf("site %s has no part in topology %s", site, b.cfg.Span.ID)
+	}
+	b.mu.Lock()
+	if in.incarnation != hello.Incarnation {
+		b.trees.drop(in) // all of it comes again
+		in.incarnation, in.received, in.released = hello.Incarnation, hello.Base, hello.Base
+	}
+	in.toTell.raise()
+	in.stream, in.toTell = conn, toTell
+	from := in.received
+	b.mu.Unlock()
+	if err := begin(from); err != nil {
+		return err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	group.Go(func() error { return b.takeBatches(site, conn) })
+	group.Go(func() error { return b.tellReleases(ctx, in, conn, toTell) })
+	if err := group.Wait(); !errors.Is(err, errOver) {
+		return err
+	}
+	return nil
+}
+
+// errOver ends a stream whose place was taken, or whose Border has ended.
+var errOver = errors.New("the stream counts no more")
+
+func (b *Border) tellReleases(ctx context.Context, in *inlet, conn net.Conn, toTell signal) error {
+	for raw := make([]byte, 8); ; {
+		b.mu.Lock()
+		released, current := in.released, in.stream == conn
+		b.mu.Unlock()
+		if !current {
+			return errOver
+		}
+		if err := write(conn, binary.BigEndian.AppendUint64(raw[:0], released)); err != nil {
+			return err
+		}
+		select {
+		case <-toTell:
+		case <-b.ended:
+			return errOver
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func (b *Border) takeBatches(site string, conn net.Conn) error {
+	input := frame.NewInput(conn, b.inlets[site].budget, stall)
+	defer input.Close()
+	var tuples []held
+	for {
+		head, err := input.Peek(batchHead)
+		if err != nil {
+			return err
+		}
+		end, length := binary.BigEndian.Uint64(head), binary.BigEndian.Uint32(head[8:])
+		if length > maxBatch {
+			return fmt.Errorf("%w: batch of %d bytes", frame.ErrMalformed, length)
+		}
+		whole, err := input.Peek(batchHead + int(length))
+		if err != nil {
+			return err
+		}
+		if tuples, err = b.tasks.index(tuples[:0], whole[batchHead:], site, b.cfg.Site); err != nil {
+			return err
+		}
+		if err := b.admit(conn, &batch{from: b.inlets[site], end: end, body: slices.Clone(whole[batchHead:]), tuples: slices.Clone(tuples)}); err != nil {
+			return err
+		}
+		input.Discard(len(whole))
+	}
+}
+
+// index checks a batch and appends its tuples.
+func (t *tasks) index(tuples []held, body []byte, from, to string) (_ []held, err error) {
+	var c crossing
+	for rest := body; len(rest) > 0; {
+		if len(tuples) == batchTuples {
+			return nil, fmt.Errorf("%w: more than %d tuples in a batch", frame.ErrMalformed, batchTuples)
+		}
+		at := len(body) - len(rest)
+		if rest, err = c.fromBatch(rest); err != nil {
+			return nil, err
+		}
+		if err := t.check(&c, from, to); err != nil {
+			return nil, err
+		}
+		tuples = append(tuples, held{at: uint32(at), task: uint16(c.task)})
+	}
+	return tuples, nil
+}
+
+func (b *Border) admit(conn net.Conn, next *batch) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	in := next.from
+	switch {
+	case in.stream != conn:
+		return errOver
+	case next.end <= in.received: // a replay
+		return nil
+	case in.bytes > window:
+		return fmt.Errorf("it sends beyond its credit of %d bytes", window)
+	}
+	in.received, in.bytes, in.tuples = next.end, in.bytes+next.cost(), in.tuples+int64(len(next.tuples))
+	in.batches = append(in.batches, next)
+	b.trees.add(next)
+	b.deliver()
+	return nil
+}

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the bytes: a tuple as workers send it, and as it lies in a batch between gateways.
+
+package border
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/messaging/frame"
+	"github.com/gust-stream/gust/messaging/kryo"
+	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/tuple"
+)
+
+const (
+	// maxTuple bounds a tuple's bytes. A batch ends with the tuple that brings it to batchBytes or batchTuples.
+	maxTuple    = 32 << 20
+	batchBytes  = 60 << 10
+	batchTuples = 1 << indexBits
+	maxBatch    = maxTuple + 2*batchBytes
+	// window is how many bytes a site may have sent that the other has not released, a last batch aside.
+	window = 16 << 20
+
+	anchorSize = 16 // root and edge
+	frameHead  = 6  // i16 task, i32 length
+)
+
+// task is what a border knows of a task.
+type task struct {
+	site    string // "" for the system's
+	streams []string
+	// ack is the id of its stream __ack_ack, 0 for a spout.
+	ack uint64
+}
+
+// tasks is a plan, laid out by task id.
+type tasks struct {
+	all    []task
+	ackers []int32
+	// spout is the task of topology.BorderID, and init the id of its stream __ack_init.
+	spout int32
+	init  uint64
+}
+
+func tasksOf(p span.Plan) *tasks {
+	t := &tasks{all: make([]task, 1)}
+	for _, c := range p.Components {
+		for id := c.First; id <= c.Last; id++ {
+			t.all = append(t.all, task{site: c.SiteOf(id), streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)})
+			switch c.ID {
+			case topology.AckerID:
+				t.ackers = append(t.ackers, id)
+			case topology.BorderID:
+				t.spout, t.init = id, uint64(slices.Index(c.Streams, tuple.InitStream)+1)
+			}
+		}
+	}
+	return t
+}
+
+// in lists the tasks of a site.
+func (t *tasks) in(site string) (ids []int32) {
+	for id := range t.all {
+		if t.all[id].site == site {
+			ids = append(ids, int32(id))
+		}
+	}
+	return ids
+}
+
+// streamOf names the stream that a tuple is on, "" if its source has none of that id.
+func (t *tasks) streamOf(c *crossing) string {
+	if c.source >= uint64(len(t.all)) || c.stream-1 >= uint64(len(t.all[c.source].streams)) {
+		return ""
+	}
+	return t.all[c.source].streams[c.stream-1]
+}
+
+// check refuses a tuple that may not go from one site to the other. An unknown task or stream would end a stock worker.
+func (t *tasks) check(c *crossing, from, to string) error {
+	stream := t.streamOf(c)
+	if stream == "" || strings.HasPrefix(stream, "__") || t.all[c.source].site != from ||
+		c.task >= uint64(len(t.all)) || t.all[c.task].site != to || t.all[c.task].ack == 0 {
+		return fmt.Errorf("%w: no way leads from task %d, stream %d in site %s to task %d in site %s", frame.ErrMalformed, c.source, c.stream, from, c.task, to)
+	}
+	return nil
+}
+
+// crossing is a tuple without its anchors. In a batch it is four varints, task, source, stream and the length of values, and then those.
+type crossing struct {
+	task, source, stream uint64
+	values               []byte
+}
+
+// uvarint takes a number from the start of b. The rest is nil if there is none, so one look after the last of several tells.
+func uvarint(b []byte) (n uint64, rest []byte) {
+	if len(b) > 0 && b[0] < 0x80 {
+		return uint64(b[0]), b[1:]
+	}
+	n, size := binary.Uvarint(b)
+	if size <= 0 {
+		return 0, nil
+	}
+	return n, b[size:]
+}
+
+// fromFrame reads a worker's frame, and gives the anchors apart.
+func (c *crossing) fromFrame(f frame.Frame) (anchors []byte, err error) {
+	b := f.Payload
+	c.source, b = uvarint(b)
+	c.stream, b = uvarint(b)
+	n, b := uvarint(b)
+	if b == nil || n > uint64(len(b))/anchorSize {
+		return nil, fmt.Errorf("%w: head of a tuple for task %d", frame.ErrMalformed, f.Code)
+	}
+	c.task, c.values = uint64(f.Code), b[n*anchorSize:]
+	return b[:n*anchorSize], nil
+}
+
+// fromBatch reads the first tuple of what is left of a batch.
+func (c *crossing) fromBatch(b []byte) (rest []byte, err error) {
+	c.task, b = uvarint(b)
+	c.source, b = uvarint(b)
+	c.stream, b = uvarint(b)
+	n, b := uvarint(b)
+	if b == nil || n > uint64(len(b)) {
+		return nil, fmt.Errorf("%w: tuple passes the end of its batch", frame.ErrMalformed)
+	}
+	c.values = b[:n]
+	return b[n:], nil
+}
+
+func (c *crossing) appendToBatch(b []byte) []byte {
+	for _, n := range [...]uint64{c.task, c.source, c.stream, uint64(len(c.values))} {
+		b = binary.AppendUvarint(b, n)
+	}
+	return append(b, c.values...)
+}
+
+// appendFrame appends the tuple for a worker, with one anchor, or none where edge is 0.
+func (c *crossing) appendFrame(b []byte, root, edge int64) []byte {
+	start := len(b)
+	b = append(binary.BigEndian.AppendUint16(b, uint16(c.task)), 0, 0, 0, 0)
+	b = binary.AppendUvarint(binary.AppendUvarint(b, c.source), c.stream)
+	if edge == 0 {
+		b = append(b, 0)
+	} else {
+		b = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(append(b, 1), uint64(root)), uint64(edge))
+	}
+	b = append(b, c.values...)
+	binary.BigEndian.PutUint32(b[start+2:], uint32(len(b)-start-frameHead))
+	return b
+}
+
+// appendInit appends the frame that begins a tree in the name of the border's spout.
+func (t *tasks) appendInit(b []byte, acker int32, root, edge int64) []byte {
+	var space [40]byte
+	c := crossing{uint64(acker), uint64(t.spout), t.init, kryo.AppendTree(space[:0], root, edge, t.spout, 3)}
+	return c.appendFrame(b, 0, 0)
+}
+
+// appendAck appends the frame by which a bolt acks a tuple.
+func (t *tasks) appendAck(b []byte, acker int32, a anchor) []byte {
+	var space [40]byte
+	c := crossing{uint64(acker), uint64(a.bolt), t.all[a.bolt].ack, kryo.AppendTree(space[:0], a.root, a.edge, 0, 2)}
+	return c.appendFrame(b, 0, 0)
+}
+
+// anchor ties a tuple for a bolt of another site to a tree of this one.
+type anchor struct {
+	root, edge int64
+	bolt       int32
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is the gateway as a whole: what it is made of, its start and stop, its report.
+
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+// The kinds of streams between gateways.
+const (
+	viewKind   = "view"
+	shareKind  = "share"
+	tuplesKind = "tuples"
+)
+
+// Config is a gateway's settings.
+type Config struct {
+	Site sites.Config
+	// Bind is the address of all ports, "" for every one; Port is that for other sites.
+	Bind string
+	Port int
+	// Dir holds the upstream buffers, of Buffer bytes each.
+	Dir    string
+	Buffer int64
+}
+
+// ConfigFrom reads the settings from a conf. stormHome is what relative folders are relative to.
+func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
+	site, err := sites.ConfigFrom(conf)
+	if err == nil && site.Name == "" {
+		err = fmt.Errorf("a gateway needs %s; gust site init NAME prints what goes into storm.yaml", config.GustSiteName)
+	}
+	return Config{
+		Site: site, Bind: bind, Port: int(conf.Int(config.GustFederationPort, 0)),
+		Dir: filepath.Join(config.LocalDir(conf, stormHome), "gateway"), Buffer: conf.Int(config.GustGatewayBufferMb, 0) << 20,
+	}, err
+}
+
+// Deps are what a gateway works with.
+type Deps struct {
+	Identity *sites.Identity
+	Cluster  *cluster.State
+	// Nimbus connects to the site's own.
+	Nimbus func(context.Context) (*leader.Nimbus, error)
+	Log    *zap.Logger
+}
+
+// Gateway is one site's.
+type Gateway struct {
+	Deps
+	cfg  Config
+	mesh *sites.Mesh
+	// shipping has the names of the peers that are fetching a share.
+	shipping sync.Map
+
+	mu      sync.Mutex                   // guards all below
+	spans   []span.Span                  // nil until they are read; never changed in place
+	posts   map[string]*post             // by topology id
+	heard   map[string]span.View         // the last of each peer
+	refused map[string]map[string]string // by peer and topology id, why a step was not taken; the inner maps are never changed in place
+}
+
+// New makes a Gateway; it opens and starts nothing.
+func New(cfg Config, deps Deps) *Gateway {
+	deps.Log = deps.Log.Named("gateway")
+	g := &Gateway{Deps: deps, cfg: cfg, posts: map[string]*post{}, heard: map[string]span.View{}, refused: map[string]map[string]string{}}
+	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{viewKind: g.tellView, shareKind: g.ship, tuplesKind: g.takeTuples}, deps.Log)
+	return g
+}
+
+// Run serves until ctx ends or the cluster state is closed. It may be called once.
+func (g *Gateway) Run(ctx context.Context) (err error) {
+	if err := os.MkdirAll(g.cfg.Dir, 0o700); err != nil {
+		return fmt.Errorf("gateway: %w", err)
+	}
+	held, err := lock.Try(g.cfg.Dir)
+	if err != nil {
+		return fmt.Errorf("gateway: %w", err)
+	}
+	defer func() { err = errors.Join(err, held.Release()) }()
+	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(g.cfg.Bind, strconv.Itoa(g.cfg.Port)))
+	if err != nil {
+		return fmt.Errorf("gateway: open %s: %w", config.GustFederationPort, err)
+	}
+	g.Log.Info("gateway listens", zap.Stringer("address", ln.Addr()))
+	var parts sync.WaitGroup
+	defer parts.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	parts.Go(func() { g.mesh.Run(ctx, ln) })
+	parts.Go(func() { g.keepReporting(ctx) })
+	for _, peer := range g.cfg.Site.Peers {
+		parts.Go(func() { g.keepUpWith(ctx, peer) })
+	}
+	return g.Cluster.WatchSpans(ctx, func() { g.followSpans(ctx, &parts) })
+}
+
+func (g *Gateway) keepReporting(ctx context.Context) {
+	for again := true; again; again = clock.Wait(ctx, cluster.SiteReportEvery) == nil {
+		report := cluster.SiteReport{Site: g.cfg.Site.Name, Time: time.Now().UnixMilli(), Peers: g.mesh.Status(), Flows: g.flows()}
+		if err := g.Cluster.SetSiteReport(ctx, report); err != nil {
+			g.Log.Debug("report not written", zap.Error(err))
+		}
+	}
+}
+
+// flows has one for each topology and each of its other sites, also where no tuples pass: that site may have refused its share.
+func (g *Gateway) flows() []span.Flow {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	all := []span.Flow{}
+	for _, s := range g.spans {
+		p := g.posts[s.ID]
+		if p == nil {
+			continue
+		}
+		for _, site := range slices.DeleteFunc(s.Plan.Sites(), func(site string) bool { return site == g.cfg.Site.Name }) {
+			f, view := p.border.Flow(site), g.heard[site]
+			if why := view.Refused[s.ID]; why != "" {
+				f.Why = fmt.Sprintf("refused: %.500q", why)
+			} else if view.Held[s.ID].Kill != nil && s.Order.Kill == nil {
+				f.Why = "killed there"
+			}
+			f.Why = cmp.Or(p.fault, f.Why)
+			all = append(all, f)
+		}
+	}
+	return all
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has two real Nimbuses share topologies through their gateways.
+
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+type site struct {
+	*nimbustest.Site
+	gateway *Gateway
+	stop    func()
+}
+
+// pair starts eu and us, which grant each other the same, with a quota of two workers.
+func pair(t *testing.T, grants ...any) (eu, us *site) {
+	t.Helper()
+	dir, names, both := t.TempDir(), []string{"eu", "us"}, [2]*site{}
+	ports, err := testbed.Ports(4)
+	must(t, err, sites.NewIdentity(dir, "eu"), sites.NewIdentity(dir, "us"))
+	for i, name := range names {
+		own, key := sites.Files(dir, name)
+		other, _ := sites.Files(dir, names[1-i])
+		both[i] = &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{
+			config.GustSiteName: name, config.GustSiteCertificate: own, config.GustSiteKey: key, "only.in." + name: "x",
+			config.GustFederationPort: int64(ports[i]), config.GustGatewayPorts: []any{int64(ports[2+i]), int64(ports[2+i])},
+			config.GustFederationPeers: []any{map[string]any{
+				"name": names[1-i], "address": fmt.Sprint("127.0.0.1:", ports[1-i]), "certificate": other, "may": grants, "workers": int64(2),
+			}},
+		}})}
+		both[i].start(t, nil)
+	}
+	return both[0], both[1]
+}
+
+func (s *site) start(t *testing.T, tune func(*Config)) {
+	t.Helper()
+	cfg, err := ConfigFrom(s.Conf, s.Dir, nimbustest.Host)
+	if must(t, err); tune != nil {
+		tune(&cfg)
+	}
+	identity, err := sites.LoadIdentity(cfg.Site)
+	must(t, err)
+	seeds := leader.Config{Seeds: []string{s.Addr()}}
+	s.gateway = New(cfg, Deps{Identity: identity, Cluster: s.State, Log: s.Log, Nimbus: func(ctx context.Context) (*leader.Nimbus, error) {
+		return leader.Dial(ctx, seeds)
+	}})
+	g := s.gateway
+	s.stop = nimbustest.Background(t, "gateway", func(ctx context.Context) error {
+		if err := g.Run(ctx); ctx.Err() == nil {
+			return err
+		}
+		return nil
+	})
+}
+
+func (s *site) submit(t *testing.T, workersInUS int64) string {
+	t.Helper()
+	return nimbustest.Submit(t, s.Client(t), "words", config.Conf{
+		config.GustTopologySites: map[string]any{"split": []any{"eu", "us"}, "count": "us"}, config.GustTopologySiteWorkers: map[string]any{"us": workersInUS},
+	}, nimbustest.WordCount(1, 2, 4))
+}
+
+// await waits for a topology's status, 0 for its end.
+func (s *site) await(t *testing.T, id string, want storm.TopologyStatus) {
+	t.Helper()
+	nimbustest.Until(t, fmt.Sprint("status ", want), func() bool {
+		base, err := s.State.Storm(t.Context(), id)
+		must(t, err)
+		return base == nil && want == 0 || base != nil && base.Status == want
+	})
+}
+
+func (s *site) hears(t *testing.T, why string) {
+	t.Helper()
+	nimbustest.Until(t, why, func() bool { return strings.Contains(fmt.Sprint(s.gateway.flows()), why) })
+}
+
+func TestASiteThatWasAwayCatchesUp(t *testing.T) {
+	eu, us := pair(t, "run", "steer")
+	ctx, home, machine := t.Context(), eu.Client(t), us.Supervisor(t, "m", 6700, 6701)
+	id := eu.submit(t, 2)
+	nimbustest.Until(t, "an acker, a splitter and four counters", func() bool { return machine.Executors(id) == 6 })
+	conf, err := us.Client(t).GetTopologyConf(ctx, id)
+	if must(t, err); strings.Contains(conf, "only.in.eu") || strings.Contains(conf, eu.Dir) || !strings.Contains(conf, "only.in.us") {
+		t.Errorf("conf in us: %s", conf)
+	}
+	us.stop()
+	us.StopNimbus()
+	levels := &storm.LogConfig{NamedLoggerLevel: map[string]*storm.LogLevel{"ROOT": {Action: storm.LogLevelAction_UPDATE, TargetLogLevel: new("DEBUG")}}}
+	must(t, home.Deactivate(ctx, "words"), home.SetLogConfig(ctx, id, levels),
+		home.Rebalance(ctx, "words", &storm.RebalanceOptions{WaitSecs: new(int32), NumExecutors: map[string]int32{"count": 1, "split": 1}}))
+	us.StartNimbus(t, nil)
+	us.start(t, nil)
+	nimbustest.Until(t, "one counter", func() bool { return machine.Executors(id) == 3 })
+	us.await(t, id, storm.TopologyStatus_INACTIVE)
+	if a := machine.Pushed()[id]; len(a.ExecutorNodePort) != 6 || a.NodeHost["site:eu"] == "" {
+		t.Errorf("the border's spout, the spout and a splitter belong at the gateway: %v", a)
+	}
+	if got, err := us.State.LogConfig(ctx, id); err != nil || got == nil || got.NamedLoggerLevel["ROOT"] == nil {
+		t.Errorf("levels: %v, %v", got, err)
+	}
+	must(t, us.Client(t).KillTopologyWithOpts(ctx, "eu/words", &storm.KillOptions{WaitSecs: new(int32)}))
+	eu.await(t, id, 0)
+	nimbustest.Until(t, "no record is left", func() bool {
+		spans, err := us.State.Spans(ctx)
+		return err == nil && len(spans) == 0
+	})
+}
+
+func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
+	eu, us := pair(t, "run")
+	ctx, now := t.Context(), &storm.KillOptions{WaitSecs: new(int32)}
+	home := eu.Client(t)
+	next := func() string {
+		must(t, eu.Client(t).KillTopologyWithOpts(ctx, "words", now))
+		nimbustest.Until(t, "the name is free", func() bool {
+			free, err := home.IsTopologyNameAllowed(ctx, "words")
+			return err == nil && free
+		})
+		id := eu.submit(t, 1)
+		us.await(t, id, storm.TopologyStatus_ACTIVE)
+		return id
+	}
+	id := eu.submit(t, 3)
+	eu.hears(t, "which grants it 2")
+	if _, err := span.ShareCall().Ask(ctx, eu.Client(t), span.Proved[string]{Request: id}); !strings.Contains(fmt.Sprint(err), "Only the site's gateway") {
+		t.Errorf("a client asks for a share: %v", err)
+	}
+
+	id = next()
+	must(t, us.Client(t).KillTopologyWithOpts(ctx, "words", now))
+	eu.hears(t, "killed there")
+	eu.await(t, id, storm.TopologyStatus_ACTIVE)
+
+	id = next()
+	us.stop()
+	us.start(t, func(cfg *Config) {
+		revoked := cfg.Site.Peers["eu"]
+		revoked.Grants = nil
+		cfg.Site.Peers["eu"] = revoked
+	})
+	us.await(t, id, 0)
+	eu.hears(t, "may not run")
+}
+
+func TestWhatCannotSpanSitesIsRefused(t *testing.T) {
+	eu, _ := pair(t)
+	client := eu.Client(t)
+	for _, c := range []struct{ conf, spout, want string }{
+		{`{"cuont": "us"}`, "", "the components are count, split, spout"},
+		{`{"count": "mars"}`, "", "names site mars"},
+		{`{"*": ["eu", "us"]}`, "", "a full buffer would stop both"},
+		{`{"count": []}`, "", "list of different sites"},
+		{`{"spout": ["eu", "us", "asia"]}`, "", "2 tasks for 3 sites"},
+		{`{"count": "us"}, "storm.messaging.netty.authentication": true`, "", "does not speak"},
+		{`{"count": "us"}`, "$mastercoord-bg0", "Trident"},
+		{`{"count": "us"}`, "$checkpointspout", "checkpoints"},
+	} {
+		words := nimbustest.WordCount(2, 2, 2)
+		if c.spout != "" {
+			words.Spouts[c.spout] = words.Spouts["spout"]
+		}
+		err := client.SubmitTopology(t.Context(), "words", nimbustest.Upload(t, client), `{"gust.topology.sites": `+c.conf+"}", words)
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: %v", c.want, err)
+		}
+	}
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file makes a site's certificate, and tells by one who is at the other end.
+
+package sites
+
+import (
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+)
+
+// protocol is agreed on in the handshake; it changes with anything that sites tell each other.
+const protocol = "gust-sites/1"
+
+// Files are where NewIdentity puts a site's certificate and key.
+func Files(dir, name string) (certificate, key string) {
+	return filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
+}
+
+// NewIdentity writes a key and a self-signed certificate for ten years. It overwrites nothing: the error is then an fs.ErrExist.
+func NewIdentity(dir, name string) error {
+	if err := CheckName(name); err != nil {
+		return err
+	}
+	public, private, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return fmt.Errorf("make a key: %w", err)
+	}
+	form := &x509.Certificate{
+		Subject: pkix.Name{CommonName: name}, DNSNames: []string{name},
+		NotBefore: time.Now().AddDate(0, 0, -1), NotAfter: time.Now().AddDate(10, 0, 0),
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	certificate, err := x509.CreateCertificate(rand.Reader, form, form, public, private)
+	if err != nil {
+		return fmt.Errorf("make a certificate: %w", err)
+	}
+	key, err := x509.MarshalPKCS8PrivateKey(private)
+	if err != nil {
+		return fmt.Errorf("encode the key: %w", err)
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	certificateFile, keyFile := Files(dir, name)
+	if err := writePEM(keyFile, "PRIVATE KEY", key, 0o600); err != nil {
+		return err
+	}
+	if err := writePEM(certificateFile, "CERTIFICATE", certificate, 0o644); err != nil {
+		return errors.Join(err, os.Remove(keyFile))
+	}
+	return nil
+}
+
+func writePEM(path, kind string, content []byte, mode os.FileMode) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(pem.Encode(file, &pem.Block{Type: kind, Bytes: content}), file.Sync(), file.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return nil
+}
+
+// Identity is a site's key and whom it trusts.
+type Identity struct {
+	own tls.Certificate
+	// trusted is apart for each peer: an authority of one site cannot vouch for another.
+	trusted map[string]*x509.CertPool
+}
+
+// LoadIdentity reads the files that a Config names.
+func LoadIdentity(cfg Config) (*Identity, error) {
+	own, err := tls.LoadX509KeyPair(cfg.Certificate, cfg.Key)
+	if err == nil {
+		err = own.Leaf.VerifyHostname(cfg.Name)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s and %s (gust site init %s makes them): %w", config.GustSiteCertificate, config.GustSiteKey, cfg.Name, err)
+	}
+	id := &Identity{own: own, trusted: map[string]*x509.CertPool{}}
+	for name, p := range cfg.Peers {
+		text, err := os.ReadFile(p.Certificate)
+		if err != nil {
+			return nil, fmt.Errorf("read the certificate of site %s: %w", name, err)
+		}
+		if id.trusted[name] = x509.NewCertPool(); !id.trusted[name].AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("read the certificate of site %s: %s has none in PEM", name, p.Certificate)
+		}
+	}
+	return id, nil
+}
+
+// calling is for a connection to a peer.
+func (id *Identity) calling(peer string) *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, Certificates: []tls.Certificate{id.own},
+		ServerName: peer, RootCAs: id.trusted[peer], VerifyConnection: checkProtocol,
+	}
+}
+
+// called is for one connection from anybody; the handshake leaves the caller's name in peer.
+func (id *Identity) called(peer *string) *tls.Config {
+	return &tls.Config{
+		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, Certificates: []tls.Certificate{id.own},
+		ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
+		VerifyConnection: func(s tls.ConnectionState) (err error) {
+			*peer, err = id.nameOf(s.PeerCertificates)
+			return errors.Join(err, checkProtocol(s))
+		},
+	}
+}
+
+func checkProtocol(s tls.ConnectionState) error {
+	if s.NegotiatedProtocol != protocol {
+		return fmt.Errorf("the other end does not speak %s", protocol)
+	}
+	return nil
+}
+
+// nameOf is the peer that a chain of at least one certificate proves.
+func (id *Identity) nameOf(chain []*x509.Certificate) (string, error) {
+	between := x509.NewCertPool()
+	for _, c := range chain[1:] {
+		between.AddCert(c)
+	}
+	for _, name := range chain[0].DNSNames {
+		if roots := id.trusted[name]; roots != nil {
+			_, err := chain[0].Verify(x509.VerifyOptions{DNSName: name, Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+			if err != nil {
+				return "", fmt.Errorf("certificate for site %s: %w", name, err)
+			}
+			return name, nil
+		}
+	}
+	return "", fmt.Errorf("the certificate is for none of %s", config.GustFederationPeers)
+}

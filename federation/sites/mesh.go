@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps one connection to each peer.
+
+package sites
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/time/rate"
+
+	"github.com/gust-stream/gust/internal/accept"
+	"github.com/gust-stream/gust/internal/clock"
+)
+
+const (
+	// Patience is how long a peer may take for a handshake or an answer. One that leaves a heartbeat unanswered so long is away.
+	Patience = 10 * time.Second
+	// redialPause lies between two calls to a peer that is away.
+	redialPause = 500 * time.Millisecond
+	// mostStrangers bounds the connections that have not finished their handshake.
+	mostStrangers = 128
+)
+
+// Mesh is a site's connections. Its methods may be called from any goroutine.
+type Mesh struct {
+	name     string
+	identity *Identity
+	handlers map[string]Handler
+	links    map[string]*link
+	log      *zap.Logger
+	refusals rate.Sometimes
+}
+
+// NewMesh makes a Mesh that answers streams by their kind. It opens nothing.
+func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *zap.Logger) *Mesh {
+	m := &Mesh{name: cfg.Name, identity: identity, handlers: maps.Clone(handlers), links: map[string]*link{}, log: log, refusals: rate.Sometimes{Interval: Patience}}
+	m.handlers[beatKind] = m.answerBeat
+	for name, p := range cfg.Peers {
+		m.links[name] = &link{peer: p, status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "not heard yet"}}
+	}
+	return m
+}
+
+// Run calls the peers and takes their calls until ctx ends, and closes the listener.
+func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
+	var callers sync.WaitGroup
+	for _, l := range m.links {
+		if l.peer.Address != "" {
+			callers.Go(func() { m.keepCalling(ctx, l) })
+		}
+	}
+	accept.Serve(ctx, ln, mostStrangers, func(raw net.Conn, known func()) {
+		var peer string
+		conn := tls.Server(raw, m.identity.called(&peer))
+		shaking, cancel := context.WithTimeout(ctx, Patience)
+		defer cancel()
+		if err := conn.HandshakeContext(shaking); err != nil {
+			m.refusals.Do(func() {
+				m.log.Warn("caller is no known site", zap.Stringer("address", raw.RemoteAddr()), zap.Error(err))
+			})
+			return
+		}
+		known()
+		m.converse(ctx, m.links[peer], conn, peer)
+	})
+	callers.Wait()
+}
+
+func (m *Mesh) keepCalling(ctx context.Context, l *link) {
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: Patience}, Config: m.identity.calling(l.peer.Name)}
+	for again := true; again; again = clock.Wait(ctx, redialPause) == nil {
+		if l.current() != nil {
+			continue
+		}
+		conn, err := dialer.DialContext(ctx, "tcp", l.peer.Address)
+		if secure, ok := conn.(*tls.Conn); ok {
+			m.converse(ctx, l, secure, m.name)
+		} else {
+			l.leave(nil, fmt.Errorf("call %s: %w", l.peer.Address, err))
+		}
+	}
+}
+
+// Status is how a peer is seen from here.
+type Status struct {
+	Name    string `json:"name"`
+	Address string `json:"address,omitempty"`
+	// Up says that it answers heartbeats, Since when that last changed, in milliseconds since 1970, and Why it does not.
+	Up    bool   `json:"up"`
+	Since int64  `json:"since"`
+	Why   string `json:"why,omitempty"`
+	// RoundTrip is that of the last heartbeat, behind whatever the link carried.
+	RoundTrip time.Duration `json:"round_trip_ns"`
+	// Sees are the sites that are up as the peer last told.
+	Sees []string `json:"sees"`
+	// Sent and Received count bytes since this gateway's start, before encryption.
+	Sent     int64 `json:"sent_bytes"`
+	Received int64 `json:"received_bytes"`
+}
+
+// Status tells of all peers, by name.
+func (m *Mesh) Status() []Status {
+	all := make([]Status, 0, len(m.links))
+	for _, name := range slices.Sorted(maps.Keys(m.links)) {
+		l := m.links[name]
+		l.mu.Lock()
+		s := l.status
+		l.mu.Unlock()
+		s.Sent, s.Received = l.sent.Load(), l.received.Load()
+		all = append(all, s)
+	}
+	return all
+}
