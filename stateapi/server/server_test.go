@@ -269,7 +269,7 @@ func TestASlowReaderIsCutOff(t *testing.T) {
 	t.Parallel()
 	socket := start(t, newFake(), func(_ *server.Config, s *server.Server) {
 		if s != nil {
-			s.SetLimits(time.Minute, 100*time.Millisecond)
+			s.SetLimits(time.Minute, 2*time.Second) // the value has to come in within it too
 		}
 	})
 	k := connect(t, socket).hello()
