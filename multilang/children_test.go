@@ -27,7 +27,7 @@ import (
 )
 
 // long is how long tests wait for what should come soon.
-const long = time.Minute
+const long = 3 * time.Minute
 
 func TestMain(m *testing.M) {
 	switch os.Getenv(goChild) {

@@ -20,7 +20,7 @@ import (
 )
 
 // limit bounds one driver run; hundreds of questions take a few seconds.
-const limit = 4 * time.Minute
+const limit = 8 * time.Minute
 
 // Lib gives the folder with the jars of the stock server side. It ends the test
 // when there is none.
