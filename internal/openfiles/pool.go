@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// ownPart is the part of all files that a Share has for its own.
-	ownPart = 16
+	// ownPart is the part of all files that a Share has for its own, and mostOwn the most that it needs to be.
+	ownPart, mostOwn = 16, 1024
 	// restPart is the part that is never shared out, and mostRest the most that it needs to be.
 	restPart, mostRest = 4, 2048
 )
@@ -48,7 +48,7 @@ func New(limit int) *Pool {
 func (p *Pool) Share() *Share {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	own := min(p.limit/ownPart, p.free)
+	own := min(p.limit/ownPart, mostOwn, p.free)
 	p.free -= own
 	return &Share{pool: p, own: own}
 }
