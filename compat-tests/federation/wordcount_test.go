@@ -170,6 +170,7 @@ func TestWordCountOverThreeSites(t *testing.T) {
 	}
 	must(t, workers[0].Kill())
 	out.acked(t)
+	out.counted(t) // not only below: a stock worker that starts into an inactive topology prepares no bolt
 	must(t, eu.Ask(ctx, func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, "eu/words") }))
 	out.counted(t)
 
