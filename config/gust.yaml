@@ -40,7 +40,7 @@ keys:
     doc: PEM file with the key of that certificate. Only the gateway reads it.
   - key: gust.federation.peers
     checks: [{is: IsListEntryType, type: java.util.Map}]
-    doc: "The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run and steer) and workers (most that it gets here)."
+    doc: "The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here) and compress (zstd for what it is sent)."
   - key: gust.federation.port
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 6629

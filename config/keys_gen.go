@@ -63,7 +63,7 @@ const (
 	DrpcThriftTransport          = "drpc.thrift.transport"
 	DrpcWorkerThreads            = "drpc.worker.threads"
 	ExecutorMetricsFrequencySecs = "executor.metrics.frequency.secs"
-	// GustFederationPeers: The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run and steer) and workers (most that it gets here).
+	// GustFederationPeers: The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here) and compress (zstd for what it is sent).
 	GustFederationPeers = "gust.federation.peers"
 	// GustFederationPort: Port on which the gateway takes calls of other sites.
 	GustFederationPort = "gust.federation.port"

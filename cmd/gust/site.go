@@ -101,6 +101,9 @@ func printSites(out io.Writer, r cluster.SiteReport) error {
 		if p.Up {
 			status, trip = "up", p.RoundTrip.Round(10*time.Microsecond).String()
 		}
+		if len(p.Via) > 0 {
+			status += " via " + strings.Join(p.Via, ", ")
+		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", p.Name, timeText(p.Since), trip, cmp.Or(strings.Join(p.Sees, ","), "-"),
 			bytesText(uint64(p.Sent)), bytesText(uint64(p.Received)), status)
 	}

@@ -25,6 +25,8 @@ const (
 	Run Grant = "run"
 	// Steer lets a peer kill, activate, deactivate and rebalance those of this site's topologies of which it runs a part.
 	Steer Grant = "steer"
+	// Relay lets the line to a peer carry connections between sites that have none of their own. Both its ends must grant it.
+	Relay Grant = "relay"
 )
 
 // Peer is an entry of gust.federation.peers.
@@ -37,6 +39,8 @@ type Peer struct {
 	Grants      []Grant `json:"may"`
 	// Workers bounds the workers of all its topologies here; 0 is no bound.
 	Workers int `json:"workers"`
+	// Compress has what is sent to it compressed by zstd.
+	Compress bool `json:"compress"`
 }
 
 // May says whether the peer has a grant.
@@ -72,7 +76,7 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 		err = decoder.Decode(&peers)
 	}
 	if err != nil {
-		return cfg, fmt.Errorf("%s takes a list of {name, address, certificate, may, workers}: %w", config.GustFederationPeers, err)
+		return cfg, fmt.Errorf("%s takes a list of {name, address, certificate, may, workers, compress}: %w", config.GustFederationPeers, err)
 	}
 	var faults []error
 	if err := CheckName(cfg.Name); err != nil && (cfg.Name != "" || len(peers) > 0) {
@@ -101,8 +105,8 @@ func (c Config) check(p Peer) error {
 		return errors.New("workers must not be negative")
 	}
 	for _, g := range p.Grants {
-		if g != Run && g != Steer {
-			return fmt.Errorf("may takes %s and %s, not %q", Run, Steer, g)
+		if g != Run && g != Steer && g != Relay {
+			return fmt.Errorf("may takes %s, %s and %s, not %q", Run, Steer, Relay, g)
 		}
 	}
 	return CheckName(p.Name)

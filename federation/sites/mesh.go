@@ -36,6 +36,7 @@ type Mesh struct {
 	identity *Identity
 	handlers map[string]Handler
 	links    map[string]*link
+	dial     func(ctx context.Context, network, address string) (net.Conn, error)
 	log      *zap.Logger
 	refusals rate.Sometimes
 }
@@ -43,7 +44,8 @@ type Mesh struct {
 // NewMesh makes a Mesh that answers streams by their kind. It opens nothing.
 func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *zap.Logger) *Mesh {
 	m := &Mesh{name: cfg.Name, identity: identity, handlers: maps.Clone(handlers), links: map[string]*link{}, log: log, refusals: rate.Sometimes{Interval: Patience}}
-	m.handlers[beatKind] = m.answerBeat
+	m.handlers[beatKind], m.handlers[relayKind] = m.answerBeat, m.relay
+	m.dial = (&net.Dialer{Timeout: Patience}).DialContext
 	for name, p := range cfg.Peers {
 		m.links[name] = &link{peer: p, status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "not heard yet"}}
 	}
@@ -53,37 +55,42 @@ func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *z
 // Run calls the peers and takes their calls until ctx ends, and closes the listener.
 func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 	var callers sync.WaitGroup
+	relays := slices.ContainsFunc(slices.Collect(maps.Values(m.links)), func(l *link) bool { return l.peer.May(Relay) })
 	for _, l := range m.links {
+		if relays {
+			callers.Go(func() { m.keepRelayed(ctx, l) })
+		}
 		if l.peer.Address != "" {
 			callers.Go(func() { m.keepCalling(ctx, l) })
 		}
 	}
 	accept.Serve(ctx, ln, mostStrangers, func(raw net.Conn, known func()) {
 		var peer string
-		conn := tls.Server(raw, m.identity.called(&peer))
-		shaking, cancel := context.WithTimeout(ctx, Patience)
-		defer cancel()
-		if err := conn.HandshakeContext(shaking); err != nil {
+		conn, err := secure(ctx, raw, tls.Server, m.identity.called(&peer))
+		if err != nil {
 			m.refusals.Do(func() {
 				m.log.Warn("caller is no known site", zap.Stringer("address", raw.RemoteAddr()), zap.Error(err))
 			})
 			return
 		}
 		known()
-		m.converse(ctx, m.links[peer], conn, peer)
+		m.converse(ctx, m.links[peer], conn, peer, nil)
 	})
 	callers.Wait()
 }
 
 func (m *Mesh) keepCalling(ctx context.Context, l *link) {
-	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: Patience}, Config: m.identity.calling(l.peer.Name)}
 	for again := true; again; again = clock.Wait(ctx, redialPause) == nil {
-		if l.current() != nil {
+		if l.direct() != nil {
 			continue
 		}
-		conn, err := dialer.DialContext(ctx, "tcp", l.peer.Address)
-		if secure, ok := conn.(*tls.Conn); ok {
-			m.converse(ctx, l, secure, m.name)
+		var conn *secured
+		raw, err := m.dial(ctx, "tcp", l.peer.Address)
+		if err == nil {
+			conn, err = secure(ctx, raw, tls.Client, m.identity.calling(l.peer.Name))
+		}
+		if err == nil {
+			m.converse(ctx, l, conn, m.name, nil)
 		} else {
 			l.leave(nil, fmt.Errorf("call %s: %w", l.peer.Address, err))
 		}
@@ -98,11 +105,13 @@ type Status struct {
 	Up    bool   `json:"up"`
 	Since int64  `json:"since"`
 	Why   string `json:"why,omitempty"`
+	// Via are the sites that relay the connection, the nearest first.
+	Via []string `json:"via,omitempty"`
 	// RoundTrip is that of the last heartbeat, behind whatever the link carried.
 	RoundTrip time.Duration `json:"round_trip_ns"`
 	// Sees are the sites that are up as the peer last told.
 	Sees []string `json:"sees"`
-	// Sent and Received count bytes since this gateway's start, before encryption.
+	// Sent and Received count bytes since this gateway's start, after compression and before encryption.
 	Sent     int64 `json:"sent_bytes"`
 	Received int64 `json:"received_bytes"`
 }

@@ -14,7 +14,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/xtaci/smux"
 	"go.uber.org/zap"
 )
 
@@ -33,11 +32,14 @@ type Stream struct {
 	stop func() bool
 }
 
-// End closes the stream.
-func (s *Stream) End() {
+// Close closes the stream, and never fails.
+func (s *Stream) Close() error {
 	s.stop()
-	_ = s.Close() // it may have ended with its connection
+	return s.Conn.Close()
 }
+
+// End is Close without a result.
+func (s *Stream) End() { _ = s.Close() }
 
 // Handler serves a stream that a peer opened, which is closed when it returns. An error before Call.Answer is told to the peer.
 type Handler func(ctx context.Context, c *Call) error
@@ -49,6 +51,7 @@ type Call struct {
 
 	question json.RawMessage
 	answered bool
+	leg      bool // it came over a connection that may be part of relayed ones
 }
 
 // Question fills v with what the peer asks.
@@ -80,8 +83,8 @@ func (m *Mesh) Open(ctx context.Context, site, kind string, question, answer any
 	return open(ctx, session, kind, question, answer)
 }
 
-func open(ctx context.Context, session *smux.Session, kind string, question, answer any) (*Stream, error) {
-	conn, err := session.OpenStream()
+func open(ctx context.Context, session *session, kind string, question, answer any) (*Stream, error) {
+	conn, err := session.Open()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrAway, err)
 	}
@@ -107,11 +110,10 @@ func ask(conn net.Conn, kind string, question, answer any) error {
 	return errors.Join(json.Unmarshal(reply.Body, answer), conn.SetDeadline(time.Time{}))
 }
 
-func (m *Mesh) serve(ctx context.Context, from Peer, conn net.Conn) {
-	defer func() { _ = conn.Close() }()            // it may have ended with its connection
-	_ = conn.SetDeadline(time.Now().Add(Patience)) // a stream takes any
-	question, err := hear(conn, maxQuestion)
-	c := &Call{Conn: conn, From: from, question: question.Body}
+func (m *Mesh) serve(ctx context.Context, c *Call) {
+	_ = c.SetDeadline(time.Now().Add(Patience)) // a stream takes any
+	question, err := hear(c, maxQuestion)
+	c.question = question.Body
 	if handle := m.handlers[question.Kind]; err == nil && handle != nil {
 		err = handle(ctx, c)
 	} else if err == nil {
@@ -120,9 +122,9 @@ func (m *Mesh) serve(ctx context.Context, from Peer, conn net.Conn) {
 	switch {
 	case err == nil || ctx.Err() != nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe):
 	case !c.answered:
-		_ = say(conn, message{Refused: err.Error()}, nil) // else the peer sees the end
+		_ = say(c, message{Refused: err.Error()}, nil) // else the peer sees the end
 	default:
-		m.refusals.Do(func() { m.log.Warn("stream of a site ended", zap.String("site", from.Name), zap.Error(err)) })
+		m.refusals.Do(func() { m.log.Warn("stream of a site ended", zap.String("site", c.From.Name), zap.Error(err)) })
 	}
 }
 

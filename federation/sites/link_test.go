@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests one connection: full, compressed, and to a peer that has the right certificate and nothing else right.
+
+package sites
+
+import (
+	"crypto/tls"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestHeartbeatsPassAHundredBusyStreamsAtTenMegabits(t *testing.T) {
+	for way, most := range map[string]time.Duration{"bc": 200 * time.Millisecond, "abc": 2 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, "ab bc", nil)
+			w.lines["bc"].perByte.Store(800)
+			var streams [100]*Stream
+			for i := range streams {
+				streams[i] = w.goes(t, way)
+			}
+			var writers sync.WaitGroup
+			written, load, before := make([]int, len(streams)), make([]byte, 1<<20), w.status(way[:1], "c")
+			for i, s := range streams {
+				must(t, s.SetDeadline(time.Now().Add(15*time.Second)))
+				writers.Go(func() { written[i], _ = s.Write(load) })
+			}
+			writers.Wait()
+			if s := w.status(way[:1], "c"); s.Since != before.Since || s.RoundTrip > most {
+				t.Errorf("%s: %+v", way, s)
+			}
+			if least := slices.Min(written); least < 120<<10 || slices.Max(written) > 2*least {
+				t.Errorf("%s: streams wrote %d to %d bytes", way, least, slices.Max(written))
+			}
+		})
+	}
+}
+
+func TestOnlyWhoIsToldToCompresses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "ab", func(site string, p *Peer) { p.Compress = site == "a" })
+		for _, way := range []string{"ab", "ba"} {
+			_, err := io.WriteString(w.goes(t, way), strings.Repeat("some words", 100_000))
+			must(t, err)
+		}
+		<-time.After(time.Second)
+		if s := w.status("a", "b"); s.Sent > 50_000 || s.Received < 1_000_000 {
+			t.Errorf("%+v", s)
+		}
+	})
+}
+
+func TestAPeerThatSendsGarbageOrNeverReadsIsDropped(t *testing.T) {
+	for want, sent := range map[string]string{"unknown kind": "garbage, and more of it", "no answer to a heartbeat": ""} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, "ab ax", func(site string, p *Peer) {
+				if site == "x" || p.Name == "x" {
+					p.Address = ""
+				}
+			})
+			x, before := w.sites["x"], w.status("a", "b")
+			raw, err := x.dial(t.Context(), "tcp", "a")
+			must(t, err)
+			defer func() { _ = raw.Close() }()
+			_, err = io.WriteString(tls.Client(raw, x.identity.calling("a")), sent)
+			must(t, err)
+			<-time.After(time.Second)
+			began := time.Now()
+			if _, err := w.sites["a"].Open(t.Context(), "x", "sink", nil, new(any)); err == nil || time.Since(began) >= Patience {
+				t.Errorf("a question to it: %v after %v", err, time.Since(began))
+			}
+			synctest.Wait()
+			if s := w.status("a", "x"); s.Up || !strings.Contains(s.Why, want) || w.status("a", "b").Since != before.Since {
+				t.Errorf("%s: %+v", want, w.sites["a"].Status())
+			}
+		})
+	}
+}
+
+func TestGarbageInAStreamEndsOnlyThatStream(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "ab", nil)
+		s := w.sites["a"].links["b"].current()
+		for _, sent := range []string{"", "\x80\x00\x00\x00", "\x00\x00\x00\x09{", "\x00\x00\x00\x02[[", "\x00\x00\x00\x10{\"kind\":\"relay\"}"} {
+			stream, err := s.Open()
+			must(t, err)
+			_, err = io.WriteString(stream, sent)
+			must(t, err, stream.SetDeadline(time.Now().Add(2*Patience)))
+			if reply, err := hear(stream, maxAnswer); reply.Refused == "" && !errors.Is(err, io.EOF) {
+				t.Errorf("%q: %+v, %v", sent, reply, err)
+			}
+		}
+	})
+}
