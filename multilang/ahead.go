@@ -5,6 +5,7 @@ package multilang
 // This file answers emits before they come. storm.py waits for the tasks of each of its emits, which few components look at, and to be woken
 // takes longer than all that it says in between. Lists that come early it keeps for the emits that follow. So it is sent some, where tasks can be
 // chosen without a tuple's values. storm.js and others take such a list for a fault; a child is known by how it writes, and by storm.py beside it.
+// pystorm keeps them too, and is known by its greeting.
 
 import (
 	"bytes"
@@ -21,11 +22,11 @@ import (
 type TaskIDs uint8
 
 const (
-	// TaskIDsAuto tells storm.py ahead of the emit, where its values do not decide; all others after it.
+	// TaskIDsAuto tells storm.py and pystorm ahead of the emit, where its values do not decide; all others after it.
 	TaskIDsAuto TaskIDs = iota
 	// TaskIDsExact tells every child after the emit, as Storm does.
 	TaskIDsExact
-	// TaskIDsIgnored tells storm.py of no tasks, ahead of the emit, since the components do not look at them.
+	// TaskIDsIgnored tells these of no tasks, ahead of the emit, since the components do not look at them.
 	TaskIDsIgnored
 )
 
@@ -49,6 +50,7 @@ type ahead struct {
 	told   [][]int32              // oldest first
 	used   int                    // emits since the last call of more
 
+	pystorm       bool
 	emits, tuples int // how many emits the child makes of how many tuples, of late
 }
 

@@ -77,6 +77,16 @@ func TestTaskIDsAhead(t *testing.T) {
 	}
 }
 
+// An emit that pystorm cannot write uses up an answer all the same.
+func TestTaskIDsAheadForPystorm(t *testing.T) {
+	t.Parallel()
+	c := split(t, TaskIDsAuto, nil, python(t), script(t, "pystorm_told.py"))
+	told := slices.DeleteFunc(c.logs, func(l string) bool { return !strings.HasPrefix(l, "2 w") })
+	if diff := cmp.Diff(c.went, told); diff != "" || c.after > len(c.went)/2 {
+		t.Errorf("%d emits were answered after they came; where words went, and what the child was told: %s", c.after, diff)
+	}
+}
+
 func TestTaskIDsIgnored(t *testing.T) {
 	t.Parallel()
 	c := split(t, TaskIDsIgnored, nil, python(t), script(t, "told.py"))

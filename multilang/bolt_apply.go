@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/gust-stream/gust/multilang/codec"
 	"github.com/gust-stream/gust/tuple"
@@ -61,7 +62,7 @@ func (b *Bolt) emit(m *message) error {
 	var tasks []int32
 	told := false
 	if m.want = m.want && !m.direct; m.want {
-		tasks, told = b.ahead.next(m.patient)
+		tasks, told = b.ahead.next(m.patient || b.ahead.pystorm)
 		m.want = !told
 	}
 	b.waits = m.want
@@ -117,13 +118,17 @@ func (b *Bolt) failRefs(refs []ref, why error) {
 // unsaid looks for pystorm's word that it could not write an emit: it drops the emit, and acks the tuple as if nothing had happened. A
 // child that waits for the task ids of such an emit would wait forever.
 func (b *Bolt) unsaid(m *message) {
+	b.ahead.pystorm = b.ahead.pystorm || strings.HasPrefix(m.text, pystormGreeting)
 	lost, ok := lostEmit(m)
 	if !ok {
 		return
 	}
 	b.failRefs(lost.anchors, errors.New("an emit was lost, since pystorm could not write it: "+lost.reason))
-	if lost.want {
-		b.ids = appendTaskIDs(b.ids, b.child.out.format, nil)
+	if !lost.want {
+		return
+	}
+	if _, told := b.ahead.next(false); !told {
+		b.tell(nil)
 	}
 }
 

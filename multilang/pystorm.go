@@ -13,6 +13,9 @@ import (
 
 const lostMark = "pystorm.serializers.serializer - Failed to send message: {"
 
+// pystormGreeting begins the first message of a pystorm that logs to Storm.
+const pystormGreeting = "pystorm StormHandler logging enabled"
+
 // lost is an emit that never came.
 type lost struct {
 	anchors []ref
