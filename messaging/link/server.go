@@ -28,7 +28,8 @@ type ServerConfig struct {
 	// Tasks are the worker's own, of which its back-pressure tells.
 	Tasks   []int32
 	Sources *frame.Sources
-	// Deliver is called with what came from a peer, in its order, on that peer's goroutine. The slice is only lent, the tuples are not.
+	// Deliver is called with what came from a peer, in its order, on that peer's goroutine. The slice and messages about trees are only
+	// lent, other tuples are not.
 	Deliver func(batch []tuple.Message)
 	Log     *zap.Logger
 

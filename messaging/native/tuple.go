@@ -117,6 +117,7 @@ type Decoder struct {
 	sources *frame.Sources
 	kryo    kryo.Decoder
 	free    []cell
+	lent    []tuple.Tuple // the messages about trees of this frame
 
 	buf    []byte
 	at     int
@@ -131,12 +132,16 @@ type cell struct {
 
 const cells = 16
 
+// mostLent is as many acks as a frame of a worker has.
+const mostLent = 1024
+
 // NewDecoder is for tuples of a table's sources.
 func NewDecoder(sources *frame.Sources) *Decoder { return &Decoder{sources: sources} }
 
-// Read appends the tuples of a Tuples payload.
+// Read appends the tuples of a Tuples payload. Messages about trees, which are half of all, are good only until the next call.
 func (d *Decoder) Read(into []tuple.Message, payload []byte) ([]tuple.Message, error) {
 	d.buf, d.at, d.budget = payload, 0, min(len(payload), maxElements)
+	d.lent = d.lent[:0]
 	var src *tuple.Source
 	var trees bool
 	task := int32(-1)
@@ -195,6 +200,15 @@ func (d *Decoder) source() (src *tuple.Source, trees bool, err error) {
 
 // tuple reads a tuple after its source.
 func (d *Decoder) tuple(head byte, src *tuple.Source, trees bool) (*tuple.Tuple, error) {
+	if trees && head&(anchored|manyTrees) == 0 {
+		if len(d.lent) == cap(d.lent) {
+			d.lent = make([]tuple.Tuple, 0, min(2*cap(d.lent)+cells, mostLent))
+		}
+		d.lent = d.lent[:len(d.lent)+1]
+		t := &d.lent[len(d.lent)-1]
+		t.Source = src
+		return t, d.tree(t, int(head>>valueShift))
+	}
 	if len(d.free) == 0 {
 		d.free = make([]cell, cells)
 	}

@@ -21,15 +21,13 @@ const (
 	Reset
 )
 
-// Message is one about a tree, either way.
+// Message is one about a tree, either way. With more than four fields Go would move it through memory and not in registers, at a tenth of a worker's time.
 type Message struct {
 	Root int64
 	// Value is the XOR of Init and Ack. In an answer it is how long the acker has known the tree, in nanoseconds.
 	Value int64
-	// Task is the spout's, in Init and in answers.
+	// Task is the spout's in Init and in answers, else the one that says it, which only counts.
 	Task int32
-	// From is the task that says it, which only counts; Storm's task ids have 16 bits.
-	From int16
 	Kind Kind
 }
 
@@ -64,7 +62,8 @@ func (a *Acker) Len() int { return a.trees.Len() }
 
 // Tell takes a message. If its tree calls for an answer, that is returned. now is nanoseconds of a steady clock.
 func (a *Acker) Tell(m Message, now int64) (answer Message, ok bool) {
-	t, isNew := a.trees.Put(m.Root)
+	at, isNew := a.trees.put(m.Root)
+	t := &a.trees.places[at].value
 	if isNew {
 		t.started = now
 	}
@@ -95,7 +94,7 @@ func (a *Acker) Tell(m Message, now int64) (answer Message, ok bool) {
 	default:
 		return Message{}, false
 	}
-	a.trees.Remove(m.Root)
+	a.trees.free(at)
 	return answer, true
 }
 

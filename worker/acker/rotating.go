@@ -10,7 +10,7 @@ const minPlaces = 1024
 
 // Rotating is a map by root id whose entries grow old. It stands for Storm's RotatingMap. The zero value is not ready for use.
 type Rotating[V any] struct {
-	places []place[V] // a hash table with linear probing, at most three quarters full
+	places []place[V] // a hash table with linear probing, at most half full
 	shift  uint
 	count  int
 
@@ -66,18 +66,23 @@ func (r *Rotating[V]) Get(root int64) *V {
 
 // Put gives the value of a root, a new one if there is none. It is good until the next call of another method.
 func (r *Rotating[V]) Put(root int64) (value *V, isNew bool) {
+	i, isNew := r.put(root)
+	return &r.places[i].value, isNew
+}
+
+func (r *Rotating[V]) put(root int64) (i int, isNew bool) {
 	i, ok := r.find(root)
 	if ok {
-		return &r.places[i].value, false
+		return i, false
 	}
-	if 4*(r.count+1) > 3*len(r.places) {
+	if 2*r.count >= len(r.places) {
 		r.rebuild(2*len(r.places), nil)
 		i, _ = r.find(root)
 	}
 	p := &r.places[i]
 	p.root, p.generation = root, r.now
 	r.count++
-	return &p.value, true
+	return i, true
 }
 
 // Touch makes the entry of a root young again.
@@ -87,13 +92,19 @@ func (r *Rotating[V]) Touch(root int64) {
 	}
 }
 
-// Remove takes the entry of a root out. Those behind it move up, so that no marks of the removed are needed.
+// Remove takes the entry of a root out.
 func (r *Rotating[V]) Remove(root int64) (value V, ok bool) {
 	hole, ok := r.find(root)
 	if !ok {
 		return value, false
 	}
 	value = r.places[hole].value
+	r.free(hole)
+	return value, true
+}
+
+// free empties a place. Those behind it move up, so that no marks of the removed are needed.
+func (r *Rotating[V]) free(hole int) {
 	r.count--
 	mask := len(r.places) - 1
 	for i := (hole + 1) & mask; r.places[i].generation != 0; i = (i + 1) & mask {
@@ -104,7 +115,6 @@ func (r *Rotating[V]) Remove(root int64) (value V, ok bool) {
 		}
 	}
 	r.places[hole] = place[V]{}
-	return value, true
 }
 
 // Rotate makes all entries older and takes the oldest out, telling old of each. old must not call the map.

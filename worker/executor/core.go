@@ -120,7 +120,7 @@ func (c *core) tell(t *task, m acker.Message) {
 		t.ackStats[m.Kind].Emitted(1)
 	}
 	if c.router.Local(to) {
-		m.From = int16(t.id)
+		m.Task = t.id
 		c.router.Tell(to, m)
 		return
 	}

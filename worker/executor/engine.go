@@ -171,7 +171,7 @@ func (e *Engine) drain() {
 	}
 }
 
-// Deliver takes tuples from other workers. The slice is only lent. What is for a bolt elsewhere is sent on; for any other task
+// Deliver takes tuples from other workers. The slice and messages about trees are only lent. What is for a bolt elsewhere is sent on; for any other task
 // that is not here it is dropped, as Storm does.
 func (e *Engine) Deliver(batch []tuple.Message) {
 	crew := e.crew.Load()
@@ -180,15 +180,16 @@ func (e *Engine) Deliver(batch []tuple.Message) {
 	for _, m := range batch {
 		c := crew.find(m.Task)
 		if c == nil {
-			if e.Moves(m.Task) {
+			if e.Moves(m.Task) && kindOf(m.Tuple.Stream) == 0 {
 				strays = append(strays, m)
 			}
 			continue
 		}
-		if !c.takesTrees {
-			router.Send(m.Task, m.Tuple)
-		} else if tree, ok := fromTuple(m.Tuple); ok {
+		// What is about trees is only lent, so no bolt gets it.
+		if tree, ok := fromTuple(m.Tuple); ok && c.takesTrees {
 			router.Tell(m.Task, tree)
+		} else if tree.Kind == 0 && !c.takesTrees {
+			router.Send(m.Task, m.Tuple)
 		}
 	}
 	router.Flush()

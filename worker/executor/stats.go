@@ -132,7 +132,7 @@ func (e *Engine) Refuse(task int32, anchors []tuple.Anchor, err error) {
 func (e *Engine) tellFail(router *transfer.Router, t *task, root int64) {
 	to := e.ackers[acker.Choose(root, len(e.ackers))]
 	if router.Local(to) {
-		router.Tell(to, acker.Message{Root: root, From: int16(t.id), Kind: acker.Fail})
+		router.Tell(to, acker.Message{Root: root, Task: t.id, Kind: acker.Fail})
 		return
 	}
 	router.Send(to, &tuple.Tuple{Source: t.ackSources[acker.Fail], Anchor: tuple.Anchor{Root: root}})

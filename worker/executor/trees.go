@@ -23,7 +23,7 @@ type trees struct {
 
 // from is where messages about trees come from.
 type from struct {
-	task int16
+	task int32
 	kind acker.Kind
 }
 
@@ -82,13 +82,13 @@ func (a *trees) work(now int64) {
 
 // sample counts a message as the tuple that it is in Storm.
 func (a *trees) sample(m acker.Message, took time.Duration) {
-	key := from{m.From, m.Kind}
+	key := from{m.Task, m.Kind}
 	in := a.inputs[key]
 	if in == nil {
-		if m.From < 1 || int(m.From) > len(a.engine.config.Tasks) {
+		if m.Task < 1 || int(m.Task) > len(a.engine.config.Tasks) {
 			return // what a peer made up
 		}
-		in = a.tasks[0].stats.Input(a.engine.config.Tasks[m.From-1], kinds()[m.Kind])
+		in = a.tasks[0].stats.Input(a.engine.config.Tasks[m.Task-1], kinds()[m.Kind])
 		a.inputs[key] = in
 	}
 	in.Executed(took)
@@ -129,12 +129,14 @@ func kindOf(stream string) acker.Kind {
 // fromTuple reads a message about a tree that came from another worker: without Values it lies in the tuple's numbers, see [tuple.Tuple].
 func fromTuple(t *tuple.Tuple) (m acker.Message, ok bool) {
 	m.Kind = kindOf(t.Stream)
-	m.From = int16(t.Task)
+	m.Task = t.Task
 	if m.Kind == 0 {
 		return m, false
 	}
 	if t.Values == nil {
-		m.Root, m.Value, m.Task = t.Anchor.Root, t.Anchor.Edge, int32(t.Children)
+		if m.Root, m.Value = t.Anchor.Root, t.Anchor.Edge; m.Kind == acker.Init {
+			m.Task = int32(t.Children)
+		}
 		return m, true
 	}
 	number := func(i int) int64 {
