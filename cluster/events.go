@@ -44,6 +44,8 @@ const (
 	MoveGivenUp   EventKind = "move given up"
 	// MoveByRecovery tells that executors have moved and a keyed state was not handed over: it comes as after a failure.
 	MoveByRecovery EventKind = "move recovers"
+	// TasksSlid tells that tasks of a topology have changed sites.
+	TasksSlid EventKind = "slid"
 	// ExecutorsWaiting tells that executors of a topology have no slot.
 	ExecutorsWaiting EventKind = "no room"
 	// StateUncopied tells of a topology that was submitted with gust.state.copies 0.

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 )
@@ -47,12 +48,7 @@ func (s *State) Span(ctx context.Context, topologyID string) (*span.Span, error)
 	if one == nil || err != nil {
 		return nil, err
 	}
-	// Names in it become folders.
-	faults := []error{one.Plan.Check()}
-	for _, site := range one.Plan.Sites() {
-		faults = append(faults, sites.CheckName(site))
-	}
-	if err := errors.Join(faults...); err != nil {
+	if err := one.Plan.Check(sites.CheckName); err != nil {
 		return nil, fmt.Errorf("read %s: %w", node, err)
 	}
 	one.ID = topologyID
@@ -108,6 +104,11 @@ type SiteReport struct {
 	Stale bool           `json:"stale"`
 	Peers []sites.Status `json:"peers"`
 	Flows []span.Flow    `json:"flows"`
+	// Parts make up the whole of each topology. Terms are those of the peers that are up.
+	Parts []span.Part           `json:"parts"`
+	Terms map[string]span.Terms `json:"terms"`
+	// Advice is nil without gust.balance.cores.
+	Advice *balance.Advice `json:"advice,omitempty"`
 }
 
 // SetSiteReport writes the report, which stays when the gateway goes.

@@ -55,7 +55,7 @@ keys:
   - key: gust.gateway.buffer.mb
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 1024
-    doc: MB of tuples that wait on the gateway's disk, for each topology and other site, before their senders are held back.
+    doc: MB of tuples that wait on the gateway's disk, for each bolt and other site, before their senders are held back.
   - key: gust.topology.sites
     checks: [{is: IsType, type: java.util.Map}]
     doc: 'Where components run: component id, or "*" for all others, to a site or a list of sites. What is not named stays where it is submitted.'
@@ -65,6 +65,38 @@ keys:
   - key: gust.topology.border.pending
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Tuples from other sites that a task may have unacked; unset begins with 256 and follows how fast they are acked.
+  - key: gust.topology.border.failures
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Times (up to 65535) that bolts may fail a tuple from another site before it is given up and counted; unset delivers it for ever.
+  - key: gust.topology.lease.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Seconds without its home after which a site ends its part of a topology, until the home is back; unset goes on for ever.
+  - key: gust.topology.split.headroom
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
+    doc: Factor on the tasks of each bolt at the submit, with the executors as they are, so that gust slide --tasks has something to split.
+  - key: gust.shed
+    checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.String}]
+    doc: 'Streams that lose tuples at a full border and hold nobody back: component or component/stream to newest, oldest, random or window.'
+  - key: gust.federation.labels
+    checks: [{is: IsType, type: java.util.Map}]
+    doc: 'Lists of sites by label, such as those that have a data source. gust.topology.sites takes "@label" for one.'
+  - key: gust.site.standby
+    checks: [{is: IsString}]
+    doc: The peer that takes over this site's tasks of spanning topologies when two other sites miss it; unset leaves that to an operator.
+  - key: gust.site.failover.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 5
+    doc: Seconds for which another site must be away before this one gives its tasks to its standby.
+  - key: gust.balance.cores
+    checks: [{is: IsPositiveNumber}]
+    doc: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See slides.md.
+  - key: gust.balance.contracts
+    checks: [{is: IsType, type: java.util.Map}]
+    doc: By peer, a map of cores and price (what this site accepts of its work), pay (the highest price paid to it) and mbits (most that a move adds to the link).
+  - key: gust.balance.auto
+    checks: [{is: IsBoolean}]
+    default: false
+    doc: Whether the gateway moves work by itself; else gust site balance does.
   - key: gust.topology.engines
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.String}]
     doc: Which components run on Go workers, component id to "go". Nimbus sets it when a topology is submitted, whatever the submitter says.
@@ -81,7 +113,7 @@ keys:
   - key: gust.multilang.task.ids
     checks: [{is: IsString, acceptedValues: [auto, exact, ignored]}]
     default: auto
-    doc: "When children of Go workers are told the tasks of their emits: exact after each, as in Storm; auto tells Storm's storm.py ahead where the tuple's values do not decide; ignored is for components that do not look at them, and tells storm.py ahead of none."
+    doc: "When children of Go workers are told the tasks of their emits: exact after each, as in Storm; auto tells Storm's storm.py and pystorm ahead where the tuple's values do not decide; ignored is for components that do not look at them, and tells these two ahead of none."
   - key: gust.multilang.stray.output
     checks: [{is: IsString, acceptedValues: [fail, log]}]
     default: fail

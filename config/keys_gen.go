@@ -63,11 +63,19 @@ const (
 	DrpcThriftTransport          = "drpc.thrift.transport"
 	DrpcWorkerThreads            = "drpc.worker.threads"
 	ExecutorMetricsFrequencySecs = "executor.metrics.frequency.secs"
+	// GustBalanceAuto: Whether the gateway moves work by itself; else gust site balance does.
+	GustBalanceAuto = "gust.balance.auto"
+	// GustBalanceContracts: By peer, a map of cores and price (what this site accepts of its work), pay (the highest price paid to it) and mbits (most that a move adds to the link).
+	GustBalanceContracts = "gust.balance.contracts"
+	// GustBalanceCores: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See slides.md.
+	GustBalanceCores = "gust.balance.cores"
+	// GustFederationLabels: Lists of sites by label, such as those that have a data source. gust.topology.sites takes "@label" for one.
+	GustFederationLabels = "gust.federation.labels"
 	// GustFederationPeers: The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here) and compress (zstd for what it is sent).
 	GustFederationPeers = "gust.federation.peers"
 	// GustFederationPort: Port on which the gateway takes calls of other sites.
 	GustFederationPort = "gust.federation.port"
-	// GustGatewayBufferMb: MB of tuples that wait on the gateway's disk, for each topology and other site, before their senders are held back.
+	// GustGatewayBufferMb: MB of tuples that wait on the gateway's disk, for each bolt and other site, before their senders are held back.
 	GustGatewayBufferMb = "gust.gateway.buffer.mb"
 	// GustGatewayHost: Host at which this site's workers reach its gateway; unset means that of Nimbus. A topology keeps the one of its submit.
 	GustGatewayHost = "gust.gateway.host"
@@ -85,16 +93,22 @@ const (
 	GustMultilangStartTimeoutSecs = "gust.multilang.start.timeout.secs"
 	// GustMultilangStrayOutput: What a Go worker does about output of a child that is no message, such as a print statement's: fail ends the child as in Storm, log logs it.
 	GustMultilangStrayOutput = "gust.multilang.stray.output"
-	// GustMultilangTaskIds: When children of Go workers are told the tasks of their emits: exact after each, as in Storm; auto tells Storm's storm.py ahead where the tuple's values do not decide; ignored is for components that do not look at them, and tells storm.py ahead of none.
+	// GustMultilangTaskIds: When children of Go workers are told the tasks of their emits: exact after each, as in Storm; auto tells Storm's storm.py and pystorm ahead where the tuple's values do not decide; ignored is for components that do not look at them, and tells these two ahead of none.
 	GustMultilangTaskIds = "gust.multilang.task.ids"
 	// GustNimbusDetectionTimeoutSecs: Seconds of silence after which Nimbus takes a supervisor for lost and moves its executors.
 	GustNimbusDetectionTimeoutSecs = "gust.nimbus.detection.timeout.secs"
+	// GustShed: Streams that lose tuples at a full border and hold nobody back: component or component/stream to newest, oldest, random or window.
+	GustShed = "gust.shed"
 	// GustSiteCertificate: PEM file with the site's certificate, which has its name as a DNS name, and then the chain. gust site init makes one.
 	GustSiteCertificate = "gust.site.certificate"
+	// GustSiteFailoverSecs: Seconds for which another site must be away before this one gives its tasks to its standby.
+	GustSiteFailoverSecs = "gust.site.failover.secs"
 	// GustSiteKey: PEM file with the key of that certificate. Only the gateway reads it.
 	GustSiteKey = "gust.site.key"
 	// GustSiteName: Name of this cluster as a site, of a-z, 0-9 and -; unset means that it is none. See sites.md.
 	GustSiteName = "gust.site.name"
+	// GustSiteStandby: The peer that takes over this site's tasks of spanning topologies when two other sites miss it; unset leaves that to an operator.
+	GustSiteStandby = "gust.site.standby"
 	// GustStateCompressMinBytes: Length from which a supervisor deflates the values of keyed states, where that saves an eighth or more; unset means never.
 	GustStateCompressMinBytes = "gust.state.compress.min.bytes"
 	// GustStateCopies: Copies of each keyed state on other machines, beside the one on the machine that runs its task; 0: the loss of a machine loses its states. A topology may set it.
@@ -131,16 +145,22 @@ const (
 	GustSupervisorLogMaxBytes = "gust.supervisor.log.max.bytes"
 	// GustSupervisorLogMaxFiles: Number of rotated files of captured output that are kept for each worker, beside the current one.
 	GustSupervisorLogMaxFiles = "gust.supervisor.log.max.files"
+	// GustTopologyBorderFailures: Times (up to 65535) that bolts may fail a tuple from another site before it is given up and counted; unset delivers it for ever.
+	GustTopologyBorderFailures = "gust.topology.border.failures"
 	// GustTopologyBorderPending: Tuples from other sites that a task may have unacked; unset begins with 256 and follows how fast they are acked.
 	GustTopologyBorderPending = "gust.topology.border.pending"
 	// GustTopologyEngines: Which components run on Go workers, component id to "go". Nimbus sets it when a topology is submitted, whatever the submitter says.
 	GustTopologyEngines = "gust.topology.engines"
 	// GustTopologyGoBinary: Program below the JAR's resources that Go workers of the topology run, one with linked Go components; unset means gust itself.
 	GustTopologyGoBinary = "gust.topology.go.binary"
+	// GustTopologyLeaseSecs: Seconds without its home after which a site ends its part of a topology, until the home is back; unset goes on for ever.
+	GustTopologyLeaseSecs = "gust.topology.lease.secs"
 	// GustTopologySiteWorkers: Workers of a topology by site; a site that is not named gets topology.workers.
 	GustTopologySiteWorkers = "gust.topology.site.workers"
 	// GustTopologySites: Where components run: component id, or "*" for all others, to a site or a list of sites. What is not named stays where it is submitted.
 	GustTopologySites = "gust.topology.sites"
+	// GustTopologySplitHeadroom: Factor on the tasks of each bolt at the submit, with the executors as they are, so that gust slide --tasks has something to split.
+	GustTopologySplitHeadroom = "gust.topology.split.headroom"
 	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go; auto puts on Go workers what needs no Java. One component's conf may set it too. See engine.md.
 	GustTopologyWorkerEngine = "gust.topology.worker.engine"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
@@ -1191,6 +1211,16 @@ var keyTable = [...]keySpec{
 	{key: GustTopologySites, field: "GUST_TOPOLOGY_SITES", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.util.Map"}}}},
 	{key: GustTopologySiteWorkers, field: "GUST_TOPOLOGY_SITE_WORKERS", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.Number"}}}},
 	{key: GustTopologyBorderPending, field: "GUST_TOPOLOGY_BORDER_PENDING", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustTopologyBorderFailures, field: "GUST_TOPOLOGY_BORDER_FAILURES", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustTopologyLeaseSecs, field: "GUST_TOPOLOGY_LEASE_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustTopologySplitHeadroom, field: "GUST_TOPOLOGY_SPLIT_HEADROOM", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustShed, field: "GUST_SHED", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.String"}}}},
+	{key: GustFederationLabels, field: "GUST_FEDERATION_LABELS", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.util.Map"}}}},
+	{key: GustSiteStandby, field: "GUST_SITE_STANDBY", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustSiteFailoverSecs, field: "GUST_SITE_FAILOVER_SECS", class: classGust, def: "5", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
+	{key: GustBalanceCores, field: "GUST_BALANCE_CORES", class: classGust, def: "", checks: []check{{is: "IsPositiveNumber"}}},
+	{key: GustBalanceContracts, field: "GUST_BALANCE_CONTRACTS", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.util.Map"}}}},
+	{key: GustBalanceAuto, field: "GUST_BALANCE_AUTO", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}}},
 	{key: GustTopologyEngines, field: "GUST_TOPOLOGY_ENGINES", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.String"}}}},
 	{key: GustTopologyWorkerEngine, field: "GUST_TOPOLOGY_WORKER_ENGINE", class: classGust, def: `"auto"`, checks: []check{{is: "IsString"}}},
 	{key: GustTopologyGoBinary, field: "GUST_TOPOLOGY_GO_BINARY", class: classGust, def: "", checks: []check{{is: "IsString"}}},
@@ -1223,31 +1253,32 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 504, 505, 508, 506, 507, 519, 518, 520, 515, 521, 517, 516, 497, 502, 503,
-	501, 525, 528, 530, 523, 536, 522, 529, 531, 524, 534, 532, 535, 533, 526, 527, 498, 499, 500, 511,
-	512, 514, 510, 509, 513, 496, 495, 435, 433, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363,
-	361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416,
-	417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418,
-	330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153,
-	155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470,
-	134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449,
-	473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135,
-	186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 537, 310, 239, 241, 242, 240, 248, 305, 261, 247,
-	246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206,
-	451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465,
-	265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488,
-	223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221,
-	196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408,
-	490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283,
-	263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123,
-	125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66,
-	71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111,
-	53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17,
-	98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127,
-	113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86,
-	85, 95, 96, 0, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108,
-	493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386,
-	387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
+	405, 136, 179, 182, 293, 521, 520, 519, 516, 504, 505, 508, 506, 507, 529, 528, 530, 525, 531, 527,
+	526, 497, 515, 502, 518, 503, 501, 517, 535, 538, 540, 533, 546, 532, 539, 541, 534, 544, 542, 545,
+	543, 536, 537, 498, 499, 500, 512, 511, 522, 524, 513, 510, 509, 514, 523, 496, 495, 435, 433, 371,
+	370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358,
+	357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332,
+	218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159,
+	158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341,
+	300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437,
+	320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309,
+	308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237,
+	547, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255,
+	254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138,
+	458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485,
+	486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220,
+	192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410,
+	411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176,
+	173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294,
+	295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121,
+	117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32,
+	30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62,
+	61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38,
+	12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34,
+	64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 9, 31, 15, 68, 69, 70,
+	36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461,
+	389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227,
+	292, 6, 189, 60, 427, 429, 428,
 }
 
 // idleKeys are the keys of Storm's daemons that gust does nothing with, sorted.

@@ -244,6 +244,7 @@ func (n *Nimbus) readTopology(ctx context.Context, id string) (*topologyState, e
 		t.setBroken(err)
 	} else {
 		t.setCode(c)
+		t.compareWithPlacement()
 	}
 	t.placed = placedBefore(t.assignment, n.now())
 	return t, nil

@@ -34,6 +34,8 @@ type topologyState struct {
 	// span is nil unless the topology spans sites. Then executors and assignment are this site's part, and whole is what the cluster state has.
 	span  *spanning
 	whole *storm.Assignment
+	// outdated says that whole is of an earlier placement.
+	outdated bool
 	// placed is when each executor came to its slot by our clock: the launch grace runs from here.
 	placed map[storm.ExecutorID]time.Time
 	// mute counts the placements in a row in which an executor never sent a heartbeat.

@@ -8,15 +8,18 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
 
 // submission is what Nimbus itself knows of a topology that comes in.
 type submission struct {
-	id    string
-	name  string
-	owner string
+	// placement is that of a share from another site.
+	placement span.Placement
+	id        string
+	name      string
+	owner     string
 	// principal is "" as long as callers are not authenticated.
 	principal string
 }

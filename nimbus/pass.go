@@ -55,7 +55,7 @@ func (n *Nimbus) passOnce(ctx context.Context, afresh string) (again bool, err e
 	n.model.setBlacklisted(out.Blacklist.Blacklisted())
 	var changes []change
 	for i, t := range topologies {
-		if c, ok := n.changeOf(t, out.Topologies[i], j, t.id == afresh, now); ok {
+		if c, ok := n.changeOf(t, out.Topologies[i], j, t.id == afresh || t.reshaped(), now); ok {
 			changes = append(changes, c)
 		}
 	}
@@ -88,7 +88,7 @@ func (n *Nimbus) input(topologies []*topologyState, j judgement, afresh string, 
 		in.Supervisors = append(in.Supervisors, s)
 	}
 	for i, t := range topologies {
-		in.Topologies[i] = wishOf(t, j, t.id == afresh)
+		in.Topologies[i] = wishOf(t, j, t.id == afresh || t.reshaped())
 		if stateful := n.stateful.Load(); stateful != nil {
 			in.Topologies[i].Stateful = (*stateful)[t.base.Name]
 		}
@@ -155,15 +155,15 @@ type change struct {
 
 // changeOf makes the next assignment of a topology and says whether it differs.
 func (n *Nimbus) changeOf(t *topologyState, out scheduler.Outcome, j judgement, afresh bool, now time.Time) (change, bool) {
-	if t.broken != nil || (!out.Changed && !afresh) {
+	if t.broken != nil || (!out.Changed && !afresh && !t.outdated) {
 		return change{}, false
 	}
 	slots := slotsOf(t, out, j.lost)
-	if (t.assignment == nil && len(slots) == 0) || (!afresh && t.assignment != nil && sameSlots(t, slots)) {
+	if (t.assignment == nil && len(slots) == 0) || (!afresh && !t.outdated && t.assignment != nil && sameSlots(t, slots)) {
 		return change{}, false
 	}
 	c := n.changeTo(t, slots, afresh, now)
-	if c.next.Equals(t.assignment) {
+	if c.next.Equals(t.assignment) && !t.outdated {
 		return change{}, false
 	}
 	c.moved = moved(t, c.next, j, afresh)
@@ -242,10 +242,13 @@ func (n *Nimbus) writeAssignment(ctx context.Context, c change) error {
 			}
 			placed[e] = now
 		}
-		t.assignment, t.whole, t.placed, t.mute = c.next, whole, placed, mute
+		t.assignment, t.whole, t.placed, t.mute, t.outdated = c.next, whole, placed, mute, false
 		return t
 	})
 	n.pusher.tell(changedNodes(c.topology.assignment, c.next))
+	if c.topology.outdated { // also workers that stay have to send elsewhere
+		n.pusher.tell(changedNodes(nil, c.next))
+	}
 	if c.moved != nil {
 		n.events.note(*c.moved)
 	}

@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"slices"
 	"strings"
 
 	"github.com/gust-stream/gust/cluster"
@@ -62,6 +61,8 @@ func (n *Nimbus) stepAsked(ctx context.Context, asked span.Proved[span.Step]) (n
 		batch := n.cluster.Batch()
 		batch.RemoveSpan(step.ID)
 		return none, batch.Commit(ctx)
+	case step.Do == span.Follow:
+		return none, n.follow(ctx, step)
 	case step.Do == span.Obey && t != nil && t.span != nil && (t.span.Home == step.Peer || peer.May(sites.Steer)):
 		return none, n.obey(ctx, t.id, step.Order)
 	}
@@ -89,6 +90,7 @@ func (n *Nimbus) admit(ctx context.Context, step span.Step) error {
 	if err != nil {
 		return err
 	}
+	n.dropBlobs(t.id) // of a share whose lease had run out
 	return n.store(ctx, &submit{id: t.id, jar: jar, state: t})
 }
 
@@ -101,6 +103,7 @@ func (n *Nimbus) shared(ctx context.Context, step span.Step) (*topologyState, er
 	}
 	shipped = span.Shipped(shipped, nil)
 	sub := submission{id: step.ID, name: shipped.String(config.TopologyName, ""), owner: n.cfg.User}
+	sub.placement = step.Share.Plan.Placement
 	numbers, ok := strings.CutPrefix(sub.id, sub.name+"-"+step.Peer+"-")
 	if !ok || strings.Trim(numbers, "0123456789-") != "" || n.model.known(sub.id) {
 		return nil, invalid("'%s' cannot be the id of topology %s of site %s", sub.id, sub.name, step.Peer)
@@ -120,7 +123,7 @@ func (n *Nimbus) shared(ctx context.Context, step span.Step) (*topologyState, er
 	if err != nil {
 		return nil, err
 	}
-	if t.span == nil || user.Spouts[topology.BorderID] == nil || !reflect.DeepEqual(t.span.Plan, step.Share.Plan) || !slices.Contains(t.span.Plan.Sites(), t.span.here) {
+	if t.span == nil || user.Spouts[topology.BorderID] == nil || !reflect.DeepEqual(t.span.Plan, step.Share.Plan) || !sub.placement.Has(t.span.here) {
 		return nil, invalid("Tasks and streams of topology %s come out differently in site %s; compare the sites' versions of gust", sub.name, n.cfg.Site.Name)
 	}
 	return t, nil

@@ -21,6 +21,8 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	move.Serve(p, n.moveAsked)
 	span.ShareCall().Serve(p, n.shareAsked)
 	span.StepCall().Serve(p, n.stepAsked)
+	span.SlideCall().Serve(p, n.slideAsked)
+	span.WorkCall().Serve(p, n.workAsked)
 	return p
 }
 

@@ -270,7 +270,7 @@ func (n *Nimbus) settled(ctx context.Context, id string) (bool, error) {
 // dropBlobs takes back the blobs of a submit that failed. The cleaner takes what stays.
 func (n *Nimbus) dropBlobs(id string) {
 	for _, key := range topologyKeys(id) {
-		if err := n.blobs.Delete(key); err != nil {
+		if err := n.blobs.Delete(key); err != nil && !errors.Is(err, blobstore.ErrNotFound) {
 			n.log.Warn("blob of a failed submit not removed", blobField(key), zap.Error(err))
 		}
 	}

@@ -5,14 +5,17 @@
 package nimbus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -25,31 +28,42 @@ type spanning struct {
 	here string
 }
 
-// newSpanning plans a topology whose home is this site or a peer.
+// newSpanning plans a topology whose home is this site, or a peer that has placed it.
 func (n *Nimbus) newSpanning(sub submission, home string, c *code, active bool) (*spanning, error) {
 	site := n.cfg.Site
 	if site.Name == "" {
 		return nil, invalid("Topology %s has %s, but this cluster is no site: its storm.yaml has no %s", sub.name, config.GustTopologySites, config.GustSiteName)
 	}
-	plan, err := span.NewPlan(home, c.conf, c.system, c.tasks)
-	if err != nil {
+	plan, err := span.NewPlan(c.conf, c.system, c.tasks)
+	if plan.Placement = sub.placement; err == nil && home == site.Name {
+		plan.Placement, err = plan.FirstPlacement(c.conf, n.cfg.Conf)
+	}
+	if err := cmp.Or(err, plan.Check(sites.CheckName)); err != nil {
 		return nil, invalid("Topology %s cannot span sites: %v", sub.name, err)
 	}
-	for _, other := range plan.Sites() {
-		if _, known := site.Peers[other]; !known && other != site.Name {
+	for _, other := range plan.Placement.Neighbours(site.Name) {
+		if _, known := site.Peers[other]; !known && plan.Placement.Runs(other) {
 			return nil, invalid("Topology %s names site %s; %s of site %s has %v", sub.name, other, config.GustFederationPeers, site.Name,
 				slices.Sorted(maps.Keys(site.Peers)))
 		}
+	}
+	if workers, most := span.Workers(c.conf, site.Name), n.cfg.Conf.Int(config.NimbusSlotsPerTopology, math.MaxInt32); int64(workers) > most {
+		return nil, invalid("Topology %s asks for %d workers in site %s, whose %s is %d", sub.name, workers, site.Name, config.NimbusSlotsPerTopology, most)
 	}
 	host := n.cfg.Conf.String(config.GustGatewayHost, n.cfg.Host)
 	return &spanning{Span: span.Span{ID: sub.id, Home: home, Plan: plan, Host: host, Order: span.Order{Active: active}}, here: site.Name}, nil
 }
 
-// makeRoom holds a new topology against its home's quota, and gives it a port of the gateway for each neighbour. The caller holds ordering.
+// makeRoom holds a new topology against its home's quota, and gives it its ports. The caller holds ordering.
 func (n *Nimbus) makeRoom(t *topologyState) error {
 	if err := n.checkQuota(t, t.base.NumWorkers); err != nil {
 		return err
 	}
+	return n.allotPorts(t.span)
+}
+
+// allotPorts gives a span that nobody else has yet a port of the gateway for each neighbour that has none. The caller holds ordering.
+func (n *Nimbus) allotPorts(s *spanning) error {
 	var used []int
 	for _, other := range n.model.all() {
 		if other.span != nil {
@@ -57,18 +71,22 @@ func (n *Nimbus) makeRoom(t *topologyState) error {
 		}
 	}
 	first, last := n.cfg.GatewayPorts[0], n.cfg.GatewayPorts[1]
-	t.span.Ports = map[string]int{}
-	wanted := t.span.Plan.Neighbours(t.span.here)
+	ports := map[string]int{}
+	var wanted []string
+	for _, site := range s.Plan.Placement.Neighbours(s.here) {
+		if ports[site] = s.Ports[site]; ports[site] == 0 {
+			wanted = append(wanted, site)
+		}
+	}
 	// Round and round: workers of a topology that has just been removed may still call at its ports, and a frame does not say whose it is.
 	for tries := last - first + 1; tries > 0 && len(wanted) > 0; tries-- {
 		port := first + n.portsGiven%(last-first+1)
 		if n.portsGiven++; !slices.Contains(used, port) {
-			t.span.Ports[wanted[0]], wanted = port, wanted[1:]
+			ports[wanted[0]], wanted = port, wanted[1:]
 		}
 	}
-	if len(wanted) > 0 {
-		return invalid("Topology %s needs a port for each other site, and %s of site %s, %d to %d, are used up", t.name(), config.GustGatewayPorts,
-			t.span.here, first, last)
+	if s.Ports = ports; len(wanted) > 0 {
+		return invalid("Topology %s needs a port for each other site, and %s of site %s, %d to %d, are used up", s.ID, config.GustGatewayPorts, s.here, first, last)
 	}
 	return nil
 }
@@ -103,7 +121,7 @@ func (n *Nimbus) readSpanning(ctx context.Context, t *topologyState) error {
 		maps.DeleteFunc(t.assignment.NodeHost, func(node, _ string) bool { return strings.HasPrefix(node, span.NodePrefix) })
 		maps.DeleteFunc(t.assignment.ExecutorNodePort, func(_ storm.ExecutorID, at *storm.NodeInfo) bool { return strings.HasPrefix(at.Node, span.NodePrefix) })
 	}
-	if !slices.Equal(s.Plan.Neighbours(t.span.here), slices.Sorted(maps.Keys(s.Ports))) {
+	if !slices.Equal(s.Plan.Placement.Neighbours(t.span.here), slices.Sorted(maps.Keys(s.Ports))) {
 		return errors.New("it spans sites, and " + config.GustSiteName + " is not what it was")
 	}
 	return nil

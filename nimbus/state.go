@@ -18,17 +18,14 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
-const (
-	// checkpointSpout is the spout that Storm's client adds to a topology with stateful bolts.
-	checkpointSpout = "$checkpointspout"
-	// checkpointAction is a class in that spout's tuples, which Storm forgets to register.
-	checkpointAction = "org.apache.storm.spout.CheckPointState$Action"
-)
+// checkpointAction is a class in the tuples of checkpoints, which Storm forgets to register.
+const checkpointAction = "org.apache.storm.spout.CheckPointState$Action"
 
 // checkpoints says whether a topology has stateful bolts.
-func checkpoints(topo *storm.StormTopology) bool { return topo.Spouts[checkpointSpout] != nil }
+func checkpoints(topo *storm.StormTopology) bool { return topo.Spouts[topology.CheckpointID] != nil }
 
 // completeState completes the saved conf of a topology with stateful bolts: the checkpoint's class is registered, or its workers could
 // not send checkpoints to each other, and the site's provider of state takes the place of the topology's own where the site wants that.

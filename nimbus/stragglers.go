@@ -134,7 +134,7 @@ func (n *Nimbus) readings(ctx context.Context) ([]straggler.Reading, error) {
 				Executor:   straggler.Executor{Topology: t.id, Component: t.components[id], First: int32(id[0]), Last: int32(id[1])},
 				Supervisor: slot.node, Port: slot.port, Uptime: beats[id].uptime,
 			}
-			r.Executed, r.Millis = executed(beats[id].stats)
+			r.Executed, r.Millis = executed(beats[id].stats, allTime)
 			all = append(all, r)
 		}
 	}
@@ -156,19 +156,19 @@ func hasSiblings(t *topologyState) bool {
 // allTime is the window of statistics that begins with the worker.
 const allTime = ":all-time"
 
-// executed is how many tuples a bolt's executor took since its start, and how many milliseconds it worked on them.
-func executed(stats *storm.ExecutorStats) (tuples, millis float64) {
+// executed is how many tuples a bolt's executor took in a window, and how many milliseconds it worked on them.
+func executed(stats *storm.ExecutorStats, window string) (tuples, millis float64) {
 	if stats == nil || stats.Specific == nil || stats.Specific.Bolt == nil {
 		return 0, 0
 	}
 	bolt := stats.Specific.Bolt
 	mean := map[storm.GlobalStreamId]float64{} // the keys are pointers
-	for stream, ms := range bolt.ExecuteMsAvg[allTime] {
+	for stream, ms := range bolt.ExecuteMsAvg[window] {
 		if ms >= 0 && ms < 1e9 { // workers write it, so it may be anything
 			mean[*stream] = ms
 		}
 	}
-	for stream, count := range bolt.Executed[allTime] {
+	for stream, count := range bolt.Executed[window] {
 		tuples += float64(max(count, 0))
 		millis += float64(max(count, 0)) * mean[*stream]
 	}

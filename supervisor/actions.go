@@ -153,7 +153,7 @@ func (p *port) launch(order slot.Launch) {
 	}
 	topology := f.topology
 	p.jobs.run(func(ctx context.Context) {
-		if err := p.states.begin(ctx, topology); err != nil {
+		if err := errors.Join(p.states.begin(ctx, topology), awaitGateway(ctx, p.gateway(a.TopologyID))); err != nil {
 			p.endTwin(twin)
 			p.post(p.refuse(seq, err))
 			return

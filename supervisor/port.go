@@ -31,6 +31,7 @@ type port struct {
 	blobs   *localizer.Localizer
 	workers *container.Launcher
 	command func(container.Command) container.Command // fills in what is the same for all workers
+	gateway func(topologyID string) string
 	board   *board
 	states  *states
 	log     *zap.Logger
@@ -76,6 +77,7 @@ type files struct {
 func newPort(number int, s *Supervisor) *port {
 	p := &port{
 		number: number, cfg: s.cfg, store: s.store, blobs: s.blobs, workers: s.workers, command: s.command, board: s.board, states: s.states,
+		gateway:  s.gatewayOf,
 		log:      s.log.With(zap.Int("port", number)),
 		wake:     make(chan struct{}, 1),
 		machine:  slot.New(s.cfg.Slot),

@@ -30,6 +30,7 @@ func Normalize(conf config.Conf, user *storm.StormTopology) (*storm.StormTopolog
 		if err != nil {
 			return nil, fmt.Errorf("component %s: %w", c.id, err)
 		}
+		tasks = withHeadroom(conf, t.Bolts[c.id] != nil, tasks)
 		limit, err := integer(merged, config.TopologyMaxTaskParallelism, tasks)
 		if err != nil {
 			return nil, fmt.Errorf("component %s: %w", c.id, err)

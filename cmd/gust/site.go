@@ -6,10 +6,13 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -18,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
 )
 
@@ -26,7 +30,7 @@ func newSite() *cobra.Command {
 		Use: "site", Short: "Make this cluster a site, and see the others", Example: "  gust site init eu --dir /etc/gust\n  gust site ls",
 		Args: usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newSiteInit(), newSiteList())
+	cmd.AddCommand(newSiteInit(), newSiteList(), newSiteBalance())
 	return cmd
 }
 
@@ -60,7 +64,7 @@ func newSiteList() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "ls",
 		Short:   "List the other sites, and what flows to and from them",
-		Long:    "Shows the last report of this site's gateway. WAITING is what another site has not processed yet; counts begin with the gateway's start.",
+		Long:    "Shows the last report of this site's gateway. WAITING is what another site has not processed yet; counts begin with the gateway's start\nor the last slide.",
 		Example: "  gust site ls\n  gust site ls --json | jq '.peers[] | select(.up | not)'",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -68,17 +72,10 @@ func newSiteList() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			state, err := connectCluster(cmd.Context(), conf, zap.NewNop())
-			if err != nil {
-				return err
-			}
-			defer state.Close()
-			report, err := state.SiteReport(cmd.Context())
+			report, err := siteReport(cmd.Context(), conf)
 			switch {
 			case err != nil:
 				return err
-			case report.Site == "":
-				return errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
 			case s.json:
 				return printJSON(cmd.OutOrStdout(), report)
 			}
@@ -88,6 +85,28 @@ func newSiteList() *cobra.Command {
 	s.register(cmd)
 	s.registerJSON(cmd)
 	return cmd
+}
+
+func siteReport(ctx context.Context, conf config.Conf) (cluster.SiteReport, error) {
+	state, err := connectCluster(ctx, conf, zap.NewNop())
+	if err != nil {
+		return cluster.SiteReport{}, err
+	}
+	defer state.Close()
+	report, err := state.SiteReport(ctx)
+	if err == nil && report.Site == "" {
+		err = errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
+	}
+	return report, err
+}
+
+// countsText lists counts by name.
+func countsText[N int | int64](counts map[string]N) string {
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		all = append(all, fmt.Sprintf("%s (%d)", name, counts[name]))
+	}
+	return cmp.Or(strings.Join(all, ", "), "-")
 }
 
 func printSites(out io.Writer, r cluster.SiteReport) error {
@@ -115,7 +134,22 @@ func printSites(out io.Writer, r cluster.SiteReport) error {
 		if f.Blocked {
 			status = strings.TrimSuffix("buffer full, senders wait; "+f.Why, "; ")
 		}
+		if len(f.Shed) > 0 {
+			status += "; shed " + countsText(f.Shed)
+		}
+		if f.Abandoned > 0 {
+			status += fmt.Sprintf("; gave up %d that kept failing", f.Abandoned)
+		}
 		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%d\t%d\t%s\n", f.Topology, f.Site, f.Sent, f.Dropped, bytesText(uint64(f.Waiting)), f.Received, f.Repeated, status)
+	}
+	if len(r.Parts) > 0 {
+		fmt.Fprintln(table, "\nTOPOLOGY\tSITE\tPLACEMENT\tTASKS")
+	}
+	for _, p := range r.Parts {
+		if p.Placement = cmp.Or(p.Placement, "-"); p.Stale {
+			p.Placement += " (stale)"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, countsText(p.Tasks))
 	}
 	return table.Flush()
 }

@@ -8,8 +8,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
-	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -48,41 +49,51 @@ type Config struct {
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
 }
 
-// Border is one topology's. Its methods may be called from any goroutine.
+// Border is one topology's, for as long as its placement stays. Its methods may be called from any goroutine.
 type Border struct {
 	cfg        Config
+	version    string // of the placement
 	log        *zap.Logger
 	complaints rate.Sometimes
 	tasks      *tasks
-	budget     *frame.Budget
+	budget     *frame.Budget            // for half frames of workers
+	budgets    map[string]*frame.Budget // for half batches, by site
 	began      time.Time
-	outlets    []*outlet
+	pressure   pressure
 	assigned   signal
 	ended      chan struct{}
+	parts      sync.WaitGroup          // all that Run waits for
+	stop       context.CancelCauseFunc // ends Run
+
+	opening sync.Mutex // guards outlets
+	outlets map[way]*outlet
 
 	mu        sync.Mutex // guards all below; taken once a batch, never with an outlet's, and nothing waits under it
-	inlets    map[string]*inlet
+	inlets    map[way]*inlet
 	trees     *trees
 	addresses map[int32]string
 	workers   map[string]*worker // by address, from their first status on
 	routes    []route            // by task
 	unproved  []int32            // ackers that have not answered probe
 	probe     int64
+	owed      []anchor
 }
 
 // New makes a Border; it opens and starts nothing.
 func New(cfg Config, log *zap.Logger) *Border {
 	plan := cfg.Span.Plan
 	b := &Border{
-		cfg: cfg, log: log.With(zap.String("topology_id", cfg.Span.ID)), complaints: rate.Sometimes{First: 10, Interval: 10 * time.Second},
-		tasks: tasksOf(plan), budget: frame.NewBudget(8 * maxTuple), began: time.Now(), assigned: newSignal(), ended: make(chan struct{}),
-		inlets: map[string]*inlet{}, workers: map[string]*worker{},
+		cfg: cfg, version: plan.Placement.Version(), log: log.With(zap.String("topology_id", cfg.Span.ID)),
+		complaints: rate.Sometimes{First: 10, Interval: 10 * time.Second}, tasks: tasksOf(plan), began: time.Now(),
+		budget: frame.NewBudget(8 * maxTuple), budgets: map[string]*frame.Budget{}, assigned: newSignal(), ended: make(chan struct{}),
+		pressure: pressure{full: map[way]int{}, changed: make(chan struct{})},
+		outlets:  map[way]*outlet{}, inlets: map[way]*inlet{}, workers: map[string]*worker{},
 	}
 	b.routes = make([]route, len(b.tasks.all))
 	b.trees = newTrees(len(b.tasks.all), time.Duration(plan.TimeoutSecs)*time.Second, plan.Pending)
-	for _, site := range plan.Neighbours(cfg.Site) {
-		b.inlets[site] = &inlet{budget: frame.NewBudget(4 * maxBatch)}
-		b.outlets = append(b.outlets, &outlet{Border: b, to: site, toSync: newSignal(), toSend: newSignal(), changed: make(chan struct{})})
+	b.trees.failures = uint16(min(plan.Failures, math.MaxUint16))
+	for _, site := range plan.Placement.Members {
+		b.budgets[site] = frame.NewBudget(4 * maxBatch)
 	}
 	b.unprove()
 	return b
@@ -91,56 +102,68 @@ func New(cfg Config, log *zap.Logger) *Border {
 // Run opens buffers and ports and serves until ctx ends, or one of them fails. It may be called once.
 func (b *Border) Run(ctx context.Context) error {
 	defer close(b.ended)
-	running, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	var parts sync.WaitGroup
-	for _, o := range b.outlets {
-		parts.Go(func() { stop(o.run(running)) })
-	}
-	parts.Go(func() { b.keepConnected(running) })
-	for clock.Wait(running, tick) == nil {
+	ctx, b.stop = context.WithCancelCause(ctx)
+	b.parts.Go(func() { b.keepConnected(ctx) })
+	b.parts.Go(func() {
+		if err := b.open(ctx); err != nil {
+			b.stop(err)
+		}
+	})
+	here := b.cfg.Span.Plan.TasksIn(b.cfg.Site)
+	stateful := slices.ContainsFunc(b.cfg.Span.Plan.Components, func(c span.Component) bool { return c.Stateful && here[c.ID] > 0 })
+	for ticks := 1; clock.Wait(ctx, tick) == nil; ticks++ {
 		b.look()
+		b.pressure.pause(stateful && ticks%pauseEvery == 0)
 	}
-	parts.Wait()
-	return context.Cause(running)
+	b.parts.Wait()
+	err := context.Cause(ctx)
+	for _, o := range b.allOutlets() {
+		err = errors.Join(err, o.buffer.close(context.WithoutCancel(ctx)))
+	}
+	return err
 }
 
-func (o *outlet) run(ctx context.Context) (err error) {
-	if o.buffer, err = openBuffer(ctx, filepath.Join(o.cfg.Dir, o.to), o.log); err != nil {
+// open lets workers in after what waits on the disk, which keeps the order of tuples.
+func (b *Border) open(ctx context.Context) error {
+	if err := b.resume(ctx); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, o.buffer.close(context.WithoutCancel(ctx))) }()
-	o.mu.Lock()
-	o.weigh() // a buffer may be full from the start
-	o.mu.Unlock()
-	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(o.cfg.Bind, strconv.Itoa(o.cfg.Span.Ports[o.to])))
-	if err != nil {
-		return fmt.Errorf("open the port for site %s: %w", o.to, err)
+	for site, port := range b.cfg.Span.Ports {
+		ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(b.cfg.Bind, strconv.Itoa(port)))
+		if err != nil {
+			return fmt.Errorf("open the port for site %s: %w", site, err)
+		}
+		b.parts.Go(func() {
+			accept.Serve(ctx, ln, mostSilent, func(conn net.Conn, known func()) { b.serveWorker(ctx, conn, site, known) })
+		})
 	}
-	var parts sync.WaitGroup
-	defer parts.Wait()
-	open, stop := context.WithCancel(ctx)
-	defer stop()
-	parts.Go(func() {
-		accept.Serve(open, ln, mostSilent, func(conn net.Conn, known func()) { o.serveWorker(open, conn, known) })
-	})
-	parts.Go(func() { o.keepSending(open) })
-	return o.settle(open)
+	return nil
 }
 
-// Flow is what passes between this site and another.
-func (b *Border) Flow(site string) (f span.Flow) {
-	for _, o := range b.outlets {
-		if o.to == site {
-			o.mu.Lock()
-			f = o.flow
-			o.mu.Unlock()
-			b.mu.Lock()
-			f.Received, f.Repeated = b.inlets[site].tuples, b.inlets[site].repeats
-			b.mu.Unlock()
+// Flow is what passes between this site and another, over all ways.
+func (b *Border) Flow(site string) span.Flow {
+	f := span.Flow{Topology: b.cfg.Span.ID, Site: site, Shed: map[string]int64{}}
+	for _, o := range b.allOutlets() {
+		if o.way.site != site {
+			continue
+		}
+		o.mu.Lock()
+		f.Sent, f.SentBytes, f.Dropped = f.Sent+o.flow.Sent, f.SentBytes+o.flow.SentBytes, f.Dropped+o.flow.Dropped
+		if f.Waiting, f.Blocked = f.Waiting+o.flow.Waiting, f.Blocked || o.flow.Blocked; o.flow.Waiting > 0 {
+			f.Why = max(f.Why, o.flow.Why)
+		}
+		if o.way.Shed > 0 {
+			f.Shed[o.rule().Name()] += o.shed.tuples
+		}
+		o.mu.Unlock()
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, in := range b.inlets {
+		if in.site == site {
+			f.Received, f.Repeated, f.Abandoned = f.Received+in.tuples, f.Repeated+in.repeats, f.Abandoned+in.abandoned
 		}
 	}
-	f.Topology, f.Site = b.cfg.Span.ID, site
 	return f
 }
 

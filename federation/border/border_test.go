@@ -35,15 +35,23 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// inUS has the bolt, task 3, of a spout in eu, task 4.
-func inUS() *Border {
-	return New(Config{Site: "us", Span: span.Span{Plan: span.Plan{TimeoutSecs: 30, Components: []span.Component{
-		{ID: topology.BorderID, First: 1, Last: 1, Streams: []string{tuple.InitStream}},
-		{ID: topology.AckerID, First: 2, Last: 2, Streams: []string{tuple.AckStream}},
-		{ID: "bolt", First: 3, Last: 3, Streams: []string{tuple.AckStream, "default"}, Sites: []string{"us"}},
-		{ID: "spout", First: 4, Last: 4, Streams: []string{tuple.InitStream, "default"}, Sites: []string{"eu"}},
-	}}}}, zap.NewNop())
+// words has a spout in eu, task 4, and two bolts in us, tasks 3 and 5.
+func words() span.Span {
+	return span.Span{ID: "words", Home: "eu", Plan: span.Plan{
+		TimeoutSecs: 30, Components: []span.Component{
+			{ID: topology.BorderID, First: 1, Last: 1, Streams: []string{tuple.InitStream}},
+			{ID: topology.AckerID, First: 2, Last: 2, Streams: []string{tuple.AckStream}},
+			{ID: "bolt", First: 3, Last: 3, Streams: []string{tuple.AckStream, "default"}},
+			{ID: "spout", First: 4, Last: 4, Streams: []string{tuple.InitStream, "default"}},
+			{ID: "tally", First: 5, Last: 5, Streams: []string{tuple.AckStream}},
+		},
+		Placement: span.Placement{Members: []string{"eu", "us"}, Sites: map[string][]string{"bolt": {"us"}, "spout": {"eu"}, "tally": {"us"}}},
+	}}
 }
+
+func inUS() *Border { return New(Config{Site: "us", Span: words()}, zap.NewNop()) }
+
+var fromEU = way{site: "eu", Bolt: 3}
 
 var good = crossing{task: 3, source: 4, stream: 2, values: []byte("values")}
 
@@ -63,7 +71,7 @@ func receive(ctx context.Context, b *Border, incarnation uint64, parts ...[]byte
 		_, _ = (*net.Buffers)(&parts).WriteTo(near)
 		_ = near.Close()
 	}()
-	err = b.Receive(ctx, "eu", Hello{Incarnation: incarnation}, far, func(at uint64) error { from = at; return nil })
+	err = b.Receive(ctx, "eu", Hello{way: fromEU, Placement: "0.0", Incarnation: incarnation}, far, func(at uint64) error { from = at; return nil })
 	return from, err
 }
 
@@ -85,7 +93,7 @@ func TestRepeatsAreDroppedWithinAnIncarnation(t *testing.T) {
 func TestATupleComesAgainUntilAnyOfItsRootsIsAcked(t *testing.T) {
 	b := inUS()
 	_, _ = receive(t.Context(), b, 1, onWire(100, good, 1))
-	in, first := b.inlets["eu"], roots(b, 0)[0]
+	in, first := b.inlets[fromEU], roots(b, 0)[0]
 	again := func(now time.Duration, want int) []int64 {
 		b.trees.expire(in, now, false)
 		got := roots(b, now)
@@ -103,10 +111,26 @@ func TestATupleComesAgainUntilAnyOfItsRootsIsAcked(t *testing.T) {
 	}
 }
 
+func TestATupleThatKeepsFailingIsGivenUp(t *testing.T) {
+	s := words()
+	s.Plan.Failures = 3
+	b := New(Config{Site: "us", Span: s}, zap.NewNop())
+	_, _ = receive(t.Context(), b, 1, onWire(100, good, 1))
+	in, failed := b.inlets[fromEU], 0
+	for now := time.Duration(0); in.released == 0 && failed < 10; now += time.Second {
+		b.trees.expire(in, now, false)
+		b.trees.hear(answer{root: roots(b, now)[0], stream: tuple.FailStream}, now)
+		failed++
+	}
+	if f := b.Flow("eu"); failed != 3 || f.Abandoned != 1 {
+		t.Errorf("after %d failures: %+v", failed, f)
+	}
+}
+
 func TestASlowBoltIsNotBuriedUnderRepeats(t *testing.T) {
 	b := inUS()
 	_, _ = receive(t.Context(), b, 1, onWire(100, good, 4000))
-	in, executed := b.inlets["eu"], 0
+	in, executed := b.inlets[fromEU], 0
 	var inbox []int64
 	for now := time.Duration(0); in.released == 0 && executed < 8000; now += time.Second / 4 {
 		b.trees.expire(in, now, false)
@@ -165,14 +189,14 @@ func FuzzTuples(f *testing.F) {
 	b := inUS()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		for task := range int16(6) {
-			r := reading{outlet: b.outlets[0]}
-			if _ = r.add(frame.Frame{Code: task, Payload: data}); r.tuples > 0 {
+			r := reading{sorter: sorter{Border: b}}
+			if _ = r.add(t.Context(), frame.Frame{Code: task, Payload: data}); len(r.heaps) > 0 {
 				t.Errorf("a tuple for task %d leaves, and eu has no bolt", task)
 			}
 		}
 		tuples, _ := b.tasks.index(nil, data, "eu", "us")
 		for _, h := range tuples {
-			if h.task != 3 {
+			if h.task != 3 && h.task != 5 {
 				t.Errorf("a tuple for task %d", h.task)
 			}
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the upstream buffer: batches for one site, kept until it has released them.
+// This file is the upstream buffer: batches for one way, kept until its site has released them.
 
 package border
 
@@ -99,7 +99,7 @@ func (b *buffer) extent() (start, end uint64) {
 	return b.released, b.journal.End()
 }
 
-// read appends to batches those that begin from one position on and before another. What the disk has lost comes as an empty batch.
+// read fills batches, which is empty, with those that begin from one position on and before another, at least one. What the disk has lost comes as an empty batch.
 func (b *buffer) read(batches []journal.Record, from, before uint64) ([]journal.Record, error) {
 	b.mu.Lock()
 	inMemory := len(b.recent) > 0 && b.recent[0].Position <= from
@@ -107,7 +107,7 @@ func (b *buffer) read(batches []journal.Record, from, before uint64) ([]journal.
 		batches = append(batches, b.recent[i])
 	}
 	b.mu.Unlock()
-	if inMemory {
+	if len(batches) > 0 {
 		return batches, nil
 	}
 	for r, err := range b.journal.Read(from) {
@@ -122,6 +122,9 @@ func (b *buffer) read(batches []journal.Record, from, before uint64) ([]journal.
 		if batches = append(batches, r); r.End >= before {
 			break
 		}
+	}
+	if len(batches) == 0 {
+		return nil, fmt.Errorf("no batch begins at position %d", from)
 	}
 	return batches, nil
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes the stream of batches from one other site, and tells it what has been processed.
+// This file is the receiving end of a way: it takes batches, and tells what has been processed.
 
 package border
 
@@ -17,15 +17,15 @@ import (
 	"github.com/gust-stream/gust/messaging/frame"
 )
 
-// inlet is what has come from one other site. It outlives streams, so that nothing comes twice after a cut. Border.mu guards it.
+// inlet is what has come on one way. It outlives streams, so that nothing comes twice after a cut. Border.mu guards it.
 type inlet struct {
-	budget      *frame.Budget // for half batches of all its streams, also those that count no more; never changed
+	site        string
 	incarnation uint64
 	// received and released are positions in the other site's buffer; batches are what lies between, and bytes their size.
-	received, released uint64
-	batches            []*batch
-	bytes              int
-	tuples, repeats    int64
+	received, released         uint64
+	batches                    []*batch
+	bytes                      int
+	tuples, repeats, abandoned int64
 
 	stream net.Conn // the one that counts
 	toTell signal   // of that stream
@@ -41,13 +41,20 @@ func (in *inlet) advance() {
 }
 
 // Receive takes batches from a site until the stream, ctx or the Border ends. It calls begin with the position from which it wants them, unless the
-// site has no part in the topology. A later stream of the same site takes the place of this one.
+// site has no part in the topology or another placement. A later stream of the same way takes the place of this one.
 func (b *Border) Receive(ctx context.Context, site string, hello Hello, conn net.Conn, begin func(from uint64) error) error {
-	in, toTell := b.inlets[site], newSignal()
-	if in == nil {
-		return fmt.Errorf("site %s has no part in topology %s", site, b.cfg.Span.ID)
+	if hello.site = site; !b.knows(hello.way) {
+		return fmt.Errorf("site %s has no such part in topology %s", site, b.cfg.Span.ID)
+	}
+	if hello.Placement != b.version {
+		return fmt.Errorf("site %s follows placement %s, not %.30s", b.cfg.Site, b.version, hello.Placement)
 	}
 	b.mu.Lock()
+	in, toTell := b.inlets[hello.way], newSignal()
+	if in == nil {
+		in = &inlet{site: site}
+		b.inlets[hello.way] = in
+	}
 	if in.incarnation != hello.Incarnation {
 		b.trees.drop(in) // all of it comes again
 		in.incarnation, in.received, in.released = hello.Incarnation, hello.Base, hello.Base
@@ -61,7 +68,7 @@ func (b *Border) Receive(ctx context.Context, site string, hello Hello, conn net
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	group.Go(func() error { return b.takeBatches(site, conn) })
+	group.Go(func() error { return b.takeBatches(in, conn) })
 	group.Go(func() error { return b.tellReleases(ctx, in, conn, toTell) })
 	if err := group.Wait(); !errors.Is(err, errOver) {
 		return err
@@ -93,8 +100,8 @@ func (b *Border) tellReleases(ctx context.Context, in *inlet, conn net.Conn, toT
 	}
 }
 
-func (b *Border) takeBatches(site string, conn net.Conn) error {
-	input := frame.NewInput(conn, b.inlets[site].budget, stall)
+func (b *Border) takeBatches(in *inlet, conn net.Conn) error {
+	input := frame.NewInput(conn, b.budgets[in.site], stall)
 	defer input.Close()
 	var tuples []held
 	for {
@@ -110,10 +117,10 @@ func (b *Border) takeBatches(site string, conn net.Conn) error {
 		if err != nil {
 			return err
 		}
-		if tuples, err = b.tasks.index(tuples[:0], whole[batchHead:], site, b.cfg.Site); err != nil {
+		if tuples, err = b.tasks.index(tuples[:0], whole[batchHead:], in.site, b.cfg.Site); err != nil {
 			return err
 		}
-		if err := b.admit(conn, &batch{from: b.inlets[site], end: end, body: slices.Clone(whole[batchHead:]), tuples: slices.Clone(tuples)}); err != nil {
+		if err := b.admit(conn, &batch{from: in, end: end, body: slices.Clone(whole[batchHead:]), tuples: slices.Clone(tuples)}); err != nil {
 			return err
 		}
 		input.Discard(len(whole))
@@ -131,8 +138,10 @@ func (t *tasks) index(tuples []held, body []byte, from, to string) (_ []held, er
 		if rest, err = c.fromBatch(rest); err != nil {
 			return nil, err
 		}
-		if err := t.check(&c, from, to); err != nil {
+		if w, err := t.wayOf(&c, from); err != nil {
 			return nil, err
+		} else if w.site != to {
+			return nil, fmt.Errorf("%w: task %d is not in site %s", frame.ErrMalformed, c.task, to)
 		}
 		tuples = append(tuples, held{at: uint32(at), task: uint16(c.task)})
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the way to one other site: into the buffer, acked when durable, sent until released.
+// This file is the sending end of a way: into the buffer, acked when durable, sent until released.
 
 package border
 
@@ -12,6 +12,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -34,49 +35,56 @@ const (
 
 // Hello opens a stream of batches. Its answer is the position from which to send.
 type Hello struct {
-	Topology    string `json:"topology"`
+	way
+	Topology string `json:"topology"`
+	// Placement is the version by which the sender has sorted its tuples.
+	Placement   string `json:"placement"`
 	Incarnation uint64 `json:"incarnation"`
 	// Base is the position before which the sender has nothing any more.
 	Base uint64 `json:"base"`
 }
 
-// outlet takes the tuples for one other site.
+// outlet takes the tuples of one way.
 type outlet struct {
 	*Border
-	to             string
+	way            way
 	buffer         *buffer
 	toSync, toSend signal
 
 	mu      sync.Mutex // guards all below
 	anchors []anchor   // of batches that are in the buffer, not yet acked
 	flow    span.Flow
-	refused time.Time     // when a batch was last dropped
-	changed chan struct{} // closed, and replaced, when flow.Blocked changes
+	shed    shedding
+	refused time.Time // when a batch was last dropped
 }
 
-// take puts a batch into the buffer. It never waits for room, since answers of ackers come over the same connections, and they make room in the
+// take empties a heap into the buffer. It never waits for room, since answers of ackers come over the same connections, and they make room in the
 // other direction. A batch that is dropped is not acked, so its spouts send it again.
-func (o *outlet) take(batch []byte, tuples int, anchors []anchor) {
+func (o *outlet) take(h *heap) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var err error
-	if o.flow.Waiting > o.cfg.Buffer+slack || len(o.anchors) > mostAnchors {
-		err = errors.New("workers send on, though they were told to stop")
-	} else {
-		err = o.buffer.add(batch)
+	if o.way.Shed > 0 {
+		err = o.thin(h, time.Now())
+	}
+	if h.tuples > 0 && o.flow.Waiting > o.cfg.Buffer+slack || len(o.anchors) > mostAnchors {
+		err = errors.New("more came than the buffer takes")
+	} else if err == nil && h.tuples > 0 {
+		err = o.buffer.add(h.batch)
 	}
 	if err != nil {
 		if time.Since(o.refused) > diskRest {
-			o.log.Error("tuples for another site are dropped", zap.String("site", o.to), zap.Error(err))
+			o.log.Error("tuples for another site are dropped", zap.String("site", o.way.site), zap.Error(err))
 		}
 		o.refused = time.Now()
-		o.flow.Dropped += int64(tuples)
+		o.flow.Dropped += int64(h.tuples)
 	} else {
-		o.flow.Sent += int64(tuples)
-		o.anchors = append(o.anchors, anchors...)
+		o.flow.Sent, o.flow.SentBytes = o.flow.Sent+int64(h.tuples), o.flow.SentBytes+int64(len(h.batch))
+		o.anchors = append(o.anchors, h.anchors...)
 		o.toSync.raise()
 		o.toSend.raise()
 	}
+	h.reset()
 	o.weigh()
 }
 
@@ -88,10 +96,10 @@ func (o *outlet) weigh() {
 	if o.flow.Blocked {
 		mark -= mark / 4
 	}
-	if blocked := o.flow.Waiting > mark || len(o.anchors) > mostAnchors/4 || time.Since(o.refused) < diskRest; blocked != o.flow.Blocked {
+	blocked := o.flow.Waiting > mark && o.way.Shed == 0 || len(o.anchors) > mostAnchors/4 || time.Since(o.refused) < diskRest
+	if blocked != o.flow.Blocked {
 		o.flow.Blocked = blocked
-		close(o.changed)
-		o.changed = make(chan struct{})
+		o.pressure.set(o.way, blocked)
 	}
 }
 
@@ -117,7 +125,7 @@ func (o *outlet) settle(ctx context.Context) error {
 		o.weigh()
 		o.mu.Unlock()
 		if err := o.buffer.sync(ctx); err != nil {
-			return fmt.Errorf("upstream buffer for site %s: %w", o.to, err)
+			return fmt.Errorf("upstream buffer for site %s: %w", o.way.site, err)
 		}
 		durable = o.ack(durable)
 	}
@@ -147,45 +155,67 @@ func (o *outlet) stream(ctx context.Context, base uint64) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	group, ctx := errgroup.WithContext(ctx)
-	conn, from, err := o.cfg.Open(ctx, o.to, Hello{Topology: o.cfg.Span.ID, Incarnation: o.buffer.incarnation, Base: base})
+	open := o.cfg.Open
+	if o.way.site == o.cfg.Site {
+		open = o.openHere
+	}
+	conn, from, err := open(ctx, o.way.site, Hello{way: o.way, Topology: o.cfg.Span.ID, Placement: o.version, Incarnation: o.buffer.incarnation, Base: base})
 	if err != nil {
 		return err
 	}
-	if _, end := o.buffer.extent(); from < base || from > end {
+	if _, end := o.buffer.extent(); from > end {
 		return fmt.Errorf("it asks for position %d of a buffer from %d to %d", from, base, end)
 	}
 	o.explain("")
-	group.Go(func() error { return o.send(ctx, conn, from) })
+	var credit atomic.Uint64 // the position before which batches may begin
+	group.Go(func() error { return o.send(ctx, conn, from, &credit) })
 	group.Go(func() error {
 		var raw [8]byte
 		for {
 			if _, err := io.ReadFull(conn, raw[:]); err != nil {
 				return fmt.Errorf("stream ended: %w", err)
 			}
-			if err := o.buffer.release(binary.BigEndian.Uint64(raw[:])); err != nil {
+			released := binary.BigEndian.Uint64(raw[:])
+			if err := o.buffer.release(released); err != nil {
 				return err
 			}
+			credit.Store(released + window)
 			o.toSend.raise()
 		}
 	})
 	return group.Wait()
 }
 
-func (o *outlet) send(ctx context.Context, conn net.Conn, from uint64) (err error) {
+// openHere is Config.Open to this Border, for tuples whose task has come to this site while they waited.
+func (b *Border) openHere(ctx context.Context, from string, hello Hello) (net.Conn, uint64, error) {
+	near, far := net.Pipe()
+	begun, ended := make(chan uint64), make(chan error, 1)
+	b.parts.Go(func() {
+		ended <- b.Receive(ctx, from, hello, far, func(at uint64) error { begun <- at; return nil })
+		_ = far.Close() // a pipe always does
+	})
+	select {
+	case at := <-begun:
+		return near, at, nil
+	case err := <-ended:
+		return nil, 0, err
+	}
+}
+
+func (o *outlet) send(ctx context.Context, conn net.Conn, from uint64, credit *atomic.Uint64) (err error) {
 	var batches []journal.Record
 	var out []byte
 	for ctx.Err() == nil {
-		released, end := o.buffer.extent()
-		before := min(end, released+window, from+mostRead)
+		start, end := o.buffer.extent()
+		before := min(end, credit.Load(), from+mostRead)
 		if from >= before {
 			o.toSend.wait(ctx)
 			continue
 		}
-		if batches, err = o.buffer.read(batches[:0], from, before); err != nil {
+		if from < start { // an empty batch stands for what was shed
+			batches = append(batches[:0], journal.Record{End: start})
+		} else if batches, err = o.buffer.read(batches[:0], from, before); err != nil {
 			return err
-		}
-		if len(batches) == 0 {
-			return fmt.Errorf("no batch begins at position %d", from)
 		}
 		for _, b := range batches {
 			out = append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(out, b.End), uint32(len(b.Body))), b.Body...)

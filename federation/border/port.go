@@ -11,54 +11,30 @@ import (
 	"io"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
 // serveWorker takes what a worker sends, and tells it of back-pressure.
-func (o *outlet) serveWorker(ctx context.Context, conn net.Conn, known func()) {
+func (b *Border) serveWorker(ctx context.Context, conn net.Conn, site string, known func()) {
 	telling, cancel := context.WithCancel(ctx)
 	var teller sync.WaitGroup
-	teller.Go(func() { o.tell(telling, conn) })
-	r := reading{outlet: o}
-	err := r.all(conn, known)
+	teller.Go(func() { b.tell(telling, conn, site) })
+	r := reading{sorter: sorter{Border: b}}
+	err := r.all(ctx, conn, known)
 	cancel()
 	_ = conn.Close() // ends a write that waits
 	teller.Wait()
 	if r.answered {
-		o.doubt() // a worker drops what it has for a connection that is down
+		b.doubt() // a worker drops what it has for a connection that is down
 	}
-	if ctx.Err() == nil && !errors.Is(err, io.EOF) {
-		o.complain("connection of a worker ended", zap.Stringer("address", conn.RemoteAddr()), zap.Error(err))
-	}
-}
-
-// tell sends the status at once and after each change. It sends no load, which workers take for the highest: they shuffle locally while they can.
-func (o *outlet) tell(ctx context.Context, conn net.Conn) {
-	defer func() { _ = conn.Close() }() // who is not told must not go on sending
-	tasks := o.tasks.in(o.to)
-	for id := int64(1); ; id++ {
-		status := kryo.Status{ID: id, Worker: span.NodePrefix + o.to, Free: tasks}
-		o.mu.Lock()
-		changed := o.changed
-		if o.flow.Blocked {
-			status.Blocked, status.Free = tasks, nil
-		}
-		o.mu.Unlock()
-		payload, err := kryo.AppendObject(nil, status)
-		if err != nil || write(conn, frame.Append(nil, frame.Status, payload)) != nil {
-			return
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return
-		}
+	if ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
+		b.complain("connection of a worker ended", zap.Stringer("address", conn.RemoteAddr()), zap.Error(err))
 	}
 }
 
@@ -72,17 +48,14 @@ func write(conn net.Conn, b []byte) error {
 
 // reading gathers what has come over a worker's connection, so that locks and the disk are paid for once a batch.
 type reading struct {
-	outlet   *outlet
-	batch    []byte
-	tuples   int
-	anchors  []anchor
+	sorter
 	answers  []answer
 	answered bool
 	decoder  kryo.Decoder
 }
 
-func (r *reading) all(conn net.Conn, known func()) error {
-	in := frame.NewInput(conn, r.outlet.budget, stall)
+func (r *reading) all(ctx context.Context, conn net.Conn, known func()) error {
+	in := frame.NewInput(conn, r.budget, stall)
 	defer in.Close()
 	defer r.flush()
 	frames := frame.Reader{In: in, Max: maxTuple, Small: maxStatus}
@@ -92,19 +65,19 @@ func (r *reading) all(conn net.Conn, known func()) error {
 			return err
 		}
 		if f.Kind == frame.Task {
-			if err := r.add(f); err != nil {
+			if err := r.add(ctx, f); err != nil {
 				return err
 			}
 			known()
 		}
-		if len(r.batch) >= batchBytes || r.tuples == batchTuples || !frames.Waiting() {
+		if !frames.Waiting() {
 			r.flush()
 		}
 	}
 }
 
-func (r *reading) add(f frame.Frame) error {
-	tasks := r.outlet.tasks
+func (r *reading) add(ctx context.Context, f frame.Frame) error {
+	tasks := r.tasks
 	var c crossing
 	anchors, err := c.fromFrame(f)
 	if err != nil {
@@ -118,24 +91,35 @@ func (r *reading) add(f frame.Frame) error {
 		}
 		return err
 	}
-	if err := tasks.check(&c, r.outlet.cfg.Site, r.outlet.to); err != nil {
+	if c.source == tasks.checkpoints && c.source != 0 && tasks.isBolt(c.task) { // each site makes its own
+		r.owe(tasks.appendAnchors(nil, anchors, int32(f.Code)))
+		return nil
+	}
+	h, err := r.sort(ctx, &c)
+	if err != nil {
 		return err
 	}
-	r.batch = c.appendToBatch(r.batch)
-	r.tuples++
-	for ; len(anchors) > 0 && len(tasks.ackers) > 0; anchors = anchors[anchorSize:] {
-		r.anchors = append(r.anchors, anchor{int64(binary.LittleEndian.Uint64(anchors)), int64(binary.LittleEndian.Uint64(anchors[8:])), int32(f.Code)})
+	if h.anchors = tasks.appendAnchors(h.anchors, anchors, int32(f.Code)); len(h.batch) >= batchBytes || h.tuples == batchTuples {
+		h.to.take(h)
 	}
 	return nil
 }
 
+func (t *tasks) appendAnchors(to []anchor, raw []byte, bolt int32) []anchor {
+	for ; len(raw) > 0 && len(t.ackers) > 0; raw = raw[anchorSize:] {
+		to = append(to, anchor{int64(binary.LittleEndian.Uint64(raw)), int64(binary.LittleEndian.Uint64(raw[8:])), bolt})
+	}
+	return to
+}
+
 func (r *reading) flush() {
-	if r.tuples > 0 {
-		r.outlet.take(r.batch, r.tuples, r.anchors)
-		r.batch, r.tuples, r.anchors = emptied(r.batch), 0, r.anchors[:0]
+	for _, h := range r.heaps {
+		if h.tuples > 0 {
+			h.to.take(h)
+		}
 	}
 	if len(r.answers) > 0 {
-		r.answered = r.outlet.hear(r.answers) || r.answered
+		r.answered = r.hear(r.answers) || r.answered
 		r.answers = r.answers[:0]
 	}
 }

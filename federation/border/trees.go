@@ -41,11 +41,12 @@ const (
 
 // held is a tuple of a batch.
 type held struct {
-	due     time.Duration
-	at      uint32 // in the batch's body
-	task    uint16
-	attempt uint16
-	stage   stage
+	due      time.Duration
+	at       uint32 // in the batch's body
+	task     uint16
+	attempt  uint16
+	failures uint16
+	stage    stage
 }
 
 // batch is one that has come and is not released.
@@ -92,7 +93,8 @@ type answer struct {
 // trees are all tuples that have come and are not done.
 type trees struct {
 	timeout     time.Duration
-	least, most int // of a lane's limit
+	least, most int    // of a lane's limit
+	failures    uint16 // after which a tuple is given up, 0 for never
 	lanes       []lane
 	busy        []uint16 // tasks with a queue
 	batches     map[uint64]*batch
@@ -204,6 +206,11 @@ func (t *trees) hear(a answer, now time.Duration) bool {
 		}
 		t.move(r, done, 0)
 	case latest && a.stream == tuple.FailStream:
+		if h.failures++; h.failures == t.failures && t.failures > 0 {
+			r.batch.from.abandoned++
+			t.move(r, done, 0)
+			break
+		}
 		t.move(r, resting, now+min(tick<<min(h.attempt, 16)-tick, t.timeout))
 	case latest && a.stream == tuple.ResetStream:
 		h.due = now + t.timeout

@@ -23,7 +23,7 @@ const (
 	batchBytes  = 60 << 10
 	batchTuples = 1 << indexBits
 	maxBatch    = maxTuple + 2*batchBytes
-	// window is how many bytes a site may have sent that the other has not released, a last batch aside.
+	// window is how many bytes a site may have sent on one way that the other has not released, a last batch aside.
 	window = 16 << 20
 
 	anchorSize = 16 // root and edge
@@ -33,7 +33,10 @@ const (
 // task is what a border knows of a task.
 type task struct {
 	site    string // "" for the system's
+	first   int32  // of its component
 	streams []string
+	// shed has way.Shed for each of them.
+	shed []int
 	// ack is the id of its stream __ack_ack, 0 for a spout.
 	ack uint64
 }
@@ -45,32 +48,38 @@ type tasks struct {
 	// spout is the task of topology.BorderID, and init the id of its stream __ack_init.
 	spout int32
 	init  uint64
+	// checkpoints is the task of topology.CheckpointID, or 0.
+	checkpoints uint64
+	// slid says that tasks have changed sites, so a tuple may be of a task that is elsewhere by now.
+	slid bool
 }
 
 func tasksOf(p span.Plan) *tasks {
-	t := &tasks{all: make([]task, 1)}
+	t := &tasks{all: make([]task, 1), slid: p.Placement.After(span.Placement{})}
 	for _, c := range p.Components {
+		one := task{first: c.First, streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)}
+		for _, stream := range c.Streams {
+			one.shed = append(one.shed, 1+slices.IndexFunc(p.Shed, func(s span.Shed) bool { return s.Component == c.ID && s.Stream == stream }))
+		}
 		for id := c.First; id <= c.Last; id++ {
-			t.all = append(t.all, task{site: c.SiteOf(id), streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)})
+			one.site = p.Placement.SiteOf(c, id)
+			t.all = append(t.all, one)
 			switch c.ID {
 			case topology.AckerID:
 				t.ackers = append(t.ackers, id)
 			case topology.BorderID:
 				t.spout, t.init = id, uint64(slices.Index(c.Streams, tuple.InitStream)+1)
+			case topology.CheckpointID:
+				t.checkpoints = uint64(id)
 			}
 		}
 	}
 	return t
 }
 
-// in lists the tasks of a site.
-func (t *tasks) in(site string) (ids []int32) {
-	for id := range t.all {
-		if t.all[id].site == site {
-			ids = append(ids, int32(id))
-		}
-	}
-	return ids
+// isBolt says whether a task is one of the user's bolts.
+func (t *tasks) isBolt(id uint64) bool {
+	return id < uint64(len(t.all)) && t.all[id].site != "" && t.all[id].ack != 0
 }
 
 // streamOf names the stream that a tuple is on, "" if its source has none of that id.
@@ -81,14 +90,15 @@ func (t *tasks) streamOf(c *crossing) string {
 	return t.all[c.source].streams[c.stream-1]
 }
 
-// check refuses a tuple that may not go from one site to the other. An unknown task or stream would end a stock worker.
-func (t *tasks) check(c *crossing, from, to string) error {
-	stream := t.streamOf(c)
-	if stream == "" || strings.HasPrefix(stream, "__") || t.all[c.source].site != from ||
-		c.task >= uint64(len(t.all)) || t.all[c.task].site != to || t.all[c.task].ack == 0 {
-		return fmt.Errorf("%w: no way leads from task %d, stream %d in site %s to task %d in site %s", frame.ErrMalformed, c.source, c.stream, from, c.task, to)
+// wayOf finds the way of a tuple that a site sends, and refuses one that it may not. An unknown task or stream would end a stock worker.
+func (t *tasks) wayOf(c *crossing, from string) (way, error) {
+	if stream := t.streamOf(c); stream != "" && !strings.HasPrefix(stream, "__") && t.isBolt(c.task) {
+		source, to := &t.all[c.source], &t.all[c.task]
+		if source.site == from && to.site != from || t.slid && source.site != "" {
+			return way{site: to.site, Bolt: to.first, Shed: source.shed[c.stream-1]}, nil
+		}
 	}
-	return nil
+	return way{}, fmt.Errorf("%w: no way leads from task %d, stream %d in site %s to task %d", frame.ErrMalformed, c.source, c.stream, from, c.task)
 }
 
 // crossing is a tuple without its anchors. In a batch it is four varints, task, source, stream and the length of values, and then those.

@@ -175,6 +175,19 @@ func (t *tasks) ackerOf(root int64) int32 { return t.ackers[acker.Choose(root, l
 func (b *Border) ack(anchors []anchor) []anchor {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	return b.ackLocked(anchors)
+}
+
+// owe acks anchors of tuples that do not cross, now or when their acker is there.
+func (b *Border) owe(anchors []anchor) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if anchors = b.ackLocked(anchors); len(b.owed) < frame.MaxTask {
+		b.owed = append(b.owed, anchors...)
+	}
+}
+
+func (b *Border) ackLocked(anchors []anchor) []anchor {
 	defer b.flush()
 	return slices.DeleteFunc(anchors, func(a anchor) bool {
 		task := b.tasks.ackerOf(a.root)
@@ -251,6 +264,7 @@ func (b *Border) hear(answers []answer) (awaited bool) {
 func (b *Border) look() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	b.owed = b.ackLocked(b.owed)
 	for _, task := range b.unproved {
 		if w := b.toAcker(task); w != nil {
 			w.out = b.tasks.appendInit(w.out, task, b.probe, 0)

@@ -29,10 +29,11 @@ import (
 // retryPause is the wait before spans are read again, or a border is started again.
 const retryPause = 2 * time.Second
 
-// post is one topology's border, over all its starts.
+// post is one topology's border under one placement, over all its starts.
 type post struct {
-	stop  context.CancelFunc
-	ended chan struct{}
+	version string
+	stop    context.CancelFunc
+	ended   chan struct{}
 
 	border *border.Border // guarded by Gateway.mu
 	fault  string         // why it has ended, guarded by Gateway.mu
@@ -55,12 +56,20 @@ func (g *Gateway) followSpans(ctx context.Context, parts *sync.WaitGroup) {
 		if s.Ended {
 			continue
 		}
-		if delete(over, s.ID); g.posts[s.ID] == nil {
-			running, stop := context.WithCancel(ctx)
-			p := &post{stop: stop, ended: make(chan struct{}), border: g.newBorder(s)}
-			g.posts[s.ID] = p
-			parts.Go(func() { g.keepBorder(running, s, p) })
+		old, version := g.posts[s.ID], s.Plan.Placement.Version()
+		if delete(over, s.ID); old != nil && old.version == version {
+			continue
 		}
+		running, stop := context.WithCancel(ctx)
+		p := &post{version: version, stop: stop, ended: make(chan struct{}), border: g.newBorder(s)}
+		g.posts[s.ID] = p
+		parts.Go(func() {
+			if old != nil { // it has the ports and the buffers
+				old.stop()
+				<-old.ended
+			}
+			g.keepBorder(running, s, p)
+		})
 	}
 	maps.DeleteFunc(g.posts, func(id string, _ *post) bool { return over[id] != nil })
 	g.mu.Unlock()

@@ -3,6 +3,6 @@
 // Package gateway is a site's door to the others: the daemon that holds the connections (federation/sites), runs a federation/border for each
 // topology that spans sites, and carries shares and orders between the sites' Nimbuses.
 //
-// It decides nothing of its own and keeps nothing but upstream buffers. What it needs it reads from the cluster state, so tuples cross while Nimbus
+// Packages span and balance decide for it, and it keeps nothing but upstream buffers. What it needs it reads from the cluster state, so tuples cross while Nimbus
 // is down. "gust gateway" and "gust dev" run it. It stands for nothing in Storm.
 package gateway

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the gateway as a whole: what it is made of, its start and stop, its report.
+// This file is the gateway as a whole: what it is made of, its start and stop.
 
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
@@ -21,9 +21,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -44,6 +44,10 @@ type Config struct {
 	// Dir holds the upstream buffers, of Buffer bytes each.
 	Dir    string
 	Buffer int64
+	// Standby is this site's, or "". Failover is how long another may be away before its own takes over.
+	Standby  string
+	Failover time.Duration
+	Balance  balance.Config
 }
 
 // ConfigFrom reads the settings from a conf. stormHome is what relative folders are relative to.
@@ -52,10 +56,18 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 	if err == nil && site.Name == "" {
 		err = fmt.Errorf("a gateway needs %s; gust site init NAME prints what goes into storm.yaml", config.GustSiteName)
 	}
+	contracts, fault := balance.ConfigFrom(conf)
+	standby := conf.String(config.GustSiteStandby, "")
+	for _, name := range slices.AppendSeq([]string{standby}, maps.Keys(contracts.Contracts)) {
+		if _, known := site.Peers[name]; !known && name != "" {
+			fault = fmt.Errorf("site %s is a standby or has a contract, but is none of %s", name, config.GustFederationPeers)
+		}
+	}
 	return Config{
+		Standby: standby, Failover: time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second, Balance: contracts,
 		Site: site, Bind: bind, Port: int(conf.Int(config.GustFederationPort, 0)),
 		Dir: filepath.Join(config.LocalDir(conf, stormHome), "gateway"), Buffer: conf.Int(config.GustGatewayBufferMb, 0) << 20,
-	}, err
+	}, errors.Join(err, fault)
 }
 
 // Deps are what a gateway works with.
@@ -78,6 +90,7 @@ type Gateway struct {
 	mu      sync.Mutex                   // guards all below
 	spans   []span.Span                  // nil until they are read; never changed in place
 	posts   map[string]*post             // by topology id
+	load    *balance.Site                // as last measured, or nil; never changed in place
 	heard   map[string]span.View         // the last of each peer
 	refused map[string]map[string]string // by peer and topology id, why a step was not taken; the inner maps are never changed in place
 }
@@ -111,41 +124,12 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 	defer stop()
 	parts.Go(func() { g.mesh.Run(ctx, ln) })
 	parts.Go(func() { g.keepReporting(ctx) })
+	parts.Go(func() { g.mindAbsence(ctx) })
+	if g.cfg.Balance.Cores > 0 {
+		parts.Go(func() { g.mindLoad(ctx) })
+	}
 	for _, peer := range g.cfg.Site.Peers {
 		parts.Go(func() { g.keepUpWith(ctx, peer) })
 	}
 	return g.Cluster.WatchSpans(ctx, func() { g.followSpans(ctx, &parts) })
-}
-
-func (g *Gateway) keepReporting(ctx context.Context) {
-	for again := true; again; again = clock.Wait(ctx, cluster.SiteReportEvery) == nil {
-		report := cluster.SiteReport{Site: g.cfg.Site.Name, Time: time.Now().UnixMilli(), Peers: g.mesh.Status(), Flows: g.flows()}
-		if err := g.Cluster.SetSiteReport(ctx, report); err != nil {
-			g.Log.Debug("report not written", zap.Error(err))
-		}
-	}
-}
-
-// flows has one for each topology and each of its other sites, also where no tuples pass: that site may have refused its share.
-func (g *Gateway) flows() []span.Flow {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	all := []span.Flow{}
-	for _, s := range g.spans {
-		p := g.posts[s.ID]
-		if p == nil {
-			continue
-		}
-		for _, site := range slices.DeleteFunc(s.Plan.Sites(), func(site string) bool { return site == g.cfg.Site.Name }) {
-			f, view := p.border.Flow(site), g.heard[site]
-			if why := view.Refused[s.ID]; why != "" {
-				f.Why = fmt.Sprintf("refused: %.500q", why)
-			} else if view.Held[s.ID].Kill != nil && s.Order.Kill == nil {
-				f.Why = "killed there"
-			}
-			f.Why = cmp.Or(p.fault, f.Why)
-			all = append(all, f)
-		}
-	}
-	return all
 }

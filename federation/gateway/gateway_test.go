@@ -45,6 +45,7 @@ func pair(t *testing.T, grants ...any) (eu, us *site) {
 		both[i] = &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{
 			config.GustSiteName: name, config.GustSiteCertificate: own, config.GustSiteKey: key, "only.in." + name: "x",
 			config.GustFederationPort: int64(ports[i]), config.GustGatewayPorts: []any{int64(ports[2+i]), int64(ports[2+i])},
+			config.GustFederationLabels: map[string]any{"far": []any{names[1-i]}},
 			config.GustFederationPeers: []any{map[string]any{
 				"name": names[1-i], "address": fmt.Sprint("127.0.0.1:", ports[1-i]), "certificate": other, "may": grants, "workers": int64(2),
 			}},
@@ -94,7 +95,7 @@ func (s *site) await(t *testing.T, id string, want storm.TopologyStatus) {
 
 func (s *site) hears(t *testing.T, why string) {
 	t.Helper()
-	nimbustest.Until(t, why, func() bool { return strings.Contains(fmt.Sprint(s.gateway.flows()), why) })
+	nimbustest.Until(t, why, func() bool { return strings.Contains(fmt.Sprint(s.gateway.report().Flows), why) })
 }
 
 func TestASiteThatWasAwayCatchesUp(t *testing.T) {
@@ -165,18 +166,70 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 	eu.hears(t, "may not run")
 }
 
+func TestTasksSlideToANewSiteAndBack(t *testing.T) {
+	eu, us := pair(t, "run")
+	inEU, inUS := eu.Supervisor(t, "e", 6700, 6701), us.Supervisor(t, "u", 6700, 6701)
+	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
+		config.GustTopologySites: map[string]any{"*": "eu"}, config.GustTopologySplitHeadroom: int64(2),
+	}, nimbustest.WordCount(1, 1, 1))
+	slide := func(r span.Slide) error {
+		r.Topology = "eu/words"
+		_, err := span.SlideCall().Ask(t.Context(), eu.Client(t), r)
+		return err
+	}
+	have := func(ofEU, ofUS int) {
+		nimbustest.Until(t, fmt.Sprint("executors: ", ofEU, ofUS), func() bool { return inEU.Executors(id) == ofEU && inUS.Executors(id) == ofUS })
+	}
+	nimbustest.Until(t, "the terms of us", func() bool {
+		report, err := eu.State.SiteReport(t.Context())
+		return err == nil && report.Terms["us"].Run
+	})
+	if err := slide(span.Slide{From: "eu", To: "mars"}); !strings.Contains(fmt.Sprint(err), "no peer") {
+		t.Errorf("to mars: %v", err)
+	}
+	must(t, slide(span.Slide{From: "eu", To: "us", DryRun: true}), slide(span.Slide{Component: "count", Tasks: 1, To: "us"}))
+	have(4, 2)
+	must(t, slide(span.Slide{From: "eu", To: "us"}))
+	have(0, 4)
+	eu.StopNimbus()
+	eu.StartNimbus(t, nil)
+	us.stop()
+	must(t, slide(span.Slide{From: "us", To: "eu"}))
+	have(4, 4)
+	us.start(t, nil)
+	have(4, 0)
+	if events, err := us.State.Events(t.Context()); !strings.Contains(fmt.Sprint(events), "go to site us: an operator asked") {
+		t.Errorf("events: %v, %v", events, err)
+	}
+}
+
+func TestALeaseEndsAShareUntilItsHomeIsBack(t *testing.T) {
+	eu, us := pair(t, "run", "steer")
+	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
+		config.GustTopologySites: map[string]any{"count": "@far"}, config.GustTopologyLeaseSecs: int64(1),
+	}, nimbustest.WordCount(1, 1, 1))
+	us.await(t, id, storm.TopologyStatus_ACTIVE)
+	eu.stop()
+	us.await(t, id, 0)
+	eu.start(t, nil)
+	us.await(t, id, storm.TopologyStatus_ACTIVE)
+	eu.await(t, id, storm.TopologyStatus_ACTIVE)
+}
+
 func TestWhatCannotSpanSitesIsRefused(t *testing.T) {
 	eu, _ := pair(t)
 	client := eu.Client(t)
 	for _, c := range []struct{ conf, spout, want string }{
 		{`{"cuont": "us"}`, "", "the components are count, split, spout"},
 		{`{"count": "mars"}`, "", "names site mars"},
-		{`{"*": ["eu", "us"]}`, "", "a full buffer would stop both"},
+		{`{"count": "@edge"}`, "", "no label edge"},
+		{`{"count": "../us"}`, "", "no name for a site"},
+		{`{"count": "us"}, "gust.shed": {"split/other": "oldest"}`, "", "has no stream other"},
+		{`{"count": "us"}, "gust.shed": {"split": "some"}`, "", "not some"},
 		{`{"count": []}`, "", "list of different sites"},
 		{`{"spout": ["eu", "us", "asia"]}`, "", "2 tasks for 3 sites"},
 		{`{"count": "us"}, "storm.messaging.netty.authentication": true`, "", "does not speak"},
 		{`{"count": "us"}`, "$mastercoord-bg0", "Trident"},
-		{`{"count": "us"}`, "$checkpointspout", "checkpoints"},
 	} {
 		words := nimbustest.WordCount(2, 2, 2)
 		if c.spout != "" {

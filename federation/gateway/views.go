@@ -29,7 +29,16 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 		return span.View{}, nil, errors.New("the gateway has not read its cluster state yet")
 	}
 	view := span.ViewFor(g.cfg.Site.Name, peer, g.spans)
-	view.Refused = g.refused[peer]
+	view.Refused, view.Flows = g.refused[peer], map[string][]span.Flow{}
+	for _, s := range g.spans {
+		if _, shared := view.Placements[s.ID]; shared {
+			view.Flows[s.ID] = g.flows(s)
+		}
+	}
+	view.Terms = span.Terms{Run: g.cfg.Site.Peers[peer].May(sites.Run), Standby: g.cfg.Standby, Price: g.cfg.Balance.Contracts[peer].Price}
+	if g.load != nil {
+		view.Terms.Spare = g.load.Spare(peer)
+	}
 	return view, g.spans, nil
 }
 
@@ -84,7 +93,7 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.Vi
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.heard[peer.Name], g.refused[peer.Name] = theirs, refused
+	g.heard[peer.Name], g.refused[peer.Name] = shortened(theirs, spans), refused
 	return len(refused) == 0
 }
 

@@ -19,11 +19,8 @@ const mostTasks = math.MaxInt16
 
 func check(conf config.Conf, t *storm.StormTopology, tasks int) error {
 	for id := range t.Spouts {
-		switch {
-		case strings.HasPrefix(id, "$mastercoord"):
+		if strings.HasPrefix(id, "$mastercoord") {
 			return errors.New("a batch of Trident is committed when its tuple tree is complete, and tuple trees end at the border")
-		case id == "$checkpointspout":
-			return errors.New("checkpoints of stateful bolts do not cross the border")
 		}
 	}
 	for _, key := range []string{config.StormMessagingNettyAuthentication, config.StormMessagingNettyTlsEnable} {

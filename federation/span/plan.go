@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file divides a topology's tasks among sites.
+// This file has what gateways know of a topology, and how its executors are divided among sites.
 
 package span
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -15,17 +14,18 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// rest, in gust.topology.sites, stands for all components that are not named.
-const rest = "*"
-
-// Plan is all that a gateway needs to know of a topology. It is the same in every site and never changes.
+// Plan is all that a gateway needs to know of a topology. It is the same in every site, and only its Placement ever changes.
 type Plan struct {
 	// Components are those that have tasks, by ascending task id.
 	Components []Component `json:"components"`
-	// TimeoutSecs is topology.message.timeout.secs.
+	Placement  Placement   `json:"placement"`
+	Shed       []Shed      `json:"shed,omitempty"`
+	// TimeoutSecs is topology.message.timeout.secs, LeaseSecs gust.topology.lease.secs or 0.
 	TimeoutSecs int64 `json:"timeout_secs"`
-	// Pending is gust.topology.border.pending; 0 lets the gateway find it.
-	Pending int `json:"pending,omitempty"`
+	LeaseSecs   int64 `json:"lease_secs,omitempty"`
+	// Pending and Failures are those of gust.topology.border, 0 where unset.
+	Pending  int `json:"pending,omitempty"`
+	Failures int `json:"failures,omitempty"`
 }
 
 // Component is a run of tasks, both ends included.
@@ -35,84 +35,55 @@ type Component struct {
 	Last  int32  `json:"last"`
 	// Streams are its output streams in the order that gives them their ids on the wire, from 1.
 	Streams []string `json:"streams"`
-	// Sites share its tasks in runs of nearly equal length. The system's components have none: every site runs all of their tasks.
-	Sites []string `json:"sites,omitempty"`
+	// Stateful says that it is one of Storm's stateful bolts.
+	Stateful bool `json:"stateful,omitempty"`
 }
 
-// SiteOf is where one of the component's tasks runs, "" for everywhere.
-func (c *Component) SiteOf(task int32) string {
-	if len(c.Sites) == 0 {
-		return ""
-	}
-	return c.Sites[int(task-c.First)*len(c.Sites)/int(c.Last-c.First+1)]
+// Tasks is how many it has.
+func (c Component) Tasks() int { return int(c.Last - c.First + 1) }
+
+// placeable is false for the system's components: every site runs all of their tasks.
+func (c Component) placeable() bool {
+	return !strings.HasPrefix(c.ID, "__") && c.ID != topology.BorderID && c.ID != topology.CheckpointID
 }
 
 // Wanted says whether a topology's conf asks for sites.
 func Wanted(conf config.Conf) bool { return len(conf.Map(config.GustTopologySites)) > 0 }
 
-// NewPlan reads gust.topology.sites for a system topology that has the border's spout. Components that it does not name stay at home.
-// The error is a sentence for the submitter.
-func NewPlan(home string, conf config.Conf, system *storm.StormTopology, tasks topology.Tasks) (Plan, error) {
+// NewPlan makes the plan of a system topology that has the border's spout, without a Placement. The error is a sentence for the submitter.
+func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks) (p Plan, err error) {
 	if err := check(conf, system, len(tasks)); err != nil {
-		return Plan{}, err
+		return p, err
 	}
-	wishes, err := wishesOf(conf, tasks)
-	if err != nil {
-		return Plan{}, err
+	p = Plan{
+		TimeoutSecs: conf.Int(config.TopologyMessageTimeoutSecs, 30), LeaseSecs: conf.Int(config.GustTopologyLeaseSecs, 0),
+		Pending: int(conf.Int(config.GustTopologyBorderPending, 0)), Failures: int(conf.Int(config.GustTopologyBorderFailures, 0)),
 	}
-	if wishes[rest] == nil {
-		wishes[rest] = []string{home}
-	}
-	p := Plan{TimeoutSecs: conf.Int(config.TopologyMessageTimeoutSecs, 30), Pending: int(conf.Int(config.GustTopologyBorderPending, 0))}
 	for i, id := range tasks {
 		if i == 0 || tasks[i-1] != id {
-			p.Components = append(p.Components, Component{ID: id, First: int32(i + 1), Streams: topology.Streams(system, id)})
+			p.Components = append(p.Components, Component{
+				ID: id, First: int32(i + 1), Streams: topology.Streams(system, id), Stateful: topology.Stateful(system, id),
+			})
 		}
 		p.Components[len(p.Components)-1].Last = int32(i + 1)
 	}
-	for i := range p.Components {
-		c := &p.Components[i]
-		if !placeable(c.ID) {
-			continue
-		}
-		if c.Sites = wishes[c.ID]; c.Sites == nil {
-			c.Sites = wishes[rest]
-		}
-		if n := int(c.Last - c.First + 1); n < len(c.Sites) {
-			return Plan{}, fmt.Errorf("component %s has %d tasks for %d sites; give it one for each", c.ID, n, len(c.Sites))
-		}
-	}
-	for _, site := range slices.Sorted(maps.Keys(conf.Map(config.GustTopologySiteWorkers))) {
-		if !slices.Contains(p.Sites(), site) || Workers(conf, site) < 1 {
-			return Plan{}, fmt.Errorf("%s names site %s: it takes sites that run a component, each with at least 1", config.GustTopologySiteWorkers, site)
-		}
-	}
-	return p, p.checkCircles(system)
+	p.Shed, err = p.shedOf(conf.Map(config.GustShed))
+	return p, err
 }
 
-func placeable(id string) bool { return !strings.HasPrefix(id, "__") && id != topology.BorderID }
-
-// wishesOf is gust.topology.sites with a list of sites for each key.
-func wishesOf(conf config.Conf, tasks topology.Tasks) (map[string][]string, error) {
-	given, wishes := config.Conf(conf.Map(config.GustTopologySites)), map[string][]string{}
-	for _, id := range given.Keys() {
-		if id != rest && (!placeable(id) || !slices.Contains(tasks, id)) {
-			known := slices.DeleteFunc(slices.Compact(slices.Clone(tasks)), func(id string) bool { return !placeable(id) })
-			return nil, fmt.Errorf("%s names %s; the components are %s", config.GustTopologySites, id, strings.Join(known, ", "))
-		}
-		list, _ := given[id].([]any)
-		if len(list) == 0 {
-			list = []any{given[id]}
-		}
-		for _, entry := range list {
-			site, _ := entry.(string)
-			if site == "" || slices.Contains(wishes[id], site) {
-				return nil, fmt.Errorf("%s of %s is %v; it takes a site or a list of different sites", config.GustTopologySites, id, given[id])
-			}
-			wishes[id] = append(wishes[id], site)
+// Component finds one of the user's. The error names those that there are.
+func (p Plan) Component(id string) (Component, error) {
+	var known []string
+	for _, c := range p.Components {
+		switch {
+		case !c.placeable():
+		case c.ID == id:
+			return c, nil
+		default:
+			known = append(known, c.ID)
 		}
 	}
-	return wishes, nil
+	return Component{}, fmt.Errorf("there is no %s; the components are %s", id, strings.Join(known, ", "))
 }
 
 // Workers is how many workers a topology asks for in one site.
@@ -120,30 +91,24 @@ func Workers(conf config.Conf, site string) int32 {
 	return int32(config.Conf(conf.Map(config.GustTopologySiteWorkers)).Int(site, conf.Int(config.TopologyWorkers, 1)))
 }
 
-// Sites are all that run a task, sorted.
-func (p Plan) Sites() []string {
-	var all []string
+// TasksIn counts the user's tasks of a site by component.
+func (p Plan) TasksIn(site string) map[string]int {
+	count := map[string]int{}
 	for _, c := range p.Components {
-		all = append(all, c.Sites...)
+		for task := c.First; task <= c.Last; task++ {
+			if p.Placement.SiteOf(c, task) == site {
+				count[c.ID]++
+			}
+		}
 	}
-	slices.Sort(all)
-	return slices.Compact(all)
-}
-
-// Neighbours are the sites to which a site has a border: all others, or none where it runs nothing itself.
-func (p Plan) Neighbours(site string) []string {
-	all := p.Sites()
-	if i := slices.Index(all, site); i >= 0 {
-		return slices.Delete(all, i, i+1)
-	}
-	return nil
+	return count
 }
 
 // Divide cuts executors where their tasks change sites, and sorts them by site as seen from here. The system's run here, the border's spout lies
 // with the first neighbour. A site that runs none of the user's tasks gets nothing.
 func (p Plan) Divide(here string, executors []topology.Executor) map[string][]topology.Executor {
-	by := map[string][]topology.Executor{}
-	if !slices.Contains(p.Sites(), here) {
+	by, at := map[string][]topology.Executor{}, p.Placement
+	if !at.Runs(here) {
 		return by
 	}
 	for _, e := range executors {
@@ -152,15 +117,15 @@ func (p Plan) Divide(here string, executors []topology.Executor) map[string][]to
 		})
 		switch {
 		case e.Component == topology.BorderID:
-			if others := p.Neighbours(here); len(others) > 0 {
+			if others := at.Neighbours(here); len(others) > 0 {
 				by[others[0]] = append(by[others[0]], e)
 			}
-		case !found || len(p.Components[i].Sites) == 0:
+		case !found || !p.Components[i].placeable():
 			by[here] = append(by[here], e)
 		default:
-			c := &p.Components[i]
+			c := p.Components[i]
 			for start, task := e.Start, e.Start; task <= e.End; task++ {
-				if site := c.SiteOf(task); task == e.End || c.SiteOf(task+1) != site {
+				if site := at.SiteOf(c, task); task == e.End || at.SiteOf(c, task+1) != site {
 					by[site] = append(by[site], topology.Executor{Start: start, End: task, Component: e.Component})
 					start = task + 1
 				}
@@ -170,14 +135,32 @@ func (p Plan) Divide(here string, executors []topology.Executor) map[string][]to
 	return by
 }
 
-// Check refuses a plan that NewPlan cannot have made, so that whoever read it from outside may index by it.
-func (p Plan) Check() error {
-	next := int32(1)
+// Check refuses a plan that this package cannot have made, so that whoever read it from outside may index by it. Names of sites become folders:
+// checkName refuses what cannot be one.
+func (p Plan) Check(checkName func(string) error) error {
+	next, placed, at := int32(1), 0, p.Placement
 	for _, c := range p.Components {
 		if c.First != next || c.Last < c.First || c.Last > mostTasks {
 			return fmt.Errorf("component %s has tasks %d to %d, after task %d", c.ID, c.First, c.Last, next-1)
 		}
-		next = c.Last + 1
+		if next = c.Last + 1; !c.placeable() {
+			continue
+		}
+		sites := at.Sites[c.ID]
+		if placed++; len(sites) == 0 || len(sites) > c.Tasks() {
+			return fmt.Errorf("component %s has %d tasks for %d sites; give it one for each", c.ID, c.Tasks(), len(sites))
+		}
+		if slices.ContainsFunc(sites, func(site string) bool { return !at.Has(site) }) {
+			return fmt.Errorf("component %s runs in a site that is no member", c.ID)
+		}
+	}
+	if placed != len(at.Sites) || len(at.Members) > mostMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > mostWhy {
+		return fmt.Errorf("placement of %d components on %d sites is malformed", len(at.Sites), len(at.Members))
+	}
+	for _, site := range at.Members {
+		if err := checkName(site); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -18,16 +18,33 @@ type View struct {
 	// Held are those of the other's that it has admitted, Refused why it has not.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
+	// Placements and Flows are of all topologies of which both are members.
+	Placements map[string]Placement `json:"placements,omitempty"`
+	Flows      map[string][]Flow    `json:"flows,omitempty"`
+	Terms      Terms                `json:"terms"`
+}
+
+// Terms are what a site would do for one peer.
+type Terms struct {
+	// Run says that it runs that peer's topologies. Standby is its gust.site.standby.
+	Run     bool   `json:"run"`
+	Standby string `json:"standby,omitempty"`
+	// Spare is how many more cores of work it takes under their contract, at Price for each.
+	Spare float64 `json:"spare_cores"`
+	Price float64 `json:"price"`
 }
 
 // ViewFor is what the site here, which has these spans, tells a peer.
 func ViewFor(here, peer string, spans []Span) View {
-	v := View{Offered: map[string]Order{}, Held: map[string]Order{}}
+	v := View{Offered: map[string]Order{}, Held: map[string]Order{}, Placements: map[string]Placement{}}
 	for _, s := range spans {
+		if s.Plan.Placement.Has(peer) && !s.Ended {
+			v.Placements[s.ID] = s.Plan.Placement
+		}
 		switch {
 		case s.Home == peer:
 			v.Held[s.ID] = s.Order
-		case s.Home == here && slices.Contains(s.Plan.Sites(), peer):
+		case s.Home == here && s.Plan.Placement.Has(peer):
 			v.Offered[s.ID] = s.Order
 		}
 	}
@@ -41,6 +58,7 @@ type Verb string
 const (
 	Admit  Verb = "admit"  // fetch the share and run it
 	Obey   Verb = "obey"   // make the order the own one
+	Follow Verb = "follow" // make the placement the own one
 	Forget Verb = "forget" // drop the record of a share that has ended
 )
 
@@ -50,6 +68,8 @@ type Step struct {
 	Peer  string `json:"peer"`
 	ID    string `json:"id"`
 	Order Order  `json:"order"`
+	// Placement is the peer's, in a Follow.
+	Placement Placement `json:"placement,omitzero"`
 	// Share, and where its JAR lies in Nimbus's inbox, are added to an Admit by whoever fetched them.
 	Share *Share `json:"share,omitempty"`
 	Jar   string `json:"jar,omitempty"`
@@ -62,17 +82,20 @@ func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step
 	fresh, ours := maps.Clone(theirs.Offered), ViewFor(here, peer, spans).Offered
 	for _, s := range spans {
 		delete(fresh, s.ID)
+		if _, ok := s.Follow(here, peer, theirs.Placements[s.ID]); ok {
+			steps = append(steps, Step{Do: Follow, Peer: peer, ID: s.ID, Placement: theirs.Placements[s.ID]})
+		}
 		order, offered := theirs.Offered[s.ID]
 		switch _, member := ours[s.ID]; {
-		case member && steers && theirs.Held[s.ID].Overrides(s.Order):
+		case member && steers && theirs.Held[s.ID].Site != here && theirs.Held[s.ID].Overrides(s.Order):
 			step(Obey, s.ID, theirs.Held[s.ID])
 		case s.Home != peer:
-		case s.Ended && !offered:
+		case s.Ended && (!offered || order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0): // or its lease ran out: it begins anew
 			step(Forget, s.ID, Order{})
 		case s.Ended:
 		case !offered && s.Order.Kill == nil:
 			// Its home has removed it, so the wait of the kill is over.
-			step(Obey, s.ID, Order{Site: peer, Kill: &storm.KillOptions{WaitSecs: new(int32)}})
+			step(Obey, s.ID, endedFor(peer))
 		case offered && order.Overrides(s.Order):
 			step(Obey, s.ID, order)
 		}
@@ -83,4 +106,9 @@ func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step
 		}
 	}
 	return steps
+}
+
+// endedFor is the kill that a member gives its share in the home's name. It has no number, and the home does not obey it.
+func endedFor(home string) Order {
+	return Order{Site: home, Kill: &storm.KillOptions{WaitSecs: new(int32)}}
 }

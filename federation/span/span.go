@@ -77,10 +77,10 @@ func Shipped(stored, site config.Conf) config.Conf {
 		own, isOwn := site[key]
 		switch {
 		case under(key, "storm.zookeeper.", "storm.local.", "storm.log", "storm.home", "storm.workers.", "storm.cgroup.", "storm.thrift.",
-			"nimbus.", "supervisor.", "topology.submitter.", "gust.site.", "gust.federation.", "gust.gateway.", "storm.messaging.netty.tls."):
+			"nimbus.", "supervisor.", "topology.submitter.", "gust.site.", "gust.federation.", "gust.gateway.", "gust.balance.", "storm.messaging.netty.tls."):
 		case isOwn && config.IsSecret(key): // also one that the site has changed since
 		case isOwn && reflect.DeepEqual(own, value) &&
-			(!under(key, "topology.", "gust.topology.") ||
+			(!under(key, "topology.", "gust.topology.", config.GustShed) ||
 				under(key, config.TopologyEnvironment, config.TopologyWorkerChildopts, config.TopologyClasspath)):
 		default:
 			shipped[key] = value

@@ -5,6 +5,7 @@ package org.gust.compat.part;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import org.apache.storm.spout.SpoutOutputCollector;
 import org.apache.storm.task.TopologyContext;
 import org.apache.storm.topology.OutputFieldsDeclarer;
@@ -18,7 +19,8 @@ import org.apache.storm.utils.Utils;
  *
  * <p>Task k of n emits the rows whose number is k modulo n. Its ledger has a line {@code open} with the number of
  * its rows, then {@code acked} or {@code failed} with a row's number. A spout that is started anew knows nothing of what was acked and
- * emits all its rows again: delivery is at least once.
+ * emits all its rows again: delivery is at least once. With {@code compat.fresh} each start has rows of its own
+ * instead, so that no later one makes up for an acked row that was lost.
  */
 public class RowSpout extends BaseRichSpout {
     private static final String PAUSE = "compat.pause.ms";
@@ -43,8 +45,9 @@ public class RowSpout extends BaseRichSpout {
         this.pauseMillis = conf.containsKey(PAUSE) ? ((Number) conf.get(PAUSE)).longValue() : 0;
         this.pending = new ArrayDeque<>();
         int tasks = context.getComponentTasks(context.getThisComponentId()).size();
+        int first = conf.containsKey("compat.fresh") ? rows * ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE / rows) : 0;
         for (int i = context.getThisTaskIndex(); i < rows; i += tasks) {
-            pending.add(i);
+            pending.add(first + i);
         }
         this.ledger = Ledger.open(conf, context);
         ledger.line("open", pending.size(), context.getThisWorkerPort());

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests single choices, and a hundred sites that follow them.
+
+package balance
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/federation/span"
+)
+
+// ownOf is a site's topology of the same name: two bolts of ten tasks.
+func ownOf(home string) span.Span {
+	return span.Span{ID: home, Home: home, Plan: span.Plan{
+		Components: []span.Component{{ID: "chatty", First: 1, Last: 10}, {ID: "filter", First: 11, Last: 20}},
+		Placement:  span.Placement{Members: []string{home}, Sites: map[string][]string{"chatty": {home}, "filter": {home}}},
+	}}
+}
+
+func TestAdvise(t *testing.T) {
+	takes := func(spare, price float64) span.Seen {
+		return span.Seen{Terms: span.Terms{Run: true, Spare: spare, Price: price}}
+	}
+	for name, c := range map[string]struct {
+		change func(*Site)
+		want   string
+	}{
+		"cheapest site, least traffic": {func(*Site) {}, "8 filter us"},
+		"below the threshold":          {func(s *Site) { s.Cores = 10 }, ""},
+		"relief before price":          {func(s *Site) { s.Peers["us"] = takes(1, 1) }, "8 filter asia"},
+		"too dear":                     {func(s *Site) { s.Peers["us"], s.Peers["asia"] = takes(1, 1), takes(9, 4) }, "2 filter us"},
+		"narrow link":                  {func(s *Site) { s.Contracts = map[string]Contract{"us": {Pay: 3, Mbits: 2.5}} }, "3 filter us"},
+		"state stays":                  {func(s *Site) { s.Spans[0].Plan.Components[1].Stateful = true }, "8 chatty us"},
+		"another site's":               {func(s *Site) { s.Spans[0].Home = "us" }, ""},
+	} {
+		s := Site{
+			Config: Config{Cores: 8, Contracts: map[string]Contract{"us": {Pay: 3}, "asia": {Pay: 3}}}, Name: "eu", Spans: []span.Span{ownOf("eu")},
+			Work:  []span.Work{{Topology: "eu", Component: "chatty", Cores: 5, In: 1e4, Out: 1e5}, {Topology: "eu", Component: "filter", Cores: 5, In: 1e4}},
+			Peers: map[string]span.Seen{"us": takes(9, 1), "asia": takes(9, 2)},
+		}
+		c.change(&s)
+		a, got := s.Advise(), ""
+		if a.Slide != nil {
+			got = fmt.Sprint(a.Slide.Tasks, " ", a.Slide.Component, " ", a.Slide.To)
+		}
+		if got != c.want {
+			t.Errorf("%s: %q, since %s", name, got, a.Why)
+		}
+	}
+}
+
+func TestAPeakMovesNothing(t *testing.T) {
+	var d Damper
+	var due []int64
+	for second := int64(0); second < 500; second += 10 {
+		var a Advice
+		if second < 30 || second > 100 {
+			a.Slide = &span.Slide{}
+		}
+		if d.Due(a, time.Unix(second, 0)) {
+			due = append(due, second)
+		}
+	}
+	if fmt.Sprint(due) != "[130 430]" {
+		t.Errorf("moves at %v", due)
+	}
+}
+
+// Sites in a ring, each with contracts with four others, decide all at once over links of which a third is cut. Every fifth has too much.
+func TestAHundredSitesSettle(t *testing.T) {
+	const n, threshold = 100, 10
+	random := rand.New(rand.NewPCG(1, 0))
+	spans, cost := make([]span.Span, n), make([]float64, n) // cores of a task
+	for i := range n {
+		if spans[i], cost[i] = ownOf(strconv.Itoa(i)), 0.1+random.Float64()/10; i%5 == 0 {
+			cost[i] += 0.45
+		}
+	}
+	measure := func() map[string]Site {
+		all := map[string]Site{}
+		for i := range n {
+			s := Site{Config: Config{Cores: threshold, Contracts: map[string]Contract{}}, Name: spans[i].Home, Peers: map[string]span.Seen{}}
+			for j := i + n - 2; j <= i+n+2; j++ {
+				one := spans[j%n]
+				s.Spans, s.Contracts[one.Home] = append(s.Spans, one), Contract{Cores: 3}
+				for id, tasks := range one.Plan.TasksIn(s.Name) {
+					s.Work = append(s.Work, span.Work{Topology: one.ID, Component: id, Cores: float64(tasks) * cost[j%n]})
+				}
+			}
+			delete(s.Contracts, s.Name)
+			all[s.Name] = s
+		}
+		return all
+	}
+	for round := range 30 {
+		all := measure()
+		for i := range n {
+			s := all[spans[i].Home]
+			for peer := range s.Contracts {
+				j, _ := strconv.Atoi(peer)
+				s.Peers[peer] = span.Seen{Away: time.Duration((i + j + round) % 3 / 2), Terms: span.Terms{Run: true, Spare: all[peer].Spare(s.Name)}}
+			}
+			a := s.Advise()
+			if over := a.Cores > threshold; over && (i%5 != 0 || round > 20) || !over && i%5 == 0 && round == 0 {
+				t.Fatalf("round %d: %s", round, a.Why)
+			}
+			if a.Slide != nil {
+				spans[i].Plan.Placement, _ = spans[i].Slide(s.Name, *a.Slide)
+			}
+		}
+	}
+}

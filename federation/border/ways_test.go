@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file runs borders with their ports and buffers: back-pressure, shedding, slides, strangers.
+
+package border
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/messaging/frame"
+	"github.com/gust-stream/gust/messaging/kryo"
+)
+
+const smallBuffer = 64 << 10
+
+func until(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	must(t, testbed.Await(ctx, what, time.Millisecond, func() (bool, error) { return holds(), nil }))
+}
+
+// near is the border of eu, and a worker's connection to it. us is away until far is set.
+type near struct {
+	*Border
+	far  atomic.Pointer[Border]
+	conn net.Conn
+	end  func()
+}
+
+func runEU(t *testing.T, dir string, s span.Span) *near {
+	t.Helper()
+	ports, err := testbed.Ports(1)
+	must(t, err)
+	s.Ports = map[string]int{"us": ports[0]}
+	n := &near{}
+	open := func(ctx context.Context, _ string, hello Hello) (net.Conn, uint64, error) {
+		if far := n.far.Load(); far != nil {
+			return far.openHere(ctx, "eu", hello)
+		}
+		return nil, 0, errors.New("away")
+	}
+	n.Border = New(Config{Site: "eu", Span: s, Bind: "127.0.0.1", Dir: dir, Buffer: smallBuffer, Open: open}, zap.NewNop())
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() {
+		if err := n.Run(ctx); !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	})
+	n.end = func() { cancel(); running.Wait() }
+	t.Cleanup(n.end)
+	n.conn = n.dial(t)
+	return n
+}
+
+func (n *near) dial(t *testing.T) (conn net.Conn) {
+	t.Helper()
+	until(t, "the port", func() bool {
+		conn, _ = net.Dial("tcp", fmt.Sprint("127.0.0.1:", n.cfg.Span.Ports["us"]))
+		return conn != nil
+	})
+	t.Cleanup(func() { _ = conn.Close() })
+	must(t, conn.SetDeadline(time.Now().Add(time.Minute)))
+	return conn
+}
+
+// emit sends numbered tuples of 1 KB, each with an anchor.
+func (n *near) emit(t *testing.T, task uint64, from, to int) {
+	t.Helper()
+	for i := from; i < to; i++ {
+		c := crossing{task, 4, 2, binary.BigEndian.AppendUint32(make([]byte, 1000), uint32(i))}
+		must(t, write(n.conn, c.appendFrame(nil, int64(i), 1)))
+	}
+}
+
+// arrived waits for so many tuples, does them, and gives their numbers.
+func arrived(t *testing.T, b *Border, count int64) (numbers []int) {
+	t.Helper()
+	until(t, fmt.Sprint(count, " tuples"), func() bool {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.trees.deliver(0, func(r ref) stage {
+			var c crossing
+			_, _ = c.fromBatch(r.batch.body[r.held().at:])
+			numbers = append(numbers, int(binary.BigEndian.Uint32(c.values[1000:])))
+			return done
+		})
+		return int64(len(numbers)) >= count
+	})
+	return numbers
+}
+
+// awaitBlocked reads a connection until it is told just that. Nothing else may come: a load would draw tuples to the border.
+func awaitBlocked(t *testing.T, frames *frame.Reader, want ...int32) {
+	t.Helper()
+	for decoder := new(kryo.Decoder); ; {
+		f, err := frames.Next()
+		if must(t, err); f.Kind != frame.Status {
+			t.Fatalf("frame of kind %v", f.Kind)
+		}
+		decoder.Reset(f.Payload)
+		status, err := decoder.Status()
+		if must(t, err); slices.Equal(status.Blocked, want) {
+			return
+		}
+	}
+}
+
+func framesOf(conn net.Conn) *frame.Reader {
+	return &frame.Reader{In: frame.NewInput(conn, frame.NewBudget(maxTuple), stall), Max: maxStatus, Small: maxStatus}
+}
+
+func TestAFullBufferHoldsBackItsBoltAlone(t *testing.T) {
+	eu, us := runEU(t, t.TempDir(), words()), inUS()
+	eu.emit(t, 5, 0, 1)
+	eu.emit(t, 3, 0, 100)
+	told := framesOf(eu.conn)
+	awaitBlocked(t, told, 3)
+	awaitBlocked(t, framesOf(eu.dial(t)), 3)
+	eu.far.Store(us)
+	arrived(t, us, 101)
+	awaitBlocked(t, told)
+}
+
+func TestCheckpointsGetPastAFullBuffer(t *testing.T) {
+	s := words()
+	s.Plan.Components[4].Stateful, s.Plan.Placement.Sites["tally"] = true, []string{"eu"}
+	eu := runEU(t, t.TempDir(), s)
+	eu.emit(t, 3, 0, 100)
+	told := framesOf(eu.conn)
+	awaitBlocked(t, told, 3)
+	awaitBlocked(t, told)
+	awaitBlocked(t, told, 3)
+}
+
+func TestShedding(t *testing.T) {
+	const all = 1000
+	for policy, right := range map[span.Policy]func(first, last, count int) bool{
+		span.Newest: func(first, last, count int) bool { return first == 0 && last == count-1 },
+		span.Oldest: func(first, last, count int) bool { return first == all-count && last == all-1 },
+		span.Random: func(first, last, count int) bool { return first == 0 && last >= count },
+	} {
+		s := words()
+		s.Plan.Shed = []span.Shed{{Component: "spout", Stream: "default", Policy: policy}}
+		eu, us := runEU(t, t.TempDir(), s), New(Config{Site: "us", Span: s}, zap.NewNop())
+		acker := &worker{}
+		eu.mu.Lock()
+		eu.routes[2].worker, eu.unproved = acker, nil
+		eu.mu.Unlock()
+		var acks []byte
+		for i := range all {
+			acks = eu.tasks.appendAck(acks, 2, anchor{int64(i), 1, 3})
+			if eu.emit(t, 3, i, i+1); i%10 == 9 {
+				until(t, "acks, also of what is shed", func() bool {
+					eu.mu.Lock()
+					defer eu.mu.Unlock()
+					return slices.Equal(acker.out, acks)
+				})
+			}
+		}
+		f := eu.Flow("us")
+		eu.far.Store(us)
+		got := arrived(t, us, all-f.Shed["spout/default"])
+		if f.Blocked || f.Waiting > 2*smallBuffer || !slices.IsSorted(got) || !right(got[0], got[len(got)-1], len(got)) {
+			t.Errorf("%s: %+v, and these came: %v", policy, f, got)
+		}
+	}
+}
+
+func TestTheOldestAreShedBeyondTheCredit(t *testing.T) {
+	s := words()
+	s.Plan.Shed = []span.Shed{{Component: "spout", Stream: "default", Policy: span.Oldest}}
+	eu, us := runEU(t, t.TempDir(), s), New(Config{Site: "us", Span: s}, zap.NewNop())
+	eu.far.Store(us)
+	const all = window/1000 + 2000
+	eu.emit(t, 3, 0, all)
+	until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == all })
+	until(t, "the last one", func() bool { return slices.Contains(arrived(t, us, 1), all-1) })
+}
+
+func TestWindowsAreShedWhole(t *testing.T) {
+	s := words()
+	s.Plan.Shed = []span.Shed{{Policy: span.Window}}
+	buffer, err := openBuffer(t.Context(), t.TempDir(), zap.NewNop())
+	must(t, err)
+	o := outlet{Border: New(Config{Span: s, Buffer: 1}, zap.NewNop()), way: way{Shed: 1}, buffer: buffer}
+	var kept []int
+	for half := range int64(6) {
+		h := heap{batch: good.appendToBatch(nil), tuples: 1}
+		must(t, o.thin(&h, time.UnixMilli(1000+500*half)))
+		if kept = append(kept, h.tuples); half == 0 {
+			must(t, buffer.add(h.batch))
+		} else if half == 2 {
+			must(t, buffer.release(buffer.journal.End()))
+		}
+	}
+	if must(t, buffer.close(t.Context())); !slices.Equal(kept, []int{1, 1, 0, 0, 1, 1}) {
+		t.Errorf("kept %v", kept)
+	}
+}
+
+func TestWaitingTuplesFollowTheirTask(t *testing.T) {
+	dir, s := t.TempDir(), words()
+	eu := runEU(t, dir, s)
+	eu.emit(t, 3, 0, 200)
+	eu.emit(t, 5, 0, 7)
+	until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == 207 })
+	eu.end()
+
+	next, err := s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
+	must(t, err)
+	s.Plan.Placement = next
+	eu = runEU(t, dir, s)
+	eu.emit(t, 3, 200, 201) // from a worker that has not heard of it
+	if got := arrived(t, eu.Border, 201); len(slices.Compact(got)) != 201 || !slices.IsSorted(got) {
+		t.Errorf("these came: %v", got)
+	}
+	eu.far.Store(inUS())
+	until(t, "a site of the old placement to refuse", func() bool { return strings.Contains(eu.Flow("us").Why, "follows placement 0.0") })
+	eu.far.Store(New(Config{Site: "us", Span: s}, zap.NewNop()))
+	arrived(t, eu.far.Load(), 7)
+	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
+		t.Errorf("folders: %v, %v", left, err)
+	}
+}
+
+func TestStrangersAtAPort(t *testing.T) {
+	eu := runEU(t, t.TempDir(), words())
+	eu.emit(t, 3, 0, 1)
+	until(t, "the first", func() bool { return eu.Flow("us").Sent == 1 })
+	whole := good.appendFrame(nil, 1, 1)
+	harm := [][]byte{nil, []byte(rand.Text()), whole[:9], {0, 3, 0x7f, 0xff, 0xff, 0xff}, (&crossing{99, 4, 2, nil}).appendFrame(nil, 0, 0)}
+	for i := range 3 * mostSilent {
+		_, _ = eu.dial(t).Write(harm[i%len(harm)])
+	}
+	eu.emit(t, 3, 1, 2)
+	must(t, write(eu.dial(t), whole))
+	until(t, "an old and a new worker to be heard", func() bool { return eu.Flow("us").Sent == 3 })
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file says which task runs in which site, and makes the first such placement.
+
+package span
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+)
+
+const (
+	// In gust.topology.sites, rest stands for all components that are not named, and labelMark begins a label.
+	rest      = "*"
+	labelMark = "@"
+	// mostMembers bounds the sites of a topology, mostWhy a reason in bytes.
+	mostMembers = 256
+	mostWhy     = 2000
+)
+
+// Placement says where tasks run. The home changes it, or its deputy when the home is lost; tuples pass only between sites that have the same.
+type Placement struct {
+	// Term counts the deputy's changes and Number the home's, so that those of a home that was cut off lose.
+	Term   uint32 `json:"term"`
+	Number uint32 `json:"number"`
+	// Sites share the tasks of each of the user's components in runs of nearly equal length. A site may have several runs.
+	Sites map[string][]string `json:"sites"`
+	// Members, sorted, are the home, its deputy, and all that ever had a task: one that has none left may still hold tuples.
+	Members []string `json:"members"`
+	// Deputy is the home's standby, or "".
+	Deputy string `json:"deputy,omitempty"`
+	// Why tells people of the last change.
+	Why string `json:"why,omitempty"`
+}
+
+// Version names a placement among those of its topology.
+func (p Placement) Version() string { return fmt.Sprintf("%d.%d", p.Term, p.Number) }
+
+// After says whether p takes the place of old.
+func (p Placement) After(old Placement) bool {
+	return cmp.Or(cmp.Compare(p.Term, old.Term), cmp.Compare(p.Number, old.Number)) > 0
+}
+
+// SiteOf is where one of a component's tasks runs, "" for everywhere.
+func (p Placement) SiteOf(c Component, task int32) string {
+	sites := p.Sites[c.ID]
+	if len(sites) == 0 {
+		return ""
+	}
+	return sites[int(task-c.First)*len(sites)/c.Tasks()]
+}
+
+// Has says whether a site is a member.
+func (p Placement) Has(site string) bool { return slices.Contains(p.Members, site) }
+
+// Runs says whether a site has a task.
+func (p Placement) Runs(site string) bool {
+	for _, sites := range p.Sites {
+		if slices.Contains(sites, site) {
+			return true
+		}
+	}
+	return false
+}
+
+// Neighbours are the other members.
+func (p Placement) Neighbours(site string) []string {
+	return slices.DeleteFunc(slices.Clone(p.Members), func(other string) bool { return other == site })
+}
+
+// joined is a new sorted set of names.
+func joined(some []string, more ...string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(some, more))))
+}
+
+// FirstPlacement reads gust.topology.sites of a topology's conf; site is the conf of its home. Components that are not named stay there.
+// The error is a sentence for the submitter.
+func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
+	home := site.String(config.GustSiteName, "")
+	first := Placement{Sites: map[string][]string{}, Deputy: site.String(config.GustSiteStandby, "")}
+	first.Members = joined(nil, home, cmp.Or(first.Deputy, home))
+	given, wishes := config.Conf(conf.Map(config.GustTopologySites)), map[string][]string{rest: {home}}
+	for _, id := range given.Keys() {
+		_, err := p.Component(id)
+		if err == nil || id == rest {
+			wishes[id], err = sitesOf(given[id], site.Map(config.GustFederationLabels))
+		}
+		if err != nil {
+			return first, fmt.Errorf("%s, %s: %w", config.GustTopologySites, id, err)
+		}
+	}
+	for _, c := range p.Components {
+		if !c.placeable() {
+			continue
+		}
+		if first.Sites[c.ID] = wishes[c.ID]; wishes[c.ID] == nil {
+			first.Sites[c.ID] = wishes[rest]
+		}
+		first.Members = joined(first.Members, first.Sites[c.ID]...)
+	}
+	for _, name := range config.Conf(conf.Map(config.GustTopologySiteWorkers)).Keys() {
+		if !first.Has(name) || Workers(conf, name) < 1 {
+			return first, fmt.Errorf("%s names site %s: it takes sites that run a component, each with at least 1", config.GustTopologySiteWorkers, name)
+		}
+	}
+	return first, nil
+}
+
+// sitesOf reads a site, a list of sites, or a label.
+func sitesOf(wish any, labels config.Conf) (sites []string, err error) {
+	text, _ := wish.(string)
+	if label, ok := strings.CutPrefix(text, labelMark); ok {
+		if wish = labels[label]; wish == nil {
+			return nil, fmt.Errorf("there is no label %s; %s has %v", label, config.GustFederationLabels, labels.Keys())
+		}
+	}
+	list, _ := wish.([]any)
+	if len(list) == 0 {
+		list = []any{wish}
+	}
+	for _, entry := range list {
+		site, _ := entry.(string)
+		if site == "" || slices.Contains(sites, site) {
+			return nil, fmt.Errorf("%v is not a site, a list of different sites, or %slabel", wish, labelMark)
+		}
+		sites = append(sites, site)
+	}
+	return sites, nil
+}

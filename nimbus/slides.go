@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Tasks that change sites: decided here or heard of, stored, and brought into the assignment by the next pass.
+
+package nimbus
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// slideAsked makes the next placement of a topology. The other sites follow when they hear of it.
+func (n *Nimbus) slideAsked(ctx context.Context, r span.Slide) (none span.Slid, _ error) {
+	if err := n.assertLeader(); err != nil {
+		return none, err
+	}
+	n.ordering.Lock()
+	defer n.ordering.Unlock()
+	t := cmp.Or(n.model.byID(r.Topology), n.bySiteName(r.Topology))
+	if t == nil {
+		return none, unknownName(r.Topology)
+	}
+	if t.span == nil {
+		return none, invalid(`Topology %s does not span sites; submit it with gust.topology.sites, if only with {"*": %q}`, t.name(), n.cfg.Site.Name)
+	}
+	next, err := t.span.Slide(t.span.here, r)
+	if err != nil {
+		return none, invalid("Topology %s: %v", t.name(), err)
+	}
+	if r.To != t.span.here {
+		report, err := n.cluster.SiteReport(ctx)
+		if err != nil {
+			return none, err
+		}
+		if report.Stale || !report.Terms[r.To].Run {
+			return none, invalid("Site %s is no peer, is away, or does not let site %s run topologies; see gust site ls", r.To, t.span.here)
+		}
+	}
+	if !r.DryRun {
+		err = n.place(ctx, t.id, next)
+	}
+	return span.Slid{ID: t.id, Placement: next}, err
+}
+
+// follow takes on a peer's placement, if that counts.
+func (n *Nimbus) follow(ctx context.Context, step span.Step) error {
+	n.ordering.Lock()
+	defer n.ordering.Unlock()
+	if t := n.model.byID(step.ID); t != nil && t.span != nil {
+		if next, ok := t.span.Follow(t.span.here, step.Peer, step.Placement); ok {
+			return n.place(ctx, t.id, next)
+		}
+	}
+	return nil
+}
+
+// place stores a placement. The caller holds ordering.
+func (n *Nimbus) place(ctx context.Context, id string, p span.Placement) error {
+	n.changing.Lock()
+	defer n.changing.Unlock()
+	t := n.model.byID(id)
+	if t == nil || !t.readable() {
+		return unknownID(id)
+	}
+	next := *t.span
+	next.Plan.Placement = p
+	if err := next.Plan.Check(sites.CheckName); err != nil {
+		return asInvalid(err)
+	}
+	if err := n.allotPorts(&next); err != nil {
+		return err
+	}
+	batch := n.cluster.Batch()
+	batch.SetSpan(&next.Span)
+	if err := batch.Commit(ctx); err != nil {
+		return err
+	}
+	n.model.update(id, func(t topologyState) topologyState {
+		t.span = &next
+		t.setCode(t.code)
+		t.outdated = t.assignment != nil
+		return t
+	})
+	n.events.note(cluster.Event{Kind: cluster.TasksSlid, Topology: id, Why: p.Why})
+	n.schedule()
+	return nil
+}
+
+// compareWithPlacement sets outdated from what is stored, so a Nimbus that died between a placement and its assignment leaves nothing half done.
+func (t *topologyState) compareWithPlacement() {
+	if t.span != nil && t.assignment != nil {
+		t.outdated = !maps.Equal(slotMap(t.whole), slotMap(t.withOtherSites(t.assignment)))
+	}
+}
+
+// reshaped says whether a new placement has changed this site's own executors, which are then placed afresh.
+func (t *topologyState) reshaped() bool {
+	return t.outdated && (len(t.executors) != len(t.assignment.ExecutorNodePort) ||
+		slices.ContainsFunc(t.executors, func(id storm.ExecutorID) bool { return t.assignment.ExecutorNodePort[id] == nil }))
+}
+
+// The shortest window of statistics, as a key and in seconds.
+const (
+	recent     = "600"
+	recentSecs = 600
+)
+
+// workAsked tells what the bolts of all topologies do here.
+func (n *Nimbus) workAsked(ctx context.Context, _ struct{}) ([]span.Work, error) {
+	if err := n.assertLeader(); err != nil {
+		return nil, err
+	}
+	all := []span.Work{}
+	for _, t := range n.model.all() {
+		if t.assignment == nil || !t.readable() {
+			continue
+		}
+		beats, err := n.beatsOf(ctx, t)
+		if err != nil {
+			return nil, err
+		}
+		for _, id := range t.executors { // those of a component follow each other
+			tuples, millis := executed(beats[id].stats, recent)
+			if tuples == 0 {
+				continue
+			}
+			if last := len(all) - 1; last < 0 || all[last].Topology != t.id || all[last].Component != t.components[id] {
+				all = append(all, span.Work{Topology: t.id, Component: t.components[id]})
+			}
+			w, secs := &all[len(all)-1], float64(min(max(beats[id].uptime, 1), recentSecs))
+			w.Cores, w.In = w.Cores+millis/1000/secs, w.In+tuples/secs
+			for stream, count := range beats[id].stats.Transferred[recent] {
+				if !strings.HasPrefix(stream, "__") {
+					w.Out += float64(max(count, 0)) / secs
+				}
+			}
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package supervisor
+
+// This file holds back the workers of a topology that spans sites until the site's gateway answers: they would wait for it, and say nothing.
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/clock"
+)
+
+// gatewayPatience is how long one launch waits; the slot tries again.
+const gatewayPatience = 5 * time.Second
+
+// gatewayOf is one of a topology's ports at the gateway, which open together, or "".
+func (s *Supervisor) gatewayOf(topologyID string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if a := s.assignments[topologyID]; a != nil {
+		for _, at := range a.ExecutorNodePort {
+			if at != nil && len(at.Port) > 0 && strings.HasPrefix(at.Node, span.NodePrefix) {
+				return net.JoinHostPort(a.NodeHost[at.Node], strconv.FormatInt(at.Port[0], 10))
+			}
+		}
+	}
+	return ""
+}
+
+func awaitGateway(ctx context.Context, address string) error {
+	if address == "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, gatewayPatience)
+	defer cancel()
+	for {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+		if err == nil {
+			return conn.Close()
+		}
+		if clock.Wait(ctx, gatewayPatience/100) != nil {
+			return fmt.Errorf("the topology spans sites and gust gateway does not answer: %w", err)
+		}
+	}
+}
