@@ -21,6 +21,9 @@ keys:
     checks: [{is: NotNull}]
     default: report
     doc: "What is done about executors that are slower than their siblings: report, move, or off, see stragglers.md. A topology may set it too."
+  - key: gust.supervisor.worker.users
+    checks: [{is: IsStringList}]
+    doc: The users that workers may run as under supervisor.run.worker.as.user, see security.md. Topologies of other owners get no worker here.
   - key: gust.supervisor.log.max.bytes
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 104857600
@@ -260,7 +263,8 @@ docs:
   supervisor.localizer.update.blob.interval.secs: Seconds between two looks for newer versions of blobs in use.
   supervisor.memory.capacity.mb: Memory in MB that the workers of this machine may use together.
   supervisor.monitor.frequency.secs: Seconds between two looks of a supervisor at its workers.
-  supervisor.run.worker.as.user: Whether a worker runs as the user who submitted its topology.
+  supervisor.run.worker.as.user: Whether a worker runs as the user who submitted its topology, see security.md.
+  storm.principal.tolocal: With Storm's X509CertPrincipalToLocal, a topology belongs to the user that its submitter's certificate names.
   supervisor.scheduler.meta: Facts about this machine that schedulers read, such as the name for the isolation scheduler.
   supervisor.slots.ports: Ports of the workers on this machine; one worker a port.
   supervisor.thrift.port: Port of the supervisor.

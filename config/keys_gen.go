@@ -145,6 +145,8 @@ const (
 	GustSupervisorLogMaxBytes = "gust.supervisor.log.max.bytes"
 	// GustSupervisorLogMaxFiles: Number of rotated files of captured output that are kept for each worker, beside the current one.
 	GustSupervisorLogMaxFiles = "gust.supervisor.log.max.files"
+	// GustSupervisorWorkerUsers: The users that workers may run as under supervisor.run.worker.as.user, see security.md. Topologies of other owners get no worker here.
+	GustSupervisorWorkerUsers = "gust.supervisor.worker.users"
 	// GustTopologyBorderFailures: Times (up to 65535) that bolts may fail a tuple from another site before it is given up and counted; unset delivers it for ever.
 	GustTopologyBorderFailures = "gust.topology.border.failures"
 	// GustTopologyBorderPending: Tuples from other sites that a task may have unacked; unset begins with 256 and follows how fast they are acked.
@@ -390,9 +392,10 @@ const (
 	StormOciNscdDir                                    = "storm.oci.nscd.dir"
 	StormOciResourcesLocalDir                          = "storm.oci.resources.local.dir"
 	StormOciResourcesLocalizer                         = "storm.oci.resources.localizer"
-	StormPrincipalTolocal                              = "storm.principal.tolocal"
-	StormResourceIsolationPlugin                       = "storm.resource.isolation.plugin"
-	StormResourceIsolationPluginEnable                 = "storm.resource.isolation.plugin.enable"
+	// StormPrincipalTolocal: With Storm's X509CertPrincipalToLocal, a topology belongs to the user that its submitter's certificate names.
+	StormPrincipalTolocal              = "storm.principal.tolocal"
+	StormResourceIsolationPlugin       = "storm.resource.isolation.plugin"
+	StormResourceIsolationPluginEnable = "storm.resource.isolation.plugin.enable"
 	// StormScheduler: Scheduler, by Storm's class name; unset means the default one. Only names that gust has code for are accepted.
 	StormScheduler                              = "storm.scheduler"
 	StormSupervisorCgroupRootdir                = "storm.supervisor.cgroup.rootdir"
@@ -472,7 +475,7 @@ const (
 	SupervisorNumaMeta             = "supervisor.numa.meta"
 	SupervisorQueueSize            = "supervisor.queue.size"
 	SupervisorResourcesMap         = "supervisor.resources.map"
-	// SupervisorRunWorkerAsUser: Whether a worker runs as the user who submitted its topology.
+	// SupervisorRunWorkerAsUser: Whether a worker runs as the user who submitted its topology, see security.md.
 	SupervisorRunWorkerAsUser = "supervisor.run.worker.as.user"
 	// SupervisorSchedulerMeta: Facts about this machine that schedulers read, such as the name for the isolation scheduler.
 	SupervisorSchedulerMeta = "supervisor.scheduler.meta"
@@ -1198,6 +1201,7 @@ var keyTable = [...]keySpec{
 	{key: GustWorkerCdsEnabled, field: "GUST_WORKER_CDS_ENABLED", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustNimbusDetectionTimeoutSecs, field: "GUST_NIMBUS_DETECTION_TIMEOUT_SECS", class: classGust, def: "5", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustStragglerPolicy, field: "GUST_STRAGGLER_POLICY", class: classGust, def: `"report"`, checks: []check{{is: "NotNull"}}},
+	{key: GustSupervisorWorkerUsers, field: "GUST_SUPERVISOR_WORKER_USERS", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
 	{key: GustSupervisorLogMaxBytes, field: "GUST_SUPERVISOR_LOG_MAX_BYTES", class: classGust, def: "104857600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustSupervisorLogMaxFiles, field: "GUST_SUPERVISOR_LOG_MAX_FILES", class: classGust, def: "9", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustSiteName, field: "GUST_SITE_NAME", class: classGust, def: "", checks: []check{{is: "IsString"}}},
@@ -1253,32 +1257,32 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 521, 520, 519, 516, 504, 505, 508, 506, 507, 529, 528, 530, 525, 531, 527,
-	526, 497, 515, 502, 518, 503, 501, 517, 535, 538, 540, 533, 546, 532, 539, 541, 534, 544, 542, 545,
-	543, 536, 537, 498, 499, 500, 512, 511, 522, 524, 513, 510, 509, 514, 523, 496, 495, 435, 433, 371,
-	370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358,
-	357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332,
-	218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159,
-	158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341,
-	300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437,
-	320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309,
-	308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237,
-	547, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255,
-	254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138,
-	458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485,
-	486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220,
-	192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410,
-	411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176,
-	173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294,
-	295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121,
-	117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32,
-	30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62,
-	61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38,
-	12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34,
-	64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 9, 31, 15, 68, 69, 70,
-	36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461,
-	389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227,
-	292, 6, 189, 60, 427, 429, 428,
+	405, 136, 179, 182, 293, 522, 521, 520, 517, 505, 506, 509, 507, 508, 530, 529, 531, 526, 532, 528,
+	527, 497, 516, 503, 519, 504, 502, 518, 536, 539, 541, 534, 547, 533, 540, 542, 535, 545, 543, 546,
+	544, 537, 538, 498, 500, 501, 499, 513, 512, 523, 525, 514, 511, 510, 515, 524, 496, 495, 435, 433,
+	371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367,
+	358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421,
+	332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150,
+	159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217,
+	341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439,
+	437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476,
+	309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215,
+	237, 548, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249,
+	255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140,
+	138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484,
+	485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290,
+	220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425,
+	410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177,
+	176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7,
+	294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120,
+	121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13,
+	32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129,
+	62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42,
+	38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33,
+	34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 9, 31, 15, 68, 69,
+	70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343,
+	461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225,
+	227, 292, 6, 189, 60, 427, 429, 428,
 }
 
 // idleKeys are the keys of Storm's daemons that gust does nothing with, sorted.

@@ -5,6 +5,7 @@
 package config
 
 import (
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -44,6 +45,18 @@ func Redact(conf Conf) Conf {
 		return nil
 	}
 	return redactMap(conf)
+}
+
+// ForWorkers returns a daemon's conf without the keys that hold a secret, but for those that are set for workers' sake.
+func ForWorkers(conf Conf) Conf {
+	theirs := []string{"topology.", "worker.", "storm.messaging.", "storm.zookeeper.topology.", "storm.zookeeper.ssl."}
+	out := Conf{}
+	for key, shown := range Redact(conf) {
+		if reflect.DeepEqual(shown, conf[key]) || slices.ContainsFunc(theirs, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
+			out[key] = conf[key]
+		}
+	}
+	return out
 }
 
 func redactMap(m map[string]any) map[string]any {

@@ -10,9 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/regular"
 )
 
 // Profile is one request for a profile.
@@ -59,7 +60,7 @@ func Profiles(workerDir string) (map[string]Profile, error) {
 
 // ReadProfile reads a request.
 func ReadProfile(path string) (Profile, error) {
-	text, err := os.ReadFile(path)
+	text, err := regular.ReadAtMost(path, 1<<20)
 	if err != nil {
 		return Profile{}, err
 	}

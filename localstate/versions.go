@@ -68,7 +68,7 @@ func cmpInt64(a, b int64) int {
 }
 
 func readNames(dir string) ([]string, error) {
-	d, err := os.Open(dir)
+	d, err := regular.OpenDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -96,7 +96,7 @@ func readVersion(dir string, version int64) ([]byte, error) {
 	if info.Size() > maxVersionSize {
 		return nil, fmt.Errorf("%s has %d bytes, more than %d", path, info.Size(), int64(maxVersionSize))
 	}
-	return regular.ReadFile(path)
+	return regular.ReadAtMost(path, maxVersionSize) // it may grow meanwhile
 }
 
 // writeVersion adds data as the newest version. at is the wanted number (milliseconds since 1970); it is raised when the

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/user"
 	"path/filepath"
+	"regexp"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -30,8 +31,10 @@ type Config struct {
 	TLS *rpc.Config
 	// LocalDir is the absolute folder of this Nimbus: inbox and history lie in it.
 	LocalDir string
-	// User is the operating system's user: the owner of topologies as long as callers have no names.
+	// User is the operating system's user: the owner of topologies whose submitters have no names.
 	User string
+	// CertificateUser finds a user in the common name of a client's certificate, by its first group that is not empty; nil finds none.
+	CertificateUser *regexp.Regexp
 	// Version is the Storm release that this Nimbus says it is.
 	Version string
 	// Scheduler is the scheduling strategy.
@@ -77,7 +80,8 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 	tls, err3 := tlsServer(conf, listen)
 	site, err4 := sites.ConfigFrom(conf)
 	ports, err5 := gatewayPorts(conf)
-	if err := errors.Join(err, err2, err3, err4, err5, checkPlugins(conf)); err != nil {
+	named, err6 := certificateUser(conf)
+	if err := errors.Join(err, err2, err3, err4, err5, err6, checkPlugins(conf)); err != nil {
 		return Config{}, fmt.Errorf("nimbus: %w", err)
 	}
 	dir, err := filepath.Abs(config.LocalDir(conf, stormHome))
@@ -114,6 +118,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 			Workers:  int(conf.Int(config.NimbusThriftThreads, rpc.DefaultWorkers)),
 			QueueLen: int(conf.Int(config.NimbusQueueSize, rpc.DefaultQueueLen)),
 		},
+		CertificateUser: named,
 		Site:            site,
 		GatewayPorts:    ports,
 		Scheduler:       kind,

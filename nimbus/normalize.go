@@ -20,7 +20,7 @@ type submission struct {
 	id        string
 	name      string
 	owner     string
-	// principal is "" as long as callers are not authenticated.
+	// principal is "" for a caller who is not authenticated.
 	principal string
 }
 
@@ -49,7 +49,7 @@ func withSite(nimbus, own config.Conf, sub submission) config.Conf {
 	if !nimbus.Bool(config.StormTopologyClasspathBeginningEnabled, false) {
 		delete(own, config.TopologyClasspathBeginning)
 	}
-	saved := config.Merge(nimbus, own)
+	saved := config.Merge(forTopologies(nimbus), own)
 	delete(saved, config.StormLocalHostname)
 	return saved
 }

@@ -103,7 +103,10 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 		}
 		stem += "-" + n.cfg.Site.Name // the id must be its alone in every site
 	}
-	sub := submission{id: newTopologyID(stem, n.submitted.Add(1), n.now()), name: name, owner: n.cfg.User}
+	sub := submission{id: newTopologyID(stem, n.submitted.Add(1), n.now()), name: name}
+	if sub.owner, sub.principal, err = n.submitter(ctx); err != nil {
+		return nil, err
+	}
 	saved, err := savedConf(n.cfg.Conf, submitted, topo, sub)
 	if err != nil {
 		return nil, asInvalid(err)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/supervisor/localizer"
@@ -34,6 +35,8 @@ type Config struct {
 	// what they inherit.
 	JavaHome, ExtClassPath string
 	Environ                []string
+	// Users are those whom workers run as, each as its topology's owner; with nil they run as this process does.
+	Users account.Users
 	// CacheDir is the cache folder of this supervisor's user, "" if there is none.
 	CacheDir string
 	// GoWorker is the program of Go workers, unless a topology brings its own.
@@ -105,7 +108,8 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 	hostname, err := hostname(conf)
 	self, err2 := os.Executable()
 	cache, _ := os.UserCacheDir() // a user without a home has none
-	faults = append(faults, err, err2)
+	users, err3 := workerUsers(conf, os.Geteuid())
+	faults = append(faults, err, err2, err3)
 	secs := func(key string, def int64) time.Duration { return time.Duration(conf.Int(key, def)) * time.Second }
 	cfg := Config{
 		Conf: conf, StormHome: src.StormHome, StormVersion: src.StormVersion, ConfDir: src.ConfDir,
@@ -114,7 +118,7 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 		},
 		LogDir:   config.LogDir(conf, src.StormHome),
 		JavaHome: os.Getenv("JAVA_HOME"), ExtClassPath: os.Getenv("STORM_EXT_CLASSPATH"), Environ: os.Environ(),
-		GoWorker: self, CacheDir: cache,
+		GoWorker: self, CacheDir: cache, Users: users,
 		Hostname: hostname,
 
 		ThriftPort:    int(conf.Int(config.SupervisorThriftPort, 6628)),
@@ -200,7 +204,6 @@ func (c Config) check() error {
 		need(!seen[port], "conf key %s: %d is there twice", config.SupervisorSlotsPorts, port)
 		seen[port] = true
 	}
-	need(!c.Conf.Bool(config.SupervisorRunWorkerAsUser, false), "conf key %s: workers cannot be run as other users yet", config.SupervisorRunWorkerAsUser)
 	need(c.Conf.String(config.NimbusAuthorizer, "") == "" || c.Conf.String(config.SupervisorAuthorizer, "") != "",
 		"conf key %s must be set because %s is", config.SupervisorAuthorizer, config.NimbusAuthorizer)
 	return errors.Join(faults...)

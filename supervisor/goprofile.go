@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -27,6 +28,7 @@ const (
 // goProfiler asks one Go worker.
 type goProfiler struct {
 	signal  func() error
+	user    *account.Account
 	pid     int
 	worker  string // its folder
 	results string // where dumps go
@@ -44,7 +46,11 @@ func (g goProfiler) run(ctx context.Context, action storm.ProfileAction) error {
 		file = "heap-" + name + ".pprof"
 	default:
 	}
-	path, err := localstate.AskProfile(g.worker, localstate.Profile{Action: action.String(), File: filepath.Join(g.results, file)})
+	var path string
+	err := g.user.Do(func() (err error) {
+		path, err = localstate.AskProfile(g.worker, localstate.Profile{Action: action.String(), File: filepath.Join(g.results, file)})
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -53,7 +59,11 @@ func (g goProfiler) run(ctx context.Context, action storm.ProfileAction) error {
 		return err
 	}
 	for {
-		p, err := localstate.ReadProfile(path)
+		var p localstate.Profile
+		err := g.user.Do(func() (err error) {
+			p, err = localstate.ReadProfile(path)
+			return err
+		})
 		switch {
 		case err != nil:
 			return err

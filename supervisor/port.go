@@ -170,7 +170,7 @@ func (p *port) tick() {
 		if err != nil {
 			p.log.Warn("worker heartbeat cannot be read", zap.String("worker_id", w.id), zap.Error(err))
 		}
-		if beat == nil {
+		if beat == nil || beat.TopologyID != w.topologyID { // no worker speaks for another topology
 			continue
 		}
 		told := &beat.LSWorkerHeartbeat

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -164,12 +165,12 @@ func (p *port) profiler(w *running) func(context.Context, storm.ProfileAction) e
 	if w.process.IsGo() {
 		return goProfiler{
 			signal: func() error { return w.process.Signal(syscall.SIGUSR1) }, pid: w.process.Pid(),
-			worker: p.cfg.Layout.Worker(w.id), results: artifacts,
+			worker: p.cfg.Layout.Worker(w.id), results: artifacts, user: w.process.User(),
 		}.run
 	}
 	return profiler{
 		script: filepath.Join(p.cfg.StormHome, "bin", p.cfg.Conf.String(config.WorkerProfilerCommand, "flight.bash")),
-		java:   p.cfg.JavaHome, pid: w.process.Pid(), dir: artifacts,
+		java:   p.cfg.JavaHome, pid: w.process.Pid(), dir: artifacts, user: w.process.User(),
 	}.run
 }
 
@@ -179,6 +180,7 @@ type profiler struct {
 	java   string // JDK folder, or ""
 	pid    int
 	dir    string // where dumps go
+	user   *account.Account
 }
 
 func (r profiler) run(ctx context.Context, action storm.ProfileAction) error {
@@ -186,7 +188,7 @@ func (r profiler) run(ctx context.Context, action storm.ProfileAction) error {
 	defer cancel()
 	pid := strconv.Itoa(r.pid)
 	if info, err := os.Stat(r.script); err == nil && !info.IsDir() {
-		_, err := output(ctx, r.script, append([]string{pid}, r.scriptArgs(action)...)...)
+		_, err := r.output(ctx, r.script, append([]string{pid}, r.scriptArgs(action)...)...)
 		return err
 	}
 	jcmd := "jcmd"
@@ -210,11 +212,11 @@ func (r profiler) run(ctx context.Context, action storm.ProfileAction) error {
 	default:
 		return fmt.Errorf("action %s is not known", action)
 	}
-	text, err := output(ctx, jcmd, append([]string{pid}, args...)...)
+	text, err := r.output(ctx, jcmd, append([]string{pid}, args...)...)
 	if err != nil || action != storm.ProfileAction_JSTACK_DUMP {
 		return err
 	}
-	return localstate.WriteFile(filepath.Join(r.dir, "jstack-"+name+".txt"), text, 0o644)
+	return r.user.Do(func() error { return localstate.WriteFile(filepath.Join(r.dir, "jstack-"+name+".txt"), text, 0o644) })
 }
 
 func (r profiler) scriptArgs(action storm.ProfileAction) []string {
@@ -235,8 +237,11 @@ func (r profiler) scriptArgs(action storm.ProfileAction) []string {
 }
 
 // output runs a command and gives what it printed; if it went wrong, the end of that is in the error.
-func output(ctx context.Context, name string, args ...string) ([]byte, error) {
+func (r profiler) output(ctx context.Context, name string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
+	if r.user != nil {
+		cmd.SysProcAttr, cmd.Env, cmd.Dir = r.user.Process(), r.user.Environ(os.Environ()), r.dir
+	}
 	cmd.WaitDelay = time.Second
 	text, err := cmd.CombinedOutput()
 	if err != nil {

@@ -89,6 +89,10 @@ func (s *Supervisor) adopt(ctx context.Context, id string, number int, a *storm.
 		return false
 	default:
 	}
+	if w.User() != s.cfg.Users[a.GetOwner()] {
+		logger.Warn("worker does not run as a listed user who owns its topology, it will be ended", zap.String("owner", a.GetOwner()))
+		return false
+	}
 	p := s.ports[number]
 	if p == nil {
 		p = newPort(number, s)
@@ -112,7 +116,7 @@ func (p *port) adopt(w *container.Worker, a *storm.LocalAssignment, topology *lo
 		p.log.Warn("worker heartbeat cannot be read", zap.String("worker_id", w.ID()), zap.Error(err))
 	}
 	r := &running{id: w.ID(), topologyID: a.TopologyID, process: w}
-	if beat != nil {
+	if beat != nil && beat.TopologyID == a.TopologyID {
 		r.version = beat.Version
 		p.board.setBeat(p.number, &beat.LSWorkerHeartbeat)
 	}

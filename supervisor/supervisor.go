@@ -118,6 +118,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 		cfg: cfg, state: deps.Cluster, log: logger, origin: time.Now(), nimbus: n,
 		blobs: localizer.New(localizer.Config{
 			Layout:     cfg.Layout,
+			Users:      cfg.Users,
 			Threads:    int(cfg.Conf.Int(config.SupervisorBlobstoreDownloadThreadCount, 0)),
 			CheckEvery: time.Duration(cfg.Conf.Int(config.SupervisorLocalizerUpdateBlobIntervalSecs, 0)) * time.Second,
 			CleanEvery: time.Duration(cfg.Conf.Int(config.SupervisorLocalizerCleanupIntervalMs, 0)) * time.Millisecond,
@@ -126,7 +127,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 		}, n, logger),
 		store: localstate.New(cfg.Layout.State(), time.Now, logger),
 		workers: container.New(container.Config{
-			Layout: cfg.Layout, Environ: withSocket(cfg.Environ, cfg.State),
+			Layout: cfg.Layout, Users: cfg.Users, Environ: withSocket(cfg.Environ, cfg.State),
 			ClassData: cfg.Conf.Bool(config.GustWorkerCdsEnabled, true), CacheDir: cfg.CacheDir,
 			OutputBytes: cfg.Conf.Int(config.GustSupervisorLogMaxBytes, 0),
 			OutputKeep:  int(cfg.Conf.Int(config.GustSupervisorLogMaxFiles, 0)),
@@ -158,6 +159,9 @@ func (s *Supervisor) Addr() (net.Addr, error) { return s.server.Listen() }
 // left. Otherwise workers are left running, unless Config.KillWorkersOnStop says no.
 // While another supervisor works in the same local folder, it waits.
 func (s *Supervisor) Run(ctx context.Context) error {
+	if err := s.cfg.shareFolders(); err != nil {
+		return fmt.Errorf("start supervisor with %s: %w", config.SupervisorRunWorkerAsUser, err)
+	}
 	held, err := lock.Take(ctx, s.cfg.Layout.Supervisor(), func(busy *lock.BusyError) {
 		s.log.Warn("another supervisor works in the same "+config.StormLocalDir+", waiting for its end",
 			zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))

@@ -36,8 +36,14 @@ func newMachinesWith(t *testing.T, more []string, names ...string) *machines {
 // newMachinesOn has each in its namespace of a network, unless that is nil.
 func newMachinesOn(t *testing.T, network *netns.Network, more []string, names ...string) *machines {
 	t.Helper()
+	return newMachinesIn(t, t.TempDir(), network, more, names...)
+}
+
+// newMachinesIn has their disks in a folder.
+func newMachinesIn(t *testing.T, dir string, network *netns.Network, more []string, names ...string) *machines {
+	t.Helper()
 	o := site.Options{
-		Dir: t.TempDir(), Supervisors: map[string]string{}, Slots: 2, MoreOf: map[string][]string{},
+		Dir: dir, Supervisors: map[string]string{}, Slots: 2, MoreOf: map[string][]string{},
 		More: []string{`topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`, "gust.worker.cds.enabled: false"},
 	}
 	o.More = append(o.More, more...)

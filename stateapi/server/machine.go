@@ -268,6 +268,10 @@ func (m *Machine) sweep() {
 		return
 	}
 	for _, folder := range all {
+		var s unix.Stat_t
+		if unix.Lstat(folder, &s) != nil || int(s.Uid) != os.Geteuid() {
+			continue // anybody can make a folder of such a name, with a pipe in it
+		}
 		of, err := os.ReadFile(filepath.Join(folder, ownerFile))
 		if err != nil || !filepath.IsAbs(string(of)) || strings.ContainsRune(string(of), 0) {
 			continue

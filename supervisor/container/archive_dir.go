@@ -18,7 +18,7 @@ import (
 // archiveDir is a folder in the user's cache folder, so that supervisors share what they make, or else, where nobody but this
 // user must be able to write and somebody can, one in the supervisor's own folder.
 func archiveDir(cfg Config, log *zap.Logger) string {
-	if cfg.CacheDir == "" {
+	if cfg.CacheDir == "" || cfg.Users != nil { // root's cache is closed to others
 		return cfg.Layout.ClassData()
 	}
 	dir := filepath.Join(cfg.CacheDir, "gust", "class-data")

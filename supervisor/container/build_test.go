@@ -179,7 +179,7 @@ func TestConfDirCopy(t *testing.T) {
 			host := Host{ConfDir: from, StormVersion: "2.4.0", Intervals: map[string]int{"task.refresh.poll.secs": 1}}
 			for range 2 {
 				host.ConfDir = from
-				must(t, useConfDirCopy(layout, &host))
+				must(t, useConfDirCopy(layout, &host, false))
 			}
 			var got map[string]any
 			must(t, yaml.Unmarshal([]byte(content(t, host.ConfDir, "storm.yaml")), &got))
@@ -198,7 +198,7 @@ func TestConfDirCopy(t *testing.T) {
 		})
 	}
 	host := Host{ConfDir: "/conf", StormVersion: "2.8.3", Intervals: map[string]int{"task.refresh.poll.secs": 1}}
-	if err := useConfDirCopy(localstate.Layout{}, &host); err != nil || host.ConfDir != "/conf" {
+	if err := useConfDirCopy(localstate.Layout{}, &host, false); err != nil || host.ConfDir != "/conf" {
 		t.Errorf("2.8.3 got %s, %v", host.ConfDir, err)
 	}
 }

@@ -26,7 +26,8 @@
 // A pid on disk proves nothing. A process belongs to a worker if it is the process that was started (same pid and same
 // start time), or descends from it, or is in its session and not older, or carries the worker's id in its environment or
 // command line, or is listed in pids/, works in this supervisor's folders and is older than its entry. Signals go through
-// pidfds whose process was checked after they were opened, so a recycled pid is never hit.
+// pidfds whose process was checked after they were opened, so a recycled pid is never hit. Where workers run as other
+// users, only processes of the worker's user count, and their descendants.
 //
 // # A twin does not
 //

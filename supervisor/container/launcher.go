@@ -20,6 +20,8 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -29,6 +31,8 @@ type Config struct {
 	Layout localstate.Layout
 	// Environ is the environment that workers inherit, as os.Environ gives it.
 	Environ []string
+	// Users are those whom workers run as, each as its topology's owner; with nil they run as this process does.
+	Users account.Users
 	// OutputBytes is the size at which worker.log.out and worker.log.err are cut, OutputKeep how many compressed older
 	// parts stay, OutputEvery the time between two looks: 4 MiB, 4 and 1 s.
 	OutputBytes int64
@@ -140,7 +144,7 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 		if l.cfg.ClassData && cmd.Archive == nil && !cmd.NoArchive {
 			cmd.Archive = l.archives.find(cmd.Host)
 		}
-		if err := useConfDirCopy(l.cfg.Layout, &cmd.Host); err != nil {
+		if err := useConfDirCopy(l.cfg.Layout, &cmd.Host, l.cfg.Users != nil); err != nil {
 			return nil, err
 		}
 	}
@@ -152,10 +156,17 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := l.newWorker(cmd.WorkerID)
-	err = setUp(l.cfg.Layout, cmd)
+	user, err := l.userFor(cmd, path)
+	if err != nil {
+		return nil, err
+	}
+	if user != nil {
+		cmd.Host.Conf = config.ForWorkers(cmd.Host.Conf)
+	}
+	w := l.newWorker(cmd.WorkerID, user)
+	err = w.setUp(cmd)
 	if err == nil && cmd.Program != "" {
-		err = cmd.writeGoWorker(l.cfg.Layout)
+		err = user.Do(func() error { return cmd.writeGoWorker(l.cfg.Layout) })
 	}
 	if err == nil {
 		err = w.start(path, invocation, l.cfg.Environ, filepath.Join(l.cfg.Layout.Worker(w.id), "artifacts"), nil)
@@ -190,8 +201,12 @@ func (l *Launcher) Adopt(workerID string) (*Worker, error) {
 	if err := localstate.CheckName("worker id", workerID); err != nil {
 		return nil, fmt.Errorf("adopt worker: %w", err)
 	}
-	w := l.newWorker(workerID)
-	main, ok, err := findMain(workerID)
+	user, err := l.userOf(workerID)
+	if err != nil {
+		return nil, fmt.Errorf("adopt worker %s: %w", workerID, err)
+	}
+	w := l.newWorker(workerID, user)
+	main, ok, err := w.findMain()
 	if err != nil {
 		return nil, fmt.Errorf("adopt worker %s: %w", workerID, err)
 	}
@@ -224,9 +239,9 @@ func (l *Launcher) ListWorkers() ([]string, error) {
 	return ids, nil
 }
 
-func (l *Launcher) newWorker(workerID string) *Worker {
+func (l *Launcher) newWorker(workerID string, user *account.Account) *Worker {
 	return &Worker{
-		l: l, id: workerID, done: make(chan struct{}),
+		l: l, id: workerID, user: user, done: make(chan struct{}),
 		beats: localstate.NewHeartbeatReader(l.cfg.Layout.WorkerHeartbeats(workerID), time.Now),
 	}
 }
@@ -243,16 +258,24 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 			}
 		}
 	}()
+	output := os.O_WRONLY | os.O_APPEND | os.O_CREATE
+	if w.user != nil {
+		output |= syscall.O_NOFOLLOW // /dev/tty is open to all, and would be the supervisor's terminal
+	}
 	for _, open := range []struct {
 		path string
 		flag int
 	}{
 		{os.DevNull, os.O_RDONLY},
-		{filepath.Join(artifacts, outputName), os.O_WRONLY | os.O_APPEND | os.O_CREATE},
-		{filepath.Join(artifacts, errorName), os.O_WRONLY | os.O_APPEND | os.O_CREATE},
+		{filepath.Join(artifacts, outputName), output},
+		{filepath.Join(artifacts, errorName), output},
 	} {
 		// Without waiting for a reader, should a worker have put a pipe there; the descriptor that it gets blocks again.
-		f, err := os.OpenFile(open.path, open.flag|syscall.O_NONBLOCK, 0o644)
+		var f *os.File
+		err := w.user.Do(func() (err error) {
+			f, err = os.OpenFile(open.path, open.flag|syscall.O_NONBLOCK, 0o644)
+			return err
+		})
 		if err != nil {
 			return err
 		}
@@ -263,7 +286,7 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 		std[0] = stdin
 	}
 	process, err := os.StartProcess(path, append([]string{path}, invocation.Args...), &os.ProcAttr{
-		Dir: dir, Env: mergeEnv(environ, invocation.Env), Files: std, Sys: &syscall.SysProcAttr{Setsid: true},
+		Dir: dir, Env: mergeEnv(w.user.Environ(environ), invocation.Env), Files: std, Sys: w.user.Process(),
 	})
 	if err != nil {
 		return err

@@ -38,7 +38,11 @@ type site struct {
 // newSite makes a site whose workers run the shell script.
 func newSite(t *testing.T, script string, change ...func(*Config)) *site {
 	t.Helper()
-	dir := t.TempDir()
+	return newSiteIn(t, t.TempDir(), script, change...)
+}
+
+func newSiteIn(t *testing.T, dir, script string, change ...func(*Config)) *site {
+	t.Helper()
 	layout := localstate.Layout{Local: filepath.Join(dir, "local"), Artifacts: filepath.Join(dir, "logs", "workers-artifacts")}
 	java := filepath.Join(dir, "jdk", "bin", "java")
 	must(t, os.MkdirAll(filepath.Dir(java), 0o755))

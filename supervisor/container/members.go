@@ -19,14 +19,14 @@ import (
 const logWriter = "org.apache.storm.LogWriter"
 
 // findMain looks for the worker's own process: the one with the worker's id among its arguments.
-func findMain(workerID string) (identity, bool, error) {
+func (w *Worker) findMain() (identity, bool, error) {
 	running, err := processes()
 	if err != nil {
 		return identity{}, false, err
 	}
 	matches := map[int]status{}
 	for pid, s := range running {
-		if args := argv(pid); hasWorkerID(args, workerID) && !slices.Contains(args, logWriter) {
+		if args := argv(pid); hasWorkerID(args, w.id) && !slices.Contains(args, logWriter) && w.mayHave(pid) {
 			matches[pid] = s
 		}
 	}
@@ -52,9 +52,16 @@ func (w *Worker) members() ([]identity, error) {
 	delete(running, os.Getpid())
 	delete(running, 1)
 	belongs := map[int]bool{}
-	listed := w.listed()
+	var listed map[int]time.Time
+	err = w.user.Do(func() error {
+		listed = w.listed()
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
 	for pid, s := range running {
-		belongs[pid] = w.isMember(s, listed[pid])
+		belongs[pid] = s.identity == w.main || (w.mayHave(pid) && w.isMember(s, listed[pid]))
 	}
 	children := map[int][]int{}
 	for pid, s := range running {
@@ -83,9 +90,6 @@ func (w *Worker) members() ([]identity, error) {
 }
 
 func (w *Worker) isMember(s status, listedAt time.Time) bool {
-	if s.identity == w.main {
-		return true
-	}
 	older := s.start < w.main.start
 	if w.main.pid != 0 && older {
 		return hasWorkerID(argv(s.pid), w.id) // stock's log writer

@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -38,7 +39,7 @@ func (l *Launcher) boundOutputs(ctx context.Context) error {
 		for _, w := range l.running() {
 			for _, name := range []string{outputName, errorName} {
 				path := filepath.Join(l.cfg.Layout.Worker(w.id), "artifacts", name)
-				if err := rotate(path, l.cfg.OutputBytes, l.cfg.OutputKeep); err != nil {
+				if err := w.user.Do(func() error { return rotate(path, l.cfg.OutputBytes, l.cfg.OutputKeep) }); err != nil {
 					l.log.Warn("bounding a worker's output failed", zap.String("worker_id", w.id), zap.Error(err))
 				}
 			}
@@ -61,11 +62,11 @@ func rotate(path string, limit int64, keep int) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	f, err := regular.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
-	err = keepPart(f, path, keep)
+	err = keepPart(io.LimitReader(f, limit+maxExcess), path, keep)
 	if err != nil {
 		err = fmt.Errorf("keep the content of %s: %w", path, err)
 	}
@@ -76,7 +77,10 @@ func rotate(path string, limit int64, keep int) error {
 // must not hold us.
 const maxPasses = 8
 
-func keepPart(f *os.File, path string, keep int) (err error) {
+// maxExcess bounds the bytes that are kept beyond the limit: a file with holes can have any size at once.
+const maxExcess = 1 << 30
+
+func keepPart(f io.Reader, path string, keep int) (err error) {
 	tmp := localstate.TempName(filepath.Dir(path), filepath.Base(path))
 	part, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {

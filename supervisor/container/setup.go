@@ -19,18 +19,37 @@ import (
 )
 
 // setUp makes the worker's folder, its artifacts folder, the notes beside them, and the links.
-func setUp(layout localstate.Layout, cmd Command) error {
-	if err := takeSlot(layout, cmd); err != nil {
+func (w *Worker) setUp(cmd Command) error {
+	layout := w.l.cfg.Layout
+	if err := w.takeSlot(cmd); err != nil {
 		return err
 	}
-	return makeFolder(layout, cmd, layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port))
+	return w.user.Do(func() error { return makeFolder(layout, cmd, layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)) })
+}
+
+// giveFolders makes the two folders that a worker writes into.
+func (w *Worker) giveFolders(cmd Command) error {
+	layout := w.l.cfg.Layout
+	return errors.Join(w.user.Give(layout.Worker(w.id)), w.user.Give(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)))
 }
 
 // takeSlot makes what belongs to a worker only when it is the slot's one.
-func takeSlot(layout localstate.Layout, cmd Command) error {
+func (w *Worker) takeSlot(cmd Command) error {
+	layout := w.l.cfg.Layout
+	if err := errors.Join(w.giveFolders(cmd), os.MkdirAll(layout.WorkerUsers(), 0o755)); err != nil {
+		return err
+	}
+	if err := w.user.Do(func() error { return markSlot(layout, cmd) }); err != nil {
+		return err
+	}
+	return localstate.WriteFile(layout.WorkerUser(w.id), []byte(cmd.Topology.Owner), 0o644)
+}
+
+// markSlot is the part of takeSlot that lies in the worker's own folders.
+func markSlot(layout localstate.Layout, cmd Command) error {
 	id := cmd.WorkerID
 	artifacts := layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)
-	for _, dir := range []string{layout.WorkerPids(id), layout.WorkerHeartbeats(id), layout.WorkerUsers(), artifacts} {
+	for _, dir := range []string{layout.WorkerPids(id), layout.WorkerHeartbeats(id)} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
@@ -46,7 +65,7 @@ func takeSlot(layout localstate.Layout, cmd Command) error {
 	if err := os.Remove(filepath.Join(artifacts, "worker.pid")); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return localstate.WriteFile(layout.WorkerUser(id), []byte(cmd.Topology.Owner), 0o644)
+	return nil
 }
 
 // makeFolder makes what a process finds in its working directory.
@@ -110,11 +129,12 @@ func union(conf config.Conf, keys ...string) []string {
 
 // useConfDirCopy gives workers that do not take intervals as options (Storm before 2.6) a folder that is like the user's conf folder
 // but for a storm.yaml with them. Storm allows one storm.yaml on a class path, so adding a folder would not do.
-func useConfDirCopy(layout localstate.Layout, host *Host) error {
-	if len(host.Intervals) == 0 || numbersByOption(host.StormVersion) {
+// Workers that run as other users, the strangers, always get one, without the daemons' secrets.
+func useConfDirCopy(layout localstate.Layout, host *Host, strangers bool) error {
+	if !strangers && (len(host.Intervals) == 0 || numbersByOption(host.StormVersion)) {
 		return nil
 	}
-	dir, err := confDirCopy(layout, host.ConfDir, host.Intervals)
+	dir, err := confDirCopy(layout, host.ConfDir, host.Intervals, strangers)
 	if err != nil {
 		return fmt.Errorf("copy %s for workers: %w", host.ConfDir, err)
 	}
@@ -122,7 +142,7 @@ func useConfDirCopy(layout localstate.Layout, host *Host) error {
 	return nil
 }
 
-func confDirCopy(layout localstate.Layout, from string, intervals map[string]int) (string, error) {
+func confDirCopy(layout localstate.Layout, from string, intervals map[string]int, strangers bool) (string, error) {
 	to := filepath.Join(layout.Supervisor(), "worker-conf")
 	if err := os.MkdirAll(to, 0o755); err != nil {
 		return "", err
@@ -145,12 +165,28 @@ func confDirCopy(layout localstate.Layout, from string, intervals map[string]int
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	text, err = withIntervals(text, intervals)
+	mode, change := fs.FileMode(0o600), withIntervals // it may hold passwords, as the user's own file
+	if strangers {
+		mode, change = 0o644, forStrangers
+	}
+	text, err = change(text, intervals)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", stormYAML, err)
 	}
-	// It may hold passwords, as the user's own file.
-	return to, localstate.WriteFile(filepath.Join(to, stormYAML), text, 0o600)
+	return to, localstate.WriteFile(filepath.Join(to, stormYAML), text, mode)
+}
+
+// forStrangers writes a storm.yaml anew, with the intervals and without the daemons' secrets or any comment.
+func forStrangers(text []byte, intervals map[string]int) ([]byte, error) {
+	conf, err := config.ParseYAML(text)
+	if err != nil {
+		return nil, err
+	}
+	conf = config.ForWorkers(conf)
+	for key, secs := range intervals {
+		conf[key] = secs
+	}
+	return yaml.Marshal(map[string]any(conf))
 }
 
 // withIntervals adds keys to a YAML mapping, keeping the user's text as it is where that gives a mapping again.

@@ -85,7 +85,7 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	}
 	host := cmd.Host
 	state := stamps(host)
-	if err := useConfDirCopy(l.cfg.Layout, &cmd.Host); err != nil {
+	if err := useConfDirCopy(l.cfg.Layout, &cmd.Host, l.cfg.Users != nil); err != nil {
 		return nil, err
 	}
 	var err error
@@ -100,7 +100,11 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Twin{l: l, w: l.newWorker(cmd.WorkerID), cmd: cmd, host: host, state: state, quiet: make(chan struct{})}
+	user, err := l.userFor(cmd, path)
+	if err != nil {
+		return nil, err
+	}
+	t := &Twin{l: l, w: l.newWorker(cmd.WorkerID, user), cmd: cmd, host: host, state: state, quiet: make(chan struct{})}
 	if err := t.start(path, invocation); err != nil {
 		t.w.finish(Exit{})
 		return nil, errors.Join(err, t.w.CleanUp())
@@ -110,7 +114,10 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 }
 
 func (t *Twin) start(path string, invocation *Invocation) error {
-	if err := t.makeFolder(); err != nil {
+	if err := t.w.giveFolders(t.cmd); err != nil {
+		return err
+	}
+	if err := t.w.user.Do(t.makeFolder); err != nil {
 		return err
 	}
 	ours, theirs, err := socketPair()
@@ -220,10 +227,10 @@ func (t *Twin) release() error {
 	if err := sameStamps(t.state, stamps(t.host)); err != nil {
 		return err
 	}
-	if err := takeSlot(t.l.cfg.Layout, t.cmd); err != nil {
+	if err := t.w.takeSlot(t.cmd); err != nil {
 		return err
 	}
-	if err := t.takeArtifacts(); err != nil {
+	if err := t.w.user.Do(t.takeArtifacts); err != nil {
 		return err
 	}
 	if t.slow {

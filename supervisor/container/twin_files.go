@@ -81,7 +81,15 @@ func (w *Worker) removeTwinArtifacts() error {
 	if err != nil || filepath.Base(target) != twinPrefix+w.id {
 		return nil //nolint:nilerr // a worker's folder may lack the link
 	}
-	return os.RemoveAll(target)
+	// The worker says where the link leads, and os.RemoveAll would wait for a pipe in the place of the folder above.
+	above, err := os.OpenRoot(filepath.Dir(target) + "/.")
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(above.RemoveAll(filepath.Base(target)), above.Close())
 }
 
 // twinJar writes the jar of the twin's class, unless it is there, and gives its path. The name tells the content, so that

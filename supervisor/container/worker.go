@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -22,6 +23,7 @@ import (
 type Worker struct {
 	l       *Launcher
 	id      string
+	user    *account.Account
 	process *os.Process // nil for an adopted worker
 	main    identity
 	handle  *handle // nil if the process was gone when it was opened
@@ -87,10 +89,14 @@ func (w *Worker) Exit() Exit {
 
 // Heartbeat returns the worker's newest readable heartbeat, or nil if there is none yet. It is cheap enough for once a
 // second. Judge a hang by Heartbeat.Seen, which no clock change disturbs.
-func (w *Worker) Heartbeat() (*localstate.Heartbeat, error) {
+func (w *Worker) Heartbeat() (beat *localstate.Heartbeat, err error) {
 	w.beatsMu.Lock()
 	defer w.beatsMu.Unlock()
-	return w.beats.Read()
+	err = w.user.Do(func() (err error) {
+		beat, err = w.beats.Read()
+		return err
+	})
+	return beat, err
 }
 
 // Kill ends the worker and all that belongs to it: SIGTERM first, SIGKILL for what is left after grace. It returns nil as
@@ -114,9 +120,11 @@ func (w *Worker) CleanUp() error {
 		}
 	}
 	layout := w.l.cfg.Layout
+	if err := w.user.Do(w.removeTwinArtifacts); err != nil { // its user can see to that, and must not keep the rest by it
+		w.l.log.Warn("artifacts of a twin stay", zap.String("worker_id", w.id), zap.Error(err))
+	}
 	// The folder goes last: as long as it is there, a restarted supervisor finds the worker and cleans up again.
 	err := errors.Join(
-		w.removeTwinArtifacts(),
 		os.RemoveAll(layout.WorkerUser(w.id)),
 		os.RemoveAll(layout.WorkerHeartbeats(w.id)),
 		os.RemoveAll(layout.WorkerPids(w.id)),

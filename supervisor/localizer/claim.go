@@ -54,6 +54,7 @@ func (c *claim) topologyBlob(name string) *blob {
 
 func (c *claim) userBlob(b userBlob) *blob {
 	place := newUserPlace(c.l.cfg.Layout, c.request.Owner, b.key, b.unpack)
+	place.readable = c.l.cfg.readable()
 	place.limits = limits{bytes: c.l.cfg.MaxUnpackedBytes, entries: c.l.cfg.MaxUnpackedEntries}
 	return c.take(b.key, place, b.restart)
 }

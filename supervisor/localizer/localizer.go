@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -45,6 +46,8 @@ type Blob struct {
 type Config struct {
 	// Layout says where on disk things go.
 	Layout localstate.Layout
+	// Users are those whom workers run as, each as its topology's owner; with nil they run as this process does.
+	Users account.Users
 	// Threads bounds downloads at a time: supervisor.blobstore.download.thread.count, 5.
 	Threads int
 	// Tries is how often a failed download is tried before Localize gives up: 3, the first RetryWait (100 ms) apart and each

@@ -18,15 +18,16 @@ import (
 )
 
 type topologyPlace struct {
-	dir    string // the topology's folder
-	name   string
-	tmp    string
-	limits limits
+	dir      string // the topology's folder
+	name     string
+	tmp      string
+	limits   limits
+	readable fs.FileMode // see Config.readable
 }
 
 func newTopologyPlace(cfg Config, topologyID, name string) *topologyPlace {
 	return &topologyPlace{
-		dir: cfg.Layout.Topology(topologyID), name: name, tmp: cfg.Layout.Tmp(),
+		dir: cfg.Layout.Topology(topologyID), name: name, tmp: cfg.Layout.Tmp(), readable: cfg.readable(),
 		limits: limits{bytes: cfg.MaxUnpackedBytes, entries: cfg.MaxUnpackedEntries},
 	}
 }
@@ -73,7 +74,7 @@ func (p *topologyPlace) commit(s *staged) error {
 	if p.name == localstate.TopologyJar {
 		mode = 0o640
 	}
-	if err := os.Chmod(s.file, mode); err != nil {
+	if err := os.Chmod(s.file, mode|p.readable); err != nil {
 		return err
 	}
 	if err := os.Rename(s.file, p.id()); err != nil {

@@ -21,11 +21,12 @@ import (
 const currentSuffix = ".current"
 
 type userPlace struct {
-	dir    string // files or archives of the owner
-	key    string
-	unpack bool
-	tmp    string
-	limits limits
+	dir      string // files or archives of the owner
+	key      string
+	unpack   bool
+	tmp      string
+	limits   limits
+	readable fs.FileMode // see Config.readable
 }
 
 func newUserPlace(layout localstate.Layout, owner, key string, unpack bool) *userPlace {
@@ -105,7 +106,7 @@ func (p *userPlace) commit(s *staged) error {
 		}
 		s.dir = ""
 	} else {
-		if err := os.Chmod(s.file, 0o600); err != nil {
+		if err := os.Chmod(s.file, 0o600|p.readable); err != nil {
 			return err
 		}
 		if err := removeIfDir(p.tmp, data); err != nil {
@@ -120,7 +121,7 @@ func (p *userPlace) commit(s *staged) error {
 		return err
 	}
 	line := append(strconv.AppendInt(nil, s.version, 10), '\n')
-	if err := localstate.WriteFile(p.versionFile(), line, 0o600); err != nil {
+	if err := localstate.WriteFile(p.versionFile(), line, 0o600|p.readable); err != nil {
 		return err
 	}
 	if err := replaceLink(p.tmp, data, p.current()); err != nil {

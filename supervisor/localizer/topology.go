@@ -8,7 +8,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -65,6 +64,10 @@ func (l *Localizer) localize(ctx context.Context, req Request, how bring) (*Topo
 
 // run brings the blobs of one claim to disk: first conf, code and jar at once, then what conf and code name.
 func (c *claim) run(ctx context.Context, how bring) (*Topology, error) {
+	user, err := c.l.cfg.Users.Of(c.request.Owner)
+	if err != nil {
+		return nil, err
+	}
 	layout, id := c.l.cfg.Layout, c.request.TopologyID
 	topology := &Topology{ID: id, Owner: c.request.Owner, Dir: layout.Topology(id)}
 	var users, dependencies []userBlob
@@ -96,6 +99,9 @@ func (c *claim) run(ctx context.Context, how bring) (*Topology, error) {
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
+	if err := c.l.cfg.admit(user, topology); err != nil {
+		return nil, err
+	}
 	return topology, c.link(topology, users, dependencies)
 }
 
@@ -116,12 +122,8 @@ func (c *claim) bringAll(ctx context.Context, how bring, blobs []userBlob) error
 	return group.Wait()
 }
 
-// link makes the topology's folder complete: a link for each user blob and dependency, and the folder in which workers of
-// the topology share files.
+// link makes the topology's folder complete: a link for each user blob and dependency.
 func (c *claim) link(topology *Topology, users, dependencies []userBlob) error {
-	if err := os.MkdirAll(filepath.Join(topology.Dir, sharedDir), 0o755); err != nil {
-		return err
-	}
 	for _, b := range slices.Concat(users, dependencies) {
 		target := newUserPlace(c.l.cfg.Layout, topology.Owner, b.key, b.unpack).current()
 		if err := replaceLink(c.l.cfg.Layout.Tmp(), target, filepath.Join(topology.Dir, b.localName)); err != nil {

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Who owns a topology: the user that the submitter's certificate names, and else the one that Nimbus runs as. Never what a conf claims.
+
+package nimbus
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/thrift/rpc"
+)
+
+// Storm's plug-in that takes a user's name out of a certificate, and its key, which is in no table of Storm's.
+const (
+	certificatePlugin = "org.apache.storm.security.auth.X509CertPrincipalToLocal"
+	certificateKey    = "x509.cert.principal.to.local.regex"
+)
+
+// certificateUser reads how a user is found in a certificate's common name; nil if certificates name nobody.
+func certificateUser(conf config.Conf) (*regexp.Regexp, error) {
+	if conf.String(config.StormPrincipalTolocal, "") != certificatePlugin {
+		return nil, nil
+	}
+	pattern, err := regexp.Compile(conf.String(certificateKey, ""))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", certificateKey, err)
+	}
+	if pattern.NumSubexp() == 0 {
+		return nil, fmt.Errorf("%s needs %s with a group for the user's name, such as ^(.+)$", config.StormPrincipalTolocal, certificateKey)
+	}
+	return pattern, nil
+}
+
+// submitter says who makes a call.
+func (n *Nimbus) submitter(ctx context.Context) (owner, principal string, err error) {
+	owner = n.cfg.User
+	if state := rpc.Peer(ctx).TLS; n.cfg.CertificateUser != nil && state != nil && len(state.VerifiedChains) > 0 {
+		subject := state.VerifiedChains[0][0].Subject
+		owner, principal = "", subject.String()
+		if groups := n.cfg.CertificateUser.FindStringSubmatch(subject.CommonName); groups != nil {
+			owner = cmp.Or(groups[1:]...)
+		}
+		if localstate.CheckName("owner", owner) != nil {
+			return "", "", denied(fmt.Sprintf("%s finds no user's name in the certificate of %s", certificateKey, principal))
+		}
+	}
+	if owner == "root" && n.cfg.Conf.Bool(config.SupervisorRunWorkerAsUser, false) {
+		return "", "", denied("The topology would belong to root, and with " + config.SupervisorRunWorkerAsUser +
+			" no worker runs as root: submit it over TLS with a user's certificate")
+	}
+	return owner, principal, nil
+}
+
+// forTopologies is the part of Nimbus's conf that lies below that of each topology, where its workers read it.
+func forTopologies(nimbus config.Conf) config.Conf {
+	if nimbus.Bool(config.SupervisorRunWorkerAsUser, false) || nimbus.String(config.StormPrincipalTolocal, "") == certificatePlugin {
+		return config.ForWorkers(nimbus)
+	}
+	return nimbus
+}

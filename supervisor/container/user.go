@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package container
+
+// This file ties a worker to the user that it runs as.
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/account"
+)
+
+// User is whom the worker runs as, nil for this process's own user. Whoever touches the worker's folders does so inside its Do.
+func (w *Worker) User() *account.Account { return w.user }
+
+// userFor is whom a worker shall run as. It names what he cannot reach: a JVM would only say that it finds no class.
+func (l *Launcher) userFor(cmd Command, program string) (*account.Account, error) {
+	user, err := l.cfg.Users.Of(cmd.Topology.Owner)
+	if user == nil {
+		return nil, err
+	}
+	paths := []string{program, l.cfg.Layout.Local + "/.", l.cfg.Layout.Artifacts + "/."}
+	if cmd.Program == "" {
+		paths = append(paths, filepath.Join(cmd.Host.StormHome, "lib-worker"))
+	}
+	return user, user.Do(func() error {
+		for _, path := range paths {
+			if _, err := os.Stat(path); errors.Is(err, fs.ErrPermission) {
+				return fmt.Errorf("user %s may not enter a folder on the way to %s", user.Name, filepath.Clean(path))
+			}
+		}
+		return nil
+	})
+}
+
+// userOf is whom a worker was started as: the owner of its folder, which he can neither give away nor exchange.
+func (l *Launcher) userOf(workerID string) (*account.Account, error) {
+	if l.cfg.Users == nil {
+		return nil, nil
+	}
+	var s unix.Stat_t
+	if err := unix.Lstat(l.cfg.Layout.Worker(workerID), &s); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("look at its folder: %w", err)
+	}
+	for _, user := range l.cfg.Users {
+		if user.UID == int(s.Uid) {
+			return user, nil
+		}
+	}
+	// Not listed any more, or root: what is left of the worker has to be ended all the same.
+	return &account.Account{Name: strconv.Itoa(int(s.Uid)), UID: int(s.Uid), GID: int(s.Gid)}, nil
+}
+
+// mayHave says whether a process is of the worker's user. Anybody can carry a worker's id, and a worker can write down anybody's pid.
+func (w *Worker) mayHave(pid int) bool {
+	if w.user == nil {
+		return true
+	}
+	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/status")
+	return err == nil && strings.Contains(string(text), "\nUid:\t"+strconv.Itoa(w.user.UID)+"\t")
+}

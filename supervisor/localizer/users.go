@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package localizer
+
+// This file opens a topology's files to the user that its workers run as. They stay root's, so he can lay no links where root writes.
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/account"
+)
+
+// readable is added to the modes of blobs. Where workers run as other users it is the folder of a topology, or of an owner, that keeps others out.
+func (c Config) readable() fs.FileMode {
+	if c.Users == nil {
+		return 0
+	}
+	return 0o044
+}
+
+// admit opens the folders of a topology and of its owner's blobs, and makes the one in which its workers share files.
+func (c Config) admit(user *account.Account, t *Topology) error {
+	if user != nil {
+		// Anybody can send an assignment; the conf is from Nimbus.
+		if submitter := t.Conf.String(config.TopologySubmitterUser, ""); submitter != user.Name {
+			return fmt.Errorf("its assignment names the owner %q, its conf %q", user.Name, submitter)
+		}
+		blobs, files, archives := filepath.Join(c.Layout.Users(), user.Name), c.Layout.UserFiles(user.Name), c.Layout.UserArchives(user.Name)
+		if err := errors.Join(os.MkdirAll(files, 0o700), os.MkdirAll(archives, 0o700)); err != nil {
+			return err
+		}
+		for _, dir := range []string{t.Dir, blobs, filepath.Dir(files), files, archives} {
+			if err := user.Admit(dir); err != nil {
+				return err
+			}
+		}
+	}
+	return user.Give(filepath.Join(t.Dir, sharedDir))
+}

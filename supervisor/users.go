@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package supervisor
+
+// This file readies a supervisor whose workers run as the owners of their topologies; docs/security.md has the whole.
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"syscall"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/account"
+)
+
+// workerUsers finds whom workers may run as, for a supervisor of that user id. They have to be listed, for nobody proves who sends an
+// assignment: without a list every account of the machine would be open to the network.
+func workerUsers(conf config.Conf, uid int) (account.Users, error) {
+	if !conf.Bool(config.SupervisorRunWorkerAsUser, false) {
+		return nil, nil
+	}
+	var faults []error
+	refuse := func(why string) {
+		faults = append(faults, fmt.Errorf("conf key %s: %s", config.SupervisorRunWorkerAsUser, why))
+	}
+	if uid != 0 {
+		refuse("the supervisor must run as root; gust has no setuid launcher")
+	}
+	if conf.String(config.StormZookeeperAuthScheme, "") != "" {
+		refuse("cannot be had with " + config.StormZookeeperAuthScheme + " yet: workers would need the supervisor's login")
+	}
+	names := conf.Strings(config.GustSupervisorWorkerUsers)
+	if len(names) == 0 {
+		refuse(config.GustSupervisorWorkerUsers + " must list the users that workers may run as")
+	}
+	users := account.Users{}
+	for _, name := range names {
+		var err error
+		if users[name], err = account.Lookup(name); err != nil {
+			faults = append(faults, fmt.Errorf("conf key %s: %w", config.GustSupervisorWorkerUsers, err))
+		}
+	}
+	return users, errors.Join(faults...)
+}
+
+// shareFolders lets users pass through to what is theirs, closes the rest, and refuses folders in which they could lay traps for root.
+func (c Config) shareFolders() error {
+	if c.Users == nil {
+		return nil
+	}
+	syscall.Umask(0o022) // users must be able to read what is unpacked for them, and never to change it
+	l := c.Layout
+	dirs := []string{l.Local, l.Artifacts}
+	if c.State.Dir != "" && c.State.Memory != "" {
+		dirs = append(dirs, c.State.Memory) // who had made it first could play the state server
+	}
+	for _, dir := range dirs {
+		if err := account.RootFolder(dir); err != nil {
+			return err
+		}
+	}
+	for _, kind := range []struct {
+		mode os.FileMode
+		dirs []string
+	}{
+		{0o700, []string{l.State(), l.ID(), l.WorkerUsers()}},
+		{0o711, []string{l.Supervisor(), l.Topologies(), l.Users(), l.ClassData(), l.Workers()}},
+	} {
+		for _, dir := range kind.dirs {
+			if err := account.RootFolder(dir); err != nil {
+				return err
+			}
+			if err := os.Chmod(dir, kind.mode); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
