@@ -24,7 +24,11 @@ func (c *child) bolt(b Bolt) error {
 			return fmt.Errorf("prepare %s: %w", c.context.Component, err)
 		}
 	}
+	flusher, _ := b.(Flusher)
 	for {
+		if flusher != nil && len(c.waiting)+len(c.incoming) == 0 {
+			flusher.Flush(out)
+		}
 		m, err := c.next()
 		if err != nil {
 			return ending(b, err)

@@ -52,6 +52,12 @@ type CredentialsListener interface {
 	SetCredentials(credentials map[string]string)
 }
 
+// Flusher is a Bolt that gathers tuples to deal with many at once. Flush is called whenever no further tuple waits, also if none has come since.
+// That may never be so under load: the bolt bounds what it gathers by itself.
+type Flusher interface {
+	Flush(out *Output)
+}
+
 // Closer is a component that has something to put away at the end. A worker that is killed does not call it.
 type Closer interface {
 	Close() error

@@ -64,6 +64,7 @@ func (b *bolt) runLinked() error {
 			b.work()
 			continue
 		}
+		b.flushBolts()
 		b.router.Flush()
 		b.show()
 		if b.room() && b.inbox.Size() == 0 {
@@ -75,9 +76,18 @@ func (b *bolt) runLinked() error {
 		if b.tickSecs > 0 {
 			b.tick(0)
 		}
+		b.flushBolts()
 		b.close()
 	}
 	return nil
+}
+
+func (b *bolt) flushBolts() {
+	for i, linked := range b.bolts {
+		if f, ok := linked.(component.Flusher); ok {
+			f.Flush(b.outputs[i])
+		}
+	}
 }
 
 // work executes the batch at hand.

@@ -88,5 +88,14 @@ func (b *Bolt) execute(t *component.Tuple) *Sent {
 	return s
 }
 
+// Flush tells a bolt that wants to know that no further tuple waits.
+func (b *Bolt) Flush() *Step {
+	step := b.runner.begin()
+	if f, ok := b.bolt.(component.Flusher); ok {
+		f.Flush(b.out)
+	}
+	return step
+}
+
 // Close closes the bolt if it has something to close.
 func (b *Bolt) Close() *Step { return b.runner.closing(b.bolt) }
