@@ -51,6 +51,10 @@ keys:
   - key: gust.gateway.host
     checks: [{is: IsString}]
     doc: Host at which this site's workers reach its gateway; unset means that of Nimbus. A topology keeps the one of its submit.
+  - key: gust.gateway.streams.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 0
+    doc: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See streams.md.
   - key: gust.gateway.ports
     checks: [{is: IsListEntryType, type: java.lang.Number}, {is: NotNull}]
     default: [6900, 6999]

@@ -117,7 +117,7 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 			Local: config.LocalDir(conf, src.StormHome), Artifacts: config.ArtifactsDir(conf, src.StormHome),
 		},
 		LogDir:   config.LogDir(conf, src.StormHome),
-		JavaHome: os.Getenv("JAVA_HOME"), ExtClassPath: os.Getenv("STORM_EXT_CLASSPATH"), Environ: os.Environ(),
+		JavaHome: os.Getenv("JAVA_HOME"), ExtClassPath: os.Getenv("STORM_EXT_CLASSPATH"), Environ: workersEnviron(conf, self),
 		GoWorker: self, CacheDir: cache, Users: users,
 		Hostname: hostname,
 

@@ -26,6 +26,8 @@ func (s *Server) routes() map[string]route {
 		"GET /api/v1/events":                   s.events,
 		"GET /api/v1/sites":                    s.sites,
 		"GET /api/v1/state":                    s.states,
+		"GET /api/v1/streams":                  s.streams,
+		"GET /api/v1/streams/{site}/{name}":    s.stream,
 		"GET /api/v1/topology/{id}/events":     s.events,
 		"GET /api/v1/topology/{id}/state":      s.topologyStates,
 		"GET /api/v1/topology/{id}/stragglers": s.stragglers,

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -88,6 +89,10 @@ func TestRoutes(t *testing.T) {
 			{Topology: "words", Owner: "alice", Component: "count", Tasks: 2, Here: []int32{1}, Entries: 5, Bytes: 640, Opened: 1000},
 			{Topology: "words", Owner: "bob", Component: "count", Tasks: 1, Here: []int32{0}},
 		}}))
+	must(t, b.cluster.SetStreams(ctx, []query.Status{{
+		Name: "eu/trades", Definition: query.Definition{Schema: query.Schema{{Name: "price", Type: query.Float}}, RetainMB: 64}, Published: 9, Retained: 9,
+		Counts: query.Counts{Sent: 5, Shed: 4}, Grants: []query.Grant{{Site: "us", Rate: 5}}, Subscribers: []query.Subscriber{{Site: "us", Done: 9}},
+	}}))
 	unasked := b.routes()
 	datadriven.RunTest(t, "testdata/routes.txt", func(_ *testing.T, d *datadriven.TestData) string {
 		_, pattern := b.handler().Handler(httptest.NewRequestWithContext(ctx, d.Cmd, d.Input, http.NoBody))

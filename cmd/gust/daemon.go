@@ -11,7 +11,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"time"
 
@@ -99,19 +98,7 @@ func newLogger(level string) (*zap.Logger, error) {
 // connectCluster opens a session with the ZooKeeper servers that the conf names, and does not give up while they do not answer or
 // their names are not known: daemons may be started in any order.
 func connectCluster(ctx context.Context, conf config.Conf, log *zap.Logger) (*cluster.State, error) {
-	port := strconv.FormatInt(conf.Int(config.StormZookeeperPort, 2181), 10)
-	var servers []string
-	for _, host := range conf.Strings(config.StormZookeeperServers) {
-		servers = append(servers, net.JoinHostPort(host, port))
-	}
-	cfg := cluster.Config{
-		Servers:        servers,
-		Root:           conf.String(config.StormZookeeperRoot, "/storm"),
-		SessionTimeout: time.Duration(conf.Int(config.StormZookeeperSessionTimeout, 20_000)) * time.Millisecond,
-		ConnectTimeout: time.Duration(conf.Int(config.StormZookeeperConnectionTimeout, 15_000)) * time.Millisecond,
-		Scheme:         conf.String(config.StormZookeeperAuthScheme, ""),
-		Auth:           []byte(conf.String(config.StormZookeeperAuthPayload, "")),
-	}
+	cfg := cluster.ConfigFrom(conf)
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		state, err := cluster.Connect(ctx, cfg, log.Named("cluster"))
 		if _, unknown := errors.AsType[*net.DNSError](err); err == nil || ctx.Err() != nil || !unknown && !errors.Is(err, context.DeadlineExceeded) {

@@ -24,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -37,7 +38,8 @@ const (
 
 // Config is a gateway's settings.
 type Config struct {
-	Site sites.Config
+	Site    sites.Config
+	Streams stream.Config
 	// Bind is the address of all ports, "" for every one; Port is that for other sites.
 	Bind string
 	Port int
@@ -67,6 +69,7 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 		Standby: standby, Failover: time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second, Balance: contracts,
 		Site: site, Bind: bind, Port: int(conf.Int(config.GustFederationPort, 0)),
 		Dir: filepath.Join(config.LocalDir(conf, stormHome), "gateway"), Buffer: conf.Int(config.GustGatewayBufferMb, 0) << 20,
+		Streams: stream.ConfigFrom(conf, stormHome, bind),
 	}, errors.Join(err, fault)
 }
 
@@ -84,6 +87,7 @@ type Gateway struct {
 	Deps
 	cfg  Config
 	mesh *sites.Mesh
+	hub  *stream.Hub
 	// shipping has the names of the peers that are fetching a share.
 	shipping sync.Map
 
@@ -99,7 +103,10 @@ type Gateway struct {
 func New(cfg Config, deps Deps) *Gateway {
 	deps.Log = deps.Log.Named("gateway")
 	g := &Gateway{Deps: deps, cfg: cfg, posts: map[string]*post{}, heard: map[string]span.View{}, refused: map[string]map[string]string{}}
-	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{viewKind: g.tellView, shareKind: g.ship, tuplesKind: g.takeTuples}, deps.Log)
+	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
+	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
+		viewKind: g.tellView, shareKind: g.ship, tuplesKind: g.takeTuples, stream.Kind: g.hub.Answer,
+	}, deps.Log)
 	return g
 }
 
@@ -123,6 +130,7 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	parts.Go(func() { g.mesh.Run(ctx, ln) })
+	parts.Go(func() { g.serveStreams(ctx) })
 	parts.Go(func() { g.keepReporting(ctx) })
 	parts.Go(func() { g.mindAbsence(ctx) })
 	if g.cfg.Balance.Cores > 0 {

@@ -3,7 +3,7 @@
 // Package journal is an append-only log in files of about 64 MiB. A record is durable when Sync with its position has returned; many
 // callers of Sync share one fsync. A tail that a crash tore is cut at open; what had been durable and is damaged is an error that names
 // file and offset, and reading goes on behind it. The journal knows a record by its tag (whose it is) and never looks into it. It stands
-// for no Storm class; stateapi/shard and federation/border use it.
+// for no Storm class; stateapi/shard, federation/border and federation/stream use it.
 //
 // A file, journal-<number as 16 hex digits>: 64 bytes of header (magic "GUSTJRNL", u32 version, u32 header size, u64 position of the first
 // record, 36 bytes of 0, u32 CRC-32C of all before it), then records. A record: a head of 40 bytes, the body, the head again. The head: u32

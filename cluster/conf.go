@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reads from a conf where the cluster state is.
+
+package cluster
+
+import (
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+)
+
+// ConfigFrom reads storm.zookeeper.*.
+func ConfigFrom(conf config.Conf) Config {
+	port := strconv.FormatInt(conf.Int(config.StormZookeeperPort, 2181), 10)
+	var servers []string
+	for _, host := range conf.Strings(config.StormZookeeperServers) {
+		servers = append(servers, net.JoinHostPort(host, port))
+	}
+	return Config{
+		Servers:        servers,
+		Root:           conf.String(config.StormZookeeperRoot, "/storm"),
+		SessionTimeout: time.Duration(conf.Int(config.StormZookeeperSessionTimeout, 20_000)) * time.Millisecond,
+		ConnectTimeout: time.Duration(conf.Int(config.StormZookeeperConnectionTimeout, 15_000)) * time.Millisecond,
+		Scheme:         conf.String(config.StormZookeeperAuthScheme, ""),
+		Auth:           []byte(conf.String(config.StormZookeeperAuthPayload, "")),
+	}
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust stream", and those of its commands by which the owner lays down the terms.
+
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/federation/stream"
+	"github.com/gust-stream/gust/federation/stream/query"
+)
+
+func newStream() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "stream", Short: "Share named streams with other sites",
+		Long:    "A stream is named SITE/NAME; those of this site need no SITE. All goes through this site's gateway. See docs/streams.md.",
+		Example: "  gust stream create trades symbol:string price:float\n  gust stream grant trades us\n  gust stream tail eu/trades",
+		Args:    usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(newStreamCreate(), newStreamGrant(), newStreamList(), newStreamPublish(), newStreamTail(), newStreamSpout(), newStreamBolt(),
+		streamCommand(&cobra.Command{
+			Use: "revoke STREAM SITE", Short: "Take a site's grant away, which ends its subscriptions",
+			Example: "  gust stream revoke trades us", Args: cobra.ExactArgs(2),
+		}, func(c streamCall, args []string) error {
+			return c.did(c.client.Revoke(c.Context(), args[0], args[1]), "revoked", args[0])
+		}),
+		streamCommand(&cobra.Command{
+			Use: "rm STREAM", Short: "Remove a stream with its rows, grants and subscriptions",
+			Example: "  gust stream rm trades", Args: cobra.ExactArgs(1),
+		}, func(c streamCall, args []string) error {
+			return c.did(c.client.Remove(c.Context(), args[0]), "removed", args[0])
+		}),
+		streamCommand(&cobra.Command{
+			Use: "unsubscribe STREAM SUBSCRIBER", Short: "Have the owner forget how far a subscriber has come",
+			Example: "  gust stream unsubscribe eu/trades us/audit", Args: cobra.ExactArgs(2),
+		}, func(c streamCall, args []string) error {
+			return c.did(c.client.Unsubscribe(c.Context(), args[0], args[1]), "unsubscribed", args[0])
+		}))
+	return cmd
+}
+
+// streamCall is a command that talks to the gateway, at work.
+type streamCall struct {
+	*cobra.Command
+	client *stream.Client
+	json   bool
+}
+
+func streamCommand(cmd *cobra.Command, run func(c streamCall, args []string) error) *cobra.Command {
+	var s settings
+	s.register(cmd)
+	s.registerJSON(cmd)
+	cmd.Args = usage(cmd.Args)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		conf, _, err := s.load()
+		if err != nil {
+			return err
+		}
+		return run(streamCall{cmd, stream.NewClient(conf), s.json}, args)
+	}
+	return cmd
+}
+
+// did tells of a change, unless it went wrong.
+func (c streamCall) did(err error, what, name string) error {
+	switch {
+	case err != nil:
+		return err
+	case c.json:
+		return printJSON(c.OutOrStdout(), map[string]string{"stream": name, "done": what})
+	}
+	_, err = fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", name, what)
+	return err
+}
+
+func newStreamCreate() *cobra.Command {
+	var d query.Definition
+	var shed string
+	cmd := streamCommand(&cobra.Command{
+		Use: "create STREAM FIELD:TYPE...", Short: "Register a stream and its schema",
+		Long: "The types are string, int, float and bool. No other site sees the stream before it has a grant.",
+		Example: "  gust stream create trades symbol:string price:float buyer:string\n" +
+			"  gust stream create alarms text:string level:int --shed priority:level --shed-above 1000",
+		Args: cobra.MinimumNArgs(2),
+	}, func(c streamCall, args []string) (err error) {
+		for _, arg := range args[1:] {
+			name, kind, _ := strings.Cut(arg, ":")
+			d.Schema = append(d.Schema, query.Field{Name: name, Type: query.Type(kind)})
+		}
+		switch d.Shedding.By, shed, _ = strings.Cut(shed, ":"); {
+		case d.Shedding.By == query.ShedWindow:
+			d.Shedding.Window, err = time.ParseDuration(shed)
+		case d.Shedding.By == query.ShedPriority:
+			d.Shedding.Field = shed
+		case d.Shedding.By == "" && !c.Flags().Changed("shed-above"):
+			d.Shedding.Above = 0
+		}
+		if err := cmp.Or(err, d.Check()); err != nil {
+			return usageError{err}
+		}
+		return c.did(c.client.Create(c.Context(), args[0], d), "created", args[0])
+	})
+	cmd.Flags().Int64Var(&d.RetainMB, "retain-mb", 64, "MB of the newest rows that are kept")
+	cmd.Flags().StringVar(&shed, "shed", "", "leave rows out for a subscriber that is behind: random, window:LENGTH or priority:FIELD")
+	cmd.Flags().Int64Var(&d.Shedding.Above, "shed-above", 10000, "rows that may wait for a subscriber before some are shed")
+	return cmd
+}
+
+func newStreamGrant() *cobra.Command {
+	var g query.Grant
+	var until string
+	cmd := streamCommand(&cobra.Command{
+		Use: "grant STREAM SITE", Short: "Let another site subscribe",
+		Long:    "Replaces the grant that the site had. It also opens the rows that are retained already.",
+		Example: "  gust stream grant trades us --fields symbol,price --rate 1000 --until 720h", Args: cobra.ExactArgs(2),
+	}, func(c streamCall, args []string) error {
+		if g.Site = args[1]; c.Flags().Changed("fields") && len(g.Fields) == 0 { // an empty variable of a script must not grant all
+			return usagef("--fields needs a field")
+		}
+		if c.Flags().Changed("until") {
+			end, _ := time.Parse(time.RFC3339, until) // else long ago
+			if length, err := time.ParseDuration(until); err == nil {
+				end = time.Now().Add(length)
+			}
+			if g.Until = end.UnixMilli(); !end.After(time.Now()) {
+				return usagef("--until takes a time to come, such as 24h or 2035-01-31T12:00:00Z, not %q", until)
+			}
+		}
+		return c.did(c.client.Grant(c.Context(), args[0], g), "granted", args[0])
+	})
+	cmd.Flags().StringSliceVar(&g.Fields, "fields", nil, "the fields that it gets and may ask about (default all)")
+	cmd.Flags().IntVar(&g.Rate, "rate", 0, "rows a second for all its subscriptions together (default no bound)")
+	cmd.Flags().StringVar(&until, "until", "", "when the grant ends: a length of time, or a time as in RFC 3339 (default never)")
+	return cmd
+}
