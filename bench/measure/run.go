@@ -26,7 +26,9 @@ type Group struct {
 
 // Groups are all rows, in the order of the table.
 func Groups() []Group {
-	return []Group{control(), workers(), failover(), calls(), passes(), goWorkers(), stateTable(), stateBolts(), recovery(), outage(), moves()}
+	return []Group{
+		control(), workers(), failover(), calls(), passes(), goWorkers(), stateTable(), stateBolts(), recovery(), outage(), moves(), betweenSites(),
+	}
 }
 
 // Run is one call of the bench.

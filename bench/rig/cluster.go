@@ -6,6 +6,7 @@ package rig
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,6 +49,8 @@ type Shape struct {
 	Slots int      // a supervisor's slots
 	Hosts []string // one supervisor for each, with that storm.local.hostname; nil is one on localhost, empty is none
 	Conf  []string // more lines of storm.yaml
+	// Center is the address of Nimbus and the cluster state, "" for localhost.
+	Center string
 }
 
 // Cluster is a Storm of this machine.
@@ -109,7 +112,8 @@ func (c *Cluster) writeConf(i int) error {
 			return fmt.Errorf("prepare cluster: %w", err)
 		}
 	}
-	host := "localhost"
+	center := cmp.Or(c.shape.Center, "localhost")
+	host := center
 	var supervisor []string
 	if i < len(c.shape.Hosts) {
 		host = c.shape.Hosts[i]
@@ -123,9 +127,9 @@ func (c *Cluster) writeConf(i int) error {
 		fmt.Sprintf("storm.local.hostname: %q", host),
 		fmt.Sprintf("storm.local.dir: %q", filepath.Join(c.folder(i), "local")),
 		fmt.Sprintf("storm.log.dir: %q", c.logs(i)),
-		`nimbus.seeds: ["localhost"]`,
+		fmt.Sprintf("nimbus.seeds: [%q]", center),
 		fmt.Sprintf("nimbus.thrift.port: %d", c.nimbus),
-		`storm.zookeeper.servers: ["localhost"]`,
+		fmt.Sprintf("storm.zookeeper.servers: [%q]", center),
 		fmt.Sprintf("storm.zookeeper.port: %d", c.zookeeper),
 		fmt.Sprintf("dev.zookeeper.path: %q", filepath.Join(c.dir, "zookeeper")),
 	}, append(supervisor, c.shape.Conf...)...)

@@ -11,6 +11,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/sim/link"
 )
 
 // Network has machines of their own as far as the network goes: namespaces on a bridge that this machine is on too.
@@ -18,6 +20,7 @@ type Network struct {
 	t      *testing.T
 	Center string            // this machine's address
 	Hosts  map[string]string // the others'
+	links  int
 }
 
 func run(t *testing.T, program string, args ...string) {
@@ -69,6 +72,23 @@ func (n *Network) Under() map[string][]string {
 		all[name] = []string{"ip", "netns", "exec", n.space(name)}
 	}
 	return all
+}
+
+// Link lays an emulated line between two machines, beside the bridge, and gives their addresses on it. It goes with the test.
+func (n *Network) Link(a, b string, seed uint64) (l *link.Link, ofA, ofB string) {
+	n.links++
+	ofA, ofB = fmt.Sprintf("10.214.%d.1", n.links), fmt.Sprintf("10.214.%d.2", n.links)
+	ends := [2]link.End{{Space: n.space(a), Address: ofA}, {Space: n.space(b), Address: ofB}}
+	l, err := link.Open(n.t.Context(), link.Config{Ends: ends, Seed: seed})
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	n.t.Cleanup(func() {
+		if err := l.Close(); err != nil {
+			n.t.Error(err)
+		}
+	})
+	return l, ofA, ofB
 }
 
 // Cut has all that a machine sends to this one go astray. heal ends that.

@@ -6,6 +6,7 @@
 package site
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,7 +33,7 @@ func (s *Site) Ask(ctx context.Context, call func(ctx context.Context, nimbus *l
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
 	nimbus, err := leader.Dial(ctx, leader.Config{
-		Seeds: []string{"localhost"}, Port: s.NimbusPort,
+		Seeds: []string{cmp.Or(s.Center, "localhost")}, Port: s.NimbusPort,
 		RPC: rpc.ClientConfig{ConnectTimeout: 10 * time.Second, CallTimeout: callLimit, MaxFrame: 16 << 20},
 	})
 	if err != nil {
@@ -95,7 +96,7 @@ func (s *Site) Supervisor(ctx context.Context, name string) (*storm.SupervisorSu
 // State opens a session with the cluster state.
 func (s *Site) State(ctx context.Context) (*cluster.State, error) {
 	return cluster.Connect(ctx, cluster.Config{
-		Servers: []string{fmt.Sprintf("localhost:%d", s.ZooKeeperPort)}, Root: "/storm", SessionTimeout: 10 * time.Second, ConnectTimeout: 10 * time.Second,
+		Servers: []string{fmt.Sprintf("%s:%d", cmp.Or(s.Center, "localhost"), s.ZooKeeperPort)}, Root: "/storm", SessionTimeout: 10 * time.Second, ConnectTimeout: 10 * time.Second,
 	}, zap.NewNop())
 }
 

@@ -59,6 +59,18 @@ func reader(r io.Reader) *frame.Reader {
 	return &frame.Reader{In: frame.NewInput(&conn{Reader: r}, frame.NewBudget(1<<20), time.Minute), Max: 1 << 20, Small: 1 << 10}
 }
 
+func TestManySmallFramesAreReadInLargePieces(t *testing.T) {
+	r, reads := reader(bytes.NewReader(bytes.Repeat(frame.Append(nil, frame.Status, make([]byte, 100)), 10_000))), 0
+	for _, err := r.Next(); err == nil; _, err = r.Next() {
+		if !r.Waiting() {
+			reads++
+		}
+	}
+	if reads == 0 || reads > 20 {
+		t.Errorf("a megabyte took %d reads", reads)
+	}
+}
+
 // kept is a frame with a payload of its own.
 func next(r *frame.Reader) (frame.Frame, error) {
 	f, err := r.Next()

@@ -116,6 +116,9 @@ func (in *Input) fill(need int) error {
 
 // makeRoom gives at least one free byte after what is there.
 func (in *Input) makeRoom(need int) error {
+	if in.to == idleBuffer && len(in.buf) == idleBuffer { // the last read may have left more behind
+		in.resize(busyBuffer)
+	}
 	held := in.to - in.from
 	if in.from > 0 && (held == 0 || in.to == len(in.buf)) {
 		copy(in.buf, in.buf[in.from:in.to])

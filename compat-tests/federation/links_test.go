@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file has the word count on sites in network namespaces, with bad lines between them.
+
+package federation
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/netns"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/sim/link"
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+// apart is eu and us with a spout each and asia with the counts. All processes of a site are in its namespace.
+type apart struct {
+	books
+	sites map[string]*site.Site
+	lines map[[2]string]*link.Link
+}
+
+// startApart returns when words are counted. terms are those of every peer.
+func startApart(t *testing.T, terms string) apart {
+	t.Helper()
+	names, dir := []string{"eu", "us", "asia"}, t.TempDir()
+	a, network := apart{books(t.TempDir()), map[string]*site.Site{}, map[[2]string]*link.Link{}}, netns.New(t, names...)
+	peers := map[string][]string{}
+	peer := func(name, host string) string {
+		certificate, _ := sites.Files(dir, name)
+		return fmt.Sprintf(`  - {name: %s, address: "%s:6629", certificate: %q, %s}`, name, host, certificate, terms)
+	}
+	for i, from := range names {
+		must(t, sites.NewIdentity(dir, from))
+		for _, to := range names[i+1:] {
+			line, ofFrom, ofTo := network.Link(from, to, uint64(len(a.lines)))
+			a.lines[[2]string{from, to}] = line
+			peers[from], peers[to] = append(peers[from], peer(to, ofTo)), append(peers[to], peer(from, ofFrom))
+		}
+	}
+	for _, name := range names {
+		certificate, key := sites.Files(dir, name)
+		host, under := network.Hosts[name], network.Under()[name]
+		s, err := site.New(site.Options{
+			Dir: filepath.Join(dir, name), Center: host, Supervisors: map[string]string{"one": host}, Slots: 1,
+			Under: map[string][]string{site.ZooKeeper: under, site.Nimbus: under, site.Gateway: under, "one": under},
+			More: append([]string{
+				`gust.topology.sites: {"*": [eu, us], count: asia}`,
+				"gust.site.name: " + name, "gust.site.certificate: " + certificate, "gust.site.key: " + key, "gust.federation.peers:",
+			}, peers[name]...),
+		})
+		must(t, err)
+		t.Cleanup(func() {
+			if must(t, s.Stop()); t.Failed() {
+				t.Log(name, testbed.Tail(filepath.Join(s.Dir, site.Gateway+".out")))
+			}
+		})
+		must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), site.Gateway))
+		a.sites[name] = s
+	}
+	must(t, a.sites["eu"].JavaSubmit(t.Context(), "org.gust.compat.WordCount", "words", string(a.books), "compat.rows=1000000", "compat.pause.ms=5",
+		"topology.message.timeout.secs=60"))
+	a.acked(t)
+	a.counted(t)
+	return a
+}
+
+// set is for both lines to asia.
+func (a apart) set(to, from link.Conditions) {
+	a.lines[[2]string{"eu", "asia"}].Set(to, from)
+	a.lines[[2]string{"us", "asia"}].Set(to, from)
+}
+
+// asiaIs waits for eu to report it.
+func (a apart) asiaIs(t *testing.T, what string, holds func(sites.Status) bool) {
+	t.Helper()
+	ctx := t.Context()
+	state, err := a.sites["eu"].State(ctx)
+	must(t, err)
+	defer state.Close()
+	until(t, "asia to be "+what, func() (bool, error) {
+		r, err := state.SiteReport(ctx)
+		return slices.ContainsFunc(r.Peers, func(s sites.Status) bool { return s.Name == "asia" && holds(s) }), err
+	})
+}
+
+// countedOnce is for as long as no process has died: a line alone repeats nothing.
+func (a apart) countedOnce(t *testing.T) {
+	t.Helper()
+	if a.acked(t); a.counted(t) > 0 {
+		t.Fatal("words were counted twice")
+	}
+}
+
+var goodLine, cutLine = link.Conditions{}, link.Conditions{Loss: 1}
+
+func seenAway(s sites.Status) bool     { return !s.Up }
+func seenDirectly(s sites.Status) bool { return s.Up && len(s.Via) == 0 }
+
+func TestWordCountOverBadLines(t *testing.T) {
+	a := startApart(t, "may: [run]")
+	for _, c := range [][2]link.Conditions{{cutLine, goodLine}, {goodLine, cutLine}, {cutLine, cutLine}} {
+		t.Logf("cut to asia: %t, from asia: %t", c[0] == cutLine, c[1] == cutLine)
+		a.set(c[0], c[1])
+		a.asiaIs(t, "away", seenAway)
+		a.acked(t)
+		a.set(goodLine, goodLine)
+		a.asiaIs(t, "up", seenDirectly)
+		a.countedOnce(t)
+	}
+
+	t.Log("the lines flap")
+	for range 4 {
+		a.set(cutLine, cutLine)
+		a.acked(t)
+		a.set(goodLine, goodLine)
+		a.acked(t)
+	}
+	a.countedOnce(t)
+
+	const far = 200 * time.Millisecond
+	for _, c := range []link.Conditions{{Delay: far}, {Loss: 0.05}, {Rate: 10e6}, {Delay: far, Loss: 0.05, Rate: 10e6}} {
+		t.Logf("%+v each way", c)
+		a.set(c, c)
+		a.asiaIs(t, "as far as the line is long", func(s sites.Status) bool { return s.Up && s.RoundTrip >= 2*c.Delay })
+		a.countedOnce(t)
+	}
+}
+
+func TestWordCountThroughARelayAndOverTheLossOfASite(t *testing.T) {
+	a := startApart(t, "may: [run, relay], compress: true")
+	line := a.lines[[2]string{"eu", "asia"}]
+	line.Set(cutLine, cutLine)
+	a.asiaIs(t, "reached through us", func(s sites.Status) bool { return slices.Equal(s.Via, []string{"us"}) })
+	a.countedOnce(t)
+	line.Set(goodLine, goodLine)
+	a.asiaIs(t, "reached directly", seenDirectly)
+	a.countedOnce(t)
+
+	t.Log("asia loses its power: not even the ends of its connections get out")
+	asia := a.sites["asia"]
+	a.set(cutLine, cutLine)
+	must(t, asia.Crash())
+	a.asiaIs(t, "away", seenAway)
+	a.acked(t)
+	a.set(goodLine, goodLine)
+	must(t, asia.Start(t.Context()), asia.StartDaemon(t.Context(), site.Gateway))
+	a.counted(t)
+}
