@@ -159,20 +159,20 @@ func compareExecutors(a, b storm.ExecutorID) int {
 	return int(a[1] - b[1])
 }
 
-// changedNodes returns the supervisors that must be told of a change: those that got or lost executors. A nil assignment has none.
-// Storm leaves out the ones that only lost some, which then learn of it by their poll; telling them frees the slot at once.
+// changedNodes returns the supervisors that must be told of a change: all that had or have executors. A nil assignment has none.
+// Storm tells only those that got some, and the others learn of it by their poll. Until then a slot stays taken, and Java workers, which ask
+// their own supervisor where tasks are, send to the old place.
 func changedNodes(before, after *storm.Assignment) map[string]bool {
 	nodes := map[string]bool{}
 	old, next := slotMap(before), slotMap(after)
-	for id, slot := range old {
-		if next[id] != slot {
-			nodes[slot.node] = true
-		}
+	if maps.Equal(old, next) {
+		return nodes
 	}
-	for id, slot := range next {
-		if old[id] != slot {
-			nodes[slot.node] = true
-		}
+	for _, slot := range old {
+		nodes[slot.node] = true
+	}
+	for _, slot := range next {
+		nodes[slot.node] = true
 	}
 	return nodes
 }

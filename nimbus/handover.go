@@ -219,15 +219,7 @@ func (n *Nimbus) switchNow(ctx context.Context, h *handover) error {
 	if t == nil {
 		return errChangedMeanwhile
 	}
-	if err := n.switchOver(ctx, t, h.plannedMove); err != nil {
-		return err
-	}
-	others := map[string]bool{} // Java workers ask their own supervisor where tasks are, which else learns it with its next poll
-	for node := range t.assignment.NodeHost {
-		others[node] = true
-	}
-	n.pusher.tell(others)
-	return nil
+	return n.switchOver(ctx, t, h.plannedMove)
 }
 
 // awaitArrival returns when the target owns the states, or tells why they take the long way.

@@ -299,3 +299,13 @@ func TestNoAssignmentsBeforeAnythingIsKnown(t *testing.T) {
 		t.Errorf("a name is judged: %v", err)
 	}
 }
+
+func TestSupervisorsWhoseWorkersStayAreToldToo(t *testing.T) {
+	t.Parallel()
+	with := func(second string) *storm.Assignment {
+		return &storm.Assignment{ExecutorNodePort: map[storm.ExecutorID]*storm.NodeInfo{{1, 1}: {Node: "stays"}, {2, 2}: {Node: second}}}
+	}
+	if got := changedNodes(with("lost"), with("next")); len(got) != 3 {
+		t.Errorf("told are %v", got)
+	}
+}
