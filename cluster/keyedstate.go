@@ -80,6 +80,19 @@ func (s *State) StateReports(ctx context.Context) (map[string]StateReport, error
 	return reports, nil
 }
 
+// StateReport gives one supervisor's report, an empty one if it has none.
+func (s *State) StateReport(ctx context.Context, supervisorID string) (StateReport, error) {
+	node, err := child(stateReportsDir, supervisorID)
+	if err != nil {
+		return StateReport{}, err
+	}
+	data, err := s.get(ctx, node)
+	if err != nil || data == nil {
+		return StateReport{}, err
+	}
+	return decodeStateReport(data)
+}
+
 func decodeStateReport(data []byte) (StateReport, error) {
 	var report StateReport
 	text, err := Unpack(data)

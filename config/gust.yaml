@@ -173,6 +173,10 @@ keys:
   - key: gust.state.copy.mb.per.sec
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: MB a second that a supervisor sends at most when it makes copies anew, so that streams do not suffer; unset means no bound. Bringing a lost state back is not bounded.
+  - key: gust.state.spread.mb
+    checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}]
+    default: 256
+    doc: MB of a lost machine's keyed states that one new worker fetches before tasks are spread over more workers than topology.workers; 0 means never.
   - key: gust.state.failure.domain
     checks: [{is: IsString}]
     doc: What a supervisor's machine fails together with, such as the name of its rack; copies of keyed states go to other domains. Unset means its host.

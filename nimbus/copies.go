@@ -110,7 +110,7 @@ func (n *Nimbus) lookAtStates(ctx context.Context, s *states, due bool) error {
 		return err
 	}
 	s.taken(steps)
-	n.stateful.Store(new(s.topologies()))
+	n.setPlaces(s.places())
 	s.move.see(s.words)
 	n.tellOfStates(steps)
 	return nil
@@ -126,19 +126,25 @@ func (n *Nimbus) homeOf(d *stateapi.Definition) (node replica.Peer, wanted repli
 	return t.nodeOf(d), wanted, d.Dropped(t.code.conf.Strings(config.GustStateDrop))
 }
 
+// executorWith finds the executor that has the task of a state.
+func (t *topologyState) executorWith(name stateapi.Name) (storm.ExecutorID, bool) {
+	component, _, _ := strings.Cut(name.Component, "/")
+	first := t.first[component]
+	id := first + int64(name.Task) // a state goes by its task's place in the component
+	i, _ := slices.BinarySearchFunc(t.executors, id, func(e storm.ExecutorID, task int64) int { return int(e[1] - task) })
+	if first == 0 || i == len(t.executors) || t.components[t.executors[i]] != component {
+		return storm.ExecutorID{}, false
+	}
+	return t.executors[i], true
+}
+
 // nodeOf is where the task of a state is to run, "" if nowhere.
 func (t *topologyState) nodeOf(d *stateapi.Definition) replica.Peer {
-	component, _, _ := strings.Cut(d.Component, "/")
-	first := t.first[component]
-	if first == 0 || t.assignment == nil {
+	id, ok := t.executorWith(d.Name)
+	if !ok || t.assignment == nil {
 		return ""
 	}
-	id := first + int64(d.Task) // a state goes by its task's place in the component
-	i, _ := slices.BinarySearchFunc(t.executors, id, func(e storm.ExecutorID, task int64) int { return int(e[1] - task) })
-	if i == len(t.executors) || t.components[t.executors[i]] != component {
-		return ""
-	}
-	if slot := t.assignment.ExecutorNodePort[t.executors[i]]; slot != nil {
+	if slot := t.assignment.ExecutorNodePort[id]; slot != nil {
 		return replica.Peer(slot.Node)
 	}
 	return ""

@@ -80,7 +80,8 @@ func (n *Nimbus) moveStraggler(ctx context.Context, found []straggler.Straggler)
 		if policy, _ := config.ParseStragglerPolicy(t.code.conf[config.GustStragglerPolicy]); policy != config.MoveStragglers {
 			continue
 		}
-		m, err := planMove(t, storm.ExecutorID{int64(s.First), int64(s.Last)}, n.openSupervisors(""), usedPorts(n.model.all()))
+		id := storm.ExecutorID{int64(s.First), int64(s.Last)}
+		m, err := planMove(t, id, n.placesNow().fitting(t, id, n.openSupervisors("")), usedPorts(n.model.all()))
 		if err != nil || m.from != (slotKey{s.Supervisor, s.Port}) {
 			continue // it has nowhere to go, or has left since it told of itself
 		}

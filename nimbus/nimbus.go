@@ -84,8 +84,8 @@ type Nimbus struct {
 	elections chan struct{}
 	// stateWake makes keepStates look around.
 	stateWake chan struct{}
-	// stateful has the names of topologies with keyed states, as keepStates saw them last.
-	stateful atomic.Pointer[map[string]bool]
+	// places is what keepStates saw last of keyed states.
+	places atomic.Pointer[statePlaces]
 	// announced is the planned move that is under way.
 	announced announced
 	// suspects goes from the owner to the prober.

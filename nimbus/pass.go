@@ -47,7 +47,9 @@ func (n *Nimbus) passOnce(ctx context.Context, afresh string) (again bool, err e
 	n.noteLost(n.owner.judged, j)
 	n.owner.judged = j
 	topologies := n.model.all()
-	out, err := scheduler.Schedule(n.input(topologies, j, afresh, now))
+	in := n.input(topologies, j, afresh, now)
+	n.addStates(ctx, &in, topologies, j.lost)
+	out, err := scheduler.Schedule(in)
 	if err != nil {
 		return false, err
 	}
@@ -89,9 +91,6 @@ func (n *Nimbus) input(topologies []*topologyState, j judgement, afresh string, 
 	}
 	for i, t := range topologies {
 		in.Topologies[i] = wishOf(t, j, t.id == afresh || t.reshaped())
-		if stateful := n.stateful.Load(); stateful != nil {
-			in.Topologies[i].Stateful = (*stateful)[t.base.Name]
-		}
 	}
 	return in
 }

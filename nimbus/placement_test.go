@@ -7,6 +7,7 @@ package nimbus_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/move"
 )
 
 // keepsCopies registers a supervisor as one that takes in copies.
@@ -83,4 +85,55 @@ func TestASubmitWithoutCopiesIsWarnedOf(t *testing.T) {
 		events = slices.DeleteFunc(events, func(e cluster.Event) bool { return e.Kind != cluster.StateUncopied })
 		return err == nil && len(events) == 1 && events[0].Topology == id
 	})
+}
+
+func TestLargeStatesOfOneLostWorkerAreSpread(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) { c.Detection = 3 * time.Second }})
+	lost := site.Supervisor(t, "a", 6700)
+	stateIsOn(t, site, "words", "a")
+	id := nimbustest.Submit(t, site.Client(t), "words", config.Conf{config.TopologyWorkers: int64(1)}, stateful(3))
+	nimbustest.Until(t, "it runs", func() bool { return lost.Executors(id) > 0 })
+	owner, _ := savedConf(t, site.Client(t), id)[config.TopologySubmitterUser].(string)
+	line := cluster.StateComponent{Topology: "words", Owner: owner, Component: "count", Tasks: 3, Here: []int32{0, 1, 2}, Bytes: 3 << 30}
+	if err := site.State.SetStateReport(t.Context(), "a", cluster.StateReport{Components: []cluster.StateComponent{line}}); err != nil {
+		t.Fatal(err)
+	}
+	others := []*nimbustest.Supervisor{site.Supervisor(t, "b", 6700, 6701, 6702), site.Supervisor(t, "c", 6700), site.Supervisor(t, "d", 6700)}
+	lost.Stop()
+	for _, other := range others {
+		nimbustest.Until(t, "each supervisor has a part", func() bool { return other.Executors(id) > 0 })
+	}
+}
+
+func TestTasksKeepToTheLayoutOfTheirStates(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) { c.Detection = 3 * time.Second }})
+	lost := site.Supervisor(t, "a", 6700)
+	id := nimbustest.Submit(t, site.Client(t), "words", config.Conf{config.TopologyWorkers: int64(1)}, stateful(1))
+	nimbustest.Until(t, "it runs", func() bool { return lost.Executors(id) > 0 })
+	site.Supervisor(t, "newer", 6700, 6701, 6702)
+	same := site.Supervisor(t, "same", 6700)
+	for node, version := range map[string]int{"a": 2, "same": 2, "newer": 3} {
+		keepsCopies(t, site, node, cluster.StatePeer{Version: version})
+	}
+	owner, _ := savedConf(t, site.Client(t), id)[config.TopologySubmitterUser].(string)
+	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Owner: owner, Component: "count"}, Tasks: 1, Shards: 1}
+	nimbustest.Until(t, "the state has its copy", func() bool {
+		w, err := site.State.StateWord(t.Context(), def.Name)
+		if err != nil || len(slices.Concat(w.Config.Copies...)) > 0 {
+			return err == nil
+		}
+		report := replica.Report{Def: def, From: "a", Wanted: true, Epoch: w.Config.Epoch, Ready: map[int][]replica.Peer{0: {"same"}}}
+		if err := site.State.ReportCopies(t.Context(), report); err != nil {
+			t.Fatal(err)
+		}
+		return false
+	})
+	_, err := move.Ask(t.Context(), site.Client(t), move.Request{Topology: "words", Component: "count", To: "newer"})
+	if err == nil || !strings.Contains(err.Error(), "no other supervisor in question") {
+		t.Errorf("a move to another layout: %v", err)
+	}
+	lost.Stop()
+	nimbustest.Until(t, "it runs where its state can come", func() bool { return same.Executors(id) > 0 })
 }

@@ -49,7 +49,7 @@ func (n *Nimbus) moveAsked(ctx context.Context, r move.Request) ([]move.Moved, e
 			left = left[1:]
 			continue
 		}
-		m, err := planMove(t, left[0], open, usedPorts(n.model.all()))
+		m, err := planMove(t, left[0], n.placesNow().fitting(t, left[0], open), usedPorts(n.model.all()))
 		if m.why = "an operator asked for it"; err == nil {
 			err = n.move(ctx, m)
 		}

@@ -102,15 +102,6 @@ func (s *states) liveFor(c replica.Config, byVersion map[int][]replica.Candidate
 	return byVersion[owner.Version]
 }
 
-// topologies are the names of those that have states.
-func (s *states) topologies() map[string]bool {
-	names := map[string]bool{}
-	for name := range s.words {
-		names[name.Topology] = true
-	}
-	return names
-}
-
 // decide says what Nimbus's next words are. home is Nimbus.homeOf.
 func (s *states) decide(reports []cluster.CopyReport, home func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool)) []cluster.StateStep {
 	told := map[stateapi.Name][]cluster.CopyReport{}

@@ -55,6 +55,7 @@
 //     Storm takes the order of a hash map, which changes with the Java release.
 //   - Workers with keyed state that are placed in one pass go to as many nodes as have
 //     room, also those of different topologies. Storm gives each the emptiest node.
+//     Large states of a lost node get more workers than were asked for (states.go).
 //   - A topology that asks for no worker but holds one is left alone; Storm's
 //     pass dies of it.
 //   - Where several slots hold the same number of executors and not all can

@@ -47,14 +47,14 @@ func (p *pass) placeAll() {
 func (p *pass) place(i int32) {
 	w := &p.topologies[i]
 	n := min(w.workers, p.spare(i)+len(w.used)) - len(w.used)
+	if w.stateful && w.unplaced > 0 {
+		p.placeStateful(i, n)
+		return
+	}
 	if n <= 0 || w.unplaced == 0 {
 		return
 	}
-	next := p.nextSlots
-	if w.stateful {
-		next = p.nextReceivers
-	}
-	targets := next(min(n, w.unplaced))
+	targets := p.nextSlots(min(n, w.unplaced))
 	k := 0
 	for e := range w.place {
 		if w.place[e] != none {
@@ -63,6 +63,11 @@ func (p *pass) place(i int32) {
 		p.take(i, e, targets[k%len(targets)])
 		k++
 	}
+	p.given(targets)
+}
+
+// given counts slots as no longer free.
+func (p *pass) given(targets []slotRef) {
 	for _, s := range targets {
 		p.nodes[p.slots[s].node].free--
 	}
@@ -93,35 +98,6 @@ func (p *pass) nextSlots(n int) []slotRef {
 		}
 	}
 	return out
-}
-
-// nextReceivers is nextSlots for workers whose states are fetched. These come from
-// many peers at once, so the receiver's link is the limit: each slot is on the
-// node that fetches least so far, for whichever topology, then on the emptiest.
-func (p *pass) nextReceivers(n int) []slotRef {
-	order := p.bySpace()
-	given := make([]int32, len(p.nodes))
-	out := make([]slotRef, n)
-	for k := range out {
-		best := int32(-1)
-		for _, i := range order {
-			if given[i] < p.nodes[i].free && (best < 0 || p.nodes[i].receivesBefore(&p.nodes[best])) {
-				best = i
-			}
-		}
-		out[k] = p.freeSlot(&p.nodes[best], given[best])
-		given[best]++
-		p.nodes[best].fetches++
-	}
-	return out
-}
-
-// receivesBefore orders nodes for nextReceivers; slow ones come last there too.
-func (n *node) receivesBefore(other *node) bool {
-	if n.slow != other.slow {
-		return other.slow
-	}
-	return n.fetches < other.fetches
 }
 
 // freeSlot gives the free slot of a node that has skip free ones before it.
@@ -173,7 +149,16 @@ func (p *pass) freeBadSlots(i int32) {
 			usable++
 		}
 	}
-	total := min(w.workers, usable+p.spare(i))
+	spare := p.spare(i)
+	if len(w.states) > 0 {
+		layouts := w.layouts()
+		if len(layouts) > 1 {
+			return // its executors cannot be mixed
+		}
+		slots, _ := p.room(layouts[0])
+		spare = min(spare, slots)
+	}
+	total := min(w.workers, usable+spare)
 	if total <= 0 || (total <= len(w.used) && w.unplaced == 0) {
 		return
 	}

@@ -66,6 +66,9 @@ func (p *pass) status(a *asked, o *Outcome) string {
 	switch {
 	case len(o.Unplaced) > 0:
 		status := fmt.Sprintf("Not all executors scheduled: %d of %d placed on %d of %d workers, %s", placed, all, o.Workers, workers, p.why(workers))
+		if p.free > 0 && slices.ContainsFunc(o.Unplaced, func(e Executor) bool { return p.topologies[a.first].states[e].Layout != 0 }) {
+			status += ", but on supervisors with another layout of keyed states"
+		}
 		if needs != "" {
 			status += ", the topology takes " + needs
 		}

@@ -33,6 +33,7 @@ type node struct {
 	free       int32 // slots that can be given
 	barred     bool  // blacklisted
 	slow       bool
+	layout     int
 	fetches    int32 // workers that it got in this pass and has to fetch states for
 }
 
@@ -44,9 +45,11 @@ type wish struct {
 	place     []slotRef
 	used      []slotRef // distinct slots in place
 	unplaced  int
-	had       int   // slots that moves may have filled, with a living worker or not; 0 where there are no moves
+	had       int   // slots that moves or a spread may have filled, with a living worker or not; 0 where there is neither
 	last      int32 // index behind the last wish of the same topology
 	stateful  bool
+	states    map[Executor]State
+	spread    Spread
 }
 
 // asked is a topology of the input with its wishes, topologies[first:last] of the pass.
@@ -115,7 +118,7 @@ func (p *pass) addSupervisors(list []Supervisor) error {
 		for _, port := range ports {
 			p.slots = append(p.slots, slot{Slot: Slot{s.ID, port}, node: n, owner: -1})
 		}
-		p.nodes = append(p.nodes, node{id: s.ID, slow: s.Slow, first: first, end: slotRef(len(p.slots))})
+		p.nodes = append(p.nodes, node{id: s.ID, slow: s.Slow, layout: s.Layout, first: first, end: slotRef(len(p.slots))})
 	}
 	return nil
 }
@@ -146,18 +149,24 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 		i := int32(len(p.topologies))
 		p.topologies = append(p.topologies, wish{
 			workers: workers[k], executors: group, place: slices.Repeat([]slotRef{none}, len(group)), unplaced: len(group), last: a.last,
-			stateful: t.Stateful,
+			stateful: t.Stateful, states: t.States, spread: t.Spread,
 		})
 		if !t.Rebalance {
 			p.keepPlaced(i, a.current)
 			w := &p.topologies[i]
-			if t.Moves && w.workers > 0 && len(a.engines) > 0 && a.engines[k] != "" {
-				w.had = slotsOfEngine(t, a.engines[k])
+			var engine Engine
+			if len(a.engines) > 0 {
+				engine = a.engines[k]
+			}
+			spread := t.Spread.Above > 0 && (t.Stateful || len(w.used) > w.workers)
+			if w.workers > 0 && (spread || t.Moves && engine != "") {
+				w.had = slotsOfEngine(t, engine)
 				w.workers = max(w.workers, w.had)
 			}
 			if len(groups) > 1 && len(w.used) > w.workers {
 				p.releaseAll(w) // the other engines would starve
 			}
+			p.releaseMisfits(w)
 		}
 	}
 }

@@ -44,6 +44,8 @@ type Supervisor struct {
 	Ports []int32
 	// Slow says that it gets work only when no other has a free slot.
 	Slow bool
+	// Layout is that of the keyed states that it takes; 0: any.
+	Layout int
 }
 
 // Topology is what one topology wants and has.
@@ -66,6 +68,10 @@ type Topology struct {
 	Rebalance bool
 	// Stateful says that keyed states follow its executors over the network.
 	Stateful bool
+	// States has those of its executors of whose states something is known.
+	States map[Executor]State
+	// Spread lets it have more than Workers after the loss of large states.
+	Spread Spread
 }
 
 // Input is everything a pass looks at.

@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file places executors whose keyed states follow them. A state comes from many peers at once, so the receiver's link is the
+// limit; and it comes only to a supervisor of its own layout.
+
+package scheduler
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// State is what matters of the keyed states of one executor.
+type State struct {
+	// Lost is how many bytes they had on a supervisor that is lost.
+	Lost uint64
+	// Layout is that of the supervisors that have them; 0 fits all.
+	Layout int
+}
+
+// Spread says when a topology gets more workers than it asked for, so that more links carry its lost states. They stay until a rebalance.
+type Spread struct {
+	// Above is how many bytes one worker may have to fetch; 0: any.
+	Above uint64
+	// Most bounds the topology's workers; 0: nothing does.
+	Most int
+}
+
+func (w *wish) state(e int) State { return w.states[w.executors[e]] }
+
+// layouts are those of a topology's states, ascending; only 0 if none matters.
+func (w *wish) layouts() []int {
+	var all []int
+	for e := range w.executors {
+		if l := w.state(e).Layout; l != 0 && !slices.Contains(all, l) {
+			all = append(all, l)
+		}
+	}
+	if all == nil {
+		return []int{0}
+	}
+	slices.Sort(all)
+	return all
+}
+
+func (n *node) fits(layout int) bool { return layout == 0 || n.layout == 0 || n.layout == layout }
+
+// room counts the free slots for states of a layout, and the quick nodes with such slots that fetch nothing so far.
+func (p *pass) room(layout int) (slots, idle int) {
+	for i := range p.nodes {
+		if n := &p.nodes[i]; n.free > 0 && n.fits(layout) {
+			slots += int(n.free)
+			if n.fetches == 0 && !n.slow {
+				idle++
+			}
+		}
+	}
+	return slots, idle
+}
+
+// releaseMisfits frees slots to which a state cannot come: a supervisor may get work before it has told its layout.
+func (p *pass) releaseMisfits(w *wish) {
+	if len(w.states) == 0 {
+		return
+	}
+	drop := map[slotRef]bool{}
+	for e, s := range w.place {
+		if s != none && p.slots[s].node >= 0 && !p.nodes[p.slots[s].node].fits(w.state(e).Layout) {
+			drop[s] = true
+		}
+	}
+	p.release(w, drop)
+}
+
+// waiting gives the executors without a slot by their layout. Those without one go with the first that have.
+func (w *wish) waiting() map[int][]int {
+	first := 0
+	for e, s := range w.place {
+		if s == none {
+			first = cmp.Or(first, w.state(e).Layout)
+		}
+	}
+	groups := map[int][]int{}
+	for e, s := range w.place {
+		if s == none {
+			layout := cmp.Or(w.state(e).Layout, first)
+			groups[layout] = append(groups[layout], e)
+		}
+	}
+	return groups
+}
+
+// placeStateful is place for a topology with keyed states that is due n more slots. Each layout gets its share of them, at least one.
+func (p *pass) placeStateful(i int32, n int) {
+	w := &p.topologies[i]
+	groups, left := w.waiting(), w.unplaced
+	if n <= 0 && (w.workers <= 0 || len(w.layouts()) == 1) {
+		return
+	}
+	for _, layout := range slices.Sorted(maps.Keys(groups)) {
+		group := groups[layout]
+		slots, idle := p.room(layout)
+		share := max(1, n*len(group)/left)
+		n, left = n-share, left-len(group)
+		if share = min(share, slots, len(group)); share == 0 {
+			continue
+		}
+		sizes := w.bySize(group)
+		if sizes[0] > 0 {
+			share = receiversFor(sizes, w.spread.Above, share, min(idle, share+p.surplus(i)))
+		}
+		targets := p.nextReceivers(share, layout)
+		to, _ := deal(sizes, share)
+		for k, e := range group {
+			p.take(i, e, targets[to[k]])
+		}
+		p.given(targets)
+	}
+}
+
+// bySize sorts executors by what they fetch, the most first, and gives that. Where it is little in all, it counts as nothing.
+func (w *wish) bySize(group []int) []uint64 {
+	sizes, sum := make([]uint64, len(group)), uint64(0)
+	for _, e := range group {
+		sum += w.state(e).Lost
+	}
+	if w.spread.Above == 0 || sum <= w.spread.Above {
+		return sizes
+	}
+	slices.SortStableFunc(group, func(a, b int) int { return cmp.Compare(w.state(b).Lost, w.state(a).Lost) })
+	for k, e := range group {
+		sizes[k] = w.state(e).Lost
+	}
+	return sizes
+}
+
+// surplus is how many slots topology i may take beyond its due: none that another one lacks.
+func (p *pass) surplus(i int32) int {
+	w := &p.topologies[i]
+	free, own := p.free, 0
+	for k := range p.topologies {
+		o := &p.topologies[k]
+		free -= o.lacking()
+		if o.last == w.last {
+			own += len(o.used) + o.lacking()
+		}
+	}
+	if w.spread.Most > 0 {
+		free = min(free, w.spread.Most-own)
+	}
+	return free
+}
+
+// receiversFor says how many workers, from least to most, shall fetch these sizes. More must take an eighth off the longest fetch.
+func receiversFor(sizes []uint64, enough uint64, least, most int) int {
+	best := least
+	_, longest := deal(sizes, best)
+	for n := least + 1; n <= min(most, len(sizes)) && longest > max(enough, sizes[0]); n++ {
+		if _, l := deal(sizes, n); l < longest-longest/8 {
+			best, longest = n, l
+		}
+	}
+	return best
+}
+
+// deal says which of n workers gets each of the falling sizes: the one with the least so far, and for a size of 0 the one with the fewest.
+func deal(sizes []uint64, n int) (to []int, longest uint64) {
+	bytes, counts := make([]uint64, n), make([]uint64, n)
+	to = make([]int, len(sizes))
+	for k, size := range sizes {
+		by := bytes
+		if size == 0 {
+			by = counts
+		}
+		to[k] = slices.Index(by, slices.Min(by))
+		bytes[to[k]] += size
+		counts[to[k]]++
+	}
+	return to, slices.Max(bytes)
+}
+
+// nextReceivers is nextSlots for workers whose states are fetched: each slot is on the node that fetches least so far, for whichever
+// topology, then on the emptiest. n is at most the layout's room.
+func (p *pass) nextReceivers(n, layout int) []slotRef {
+	order := p.bySpace()
+	given := make([]int32, len(p.nodes))
+	out := make([]slotRef, n)
+	for k := range out {
+		best := int32(-1)
+		for _, i := range order {
+			if given[i] < p.nodes[i].free && p.nodes[i].fits(layout) && (best < 0 || p.nodes[i].receivesBefore(&p.nodes[best])) {
+				best = i
+			}
+		}
+		out[k] = p.freeSlot(&p.nodes[best], given[best])
+		given[best]++
+		p.nodes[best].fetches++
+	}
+	return out
+}
+
+// receivesBefore orders nodes for nextReceivers; slow ones come last there too.
+func (n *node) receivesBefore(other *node) bool {
+	if n.slow != other.slow {
+		return other.slow
+	}
+	return n.fetches < other.fetches
+}
