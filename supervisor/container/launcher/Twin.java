@@ -12,6 +12,7 @@ import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Queue;
@@ -168,6 +169,9 @@ public final class Twin {
             while (System.nanoTime() < last) {
                 Thread timer = find("refresh-active-timer", type);
                 if (timer != null && isDue(((Queue<?>) queue.get(timer)).peek()) && asleep(timer)) {
+                    if (!awaitConnections((Queue<?>) queue.get(timer)) || !asleep(timer)) {
+                        return;
+                    }
                     timer.interrupt();
                     Thread.sleep(TimeUnit.SECONDS.toMillis(1));
                     if (!timer.isAlive()) {
@@ -180,6 +184,30 @@ public final class Twin {
         } catch (ReflectiveOperationException | RuntimeException | InterruptedException e) {
             // Another version of Storm: it waits as long as it does.
         }
+    }
+
+    /**
+     * An activation that comes before the connections to other workers stand is put off for a whole second. The task has the
+     * worker's state with it, which knows of them. False: the timer has woken by itself.
+     */
+    private static boolean awaitConnections(Queue<?> tasks) throws ReflectiveOperationException, InterruptedException {
+        Object entry = tasks.peek();
+        if (entry == null) {
+            return false;
+        }
+        Field func = entry.getClass().getDeclaredField("func");
+        func.setAccessible(true);
+        Object task = func.get(entry);
+        for (Field captured : task.getClass().getDeclaredFields()) {
+            if ("WorkerState".equals(captured.getType().getSimpleName())) {
+                captured.setAccessible(true);
+                Method ready = captured.getType().getMethod("areAllConnectionsReady");
+                while (tasks.peek() == entry && !(Boolean) ready.invoke(captured.get(task))) {
+                    Thread.sleep(WAKER_MILLIS);
+                }
+            }
+        }
+        return tasks.peek() == entry;
     }
 
     /** A timer that sleeps although its next task is due is one that slept before it got the task. */
