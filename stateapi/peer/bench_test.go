@@ -5,8 +5,10 @@
 package peer_test
 
 import (
+	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -63,5 +65,38 @@ func BenchmarkRecover(b *testing.B) {
 		b.StopTimer()
 		s.whole(c.def)
 		b.StartTimer()
+	}
+}
+
+// BenchmarkSmallCommits changes 20 entries of 1 KB at a time in 512 MB. It takes 15,000 of them to meet merges of the copy and a snapshot.
+func BenchmarkSmallCommits(b *testing.B) {
+	const entries = 512 << 10
+	s := newSite(b, 1, 2)
+	c := &bolt{t: b, def: definition()}
+	c.def.Shards = stateapi.DefaultShards
+	c.open(s.machines["m0"])
+	s.whole(c.def)
+	value, next := make([]byte, 1016), 0
+	write := func(n int) {
+		var batch stateapi.Batch
+		for range n {
+			next++
+			batch.Put(strconv.AppendInt(nil, int64(next%entries), 10), value)
+		}
+		_, err := c.m.store.Write(b.Context(), c.session, batch.Bytes())
+		c.must(err)
+	}
+	for next < entries {
+		write(8192)
+	}
+	var took []time.Duration
+	for b.Loop() {
+		began := time.Now()
+		write(20)
+		took = append(took, time.Since(began))
+	}
+	slices.Sort(took)
+	for unit, at := range map[string]int{"p50-ms": len(took) / 2, "p99-ms": len(took) * 99 / 100, "longest-ms": len(took) - 1} {
+		b.ReportMetric(took[at].Seconds()*1000, unit)
 	}
 }

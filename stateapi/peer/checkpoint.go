@@ -89,8 +89,9 @@ func (k *Keeper) saveCheckpoint(ctx context.Context) error {
 		}
 		c.Tasks = append(c.Tasks, saved)
 	}
-	data, err := json.Marshal(c)
 	k.mu.Unlock()
+	// There may be 100,000 parts, and commits want mu. Tails and pieces are never changed in place.
+	data, err := json.Marshal(c)
 	if err == nil { // a machine that fails may not lose what is written down as kept
 		err = k.journal.Sync(ctx, c.From)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
@@ -31,6 +32,8 @@ const (
 	// shard is elsewhere. idlePause is how long nobody must have wanted anything.
 	spareTail = 1.0 / 64
 	idlePause = 2 * time.Second
+	// lookPause is the least time between two looks for work: each goes through all parts, with commits held up.
+	lookPause = 100 * time.Millisecond
 	// mergePause is the wait after a shard could not be merged, such as for want of room.
 	mergePause = 10 * time.Second
 	// journalMost is how much of the journal is kept before shards that rarely change are merged too.
@@ -85,6 +88,7 @@ func (k *Keeper) Run(ctx context.Context, arenaDir string) error {
 		if err != nil {
 			k.log.Warn("copies are not written down, their journal grows", zap.Error(err))
 		}
+		_ = clock.Wait(ctx, lookPause) // the end of ctx is seen above
 	}
 }
 
