@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/internal/testbed"
@@ -126,7 +127,7 @@ func (r *Run) lose(ctx context.Context, l loss, rep int) error {
 func moveAway(ctx context.Context, c *rig.Cluster, ledgers string, before rig.Stamp) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, takeOver)
 	defer cancel()
-	for node := range 2 {
+	for node := range c.Supervisors() {
 		pids, err := c.WorkersOf(node)
 		if err != nil {
 			return 0, err
@@ -142,14 +143,12 @@ func moveAway(ctx context.Context, c *rig.Cluster, ledgers string, before rig.St
 		if err != nil {
 			return 0, err
 		}
-		others, err := c.WorkersOf(1 - node)
-		if err != nil {
-			return 0, err
+		for other := range c.Supervisors() {
+			if pids, err := c.WorkersOf(other); err != nil || other != node && slices.Equal(pids, []int{after.PID}) {
+				return after.First.Sub(began), err
+			}
 		}
-		if len(others) != 1 || others[0] != after.PID {
-			return 0, fmt.Errorf("worker %d acked, which is none of the other supervisor's workers %v", after.PID, others)
-		}
-		return after.First.Sub(began), nil
+		return 0, fmt.Errorf("worker %d acked, which is no other supervisor's", after.PID)
 	}
 	return 0, fmt.Errorf("no supervisor has the worker %d", before.PID)
 }

@@ -21,11 +21,13 @@ const (
 	detectionSecs = 5
 	// launchSecs is for how long stock believes in a new worker without a sign of it. The loss comes later.
 	launchSecs = 30
+	// outagePeers is how many supervisors of gust have copies.
+	outagePeers = 8
 )
 
 func outage() Group {
 	return Group{ID: "outage", Name: "outage of a stateful topology", Measure: measureOutage, Rows: []report.Row{{
-		ID: "state-outage", Title: "kill -9 of the machine of a word count with 1 million keys until words are committed and acked on another, detection 5 s on both",
+		ID: "state-outage", Title: "kill -9 of the machine of a word count with 512 MB of state until words are committed and acked on another, detection 5 s on both",
 		Stock: "state-outage stock", Gust: "state-outage gust", Beside: "Redis state", Unit: report.Seconds, Target: "printed",
 	}}}
 }
@@ -49,6 +51,9 @@ func measureOutage(ctx context.Context, r *Run) error {
 				continue
 			}
 			shape := rig.Shape{Slots: 1, Hosts: []string{"localhost", "127.0.0.2"}, Conf: detectionAlike(kind)}
+			for kind.IsGust() && len(shape.Hosts) <= outagePeers { // to stock more supervisors would only be more JVMs
+				shape.Hosts = append(shape.Hosts, fmt.Sprint("127.0.0.", len(shape.Hosts)+1))
+			}
 			if err := r.with(ctx, kind, shape, func(c *rig.Cluster) error {
 				took, err := r.standStill(ctx, c)
 				if err == nil {
@@ -78,7 +83,8 @@ func (r *Run) standStill(ctx context.Context, c *rig.Cluster) (time.Duration, er
 		defer redis.Kill()
 		conf = redis.Conf()
 	}
-	conf = append(conf, "compat.out="+filepath.Join(c.Out(), name), fmt.Sprint("bench.words=", keyedWords), "bench.rate=1000", "bench.filled="+filled)
+	conf = append(conf, "compat.out="+filepath.Join(c.Out(), name), "bench.words=1000", "bench.rate=1000", "bench.filled="+filled,
+		fmt.Sprint("bench.ballast.mb=", lostBytes>>20))
 	if _, err := c.Start(ctx); err != nil {
 		return 0, err
 	}

@@ -103,6 +103,9 @@ func (c *Cluster) conf(i int) string { return filepath.Join(c.folder(i), "conf")
 
 func (c *Cluster) logs(i int) string { return filepath.Join(c.folder(i), "logs") }
 
+// Supervisors is how many the cluster has.
+func (c *Cluster) Supervisors() int { return len(c.shape.Hosts) }
+
 // Out is where the spouts of the bench topology write.
 func (c *Cluster) Out() string { return filepath.Join(c.dir, "out") }
 
