@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file measures a site's own work on a topology whose other site is cut off, beside a cluster that is no site.
+
+package measure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/thrift/storm"
+
+	"github.com/gust-stream/gust/bench/rig"
+)
+
+func measureCutOff(ctx context.Context, r *Run) error {
+	if !r.wantsAny("sites-cut-submit", "sites-cut-kill", "sites-cut-rebalance") {
+		return nil
+	}
+	ports, err := testbed.Ports(1)
+	if err := errors.Join(err, r.recordTopology(ctx)); err != nil {
+		return err
+	}
+	silent, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0") // calls to it wait, as over a cut line
+	if err != nil {
+		return err
+	}
+	defer func() { _ = silent.Close() }()
+	site, err := r.Site.SiteConf("near", ports[0], "far", silent.Addr().String())
+	if err != nil {
+		return err
+	}
+	for id := range r.topology.Spouts { // there is one
+		site = append(site, fmt.Sprintf(`gust.topology.sites: {%q: near, "*": far}`, id))
+	}
+	for range min(r.Reps, sitesReps) {
+		for _, conf := range [][]string{nil, site} {
+			// Making the archive would compete with what is measured.
+			shape := rig.Shape{Slots: 2, Conf: append([]string{"gust.worker.cds.enabled: false"}, conf...)}
+			if err := r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error { return r.ownWork(ctx, c, conf != nil) }); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (r *Run) ownWork(ctx context.Context, c *rig.Cluster, isSite bool) error {
+	ctx, cancel := context.WithTimeout(ctx, stepLimit)
+	defer cancel()
+	suffix := " beside"
+	_, err := c.Start(ctx)
+	if err == nil && isSite {
+		suffix = ""
+		_, err = c.StartGateway(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	nimbus, err := c.Client(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = nimbus.Close() }() // the cluster ends next
+	var stamp rig.Stamp
+	for _, step := range []struct {
+		id string
+		do func() error
+	}{
+		{"sites-cut-submit", func() error { return r.submit(ctx, c, nimbus, "own") }},
+		{"sites-cut-kill", func() error { return testbed.Kill(stamp.PID) }},
+		{"sites-cut-rebalance", func() error {
+			return nimbus.Rebalance(ctx, "own", &storm.RebalanceOptions{WaitSecs: new(int32), NumWorkers: new(int32(2))})
+		}},
+	} {
+		began := time.Now()
+		if err := step.do(); err != nil {
+			return err
+		}
+		if stamp, err = c.AwaitAck(ctx, "own", began); err != nil {
+			return err
+		}
+		r.Samples.AddTime(step.id+suffix, stamp.First.Sub(began))
+		r.Say("%s: %.2f s", step.id+suffix, stamp.First.Sub(began).Seconds())
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file runs two sites with real gateways and no supervisors.
+
+package rig
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+// SiteConf is what makes a cluster a site that listens on a port and has one peer.
+func (s *Site) SiteConf(name string, port int, peer, address string) ([]string, error) {
+	dir := filepath.Join(s.Dir, "identities")
+	for _, name := range []string{name, peer} {
+		if err := sites.NewIdentity(dir, name); err != nil && !errors.Is(err, fs.ErrExist) {
+			return nil, err
+		}
+	}
+	own, key := sites.Files(dir, name)
+	other, _ := sites.Files(dir, peer)
+	ports, err := testbed.Ports(1)
+	if err != nil {
+		return nil, err
+	}
+	return []string{
+		"gust.site.name: " + name, fmt.Sprintf("gust.site.certificate: %q", own), fmt.Sprintf("gust.site.key: %q", key),
+		fmt.Sprint("gust.federation.port: ", port), fmt.Sprintf("gust.gateway.ports: [%d, %[1]d]", ports[0]), "gust.gateway.buffer.mb: 32",
+		fmt.Sprintf("gust.federation.peers: [{name: %s, address: %q, certificate: %q, may: [run]}]", peer, address, other),
+	}, nil
+}
+
+// StartGateway gives the pid of a gateway that ends with the cluster. under is the command that it is started under.
+func (c *Cluster) StartGateway(ctx context.Context, under ...string) (int, error) {
+	p, err := testbed.Start(testbed.Command{
+		Name: "gateway", Log: filepath.Join(c.folder(0), "gateway.out"), Dir: c.folder(0),
+		Argv: append(under, c.site.Gust, "gateway", "--config", filepath.Join(c.conf(0), "storm.yaml"), "--storm-home", c.site.Home),
+	})
+	if err != nil {
+		return 0, err
+	}
+	c.running = append(c.running, p)
+	return p.PID(), testbed.Await(ctx, "the gateway", poll, func() (bool, error) { return strings.Contains(p.Output(), "gateway listens"), p.Ended() })
+}
+
+// Half is one site of a Pair.
+type Half struct {
+	*Cluster
+	State   *cluster.State
+	Gateway int // pid
+	// GatewayHost is where this process finds the gateway, and Host where that finds this process.
+	GatewayHost, Host string
+}
+
+// StopNimbus leaves the assignments to the caller.
+func (h *Half) StopNimbus() {
+	for _, p := range h.running {
+		if p.Name == "nimbus" {
+			p.Stop()
+		}
+	}
+}
+
+// Pair is the sites near and far.
+type Pair struct{ Near, Far Half }
+
+// NewPair starts two sites. The near gateway is behind line, or with nil on the loopback device as all else.
+func (s *Site) NewPair(ctx context.Context, line *Line) (*Pair, error) {
+	const loopback = "127.0.0.1"
+	ports, err := testbed.Ports(2)
+	if err != nil {
+		return nil, err
+	}
+	p := &Pair{Half{GatewayHost: loopback, Host: loopback}, Half{GatewayHost: loopback, Host: loopback}}
+	farEnd, under := loopback, []string(nil)
+	if line != nil {
+		p.Near.GatewayHost, p.Near.Host, farEnd, under = besideInside, besideOutside, lineOutside, []string{"ip", "netns", "exec", lineSpace}
+	}
+	near, err := s.SiteConf("near", ports[0], "far", fmt.Sprint(farEnd, ":", ports[1]))
+	if err != nil {
+		return nil, err
+	}
+	far, err := s.SiteConf("far", ports[1], "near", "")
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(p.Far.start(ctx, s, "far", far, nil), p.Near.start(ctx, s, "near", near, under)); err != nil {
+		return nil, errors.Join(err, p.Stop())
+	}
+	return p, nil
+}
+
+func (h *Half) start(ctx context.Context, s *Site, name string, conf, under []string) (err error) {
+	if h.Cluster, err = s.NewCluster(Three, name, Shape{Hosts: []string{}, Center: h.Host, Conf: conf}); err != nil {
+		return err
+	}
+	if _, err := h.Start(ctx); err != nil {
+		return err
+	}
+	if h.Gateway, err = h.StartGateway(ctx, under...); err != nil {
+		return err
+	}
+	h.State, err = cluster.Connect(ctx, cluster.Config{
+		Servers: []string{fmt.Sprint(h.Host, ":", h.zookeeper)}, Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit,
+	}, zap.NewNop())
+	return err
+}
+
+// Stop ends both sites, and removes their buffers.
+func (p *Pair) Stop() (err error) {
+	for _, h := range []Half{p.Near, p.Far} {
+		if h.State != nil {
+			h.State.Close()
+		}
+		if h.Cluster != nil {
+			err = errors.Join(err, h.Stop(), os.RemoveAll(filepath.Join(h.folder(0), "local", "gateway")))
+		}
+	}
+	return err
+}
