@@ -95,7 +95,7 @@ func (c Config) Reported(owner Peer, ready map[int][]Peer) (Config, bool) {
 	next, changed := c.sized(len(c.Copies)), false
 	for shard, peers := range ready {
 		for _, p := range peers {
-			if shard < len(next.Learners) && slices.Contains(next.Learners[shard], p) {
+			if shard >= 0 && shard < len(next.Learners) && slices.Contains(next.Learners[shard], p) {
 				next.Joining[shard] = append(next.Joining[shard], p)
 				next.Learners[shard] = slices.DeleteFunc(next.Learners[shard], func(x Peer) bool { return x == p })
 				changed = true

@@ -97,11 +97,14 @@ func (c Config) inherit() Config {
 // tendHeir names, advances or drops the heir by what Nimbus sees. One that failed stays in the word while its move is announced, so that it is
 // not named again.
 func (c Config) tendHeir(v View) Config {
+	if !c.Opened { // no heir is active, and a new epoch would have the successor fetch all again
+		return c
+	}
 	h, s := c.Heir, Site{Live: v.Live}
 	if h.Peer != v.Heir && !h.Is(v.Home) {
 		h = Heir{}
 	}
-	if h.Peer == "" && v.Heir != "" && v.Heir != c.Owner && c.Opened {
+	if h.Peer == "" && v.Heir != "" && v.Heir != c.Owner {
 		h = Heir{Peer: v.Heir, Since: c.Epoch + 1, Stage: Copying}
 	}
 	switch {

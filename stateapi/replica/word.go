@@ -118,7 +118,7 @@ func (w Word) site(v View) Site {
 func (w Word) heed(v View, r Report) Word {
 	c := w.Config
 	if c.Epoch == 0 || c.Owner == "" {
-		if r.Wanted && r.From == v.Home {
+		if r.Wanted && r.From == v.Home && r.Def.Shards > 0 && r.Def.Shards <= MaxShards {
 			w.Def = r.Def
 			w.Config = First(w.site(View{Live: v.Live}), max(v.After, c.Epoch), r.From)
 		}

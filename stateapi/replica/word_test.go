@@ -161,3 +161,37 @@ func TestALostDisk(t *testing.T) {
 		t.Errorf("it comes from %v", c.Sources)
 	}
 }
+
+func TestReportsWithNonsense(t *testing.T) {
+	t.Parallel()
+	s := begin(t, 1, "a", "b")
+	before := s.word
+	if s.told(replica.Report{From: "a", Ready: map[int][]replica.Peer{-1: {"b"}, 2: {"b"}}}); !s.word.Same(before) {
+		t.Errorf("shards that there are not: %+v", s.word)
+	}
+	for _, shards := range []int32{-1, 0, replica.MaxShards + 1} {
+		r := replica.Report{Def: stateapi.Definition{Shards: shards}, From: "a", Wanted: true}
+		if w := (replica.Word{}).Decide(s.view, []replica.Report{r}); w.Config.Epoch != 0 {
+			t.Errorf("a state of %d shards begins", shards)
+		}
+	}
+}
+
+// With a new epoch the successor would fetch all again.
+func TestTheEndOfAMoveLeavesARecoveryAlone(t *testing.T) {
+	t.Parallel()
+	s := begin(t, 1, "a", "b")
+	s.told(replica.Report{From: "a", Ready: map[int][]replica.Peer{0: {"b"}, 1: {"b"}}})
+	s.view.Heir = "b"
+	s.told()
+	s.view.Home = "b"
+	s.live("b")
+	s.told()
+	named := s.word.Config.Epoch
+	s.view.Heir = ""
+	s.told()
+	s.told(replica.Report{From: "b", Epoch: named, HasState: true})
+	if c := s.word.Config; c.Owner != "b" || !c.Opened || c.Heir != (replica.Heir{}) {
+		t.Errorf("%+v", c)
+	}
+}
