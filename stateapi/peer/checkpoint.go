@@ -128,6 +128,7 @@ func (k *Keeper) sweep() error {
 	if err != nil {
 		return fmt.Errorf("open copies: %w", err)
 	}
+	k.unnamed = nil // of the journal's past: the folder says what there is
 	there := map[string]bool{}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), basePrefix) {
@@ -186,6 +187,9 @@ func (k *Keeper) removeUnnamed() {
 	names := k.unnamed
 	k.unnamed = nil
 	k.mu.Unlock()
+	if len(names) == 0 || k.journal.Sync(context.Background(), k.journal.End()) != nil {
+		return // until the records that replace them are durable, a start would look for them
+	}
 	for _, name := range names {
 		if name == "" { // a shard without a key
 			continue

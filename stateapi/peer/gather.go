@@ -125,13 +125,10 @@ func (r *recovery) decode(ctx context.Context, shard int, w replica.Way) error {
 			return err
 		}
 	}
-	if len(in.rest) > 0 {
-		return fmt.Errorf("half an image of shard %d: %w", shard, stateapi.ErrCorrupt)
-	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.bytes += w.Stripe.Bytes
-	return nil
+	return in.end()
 }
 
 // blocks gets k sound blocks of a row at once, by index. Who cannot be reached is struck from the way's holders.

@@ -14,6 +14,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -119,6 +121,9 @@ func (k *Keeper) Open() error {
 		if err != nil {
 			return fmt.Errorf("read copies at %d: %w", r.Position, err)
 		}
+		if n, err := strconv.ParseUint(strings.TrimPrefix(h.Base, basePrefix), 16, 64); err == nil {
+			k.baseFile = max(k.baseFile, n)
+		}
 		if _, err := k.change(h, body, part{Position: r.Position, Offset: len(r.Body) - len(body)}); err != nil {
 			return fmt.Errorf("read copies at %d: %w", r.Position, err)
 		}
@@ -164,21 +169,13 @@ func (k *Keeper) change(h head, body []byte, at part) ([]item, error) {
 			at.Offset += len(p)
 		}
 	}
-	t := k.tasks[h.Task.Name]
-	if t == nil || t.def.Shards != h.Task.Shards {
-		next := &heldTask{shards: map[int]*heldShard{}}
-		if t != nil { // it was removed and began anew
-			next.fence = t.newest()
-			for _, s := range t.shards {
-				k.unnamed = append(k.unnamed, s.files()...)
-			}
-		}
-		t = next
-		k.tasks[h.Task.Name] = t
-	}
-	t.def = h.Task
+	t := k.define(h)
 	answers := make([]item, len(h.Items))
 	for i, it := range h.Items {
+		if t.def != h.Task {
+			answers[i] = item{Shard: it.Shard, Epoch: t.newest(), Verdict: replica.Refused}
+			continue
+		}
 		s := t.shards[it.Shard]
 		if h.Kind == kindForget {
 			if s != nil {
@@ -204,6 +201,25 @@ func (k *Keeper) change(h head, body []byte, at part) ([]item, error) {
 		answers[i] = item{Shard: it.Shard, Epoch: s.Epoch, Verdict: v, Stripe: s.Stripe, Stale: s.stale()}
 	}
 	return answers, nil
+}
+
+// define finds the task of a request and gives it the request's definition, unless that is of an earlier state with other shards.
+func (k *Keeper) define(h head) *heldTask {
+	t := k.tasks[h.Task.Name]
+	switch {
+	case t == nil:
+		t = &heldTask{shards: map[int]*heldShard{}}
+	case t.def.Shards == h.Task.Shards:
+	case len(h.Items) == 0 || h.Items[0].Epoch < t.newest():
+		return t
+	default: // it was removed and began anew
+		for _, s := range t.shards {
+			k.unnamed = append(k.unnamed, s.files()...)
+		}
+		t = &heldTask{fence: t.newest(), shards: map[int]*heldShard{}}
+	}
+	t.def, k.tasks[h.Task.Name] = h.Task, t
+	return t
 }
 
 func sum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }

@@ -47,6 +47,15 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 	there := t.adopted == c.Epoch
 	t.mu.Unlock()
 	if !there {
+		// A letter may be older than this process, and the state here newer than its sources.
+		w, err := t.peers.Control.Word(ctx, t.def.Name)
+		if err != nil {
+			return err
+		}
+		if w.Config.Epoch > c.Epoch || w.Config.Epoch == c.Epoch && w.Config.Opened {
+			t.peers.Configure(w)
+			return nil
+		}
 		if err := t.adopt(ctx, c); err != nil {
 			return err
 		}
@@ -121,7 +130,7 @@ func (r *recovery) fetch(ctx context.Context) error {
 // errNewer means that a copy has seen a newer epoch: another machine is to have the state.
 var errNewer = errors.New("a newer epoch has begun")
 
-// from fetches shards from one peer; with a stripe that is here already, what comes behind it.
+// from fetches shards from one peer; with a stripe that is here already, what comes behind it. After an error the store may have some of it.
 func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe, shards []int) error {
 	remote := r.task.peers.remote(p)
 	_, bulk := remote.links()
@@ -132,7 +141,7 @@ func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe
 	return err
 }
 
-func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, shards []int) (err error) {
+func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, shards []int) error {
 	h := head{Kind: kindFetch, Task: r.task.def}
 	for _, i := range shards {
 		h.Items = append(h.Items, item{Shard: i, Epoch: r.epoch, Stripe: have})
@@ -144,19 +153,17 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 	defer x.end()
 	copies := map[int]replica.Copy{}
 	in := &incomingShard{recovery: r, shard: -1}
-	defer func() {
-		if err != nil && in.shard >= 0 {
-			err = errors.Join(err, r.store.Clear(in.shard))
-		}
-	}()
 	for {
 		answer, body, err := r.next(ctx, x)
 		if err != nil {
 			return err
 		}
 		for _, it := range answer.Items {
+			if !slices.Contains(shards, it.Shard) {
+				return fmt.Errorf("shard %d was not asked for: %w", it.Shard, stateapi.ErrCorrupt)
+			}
 			if it.What != "" {
-				if err := in.frame(it, body, copies); err != nil {
+				if err := in.frame(it, body); err != nil {
 					return err
 				}
 				if it.What == whatImages {
@@ -173,8 +180,10 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 			break
 		}
 	}
-	in.end(copies)
-	for i, c := range copies { // those without a key have no frames
+	if err := in.end(); err != nil {
+		return err
+	}
+	for i, c := range copies {
 		if c.Complete {
 			r.have(i, c)
 		}
@@ -202,14 +211,13 @@ type incomingShard struct {
 }
 
 // frame takes a piece of a shard. Frames of one shard come together: another one's end it.
-func (in *incomingShard) frame(it item, body []byte, copies map[int]replica.Copy) error {
-	if _, ok := copies[it.Shard]; !ok {
-		return fmt.Errorf("a piece of shard %d, which was not asked for: %w", it.Shard, stateapi.ErrCorrupt)
+func (in *incomingShard) frame(it item, body []byte) error {
+	if it.Shard != in.shard || it.What != whatImages {
+		if err := in.end(); err != nil {
+			return err
+		}
 	}
-	if it.Shard != in.shard {
-		in.end(copies)
-		in.shard = it.Shard
-	}
+	in.shard = it.Shard
 	r := in.recovery
 	r.mu.Lock()
 	r.bytes += int64(len(body))
@@ -217,8 +225,6 @@ func (in *incomingShard) frame(it item, body []byte, copies map[int]replica.Copy
 	switch {
 	case it.What == whatImages:
 		return in.images(body)
-	case len(in.rest) > 0:
-		return fmt.Errorf("half an image of shard %d: %w", it.Shard, stateapi.ErrCorrupt)
 	case r.aside[it.What] != nil:
 		r.mu.Lock()
 		r.aside[it.What][it.Shard] = body
@@ -254,13 +260,12 @@ func (in *incomingShard) images(piece []byte) error {
 	return nil
 }
 
-// end takes note that the shard is whole.
-func (in *incomingShard) end(copies map[int]replica.Copy) {
-	if in.shard >= 0 && len(in.rest) == 0 {
-		in.recovery.have(in.shard, copies[in.shard])
-		delete(copies, in.shard)
+// end checks that no image has begun. No checksum covers an image's length, so this is where a wrong one shows.
+func (in *incomingShard) end() error {
+	if len(in.rest) > 0 {
+		return fmt.Errorf("half an image of shard %d: %w", in.shard, stateapi.ErrCorrupt)
 	}
-	in.shard = -1
+	return nil
 }
 
 // finish decides what becomes of parts that do not count yet, and lets others see the state.

@@ -190,6 +190,7 @@ func (v *conversation) answer(ctx context.Context, h head, body []byte, taken *i
 	var items []item
 	var block []byte
 	var err error
+	h.Base = "" // a peer names no files
 	switch h.Kind {
 	case kindFollow, kindTail:
 		return v.feedHeir(ctx, h)
@@ -257,7 +258,6 @@ func (v *conversation) discard() {
 
 // install makes a shard that came in whole the copy, or stages a piece.
 func (k *Keeper) install(ctx context.Context, h head, body []byte, in *incoming) ([]item, error) {
-	h.Base = "" // a peer names no files
 	if in != nil {
 		h.Base = filepath.Base(in.file.Name())
 		defer func() { k.unnameUntaken(h) }()
@@ -323,7 +323,9 @@ func (k *Keeper) seal(ctx context.Context, h head) (items []item, held []heldSha
 func (k *Keeper) seen(h head) []heldShard {
 	held := make([]heldShard, len(h.Items))
 	for i, it := range h.Items {
-		held[i] = *k.tasks[h.Task.Name].shards[it.Shard]
+		if s := k.shard(h.Task.Name, it.Shard); s != nil {
+			held[i] = *s
+		}
 	}
 	return held
 }
@@ -388,7 +390,10 @@ func eachPiece(r io.Reader, do func(piece []byte) error) (size int64, err error)
 		end := rest // of the images in buf
 		for end+8 <= uint64(len(buf)) {
 			next := end + 8 + binary.LittleEndian.Uint64(buf[end:])
-			if next > uint64(len(buf)) && end > 0 || next < end {
+			if next < end+8 {
+				return size, fmt.Errorf("the length of an image: %w", stateapi.ErrCorrupt)
+			}
+			if next > uint64(len(buf)) && end > 0 {
 				break
 			}
 			end = next

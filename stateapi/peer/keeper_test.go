@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peer
+
+// This file has what must not cost a keeper its copies, nor a successor its life.
+
+import (
+	"errors"
+	"net"
+	"testing"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// FilesBegun counts the files of images that were ever made.
+func (k *Keeper) FilesBegun() int {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return int(k.baseFile)
+}
+
+// replaceBase installs shard 0 with a new file.
+func (k *Keeper) replaceBase(t *testing.T) {
+	t.Helper()
+	f, err := k.newBase()
+	noFault(t, err)
+	_, err = k.install(t.Context(), head{Kind: kindInstall, Task: task1(), Items: []item{{Epoch: 5}}}, nil, &incoming{file: f})
+	noFault(t, err)
+}
+
+func TestFilesOutliveStartsWithoutACheckpoint(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	for start, installs := range []int{2, 1, 3, 0} {
+		k := NewKeeper(dir, zap.NewNop())
+		noFault(t, k.Open())
+		if files := k.bases(t); start > 0 && len(files) != 1 {
+			t.Errorf("start %d leaves the files %v for %+v", start, files, k.held())
+		}
+		for range installs {
+			k.replaceBase(t)
+		}
+		noFault(t, k.Close(t.Context()))
+	}
+}
+
+func TestTheOwnerOfARemovedStateRemovesNoCopies(t *testing.T) {
+	t.Parallel()
+	k := newKeeper(t)
+	k.replaceBase(t)
+	other := task1()
+	other.Shards = 16
+	items, _, err := k.seal(t.Context(), head{Task: other, Items: []item{{Shard: 9, Epoch: 4}}})
+	if held := k.held(); err != nil || items[0].Verdict != replica.Refused || items[0].Epoch != 5 || !held[0].held.Complete {
+		t.Errorf("an older state: %+v, %v; left is %+v", items, err, held)
+	}
+	items, _, err = k.seal(t.Context(), head{Task: other, Items: []item{{Shard: 9, Epoch: 6}}})
+	if held := k.held(); err != nil || items[0].Verdict != replica.Taken || held[0].task != other {
+		t.Errorf("a newer state: %+v, %v; left is %+v", items, err, held)
+	}
+}
+
+func TestKeepersWithNonsense(t *testing.T) {
+	t.Parallel()
+	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	noFault(t, err)
+	var group errgroup.Group
+	for _, shard := range []int{1, -1, 8} {
+		answer := head{Last: true, Items: []item{{Shard: shard, Verdict: replica.Taken, Copy: replica.Copy{Complete: true}}}}
+		group.Go(func() error { return scripted(listener, []head{answer}) })
+		l, r := linkTo(listener.Addr().String()), &recovery{task: &task{def: task1()}, found: make([]replica.Copy, 8)}
+		if err := r.stream(t.Context(), l, replica.Stripe{}, []int{0}); !errors.Is(err, stateapi.ErrCorrupt) {
+			t.Errorf("shard %d for shard 0: %v", shard, err)
+		}
+		l.close()
+	}
+	noFault(t, errors.Join(group.Wait(), listener.Close()))
+}
