@@ -126,6 +126,7 @@ func (c Config) Repair(s Site) (Config, bool) {
 	for i := range next.Copies {
 		next.Copies[i] = slices.DeleteFunc(slices.Concat(next.Copies[i], next.Joining[i]), dead)
 		next.Learners[i] = slices.DeleteFunc(next.Learners[i], dead)
+		changed = changed || len(next.Joining[i]) > 0 // one that is dead shows in no other list
 		next.Joining[i] = nil
 	}
 	next = next.withLearners(s)

@@ -195,3 +195,13 @@ func TestTheEndOfAMoveLeavesARecoveryAlone(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
+
+func TestALearnerThatDiesAsItJoinsIsNotWaitedFor(t *testing.T) {
+	t.Parallel()
+	s := begin(t, 1, "a", "b")
+	s.live("a")
+	s.told(replica.Report{From: "a", Ready: map[int][]replica.Peer{0: {"b"}, 1: {"b"}}})
+	if c := s.word.Config; c.Names("b", 0) {
+		t.Errorf("%+v", c)
+	}
+}
