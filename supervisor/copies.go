@@ -34,7 +34,7 @@ const (
 	mergeFolder  = "merge"
 	// tendEvery is the pause between two looks for copies that nobody needs; whose peers were heard of since the last one are let alone.
 	tendEvery = time.Minute
-	// auditEvery is the pause between two questions to keepers about their pieces, scrubEvery that between two readings of all pieces kept here.
+	// auditEvery is the pause between two questions to keepers about their copies, scrubEvery that between two readings of all pieces kept here.
 	auditEvery = 10 * time.Minute
 	scrubEvery = 6 * time.Hour
 	// leastRoom is what the disk must have again, once it was full, before copies come here.

@@ -6,6 +6,7 @@ package sim
 
 import (
 	"flag"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -13,24 +14,155 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// run plays one schedule of chaos, then heals the site and sees that it goes on.
-func run(seed uint64, telling bool) *world {
-	w := newWorld(seed, false, telling)
-	for range seed % 2 * 200 { // half of them have copies before anything breaks
-		w.calm()
-	}
-	for range 400 {
-		w.chaos()
+var (
+	schedules = flag.Int("schedules", 1000, "how many schedules to run: half have an erasure code, two thirds planned moves")
+	first     = flag.Uint64("first", 1, "the first seed")
+)
+
+func TestSchedules(t *testing.T) {
+	seen := map[string]int{}
+	for i := range uint64(*schedules) {
+		w := run(*first+i, false)
 		if w.problem != "" {
-			return w
+			t.Fatalf("%s\nseed %d: %s", strings.Join(run(*first+i, true).story, "\n"), *first+i, w.problem)
+		}
+		for what, n := range w.seen {
+			seen[what] += n
 		}
 	}
-	return w.heal()
+	least := map[string]int{
+		"answers": 5000, "audits": 20_000, "recoveries": 1000, "recoveries from pieces": 100, "handovers": 200, "damaged keepers": 200,
+	}
+	for _, who := range []string{"source", "target", "keeper"} {
+		for _, stage := range []string{"copying", "following", "yielding", "complete"} {
+			least[who+" killed while "+stage] = 10
+		}
+	}
+	for _, what := range slices.Sorted(maps.Keys(least)) {
+		t.Logf("%9d %s", seen[what], what)
+		if seen[what] < least[what]*(*schedules/1000) {
+			t.Errorf("too calm to show anything: a thousand schedules should have %d", least[what])
+		}
+	}
+}
+
+// run plays one schedule. Calm spells let rounds and moves get far before the next blows. Half end with the loss of as many
+// machines as may be, the owner first.
+func run(seed uint64, telling bool) *world {
+	coded, moves := seed%2 == 0, seed%3 != 0
+	w := newWorld(seed, coded, telling)
+	b := &w.nimbus
+	for range 10 {
+		if moves && b.view.Heir == "" {
+			b.view.Heir = w.anyNode().name
+		}
+		for range w.rng.IntN(250) {
+			if w.calm(); b.Config.Heir.Stage == replica.Yielding && w.oneIn(60) { // it is short, and has most that can go wrong
+				w.crash([]*node{w.node(b.Config.Owner), w.node(b.Config.Heir.Peer), w.anyNode()}[w.rng.IntN(3)], false)
+			}
+		}
+		for range 40 {
+			w.chaos()
+		}
+		if w.oneIn(10) {
+			b.want(w, coded && !w.oneIn(3))
+		}
+		if !w.oneIn(4) {
+			w.wake()
+		}
+	}
+	if w.oneIn(2) {
+		w.lose(w.node(b.Config.Owner))
+		for _, i := range w.rng.Perm(len(w.nodes)) {
+			w.lose(w.nodes[i])
+		}
+	}
+	w.heal()
+	return w
+}
+
+// calm is one step in which nothing breaks.
+func (w *world) calm() {
+	c := &w.nimbus.Config
+	n := w.node(c.Owner) // it has most to do
+	if w.oneIn(3) {
+		n = w.anyNode()
+	} else if c.Heir.Active() && w.oneIn(3) {
+		n = w.node(c.Heir.Peer)
+	}
+	switch p := w.rng.IntN(100); {
+	case p < 5:
+		w.nimbus.schedule(w)
+		w.nimbus.look(w)
+	case p < 10:
+		w.audit()
+	case p < 22:
+		w.read(n)
+	case p < 37:
+		w.client.step(w)
+	case p < 57:
+		w.pump(n)
+	default:
+		w.deliver()
+	}
+}
+
+// chaos is one step of a bad day.
+func (w *world) chaos() {
+	n, b := w.anyNode(), &w.nimbus
+	switch p := w.rng.IntN(400); {
+	case p < 1:
+		w.lose(n)
+	case p < 7:
+		w.crash(n, false)
+	case p < 19:
+		if !n.up && !n.gone {
+			w.restart(n)
+		}
+	case p < 31:
+		w.cut(n, w.anyNode())
+	case p < 33: // the next leader knows of no announcement
+		b.down, b.view.Heir = !b.down, ""
+	case p < 37:
+		b.wrong = n
+	case p < 42:
+		b.assign(w, n)
+	case p < 45:
+		if c := &b.Config; n.up && c.Opened && c.Owner == b.view.Home && c.Heir.Stage != replica.Yielding && !w.node(c.Owner).gone {
+			w.damage(n)
+		}
+	case p < 55:
+		w.forget(n)
+	case p < 65:
+		w.tidy(n)
+	default:
+		w.calm()
+	}
+}
+
+// lose takes a machine away for good if that leaves enough of every shard: more is not what copies are for.
+func (w *world) lose(n *node) {
+	b := &w.nimbus
+	if b.reports[n.id] != nil { // it may be what makes this machine the owner
+		b.down = false
+		b.look(w)
+	}
+	if n.gone || w.damaged() {
+		return
+	}
+	if owner := w.node(b.Config.Owner); !b.Config.Opened || owner == n || owner.gone {
+		for i := range shards {
+			if len(slices.DeleteFunc(w.counted(i), func(p replica.Peer) bool { return p == n.name })) < max(b.Config.Need, 1) {
+				return
+			}
+		}
+	}
+	w.crash(n, true)
 }
 
 // wake starts all that is down.
 func (w *world) wake() {
-	w.nimbus.down = false
+	w.nimbus.down, w.nimbus.wrong = false, nil
 	for _, n := range w.nodes {
 		if !n.up && !n.gone {
 			w.restart(n)
@@ -38,155 +170,30 @@ func (w *world) wake() {
 	}
 }
 
-// heal sees that the bolt goes on once nothing breaks any more.
-func (w *world) heal() *world {
+// heal sees that the bolt goes on and the state comes to rest once nothing breaks any more.
+func (w *world) heal() {
 	w.tell("healing")
 	w.wake()
-	before := w.client.commits
-	for range 20_000 {
-		w.calm()
-		if w.problem != "" || w.client.commits > before+2 {
-			return w
+	before := w.seen["answers"]
+	for range 2000 {
+		for range 10 {
+			w.calm()
+		}
+		if w.problem != "" || w.seen["answers"] > before+2 && w.atRest() {
+			return
 		}
 	}
-	w.fail("the bolt cannot commit any more")
-	return w
+	w.fail("no rest, after %d answers: %+v", w.seen["answers"]-before, w.nimbus.Config)
 }
 
-// chaos is one step of a bad day.
-func (w *world) chaos() {
-	n := w.nodes[w.rng.IntN(len(w.nodes))]
-	switch p := w.rng.IntN(100); {
-	case p < 2 && n.up:
-		w.crash(n, w.mayLose(n) && w.rng.IntN(4) == 0)
-	case p < 5 && !n.up && !n.gone:
-		w.restart(n)
-	case p < 8:
-		w.cut(n.id, w.rng.IntN(len(w.nodes)))
-	case p < 9:
-		w.nimbus.down = !w.nimbus.down
-	case p < 13:
-		w.nimbus.look(w)
-	case p < 15:
-		w.forget(n)
-	case p < 20:
-		w.read(n)
-	case p < 35:
-		w.client.step(w)
-	case p < 50:
-		w.pump(n)
-	case p < 53:
-		w.tidy(n)
-	default:
-		w.deliver()
-	}
-}
-
-// calm is one step of a day on which nothing breaks.
-func (w *world) calm() {
-	n := w.nodes[w.rng.IntN(len(w.nodes))]
-	switch p := w.rng.IntN(100); {
-	case p < 2:
-		w.nimbus.look(w)
-	case p < 15:
-		w.read(n)
-	case p < 30:
-		w.client.step(w)
-	case p < 45:
-		w.pump(n)
-	default:
-		w.deliver()
-	}
-}
-
-// mayLose says whether a machine can be lost and leave enough of every shard: more is not what copies are for.
-func (w *world) mayLose(n *node) bool {
-	left := 0
-	for _, o := range w.nodes {
-		if !o.gone {
-			left++
-		}
-	}
-	c := w.nimbus.word
-	if owner := w.node(c.Owner); c.Opened && owner != n && !owner.gone {
-		return left > 2 // the owner has it all
-	}
+// atRest says whether the state is where its task is, with the copies and the code that it should have.
+func (w *world) atRest() bool {
+	v, c := &w.nimbus.view, &w.nimbus.Config
+	want := replica.Redundancy{Copies: v.Copies, Data: v.Data}.On(len(v.Live) - 1)
 	for i := range shards {
-		if len(slices.DeleteFunc(w.counted(i), func(p replica.Peer) bool { return p == peer(n.id) })) < max(c.Need, 1) {
+		if len(w.counted(i)) != want.Copies || len(c.Learners[i]) > 0 {
 			return false
 		}
 	}
-	return left > 2
+	return c.Opened && c.Owner == v.Home && v.Heir == "" && c.Data == want.Data && c.Need == want.Data
 }
-
-// runCoded plays a schedule with an erasure code. A round takes many messages, so calm spells let some get far before the next blow. At the end the
-// owner is lost, with as many keepers as the code allows.
-func runCoded(seed uint64, telling bool) *world {
-	w := newWorld(seed, true, telling)
-	for range 12 {
-		for range w.rng.IntN(400) {
-			w.calm()
-		}
-		for range 40 {
-			w.chaos()
-			w.audit()
-		}
-		if w.rng.IntN(10) == 0 {
-			w.nimbus.want(w, w.rng.IntN(3) > 0)
-		}
-		if w.rng.IntN(2) == 0 {
-			w.wake()
-		}
-		if w.problem != "" {
-			return w
-		}
-	}
-	for _, i := range append([]int{w.node(w.nimbus.word.Owner).id}, w.rng.Perm(len(w.nodes))...) {
-		if w.mayLose(w.nodes[i]) {
-			w.crash(w.nodes[i], true)
-		}
-	}
-	return w.heal()
-}
-
-func TestCodedSchedules(t *testing.T) {
-	t.Parallel()
-	count, commits, decoded := *codedSchedules, 0, 0
-	for seed := range uint64(count) {
-		w := runCoded(seed+*first, false)
-		if w.problem != "" {
-			t.Fatalf("seed %d: %s\n%s", seed+*first, w.problem, strings.Join(runCoded(seed+*first, true).story, "\n"))
-		}
-		commits, decoded = commits+w.client.commits, decoded+w.decoded
-	}
-	t.Logf("%d schedules, %d commits, %d shards decoded", count, commits, decoded)
-	if commits < count || decoded < count {
-		t.Error("too calm to show anything")
-	}
-}
-
-func TestSchedules(t *testing.T) {
-	t.Parallel()
-	count := *schedules
-	commits, successions := 0, 0
-	for seed := range uint64(count) {
-		w := run(seed+*first, false)
-		if w.problem != "" {
-			w = run(seed+*first, true)
-			tail := w.story[max(0, len(w.story)-120):]
-			t.Fatalf("seed %d: %s\n%s", seed+*first, w.problem, strings.Join(tail, "\n"))
-		}
-		commits += w.client.commits
-		successions += w.nimbus.successions
-	}
-	t.Logf("%d schedules, %d commits, %d successions", count, commits, successions)
-	if commits < count || successions < count/4 {
-		t.Errorf("%d commits and %d successions in %d schedules: too calm to show anything", commits, successions, count)
-	}
-}
-
-var (
-	schedules      = flag.Int("schedules", 10_000, "how many schedules to run")
-	codedSchedules = flag.Int("coded", 600, "how many schedules with an erasure code to run; each takes ten times as long")
-	first          = flag.Uint64("first", 1, "the first seed")
-)

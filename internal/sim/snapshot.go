@@ -1,205 +1,140 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has erasure-coded snapshots: an owner's rounds, and what a successor can make of pieces. The arithmetic is left out: a
-// snapshot lies with the world, which gives it to who shows k different pieces.
+// This file takes snapshots to copies, whole or in a round of pieces. The arithmetic is left out: a coded snapshot lies with the world, which gives
+// it to who shows k different pieces.
 
 package sim
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// batch is one that counts, behind a copy's snapshot.
-type batch struct {
-	level replica.Level
-	keys  keys
-}
-
-// take takes an Effect on a copy; part is the own one of the record of that kind.
-func (c *diskCopy) take(e replica.Effect, kind replica.Kind, part keys) {
-	c.tail = slices.Clip(c.tail)
-	if e.Writing == replica.Apply {
-		c.tail = append(c.tail, batch{replica.Level{Written: c.Written}, c.aside.writing})
-	}
-	if e.Pending == replica.Apply {
-		c.tail = append(c.tail, batch{replica.Level{Committed: c.Committed}, c.aside.pending})
-	}
-	apply(e, kind, new(keys), &c.aside, part)
-}
-
-// merge brings the tail into the keys, as a keeper does with a whole snapshot.
-func (c *diskCopy) merge() {
-	c.keys = clone(c.keys)
-	for _, b := range c.tail {
-		maps.Copy(c.keys, b.keys)
-		c.Floor = c.Floor.With(b.level)
-	}
-	c.tail = nil
-}
-
-// tidy is a keeper that finds a tail too long.
-func (w *world) tidy(n *node) {
-	shard := w.rng.IntN(shards)
-	c, s := &n.copies[shard], w.node(w.nimbus.word.Owner).server
-	if !c.Stripe.Coded() {
-		c.merge()
-	} else if s != nil && s.core != nil {
-		s.core.Renew(peer(n.id), shard, c.Stripe)
-	}
-}
-
-// round is one under way at an owner.
-type round struct {
+// transfer is a snapshot on its way. Without Peers it is no round, but an image for the one in Gaps.
+type transfer struct {
 	replica.Round
-	held      aside
-	open      int // requests without an answer
-	anchoring bool
+	keys, pending keys
+	exported      bool
+	under         replica.Record // at the end of the export
+	open          int            // requests without an answer
+	over          bool           // no more are sent
 }
 
-// code takes each shard's round a step further.
-func (w *world) code(n *node, s *server) {
-	for shard, r := range s.rounds {
+// replaces says whether a peer's copy is about to be replaced.
+func (s *server) replaces(p replica.Peer, shard int) bool {
+	return slices.ContainsFunc(s.transfers, func(t *transfer) bool { return t.Shard == shard && slices.Contains(t.Gaps, p) })
+}
+
+// export begins to read a shard.
+func (w *world) export(n *node, r replica.Round) {
+	w.tell("%d exports shard %d: %v on %v, for %v", n.id, r.Shard, r.Stripe, r.Peers, r.Gaps)
+	n.server.transfers = append(n.server.transfers, &transfer{Round: r, keys: n.own.keys.of(r.Shard), pending: n.own.prepared.of(r.Shard)})
+}
+
+// transfer takes each snapshot a step further, and begins the rounds that are due.
+func (w *world) transfer(n *node, s *server) {
+	s.transfers = slices.DeleteFunc(s.transfers, func(t *transfer) bool {
 		switch {
-		case r == nil && s.core.Due(shard):
-			w.stage(n, s, shard)
-		case r == nil:
-		case r.open == 0 && !r.anchoring && s.core.Staged(r.Round):
-			w.anchor(n, s, r)
-		case r.open == 0:
-			s.core.EndRound(r.Round)
-			s.rounds[shard] = nil
+		case t.open > 0:
+		case t.over:
+			if t.Peers != nil {
+				s.EndRound(t.Round)
+			}
+			return true
+		case !t.exported:
+			w.stage(n, t)
+		case s.Certain(t.Shard, t.under):
+			if t.over = true; t.Peers == nil && s.Release(t.Shard, t.At, t.Gaps...) {
+				w.install(n, t)
+			} else if t.Peers != nil && s.Staged(t.Round) {
+				w.anchor(n, t)
+			}
+		}
+		return false
+	})
+	for shard := range shards {
+		if s.Due(shard) {
+			w.snapshots = append(w.snapshots, keys{})
+			w.export(n, s.BeginRound(shard, uint64(len(w.snapshots)), s.Ahead(shard)))
 		}
 	}
 }
 
-// ask sends a request of a round. If it fails the round anchors nobody else.
-func (w *world) ask(n *node, s *server, r *round, p replica.Peer, what string, do func(*diskCopy) bool, taken func()) {
-	to := w.node(p)
-	r.open++
+// ask sends a request of a transfer, which ends if it fails.
+func (w *world) ask(n *node, t *transfer, p replica.Peer, what string, do func(*diskCopy) bool) {
+	s, to, last := n.server, w.node(p), t.over
+	t.open++
 	failed := func() {
-		r.open, r.anchoring = r.open-1, true
-		s.core.Lost(p)
+		t.open, t.over = t.open-1, true
+		s.Lost(p)
 	}
-	w.post(n.id, to.id, message{what: what, lost: failed, deliver: func() {
-		answer := failed
-		if do(&to.copies[r.Shard]) {
-			answer = func() {
-				r.open--
-				taken()
+	w.call(n, to, func() func() {
+		if !do(&to.copies[t.Shard]) {
+			return failed
+		}
+		w.tell("%d %s shard %d at %d", n.id, what, t.Shard, to.id)
+		return func() {
+			if t.open--; last {
+				s.Holds(p, t.Shard, t.Stripe.Kept())
 			}
 		}
-		w.post(to.id, n.id, message{what: what + " answered", lost: failed, deliver: answer})
-	}})
+	}, failed)
 }
 
-func (w *world) stage(n *node, s *server, shard int) {
-	w.snapshots = append(w.snapshots, clone(n.own.keys[shard]))
-	r := &round{Round: s.core.BeginRound(shard, uint64(len(w.snapshots))), held: n.own.held[shard]}
-	s.rounds[shard] = r
-	w.tell("%d codes shard %d: %v on %v", n.id, shard, r.Stripe, r.Peers)
-	for i, p := range r.Peers {
-		w.ask(n, s, r, p, "stage", func(c *diskCopy) bool {
-			c.Seal(r.Epoch)
-			c.Stage(r.Piece(i))
+// stage ends the export, which has read some keys late, and sends the pieces of a round.
+func (w *world) stage(n *node, t *transfer) {
+	for i := t.Shard; i < len(t.keys); i += shards {
+		if w.oneIn(2) {
+			t.keys[i] = n.own.keys[i]
+		}
+	}
+	t.exported, t.under = true, n.server.Current()
+	for i, p := range t.Peers {
+		w.snapshots[t.Stripe.ID-1] = t.keys
+		w.ask(n, t, p, "stages", func(c *diskCopy) bool {
+			c.Seal(t.Epoch)
+			c.Stage(t.Piece(i))
 			return true
-		}, func() {})
+		})
 	}
 }
 
-func (w *world) anchor(n *node, s *server, r *round) {
-	r.anchoring = true
-	epoch := s.named
-	for _, p := range r.Peers {
-		w.ask(n, s, r, p, "anchor", func(c *diskCopy) bool {
-			if _, ok := c.Piece(r.Stripe.ID); !ok || !c.Seal(epoch) {
+func (w *world) install(n *node, t *transfer) {
+	epoch := n.config.Epoch
+	w.ask(n, t, t.Gaps[0], "installs", func(c *diskCopy) bool {
+		ok := c.Install(epoch, t.At)
+		if ok {
+			*c = diskCopy{Copy: c.Copy, Shelf: replica.Shelf{Floor: t.At.Level()}, keys: t.keys, pending: t.pending}
+		}
+		return ok
+	})
+}
+
+func (w *world) anchor(n *node, t *transfer) {
+	epoch := n.config.Epoch
+	for _, p := range t.Peers {
+		w.ask(n, t, p, "anchors", func(c *diskCopy) bool {
+			if _, ok := c.Piece(t.Stripe.ID); !ok || !c.Seal(epoch) {
 				return false
 			}
-			if slices.Contains(r.Gaps, p) {
-				c.Install(epoch, r.At)
-				c.Floor, c.tail, c.aside = replica.Level{}, nil, r.held
+			if slices.Contains(t.Gaps, p) {
+				*c = diskCopy{Shelf: replica.Shelf{Pieces: c.Pieces}, pending: t.pending}
+				c.Install(epoch, t.At)
 			}
-			if _, ok := c.Anchor(r.Stripe.ID, r.At.Level()); !ok {
+			if !c.Complete {
 				return false
 			}
-			c.tail = slices.DeleteFunc(slices.Clone(c.tail), func(b batch) bool { return c.Floor.Covers(b.level) })
-			if c.keys = nil; !r.Stripe.Coded() {
-				c.keys = w.snapshots[r.Stripe.ID-1]
+			if _, ok := c.Anchor(t.Stripe.ID, t.At.Level()); !ok {
+				return false
+			}
+			for len(c.tail) > 0 && c.Floor.Covers(c.tail[0].level) {
+				c.tail = c.tail[1:]
+			}
+			if c.keys = (keys{}); !t.Stripe.Coded() {
+				c.keys = t.keys
 			}
 			return true
-		}, func() { s.core.Holds(p, r.Shard, r.Stripe.Kept()) })
+		})
 	}
-}
-
-// ways are those that some machines' copies of a shard give.
-func (w *world) ways(copies map[int]diskCopy) []replica.Way {
-	var offers []replica.Offer
-	for _, n := range w.nodes {
-		if c, ok := copies[n.id]; ok {
-			offers = append(offers, replica.Offer{From: peer(n.id), Copy: c.Copy, Shelf: c.Shelf})
-		}
-	}
-	return replica.Ways(offers)
-}
-
-// gather makes a shard of sealed copies, once all have answered that count and are up. Now and then the best way fails.
-func (w *world) gather(shard int, copies map[int]diskCopy) (diskCopy, bool) {
-	ways := w.ways(copies)
-	if len(ways) == 0 {
-		return diskCopy{}, false
-	}
-	for _, p := range w.nimbus.word.Copies[shard] {
-		if _, heard := copies[w.node(p).id]; !heard && w.node(p).up {
-			return diskCopy{}, false
-		} else if !heard {
-			w.client.torn = true
-		}
-	}
-	if len(ways) > 1 && w.rng.IntN(20) == 0 {
-		ways, w.client.torn = ways[1:], true
-	}
-	c := copies[w.node(ways[0].From).id]
-	if c.Stripe.Coded() {
-		pieces := map[int]bool{}
-		for _, o := range copies {
-			if p, ok := o.Piece(c.Stripe.ID); ok {
-				pieces[p.Index] = true
-			}
-		}
-		if len(pieces) < c.Stripe.Data {
-			w.fail("%v is decoded from the pieces %v", c.Stripe, pieces)
-		}
-		c.keys = w.snapshots[c.Stripe.ID-1]
-		w.decoded++
-	}
-	c.merge()
-	return c, true
-}
-
-// audit checks Nimbus's promise on a random choice: any Need of the copies that it counts make their shard.
-func (w *world) audit() {
-	c, shard := w.nimbus.word, w.rng.IntN(shards)
-	counted, chosen := w.counted(shard), map[int]diskCopy{}
-	if len(counted) < max(c.Need, 1) {
-		return
-	}
-	for _, i := range w.rng.Perm(len(counted))[:max(c.Need, 1)] {
-		n := w.node(counted[i])
-		chosen[n.id] = n.copies[shard]
-	}
-	if len(w.ways(chosen)) == 0 {
-		w.fail("shard %d cannot be made of %+v", shard, chosen)
-	}
-}
-
-// counted are the copies of a shard that a successor would rely on, and whose disks exist.
-func (w *world) counted(shard int) []replica.Peer {
-	c := w.nimbus.word
-	peers := c.Copies[shard]
-	if !c.Opened {
-		peers = c.Sources[shard]
-	}
-	return slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return w.node(p).gone })
 }

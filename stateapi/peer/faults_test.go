@@ -186,3 +186,67 @@ func TestADiskWithoutRoomForCopies(t *testing.T) {
 	b.open(s.machines["m2"])
 	b.check()
 }
+
+// No checksum covers the length before an image.
+func TestACopyWithAWrongLengthIsPassedOver(t *testing.T) {
+	t.Parallel()
+	s, b := filled(t, 3)
+	b.must(b.m.store.Prepare(t.Context(), b.session, 3, batchOf(nil)))
+	b.must(b.m.store.Rollback(t.Context(), b.session)) // so that nothing follows the images
+	s.want(0, 2)
+	s.coded(b.def, 0, 2)
+	s.disk(2 * 2)
+	s.machines["m1"].flip(t, 4)
+	b.succeed(s, "m1")
+}
+
+// The successor's own keeper was its source, and has heard of nothing since.
+func TestAnOldLetterBringsNoOldState(t *testing.T) {
+	t.Parallel()
+	m := newMoving(t, 1, 2)
+	m.lose("m0")
+	m.assign("m1")
+	letter := m.word(m.bolt.def)
+	letter.Config.Opened = false
+	m.worksOn("m1")
+	m.letters = []replica.Word{letter}
+	m.reboot("m1")
+	m.bolt.open(m.machines["m1"])
+	m.bolt.check()
+}
+
+// A keeper hangs up on more than 64 shards at once.
+func TestManyShardsGoToOneKeeper(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, 1, 0)
+	s.pace = 20 << 20
+	s.start("m0")
+	var all []stateapi.Definition
+	for task := range int32(80) {
+		b := &bolt{t: t, def: definition(), truth: map[string]string{}}
+		b.def.Task, b.def.Shards = task, 1
+		b.open(s.machines["m0"])
+		b.commit(1, map[string]string{"key": strings.Repeat("x", 520<<10)})
+		all = append(all, b.def)
+	}
+	s.start("m1")
+	for _, def := range all {
+		s.whole(def)
+	}
+	if begun := s.machines["m1"].keeper.FilesBegun(); begun != len(all) {
+		t.Errorf("%d transfers for %d shards", begun, len(all))
+	}
+}
+
+func TestALostCopyOfAStateThatNeverChangesIsMadeAgain(t *testing.T) {
+	t.Parallel()
+	s, b := filled(t, 2)
+	s.want(0, 1)
+	s.coded(b.def, 0, 1)
+	s.machines["m1"].stop()
+	b.must(os.RemoveAll(filepath.Join(s.machines["m1"].dir, "copies")))
+	s.start("m1")
+	b.m.peers.Audit()
+	s.coded(b.def, 0, 1)
+	b.succeed(s, "m1")
+}

@@ -35,9 +35,11 @@ const patience = time.Minute
 
 // site is Nimbus and the machines.
 type site struct {
-	t      testing.TB
-	copies int
-	data   int // the k of an erasure code
+	t       testing.TB
+	copies  int
+	data    int            // the k of an erasure code
+	pace    int            // Config.CopyBytes of machines that start
+	letters []replica.Word // what a machine that starts finds
 
 	mu       sync.Mutex
 	words    map[stateapi.Name]replica.Word
@@ -100,7 +102,10 @@ func (s *site) start(id replica.Peer) {
 	}
 	m.addr = l.Addr().String()
 	key := []byte("the key of this site")
-	m.peers = peer.New(peer.Config{Self: id, Key: key, Store: m.store, Control: control{s}}, log)
+	m.peers = peer.New(peer.Config{Self: id, Key: key, Store: m.store, Control: control{s}, CopyBytes: s.pace}, log)
+	for _, w := range s.letters {
+		m.peers.Configure(w)
+	}
 	m.store.SetCopies(m.peers)
 	m.keeper.FeedFrom(m.peers)
 	below, stopStore := context.WithCancel(context.WithoutCancel(s.t.Context()))

@@ -118,9 +118,7 @@ func (p *Peers) takeUp(ctx context.Context) error {
 // Configure hands on Nimbus's word on a task.
 func (p *Peers) Configure(w replica.Word) {
 	for {
-		p.mu.Lock()
-		t := p.tasks[w.Def.Name]
-		p.mu.Unlock()
+		t := p.find(w.Def.Name)
 		switch {
 		case t == nil && w.Config.Owner != p.Self && !w.Config.Heir.Is(p.Self):
 			return
@@ -215,7 +213,7 @@ func (p *Peers) remote(peer replica.Peer) *remote {
 	defer p.mu.Unlock()
 	r := p.remotes[peer]
 	if r == nil {
-		r = &remote{peer: peer, self: p.Self, key: p.Key, addr: p.Control.Addr}
+		r = &remote{peer: peer, self: p.Self, key: p.Key, addr: p.Control.Addr, installs: make(chan struct{}, installsAtOnce)}
 		p.remotes[peer] = r
 	}
 	return r
@@ -253,27 +251,16 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	}
 }
 
-// Begin numbers a change; see shard.Copies.
-func (p *Peers) Begin(def stateapi.Definition, kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
-	return p.task(def).begin(kind, txid, batch)
-}
-
-// Spread takes a change to all copies; see shard.Copies.
-func (p *Peers) Spread(ctx context.Context, name stateapi.Name, _, _ []byte) error {
+// find is the task of a name, or nil.
+func (p *Peers) find(name stateapi.Name) *task {
 	p.mu.Lock()
-	t := p.tasks[name]
-	p.mu.Unlock()
-	if t == nil {
-		return stateapi.ErrFenced
-	}
-	return t.spread(ctx)
+	defer p.mu.Unlock()
+	return p.tasks[name]
 }
 
 // Damaged has a state come from its copies; see shard.Copies.
 func (p *Peers) Damaged(name stateapi.Name) {
-	p.mu.Lock()
-	t := p.tasks[name]
-	p.mu.Unlock()
+	t := p.find(name)
 	if t == nil {
 		return
 	}

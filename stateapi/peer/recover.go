@@ -279,7 +279,7 @@ func (r *recovery) finish(ctx context.Context) error {
 		above = max(above, replica.EpochOf(at.Last)+1)
 	}
 	f := shard.Finish{Commit: above << 32, Prepared: d.Prepared.Number != 0, TxID: d.Prepared.TxID}
-	var prepared stateapi.Batch
+	var prepared, current stateapi.Batch
 	var newest uint64
 	for i, at := range d.At {
 		if at.Committed > newest {
@@ -289,15 +289,11 @@ func (r *recovery) finish(ctx context.Context) error {
 		if err == nil {
 			err = r.settle(i, r.aside[whatPrepared][i], d.Pending[i])
 		}
-		if body := r.aside[whatPrepared][i]; err == nil && at.Pending.Number != 0 && body != nil {
-			err = stateapi.Operations(body, func(op byte, key, value []byte) error {
-				if op == stateapi.OpDelete {
-					prepared.Delete(key)
-				} else {
-					prepared.Put(key, value)
-				}
-				return nil
-			})
+		if err == nil && at.Pending.Number != 0 {
+			err = join(&prepared, r.aside[whatPrepared][i])
+		}
+		if err == nil && d.Current.Kind == replica.Write && d.Current.Touches(i) {
+			err = join(&current, r.aside[whatWriting][i])
 		}
 		if err != nil {
 			return fmt.Errorf("pending parts of shard %d: %w", i, err)
@@ -306,10 +302,35 @@ func (r *recovery) finish(ctx context.Context) error {
 	if f.Prepared {
 		f.Pending = prepared.Bytes()
 	}
+	if d.Current.Number != 0 { // open takes it up as after a restart
+		c := shard.Change{Kind: shard.KindWrite, Batch: current.Bytes()}
+		if d.Current.Kind == replica.Clear {
+			c = shard.Change{Kind: shard.KindDrop}
+		}
+		if c.Note, err = json.Marshal(note{d.Current}); err != nil {
+			return err
+		}
+		r.store.Unmarked(c)
+	}
 	if f.Mark, err = json.Marshal(mark{Number: replica.FirstNumber(above), Epoch: r.epoch, At: d.At}); err != nil {
 		return err
 	}
 	return r.store.Finish(ctx, f)
+}
+
+// join adds a shard's part to the batch that it was cut from.
+func join(whole *stateapi.Batch, part []byte) error {
+	if part == nil {
+		return nil
+	}
+	return stateapi.Operations(part, func(op byte, key, value []byte) error {
+		if op == stateapi.OpDelete {
+			whole.Delete(key)
+		} else {
+			whole.Put(key, value)
+		}
+		return nil
+	})
 }
 
 // settle brings a part in that counts after all.

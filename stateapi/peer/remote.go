@@ -18,6 +18,8 @@ const (
 	callTimeout = 15 * time.Second
 	// pieceTimeout is how long it may take until the next piece of a shard comes or goes.
 	pieceTimeout = time.Minute
+	// installsAtOnce is how many whole shards go to one peer at the same time. With roundsAtOnce it must stay below mostRequests.
+	installsAtOnce = 16
 )
 
 // remote is a peer with the connections to it. A failure of any request ends both: requests of the next generation are served after all earlier
@@ -27,6 +29,8 @@ type remote struct {
 	self replica.Peer
 	key  []byte
 	addr func(context.Context, replica.Peer) (string, error)
+
+	installs chan struct{} // holds a mark for each whole shard on its way
 
 	mu      sync.Mutex // guards all below
 	control *link      // records

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
-	"time"
 
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
@@ -19,12 +18,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-const (
-	// roundsAtOnce is how many shards a machine codes at the same time.
-	roundsAtOnce = 4
-	// settleTimeout is how long a round waits for the change under way, which may itself wait for the next round.
-	settleTimeout = 5 * time.Second
-)
+// roundsAtOnce is how many shards a machine codes at the same time.
+const roundsAtOnce = 4
 
 // round is a replica.Round under way.
 type round struct {
@@ -76,24 +71,13 @@ func (t *task) code(ctx context.Context, shard int) error {
 	if err := r.stage(ctx); err != nil {
 		return err
 	}
-	t.mu.Lock()
-	under := r.owner.Current()
-	t.mu.Unlock()
-	if len(r.Gaps) == 0 { // the change does not wait for this round; until Staged, the next attempt's pieces replace these
-		if err := r.settled(ctx, under); err != nil {
-			return err
-		}
-	}
-	t.mu.Lock()
-	staged := t.owner == r.owner && r.owner.Staged(r.Round)
-	t.mu.Unlock()
-	if !staged {
-		return errNotMember
+	if err := t.release(ctx, r.owner, shard, func() bool { return r.owner.Staged(r.Round) }); err != nil {
+		return err
 	}
 	faults := make([]error, len(r.Peers))
 	var all sync.WaitGroup
 	for i := range r.Peers {
-		all.Go(func() { faults[i] = r.failed(i, r.anchor(ctx, i, under)) })
+		all.Go(func() { faults[i] = r.failed(i, r.anchor(ctx, i)) })
 	}
 	all.Wait()
 	return errors.Join(faults...)
@@ -105,10 +89,9 @@ func (t *task) beginRound(shard int, cancel context.CancelFunc) *round {
 	if t.owner == nil || !t.owner.Due(shard) {
 		return nil
 	}
-	r := &round{Round: t.owner.BeginRound(shard, rand.Uint64()|1), task: t, owner: t.owner, installs: map[replica.Peer]*install{}}
+	r := &round{Round: t.owner.BeginRound(shard, rand.Uint64()|1, t.stored(shard)), task: t, owner: t.owner, installs: map[replica.Peer]*install{}}
 	for _, p := range r.Gaps {
-		r.installs[p] = t.newInstall(target{p, shard}, r.At)
-		r.installs[p].cancel = cancel
+		r.installs[p] = t.newInstall(target{p, shard}, cancel)
 	}
 	for _, p := range r.Peers {
 		_, bulk := t.peers.remote(p).links()
@@ -122,9 +105,7 @@ func (r *round) end() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for p, in := range r.installs {
-		if at := (target{p, r.Shard}); t.installs[at] == in {
-			delete(t.installs, at)
-		}
+		t.endInstall(target{p, r.Shard}, in)
 	}
 	r.owner.EndRound(r.Round)
 }
@@ -134,7 +115,7 @@ func (r *round) failed(i int, err error) error {
 	if err == nil {
 		return nil
 	}
-	if !errors.Is(err, errRefused) && !errors.Is(err, errVerdict) && !errors.Is(err, errNotMember) && !errors.Is(err, errUnsettled) {
+	if breaks(err) {
 		r.task.peers.remote(r.Peers[i]).reset(r.links[i])
 	}
 	r.task.mu.Lock()
@@ -207,16 +188,14 @@ func (r *round) export(ctx context.Context, streams []*exchange) error {
 	return err
 }
 
-// anchor has one peer's copy go on from the stripe. under is the change that was under way when the snapshot was complete.
-func (r *round) anchor(ctx context.Context, i int, under replica.Record) error {
+// anchor has one peer's copy go on from the stripe.
+func (r *round) anchor(ctx context.Context, i int) error {
 	t, at := r.task, target{r.Peers[i], r.Shard}
 	h := head{Kind: kindAnchor, Task: t.def, Items: []item{{Shard: r.Shard, Position: r.At, Stripe: r.Stripe}}}
 	var pending []byte
 	in := r.installs[at.peer]
 	if in != nil {
 		h.Kind, h.Items[0].Size, pending = kindReplace, len(in.pending), in.pending
-	} else if err := r.settled(ctx, under); err != nil {
-		return err
 	}
 	if _, err := t.insist(ctx, r.owner, at, r.links[i], h, pending); err != nil {
 		return err
@@ -231,34 +210,11 @@ func (r *round) anchor(ctx context.Context, i int, under replica.Record) error {
 	return nil
 }
 
-var errUnsettled = errors.New("a change that the snapshot may have is not yet on all copies")
-
-// settled waits until a change is everywhere. The snapshot may have some of its keys, and a successor could not take them out again.
-func (r *round) settled(ctx context.Context, under replica.Record) error {
-	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
-	defer cancel()
-	for under.Touches(r.Shard) {
-		r.task.mu.Lock()
-		// Without a client a change stays under way although all have it.
-		everywhere, changed := r.owner.Current().Number != under.Number || len(r.owner.Waiting()) == 0, r.task.changed
-		r.task.mu.Unlock()
-		if everywhere {
-			break
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return errUnsettled
-		}
-	}
-	return nil
-}
-
-// Audit asks the keepers of all coded states what they have. It finds pieces that were lost from shards which never change.
+// Audit asks the keepers of all states what they have. It finds copies and pieces that were lost from shards which never change.
 func (p *Peers) Audit() {
 	for _, t := range p.all() {
 		t.mu.Lock()
-		if t.owner != nil && t.config.Need > 0 {
+		if t.owner != nil {
 			t.owner.Lost("")
 			t.pump()
 		}

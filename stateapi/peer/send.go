@@ -36,15 +36,6 @@ func (t *task) pump() {
 	if t.owner == nil {
 		return
 	}
-	if ready := t.owner.Ready(); len(ready) > 0 {
-		if t.inStep == nil {
-			t.inStep = map[int][]replica.Peer{}
-		}
-		for shard, peers := range ready {
-			t.inStep[shard] = append(t.inStep[shard], peers...)
-		}
-		t.notify()
-	}
 	t.recode()
 	for _, p := range t.members() {
 		if t.busy[p] || t.pauses[p] {
@@ -57,12 +48,12 @@ func (t *task) pump() {
 			t.peers.spawn(func(ctx context.Context) { t.sync(ctx, owner, p, syncs) })
 			continue
 		}
-		if !t.durable {
+		if t.writing {
 			continue
 		}
 		if sends := t.owner.Sends(p); len(sends) > 0 {
 			t.busy[p] = true
-			owner, parts := t.owner, t.parts[t.last.Number]
+			owner, parts := t.owner, t.parts
 			t.peers.spawn(func(ctx context.Context) { t.send(ctx, owner, p, sends, parts) })
 		}
 	}
@@ -178,6 +169,7 @@ func (t *task) pause(p replica.Peer) {
 // install is a shard on its way to a peer: its images, then the records that were made meanwhile.
 type install struct {
 	cancel  context.CancelFunc
+	waits   bool           // for its turn: there is no snapshot yet
 	stripe  replica.Stripe // of the snapshot
 	pending []byte         // the part that is prepared at the snapshot's position
 	queue   []queued
@@ -195,7 +187,7 @@ const queueMost = 128 << 20
 
 // add puts a record behind the images, if it touches the shard.
 func (in *install) add(r replica.Record, previous uint64, part []byte, shard int) {
-	if !r.Touches(shard) {
+	if in.waits || !r.Touches(shard) {
 		return
 	}
 	if !keeps(r) {
@@ -207,21 +199,29 @@ func (in *install) add(r replica.Record, previous uint64, part []byte, shard int
 	}
 }
 
-// newInstall begins to collect the records that a copy needs behind a snapshot at a position. The caller holds mu.
-func (t *task) newInstall(at target, position replica.Position) *install {
-	in := &install{cancel: func() {}}
-	t.installs[at] = in
-	if n := position.Pending.Number; n != 0 {
-		if t.parts[n] == nil {
-			t.peers.log.DPanic("a pending part is missing", zap.Any("state", t.def.Name))
-		} else {
-			in.pending = t.parts[n][at.shard]
-		}
+// stored is the position of a snapshot that begins now. The caller holds mu.
+func (t *task) stored(shard int) replica.Position {
+	if t.writing {
+		return t.owner.Position(shard)
 	}
-	if t.durable && t.last.Number > position.Last {
-		in.add(t.last, t.before[at.shard], t.parts[t.last.Number][at.shard], at.shard)
+	return t.owner.Ahead(shard)
+}
+
+// newInstall begins to collect the records that a copy needs behind a snapshot that begins now. The caller holds mu.
+func (t *task) newInstall(at target, cancel context.CancelFunc) *install {
+	in := &install{cancel: cancel}
+	t.installs[at] = in
+	if t.stored(at.shard).Pending.Number != 0 {
+		in.pending = t.prepared[at.shard]
 	}
 	return in
+}
+
+// endInstall forgets an install, unless another has taken its place. The caller holds mu.
+func (t *task) endInstall(at target, in *install) {
+	if t.installs[at] == in {
+		delete(t.installs, at)
+	}
 }
 
 // install begins to send a shard to a peer. The caller holds mu.
@@ -229,22 +229,30 @@ func (t *task) install(at target) {
 	if t.installs[at] != nil {
 		return
 	}
-	position := t.images[at.shard]
-	in := t.newInstall(at, position)
-	owner := t.owner
+	owner, in := t.owner, &install{cancel: func() {}, waits: true}
+	t.installs[at] = in
 	t.peers.spawn(func(ctx context.Context) {
+		turns := t.peers.remote(at.peer).installs
+		select {
+		case turns <- struct{}{}:
+			defer func() { <-turns }()
+		case <-ctx.Done():
+			return
+		}
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		t.mu.Lock()
-		in.cancel = cancel
-		t.mu.Unlock()
 		began := time.Now()
-		err := t.transfer(ctx, owner, at, position, in)
+		var err error
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		if t.installs[at] == in {
-			delete(t.installs, at)
+		if t.owner == owner && t.config.Names(at.peer, at.shard) {
+			in = t.newInstall(at, cancel)
+			position := t.stored(at.shard)
+			t.mu.Unlock()
+			err = t.transfer(ctx, owner, at, position, in)
+			t.mu.Lock()
 		}
+		t.endInstall(at, in)
 		if err != nil && t.owner == owner {
 			t.peers.log.Info("a copy was not made", zap.Any("state", t.def.Name), zap.Int("shard", at.shard), zap.String("peer", string(at.peer)),
 				zap.Duration("after", time.Since(began)), zap.Error(err))
@@ -261,14 +269,35 @@ func (t *task) transfer(ctx context.Context, owner *replica.Owner, at target, po
 	_, bulk := r.links()
 	err := t.sendImages(ctx, owner, bulk, at, position, in.pending)
 	if err == nil {
-		if err = t.catchUp(ctx, owner, bulk, at, in); err == nil || errors.Is(err, errNotMember) {
-			return err
-		}
+		err = t.catchUp(ctx, owner, bulk, at, in)
 	}
-	if !errors.Is(err, errRefused) && !errors.Is(err, errVerdict) {
+	if breaks(err) {
 		r.reset(bulk)
 	}
 	return err
+}
+
+// breaks says whether a request may still be on its way after an error.
+func breaks(err error) bool {
+	return err != nil && !errors.Is(err, errRefused) && !errors.Is(err, errVerdict) && !errors.Is(err, errNotMember) && !errors.Is(err, errWithheld)
+}
+
+var errWithheld = errors.New("the snapshot is out of date, or may have a change that is not on all copies")
+
+// release returns when copies may go on from a snapshot that was exported; see replica.Owner.Certain. allow has the last word, with mu held.
+func (t *task) release(ctx context.Context, owner *replica.Owner, shard int, allow func() bool) error {
+	t.mu.Lock()
+	under := owner.Current()
+	t.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	t.await(ctx, func() bool { return t.owner != owner || owner.Certain(shard, under) })
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if ctx.Err() != nil || t.owner != owner || !allow() {
+		return errWithheld
+	}
+	return nil
 }
 
 // catchUp sends the records that were made since a copy's snapshot, until it is in step.
@@ -278,7 +307,7 @@ func (t *task) catchUp(ctx context.Context, owner *replica.Owner, bulk *link, at
 		queue := in.queue
 		in.queue, in.bytes = nil, 0
 		it := item{Shard: at.shard, Position: owner.Position(at.shard)}
-		if current := owner.Current(); t.durable && current.Touches(at.shard) {
+		if current := owner.Current(); !t.writing && current.Touches(at.shard) {
 			it.Current = current.Number
 		}
 		t.mu.Unlock()
@@ -366,19 +395,23 @@ func (t *task) sendImages(ctx context.Context, owner *replica.Owner, bulk *link,
 	if err == nil {
 		err = out.flush()
 	}
-	if x != nil {
-		defer x.end()
+	if err == nil {
+		err = t.release(ctx, owner, at.shard, func() bool { return owner.Release(at.shard, position, at.peer) })
 	}
-	if err != nil {
+	var member bool
+	if last.Items[0].Epoch, member = t.epochOf(owner, at); err == nil && !member {
+		err = errNotMember
+	}
+	switch {
+	case x == nil && err != nil:
 		return err
-	}
-	epoch, ok := t.epochOf(owner, at)
-	if !ok {
-		return errNotMember
-	}
-	last.Items[0].Epoch = epoch
-	if x == nil {
+	case x == nil:
 		return expect(ctx, bulk, last, pending)
+	}
+	defer x.end()
+	if err != nil {
+		_ = x.more(head{Kind: kindInstall, Last: true}) // it names no shard, so the keeper drops what came; so does a broken connection
+		return err
 	}
 	if err := x.more(last, pending); err != nil {
 		return err
@@ -403,12 +436,13 @@ type pieces struct {
 // image adds an image: u64 length, bytes.
 func (p *pieces) image(image []byte) error {
 	p.buf = appendImage(p.buf, image)
-	for len(p.buf) >= chunk {
-		if err := p.piece(p.buf[:chunk]); err != nil {
+	left := p.buf
+	for ; len(left) >= chunk; left = left[chunk:] {
+		if err := p.piece(left[:chunk]); err != nil {
 			return err
 		}
-		p.buf = append(p.buf[:0], p.buf[chunk:]...)
 	}
+	p.buf = p.buf[:copy(p.buf, left)]
 	return nil
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has one task's state as its owner: from Nimbus's word to a record that is everywhere.
+// This file has one task's state as its owner: what follows from Nimbus's word, until clients can use it.
 
 package peer
 
@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -18,7 +17,6 @@ import (
 
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
-	"github.com/gust-stream/gust/stateapi/segment"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
@@ -41,14 +39,11 @@ type task struct {
 	adopted uint64         // the epoch for which the state is in memory, come from its copies
 	newer   uint64         // the newest epoch for which a copy has refused this machine
 
-	last    replica.Record         // the newest record that was begun
-	durable bool                   // last is on this machine's disk
-	before  []uint64               // by shard: the record before last
-	images  []replica.Position     // by shard: what the store's images have at least
-	parts   map[uint64][][]byte    // by record, then shard: last's, the pending one's
-	busy    map[replica.Peer]bool  // a record or a sync is under way to the peer
-	pauses  map[replica.Peer]bool  // a request has failed a moment ago
-	inStep  map[int][]replica.Peer // reported, not yet in Nimbus's word
+	writing  bool                  // the record under way is not yet on this machine's disk
+	parts    [][]byte              // of the record under way, by shard
+	prepared [][]byte              // of what is prepared on this machine's disk, by shard
+	busy     map[replica.Peer]bool // a record or a sync is under way to the peer
+	pauses   map[replica.Peer]bool // a request has failed a moment ago
 
 	installs map[target]*install
 	coding   uint64 // bit i: a round of shard i runs or waits for its turn
@@ -123,9 +118,6 @@ func (t *task) end() {
 // apply hands the newest word to the owner.
 func (t *task) apply() {
 	c := t.config
-	for shard, peers := range t.inStep { // one that is dropped may forget its copy before it is named again
-		t.inStep[shard] = slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return !c.Names(p, shard) })
-	}
 	t.owner.Code(c.Data)
 	for i := range t.def.Shards {
 		t.owner.Configure(int(i), c.Epoch, of(c.Copies, int(i)), of(c.Joining, int(i)), of(c.Learners, int(i)))
@@ -175,7 +167,11 @@ func (t *task) over() bool {
 // step does what is next. What it returns says when to look again though nothing has changed; nil is never.
 func (t *task) step(ctx context.Context) <-chan time.Time {
 	t.mu.Lock()
-	c, open, inStep, asked, newer := t.config, t.owner != nil, len(t.inStep) > 0, t.asked, t.newer
+	c, open, asked, newer := t.config, t.owner != nil, t.asked, t.newer
+	var ready map[int][]replica.Peer
+	if open {
+		ready = t.owner.Ready()
+	}
 	recoded := open && c.Need > c.Data && t.owner.Coded()
 	t.mu.Unlock()
 	var err error
@@ -196,8 +192,8 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		return t.tell(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 	case newer > c.Epoch:
 		return t.overtake(ctx, c, newer)
-	case inStep:
-		return t.report(ctx)
+	case len(ready) > 0:
+		return t.tell(ctx, replica.Report{Epoch: c.Epoch, Ready: ready})
 	case recoded:
 		return t.tell(ctx, replica.Report{Epoch: c.Epoch, Recoded: true})
 	default:
@@ -281,24 +277,6 @@ func (t *task) overtake(ctx context.Context, c replica.Config, newer uint64) <-c
 	return t.tell(ctx, replica.Report{Epoch: c.Epoch, Newer: newer})
 }
 
-// report tells Nimbus which learners are in step, until its word says so.
-func (t *task) report(ctx context.Context) <-chan time.Time {
-	t.mu.Lock()
-	r := replica.Report{Epoch: t.config.Epoch, Ready: map[int][]replica.Peer{}}
-	for shard, peers := range t.inStep {
-		left := slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return !slices.Contains(of(t.config.Learners, shard), p) })
-		if len(left) > 0 {
-			r.Ready[shard] = left
-		}
-	}
-	t.inStep = maps.Clone(r.Ready) // pump adds to it while the report is on its way
-	t.mu.Unlock()
-	if len(r.Ready) == 0 {
-		return time.After(0) // there may be more to tell
-	}
-	return t.tell(ctx, r)
-}
-
 // tell reports something that Nimbus answers with another word. Until that comes it is told again.
 func (t *task) tell(ctx context.Context, r replica.Report) <-chan time.Time {
 	r.Def, r.From = t.def, t.peers.Self
@@ -379,55 +357,26 @@ func (t *task) open(c replica.Config, r shard.Resumed) error {
 			return fmt.Errorf("mark of the copies: %w", stateapi.ErrCorrupt)
 		}
 	}
-	t.parts = map[uint64][][]byte{}
 	var last note
-	for i, change := range r.Changes {
-		var n note
-		if err := json.Unmarshal(change.Note, &n); err != nil {
+	var change shard.Change
+	for _, change = range r.Changes {
+		advance(m.At, last.Record)
+		if err := json.Unmarshal(change.Note, &last); err != nil {
 			return fmt.Errorf("note of a change: %w: %w", stateapi.ErrCorrupt, err)
 		}
-		parts, _, err := t.split(change.Kind, change.Batch)
-		if err != nil {
-			return err
-		}
-		t.parts[n.Record.Number] = parts
-		if i == len(r.Changes)-1 {
-			last = n
-			break
-		}
-		advance(m.At, n.Record)
-		m.Number = n.Record.Number
 	}
-	if p := pendingOf(m.At); p != 0 && t.parts[p] == nil {
-		parts, _, err := t.split(shard.KindPrepare, r.Pending)
-		if err != nil {
-			return err
-		}
-		t.parts[p] = parts
+	var err error
+	if t.parts, _, err = t.split(change.Kind, change.Batch); err != nil {
+		return err
+	}
+	if t.prepared, _, err = t.split(shard.KindPrepare, r.Pending); err != nil {
+		return err
 	}
 	t.owner = replica.NewOwner(m.At, m.Number, last.Record)
-	t.last, t.durable = last.Record, true
-	t.noteBefore()
-	if last.Record.Kind == replica.Commit { // a start has brought it into the store's tables
-		for i := range t.images {
-			if last.Record.Touches(i) {
-				t.images[i].Advance(last.Record)
-			}
-		}
-	}
 	t.config = c
 	t.apply()
 	t.pump()
 	return nil
-}
-
-func pendingOf(at []replica.Position) uint64 {
-	for _, p := range at {
-		if p.Pending.Number != 0 {
-			return p.Pending.Number
-		}
-	}
-	return 0
 }
 
 func advance(at []replica.Position, r replica.Record) {
@@ -439,18 +388,9 @@ func advance(at []replica.Position, r replica.Record) {
 	}
 }
 
-// noteBefore remembers where the shards are before last. The caller holds mu.
-func (t *task) noteBefore() {
-	t.before, t.images = make([]uint64, t.def.Shards), make([]replica.Position, t.def.Shards)
-	for i := range t.before {
-		t.images[i] = t.owner.Position(i)
-		t.before[i] = t.images[i].Last
-	}
-}
-
 // giveUp ends the ownership: what waits is told that it is fenced. The caller holds mu.
 func (t *task) giveUp() {
-	t.owner, t.parts, t.inStep = nil, nil, nil
+	t.owner, t.parts, t.prepared, t.writing = nil, nil, nil, false
 	for _, in := range t.installs {
 		in.cancel()
 	}
@@ -474,15 +414,13 @@ func (t *task) ready(ctx context.Context) error {
 		case t.owner != nil && t.owner.Fenced():
 			t.mu.Unlock()
 			return stateapi.ErrFenced
-		case t.owner != nil && (t.owner.Current().Number == 0 || !t.durable):
+		case t.owner != nil && (t.owner.Current().Number == 0 || t.writing):
 			t.mu.Unlock()
 			return nil
 		case t.owner != nil:
+			err := t.spread(ctx)
 			t.mu.Unlock()
-			if err := t.spread(ctx); err != nil {
-				return err
-			}
-			continue
+			return err
 		case t.config.Epoch != 0 && t.config.Owner == t.peers.Self && t.config.Epoch == t.adopted:
 			t.mu.Unlock()
 			return nil // to be read; begin takes no change yet
@@ -507,145 +445,4 @@ func (t *task) elsewhere(ctx context.Context, owner replica.Peer, epoch uint64) 
 		return errors.Join(stateapi.ErrNotReady, err)
 	}
 	return fmt.Errorf("supervisor %q owns the state: %w", owner, stateapi.ErrNotReady)
-}
-
-// begin numbers a change.
-func (t *task) begin(kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	switch {
-	case t.config.Heir.Stage == replica.Yielding, t.config.Epoch != 0 && t.config.Owner != t.peers.Self:
-		return nil, fmt.Errorf("the task has moved: %w", stateapi.ErrFenced)
-	case t.owner == nil:
-		return nil, fmt.Errorf("the state has come from its copies and is being written to the disk: %w", stateapi.ErrNotReady)
-	case t.owner.Fenced():
-		return nil, stateapi.ErrFenced
-	case t.owner.Current().Number != 0 && t.durable:
-		return nil, fmt.Errorf("an earlier change is on its way to %v: %w", t.owner.Waiting(), stateapi.ErrNotReady)
-	case t.owner.Current().Number != 0:
-		t.owner.Abandon()
-	}
-	parts, touched, err := t.split(kind, batch)
-	if err != nil {
-		return nil, err
-	}
-	t.noteBefore()
-	pending := t.owner.Position(0).Pending
-	n := note{}
-	switch kind {
-	case shard.KindPrepare:
-		n.Record = t.owner.Propose(replica.Prepare, txid, touched|pending.Shards, 0)
-	case shard.KindWrite:
-		n.Record = t.owner.Propose(replica.Write, txid, touched, 0)
-	case shard.KindDrop:
-		n.Record = t.owner.Propose(replica.Clear, txid, touched, 0)
-	case shard.KindCommit:
-		n.Record = t.owner.Propose(replica.Commit, txid, pending.Shards, pending.Number)
-	case shard.KindRollback:
-		n.Record = t.owner.Propose(replica.Rollback, txid, pending.Shards, pending.Number)
-	}
-	kept := map[uint64][][]byte{n.Record.Number: parts}
-	if pending.Number != 0 {
-		kept[pending.Number] = t.parts[pending.Number]
-	}
-	t.parts, t.last, t.durable = kept, n.Record, false
-	return json.Marshal(n)
-}
-
-// split cuts a batch into the shares of shards. Shard 0 has one always.
-func (t *task) split(kind shard.Kind, batch []byte) (parts [][]byte, touched uint64, err error) {
-	parts = make([][]byte, t.def.Shards)
-	if kind == shard.KindDrop {
-		for i := range parts {
-			parts[i] = []byte{clearPart}
-		}
-		return parts, ^uint64(0) >> (64 - len(parts)), nil
-	}
-	batches := make([]stateapi.Batch, t.def.Shards)
-	if len(batch) > 0 {
-		err = stateapi.Operations(batch, func(op byte, key, value []byte) error {
-			b := &batches[shardOf(key, len(parts))]
-			if op == stateapi.OpDelete {
-				b.Delete(key)
-			} else {
-				b.Put(key, value)
-			}
-			return nil
-		})
-	}
-	for i := range batches {
-		parts[i] = batches[i].Bytes()
-		if batches[i].Len() > 0 {
-			touched |= 1 << i
-		}
-	}
-	return parts, touched, err
-}
-
-// shardOf is the shard that a key belongs to.
-func shardOf(key []byte, shards int) int {
-	_, depth := shardRange(0, shards)
-	return int(segment.Hash(key) >> 1 >> (63 - depth))
-}
-
-// spread returns when the change that begin numbered is everywhere.
-func (t *task) spread(ctx context.Context) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	switch {
-	case t.owner == nil && t.config.Owner == t.peers.Self:
-		return stateapi.ErrNotReady
-	case t.owner == nil:
-		return stateapi.ErrFenced
-	}
-	t.setDurable()
-	for {
-		t.pump()
-		switch {
-		case t.owner == nil || t.owner.Fenced():
-			return stateapi.ErrFenced
-		case t.owner.Current().Number == 0 && len(t.owner.Waiting()) == 0: // a successor may have found a commit that not all copies have
-			return nil
-		case t.owner.Done():
-			return t.finish()
-		}
-		changed, waiting := t.changed, t.owner.Waiting()
-		t.mu.Unlock()
-		var err error
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			err = fmt.Errorf("the change is not yet on %v: %w: %w", waiting, stateapi.ErrNotReady, ctx.Err())
-		}
-		t.mu.Lock()
-		if err != nil {
-			return err
-		}
-	}
-}
-
-// setDurable lets last be sent. The caller holds mu.
-func (t *task) setDurable() {
-	if t.durable || t.owner.Current().Number == 0 {
-		return
-	}
-	t.durable = true
-	for at, in := range t.installs {
-		in.add(t.last, t.before[at.shard], t.parts[t.last.Number][at.shard], at.shard)
-	}
-}
-
-// finish notes how far the copies are. The caller holds mu.
-func (t *task) finish() error {
-	m := mark{Number: t.last.Number, Epoch: t.config.Epoch, At: make([]replica.Position, t.def.Shards)}
-	for i := range m.At {
-		m.At[i] = t.owner.Position(i)
-	}
-	data, err := json.Marshal(m)
-	if err != nil {
-		return fmt.Errorf("mark of the copies: %w", err)
-	}
-	t.peers.Store.SetMark(t.def.Name, data)
-	t.notify()
-	return nil
 }

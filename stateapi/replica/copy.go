@@ -161,6 +161,9 @@ func (c *Copy) Sync(epoch uint64, p Position, current uint64) (Verdict, Effect) 
 	if current != 0 && c.Last == current {
 		return Taken, Effect{} // it took the record in step, and numbers are never given twice
 	}
+	if current != 0 && c.Written == current { // a successor sends a Write again that is known here to count
+		p.Last, p.Written = current, current
+	}
 	e, ok := c.toward(p)
 	if !ok {
 		return Gap, Effect{}

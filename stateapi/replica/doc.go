@@ -7,7 +7,7 @@
 // Nimbus alone names a shard's epoch, owner and copies; every change is a new epoch. An owner has a record on its own disk before it
 // sends it, so copies never know more than it does. It sends one record at a time, to the copies of the shards that the record touches
 // and always to those of shard 0, so that a record without keys leaves a trace too; it answers for a record when every copy of the
-// epoch has it on disk, and for nothing before every copy was brought in step once (Sync). A copy that has seen a newer epoch refuses. So one
+// epoch has it on disk, and begins none before every copy was brought in step once (Sync). A copy that has seen a newer epoch refuses. So one
 // complete copy of each shard is enough for a successor: it has all that was ever answered for, and once it is sealed
 // with the successor's epoch the old owner can answer for nothing more.
 //

@@ -54,18 +54,20 @@ type ownedShard struct {
 	coding
 }
 
-// member is a peer of a shard. A learner is sent everything and not waited for.
+// member is a peer of a shard.
 type member struct {
-	peer     Peer
-	learner  bool
-	reported bool
-	synced   bool
-	taken    uint64 // the newest record that it has
+	peer    Peer
+	learner bool // in Nimbus's word
+	awaited bool // all but learners that were never in step
+	synced  bool
+	lacks   bool   // it has answered Gap, and no snapshot was released for it since
+	taken   uint64 // the newest record that it has
+	due     uint64 // the record that was under way when it came in step
 	holding
 }
 
 // NewOwner makes the owner of a task whose shards are at the given positions. Its records are numbered from number + 1 on; current is the record
-// that an earlier process of the same owner had on its disk and was not done with.
+// that an earlier process of the same owner had on its disk and may not have been done with, or Decision.Current.
 func NewOwner(at []Position, number uint64, current Record) *Owner {
 	o := &Owner{shards: make([]ownedShard, len(at)), number: max(number, current.Number), current: current}
 	for i := range at {
@@ -84,20 +86,22 @@ func (o *Owner) Configure(shard int, epoch uint64, copies, joining, learners []P
 	s.epoch = epoch
 	old := s.members
 	s.members = nil
-	add := func(names []Peer, learner, reported bool) {
+	add := func(names []Peer, learner bool) {
 		for _, name := range names {
 			m := &member{peer: name}
 			if i := slices.IndexFunc(old, func(m *member) bool { return m.peer == name }); i >= 0 {
 				m = old[i]
 			}
 			// Who is waited for stays so: it may have been reported a moment ago.
-			m.learner, m.reported = learner && !m.reported, m.reported || reported
+			m.learner, m.awaited = learner, m.awaited || !learner
+			// A word in between may have let a learner forget its copy.
+			m.synced = m.synced && !learner
 			s.members = append(s.members, m)
 		}
 	}
-	add(copies, false, false)
-	add(joining, false, true)
-	add(learners, true, false)
+	add(copies, false)
+	add(joining, false)
+	add(learners, true)
 }
 
 // Syncs lists the shards of a peer, or with an empty name of all, that are to be brought in step.
@@ -115,17 +119,15 @@ func (o *Owner) Syncs(to Peer) []Sync {
 	return out
 }
 
-// Synced takes note that a peer's shard is in step with position at, which a Sync or an image had brought along.
+// Synced takes note that a peer's shard is in step with position at, which a Sync or an image had brought along. From now on it is waited for.
 func (o *Owner) Synced(from Peer, shard int, epoch uint64, at Position) {
 	s := &o.shards[shard]
 	if epoch != s.epoch || at.Last != s.at.Last {
 		return // the shard has moved on meanwhile: the next Sync will do
 	}
-	o.each(from, func(i int, _ *ownedShard, m *member) {
-		if i == shard {
-			m.synced, m.taken = true, at.Last
-		}
-	})
+	if m := s.member(from); m != nil {
+		m.synced, m.awaited, m.lacks, m.taken, m.due = true, true, false, at.Last, o.current.Number
+	}
 }
 
 // Lost takes note that the connection to a peer, or with an empty name to all, is gone.
@@ -133,7 +135,17 @@ func (o *Owner) Lost(peer Peer) {
 	o.each(peer, func(_ int, _ *ownedShard, m *member) { m.synced, m.heard, m.gap = false, false, false })
 }
 
-// Propose begins a record for the shards that its keys touch; there must be none under way. It is sent by Sends once it is on the owner's disk.
+// Idle says whether a record may begin: none is under way, and every copy was in step once. Before that copies may differ in what an earlier owner
+// left unanswered, and to a successor a newer record says that every Write before it counts.
+func (o *Owner) Idle() bool {
+	if o.current.Number != 0 {
+		return false
+	}
+	o.inStep = o.inStep || len(o.Waiting()) == 0
+	return o.inStep
+}
+
+// Propose begins a record of an Idle owner for the shards that its keys touch. It is sent by Sends once it is on the owner's disk.
 func (o *Owner) Propose(kind Kind, txid int64, shards, prepares uint64) Record {
 	o.number++
 	o.current = Record{Number: o.number, Kind: kind, TxID: txid, Shards: shards | 1, Prepares: prepares}
@@ -145,11 +157,6 @@ func (o *Owner) Abandon() { o.current = Record{} }
 
 // Sends lists the parts of the record under way that a peer, or with an empty name all, lacks; also to send it again after a Lost.
 func (o *Owner) Sends(to Peer) []Send {
-	// To a successor a newer record says that every Write before it counts, so none goes out while a copy may have one that this owner dropped.
-	behind := func(m *member) bool { return !m.learner && !m.synced }
-	if !o.inStep && slices.ContainsFunc(o.shards, func(s ownedShard) bool { return slices.ContainsFunc(s.members, behind) }) {
-		return nil
-	}
 	var out []Send
 	o.each(to, func(shard int, s *ownedShard, m *member) {
 		if m.synced && o.current.Touches(shard) && m.taken < o.current.Number {
@@ -184,14 +191,7 @@ func (o *Owner) Done() bool {
 	}
 	o.inStep = true
 	for i := range o.shards {
-		if !o.current.Touches(i) {
-			continue
-		}
-		o.shards[i].at.Advance(o.current)
-		o.shards[i].at.Settle()                 // it is everywhere
-		for _, m := range o.shards[i].members { // learners that nobody waited for: the record is not sent to them any more
-			m.synced = m.synced && m.taken >= o.current.Number
-		}
+		o.shards[i].at = o.Ahead(i)
 	}
 	o.current = Record{}
 	return true
@@ -202,7 +202,7 @@ func (o *Owner) Waiting() []Peer {
 	var names []Peer
 	o.each("", func(shard int, _ *ownedShard, m *member) {
 		lacks := o.current.Touches(shard) && m.taken < o.current.Number
-		if !m.learner && (lacks || !o.inStep && !m.synced) {
+		if m.awaited && (lacks || !o.inStep && !m.synced) {
 			names = append(names, m.peer)
 		}
 	})
@@ -210,16 +210,12 @@ func (o *Owner) Waiting() []Peer {
 	return slices.Compact(names)
 }
 
-// Ready lists the learners that have everything, by shard. From now on they are waited for; the caller reports them to Nimbus.
+// Ready lists the learners that have all that a successor needs, by shard. The caller reports them to Nimbus, under the newest epoch.
 func (o *Owner) Ready() map[int][]Peer {
 	ready := map[int][]Peer{}
 	o.each("", func(shard int, s *ownedShard, m *member) {
-		want := s.at.Last
-		if o.current.Touches(shard) {
-			want = o.current.Number
-		}
-		if m.learner && m.synced && m.taken >= want && s.fits(m, o.data) {
-			m.learner, m.reported = false, true
+		behind := o.current.Touches(shard) && o.current.Number == m.due && m.taken < m.due
+		if m.learner && m.synced && !behind && s.fits(m, o.data) {
 			ready[shard] = append(ready[shard], m.peer)
 		}
 	})
@@ -231,6 +227,9 @@ func (o *Owner) Fenced() bool { return o.fenced }
 
 // Current is the record under way; its Number is 0 when there is none.
 func (o *Owner) Current() Record { return o.current }
+
+// Number is what the numbers of records go on after.
+func (o *Owner) Number() uint64 { return o.number }
 
 // Position is how far a shard has come, without the record under way.
 func (o *Owner) Position(shard int) Position { return o.shards[shard].at }

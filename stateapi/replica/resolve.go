@@ -12,11 +12,12 @@ type Decision struct {
 	Writing  []Step     // by shard, for the Write that did not count yet; it comes first
 	Pending  []Step     // by shard, for what was prepared
 	Prepared Record     // what the bolt is handed at open; Number 0: nothing
+	Current  Record     // a Write that the steps apply and At has not: the successor's record under way; Number 0: none
 }
 
-// Resolve looks at one sealed, complete copy of every shard. What some shard has committed is committed in all. A Write that all its shards have, or
-// after which the owner went on, counts. A Prepare that all its shards have stays prepared. What only some have was never answered for, or
-// was replaced, and is dropped.
+// Resolve looks at one sealed, complete copy of every shard. What some shard has committed is committed in all. A Write after which the owner
+// went on counts. One that all its shards have is sent again, since copies that were not read may lack it. A Prepare that all its shards have stays
+// prepared. What only some have was never answered for, or was replaced, and is dropped.
 func Resolve(found []Copy) (Decision, error) {
 	d := Decision{At: make([]Position, len(found)), Writing: make([]Step, len(found)), Pending: make([]Step, len(found))}
 	var newest uint64
@@ -31,12 +32,15 @@ func Resolve(found []Copy) (Decision, error) {
 	for i, c := range found {
 		p := &d.At[i]
 		*p = c.Position
-		if w := p.Writing; w.Number != 0 {
-			if done[w.Number] || newest > w.Number || everywhere(found, w, func(c Copy) Record { return c.Writing }) {
-				d.Writing[i] = p.Settle()
-			} else {
-				d.Writing[i], p.Writing = Forget, Record{}
-			}
+		switch w := p.Writing; {
+		case w.Number == 0:
+		case done[w.Number] || newest > w.Number:
+			d.Writing[i] = p.Settle()
+		case everywhere(found, w, func(c Copy) Record { return c.Writing }):
+			d.Writing[i], p.Writing, p.Last = Apply, Record{}, w.Number-1
+			d.Current = w
+		default: // Last goes back here too: the next successor may send it again
+			d.Writing[i], p.Writing, p.Last = Forget, Record{}, w.Number-1
 		}
 		switch r := p.Pending; {
 		case r.Number == 0:

@@ -60,7 +60,7 @@ func (o *Owner) Holds(from Peer, shard int, s Stripe) {
 func (o *Owner) Lacks(from Peer, shard int) bool {
 	coded := o.data > 0
 	if m := o.shards[shard].member(from); m != nil {
-		m.holding = holding{heard: coded, gap: coded}
+		m.lacks, m.holding = true, holding{heard: coded, gap: coded}
 	}
 	return coded
 }
@@ -84,11 +84,11 @@ func (o *Owner) Coded() bool {
 	return !slices.ContainsFunc(o.shards, func(s ownedShard) bool { return !s.known() || !s.uniform(o.data) })
 }
 
-// BeginRound begins one that is Due; id is random and not 0. EndRound must follow.
-func (o *Owner) BeginRound(shard int, id uint64) Round {
+// BeginRound begins one that is Due, with a snapshot at a position (see Ahead); id is random and not 0. EndRound must follow.
+func (o *Owner) BeginRound(shard int, id uint64, at Position) Round {
 	s := &o.shards[shard]
 	s.running, s.series = true, cmp.Or(s.series, id)
-	r := Round{Shard: shard, Epoch: s.epoch, Stripe: Stripe{ID: id, Data: max(o.data, 1), Pieces: len(s.members)}, Series: s.series, At: s.at}
+	r := Round{Shard: shard, Epoch: s.epoch, Stripe: Stripe{ID: id, Data: max(o.data, 1), Pieces: len(s.members)}, Series: s.series, At: at}
 	for _, m := range s.members {
 		r.Peers = append(r.Peers, m.peer)
 		if m.gap {
@@ -103,9 +103,10 @@ func (o *Owner) Outdated(r Round) bool {
 	return r.Stripe.Data != max(o.data, 1) || slices.ContainsFunc(o.shards[r.Shard].members, func(m *member) bool { return !slices.Contains(r.Peers, m.peer) })
 }
 
-// Staged takes note that all peers of a round have their pieces on their disks, and says whether copies may be anchored in them.
+// Staged takes note that all peers of a round have their pieces on their disks, and says whether copies may be anchored in them. The caller has
+// waited for Certain.
 func (o *Owner) Staged(r Round) bool {
-	if o.Outdated(r) {
+	if o.Outdated(r) || !o.Release(r.Shard, r.At, r.Gaps...) {
 		return false
 	}
 	o.shards[r.Shard].coding = coding{stripe: r.Stripe.Kept(), running: true}

@@ -87,7 +87,7 @@ func TestResolve(t *testing.T) {
 		"PrepareEverywhereStays":       {[]replica.Copy{pending, pending}, []replica.Step{leave, leave}, []replica.Step{leave, leave}, 5, 8},
 		"PrepareInPartGoes":            {[]replica.Copy{pending, before}, []replica.Step{leave, leave}, []replica.Step{forget, leave}, 0, 8},
 		"CommitInPartGoesOn":           {[]replica.Copy{pending, committed}, []replica.Step{leave, leave}, []replica.Step{apply, leave}, 0, 9},
-		"WriteEverywhereCounts":        {[]replica.Copy{writing, writing}, []replica.Step{apply, apply}, []replica.Step{leave, leave}, 0, 8},
+		"WriteEverywhereStays":         {[]replica.Copy{writing, writing}, []replica.Step{apply, apply}, []replica.Step{leave, leave}, 0, 8},
 		"WriteInPartGoes":              {[]replica.Copy{before, writing}, []replica.Step{leave, forget}, []replica.Step{leave, leave}, 0, 8},
 		"WriteBeforeANewerCounts":      {[]replica.Copy{written, writing}, []replica.Step{leave, apply}, []replica.Step{leave, leave}, 0, 8},
 		"WriteLeavesWhatIsPrepared":    {[]replica.Copy{both, both}, []replica.Step{apply, apply}, []replica.Step{leave, leave}, 5, 8},
@@ -108,5 +108,21 @@ func TestResolve(t *testing.T) {
 	}
 	if _, err := replica.Resolve([]replica.Copy{{}}); err == nil {
 		t.Error("an incomplete copy made a state")
+	}
+}
+
+// The owner has missed the word that dropped the copy, which may be forgotten by now.
+func TestACopyThatIsALearnerAgainIsAskedAndReportedAgain(t *testing.T) {
+	t.Parallel()
+	o := replica.NewOwner(make([]replica.Position, 1), 0, replica.Record{})
+	for _, epoch := range []uint64{1, 4} {
+		o.Configure(0, epoch, nil, nil, []replica.Peer{"a"})
+		if len(o.Ready()) != 0 {
+			t.Errorf("epoch %d: reported unasked", epoch)
+		}
+		if o.Synced("a", 0, epoch, replica.Position{}); len(o.Ready()) != 1 {
+			t.Errorf("epoch %d: not reported", epoch)
+		}
+		o.Configure(0, epoch+1, []replica.Peer{"a"}, nil, nil)
 	}
 }

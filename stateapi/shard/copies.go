@@ -20,10 +20,12 @@ type Copies interface {
 	// Ready returns when a namespace can be read on this machine, with what the namespace was defined as when it came into being. It is asked
 	// before a session begins.
 	Ready(ctx context.Context, def stateapi.Definition) (stateapi.Definition, error)
-	// Begin numbers a change before it is journaled; the note is journaled with it. One that never got into the journal is void with the next.
-	Begin(def stateapi.Definition, kind Kind, txid int64, batch []byte) (note []byte, err error)
+	// Begin numbers a change before it is journaled; the note is journaled with it. Spread or Abandon follows.
+	Begin(ctx context.Context, def stateapi.Definition, kind Kind, txid int64, batch []byte) (note []byte, err error)
+	// Abandon says that the change did not get into the journal.
+	Abandon(name stateapi.Name)
 	// Spread returns when the change is on every copy. It is called when the change is durable here, and where one is answered again.
-	Spread(ctx context.Context, name stateapi.Name, note, batch []byte) error
+	Spread(ctx context.Context, name stateapi.Name) error
 	// Forget returns when the copies of a namespace that is about to be removed will not come back.
 	Forget(ctx context.Context, def stateapi.Definition) error
 	// Damaged says that this machine has lost a namespace, memory and disk. Ready then returns when it has come from its copies, or if there are none.
@@ -202,6 +204,9 @@ func (a *Adopting) Clear(shard int) error {
 	defer a.n.mu.Unlock()
 	return a.n.table.Clear(first, uint8(bits.TrailingZeros(uint(a.n.table.Shards()))))
 }
+
+// Unmarked notes a change that the namespace has and that the mark does not stand for.
+func (a *Adopting) Unmarked(c Change) { a.n.saved.Changes = append(a.n.saved.Changes, c) }
 
 // Finish lets others see the namespace, in place of what was there under its name. The next snapshot makes it durable.
 func (a *Adopting) Finish(ctx context.Context, f Finish) error {

@@ -267,26 +267,30 @@ func (s *Store) change(ctx context.Context, session uint64, r record, batch []by
 	case already && s.copies == nil:
 		return commit, nil
 	case already:
-		return commit, s.copies.Spread(ctx, d.Name, nil, nil)
+		return commit, s.copies.Spread(ctx, d.Name)
 	}
 	r.ID = n.id
-	if s.copies != nil {
-		whole := batch
-		if r.Note, err = s.copies.Begin(d, r.Kind, r.TxID, whole); err != nil {
-			return 0, err
-		}
-	}
-	if err := s.write(ctx, n, r, batch); err != nil {
+	if err := s.writeEverywhere(ctx, n, d, r, batch); err != nil {
 		return 0, err
-	}
-	if s.copies != nil {
-		if err := s.copies.Spread(ctx, d.Name, r.Note, batch); err != nil {
-			return 0, err
-		}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.saved.Commit, nil
+}
+
+// writeEverywhere is write, here and on all copies.
+func (s *Store) writeEverywhere(ctx context.Context, n *namespace, d stateapi.Definition, r record, batch []byte) (err error) {
+	if s.copies == nil {
+		return s.write(ctx, n, r, batch)
+	}
+	if r.Note, err = s.copies.Begin(ctx, d, r.Kind, r.TxID, batch); err != nil {
+		return err
+	}
+	if err := s.write(ctx, n, r, batch); err != nil {
+		s.copies.Abandon(d.Name)
+		return err
+	}
+	return s.copies.Spread(ctx, d.Name)
 }
 
 // allows says whether a session may change the namespace. The caller holds mu.

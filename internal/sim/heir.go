@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has planned moves: an heir mirrors the owner's disk until that one yields.
+
+package sim
+
+import "github.com/gust-stream/gust/stateapi/replica"
+
+// attempt is what an heir's process knows of the move; Stage is how far it has come.
+type attempt struct {
+	replica.Heir
+	source *server // that feeds it; nil: none has yet
+	asking bool
+}
+
+// inherit is an heir's next step. A process makes each attempt once, and only from its beginning.
+func (w *world) inherit(n *node) {
+	a := &n.attempt
+	if h := n.config.Heir; a.Since != h.Since {
+		*a = attempt{Heir: replica.Heir{Since: h.Since, Stage: replica.Failed}}
+		if now := w.nimbus.Config.Heir; now.Since == h.Since && now.Stage == replica.Copying {
+			a.Stage, n.own = replica.Copying, nil
+		}
+	}
+	if a.Stage != replica.Copying {
+		w.nimbus.report(n, replica.Report{Heir: a.Heir})
+	}
+	// Its own connection would hold up no other requests, so it leaves them room.
+	if a.Stage < replica.Complete && !a.asking && w.oneIn(2) {
+		w.follow(n, w.node(n.config.Owner))
+	}
+}
+
+// follow asks the owner for all that it has by now.
+func (w *world) follow(n, owner *node) {
+	asked := n.attempt
+	n.attempt.asking = true
+	answer := func(stage replica.Stage, source *server, disk *ownDisk) func() {
+		return func() {
+			if a := &n.attempt; a.Since == asked.Since && n.config.Heir.Is(n.name) {
+				w.tell("heir %d is at stage %d", n.id, stage)
+				a.Stage, a.source, a.asking, n.own = stage, source, false, disk
+			}
+		}
+	}
+	failed := answer(replica.Failed, nil, n.own)
+	w.call(n, owner, func() func() {
+		if asked.source == nil { // the first request waits for the owner's letter
+			w.read(owner)
+		}
+		s, h := owner.server, owner.config.Heir
+		switch {
+		case s == nil || asked.source != nil && asked.source != s || !h.Active() || h.Since != asked.Since:
+			return failed
+		case h.Stage == replica.Yielding:
+			return answer(replica.Complete, s, new(*owner.own))
+		}
+		return answer(replica.Following, s, new(*owner.own))
+	}, failed)
+}
+
+// countKill notes who is killed at which stage of a move.
+func (w *world) countKill(n *node) {
+	c := &w.nimbus.Config
+	if !c.Heir.Active() || !n.up {
+		return
+	}
+	who, stage := "keeper", c.Heir.Stage
+	switch n.name {
+	case c.Owner:
+		who = "source"
+	case c.Heir.Peer:
+		who = "target"
+	}
+	if a := w.node(c.Heir.Peer).attempt; a.Since == c.Heir.Since && a.Stage == replica.Complete {
+		stage = a.Stage
+	}
+	w.seen[who+" killed while "+[]string{"copying", "following", "yielding", "complete"}[stage-replica.Copying]]++
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has keys, and the copies that a machine keeps of them.
+
+package sim
+
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// keys has by key the number of the client's batch that set it, 0: none. Key i is of shard i % shards.
+type keys [3 * shards]int16
+
+// with is the keys after a batch.
+func (k keys) with(batch keys) keys {
+	for i, v := range batch {
+		if v != 0 {
+			k[i] = v
+		}
+	}
+	return k
+}
+
+// of is one shard's part.
+func (k keys) of(shard int) (part keys) {
+	for i := shard; i < len(k); i += shards {
+		part[i] = k[i]
+	}
+	return part
+}
+
+// diskCopy is a copy of a shard on a disk.
+type diskCopy struct {
+	replica.Copy
+	replica.Shelf
+	keys             keys // the snapshot, where it is whole
+	tail             []batch
+	writing, pending keys
+	damaged          bool
+}
+
+// batch is one that counts, behind a copy's snapshot.
+type batch struct {
+	level replica.Level
+	keys  keys
+}
+
+// take takes an Effect on a copy; part is the own one of the record of that kind.
+func (c *diskCopy) take(e replica.Effect, kind replica.Kind, part keys) {
+	if e.Writing == replica.Apply {
+		c.tail = append(c.tail, batch{replica.Level{Written: c.Written}, c.writing})
+	}
+	if e.Pending == replica.Apply {
+		c.tail = append(c.tail, batch{replica.Level{Committed: c.Committed}, c.pending})
+	}
+	if e.Writing != replica.Leave {
+		c.writing = keys{}
+	}
+	if e.Pending != replica.Leave {
+		c.pending = keys{}
+	}
+	switch {
+	case e.Keep && kind == replica.Prepare:
+		c.pending = part
+	case e.Keep:
+		c.writing = part
+	}
+}
+
+// merge brings the tail into the keys, as a keeper does with a whole snapshot.
+func (c *diskCopy) merge() {
+	for _, b := range c.tail {
+		c.keys, c.Floor = c.keys.with(b.keys), c.Floor.With(b.level)
+	}
+	c.tail = nil
+}
+
+// tidy is a keeper that finds a tail too long.
+func (w *world) tidy(n *node) {
+	shard := w.rng.IntN(shards)
+	c, s := &n.copies[shard], w.node(w.nimbus.Config.Owner).server
+	if !c.Stripe.Coded() {
+		c.merge()
+	} else if s != nil {
+		s.Renew(n.name, shard, c.Stripe)
+	}
+}
+
+// forget is a machine removing copies that Nimbus's word does not name; which epochs it has seen stays.
+func (w *world) forget(n *node) {
+	for i := range n.copies {
+		if c := &n.copies[i]; n.up && c.Complete && !w.nimbus.Config.Names(n.name, i) {
+			w.tell("%d forgets its copy of shard %d", n.id, i)
+			*c = diskCopy{Copy: replica.Copy{Epoch: c.Epoch}}
+		}
+	}
+}
+
+// damage is a keeper that starts again and cannot read its journal.
+func (w *world) damage(n *node) {
+	w.tell("the copies of %d are damaged", n.id)
+	w.seen["damaged keepers"]++
+	w.crash(n, false)
+	for i, c := range n.copies {
+		n.copies[i] = diskCopy{Copy: replica.Copy{Epoch: c.Epoch}, Shelf: replica.Shelf{Pieces: c.Pieces}, damaged: true}
+	}
+	w.restart(n)
+}
+
+// damaged says whether Nimbus may count on a copy that is not there.
+func (w *world) damaged() bool {
+	if c := &w.nimbus.Config; !c.Opened || w.node(c.Owner).gone { // it did not then, and no learner has joined since
+		return false
+	}
+	for i := range shards {
+		if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.copies[i].damaged && w.nimbus.Config.Names(n.name, i) }) {
+			return true
+		}
+	}
+	return false
+}

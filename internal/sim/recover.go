@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file makes a state of copies: for a successor, and at any moment to see what one would find.
+
+package sim
+
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// offered are copies of a shard by machine, nil where none was read.
+type offered [mostNodes]*diskCopy
+
+// recovery is a successor at work.
+type recovery struct {
+	offers [shards]offered
+	done   bool
+}
+
+// recover seals and reads copies. It does with the first that are enough, as if the others could not be reached.
+func (w *world) recover(n *node, r *recovery) {
+	if r.done {
+		w.nimbus.report(n, replica.Report{HasState: true})
+		return
+	}
+	var found [shards]diskCopy
+	epoch, enough := n.config.Epoch, true
+	for shard, sources := range n.config.Sources {
+		if found[shard] = w.gather(r.offers[shard]); found[shard].Complete {
+			continue
+		}
+		enough = false
+		from := w.node(sources[w.rng.IntN(len(sources))])
+		w.call(n, from, func() func() {
+			sealed := from.copies[shard].Seal(epoch)
+			c := from.copies[shard]
+			w.tell("%d reads shard %d at %d: %v", n.id, shard, from.id, sealed)
+			return func() {
+				if sealed {
+					r.offers[shard][from.id] = &c
+				}
+			}
+		}, nil)
+	}
+	if !enough {
+		return
+	}
+	r.done, n.own = true, w.resolve(&found)
+	n.own.number = replica.FirstNumber(epoch)
+	w.tell("%d has recovered %x", n.id, *n.own)
+	w.seen["recoveries"]++
+	if found[0].Stripe.Coded() {
+		w.seen["recoveries from pieces"]++
+	}
+}
+
+// gather makes a shard in any of the ways that there are; it is not Complete if there is none.
+func (w *world) gather(copies offered) diskCopy {
+	offers := make([]replica.Offer, 0, mostNodes)
+	for i, c := range copies {
+		if c != nil {
+			offers = append(offers, replica.Offer{From: w.nodes[i].name, Copy: c.Copy, Shelf: c.Shelf})
+		}
+	}
+	ways := replica.Ways(offers)
+	if len(ways) == 0 {
+		return diskCopy{}
+	}
+	c := *copies[w.node(ways[w.rng.IntN(len(ways))].From).id]
+	if c.Stripe.Coded() {
+		pieces := map[int]bool{}
+		for _, o := range offers {
+			if p, ok := o.Piece(c.Stripe.ID); ok {
+				pieces[p.Index] = true
+			}
+		}
+		if len(pieces) < c.Stripe.Data {
+			w.fail("%v is decoded from %d pieces", c.Stripe, len(pieces))
+		}
+		c.keys = w.snapshots[c.Stripe.ID-1]
+	}
+	c.merge()
+	return c
+}
+
+// resolve is what a successor writes down of one copy of each shard.
+func (w *world) resolve(found *[shards]diskCopy) *ownDisk {
+	var copies [shards]replica.Copy
+	for i := range found {
+		copies[i] = found[i].Copy
+	}
+	d, err := replica.Resolve(copies[:])
+	if err != nil {
+		w.fail("resolve: %v", err)
+		return &ownDisk{}
+	}
+	own := &ownDisk{at: [shards]replica.Position(d.At), last: d.Current, state: state{preparedTx: d.Prepared.TxID, committedTx: d.At[0].CommittedTx}}
+	for i := range found {
+		c := &found[i]
+		if d.Current.Touches(i) {
+			own.batch = own.batch.with(c.writing)
+		}
+		c.take(replica.Effect{Writing: d.Writing[i], Pending: d.Pending[i]}, 0, keys{})
+		c.merge()
+		own.keys, own.prepared = own.keys.with(c.keys), own.prepared.with(c.pending)
+	}
+	return own
+}
+
+// audit checks Nimbus's promise on a random choice: any Need of the copies that it counts make their shard, and those a state that the bolt accepts.
+// So an old owner that still answers is found out too.
+func (w *world) audit() {
+	var found [shards]diskCopy
+	need := max(w.nimbus.Config.Need, 1)
+	for shard := range shards {
+		counted, chosen := w.counted(shard), offered{}
+		if len(counted) < need {
+			return
+		}
+		w.rng.Shuffle(len(counted), func(i, j int) { counted[i], counted[j] = counted[j], counted[i] })
+		for _, p := range counted[:need] {
+			chosen[w.node(p).id] = &w.node(p).copies[shard]
+		}
+		if found[shard] = w.gather(chosen); !found[shard].Complete {
+			w.fail("shard %d cannot be made of the copies on %v", shard, counted[:need])
+		}
+	}
+	w.seen["audits"]++
+	w.client.judge(w, "a successor would find", w.resolve(&found).state)
+}
+
+// counted are the copies of a shard that a successor would rely on, and that no fault has destroyed.
+func (w *world) counted(shard int) []replica.Peer {
+	c := &w.nimbus.Config
+	peers := c.Copies[shard]
+	if !c.Opened {
+		peers = c.Sources[shard]
+	}
+	return slices.DeleteFunc(slices.Clone(peers), func(p replica.Peer) bool { return w.node(p).gone || w.node(p).copies[shard].damaged })
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package peer_test
+
+// This file has changes that fail or are never answered: a successor finds them whole or not at all.
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// stall has a write wait for one machine only.
+func (b *bolt) stall(s *site, v map[string]string, machine string) {
+	b.t.Helper()
+	s.until("a write waits for "+machine, func() bool {
+		ctx, cancel := context.WithTimeout(b.t.Context(), 50*time.Millisecond)
+		defer cancel()
+		o, err := b.m.store.Open(ctx, b.def, 0)
+		if err == nil {
+			_, err = b.m.store.Write(ctx, o.Session, batchOf(v))
+		}
+		return err != nil && strings.Contains(err.Error(), "["+machine+"]")
+	})
+}
+
+// The first successor finds the write in every shard, since it cannot read m2, which lacks it.
+func TestAnUnansweredWriteIsNotTorn(t *testing.T) {
+	t.Parallel()
+	for name, finished := range map[string]bool{"SuccessorIsLost": false, "SuccessorFinishesIt": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m := newMoving(t, 2, 5)
+			b, v := m.bolt, values(2, 200)
+			m.coded(b.def, 0, 2)
+			m.machines["m2"].stop()
+			b.stall(m.site, v, "m2")
+			m.lose("m0")
+			m.start("m5")
+			m.move(b.def, "m5")
+			b.m = m.machines["m5"]
+			b.stall(m.site, nil, "m2")
+			if b.m.stop(); finished {
+				m.reboot("m5")
+			}
+			m.start("m2")
+			if finished {
+				b.open(m.machines["m5"])
+				b.commit(3, values(300, 10))
+				maps.Copy(b.truth, v)
+			}
+			b.succeed(m.site, "m2")
+		})
+	}
+}
+
+func TestAWriteWithoutRoomReachesNoCopy(t *testing.T) {
+	t.Parallel()
+	small := t.TempDir()
+	if err := unix.Mount("gust-test", small, "tmpfs", 0, "size=8m"); err != nil {
+		t.Fatalf("mount a tmpfs (tests of full disks need the right to; run them as root): %v", err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(small, unix.MNT_DETACH) })
+	s := newSite(t, 1, 1)
+	s.machines["m1"] = &machine{dir: small, memory: t.TempDir()}
+	s.start("m1")
+	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
+	b.open(s.machines["m1"])
+	b.commit(1, values(1, 10))
+	s.whole(b.def)
+	_, err := b.m.store.Write(t.Context(), b.session, batchOf(map[string]string{"refused": strings.Repeat("x", 8<<20)}))
+	if !errors.Is(err, stateapi.ErrNoRoom) {
+		t.Fatalf("write: %v", err)
+	}
+	b.must(b.m.store.Rollback(t.Context(), b.session))
+	b.succeed(s, "m0")
+}
