@@ -28,8 +28,9 @@ const settlePause = 2 * time.Millisecond
 
 // namespace is the state of one task.
 type namespace struct {
-	id   uint64
-	turn turn // had by who changes the namespace
+	id     uint64
+	turn   turn   // had by who changes the namespace
+	opener uint64 // the number of the call of Open that began the session; guarded by turn
 
 	mu      sync.Mutex // guards all below, and the table's content
 	saved   saved

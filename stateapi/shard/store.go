@@ -13,6 +13,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -31,6 +32,7 @@ type Store struct {
 	log    *zap.Logger
 	ready  chan struct{}
 	full   chan struct{} // holds a mark when a snapshot is due
+	opens  atomic.Uint64 // counts the calls of Open
 
 	// Set before ready is closed.
 	arena   *arena.Arena
@@ -100,6 +102,7 @@ func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) 
 	default:
 		return Opened{}, fmt.Errorf("states are being read from the disk: %w", stateapi.ErrNotReady)
 	}
+	call := s.opens.Add(1)
 	if d.Shards == 0 {
 		d.Shards = stateapi.DefaultShards
 	}
@@ -127,6 +130,10 @@ func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) 
 		return Opened{}, err
 	}
 	if !same {
+		if call < n.opener { // it has waited, and its client may be long gone; one that is not asks again
+			return Opened{}, fmt.Errorf("%s was opened meanwhile: %w", called(d.Name), stateapi.ErrNotReady)
+		}
+		n.opener = call
 		r := record{Kind: kindOpen, ID: n.id, Def: &d, Session: newID(), Time: time.Now()}
 		if err := s.write(ctx, n, r, nil); err != nil {
 			return Opened{}, err
