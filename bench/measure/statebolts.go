@@ -125,7 +125,12 @@ func (s *side) countWords(ctx context.Context, rep int) error {
 			if (state == inGust) != s.Kind.IsGust() {
 				continue
 			}
-			if err := s.countIn(ctx, l, state, rep); err != nil {
+			err := s.countIn(ctx, l, state, rep)
+			if err != nil && ctx.Err() == nil && l.name == "state-texts" && state == inMemory {
+				// These keys all but fill the heap there, and a larger one would flatter gust. The other rows are still worth their time.
+				s.Say("run %d: %s in %s: %v", rep+1, l.name, state, err)
+				s.note("state-worker-texts", "run %d of the in-memory state gave no figure: %.80q", rep+1, err)
+			} else if err != nil {
 				return fmt.Errorf("%s with its state in %s: %w", l.name, state, err)
 			}
 		}
