@@ -372,22 +372,23 @@ func (r *rig) tornTail(t *testing.T, log string, acked int64) {
 	contains(t, "the cluster state", r.recovers(t, log), "cut unfinished end off the log", filepath.Base(log))
 }
 
-// cutShort takes away bytes that were acknowledged: the rest is used and the loss
-// is said.
-func (r *rig) cutShort(t *testing.T, log string, acked int64) {
-	check(t, os.Truncate(log, acked-5))
-	contains(t, "the cluster state", r.recovers(t, log), "log ends before what was acknowledged", filepath.Base(log), "offset")
+// cutShort takes away all that was acknowledged.
+func (r *rig) cutShort(t *testing.T, log string, _ int64) {
+	check(t, os.Truncate(log, 40))
+	contains(t, "the cluster state", r.recovers(t, log), "mended from its spare", filepath.Base(log), "offset")
 }
 
 func (r *rig) flippedBit(t *testing.T, log string, acked int64) {
 	flip(t, log, acked/2)
-	r.refuses(t, log)
+	contains(t, "the cluster state", r.recovers(t, log), "mended from its spare", filepath.Base(log), "offset")
 }
 
+// zeroedMiddle damages the spare alike.
 func (r *rig) zeroedMiddle(t *testing.T, log string, acked int64) {
 	text, err := os.ReadFile(log)
 	check(t, err)
 	clear(text[acked/2 : acked/2+64])
+	check(t, os.WriteFile(filepath.Join(filepath.Dir(log), "spare."+filepath.Base(log)), text, 0o600))
 	check(t, os.WriteFile(log, text, 0o600))
 	r.refuses(t, log)
 }

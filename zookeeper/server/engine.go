@@ -136,7 +136,7 @@ func (e *engine) run(ctx context.Context) error {
 	err := g.Wait()
 	if err != nil {
 		// The file may hold part of a frame; whoever recovers will cut it.
-		_ = e.log.f.Close()
+		_, _ = e.log.f.Close(), e.log.spare.Close()
 		return err
 	}
 	if err := e.log.finish(); err != nil {

@@ -70,6 +70,8 @@ type logWriter struct {
 	dir  string
 	open func(path string, flag int) (logFile, error)
 	mark *os.File
+	// spare is that of f, or nil.
+	spare *os.File
 
 	mu        sync.Mutex // guards the fields below
 	f         logFile
@@ -127,6 +129,8 @@ func (w *logWriter) replace(f logFile, base, allocated int64) error {
 	old, end := w.f, w.off
 	w.f, w.base, w.off, w.allocated = f, base, fileHeader, allocated
 	w.mu.Unlock()
+	_ = w.spare.Close()
+	w.spare = openSpare(filepath.Join(w.dir, logName(base)), fileHeader)
 	if old == nil {
 		return nil
 	}
@@ -154,6 +158,7 @@ func allocate(f logFile, size int64) (int64, error) {
 
 // finish gives back unused space and closes the file. Nothing in it changes.
 func (w *logWriter) finish() error {
+	_ = w.spare.Close()
 	return errors.Join(w.f.Truncate(w.off), w.f.Sync(), w.f.Close())
 }
 
@@ -187,6 +192,7 @@ func (w *logWriter) write(frame []byte, zxid, reserved int64) error {
 	if err := w.f.Sync(); err != nil {
 		return fmt.Errorf("sync log %s: %w", logName(w.base), err)
 	}
+	_, _ = w.spare.WriteAt(frame, off)
 	off += int64(len(frame))
 	w.mu.Lock()
 	w.off = off

@@ -78,6 +78,7 @@ func (s *store) loadSnapshot(zxid int64) (*tree.Tree, error) {
 	if err != nil {
 		return nil, &CorruptError{File: path, Offset: int64(len(b)), Reason: err.Error()}
 	}
+	keepSpare(path)
 	return t, nil
 }
 
@@ -103,6 +104,7 @@ func (s *store) saveSnapshot(zxid int64, chunks <-chan []byte, abort <-chan stru
 	if err := regular.SyncDir(s.dir); err != nil {
 		return err
 	}
+	defer keepSpare(path) // when there is room
 	return s.prune(zxid)
 }
 

@@ -5,7 +5,6 @@
 package server
 
 import (
-	"bytes"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -73,6 +72,9 @@ func openStore(dir string, log *zap.Logger) (_ *store, err error) {
 		}
 		return nil, fmt.Errorf("lock store %s: %w", dir, err)
 	}
+	if err := s.mendAll(); err != nil {
+		return nil, err
+	}
 	if err := s.identity(); err != nil {
 		return nil, err
 	}
@@ -119,9 +121,10 @@ func (s *store) identity() error {
 	if _, err := checkFileHeader(b, storeMagic); err != nil {
 		return refuse(path, 0, err)
 	}
-	if len(b) != fileHeader+secretSize+8 || !bytes.Equal(b[fileHeader+secretSize:], appendUint64(nil, xxhash.Sum64(b[fileHeader:fileHeader+secretSize]))) {
+	if wholePart(b, fileHeader, storeMagic) == nil {
 		return &CorruptError{File: path, Offset: fileHeader, Reason: "wrong length or checksum"}
 	}
+	keepSpare(path)
 	s.secret = b[fileHeader : fileHeader+secretSize]
 	return nil
 }
@@ -268,7 +271,7 @@ func (s *store) dropBlank(logs []int64, m mark) ([]int64, error) {
 		if !blank {
 			break
 		}
-		if err := os.Remove(path); err != nil {
+		if err := removeWithSpare(path); err != nil {
 			return nil, fmt.Errorf("remove log without frames: %w", err)
 		}
 		logs = logs[:n-1]
@@ -308,6 +311,7 @@ func (s *store) reopen(w *logWriter, base, off int64) error {
 		allocated = off
 	}
 	w.f, w.base, w.off, w.allocated = f, base, off, allocated
+	w.spare = openSpare(path, off)
 	return nil
 }
 
@@ -404,11 +408,11 @@ func (s *store) prune(zxid int64) error {
 	var errs []error
 	for _, n := range f.snaps {
 		if n < zxid {
-			errs = append(errs, os.Remove(filepath.Join(s.dir, snapName(n))))
+			errs = append(errs, removeWithSpare(filepath.Join(s.dir, snapName(n))))
 		}
 	}
 	for i := 0; i+1 < len(f.logs) && f.logs[i+1] <= zxid+1; i++ {
-		errs = append(errs, os.Remove(filepath.Join(s.dir, logName(f.logs[i]))))
+		errs = append(errs, removeWithSpare(filepath.Join(s.dir, logName(f.logs[i]))))
 	}
 	return errors.Join(append(errs, regular.SyncDir(s.dir))...)
 }

@@ -150,10 +150,10 @@ func record(t *testing.T) history {
 	return h
 }
 
-// lay makes a directory with this log and mark.
+// lay makes a directory with this log and mark, and spares that are of no help.
 func (h history) lay(t *testing.T, dir string, log, mark []byte) {
 	t.Helper()
-	for name, b := range map[string][]byte{storeName: h.store, logName(1): log, markName: mark} {
+	for name, b := range map[string][]byte{storeName: h.store, logName(1): log, sparePrefix + logName(1): nil, markName: mark} {
 		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -326,7 +326,7 @@ func TestLogCutBelowAcknowledged(t *testing.T) {
 	closeStore(t, s, r)
 }
 
-// TestSnapshotsReplaceLogs rotates, prunes, recovers, and refuses damage.
+// TestSnapshotsReplaceLogs rotates, prunes, recovers, mends, and refuses damage that the spare has too.
 func TestSnapshotsReplaceLogs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -376,13 +376,15 @@ func TestSnapshotsReplaceLogs(t *testing.T) {
 	}
 	closeStore(t, s, r)
 
+	checkMended(t, dir, want, storeName, snapName(zxid), logName(zxid+1))
+
 	path := filepath.Join(dir, snapName(zxid))
 	good, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	refused := func(what string, b []byte) {
-		if err := os.WriteFile(path, b, 0o600); err != nil {
+		if err := errors.Join(os.WriteFile(path, b, 0o600), os.WriteFile(spareOf(path), b, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		s := open1(t, dir)
@@ -401,6 +403,36 @@ func TestSnapshotsReplaceLogs(t *testing.T) {
 		b[at] ^= 1 << (at % 8)
 		refused(fmt.Sprintf("flipped bit in byte %d", at), b)
 		refused(fmt.Sprintf("cut at %d", at), good[:at])
+	}
+}
+
+// checkMended flips and cuts the files all over, and wants the same tree each time. They are all that has a spare.
+func checkMended(t *testing.T, dir, want string, names ...string) {
+	t.Helper()
+	if spares, _ := filepath.Glob(filepath.Join(dir, sparePrefix+"*")); len(spares) != len(names) {
+		t.Errorf("spares: %v", spares)
+	}
+	for _, name := range names {
+		path := filepath.Join(dir, name)
+		good, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for at := 0; at < len(good); at += 11 {
+			flipped := append([]byte(nil), good...)
+			flipped[at] ^= 1 << (at % 8)
+			for _, b := range [][]byte{flipped, good[:at]} {
+				if err := os.WriteFile(path, b, 0o600); err != nil {
+					t.Fatal(err)
+				}
+				s := open1(t, dir)
+				r, err := s.recover()
+				if err != nil || image(r.tree) != want {
+					t.Fatalf("%s, byte %d of %d: %v", name, at, len(b), err)
+				}
+				closeStore(t, s, r)
+			}
+		}
 	}
 }
 
