@@ -125,10 +125,13 @@ keys:
     checks: [{is: IsString, acceptedValues: [fail, log]}]
     default: fail
     doc: "What a Go worker does about output of a child that is no message, such as a print statement's: fail ends the child as in Storm, log logs it."
+  - key: gust.multilang.log.handler
+    checks: [{is: IsListEntryType, type: java.lang.String}]
+    doc: Command that Go workers start beside each child. It reads the child's log messages as lines of JSON; what it prints goes to the worker's log.
   - key: gust.multilang.log.level
     checks: [{is: IsString, acceptedValues: [trace, debug, info, warn, error]}]
     default: trace
-    doc: Lowest level of children's log messages that Go workers write, trace, debug, info, warn or error; it takes the place of a log handler in Java.
+    doc: Lowest level of children's log messages that Go workers write, trace, debug, info, warn or error.
   - key: gust.multilang.child.memory.mb
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Memory in MB that a child of a Go worker and its own children may use together before they are killed; unset means no bound.

@@ -191,8 +191,8 @@ const maxText = 256 << 10
 func (e *executorSide) say(m *message) error {
 	switch m.kind {
 	case kindLog:
-		if m.level >= e.child.cfg.Settings.LogLevel {
-			e.runner.Log(m.level, clip(m.text, maxText))
+		if text := clip(m.text, maxText); m.level >= e.child.cfg.Settings.LogLevel && !e.child.handler.take(&e.child.cfg, m.level, text) {
+			e.runner.Log(m.level, text)
 		}
 	case kindError:
 		e.runner.Report(&reportedError{clip(m.text, maxText)})

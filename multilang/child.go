@@ -61,6 +61,7 @@ type child struct {
 	strays   *limiter      // the reader's, as the next
 	gathered []byte        // output that is no message
 	lines    tail
+	handler  logHandler
 	wanting  atomic.Bool // the executor waits for room
 	wake     *Batch
 	vigil    vigil        // the reader's
@@ -148,6 +149,7 @@ func (c *child) live(ctx context.Context, failed *ChildError) error {
 		environ = os.Environ()
 	}
 	mark := fmt.Sprintf("%d-%d-%d", os.Getpid(), c.cfg.Task, c.birth.UnixNano())
+	defer c.startLogHandler(environ, "log-"+mark)()
 	var reading, others sync.WaitGroup
 	environ = environment(environ, c.cfg.Env, mark)
 	p, err := startHeld(c.cfg.Command, environ, c.cfg.Dir, mark, &others)

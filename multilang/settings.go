@@ -22,6 +22,7 @@ const (
 	keyTaskIDs         = "gust.multilang.task.ids"
 	keyStray           = "gust.multilang.stray.output"
 	keyLogLevel        = "gust.multilang.log.level"
+	keyLogHandler      = "gust.multilang.log.handler"
 	keyJavaLogHandler  = "topology.multilang.log.handler"
 	keyMemory          = "gust.multilang.child.memory.mb"
 	keyMessageBytes    = "gust.multilang.message.max.bytes"
@@ -43,6 +44,8 @@ type Settings struct {
 	LogStray bool
 	// LogLevel is the lowest level of a child's log messages that is passed on: Trace.
 	LogLevel component.Level
+	// LogHandler is a command that gets them in place of the worker's log: none.
+	LogHandler []string
 	// MemoryMB bounds the memory of a child and its own children: no bound.
 	MemoryMB int64
 	// MaxMessage bounds the bytes of a message in either direction: 64 MiB.
@@ -88,10 +91,10 @@ func ParseSettings(conf config.Conf) (Settings, error) {
 	if !ok {
 		faults = append(faults, fmt.Errorf("%s is %q: trace, debug, info, warn or error is possible", keyLogLevel, conf.String(keyLogLevel, "")))
 	}
-	s.LogLevel = level
-	if handler := conf.String(keyJavaLogHandler, ""); handler != "" && handler != defaultJavaHandler {
+	s.LogLevel, s.LogHandler = level, conf.Strings(keyLogHandler)
+	if handler := conf.String(keyJavaLogHandler, ""); handler != "" && handler != defaultJavaHandler && len(s.LogHandler) == 0 {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("%s is not followed, since %s is a Java class: log messages go to the worker's log, see %s",
-			keyJavaLogHandler, handler, keyLogLevel))
+			keyJavaLogHandler, handler, keyLogHandler))
 	}
 	s.MemoryMB = conf.Int(keyMemory, 0)
 	s.MaxMessage = int(conf.Int(keyMessageBytes, 0))

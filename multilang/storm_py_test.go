@@ -3,9 +3,12 @@
 package multilang
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -155,5 +158,27 @@ func TestStormPySpout(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"2 task 5 of split", "1 activated", "2 acked 1", "4 failed 'direct'", "3 deactivated"}, b.logs); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestLogHandler(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "handled")
+	b := startBolt(t, Settings{LogHandler: []string{"tee", file}}, python(t), script(t, "told.py"))
+	var handled []byte
+	for deadline := time.Now().Add(time.Minute); len(handled) == 0 && time.Now().Before(deadline); handled, _ = os.ReadFile(file) {
+		done := len(b.acked)
+		b.deliver("cow")
+		b.until("an ack", func() bool { return len(b.acked) > done })
+	}
+	if !strings.HasPrefix(string(handled), `{"component":"split","level":2,"msg":"cow [`) || len(b.logs) > 0 {
+		t.Errorf("the handler got %q, the worker's log %q", handled, b.logs)
+	}
+	for _, broken := range [][]string{{"no-such-handler"}, {"false"}, {"sleep", "600"}} {
+		b := startBolt(t, Settings{LogHandler: broken, KillWait: time.Millisecond}, python(t), script(t, "told.py"))
+		for range 60 {
+			b.deliver(strings.Repeat("x", 50_000))
+		}
+		b.until("acks, and messages in the worker's log", func() bool { return len(b.acked) == 60 && len(b.logs) > 0 })
 	}
 }

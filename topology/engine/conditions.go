@@ -44,7 +44,8 @@ func (d *decision) barred(c *component) string {
 		{config.TopologyMultilangSerializer, jsonSerializer},
 		{config.TopologyMultilangLogHandler, defaultHandler},
 	} {
-		if k.key == config.TopologyMultilangSerializer && c.conf.Has(config.GustMultilangSerializer) {
+		if k.key == config.TopologyMultilangSerializer && c.conf.Has(config.GustMultilangSerializer) ||
+			k.key == config.TopologyMultilangLogHandler && c.conf.Has(config.GustMultilangLogHandler) {
 			continue // which says what Go workers do in place of that class
 		}
 		if class := c.conf.String(k.key, ""); class != "" && class != k.own {
