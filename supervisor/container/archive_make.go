@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -81,11 +82,13 @@ func (a *archives) make(ctx context.Context, spec archiveSpec) error {
 
 // allClasses is the list of the JDK's own common classes, if it has one, and ours.
 func allClasses(java string) string {
-	own, err := os.ReadFile(filepath.Join(filepath.Dir(filepath.Dir(java)), "lib", "classlist"))
-	if err != nil {
-		return classList // ours holds the JDK's classes of the reference version
+	home, ours := filepath.Dir(filepath.Dir(java)), classList
+	// Our list was made with JDK 17. Its lines about lambdas name that one's insides, and JDK 21 crashes on them.
+	if release, err := os.ReadFile(filepath.Join(home, "release")); err == nil && !strings.Contains(string(release), `JAVA_VERSION="17`) {
+		ours = strings.Join(slices.DeleteFunc(strings.Split(ours, "\n"), func(line string) bool { return strings.HasPrefix(line, "@") }), "\n")
 	}
-	return string(own) + "\n" + classList
+	own, _ := os.ReadFile(filepath.Join(home, "lib", "classlist")) // without it, ours holds the JDK's classes of the reference version
+	return strings.TrimSpace(strings.TrimSpace(string(own))+"\n"+ours) + "\n"
 }
 
 // java runs a JVM with the lowest priority, for workers may be starting at the same time.
