@@ -168,6 +168,7 @@ func TestHostileSite(t *testing.T) {
 	huge := crossing{3, 4, 2, make([]byte, window)}
 	for want, parts := range map[string][][]byte{
 		"to task 2":         {onWire(1, crossing{2, 4, 2, nil}, 1)},
+		"end of this way":   {onWire(1, crossing{5, 4, 2, nil}, 1)},
 		"to task 99":        {onWire(1, crossing{99, 4, 2, nil}, 1)},
 		"from task 3":       {onWire(1, crossing{3, 3, 2, nil}, 1)},
 		"stream 1":          {onWire(1, crossing{3, 4, 1, nil}, 1)},
@@ -194,9 +195,9 @@ func FuzzTuples(f *testing.F) {
 				t.Errorf("a tuple for task %d leaves, and eu has no bolt", task)
 			}
 		}
-		tuples, _ := b.tasks.index(nil, data, "eu", "us")
+		tuples, _ := b.tasks.index(nil, data, fromEU, "us")
 		for _, h := range tuples {
-			if h.task != 3 && h.task != 5 {
+			if h.task != 3 {
 				t.Errorf("a tuple for task %d", h.task)
 			}
 		}

@@ -19,7 +19,7 @@ import (
 
 // inlet is what has come on one way. It outlives streams, so that nothing comes twice after a cut. Border.mu guards it.
 type inlet struct {
-	site        string
+	way
 	incarnation uint64
 	// received and released are positions in the other site's buffer; batches are what lies between, and bytes their size.
 	received, released         uint64
@@ -52,7 +52,7 @@ func (b *Border) Receive(ctx context.Context, site string, hello Hello, conn net
 	b.mu.Lock()
 	in, toTell := b.inlets[hello.way], newSignal()
 	if in == nil {
-		in = &inlet{site: site}
+		in = &inlet{way: hello.way}
 		b.inlets[hello.way] = in
 	}
 	if in.incarnation != hello.Incarnation {
@@ -117,7 +117,7 @@ func (b *Border) takeBatches(in *inlet, conn net.Conn) error {
 		if err != nil {
 			return err
 		}
-		if tuples, err = b.tasks.index(tuples[:0], whole[batchHead:], in.site, b.cfg.Site); err != nil {
+		if tuples, err = b.tasks.index(tuples[:0], whole[batchHead:], in.way, b.cfg.Site); err != nil {
 			return err
 		}
 		if err := b.admit(conn, &batch{from: in, end: end, body: slices.Clone(whole[batchHead:]), tuples: slices.Clone(tuples)}); err != nil {
@@ -128,7 +128,7 @@ func (b *Border) takeBatches(in *inlet, conn net.Conn) error {
 }
 
 // index checks a batch and appends its tuples.
-func (t *tasks) index(tuples []held, body []byte, from, to string) (_ []held, err error) {
+func (t *tasks) index(tuples []held, body []byte, from way, to string) (_ []held, err error) {
 	var c crossing
 	for rest := body; len(rest) > 0; {
 		if len(tuples) == batchTuples {
@@ -138,10 +138,10 @@ func (t *tasks) index(tuples []held, body []byte, from, to string) (_ []held, er
 		if rest, err = c.fromBatch(rest); err != nil {
 			return nil, err
 		}
-		if w, err := t.wayOf(&c, from); err != nil {
+		if w, err := t.wayOf(&c, from.site); err != nil {
 			return nil, err
-		} else if w.site != to {
-			return nil, fmt.Errorf("%w: task %d is not in site %s", frame.ErrMalformed, c.task, to)
+		} else if w != (way{to, from.Bolt, from.Shed}) {
+			return nil, fmt.Errorf("%w: task %d is not at the end of this way to site %s", frame.ErrMalformed, c.task, to)
 		}
 		tuples = append(tuples, held{at: uint32(at), task: uint16(c.task)})
 	}

@@ -29,6 +29,9 @@ type way struct {
 // wayFolder is the name of a way's buffer, in the folder of its placement.
 const wayFolder = "%d.%d.%s"
 
+// poured is the folder of a buffer that is being removed.
+const poured = "poured"
+
 // knows says whether a way that came from outside can be one of this topology.
 func (b *Border) knows(w way) bool {
 	plan := &b.cfg.Span.Plan
@@ -62,7 +65,7 @@ func (b *Border) allOutlets() []*outlet {
 
 // resume takes up the buffers on the disk. Those of an earlier placement are poured into the ways that their tuples have now.
 func (b *Border) resume(ctx context.Context) error {
-	if err := os.MkdirAll(b.cfg.Dir, 0o700); err != nil {
+	if err := errors.Join(os.MkdirAll(b.cfg.Dir, 0o700), os.RemoveAll(filepath.Join(b.cfg.Dir, poured))); err != nil {
 		return err
 	}
 	return fs.WalkDir(os.DirFS(b.cfg.Dir), ".", func(path string, entry fs.DirEntry, err error) error {
@@ -102,8 +105,8 @@ func (b *Border) pour(ctx context.Context, dir string) error {
 		return err
 	}
 	// In one step, since half a journal would be taken for a damaged one.
-	gone := filepath.Join(b.cfg.Dir, b.version, fmt.Sprintf(wayFolder, 0, 0, "poured"))
-	err = errors.Join(os.RemoveAll(gone), os.MkdirAll(filepath.Dir(gone), 0o700), os.Rename(dir, gone), os.RemoveAll(gone))
+	gone := filepath.Join(b.cfg.Dir, poured)
+	err = errors.Join(os.Rename(dir, gone), os.RemoveAll(gone))
 	_ = os.Remove(filepath.Dir(dir)) // with its last buffer
 	return err
 }

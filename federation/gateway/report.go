@@ -83,14 +83,12 @@ func (g *Gateway) flows(s span.Span) (all []span.Flow) {
 func shortened(v span.View, spans []span.Span) span.View {
 	short := func(text string) string { return fmt.Sprintf("%.500s", text) }
 	v.Terms.Standby = short(v.Terms.Standby)
+	told := v
+	v.Refused, v.Flows = map[string]string{}, map[string][]span.Flow{}
 	for _, s := range spans {
-		if why := v.Refused[s.ID]; why != "" {
-			v.Refused[s.ID] = short(why)
-		}
-		flows := v.Flows[s.ID]
-		if len(flows) > len(s.Plan.Placement.Members) {
-			delete(v.Flows, s.ID)
-		}
+		flows := told.Flows[s.ID]
+		flows = flows[:min(len(flows), len(s.Plan.Placement.Members))]
+		v.Refused[s.ID], v.Flows[s.ID] = short(told.Refused[s.ID]), flows
 		for i := range flows {
 			f, shed := &flows[i], map[string]int64{}
 			for _, rule := range s.Plan.Shed {

@@ -21,9 +21,13 @@ type Seen struct {
 	Terms Terms
 }
 
-// Expired is the step that ends a share whose home has been away for longer than its lease.
+// Expired is the step that ends a share whose home has been away for longer than its lease. After a takeover the deputy stands for the home.
 func (s Span) Expired(peers map[string]Seen) (Step, bool) {
-	over := s.Plan.LeaseSecs > 0 && int64(peers[s.Home].Away/time.Second) >= s.Plan.LeaseSecs
+	away := peers[s.Home].Away
+	if at := s.Plan.Placement; at.Term > 0 {
+		away = min(away, peers[at.Deputy].Away)
+	}
+	over := s.Plan.LeaseSecs > 0 && int64(away/time.Second) >= s.Plan.LeaseSecs
 	return Step{Do: Obey, Peer: s.Home, ID: s.ID, Order: endedFor(s.Home)}, over && s.Order.Kill == nil
 }
 

@@ -96,10 +96,23 @@ func (s Span) Follow(here, peer string, theirs Placement) (Placement, bool) {
 	if s.Ended || !theirs.After(ours) || peer != s.Home && peer != ours.Deputy || !theirs.Has(here) || theirs.Deputy != ours.Deputy {
 		return ours, false
 	}
+	if peer != s.Home && !s.Plan.deputyMay(theirs) {
+		return ours, false
+	}
 	// Only the home makes members. It may have made one that the deputy had not heard of, and which holds tuples by now.
 	if here == s.Home && !slices.Equal(theirs.Members, ours.Members) {
 		theirs.Members = ours.Members
 		theirs.Number++
 	}
 	return theirs, true
+}
+
+// mostAhead bounds the changes that a site believes a deputy it has missed, so that the home's counts have room.
+const mostAhead = 1 << 10
+
+// deputyMay says whether a placement can be of a takeover. It may rest on changes of the home that this site has missed, so not all can be checked.
+func (p Plan) deputyMay(theirs Placement) bool {
+	ours := p.Placement
+	return theirs.Term > ours.Term && theirs.Term-ours.Term < mostAhead && theirs.Number < ours.Number+mostAhead &&
+		!slices.ContainsFunc(p.Components, func(c Component) bool { return c.Stateful && !slices.Equal(theirs.Sites[c.ID], ours.Sites[c.ID]) })
 }

@@ -53,6 +53,20 @@ func TestSlide(t *testing.T) {
 	if _, follows := s.Follow("eu", "asia", forged); follows {
 		t.Error("a mere member has placed tasks")
 	}
+	forged.Sites["count"] = []string{"us"}
+	if _, follows := s.Follow("eu", "us", forged); follows {
+		t.Error("the deputy has moved a stateful bolt")
+	}
+}
+
+func TestALeaseOutlastsATakeover(t *testing.T) {
+	s, peers := words(), map[string]Seen{"eu": {Away: time.Hour}}
+	s.Plan.LeaseSecs = 60
+	_, before := s.Expired(peers)
+	s.Plan.Placement, _ = s.Slide("us", Slide{From: "eu", To: "us"})
+	if _, after := s.Expired(peers); !before || after {
+		t.Errorf("expired before the takeover: %t, after it: %t", before, after)
+	}
 }
 
 func TestFailoverNeedsTwoWhoMissASite(t *testing.T) {
