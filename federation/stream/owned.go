@@ -126,7 +126,7 @@ func (o *owned) save() error {
 
 func (o *owned) close(ctx context.Context) error {
 	if o.fault != nil {
-		return nil
+		return nil //nolint:nilerr // it was never opened
 	}
 	o.mu.Lock()
 	o.closed = true

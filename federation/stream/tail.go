@@ -92,7 +92,7 @@ func (t *tail) note(m mark) {
 
 // add returns when the rows are durable. Only then do subscribers see them, so a number never comes to name another row.
 func (t *tail) add(ctx context.Context, rows []json.RawMessage) error {
-	body := make([]byte, 8)
+	body := new([8]byte)[:]
 	for i, row := range rows {
 		if i == batchRows || len(body) > 8+batchBytes+i {
 			return refusef("a batch has at most %d rows and %d bytes", batchRows, batchBytes)

@@ -38,9 +38,9 @@ func many(n int64) (rows []Row) {
 	return rows
 }
 
-func fed(t *testing.T, q Query, s Shedding, granted []string, rows []Row) (r *Run, shed int64) {
+func fed(t *testing.T, q Query, s Shedding, rows []Row) (r *Run, shed int64) {
 	t.Helper()
-	r, err := q.Start(Definition{Schema: trades, Shedding: s}, granted, rows[0].number())
+	r, err := q.Start(Definition{Schema: trades, Shedding: s}, nil, rows[0].number())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestOperators(t *testing.T) {
 		{"min(price) max(price) avg(price) sum(price)", "", time.Hour, `[1.5,9,4.25,17]`},
 		{"avg(size) sum(size)", "symbol=A", time.Hour, `[-1,-2]`},
 	} {
-		r, _ := fed(t, Query{Fields: strings.Fields(c.fields), Where: strings.Fields(c.where), Window: c.window}, Shedding{}, nil, few())
+		r, _ := fed(t, Query{Fields: strings.Fields(c.fields), Where: strings.Fields(c.where), Window: c.window}, Shedding{}, few())
 		if got := strings.Join(rest(r), " "); got != c.want {
 			t.Errorf("%v: %s", c, got)
 		}
@@ -132,12 +132,12 @@ func FuzzUngrantedFieldsChangeNothing(f *testing.F) {
 
 func TestAResumeLosesNothingAndChangesNothing(t *testing.T) {
 	for _, q := range []Query{{Sample: 0.5}, {Fields: []string{"_time", "size", "count()"}, Window: 25 * time.Millisecond}} {
-		whole, _ := fed(t, q, Shedding{}, nil, many(60))
+		whole, _ := fed(t, q, Shedding{}, many(60))
 		want := rest(whole)
-		for n := range len(want) {
-			first, _ := fed(t, q, Shedding{}, nil, many(60))
+		for n := range want {
+			first, _ := fed(t, q, Shedding{}, many(60))
 			taken := len(first.Take(n, math.MaxInt))
-			second, _ := fed(t, q, Shedding{}, nil, many(60)[first.Resume():])
+			second, _ := fed(t, q, Shedding{}, many(60)[first.Resume():])
 			if again := rest(second); taken+len(again) < len(want) || !slices.Equal(again, want[len(want)-len(again):]) {
 				t.Fatalf("%+v after %d: %v", q, taken, again)
 			}
@@ -148,17 +148,17 @@ func TestAResumeLosesNothingAndChangesNothing(t *testing.T) {
 func TestPartsShareASample(t *testing.T) {
 	var all []string
 	for part := range int64(3) {
-		r, _ := fed(t, Query{Sample: 0.1, Part: part, Parts: 3}, Shedding{}, nil, many(5000))
+		r, _ := fed(t, Query{Sample: 0.1, Part: part, Parts: 3}, Shedding{}, many(5000))
 		all = append(all, rest(r)...)
 	}
-	r, _ := fed(t, Query{Sample: 0.1}, Shedding{}, nil, many(5000))
+	r, _ := fed(t, Query{Sample: 0.1}, Shedding{}, many(5000))
 	if slices.Sort(all); len(all) < 430 || len(all) > 570 || !slices.Equal(all, slices.Sorted(slices.Values(rest(r)))) {
 		t.Errorf("the parts have %d rows", len(all))
 	}
 }
 
 func TestAHugeWindowComesInParts(t *testing.T) {
-	r, _ := fed(t, Query{Window: time.Hour}, Shedding{}, nil, many(20000))
+	r, _ := fed(t, Query{Window: time.Hour}, Shedding{}, many(20000))
 	early := len(r.Take(math.MaxInt, math.MaxInt))
 	if early == 0 || r.Resume() != int64(early) || early+len(rest(r)) != 20000 {
 		t.Errorf("%d groups before the window's end", early)
@@ -176,12 +176,12 @@ func TestShedding(t *testing.T) {
 		{Shedding{By: ShedWindow, Window: 3 * time.Millisecond, Above: 5}, "", 24, "[0][1][2][27][28][29]"},
 		{Shedding{By: ShedRandom, Above: 4}, "size=1", 0, "[1][11][21]"},
 	} {
-		r, shed := fed(t, Query{Fields: []string{RowField}, Where: strings.Fields(c.where)}, c.how, nil, many(30))
+		r, shed := fed(t, Query{Fields: []string{RowField}, Where: strings.Fields(c.where)}, c.how, many(30))
 		if got := strings.Join(rest(r), ""); got != c.want || shed != c.shed {
 			t.Errorf("%+v: %d shed, left %s", c, shed, got)
 		}
 	}
-	r, shed := fed(t, Query{Fields: []string{TimeField}, Window: 100 * time.Millisecond}, Shedding{By: ShedRandom, Above: 100}, nil, many(1000))
+	r, shed := fed(t, Query{Fields: []string{TimeField}, Window: 100 * time.Millisecond}, Shedding{By: ShedRandom, Above: 100}, many(1000))
 	if tenths := rest(r); shed != 900 || len(tenths) != 10 {
 		t.Errorf("%d shed at random, rows are left in %v", shed, tenths)
 	}
