@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
 
 	"github.com/gust-stream/gust/stateapi"
@@ -161,6 +162,25 @@ func TestWriterIsAlone(t *testing.T) {
 	a := create(t, memoryDir(t))
 	if _, err := Adopt(a.Path()); !errors.Is(err, ErrInUse) {
 		t.Fatalf("second writer: %v", err)
+	}
+}
+
+func TestClosedArenaIsFreeWhileAChildIsForked(t *testing.T) {
+	t.Parallel()
+	a := create(t, memoryDir(t))
+	inherited, err := unix.Dup(int(a.memory.file.Fd())) // what a child has between fork and exec
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := a.Close(); err != nil {
+		t.Fatal(err)
+	}
+	b, err := Adopt(a.Path())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(b.Close(), unix.Close(inherited)); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -108,7 +108,8 @@ func (m *memory) close() error {
 			all = errors.Join(all, unix.Munmap(mapped[:]))
 		}
 	}
-	all = errors.Join(all, m.file.Close())
+	// Closing alone would leave a writer's lock with any child that is just being forked.
+	all = errors.Join(all, unix.Flock(int(m.file.Fd()), unix.LOCK_UN), m.file.Close())
 	m.file = nil
 	return all
 }
