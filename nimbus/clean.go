@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 )
 
@@ -47,6 +48,18 @@ func (n *Nimbus) clean(ctx context.Context) error {
 					n.log.Warn("old reports of keyed states not removed", zap.Error(err))
 				}
 			}
+		}
+	}
+}
+
+// spareBlobs is the loop that gives blobs their spares, away from the path of a submit.
+func (n *Nimbus) spareBlobs(ctx context.Context) error {
+	for {
+		if err := n.blobs.MakeSpares(ctx); err != nil && ctx.Err() == nil {
+			n.log.Warn("blob has no spare", zap.Error(err))
+		}
+		if err := clock.Wait(ctx, max(n.cfg.MonitorEvery, time.Second)); err != nil {
+			return err
 		}
 	}
 }

@@ -30,9 +30,11 @@ func TestDamagedBlobsStopNobody(t *testing.T) {
 		t.Fatal(err)
 	}
 	site.StopNimbus()
-	// Without its journal: that would mend what is damaged here.
-	if err := os.Remove(filepath.Join(config.BlobRoot(site.Conf, ""), "blobs.journal")); err != nil {
-		t.Fatal(err)
+	// Either would mend what is damaged here.
+	for _, name := range []string{"blobs.journal", "blobs.spare"} {
+		if err := os.RemoveAll(filepath.Join(config.BlobRoot(site.Conf, ""), name)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	damaged := 0
 	err = filepath.WalkDir(config.BlobRoot(site.Conf, ""), func(path string, _ fs.DirEntry, err error) error {

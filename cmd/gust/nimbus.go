@@ -56,7 +56,7 @@ func buildNimbus(conf config.Conf, sources config.Sources, bind string, deps nim
 	if err != nil {
 		return nil, err
 	}
-	deps.Blobs = blobstore.New(filepath.Join(config.BlobRoot(conf, sources.StormHome), "blobs"))
+	deps.Blobs = blobstore.New(filepath.Join(config.BlobRoot(conf, sources.StormHome), "blobs"), deps.Log)
 	return nimbus.New(cfg, deps), nil
 }
 

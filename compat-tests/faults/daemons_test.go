@@ -34,7 +34,7 @@ type rig struct {
 
 // TestDaemons shares one site and one topology among faults; each leaves both whole.
 func TestDaemons(t *testing.T) {
-	disks := map[string]string{site.ZooKeeper: smallDisk(t, "24m"), site.Nimbus: smallDisk(t, "24m"), supB: smallDisk(t, "192m")}
+	disks := map[string]string{site.ZooKeeper: smallDisk(t, "24m"), site.Nimbus: smallDisk(t, "96m"), supB: smallDisk(t, "192m")}
 	s := open(t, site.Options{
 		Dir:         t.TempDir(),
 		Supervisors: map[string]string{supA: "localhost", supB: "127.0.0.2", supC: "localhost"},

@@ -185,7 +185,7 @@ func (r *rig) supervisorDiskFull(t *testing.T) {
 	r.whole(t)
 }
 
-// blobDamaged flips a bit of a blob on Nimbus's disk: no worker may get to see it.
+// blobDamaged flips a bit of a blob on Nimbus's disk: the topology that needs it starts all the same, with what was uploaded.
 func (r *rig) blobDamaged(t *testing.T) {
 	r.untouched(t, func() {
 		const key = "fragile"
@@ -199,27 +199,17 @@ func (r *rig) blobDamaged(t *testing.T) {
 		flip(t, paths[0], 5)
 		brief := r.NewSteady("brief", 1)
 		check(t, brief.SubmitLike(t.Context(), r.steady, map[string]any{"topology.blobstore.map": map[string]any{key: map[string]any{}}}))
-		await(t, jvmLimit, "a supervisor to refuse the blob", func(context.Context) (bool, error) {
-			return slices.ContainsFunc([]string{supA, supB}, func(name string) bool {
-				return slices.ContainsFunc(strings.Split(r.Daemon(name).Output(), "\n"), func(line string) bool {
-					return strings.Contains(line, key) && strings.Contains(line, "checksum")
-				})
-			}), nil
-		})
-		workers, err := r.WorkersOf(brief.ID)
-		check(t, err)
-		if len(workers) > 0 {
-			t.Errorf("a worker was started with a damaged blob: %v", workers)
-		}
-		// A whole blob is all that it waits for.
-		check(t, r.PutBlob(t.Context(), key, content, true))
 		check(t, brief.Flow(t.Context(), 10, jvmLimit))
+		mended, err := os.ReadFile(paths[0])
+		check(t, err)
+		same(t, "the blob", content, mended)
+		contains(t, "nimbus", r.Daemon(site.Nimbus).Output(), paths[0], "mended from its spare")
 		check(t, r.KillTopology(t.Context(), brief.Name))
 	})
 }
 
 // blobDamagedMeanwhile flips a bit of the topology's JAR while there is no Nimbus:
-// it is no new version that workers are restarted for.
+// it is mended, and is no new version that workers are restarted for.
 func (r *rig) blobDamagedMeanwhile(t *testing.T) {
 	key := r.steady.ID + "-stormjar.jar"
 	paths, err := filepath.Glob(filepath.Join(r.LocalDir(site.Nimbus), "blobs", "*", "data_"+key, "data"))
@@ -228,18 +218,24 @@ func (r *rig) blobDamagedMeanwhile(t *testing.T) {
 		t.Fatalf("files of the blob: %v", paths)
 	}
 	r.untouched(t, func() {
+		whole, err := os.ReadFile(paths[0])
+		check(t, err)
+		await(t, jvmLimit, "a spare of the JAR as it lies there", func(context.Context) (bool, error) {
+			jar, err := os.Stat(paths[0])
+			spare, missing := os.Stat(filepath.Join(r.LocalDir(site.Nimbus), "blobs.spare", "data_"+key))
+			return err == nil && missing == nil && !spare.ModTime().Before(jar.ModTime()), err
+		})
 		r.Daemon(site.Nimbus).Kill()
 		flip(t, paths[0], 1000)
 		check(t, r.StartDaemon(t.Context(), site.Nimbus))
 		check(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
-			if meta, err := nimbus.GetBlobMeta(ctx, key); err == nil {
-				t.Errorf("the damaged blob has version %d", meta.Version)
-			}
-			return nil
+			_, err := nimbus.GetBlobMeta(ctx, key)
+			return err
 		}))
-		contains(t, "nimbus", r.Daemon(site.Nimbus).Output(), paths[0], "checksum")
+		if mended, err := os.ReadFile(paths[0]); err != nil || !slices.Equal(whole, mended) {
+			t.Errorf("the JAR is not mended: %v", err)
+		}
 		check(t, r.steady.Flow(t.Context(), 100, jvmLimit))
-		flip(t, paths[0], 1000) // as it was, so that all that was acknowledged can be looked at
 	})
 }
 

@@ -7,7 +7,8 @@
 // where bucket is |Java's String.hashCode of the prefixed name| mod 1024. The version of a blob is the CRC-32C of its
 // content and is computed once for each content, not for each call. A blob appears whole or not at all: content goes to
 // a temporary file, is synced, renamed, and its folders are synced before a write returns. The small blobs of a submit go
-// through a journal instead, with one wait for the disk (journal.go). Damage is told from an update by a checksum (seal.go).
+// through a journal instead, with one wait for the disk (journal.go). Damage is told from an update by a checksum (seal.go),
+// and mended from a spare (spare.go).
 //
 // The package knows no access rights and no cluster state: those are package nimbus's, its only user.
 package blobstore

@@ -20,13 +20,15 @@ import (
 	"path/filepath"
 	"sync"
 
+	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/internal/regular"
 )
 
 const (
-	journalHead   = "gust blobs 1\n"
+	journalName   = "gust blobs "
+	journalHead   = journalName + "1\n"
 	recordHead    = 8       // length and CRC-32C of what follows
 	maxRecord     = 4 << 20 // a Put of more bytes goes without the journal
 	maxJournal    = 8 << 20 // at this size the journal begins anew
@@ -148,19 +150,23 @@ func (s *Store) openJournal() error {
 		_, err := j.file.WriteAt([]byte(journalHead), 0)
 		return errors.Join(err, j.renew(), regular.SyncDir(filepath.Dir(s.dir)))
 	}
-	if string(text[:len(journalHead)]) != journalHead {
-		return fmt.Errorf("%s is no journal of this version; if a newer gust wrote it, start that one, else %s", j.file.Name(), journalAdvice)
+	if head := text[:len(journalHead)]; string(head) != journalHead {
+		if version, ours := bytes.CutPrefix(head, []byte(journalName)); ours && version[0] > '1' && version[0] <= '9' {
+			return fmt.Errorf("%s is no journal of this version; if a newer gust wrote it, start that one, else %s", j.file.Name(), journalAdvice)
+		}
+		s.log.Warn("damaged head of the blobs' journal written anew", zap.String("file", j.file.Name()))
+		if _, err := j.file.WriteAt([]byte(journalHead), 0); err != nil {
+			return err
+		}
 	}
-	if err := s.replay(text); errors.Is(err, ErrDamaged) {
-		return fmt.Errorf("%s: %w; restore it from a backup, or %s", j.file.Name(), err, journalAdvice)
-	} else if err != nil {
+	if err := s.replay(text); err != nil {
 		return fmt.Errorf("%s: %w", j.file.Name(), err)
 	}
 	return j.renew()
 }
 
-// replay does again what the records say. A last record that is not whole was never acknowledged; damage before it is an
-// error.
+// replay does again what the records say. A last record that is not whole was never acknowledged. A damaged one before it is
+// passed over: its blobs have their files too, unless the machine crashed as well.
 func (s *Store) replay(text []byte) error {
 	for at := len(journalHead); at+recordHead < len(text); {
 		size := int(binary.BigEndian.Uint32(text[at:]))
@@ -173,7 +179,9 @@ func (s *Store) replay(text []byte) error {
 			if end == len(text) {
 				return nil
 			}
-			return fmt.Errorf("%w: the record at byte %d does not fit its checksum", ErrDamaged, at)
+			s.log.Warn("damaged record of the blobs' journal passed over", zap.String("file", s.journal.file.Name()), zap.Int("offset", at))
+			at = end
+			continue
 		}
 		op, blobs, err := decodeRecord(payload)
 		if err != nil {

@@ -4,7 +4,6 @@ package blobstore
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"go.uber.org/zap"
 )
 
 // crashed returns the folder of a store as a crash of the machine would leave it at its worst: of what only the journal made
@@ -30,7 +30,7 @@ func crashed(t *testing.T, dir string, lost ...string) string {
 	if err := os.WriteFile(after+journalSuffix, journal, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := New(after)
+	s := New(after, zap.NewNop())
 	for _, key := range lost {
 		for _, prefix := range []string{dataPrefix, metaPrefix} {
 			if err := os.RemoveAll(s.folder(prefix, key)); err != nil {
@@ -157,46 +157,28 @@ func TestJournalCutAtEveryByte(t *testing.T) {
 	}
 }
 
-func TestJournalDamageIsNamed(t *testing.T) {
+func TestDamagedJournalLosesNothing(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "blobs")
 	s := open(t, dir)
 	put(t, s, "a", "first")
 	put(t, s, "b", "second")
-	for name, damage := range map[string]struct {
-		at   int64
-		want string
-	}{
-		"Record": {int64(len(journalHead)) + recordHead + 2, fmt.Sprintf("record at byte %d", len(journalHead))},
-		"Head":   {3, "no journal of this version"},
-	} {
-		after := crashed(t, dir)
-		file, err := os.OpenFile(after+journalSuffix, os.O_RDWR, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := file.WriteAt([]byte{0xee}, damage.at); err != nil {
-			t.Fatal(err)
-		}
-		if err := file.Close(); err != nil {
-			t.Fatal(err)
-		}
-		err = New(after).Load()
-		if err == nil || !strings.Contains(err.Error(), damage.want) || !strings.Contains(err.Error(), after+journalSuffix) {
-			t.Errorf("%s: Load = %v, want %q and the file's name", name, err, damage.want)
-		}
-		if name == "Record" && !errors.Is(err, ErrDamaged) {
-			t.Errorf("%s: Load = %v, want ErrDamaged", name, err)
-		}
-		if !strings.Contains(err.Error(), "move it away and start again") {
-			t.Errorf("%s: Load = %v, which does not say what to do", name, err)
-		}
-		if err := os.Rename(after+journalSuffix, after+".aside"); err != nil {
-			t.Fatal(err)
-		}
+	for name, at := range map[string]int{"Head": 3, "Record": len(journalHead) + recordHead + 2} {
+		after := crashed(t, dir, "b")
+		scribble(t, after+journalSuffix, at, 0xee)
 		if s := open(t, after); read(t, s, "a") != "first" || read(t, s, "b") != "second" {
-			t.Errorf("%s: what to do does not help", name)
+			t.Errorf("%s: a blob has changed", name)
 		}
+	}
+}
+
+func TestNewerJournalIsRefused(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "blobs")
+	open(t, dir)
+	scribble(t, dir+journalSuffix, len(journalName), '2')
+	if err := New(dir, zap.NewNop()).Load(); err == nil || !strings.Contains(err.Error(), dir+journalSuffix+" is no journal of this version") {
+		t.Errorf("Load = %v", err)
 	}
 }
 

@@ -14,6 +14,8 @@ import (
 
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/thrift/storm"
+
+	"go.uber.org/zap"
 )
 
 func pipe(t *testing.T, path string) {
@@ -55,5 +57,5 @@ func TestPipesInPlaceOfFiles(t *testing.T) {
 	}
 
 	pipe(t, dir+journalSuffix)
-	wantPipe(t, "Load", dir+journalSuffix, New(dir).Load())
+	wantPipe(t, "Load", dir+journalSuffix, New(dir, zap.NewNop()).Load())
 }

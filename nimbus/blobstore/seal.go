@@ -12,14 +12,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"syscall"
 
 	"github.com/apache/thrift/lib/go/thrift"
-
-	"github.com/gust-stream/gust/internal/regular"
 )
 
 // ErrDamaged tells that a content is not what was stored; the error it is wrapped in names the file and both checksums.
@@ -72,29 +69,21 @@ func unsealed(meta []byte) []byte {
 
 // sealFor makes the seal of a file that holds a whole content.
 func sealFor(file *os.File, sum uint32) (seal, error) {
-	inode, err := inodeOf(file)
-	return seal{sum: int64(sum), inode: inode}, err
+	id, err := identify(file)
+	return seal{sum: int64(sum), inode: id.Inode}, err
 }
 
-func inodeOf(file *os.File) (uint64, error) {
-	info, err := file.Stat()
-	if err != nil {
-		return 0, err
-	}
-	stat, ok := info.Sys().(*syscall.Stat_t)
-	if !ok {
-		return 0, fmt.Errorf("no inode of %s", file.Name())
-	}
-	return stat.Ino, nil
-}
-
-// readMeta returns a blob's encoded meta, nil when there is none.
+// readMeta returns a blob's encoded meta, nil when there is none. The caller holds mu.
 func (s *Store) readMeta(key string) ([]byte, error) {
-	meta, err := regular.ReadFile(filepath.Join(s.folder(metaPrefix, key), fileName))
+	file, err := s.openMended(metaPrefix, key)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	return meta, err
+	if err != nil {
+		return nil, err
+	}
+	meta, err := io.ReadAll(file)
+	return meta, errors.Join(err, file.Close())
 }
 
 // checkSeal compares a content's checksum with the one it was stored with.
@@ -107,11 +96,11 @@ func (s *Store) checkSeal(key string, file *os.File, sum int64) error {
 	if !ok {
 		return nil
 	}
-	inode, err := inodeOf(file)
+	id, err := identify(file)
 	if err != nil {
 		return err
 	}
-	if inode == mark.inode && sum != mark.sum {
+	if id.Inode == mark.inode && sum != mark.sum {
 		return fmt.Errorf("%w: %s has checksum %08x, was stored with %08x", ErrDamaged, file.Name(), sum, mark.sum)
 	}
 	return nil

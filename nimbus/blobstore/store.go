@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"io/fs"
 	"os"
@@ -17,8 +16,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/thrift/lib/go/thrift"
+	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -34,25 +35,27 @@ var (
 // Store is the folder of blobs. It is safe for use by many goroutines; two processes must not share one folder.
 type Store struct {
 	dir string
+	log *zap.Logger
 
 	mu    sync.RWMutex
 	index map[string]*entry // guarded by mu; also keys that are being made
 
 	journal journal
+	sparing sync.Mutex // held while spares are made, so that an older one never replaces a newer; taken before mu
 }
 
 // entry is what the store remembers of one blob.
 type entry struct {
 	ready bool // false while the first content is being written; guarded by Store.mu
 
-	mu       sync.Mutex
-	measured bool  // size and version are known; guarded by mu, as they are
-	size     int64 // bytes
-	version  int64 // CRC-32C of the content
+	content atomic.Pointer[digest] // nil until a content of before this process was read
+	spared  atomic.Bool            // its spares are made, or being made
 }
 
 // New names the folder of a store; nothing is opened. dir is Storm's <blobstore.dir or storm.local.dir>/blobs.
-func New(dir string) *Store { return &Store{dir: dir, index: map[string]*entry{}} }
+func New(dir string, log *zap.Logger) *Store {
+	return &Store{dir: dir, log: log, index: map[string]*entry{}}
+}
 
 // Load makes the folder when it is missing, removes what an interrupted write left, and reads which blobs there are.
 func (s *Store) Load() error {
@@ -63,6 +66,9 @@ func (s *Store) Load() error {
 		return fmt.Errorf("open blob store: %w", err)
 	}
 	if err := s.openJournal(); err != nil {
+		return fmt.Errorf("open blob store: %w", err)
+	}
+	if err := s.sweepSpares(); err != nil {
 		return fmt.Errorf("open blob store: %w", err)
 	}
 	return nil
@@ -117,7 +123,7 @@ type Blob struct {
 	Version int64
 }
 
-// Open opens a blob for reading; the caller closes it.
+// Open opens a blob for reading, which the caller closes. It reads it through first: what is damaged is mended, or else is ErrDamaged.
 func (s *Store) Open(key string) (*Blob, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -125,16 +131,20 @@ func (s *Store) Open(key string) (*Blob, error) {
 	if err != nil {
 		return nil, err
 	}
-	file, err := regular.Open(filepath.Join(s.folder(dataPrefix, key), fileName))
+	file, err := s.openMended(dataPrefix, key)
 	if err != nil {
 		return nil, fmt.Errorf("open blob %q: %w", key, err)
 	}
-	size, version, err := e.measure(file, func(sum int64) error { return s.checkSeal(key, file, sum) })
+	content, err := digestOf(from(file, 0))
+	if err == nil {
+		err = s.checkSeal(key, file, int64(content.Sum))
+	}
 	if err != nil {
 		_ = file.Close() // the fault found is the one to tell
 		return nil, fmt.Errorf("open blob %q: %w", key, err)
 	}
-	return &Blob{File: file, Size: size, Version: version}, nil
+	e.content.Store(&content)
+	return &Blob{File: file, Size: content.Size, Version: int64(content.Sum)}, nil
 }
 
 // Read returns the whole content of a blob; one above limit bytes is an error.
@@ -154,8 +164,17 @@ func (s *Store) Read(key string, limit int64) ([]byte, error) {
 	return content, nil
 }
 
-// Version returns the version of a blob's content.
+// Version returns the version of a blob's content, which is read for that once at most.
 func (s *Store) Version(key string) (int64, error) {
+	s.mu.RLock()
+	e, err := s.find(key)
+	s.mu.RUnlock()
+	if err != nil {
+		return 0, err
+	}
+	if content := e.content.Load(); content != nil {
+		return int64(content.Sum), nil
+	}
 	blob, err := s.Open(key)
 	if err != nil {
 		return 0, err
@@ -166,13 +185,12 @@ func (s *Store) Version(key string) (int64, error) {
 // Meta returns a blob's meta as it was set.
 func (s *Store) Meta(ctx context.Context, key string) (*storm.SettableBlobMeta, error) {
 	s.mu.RLock()
-	_, err := s.find(key)
-	s.mu.RUnlock()
-	if err != nil {
+	defer s.mu.RUnlock()
+	if _, err := s.find(key); err != nil {
 		return nil, err
 	}
 	path := filepath.Join(s.folder(metaPrefix, key), fileName)
-	data, err := regular.ReadFile(path)
+	data, err := s.readMeta(key)
 	if err != nil {
 		return nil, fmt.Errorf("read meta of blob %q: %w", key, err)
 	}
@@ -215,7 +233,7 @@ func (s *Store) removeFiles(key string) error {
 			return err
 		}
 	}
-	return nil
+	return s.removeSpares(key)
 }
 
 // find returns a key's entry; the caller holds mu.
@@ -228,24 +246,4 @@ func (s *Store) find(key string) (*entry, error) {
 		return nil, fmt.Errorf("%w: %q", ErrNotFound, key)
 	}
 	return e, nil
-}
-
-// measure finds size and version; a content that was there before this process is read once for them and must pass check.
-func (e *entry) measure(file *os.File, check func(version int64) error) (size, version int64, err error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if !e.measured {
-		hash := crc32.New(crc32.MakeTable(crc32.Castagnoli))
-		if e.size, err = io.Copy(hash, file); err != nil {
-			return 0, 0, err
-		}
-		if _, err = file.Seek(0, io.SeekStart); err != nil {
-			return 0, 0, err
-		}
-		if err := check(int64(hash.Sum32())); err != nil {
-			return 0, 0, err
-		}
-		e.version, e.measured = int64(hash.Sum32()), true
-	}
-	return e.size, e.version, nil
 }

@@ -14,13 +14,14 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 func open(t *testing.T, dir string) *Store {
 	t.Helper()
-	s := New(dir)
+	s := New(dir, zap.NewNop())
 	if err := s.Load(); err != nil {
 		t.Fatal(err)
 	}
@@ -236,16 +237,10 @@ func TestDamageIsNoUpdate(t *testing.T) {
 				t.Fatalf("a sound blob: %v", err)
 			}
 			path := filepath.Join(s.folder(dataPrefix, "a"), fileName)
-			file, err := os.OpenFile(path, os.O_RDWR, 0)
-			if err != nil {
+			if err := s.removeSpares("a"); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := file.WriteAt([]byte("X"), 3); err != nil {
-				t.Fatal(err)
-			}
-			if err := file.Close(); err != nil {
-				t.Fatal(err)
-			}
+			scribble(t, path, 3, 'X')
 			if _, err := open(t, dir).Open("a"); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), path) {
 				t.Fatalf("Open = %v, want ErrDamaged that names %s", err, path)
 			}
@@ -293,7 +288,7 @@ func TestConcurrentCreateHasOneWinner(t *testing.T) {
 }
 
 func BenchmarkPutThree(b *testing.B) {
-	s := New(b.TempDir())
+	s := New(b.TempDir(), zap.NewNop())
 	if err := s.Load(); err != nil {
 		b.Fatal(err)
 	}

@@ -197,9 +197,11 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, err := s.find(key); err != nil {
+	e, err := s.find(key)
+	if err != nil {
 		return err
 	}
+	e.spared.Store(false)
 	old, err := s.readMeta(key)
 	if err != nil {
 		return fmt.Errorf("set meta of blob %q: %w", key, err)
@@ -208,6 +210,9 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 		encoded = mark.with(encoded)
 	}
 	folder := s.folder(metaPrefix, key)
+	if err := s.removeSpares(key); err != nil { // an inode can come again within one tick of the clock
+		return fmt.Errorf("set meta of blob %q: %w", key, err)
+	}
 	temp, err := s.tempMeta(key, encoded, true)
 	if err == nil {
 		if err = os.Rename(temp, filepath.Join(folder, fileName)); err != nil {
@@ -325,7 +330,7 @@ func (u *Upload) show() error {
 		if err == nil && len(meta) > 0 {
 			err = u.sealMeta(meta)
 		}
-		if err != nil {
+		if err = errors.Join(err, s.removeSpares(u.key)); err != nil {
 			return fmt.Errorf("write blob %q: %w", u.key, err)
 		}
 	}
@@ -338,12 +343,14 @@ func (u *Upload) show() error {
 	if err := os.Rename(u.file.Name(), filepath.Join(s.folder(dataPrefix, u.key), fileName)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
 	}
-	s.index[u.key] = &entry{ready: true, measured: true, size: u.size, version: int64(u.hash.Sum32())}
+	e := &entry{ready: true}
+	e.content.Store(&digest{Size: u.size, Sum: u.hash.Sum32()})
+	s.index[u.key] = e
 	u.fresh, u.shown = nil, true
 	return nil
 }
 
-// settle makes the names durable.
+// settle makes the names durable, and the spares.
 func (u *Upload) settle() error {
 	if err := u.store.syncPath(u.store.folder(metaPrefix, u.key)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
@@ -351,6 +358,7 @@ func (u *Upload) settle() error {
 	if err := u.store.syncPath(u.store.folder(dataPrefix, u.key)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
 	}
+	_ = u.store.spareBlob(u.key) // MakeSpares tries again, and tells
 	return nil
 }
 

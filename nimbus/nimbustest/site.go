@@ -142,7 +142,7 @@ func (s *Site) StartNimbus(tb testing.TB, tune func(*nimbus.Config)) {
 	}
 	state := s.connect(tb)
 	s.nimbus = nimbus.New(cfg, nimbus.Deps{
-		Cluster: state, Blobs: blobstore.New(filepath.Join(config.BlobRoot(s.Conf, ""), "blobs")), Log: s.Log,
+		Cluster: state, Blobs: blobstore.New(filepath.Join(config.BlobRoot(s.Conf, ""), "blobs"), s.Log), Log: s.Log,
 	})
 	addr, err := s.nimbus.Listen()
 	if err != nil {

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file damages blobs and their spares.
+
+package blobstore
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// scribble changes one byte of a file in place.
+func scribble(t *testing.T, path string, at int, value byte) {
+	t.Helper()
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	must(t, err)
+	_, err = file.WriteAt([]byte{value}, int64(at))
+	must(t, errors.Join(err, file.Close()))
+}
+
+// spared is a store with the blob "a", which has spares and is in the journal no more.
+func spared(t *testing.T) (*Store, *storm.SettableBlobMeta) {
+	t.Helper()
+	s := open(t, filepath.Join(t.TempDir(), "blobs"))
+	put(t, s, "a", "content")
+	must(t, s.MakeSpares(t.Context()))
+	meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{{Type: storm.AccessControlType_OTHER, Access: 1}}}
+	must(t, s.SetMeta(t.Context(), "a", meta))
+	must(t, s.MakeSpares(t.Context()))
+	return s, meta
+}
+
+func TestEveryByteOfABlobIsMended(t *testing.T) {
+	t.Parallel()
+	s, meta := spared(t)
+	for _, prefix := range []string{dataPrefix, metaPrefix} {
+		path := filepath.Join(s.folder(prefix, "a"), fileName)
+		whole, err := os.ReadFile(path)
+		must(t, err)
+		for at := range whole {
+			for _, damage := range []func(){
+				func() { scribble(t, path, at, whole[at]^1) },
+				func() { scribble(t, path, len(whole)+at, 1) },
+				func() { must(t, os.Truncate(path, int64(at))) },
+			} {
+				damage()
+				if got, err := s.Meta(t.Context(), "a"); err != nil || !got.Equals(meta) || read(t, s, "a") != "content" {
+					t.Fatalf("damage at %d of %s: meta is %v, %v", at, path, got, err)
+				}
+			}
+		}
+	}
+}
+
+func TestDamagedSpareHarmsNothingAndIsMadeAgain(t *testing.T) {
+	t.Parallel()
+	s, _ := spared(t)
+	path, spare := filepath.Join(s.folder(dataPrefix, "a"), fileName), filepath.Join(s.dir+spareSuffix, "data_a")
+	whole, err := os.ReadFile(spare)
+	must(t, err)
+	for at := range whole {
+		must(t, os.WriteFile(spare, whole, 0o600))
+		scribble(t, spare, at, whole[at]^1)
+		if got := read(t, s, "a"); got != "content" {
+			t.Fatalf("damage at %d of the spare: %q", at, got)
+		}
+	}
+	scribble(t, path, 0, 'X')
+	if _, err := s.Open("a"); !errors.Is(err, ErrDamaged) {
+		t.Fatalf("both damaged: %v", err)
+	}
+	scribble(t, path, 0, 'c')
+	must(t, open(t, s.dir).MakeSpares(t.Context()))
+	scribble(t, path, 0, 'X')
+	if version, err := open(t, s.dir).Version("a"); err != nil || version != crc("content") {
+		t.Fatalf("Version = %x, %v", version, err)
+	}
+}
+
+func TestSpareUndoesNoUpdateByStock(t *testing.T) {
+	t.Parallel()
+	s, _ := spared(t)
+	path := filepath.Join(s.folder(dataPrefix, "a"), fileName)
+	must(t, os.WriteFile(path+tempSuffix, []byte("newer"), 0o600))
+	must(t, os.Rename(path+tempSuffix, path))
+	if got := read(t, open(t, s.dir), "a"); got != "newer" {
+		t.Fatalf("a = %q", got)
+	}
+}
+
+func TestSparesGoWithTheirBlob(t *testing.T) {
+	t.Parallel()
+	s, _ := spared(t)
+	put(t, s, "b", "removed by somebody else")
+	s = open(t, s.dir)
+	must(t, s.MakeSpares(t.Context()))
+	must(t, os.RemoveAll(s.folder(dataPrefix, "b")))
+	must(t, open(t, s.dir).Delete("a"))
+	if left, err := os.ReadDir(s.dir + spareSuffix); err != nil || len(left) > 0 {
+		t.Fatalf("left: %v, %v", left, err)
+	}
+}
