@@ -191,7 +191,7 @@ const maxText = 256 << 10
 func (e *executorSide) say(m *message) error {
 	switch m.kind {
 	case kindLog:
-		if text := clip(m.text, maxText); m.level >= e.child.cfg.Settings.LogLevel && !e.child.handler.take(&e.child.cfg, m.level, text) {
+		if text := clip(m.text, maxText); !m.logged && m.level >= e.child.cfg.Settings.LogLevel && !e.child.handler.take(&e.child.cfg, m.level, text) {
 			e.runner.Log(m.level, text)
 		}
 	case kindError:

@@ -62,6 +62,7 @@ type child struct {
 	gathered []byte        // output that is no message
 	lines    tail
 	handler  logHandler
+	records  *pystormLog // the reader's; nil for most
 	wanting  atomic.Bool // the executor waits for room
 	wake     *Batch
 	vigil    vigil        // the reader's
@@ -124,6 +125,9 @@ func (c *child) run(ctx context.Context) error {
 	failed := &ChildError{Component: c.cfg.Component, Task: c.cfg.Task, Command: c.cfg.Command}
 	if err := c.live(ctx, failed); err != nil {
 		failed.Cause = err
+	}
+	if c.records != nil {
+		closeAll(c.records.file)
 	}
 	if ctx.Err() != nil {
 		return nil
@@ -234,6 +238,9 @@ func (c *child) notePid(pid string) {
 
 // ownPid notes a process id that the child told: where the command is a script that starts something, it is not the one we know.
 func (c *child) ownPid(pid int64) {
+	if c.records != nil {
+		c.records.pid = pid
+	}
 	if c.cfg.PidDir != "" {
 		c.pids = append(c.pids, filepath.Join(c.cfg.PidDir, strconv.FormatInt(pid, 10)))
 	}
@@ -241,7 +248,9 @@ func (c *child) ownPid(pid int64) {
 
 // handshake is the first message to the child.
 func (c *child) handshake() ([]byte, error) {
-	conf, context := c.cfg.Conf, c.cfg.Context
+	var conf map[string]any
+	c.records, conf = newPystormLog(&c.cfg, c.log)
+	context := c.cfg.Context
 	if conf == nil {
 		conf = map[string]any{}
 	}

@@ -35,6 +35,7 @@ type message struct {
 	want    bool // task ids are wanted
 	direct  bool
 	patient bool // an emit of a child that takes task ids ahead
+	logged  bool // a log message that needs no passing on
 	level   component.Level
 	task    int32
 	stream  *component.Stream // nil if the component declares no stream of that name
@@ -43,7 +44,7 @@ type message struct {
 	id      any               // spouts: the name of the tuple
 	values  []any
 	text    string // of a log message or error; the name of an unknown command, stream or id
-	name    string // of a metric
+	name    string // of a metric; of a record of pystorm's, its logger and bare message
 	param   any
 	badText error // some text of an emit was not UTF-8
 }

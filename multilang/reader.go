@@ -130,7 +130,7 @@ func (c *child) endOfOutput(r *codec.Reader, err error, exited <-chan struct{}) 
 	}
 }
 
-// heard notes what messages say of the child's life.
+// heard notes what messages say of the child's life, and takes pystorm's records.
 func (c *child) heard(b *Batch, now int64) {
 	if b.up {
 		c.life.waiting.Store(c.decode.bolt)
@@ -143,6 +143,10 @@ func (c *child) heard(b *Batch, now int64) {
 			c.life.started.Store(true)
 		case kindEmit, kindAck, kindFail:
 			c.life.started.Store(true)
+		case kindLog:
+			if c.records != nil {
+				c.records.take(&b.messages[i])
+			}
 		default:
 		}
 	}

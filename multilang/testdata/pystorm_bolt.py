@@ -14,6 +14,12 @@ class Echo(Bolt):
         elif value == "bytes and ids":
             self.emit([b"caf\xe9"], need_task_ids=True)
             return
+        elif value == "object":  # nor has msgpack for this
+            self.emit([object()])
+            return
+        elif str(value).startswith("log "):
+            self.logger.critical(value)
+            self.log("for Storm")
         elif value == "nan":
             value = float("nan")
         elif value == "raise":
