@@ -57,6 +57,7 @@ func NewBolt(cfg Config, streams []*component.Stream, runner component.Runner, e
 	b := &Bolt{heads: map[*tuple.Source][]byte{}}
 	b.runner = runner
 	b.ahead, b.sender = newAhead(cfg.Settings.TaskIDs, streams, runner)
+	cfg.Settings.Format = formatOf(cfg.Command, cfg.Settings.Format)
 	b.child = newChild(cfg, b, newDecoder(cfg.Settings.Format, streams, true), events, log)
 	return b
 }

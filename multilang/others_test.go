@@ -115,10 +115,10 @@ func TestPystormSpoutLostEmit(t *testing.T) {
 // TestStreamparse starts a component as streamparse's topologies do: command and class in one argument each.
 func TestStreamparse(t *testing.T) {
 	t.Parallel()
-	for name, f := range formats {
+	for name := range formats {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b, cfg := newBed(t, Settings{Format: f}, "streamparse_run", "-s "+name+" counter.WordCountBolt")
+			b, cfg := newBed(t, Settings{}, "streamparse_run", "-s "+name+" counter.WordCountBolt")
 			cfg.Env = map[string]string{"PATH": filepath.Join(installed(t), "venv", "bin")}
 			text, err := os.ReadFile(script(t, "counter.py"))
 			if err != nil {
@@ -171,5 +171,20 @@ done`
 	}
 	if len(b.emits) != 3 || b.emits[1].Anchors[0] != sent[1] {
 		t.Errorf("%v", b.emits)
+	}
+}
+
+func TestOnlyStreamparseNamesItsFormat(t *testing.T) {
+	t.Parallel()
+	for command, want := range map[string]codec.Format{
+		"/venv/bin/streamparse_run --serializer=msgpack a.B":    codec.Msgpack,
+		"python -s -m streamparse.run a.B --serializer msgpack": codec.Msgpack,
+		"streamparse_run -s msgpack -s json a.B":                codec.JSON,
+		"streamparse_run a.B -s":                                codec.JSON,
+		"convert -s msgpack":                                    codec.JSON,
+	} {
+		if got := formatOf(strings.SplitN(command, " ", 2), codec.JSON); got != want {
+			t.Errorf("%s speaks %v", command, got)
+		}
 	}
 }

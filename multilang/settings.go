@@ -7,6 +7,8 @@ package multilang
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,7 +38,7 @@ const (
 
 // Settings are a topology's choices about its children. The zero value of a field means the default named with it.
 type Settings struct {
-	// Format is how messages are written: JSON.
+	// Format is how messages are written, unless the command is streamparse's and says it: JSON.
 	Format codec.Format
 	// TaskIDs says when children are told the tasks of their emits: TaskIDsAuto.
 	TaskIDs TaskIDs
@@ -134,6 +136,22 @@ func (s *Settings) parseFormat(conf config.Conf) error {
 		return nil
 	}
 	return fmt.Errorf("%s is the Java class %s: say in %s which format it writes, json or msgpack", keyJavaSerializer, class, keySerializer)
+}
+
+// formatOf is the format that a command speaks. streamparse tells its runner by an option, and leaves no word of it in the conf.
+func formatOf(command []string, otherwise codec.Format) codec.Format {
+	words := strings.Fields(strings.ReplaceAll(strings.Join(command, " "), "--serializer=", "-s "))
+	runner := slices.IndexFunc(words, func(w string) bool { return filepath.Base(w) == "streamparse_run" || w == "streamparse.run" })
+	for i := len(words) - 2; runner >= 0 && i > runner; i-- { // the last one counts
+		if words[i] != "-s" && words[i] != "--serializer" {
+			continue
+		}
+		if words[i+1] == "msgpack" {
+			return codec.Msgpack
+		}
+		return codec.JSON
+	}
+	return otherwise
 }
 
 func levelOf(name string) (component.Level, bool) {

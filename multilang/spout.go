@@ -36,6 +36,7 @@ type command struct {
 func NewSpout(cfg Config, streams []*component.Stream, runner component.Runner, events chan<- *Batch, log *zap.Logger) *Spout {
 	s := &Spout{}
 	s.runner = runner
+	cfg.Settings.Format = formatOf(cfg.Command, cfg.Settings.Format)
 	s.child = newChild(cfg, s, newDecoder(cfg.Settings.Format, streams, false), events, log)
 	return s
 }

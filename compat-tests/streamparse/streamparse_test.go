@@ -50,8 +50,9 @@ func (p project) sparse(t *testing.T, args ...string) string {
 	return string(out)
 }
 
-// quickstart makes a project and points it at a Nimbus. Nothing else of it is touched. Its virtual environment is one that is there already.
-func quickstart(t *testing.T, nimbus int) project {
+// quickstart makes a project and points it at a Nimbus. Nothing else of it is touched, but its serializer and log.path if they are
+// given. Its virtual environment is one that is there already.
+func quickstart(t *testing.T, nimbus int, serializer, logs string) project {
 	t.Helper()
 	children, err := testbed.Find("GUST_MULTILANG_CHILDREN", filepath.Join("build", "multilang"), "venv", "make multilang-children")
 	if err != nil {
@@ -76,6 +77,9 @@ func quickstart(t *testing.T, nimbus int) project {
 	}
 	prod := conf.Environments["prod"]
 	prod["nimbus"] = fmt.Sprintf("127.0.0.1:%d", nimbus)
+	if serializer != "" {
+		conf.Serializer, prod["log"] = serializer, map[string]any{"path": logs}
+	}
 	prod["use_ssh_for_nimbus"] = false
 	prod["virtualenv_root"], prod["virtualenv_name"], prod["install_virtualenv"] = children, "venv", false
 	if text, err = json.Marshal(conf); err != nil {
@@ -126,12 +130,13 @@ func (p project) jar(t *testing.T) string {
 
 var counted = regexp.MustCompile(`counted \[([0-9,]+)\] words \[pid=([0-9]+)\]`)
 
-// counters are the pids of the bolt's children that wrote into a worker's log.
+// counters are the pids of the bolt's children that wrote into a worker's log, or one of pystorm's.
 func counters(t *testing.T, dir string) map[string]bool {
 	t.Helper()
 	pids := map[string]bool{}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() || !strings.Contains(entry.Name(), ".log") || !strings.Contains(path, "workers-artifacts") {
+		if err != nil || entry.IsDir() || !strings.Contains(entry.Name(), ".log") ||
+			!strings.Contains(path, "workers-artifacts") && !strings.HasPrefix(entry.Name(), "pystorm_wordcount_") {
 			return nil //nolint:nilerr // a file that went away
 		}
 		text, err := os.ReadFile(path)
@@ -149,11 +154,16 @@ func counters(t *testing.T, dir string) map[string]bool {
 	return pids
 }
 
-func TestQuickstartOnJavaWorkers(t *testing.T) { quickstartRuns(t, "java") }
+func TestQuickstartOnJavaWorkers(t *testing.T) {
+	quickstartRuns(t, "", "-o", "gust.topology.worker.engine=java")
+}
 
-func TestQuickstartOnGoWorkers(t *testing.T) { quickstartRuns(t, "go") }
+func TestQuickstartOnGoWorkers(t *testing.T) { quickstartRuns(t, "") }
 
-func quickstartRuns(t *testing.T, engine string) {
+func TestQuickstartWithMsgpackAndLogFiles(t *testing.T) { quickstartRuns(t, "msgpack") }
+
+// quickstartRuns expects Go workers unless there are options: the engine is auto.
+func quickstartRuns(t *testing.T, serializer string, options ...string) {
 	t.Helper()
 	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 2})
 	if err != nil {
@@ -167,14 +177,18 @@ func quickstartRuns(t *testing.T, engine string) {
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	p := quickstart(t, s.NimbusPort)
-	out := p.sparse(t, "submit", "-j", p.jar(t), "-o", "gust.topology.worker.engine="+engine)
+	logs := s.Dir
+	if serializer != "" {
+		logs = t.TempDir()
+	}
+	p := quickstart(t, s.NimbusPort, serializer, logs)
+	out := p.sparse(t, append([]string{"submit", "-j", p.jar(t)}, options...)...)
 	if !strings.Contains(out, "Submitting wordcount topology to nimbus...done") {
 		t.Errorf("sparse submit says\n%s", out)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	err = harness.Await(ctx, "both tasks of the bolt to count words", func() (bool, error) { return len(counters(t, s.Dir)) == 2, nil })
+	err = harness.Await(ctx, "both tasks of the bolt to count words", func() (bool, error) { return len(counters(t, logs)) == 2, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,12 +200,12 @@ func quickstartRuns(t *testing.T, engine string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if java := len(workers) > 0; java != (engine == "java") {
+	if java := len(workers) > 0; java != (len(options) > 0) {
 		t.Errorf("%d Java workers", len(workers))
 	}
 	p.sparse(t, "kill", "--wait", "1")
 	err = harness.Await(ctx, "the topology to be gone, with its children", func() (bool, error) {
-		for pid := range counters(t, s.Dir) {
+		for pid := range counters(t, logs) {
 			if _, err := os.Stat("/proc/" + pid); err == nil {
 				return false, nil
 			}
