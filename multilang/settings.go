@@ -66,7 +66,7 @@ type Settings struct {
 	Warnings []string
 }
 
-// ParseSettings reads a topology's conf. An error says which key cannot be followed.
+// ParseSettings reads a topology's conf, with the component's own on top. An error says which key cannot be followed.
 func ParseSettings(conf config.Conf) (Settings, error) {
 	var s Settings
 	var faults []error

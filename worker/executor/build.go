@@ -41,7 +41,7 @@ type builder struct {
 	counting  metrics.Config
 	local     []int32          // tasks
 	names     map[int32]string // the component of each task
-	settings  multilang.Settings
+	warned    []string         // what was said of the settings of children
 }
 
 // New makes an engine. The error says which component cannot run here, and why.
@@ -94,12 +94,6 @@ func (b *builder) build() error {
 		return err
 	}
 	b.counting.Start = time.Now()
-	if b.settings, err = multilang.ParseSettings(conf); err != nil {
-		return err
-	}
-	for _, warning := range b.settings.Warnings {
-		b.config.Log.Warn("topology conf", zap.String("about", warning))
-	}
 	b.names = b.config.Tasks.Map()
 	for _, e := range b.config.Executors {
 		for task := e[0]; task <= e[1]; task++ {

@@ -8,7 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
+
+	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/multilang"
@@ -107,11 +110,21 @@ func (b *builder) nurse(r runner) error {
 	if process.KeepDir {
 		dir = ""
 	}
-	b.killWait = max(b.killWait, b.settings.KillWait)
+	settings, err := multilang.ParseSettings(n.core.conf)
+	if err != nil {
+		return err
+	}
+	for _, warning := range settings.Warnings {
+		if !slices.Contains(b.warned, warning) {
+			b.warned = append(b.warned, warning)
+			b.config.Log.Warn("topology conf", zap.String("about", warning))
+		}
+	}
+	b.killWait = max(b.killWait, settings.KillWait)
 	for _, t := range n.core.tasks {
 		c := &child{task: t, config: multilang.Config{
 			Command: process.Command, Env: process.Env, Dir: dir, PidDir: b.config.Pids, Component: id, Task: t.id,
-			Conf: maps.Clone(map[string]any(n.core.conf)), Context: multilang.Context(b.config.Topology, b.names, t.id), Settings: b.settings,
+			Conf: maps.Clone(map[string]any(n.core.conf)), Context: multilang.Context(b.config.Topology, b.names, t.id), Settings: settings,
 			Vigils: b.vigils,
 		}}
 		t.child = c
