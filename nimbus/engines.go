@@ -15,8 +15,8 @@ import (
 )
 
 // withEngines gives the code with the engines of its components decided, whatever its conf said of them.
-func withEngines(c *code, jar fs.FS) (*code, error) {
-	plan, err := engine.Decide(engine.Input{Conf: c.conf, Topology: c.system, Jar: jar})
+func (n *Nimbus) withEngines(c *code, jar fs.FS) (*code, error) {
+	plan, err := engine.Decide(engine.Input{Conf: c.conf, Topology: c.system, Jar: jar, Homes: n.homes()})
 	if err != nil {
 		return nil, asInvalid(err)
 	}
@@ -31,6 +31,19 @@ func withEngines(c *code, jar fs.FS) (*code, error) {
 		next.conf[config.GustTopologyEngines] = engines
 	}
 	return &next, nil
+}
+
+// homes are the versions of the supervisors' Storm homes. While there is no supervisor, that of Nimbus stands for them.
+func (n *Nimbus) homes() []string {
+	infos, _ := n.model.supervisorsRead()
+	if len(infos) == 0 {
+		return []string{n.cfg.Version}
+	}
+	versions := make([]string, 0, len(infos))
+	for _, info := range infos {
+		versions = append(versions, info.GetVersion())
+	}
+	return versions
 }
 
 // jarFS is the content of a JAR, which is opened when something is asked of it: most topologies ask for nothing. It is closed by
@@ -85,10 +98,10 @@ func (j *jarFS) close() {
 }
 
 // decideEngines decides for a topology that is submitted.
-func (s *submit) decideEngines() error {
+func (n *Nimbus) decideEngines(s *submit) error {
 	jar := jarFile(s.jar)
 	defer jar.close()
-	c, err := withEngines(s.state.code, jar)
+	c, err := n.withEngines(s.state.code, jar)
 	if err != nil {
 		return err
 	}

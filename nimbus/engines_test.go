@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -138,4 +139,34 @@ func TestEnginesAreDecidedAnewByARebalance(t *testing.T) {
 		s, err := c.GetTopologySummaryByName(t.Context(), "wc")
 		return err == nil && s.Status == "ACTIVE" && s.NumWorkers == 1 && savedEngines(t, c, id) == nil
 	})
+}
+
+// TestOldHomesMeetNoGoWorkers submits with a new client.
+func TestOldHomesMeetNoGoWorkers(t *testing.T) {
+	t.Parallel()
+	for name, options := range map[string]nimbustest.Options{
+		"Nimbus":     {Tune: func(c *nimbus.Config) { c.Version = "2.4.0" }},
+		"Supervisor": {Conf: config.Conf{config.SupervisorWorkerDefaultVersion: "2.4.0"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			site := nimbustest.Start(t, options)
+			c := site.Client(t)
+			if name == "Supervisor" {
+				site.Supervisor(t, "sup-1", 6700)
+				nimbustest.Until(t, "the supervisor is known", func() bool {
+					info, err := c.GetClusterInfo(t.Context())
+					return err == nil && len(info.Supervisors) == 1
+				})
+			}
+			mixed := nimbustest.Submit(t, c, "mixed", config.Conf{}, shells(nimbustest.WordCount(1, 1, 1), "spout", "split"))
+			if got := savedEngines(t, c, mixed); got != nil {
+				t.Errorf("beside Java workers of 2.4: %v", got)
+			}
+			pure := nimbustest.Submit(t, c, "pure", config.Conf{}, shells(nimbustest.WordCount(1, 1, 1), "spout", "split", "count"))
+			if savedEngines(t, c, pure) == nil {
+				t.Error("a topology that needs no Storm home runs on Java")
+			}
+		})
+	}
 }

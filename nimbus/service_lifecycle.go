@@ -155,7 +155,7 @@ func (n *Nimbus) checkOverrides(t *topologyState, text string) (string, error) {
 	}
 	jar := n.jarBlob(t.id)
 	defer jar.close()
-	if _, err := withEngines(c, jar); err != nil {
+	if _, err := n.withEngines(c, jar); err != nil {
 		return "", err
 	}
 	checked, err := overrides.JSON()
@@ -205,7 +205,7 @@ func (n *Nimbus) applyOverrides(ctx context.Context, id string, options *storm.R
 	}
 	jar := n.jarBlob(id)
 	defer jar.close()
-	if c, err = withEngines(c, jar); err != nil {
+	if c, err = n.withEngines(c, jar); err != nil {
 		return err
 	}
 	confBlob, codeBlob, err := c.encode(ctx)

@@ -60,7 +60,7 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if s.jar, err = n.inbox.jar(jar); err != nil {
 		return err
 	}
-	if err := s.decideEngines(); err != nil {
+	if err := n.decideEngines(s); err != nil {
 		return err
 	}
 	free, err := n.reserve(ctx, name)

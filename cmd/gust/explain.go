@@ -68,7 +68,7 @@ func newExplain() *cobra.Command {
 
 // explainFile decides as Nimbus would with this machine's conf.
 func (s *settings) explainFile(cmd *cobra.Command, d *described) error {
-	conf, _, err := s.load()
+	conf, sources, err := s.load()
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (s *settings) explainFile(cmd *cobra.Command, d *described) error {
 	if err != nil {
 		return explain(err)
 	}
-	plan, err := engine.Decide(engine.Input{Conf: conf, Topology: system})
+	plan, err := engine.Decide(engine.Input{Conf: conf, Topology: system, Homes: []string{sources.StormVersion}})
 	if err != nil {
 		return explain(err)
 	}
@@ -115,6 +115,13 @@ func (s *settings) explainRunning(cmd *cobra.Command, name string) error {
 		return explain(err)
 	}
 	in := engine.Input{Conf: conf, Topology: system}
+	site, err := nimbus.GetClusterInfo(ctx)
+	if err != nil {
+		return explain(err)
+	}
+	for _, supervisor := range site.Supervisors {
+		in.Homes = append(in.Homes, supervisor.Version)
+	}
 	if needsJar(system) {
 		jar, err := downloadJar(ctx, nimbus, id)
 		if err != nil {

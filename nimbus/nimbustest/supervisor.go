@@ -64,7 +64,7 @@ func (v *Supervisor) start(tb testing.TB) {
 	if err != nil {
 		tb.Fatalf("supervisor %s: %v", v.ID, err)
 	}
-	port, uptime, version := int32(portOf(tb, addr)), int64(1), config.TableVersion
+	port, uptime, version := int32(portOf(tb, addr)), int64(1), v.site.Conf.String(config.SupervisorWorkerDefaultVersion, config.TableVersion)
 	info := &storm.SupervisorInfo{
 		TimeSecs: time.Now().Unix(), Hostname: Host, AssignmentID: &v.ID, Meta: v.Ports, UptimeSecs: &uptime, Version: &version,
 		ServerPort: &port, ResourcesMap: map[string]float64{"memory.mb": 4096, "cpu.pcore.percent": 400},

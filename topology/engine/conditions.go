@@ -58,6 +58,21 @@ func (d *decision) barred(c *component) string {
 	return d.foreignGrouping(c)
 }
 
+// avoidOldWorkers moves everything to Java if something runs there, maybe from a home whose wire Go workers do not speak.
+func (d *decision) avoidOldWorkers() {
+	home := slices.IndexFunc(d.in.Homes, older)
+	java := slices.IndexFunc(d.all, func(c *component) bool { return c.choice.Engine == Java })
+	if home < 0 || java < 0 {
+		return
+	}
+	for _, c := range d.all {
+		if c.choice.Engine == Go {
+			c.choice.Engine = Java
+			c.choice.Reason = fmt.Sprintf("%s runs on Java, a Storm home here is %s, and Go workers speak to workers of 2.6 and newer", d.all[java].id, d.in.Homes[home])
+		}
+	}
+}
+
 // foreignGrouping gives a custom grouping of one of the component's streams. The sender's worker runs it.
 func (d *decision) foreignGrouping(c *component) string {
 	var out []string

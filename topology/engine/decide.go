@@ -54,6 +54,7 @@ func Decide(in Input) (Plan, error) {
 		}
 	}
 	d.settle()
+	d.avoidOldWorkers()
 	if err := d.refuse(); err != nil {
 		return Plan{}, err
 	}

@@ -41,6 +41,8 @@ type Input struct {
 	Topology *storm.StormTopology
 	// Jar is what the topology's JAR holds, nil if there is none. A *zip.Reader is one.
 	Jar fs.FS
+	// Homes are the versions of the Storm homes that its Java workers may run from.
+	Homes []string
 }
 
 // Plan says where each component runs, those of the system included.
