@@ -22,6 +22,8 @@ type GoWorker struct {
 	LocalDir, Artifacts string
 	// MemoryMB is the worker's share of memory, 0 if none was asked for.
 	MemoryMB int64
+	// Bind is the address that the supervisor listens on, "" for all.
+	Bind string
 }
 
 // GoWorker is the file that holds a GoWorker.
@@ -38,6 +40,7 @@ type goWorkerFile struct {
 	LocalDir  string          `json:"local_dir"`
 	Artifacts string          `json:"artifacts"`
 	MemoryMB  int64           `json:"memory_mb"`
+	Bind      string          `json:"bind,omitempty"`
 }
 
 // Write makes the file. It is not synced: a machine that fails takes the worker with it. It may hold passwords.
@@ -46,7 +49,7 @@ func (w GoWorker) Write(path string) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	text, err := json.Marshal(goWorkerFile{conf, w.LocalDir, w.Artifacts, w.MemoryMB})
+	text, err := json.Marshal(goWorkerFile{conf, w.LocalDir, w.Artifacts, w.MemoryMB, w.Bind})
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
@@ -75,5 +78,5 @@ func ReadGoWorker(path string) (GoWorker, error) {
 	if err != nil {
 		return GoWorker{}, fmt.Errorf("read %s: %w", path, err)
 	}
-	return GoWorker{Conf: conf, LocalDir: file.LocalDir, Artifacts: file.Artifacts, MemoryMB: file.MemoryMB}, nil
+	return GoWorker{Conf: conf, LocalDir: file.LocalDir, Artifacts: file.Artifacts, MemoryMB: file.MemoryMB, Bind: file.Bind}, nil
 }

@@ -22,6 +22,7 @@ func (s *Supervisor) command(c container.Command) container.Command {
 		LocalDir:     s.cfg.Layout.Local,
 		Artifacts:    s.cfg.Layout.Artifacts,
 		Hostname:     s.cfg.Hostname,
+		Bind:         s.cfg.BindHost,
 		ExtClassPath: s.cfg.ExtClassPath,
 		StormOptions: s.stormOptions,
 		Intervals:    s.cfg.Intervals,

@@ -49,7 +49,7 @@ type Config struct {
 
 	// Hostname is what others reach this machine by.
 	Hostname string
-	// BindHost is the address that the Thrift server listens on; "" is all. ThriftPort 0 takes a free port.
+	// BindHost is the address that the Thrift server and Go workers listen on; "" is all. ThriftPort 0 takes a free port.
 	BindHost   string
 	ThriftPort int
 	// ThriftThreads and MaxFrame bound the Thrift server: calls at a time, bytes in a frame.

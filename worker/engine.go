@@ -56,6 +56,8 @@ type Setup struct {
 	Node string
 	Port int
 	Host string
+	// Bind is the address to listen on, "" if none was named.
+	Bind string
 	// Conf is the topology's conf.
 	Conf config.Conf
 	// Topology is the topology with the system's components, Tasks says which component each task belongs to.

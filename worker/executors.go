@@ -163,7 +163,7 @@ func (n *node) Connected() <-chan struct{} { return n.peers.connected }
 // Run runs the executors until ctx ends, and the links as long as they do.
 func (n *node) Run(ctx context.Context) error {
 	var config net.ListenConfig
-	listener, err := config.Listen(ctx, "tcp", listenAddr(n.setup.Host, n.setup.Port))
+	listener, err := config.Listen(ctx, "tcp", listenAddr(n.setup.Bind, n.setup.Host, n.setup.Port))
 	if err != nil {
 		return fmt.Errorf("listen for other workers: %w", err)
 	}
@@ -190,8 +190,11 @@ func (n *node) Run(ctx context.Context) error {
 	return err
 }
 
-// listenAddr is where a worker listens: everywhere, but where its host is known by a loopback name only.
-func listenAddr(host string, port int) string {
+// listenAddr is where a worker listens: at its supervisor's address. If that is every one, a host that is known by a loopback name only keeps to it.
+func listenAddr(bind, host string, port int) string {
+	if bind != "" && !net.ParseIP(bind).IsUnspecified() {
+		return net.JoinHostPort(bind, strconv.Itoa(port))
+	}
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
 		host = ""
 	}

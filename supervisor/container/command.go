@@ -51,6 +51,8 @@ type Host struct {
 	LogDir, LocalDir, Artifacts string
 	// Hostname is what others reach this machine by.
 	Hostname string
+	// Bind is the address that Go workers listen on, "" for all. Java workers cannot be told one.
+	Bind string
 	// ExtClassPath is $STORM_EXT_CLASSPATH of the supervisor, may be empty.
 	ExtClassPath string
 	// StormOptions is what the supervisor's own command line adds to the conf, in the form of -Dstorm.options: key=value

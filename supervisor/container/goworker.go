@@ -34,7 +34,7 @@ func (c Command) writeGoWorker(layout localstate.Layout) error {
 		conf[key] = int64(secs)
 	}
 	return localstate.GoWorker{
-		Conf: conf, LocalDir: layout.Local, Artifacts: layout.Artifacts, MemoryMB: c.memory().heap,
+		Conf: conf, LocalDir: layout.Local, Artifacts: layout.Artifacts, MemoryMB: c.memory().heap, Bind: c.Host.Bind,
 	}.Write(layout.GoWorker(c.WorkerID))
 }
 
