@@ -116,7 +116,7 @@ keys:
     doc: Program below the JAR's resources that Go workers of the topology run, one with linked Go components; unset means gust itself.
   - key: gust.multilang.serializer
     checks: [{is: IsString, acceptedValues: [json, msgpack]}]
-    doc: How children of Go workers write messages, json or msgpack; unset means as topology.multilang.serializer says, if its class is known.
+    doc: How children of Go workers write messages, json or msgpack; unset means json, and that a class of the user's in topology.multilang.serializer keeps the component on Java. A serializer in streamparse's command goes first.
   - key: gust.multilang.task.ids
     checks: [{is: IsString, acceptedValues: [auto, exact, ignored]}]
     default: auto
@@ -284,11 +284,12 @@ docs:
   supervisor.worker.start.timeout.secs: Seconds that a new worker has for its first heartbeat.
   supervisor.worker.timeout.secs: Seconds without a heartbeat after which a worker is killed and started anew.
   topology.acker.executors: Number of acker executors; null means one a worker, 0 none.
+  topology.debug: Java workers log each tuple, Go workers do not; pystorm logs at every level.
   topology.max.replication.wait.time.sec: Seconds to wait for that; -1 waits without end.
   topology.max.task.parallelism: Most tasks of a component.
   topology.message.timeout.secs: Seconds in which a tuple tree must be done; also how long a kill waits.
   topology.min.replication.count: On how many Nimbus hosts the code of a topology must lie before it starts.
-  topology.multilang.serializer: How children write messages, by Storm's class name; Go workers know JSON's and msgpack's.
+  topology.multilang.serializer: How children write messages, by Storm's class name; any but Storm's own keeps the component on Java unless gust.multilang.serializer is set. Only gust run, which has no Java, takes JSON or msgpack from the name.
   topology.scheduler.strategy: Strategy of the resource aware scheduler for this topology, by Storm's class name.
   topology.shellbolt.max.pending: Tuples that may wait for a child of a bolt to take them.
   topology.subprocess.timeout.secs: Seconds of silence after which a child that owes an answer is taken for dead; unset means supervisor.worker.timeout.secs.
