@@ -34,7 +34,7 @@ const (
 	mergeFolder  = "merge"
 	// tendEvery is the pause between two looks for copies that nobody needs; whose peers were heard of since the last one are let alone.
 	tendEvery = time.Minute
-	// auditEvery is the pause between two questions to keepers about their copies, scrubEvery that between two readings of all pieces kept here.
+	// auditEvery is the pause between two questions to keepers about their copies, scrubEvery that between two readings of all that is kept here.
 	auditEvery = 10 * time.Minute
 	scrubEvery = 6 * time.Hour
 	// leastRoom is what the disk must have again, once it was full, before copies come here.
@@ -176,7 +176,7 @@ func (c *copies) tend(ctx context.Context, full chan<- bool) {
 	}
 }
 
-// check looks for damaged pieces of coded snapshots until ctx ends.
+// check looks for damaged copies until ctx ends.
 func (c *copies) check(ctx context.Context) {
 	for passed := time.Duration(0); clock.Wait(ctx, auditEvery) == nil; passed += auditEvery {
 		if passed%scrubEvery == 0 {

@@ -5,6 +5,7 @@
 package peer
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,8 +25,8 @@ import (
 const (
 	checkpointFile = "checkpoint.json"
 	basePrefix     = "base-"
-	// layout is the version of a keeper's folder. 2 has pieces; 1 is read as it is.
-	layout = 2
+	// layout is the version of a keeper's folder. 2 has pieces, 3 a checksum behind the checkpoint; older ones are read as they are.
+	layout = 3
 )
 
 // checkpoint is the file: all copies as of a position of the journal.
@@ -47,7 +48,7 @@ type savedShard struct {
 	LastWrite uint64 `json:",omitempty"` // Position.Written, which the part of that name hides from JSON
 }
 
-// loadCheckpoint reads the file and returns where the journal goes on.
+// loadCheckpoint reads the file and returns where the journal goes on. One that is damaged counts as none.
 func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 	path := filepath.Join(k.dir, checkpointFile)
 	data, err := regular.ReadFile(path)
@@ -58,8 +59,10 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 		return 0, fmt.Errorf("read %s: %w", path, err)
 	}
 	var c checkpoint
-	if err := json.Unmarshal(data, &c); err != nil {
-		return 0, fmt.Errorf("read %s: %w: %w", path, stateapi.ErrCorrupt, err)
+	text, _, summed := bytes.Cut(data, []byte("\n"))
+	if summed && !bytes.Equal(data, withSum(text)) || json.Unmarshal(text, &c) != nil {
+		k.log.Error("the list of copies is damaged", zap.String("file", path))
+		return 0, nil
 	}
 	if c.Version < 1 || c.Version > layout {
 		return 0, fmt.Errorf("%s has layout version %d, this is %d: remove %s, its copies are made again", path, c.Version, layout, k.dir)
@@ -75,6 +78,9 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 	}
 	return c.From, nil
 }
+
+// withSum adds a line with the CRC-32C.
+func withSum(text []byte) []byte { return fmt.Appendf(nil, "%s\n%08x", text, sum(text)) }
 
 // saveCheckpoint writes the file and cuts the journal to what it still needs.
 func (k *Keeper) saveCheckpoint(ctx context.Context) error {
@@ -98,7 +104,7 @@ func (k *Keeper) saveCheckpoint(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("write down copies: %w", err)
 	}
-	if err := writeDurably(filepath.Join(k.dir, checkpointFile), data); err != nil {
+	if err := writeDurably(filepath.Join(k.dir, checkpointFile), withSum(data)); err != nil {
 		return fmt.Errorf("write down copies: %w", err)
 	}
 	k.mu.Lock()

@@ -123,3 +123,43 @@ func TestTidyingHoldsUpNoReaders(t *testing.T) {
 		t.Errorf("%v are left", left)
 	}
 }
+
+func TestNoFlippedBitOfACheckpointIsBelieved(t *testing.T) {
+	t.Parallel()
+	k := newKeeper(t)
+	k.replaceBase(t)
+	noFault(t, k.saveCheckpoint(t.Context()))
+	path := filepath.Join(k.dir, checkpointFile)
+	text, err := os.ReadFile(path)
+	noFault(t, err)
+	for i := range text {
+		text[i] ^= 1
+		noFault(t, errors.Join(os.Remove(path), os.WriteFile(path, text, 0o600)))
+		next := NewKeeper(k.dir, zap.NewNop())
+		if from, err := next.loadCheckpoint(); from != 0 || err != nil || len(next.tasks) > 0 {
+			t.Fatalf("%s: goes on at %d, %v", text, from, err)
+		}
+		text[i] ^= 1
+	}
+}
+
+// The journal's rest cannot say what came before it. Copies that are made again count at the next start.
+func TestAKeeperGoesOnWithoutItsCheckpoint(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	j, err := journal.Open(filepath.Join(dir, "journal"), journal.Options{Start: 1 << 20}, zap.NewNop())
+	noFault(t, err)
+	noFault(t, j.Close(t.Context()))
+	for start, damaged := range []bool{true, false, true, false} {
+		if damaged {
+			noFault(t, os.WriteFile(filepath.Join(dir, checkpointFile), []byte(`{"Vers`), 0o600))
+		}
+		k := NewKeeper(dir, zap.NewNop())
+		noFault(t, k.Open())
+		if held := k.held(); start > 0 && held[0].held.Complete == damaged {
+			t.Errorf("start %d has %+v", start, held)
+		}
+		k.replaceBase(t)
+		noFault(t, k.Close(t.Context()))
+	}
+}

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"io"
 	"math/bits"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -120,15 +119,6 @@ func (k *Keeper) nextMerge() (merging, bool) {
 	return merging{}, false
 }
 
-// spoil makes a copy that cannot be read incomplete: its owner sends it again with the next record.
-func (k *Keeper) spoil(w merging) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if s := k.shard(w.task.Name, w.shard); s != nil && s.Base == w.held.Base && s.Stripe == w.held.Stripe {
-		s.Complete = false
-	}
-}
-
 // carry writes parts that do not count yet, and hold up the end of the journal, into it again.
 func (k *Keeper) carry(ctx context.Context) {
 	type old struct {
@@ -190,29 +180,9 @@ func (k *Keeper) mergeFiles(ctx context.Context, w merging, arenaDir string) (na
 	if err != nil {
 		return "", 0, err
 	}
-	if w.held.Base != "" {
-		f, err := os.Open(filepath.Join(k.dir, w.held.Base))
-		if err != nil {
-			return "", 0, err
-		}
-		err = eachImage(bufio.NewReaderSize(io.LimitReader(f, w.held.BaseBytes), chunk), func(image []byte) error {
-			return installShard(t, w.shard, image)
-		})
-		if err = errors.Join(err, f.Close()); err != nil {
-			return "", 0, fmt.Errorf("%s: %w", w.held.Base, err)
-		}
-	}
-	for _, p := range w.held.Tail {
-		if ctx.Err() != nil {
-			return "", 0, ctx.Err()
-		}
-		body, err := k.readPart(p)
-		if err != nil {
-			return "", 0, err
-		}
-		if err := applyPart(t, w.shard, body); err != nil {
-			return "", 0, err
-		}
+	image := func(image []byte) error { return installShard(t, w.shard, image) }
+	if err := k.readShard(ctx, w.held, image, func(body []byte) error { return applyPart(t, w.shard, body) }); err != nil {
+		return "", 0, err
 	}
 	return k.writeBase(t)
 }
@@ -251,35 +221,27 @@ func appendImage(dst, image []byte) []byte {
 	return append(binary.LittleEndian.AppendUint64(dst, uint64(len(image))), image...)
 }
 
-// eachImage reads what writeImage wrote. The image is overwritten by the next.
-func eachImage(r io.Reader, do func(image []byte) error) error {
+// eachImage reads what writeImage wrote, which must fill r. The image is overwritten by the next.
+func eachImage(r *io.LimitedReader, do func(image []byte) error) error {
 	var length [8]byte
 	var image []byte
-	for {
+	for r.N > 0 {
 		if _, err := io.ReadFull(r, length[:]); err != nil {
-			if errors.Is(err, io.EOF) {
-				return nil
-			}
 			return fmt.Errorf("images: %w", err)
 		}
 		n := binary.LittleEndian.Uint64(length[:])
-		if n > 1<<40 {
+		if n > uint64(r.N) {
 			return fmt.Errorf("an image of %d bytes: %w", n, stateapi.ErrCorrupt)
 		}
-		var err error
-		if n <= uint64(cap(image)) || n <= maxHead {
-			image = append(image[:0], make([]byte, n)...)
-			_, err = io.ReadFull(r, image)
-		} else if image, err = io.ReadAll(io.LimitReader(r, int64(n))); err == nil && uint64(len(image)) < n {
-			err = io.ErrUnexpectedEOF
-		}
-		if err != nil {
+		image = append(image[:0], make([]byte, n)...)
+		if _, err := io.ReadFull(r, image); err != nil {
 			return fmt.Errorf("images: %w", err)
 		}
 		if err := do(image); err != nil {
 			return err
 		}
 	}
+	return nil
 }
 
 // clearPart is the part that stands for the removal of all keys: no batch is one byte long.

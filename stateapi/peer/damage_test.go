@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/gust-stream/gust/stateapi"
@@ -88,4 +89,56 @@ func TestDamagedStateWithoutCopies(t *testing.T) {
 	b.open(b.m)
 	b.commit(1, values(9, 10))
 	b.check()
+}
+
+// harms are what may become of a file from outside.
+var harms = map[string]func(path string) error{
+	"Emptied":   func(path string) error { return os.Truncate(path, 0) }, // it ends where an image does
+	"Shortened": func(path string) error { return os.Truncate(path, 1000) },
+	"Removed":   os.Remove,
+	"Flipped": func(path string) error {
+		b, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		b[100] ^= 1
+		return os.WriteFile(path, b, 0o600)
+	},
+}
+
+// copied is a site with a small state of one shard on m0, and its copy in a file on m1.
+func copied(t *testing.T) (s *site, b *bolt, file string) {
+	t.Helper()
+	s, b = newSite(t, 0, 2), &bolt{t: t, def: definition(), truth: map[string]string{}}
+	b.def.Shards = 1
+	b.open(s.machines["m0"])
+	b.commit(1, values(1, 500))
+	s.want(0, 1)
+	s.coded(b.def, 0, 1)
+	s.disk(1)
+	return s, b, s.machines["m1"].kept()[0]
+}
+
+func TestADamagedCopyIsMadeAgain(t *testing.T) {
+	t.Parallel()
+	for name, harm := range harms {
+		for by, find := range map[string]func(*machine, *bolt){
+			"Scrub": func(m *machine, b *bolt) { m.keeper.Scrub(b.t.Context()) },
+			"Merge": func(_ *machine, b *bolt) { b.commit(2, bulky(200, 1100)) },
+		} {
+			t.Run(name+by, func(t *testing.T) {
+				t.Parallel()
+				s, b, file := copied(t)
+				b.must(harm(file))
+				find(s.machines["m1"], b)
+				s.until("another file has taken its place", func() bool {
+					b.m.peers.Audit()
+					s.coded(b.def, 0, 1)
+					kept := s.machines["m1"].kept()
+					return len(kept) > 0 && !slices.Contains(kept, file)
+				})
+				b.succeed(s, "m1")
+			})
+		}
+	}
 }

@@ -128,6 +128,12 @@ func (k *Keeper) Open() error {
 			return fmt.Errorf("read copies at %d: %w", r.Position, err)
 		}
 	}
+	if j.Start() > from { // the checkpoint is lost; without a new one the next start would doubt all again
+		k.damaged(&journal.DamageError{File: filepath.Join(k.dir, checkpointFile), End: j.Start()})
+		if err := k.draw(func() error { return k.saveCheckpoint(context.Background()) }); err != nil {
+			return err
+		}
+	}
 	k.reserve()
 	return k.sweep()
 }
@@ -396,7 +402,7 @@ func (k *Keeper) readPart(p part) (body []byte, err error) {
 		err = stateapi.ErrCorrupt
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read a part of the record at %d: %w", p.Position, err)
+		return nil, fmt.Errorf("read a part of the record at %d: %w", p.Position, asDamage(err))
 	}
 	return body, nil
 }

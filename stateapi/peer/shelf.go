@@ -10,14 +10,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/stateapi"
@@ -147,10 +144,7 @@ func (k *Keeper) readAt(file string, offset int64, size int) ([]byte, error) {
 		_, err = f.ReadAt(b, offset)
 		_ = f.Close() // only read from
 	}
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.EOF) || errors.Is(err, unix.EIO) {
-		err = fmt.Errorf("%s: %w: %w", file, stateapi.ErrCorrupt, err)
-	}
-	return b, err
+	return b, asDamage(err)
 }
 
 // shard finds a shard, or nil. The caller holds mu.
@@ -195,32 +189,6 @@ func (k *Keeper) readBlock(name stateapi.Name, shard int, p replica.Piece, row i
 		k.log.Error("a piece of a copy is damaged, its owner has to send another", zap.Any("state", name), zap.Int("shard", shard), zap.String("file", p.File), zap.Error(err))
 	}
 	return nil, err
-}
-
-// Scrub reads every piece in which a copy is anchored. Owners hear of damage with the next answer about its shard.
-func (k *Keeper) Scrub(ctx context.Context) {
-	type found struct {
-		name  stateapi.Name
-		shard int
-		piece replica.Piece
-	}
-	var all []found
-	k.mu.Lock()
-	for name, t := range k.tasks {
-		for i, s := range t.shards {
-			if p, ok := s.Piece(s.Stripe.ID); ok {
-				all = append(all, found{name, i, p})
-			}
-		}
-	}
-	k.mu.Unlock()
-	for _, f := range all {
-		for row := int64(0); row < rowsOf(f.piece.Stripe) && ctx.Err() == nil; row++ {
-			if _, err := k.readBlock(f.name, f.shard, f.piece, row); err != nil {
-				break
-			}
-		}
-	}
 }
 
 // survey answers kindSurvey.

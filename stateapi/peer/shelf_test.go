@@ -30,17 +30,6 @@ func (p *Peers) AtRest(def stateapi.Definition) bool {
 	return t.owner != nil && t.config.Epoch == w.Config.Epoch && t.owner.Coded() && t.coding == 0
 }
 
-func (k *Keeper) held() (all []merging) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for _, t := range k.tasks {
-		for i, s := range t.shards {
-			all = append(all, merging{t.def, i, *s})
-		}
-	}
-	return all
-}
-
 // TailBytes is what all batches behind snapshots take.
 func (k *Keeper) TailBytes() (n int64) {
 	for _, w := range k.held() {
@@ -160,8 +149,13 @@ func TestCheckpointsOfEachLayout(t *testing.T) {
 	path := filepath.Join(k.dir, checkpointFile)
 	text, err := os.ReadFile(path)
 	noFault(t, err)
-	for number, known := range map[string]bool{"1": true, "2": true, "3": false} {
-		noFault(t, os.WriteFile(path, []byte(strings.Replace(string(text), `"Version":2`, `"Version":`+number, 1)), 0o600))
+	text, _, _ = bytes.Cut(text, []byte("\n"))
+	for number, known := range map[string]bool{"1": true, "2": true, "3": true, "4": false} {
+		file := []byte(strings.Replace(string(text), `"Version":3`, `"Version":`+number, 1))
+		if number >= "3" {
+			file = withSum(file)
+		}
+		noFault(t, os.WriteFile(path, file, 0o600))
 		next := NewKeeper(k.dir, zap.NewNop())
 		if _, err := next.loadCheckpoint(); (err == nil) != known || known && next.held()[0].held.Position != at {
 			t.Errorf("layout %s: %+v, %v", number, next.held(), err)
