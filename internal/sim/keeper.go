@@ -5,6 +5,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -111,7 +112,7 @@ func (w *world) damage(n *node) {
 
 // damaged says whether Nimbus may count on a copy that is not there.
 func (w *world) damaged() bool {
-	if c := &w.nimbus.Config; !c.Opened || w.node(c.Owner).gone { // it did not then, and no learner has joined since
+	if w.holder().gone { // it did not then, and no learner has joined since
 		return false
 	}
 	for i := range shards {
@@ -121,3 +122,6 @@ func (w *world) damaged() bool {
 	}
 	return false
 }
+
+// holder is the last owner that Nimbus knows to have had the state.
+func (w *world) holder() *node { return w.node(cmp.Or(w.nimbus.Config.Former, w.nimbus.Config.Owner)) }

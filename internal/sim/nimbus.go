@@ -61,6 +61,9 @@ func (b *nimbus) look(w *world) {
 	if w.telling && !b.Same(old) {
 		w.tell("nimbus sees %v and says %+v", b.view, b.Config)
 	}
+	if old.Config.Former == b.Config.Owner {
+		w.seen["states given back"]++
+	}
 	if old.Config.Heir.Is(b.Config.Owner) && b.Config.Opened {
 		w.seen["handovers"]++
 	}
@@ -72,18 +75,18 @@ func (b *nimbus) schedule(w *world) {
 	switch {
 	case b.down:
 	case w.node(v.Home).gone:
-		b.assign(w, w.anyNode())
+		b.assign(w.anyNode())
 	case v.Heir == "":
 	case c.Heir.Stage == replica.Failed, c.Owner == v.Heir:
 		v.Heir = ""
 	case c.ReadyFor(v.Heir):
-		b.assign(w, w.node(v.Heir))
+		b.assign(w.node(v.Heir))
 	}
 }
 
-// assign puts the task on a machine; not while a successor might wait for ever for a damaged copy.
-func (b *nimbus) assign(w *world, to *node) {
-	if to.up && !w.damaged() {
+// assign puts the task on a machine.
+func (b *nimbus) assign(to *node) {
+	if to.up {
 		b.view.Home = to.name
 	}
 }

@@ -26,12 +26,17 @@ func (w *world) recover(n *node, r *recovery) {
 		return
 	}
 	var found [shards]diskCopy
-	epoch, enough := n.config.Epoch, true
+	epoch, enough, unsound := n.config.Epoch, true, map[int][]replica.Peer{}
 	for shard, sources := range n.config.Sources {
 		if found[shard] = w.gather(r.offers[shard]); found[shard].Complete {
 			continue
 		}
 		enough = false
+		for i, c := range r.offers[shard] {
+			if c != nil && !c.Complete {
+				unsound[shard] = append(unsound[shard], w.nodes[i].name)
+			}
+		}
 		from := w.node(sources[w.rng.IntN(len(sources))])
 		w.call(n, from, func() func() {
 			sealed := from.copies[shard].Seal(epoch)
@@ -43,6 +48,9 @@ func (w *world) recover(n *node, r *recovery) {
 				}
 			}
 		}, nil)
+	}
+	if len(unsound) > 0 {
+		w.nimbus.report(n, replica.Report{Unsound: unsound})
 	}
 	if !enough {
 		return

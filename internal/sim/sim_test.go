@@ -31,7 +31,7 @@ func TestSchedules(t *testing.T) {
 		}
 	}
 	least := map[string]int{
-		"answers": 5000, "audits": 20_000, "recoveries": 1000, "recoveries from pieces": 100, "handovers": 200, "damaged keepers": 200,
+		"answers": 5000, "audits": 20_000, "recoveries": 1000, "recoveries from pieces": 100, "handovers": 200, "damaged keepers": 200, "states given back": 200,
 	}
 	for _, who := range []string{"source", "target", "keeper"} {
 		for _, stage := range []string{"copying", "following", "yielding", "complete"} {
@@ -126,9 +126,9 @@ func (w *world) chaos() {
 	case p < 37:
 		b.wrong = n
 	case p < 42:
-		b.assign(w, n)
+		b.assign(n)
 	case p < 45:
-		if c := &b.Config; n.up && c.Opened && c.Owner == b.view.Home && c.Heir.Stage != replica.Yielding && !w.node(c.Owner).gone {
+		if n.up && !w.holder().gone {
 			w.damage(n)
 		}
 	case p < 55:
@@ -150,7 +150,7 @@ func (w *world) lose(n *node) {
 	if n.gone || w.damaged() {
 		return
 	}
-	if owner := w.node(b.Config.Owner); !b.Config.Opened || owner == n || owner.gone {
+	if holder := w.holder(); holder == n || holder.gone {
 		for i := range shards {
 			if len(slices.DeleteFunc(w.counted(i), func(p replica.Peer) bool { return p == n.name })) < max(b.Config.Need, 1) {
 				return

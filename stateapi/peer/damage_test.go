@@ -142,3 +142,29 @@ func TestADamagedCopyIsMadeAgain(t *testing.T) {
 		}
 	}
 }
+
+// A rebalance takes a state by way of its copies, though its owner lives.
+func TestAStateLeavesALivingOwnerDespiteItsOnlyCopy(t *testing.T) {
+	t.Parallel()
+	for _, fault := range []string{"Lost", "Flipped", "Shortened"} {
+		t.Run(fault, func(t *testing.T) {
+			t.Parallel()
+			s, b, file := copied(t)
+			m := moving{s, b}
+			s.start("m2")
+			if harm := harms[fault]; harm != nil {
+				b.must(harm(file))
+				m.assign("m2")
+			} else {
+				s.machines["m1"].stop()
+				s.move(b.def, "m2")
+				s.lose("m1")
+				s.repair()
+			}
+			s.until("m2 has the state", func() bool { c := m.config(); return c.Owner == "m2" && c.Opened })
+			b.open(s.machines["m2"])
+			b.check()
+			b.commit(2, values(2, 10))
+		})
+	}
+}

@@ -86,9 +86,7 @@ var errNoHeir = errors.New("the state is not to be handed over from here")
 
 // begin sends the state as it is.
 func (f *feeding) begin(ctx context.Context, p *Peers, h head, send func(head, []byte) error) error {
-	p.mu.Lock()
-	t := p.tasks[h.Task.Name]
-	p.mu.Unlock()
+	t := p.find(h.Task.Name)
 	if t == nil || t.def != h.Task {
 		return errNoHeir
 	}

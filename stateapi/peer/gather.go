@@ -32,15 +32,7 @@ func (r *recovery) gather(ctx context.Context, c replica.Config) error {
 
 // gatherFrom gets the shards that are not here yet from some of their sources.
 func (r *recovery) gatherFrom(ctx context.Context, ask func(p replica.Peer, shard int) bool) error {
-	plan := map[replica.Peer][]item{}
-	for i, sources := range r.left {
-		for _, p := range sources {
-			if !r.found[i].Complete && ask(p, i) {
-				plan[p] = append(plan[p], item{Shard: i, Epoch: r.epoch})
-			}
-		}
-	}
-	offers, away := r.survey(ctx, plan)
+	offers, away := r.survey(ctx, kindSurvey, ask)
 	if errors.Is(away, errNewer) {
 		return away
 	}
@@ -57,13 +49,37 @@ func (r *recovery) gatherFrom(ctx context.Context, ask func(p replica.Peer, shar
 	return nil
 }
 
-// survey seals copies and returns what they have, by shard, together with what went wrong at the others.
-func (r *recovery) survey(ctx context.Context, plan map[replica.Peer][]item) (offers [][]replica.Offer, faults error) {
+// blame has the sources of shards that did not come read them through, and tells Nimbus who has damage: the former owner may still have all.
+func (r *recovery) blame(ctx context.Context) {
+	offers, _ := r.survey(ctx, kindCheck, func(replica.Peer, int) bool { return true }) // who is away is for Nimbus to see
+	unsound := map[int][]replica.Peer{}
+	for shard := range offers {
+		for _, o := range offers[shard] {
+			if !o.Complete {
+				unsound[shard] = append(unsound[shard], o.From)
+			}
+		}
+	}
+	if len(unsound) > 0 {
+		r.task.tell(ctx, replica.Report{Epoch: r.epoch, Unsound: unsound})
+	}
+}
+
+// survey seals copies of the shards that are not here yet and returns what they have, by shard, together with what went wrong at the others.
+func (r *recovery) survey(ctx context.Context, kind string, ask func(p replica.Peer, shard int) bool) (offers [][]replica.Offer, faults error) {
+	plan := map[replica.Peer][]item{}
+	for i, sources := range r.left {
+		for _, p := range sources {
+			if !r.found[i].Complete && ask(p, i) {
+				plan[p] = append(plan[p], item{Shard: i, Epoch: r.epoch})
+			}
+		}
+	}
 	offers = make([][]replica.Offer, len(r.left))
 	var all sync.WaitGroup
 	for p, items := range plan {
 		all.Go(func() {
-			answer, err := r.task.peers.remote(p).call(ctx, head{Kind: kindSurvey, Task: r.task.def, Items: items})
+			answer, err := r.task.peers.remote(p).call(ctx, head{Kind: kind, Task: r.task.def, Items: items})
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			for i, asked := range items {

@@ -31,6 +31,7 @@ const (
 	kindAppend  = "append"  // a record; the body has the shards' parts of its batch, one behind the other
 	kindInstall = "install" // replace a shard: frames of images, then a last one with the pending part
 	kindFetch   = "fetch"   // seal shards and send them: a head with what there is, frames of each shard, a last frame
+	kindCheck   = "check"   // survey, after reading the shards through; what is damaged is not complete
 
 	// These are about coded snapshots.
 	kindStage   = "stage"   // keep a piece: frames of its bytes, then a last one that says what it is

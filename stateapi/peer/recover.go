@@ -92,6 +92,9 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 		err = r.fetch(ctx)
 	}
 	if err != nil {
+		if c.Former != "" {
+			r.blame(ctx)
+		}
 		return err
 	}
 	fetched := time.Now()

@@ -28,6 +28,21 @@ func (k *Keeper) Scrub(ctx context.Context) {
 	}
 }
 
+// check answers kindCheck.
+func (k *Keeper) check(ctx context.Context, h head) ([]item, error) {
+	if err := h.check(); err != nil {
+		return nil, err
+	}
+	for _, it := range h.Items {
+		k.scrub(ctx, h.Task, it.Shard)
+	}
+	items, held, err := k.seal(ctx, h)
+	for i := range items {
+		items[i].Copy.Complete = held[i].Complete && !held[i].lacksPiece()
+	}
+	return items, err
+}
+
 // held lists all shards as they are now.
 func (k *Keeper) held() (all []merging) {
 	k.mu.Lock()

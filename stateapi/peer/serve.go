@@ -198,6 +198,8 @@ func (v *conversation) answer(ctx context.Context, h head, body []byte, taken *i
 		items, err = v.keeper.durable(ctx, h, body, nil)
 	case kindSurvey:
 		items, err = v.keeper.survey(ctx, h)
+	case kindCheck:
+		items, err = v.keeper.check(ctx, h)
 	case kindBlock:
 		block, err = v.keeper.block(h)
 	case kindInstall, kindStage:

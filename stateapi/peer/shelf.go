@@ -66,11 +66,13 @@ func (s *heldShard) replace(it item, pending part) replica.Verdict {
 
 // stale says whether the owner should code the shard anew.
 func (s *heldShard) stale() bool {
-	if !s.Stripe.Coded() {
-		return false
-	}
+	return s.lacksPiece() || s.Stripe.Coded() && (len(s.Tail) > codedPartsMost || s.tailBytes() > max(codedTailLeast, pieceBytes(s.Stripe)/2))
+}
+
+// lacksPiece says whether the copy is anchored in a piece that is missing or damaged.
+func (s *heldShard) lacksPiece() bool {
 	_, there := s.Piece(s.Stripe.ID)
-	return !there || s.damaged == s.Stripe.ID || len(s.Tail) > codedPartsMost || s.tailBytes() > max(codedTailLeast, pieceBytes(s.Stripe)/2)
+	return s.Stripe.Coded() && (!there || s.damaged == s.Stripe.ID)
 }
 
 // files names all that the shard has outside the journal.

@@ -16,6 +16,7 @@ type Config struct {
 	Owner    Peer     `json:"owner"`
 	Opened   bool     `json:"opened"`             // the owner has the state: it says so before it answers for anything
 	Sources  [][]Peer `json:"sources,omitempty"`  // where an owner that begins finds the state; empty: it begins with nothing
+	Former   Peer     `json:"former,omitempty"`   // until Opened: the last owner that had the state, which keeps it on its disk so long
 	Copies   [][]Peer `json:"copies,omitempty"`   // what every answer waits for
 	Joining  [][]Peer `json:"joining,omitempty"`  // learners that the owner reported to be in step: waited for too
 	Learners [][]Peer `json:"learners,omitempty"` // sent everything, not waited for
@@ -111,7 +112,7 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 	if c.Epoch != epoch {
 		return c, false
 	}
-	c.Opened = true
+	c.Opened, c.Former = true, ""
 	return c, true
 }
 
@@ -142,6 +143,9 @@ func (c Config) Repair(s Site) (Config, bool) {
 func (c Config) Succeed(s Site, owner Peer) (Config, bool) {
 	next := c.sized(s.Shards)
 	next.Epoch, next.Owner, next.Opened = c.Epoch+1, owner, false
+	if c.Opened && c.Owner != owner {
+		next.Former = c.Owner
+	}
 	next.Heir = c.Heir.failed("the source has lost the state or the task")
 	for i := range next.Copies {
 		sources := next.Copies[i]
@@ -157,6 +161,22 @@ func (c Config) Succeed(s Site, owner Peer) (Config, bool) {
 		next.Joining[i], next.Learners[i] = nil, nil
 	}
 	return next.withLearners(s), true
+}
+
+// giveBack names the former owner again if the task is back there, or if it lives and the sources that are sound do not make the state. A successor
+// has only sealed copies so far, so to them that is the same owner after a restart. False: the successor goes on.
+func (c Config) giveBack(s Site, home Peer, unsound map[int][]Peer) (Config, bool) {
+	if c.Opened || c.Former == "" {
+		return c, false
+	}
+	next, lacks := c.sized(s.Shards), false
+	next.Epoch, next.Owner, next.Opened, next.Former = c.Epoch+1, c.Former, true, ""
+	for i, sources := range next.Sources {
+		next.Copies[i] = slices.DeleteFunc(sources, func(p Peer) bool { return slices.Contains(unsound[i], p) })
+		next.Sources[i], next.Learners[i] = nil, nil
+		lacks = lacks || !c.enough(s, next.Copies[i])
+	}
+	return next, home == c.Former || lacks && s.alive(c.Former)
 }
 
 // Names says whether a peer is to keep a copy of a shard, or may have the only one.

@@ -20,7 +20,7 @@ type Word struct {
 	Missing []Peer `json:"missing,omitempty"`
 }
 
-// Same says whether two words on one task say the same. An epoch has one Config, but for Opened.
+// Same says whether two words on one task say the same. An epoch has one Config, but for what HasState changes.
 func (w Word) Same(o Word) bool {
 	return w.Def == o.Def && w.Copies == o.Copies && w.Data == o.Data && w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && slices.Equal(w.Missing, o.Missing)
 }
@@ -33,6 +33,7 @@ type Report struct {
 	Wanted   bool                `json:"wanted,omitempty"`   // a client has asked for the state there
 	HasState bool                `json:"hasState,omitempty"` // the owner of this epoch has the state
 	Ready    map[int][]Peer      `json:"ready,omitempty"`    // learners in step, by shard
+	Unsound  map[int][]Peer      `json:"unsound,omitempty"`  // sources that have told a successor of damage, by shard
 	Recoded  bool                `json:"recoded,omitempty"`  // all copies have this epoch's code
 	Newer    uint64              `json:"newer,omitempty"`    // an epoch that a copy has seen, and that no word has had since the cluster state began
 	Lost     bool                `json:"lost,omitempty"`     // the owner's disk has lost the state
@@ -92,6 +93,9 @@ func (w Word) Decide(v View, reports []Report) Word {
 	if w.Config.Epoch == 0 || w.Config.Owner == "" {
 		return w
 	}
+	if next, ok := w.Config.giveBack(w.site(v), v.Home, nil); ok {
+		w.Config = next
+	}
 	w.Config = w.Config.tendHeir(v)
 	s := w.site(v)
 	if s.alive(w.Config.Owner) {
@@ -142,6 +146,8 @@ func (w Word) heed(v View, r Report) Word {
 		if next, ok = c.Succeed(s, r.From); !ok && !c.copied() {
 			next, ok = First(s, c.Epoch, r.From), true // nobody has it, and nobody ever will
 		}
+	case len(r.Unsound) > 0:
+		next, ok = c.giveBack(w.site(v), v.Home, r.Unsound)
 	case len(r.Ready) > 0:
 		next, ok = c.Reported(r.From, r.Ready)
 	}
@@ -182,6 +188,9 @@ func (w Word) missing(s Site, home Peer) []Peer {
 		if !c.enough(s, peers) {
 			away = append(away, slices.DeleteFunc(slices.Clone(peers), s.alive)...)
 		}
+	}
+	if len(away) > 0 && c.Former != "" {
+		away = append(away, c.Former)
 	}
 	slices.Sort(away)
 	return slices.Compact(away)

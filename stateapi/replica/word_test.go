@@ -119,7 +119,7 @@ func TestATaskWaitsForItsState(t *testing.T) {
 	s.live("c")
 	s.view.Home = "c"
 	s.told()
-	s.owner("b", false, 7, "b")
+	s.owner("b", false, 7, "a", "b")
 	s.told(replica.Report{From: "", Gone: true})
 	if c := s.word.Config; c.Owner != "" || c.Epoch < 8 {
 		t.Fatalf("a state that was given up is %+v", c)
@@ -203,5 +203,29 @@ func TestALearnerThatDiesAsItJoinsIsNotWaitedFor(t *testing.T) {
 	s.told(replica.Report{From: "a", Ready: map[int][]replica.Peer{0: {"b"}, 1: {"b"}}})
 	if c := s.word.Config; c.Names("b", 0) {
 		t.Errorf("%+v", c)
+	}
+}
+
+func TestAStateGoesBackToItsFormerOwner(t *testing.T) {
+	t.Parallel()
+	unsound := replica.Report{From: "c", Unsound: map[int][]replica.Peer{1: {"b"}}}
+	for name, then := range map[string]func(*story){
+		"ItsKeeperIsLost":  func(s *story) { s.live("a", "c") },
+		"ItsCopyIsDamaged": func(s *story) { s.live("a", "b", "c"); s.told(unsound) },
+		"ItsTaskIsBack":    func(s *story) { s.view.Home = "a" },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := begin(t, 1, "a", "b")
+			s.copied()
+			s.view.Home = "c"
+			s.live("b", "c")
+			s.told()
+			s.told(unsound) // which is no reason while a is away
+			s.owner("c", false, 7)
+			then(s)
+			s.told()
+			s.owner("a", true, 7)
+		})
 	}
 }
