@@ -83,12 +83,24 @@ func (w *writer) noise(key string, length int) {
 	w.must(w.state.Put([]byte(key), value))
 }
 
+// filled is how many bytes fill puts.
+const filled = 24 << 20
+
+// fill commits all but the last of them.
+func (w *writer) fill() {
+	for i := range filled >> 10 {
+		if w.noise("noise"+strconv.Itoa(i), 1<<10); i%1000 == 0 {
+			w.commit()
+		}
+	}
+}
+
 // newWired has a state on "owner", with its copies on "a", "b" and "c". "next" and "last" do not run yet, so they have none.
-func newWired(t *testing.T, copies int) (*writer, *netns.Network) {
+func newWired(t *testing.T, copies int, more ...string) (*writer, *netns.Network) {
 	t.Helper()
 	names := []string{"owner", "a", "b", "c", "next", "last"}
 	network := netns.New(t, names...)
-	w := &writer{machines: newMachinesOn(t, network, []string{fmt.Sprint("gust.state.copies: ", copies)}, names...), truth: map[string]string{}}
+	w := &writer{machines: newMachinesOn(t, network, append(more, fmt.Sprint("gust.state.copies: ", copies)), names...), truth: map[string]string{}}
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, name := range append(names, site.Nimbus) {
@@ -125,13 +137,8 @@ func TestKillsInARecovery(t *testing.T) {
 		{"NimbusStartsAgain", 1, restart(site.Nimbus), "next"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			const size = 24 << 20
 			w, network := newWired(t, c.copies)
-			for i := range size >> 10 {
-				if w.noise("noise"+strconv.Itoa(i), 1<<10); i%1000 == 0 {
-					w.commit()
-				}
-			}
+			w.fill()
 			w.txid++
 			w.must(w.state.Prepare(w.txid)) // Storm would only ever send COMMIT for it
 			limit := func(rate string) {
@@ -144,7 +151,7 @@ func TestKillsInARecovery(t *testing.T) {
 			w.start("next")
 			before := w.tables("next")
 			stop := w.askFor("next")
-			w.await("a part of the state to arrive", func() bool { return w.tables("next") > before+size/8 })
+			w.await("a part of the state to arrive", func() bool { return w.tables("next") > before+filled/8 })
 			if stop() {
 				t.Fatal("the recovery was over before the fault")
 			}
@@ -160,6 +167,23 @@ func TestKillsInARecovery(t *testing.T) {
 			w.check()
 		})
 	}
+}
+
+// TestTheOnlyCopyIsLostInARebalance needs the owner that the state has just left.
+func TestTheOnlyCopyIsLostInARebalance(t *testing.T) {
+	w, network := newWired(t, 1)
+	w.fill()
+	w.commit()
+	network.Limit("a", "1mbit")
+	before, stop := w.tables("b"), w.askFor("b")
+	w.await("a part of the state to arrive", func() bool { return w.tables("b") > before+filled/8 })
+	if stop() {
+		t.Fatal("the state had come before the fault")
+	}
+	w.lose("a")
+	w.open("b")
+	w.commit()
+	w.check()
 }
 
 // askFor has a client wait for the state on a machine. stop ends that, and says whether it had got it.
