@@ -21,7 +21,9 @@ const pause = 50 * time.Millisecond
 func Serve(ctx context.Context, ln net.Listener, strangers int, serve func(conn net.Conn, known func())) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
-	defer context.AfterFunc(ctx, func() { _ = ln.Close() })()
+	shut := sync.OnceFunc(func() { _ = ln.Close() })
+	defer shut() // waits: Accept fails before Close has given the port back
+	defer context.AfterFunc(ctx, shut)()
 	var mu sync.Mutex // guards unknown
 	unknown := list.New()
 	for {
