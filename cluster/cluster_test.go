@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/zookeeper/server"
 )
@@ -41,7 +42,7 @@ type zk struct {
 
 func startZK(t *testing.T) *zk {
 	t.Helper()
-	z := &zk{t: t, dir: t.TempDir(), addr: "127.0.0.1:0"}
+	z := &zk{t: t, dir: t.TempDir(), addr: testbed.Addr(t)}
 	z.start()
 	t.Cleanup(func() { z.stop() })
 	return z

@@ -25,6 +25,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/codec"
 	"github.com/gust-stream/gust/tuple"
 )
@@ -661,10 +662,9 @@ func TestStartFails(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b, cfg := newBed(t, Settings{}, c.command...)
-			for file, mode := range map[string]os.FileMode{"script": 0o755, "data": 0o644} {
-				if err := os.WriteFile(filepath.Join(b.dir, file), []byte("#!/nowhere/python\n"), mode); err != nil {
-					t.Fatal(err)
-				}
+			text := []byte("#!/nowhere/python\n")
+			if err := errors.Join(testbed.WriteProgram(filepath.Join(b.dir, "script"), text), os.WriteFile(filepath.Join(b.dir, "data"), text, 0o644)); err != nil {
+				t.Fatal(err)
 			}
 			if c.dir != "" {
 				cfg.Dir = c.dir
@@ -681,8 +681,8 @@ func TestStartFails(t *testing.T) {
 func TestEnvironment(t *testing.T) {
 	t.Parallel()
 	b, cfg := newBed(t, Settings{}, "./run-it", "-s json some.Class")
-	text := "exec " + python(t) + " " + script(t, "child.py") + " environment \"$@\"\n"       // no first line: the shell's
-	if err := os.WriteFile(filepath.Join(b.dir, "run-it"), []byte(text), 0o755); err != nil { //nolint:gosec // it is to be run
+	text := "exec " + python(t) + " " + script(t, "child.py") + " environment \"$@\"\n" // no first line: the shell's
+	if err := testbed.WriteProgram(filepath.Join(b.dir, "run-it"), []byte(text)); err != nil {
 		t.Fatal(err)
 	}
 	cfg.Environ = append(cfg.Environ, "GREETING=worker", "KEPT=worker")

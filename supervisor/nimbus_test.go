@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -50,9 +51,9 @@ func callOnce(t *testing.T, n *nimbus) error {
 	})
 }
 
+// It runs alone: a child that another test forks would keep the closed port for a moment.
 func TestNimbusConnectionLastsAndIsMadeAnew(t *testing.T) {
-	t.Parallel()
-	first, stop := serveNimbus(t, "127.0.0.1:0")
+	first, stop := serveNimbus(t, testbed.Addr(t))
 	n := newNimbus(Config{NimbusSeeds: []string{"127.0.0.1"}, NimbusPort: first.addr.Port})
 	defer n.close()
 	for range 10 {

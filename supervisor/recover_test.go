@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -79,7 +80,7 @@ func TestWorkersComeBackWithoutNimbus(t *testing.T) {
 	id, pid := site.oneWorker(true)
 	site.kill(process)
 	site.ok(syscall.Kill(pid, syscall.SIGKILL))
-	site.plan.NimbusPort = freePort(t) // where nobody listens
+	site.plan.NimbusPort = testbed.Port(t) // where nobody listens
 	site.start(patient)
 	again, _ := site.oneWorker(true, pid)
 	if again == id {

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/thrift/witness"
 )
@@ -127,7 +128,7 @@ func TestProfileRequests(t *testing.T) {
 	site.ok(os.MkdirAll(filepath.Join(site.Dir, "home/bin"), 0o755))
 	said := filepath.Join(site.Dir, "said")
 	script := "#!/bin/sh\necho \"$@\" >> " + said + "\n"
-	site.ok(os.WriteFile(filepath.Join(site.Dir, "home/bin/flight.bash"), []byte(script), 0o755)) //nolint:gosec // a program
+	site.ok(testbed.WriteProgram(filepath.Join(site.Dir, "home/bin/flight.bash"), []byte(script)))
 	sup, _ := site.start(patient)
 	site.Nimbus.submit(topology, nil)
 	site.assign(sup.ID(), topology, site.plan.Ports[0])
@@ -175,7 +176,7 @@ func TestUnhealthyMachineIsGivenUp(t *testing.T) {
 	site.ok(os.MkdirAll(dir, 0o755))
 	sick := filepath.Join(site.Dir, "sick")
 	script := "#!/bin/sh\n[ ! -e " + sick + " ] || { echo ERROR disk; exit 1; }\n"
-	site.ok(os.WriteFile(filepath.Join(dir, "disk"), []byte(script), 0o755)) //nolint:gosec // a program
+	site.ok(testbed.WriteProgram(filepath.Join(dir, "disk"), []byte(script)))
 	site.ok(os.WriteFile(filepath.Join(dir, "README"), []byte("no program"), 0o600))
 	sup, closeState, err := site.plan.supervisor(t.Context(), site.log, func(cfg *Config) {
 		patient(cfg)
@@ -202,7 +203,7 @@ func TestUnhealthyMachineIsGivenUp(t *testing.T) {
 func TestHealthCheckTimeout(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "slow"), []byte("#!/bin/sh\nsleep 1000\n"), 0o755); err != nil { //nolint:gosec // a program
+	if err := testbed.WriteProgram(filepath.Join(dir, "slow"), []byte("#!/bin/sh\nsleep 1000\n")); err != nil {
 		t.Fatal(err)
 	}
 	for _, fail := range []bool{false, true} {
@@ -221,7 +222,7 @@ func TestProfilerWithoutStormsScript(t *testing.T) {
 	}
 	said := filepath.Join(dir, "said")
 	script := "#!/bin/sh\necho \"$@\" >> " + said + "\necho a thread\n[ \"$1\" != 13 ]\n"
-	if err := os.WriteFile(filepath.Join(dir, "bin/jcmd"), []byte(script), 0o755); err != nil { //nolint:gosec // a program
+	if err := testbed.WriteProgram(filepath.Join(dir, "bin/jcmd"), []byte(script)); err != nil {
 		t.Fatal(err)
 	}
 	r := profiler{script: filepath.Join(dir, "bin/flight.bash"), java: dir, pid: 7, dir: dir}
@@ -262,7 +263,7 @@ func TestClassDataArchiveIsMadeAtTheStart(t *testing.T) {
 	site := newSite(t, 1, map[string]any{config.GustWorkerCdsEnabled: true})
 	said := filepath.Join(site.Dir, "said")
 	script := "#!/bin/sh\necho \"$@\" >> " + said + "\nexit 1\n"
-	site.ok(os.WriteFile(filepath.Join(site.Dir, "jdk/bin/java"), []byte(script), 0o755)) //nolint:gosec // a program
+	site.ok(testbed.WriteProgram(filepath.Join(site.Dir, "jdk/bin/java"), []byte(script)))
 	site.ok(os.WriteFile(filepath.Join(site.Dir, "home/lib-worker/a.jar"), nil, 0o600))
 	site.start(func(cfg *Config) {
 		patient(cfg)

@@ -31,6 +31,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/container"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -78,7 +79,7 @@ func newSite(t *testing.T, ports int, conf map[string]any) *site {
 	s.background(nimbusServer.Run)
 	s.plan = sitePlan{Dir: s.Dir, ZooKeeper: addr.String(), NimbusPort: s.Nimbus.addr.Port, Conf: conf}
 	for range ports {
-		s.plan.Ports = append(s.plan.Ports, freePort(t))
+		s.plan.Ports = append(s.plan.Ports, testbed.Port(t))
 	}
 	s.State, err = cluster.Connect(t.Context(), cluster.Config{Servers: []string{addr.String()}, Root: "/storm"}, zap.NewNop())
 	s.ok(err)
@@ -117,7 +118,7 @@ func (s *site) makeJava() {
 		s.ok(os.MkdirAll(filepath.Join(s.Dir, dir), 0o755))
 	}
 	script := fmt.Sprintf("#!/bin/sh\n%s=worker %s=%s exec %s \"$@\"\n", playEnv, playDir, filepath.Join(s.Dir, "play"), self)
-	s.ok(os.WriteFile(filepath.Join(s.Dir, "jdk/bin/java"), []byte(script), 0o755)) //nolint:gosec // a program
+	s.ok(testbed.WriteProgram(filepath.Join(s.Dir, "jdk/bin/java"), []byte(script)))
 	s.ok(os.WriteFile(filepath.Join(s.Dir, "home/conf/storm.yaml"), []byte("{}\n"), 0o600))
 }
 
@@ -335,16 +336,6 @@ func (s *site) callSupervisor(addr string, call func(*storm.SupervisorClient) er
 	}
 	defer func() { _ = conn.Close() }()
 	return call(storm.NewSupervisorClient(conn))
-}
-
-func freePort(t *testing.T) int {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return tcp(l.Addr()).Port
 }
 
 // fakeNimbus serves blobs and assignments and counts what it hears. Methods that are not here answer with an error.

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -58,15 +59,15 @@ func serve(t *testing.T, server *rpc.Server) (port int, stop func()) {
 	return portOf(addr), stop
 }
 
+// It runs alone: a child that another test forks would keep the closed port for a moment.
 func TestBeatsGoToNimbusWithoutASupervisor(t *testing.T) {
-	t.Parallel()
 	nimbus := &fakeNimbus{beats: make(chan *storm.SupervisorWorkerHeartbeat, 8)}
 	nimbus.port, _ = serve(t, rpc.New(rpc.Config{Addr: "127.0.0.1:0"}, storm.NewNimbusProcessor(nimbus), zap.NewNop()))
 	sup := &fakeSupervisor{}
 	start := func(addr string) (int, func()) {
 		return serve(t, rpc.New(rpc.Config{Addr: addr}, storm.NewSupervisorProcessor(sup), zap.NewNop()))
 	}
-	port, stop := start("127.0.0.1:0")
+	port, stop := start(testbed.Addr(t))
 	conf := config.Conf{config.NimbusSeeds: []any{"127.0.0.1"}, config.NimbusThriftPort: int64(nimbus.port)}
 	u := newUpstream(conf, "127.0.0.1", port)
 	defer u.close()

@@ -26,7 +26,7 @@ import (
 func TestFortyThousandExecutors(t *testing.T) {
 	const each = 20_000 // a topology has at most 32,767 tasks
 	java := filepath.Join(t.TempDir(), "bin", "java")
-	err := errors.Join(os.Mkdir(filepath.Dir(java), 0o755), os.WriteFile(java, []byte("#!/bin/sh\nexec sleep 600\n"), 0o755)) //nolint:gosec // a program
+	err := errors.Join(os.Mkdir(filepath.Dir(java), 0o755), testbed.WriteProgram(java, []byte("#!/bin/sh\nexec sleep 600\n")))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,16 +5,18 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
 	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestMain(m *testing.M) {
@@ -81,23 +83,12 @@ func setupScript(env *testscript.Env) error {
 	}
 	env.Setenv("JAVA_HOME", os.Getenv("JAVA_HOME"))
 	env.Setenv("STORM_JAR_JVM_OPTS", "-Xmx128m")
-	var listeners [5]net.Listener // all at once, so that no two get one port
-	for i := range listeners {
-		listener, err := net.Listen("tcp", ":0")
-		if err != nil {
-			return err
-		}
-		listeners[i] = listener
-		_, port, err := net.SplitHostPort(listener.Addr().String())
-		if err != nil {
-			return err
-		}
-		env.Setenv(fmt.Sprintf("P%d", i), port)
+	ports, err := testbed.Ports(5)
+	if err != nil {
+		return err
 	}
-	for _, listener := range listeners {
-		if err := listener.Close(); err != nil {
-			return err
-		}
+	for i, port := range ports {
+		env.Setenv(fmt.Sprintf("P%d", i), strconv.Itoa(port))
 	}
 	env.Setenv("PORTS", fmt.Sprintf("-c nimbus.thrift.port=%s -c supervisor.thrift.port=%s -c storm.zookeeper.port=%s -c supervisor.slots.ports=[%s,%s]",
 		env.Getenv("P0"), env.Getenv("P1"), env.Getenv("P2"), env.Getenv("P3"), env.Getenv("P4")))

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // fakeApt notes what it is asked for; fakeCache knows the packages in $HAS.
@@ -38,7 +39,7 @@ func machine(t *testing.T, tools map[string]string) (path string) {
 	}
 	tools["sudo"] = "#!/bin/bash\nshift\nexec \"$@\"\n" // for a test that does not run as root
 	for name, text := range tools {
-		if err := os.WriteFile(filepath.Join(path, name), []byte(text), 0o755); err != nil {
+		if err := testbed.WriteProgram(filepath.Join(path, name), []byte(text)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // fakeMaven does what the script wants of Maven: it puts a jar for each
@@ -57,7 +58,7 @@ func newBench(t *testing.T) bench {
 	if err := os.Mkdir(bin, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(bin, "mvn"), []byte(fakeMaven), 0o755); err != nil {
+	if err := testbed.WriteProgram(filepath.Join(bin, "mvn"), []byte(fakeMaven)); err != nil {
 		t.Fatal(err)
 	}
 	return bench{dir, filepath.Join(root, "scripts", "storm-home"), append(os.Environ(),

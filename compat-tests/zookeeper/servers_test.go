@@ -19,6 +19,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/zookeeper/server"
 )
 
@@ -64,21 +65,6 @@ type contender struct {
 	out   *bytes.Buffer
 }
 
-// freeAddr is not on 127.0.0.1, from which clients' own ports are taken: one of them
-// could be just this one while the server restarts.
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.2:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	return addr
-}
-
 // ours is gust's server.
 func ours(t *testing.T) *contender {
 	t.Helper()
@@ -86,7 +72,7 @@ func ours(t *testing.T) *contender {
 	if err != nil {
 		t.Fatal(err)
 	}
-	addr, dir := freeAddr(t), t.TempDir()
+	addr, dir := testbed.Addr(t), t.TempDir()
 	return &contender{name: "ours", addr: addr, start: func() *exec.Cmd {
 		cmd := exec.Command(self)
 		cmd.Env = append(os.Environ(), childEnv+"="+addr+" "+dir)
@@ -97,7 +83,7 @@ func ours(t *testing.T) *contender {
 // theirs is the real one.
 func theirs(t *testing.T, classPath string) *contender {
 	t.Helper()
-	addr, dir := freeAddr(t), t.TempDir()
+	addr, dir := testbed.Addr(t), t.TempDir()
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
 		t.Fatal(err)

@@ -8,11 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
+	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
-// Ports picks n ports that are free now and below those that the kernel hands to outgoing connections, which would take them
-// while a daemon restarts.
+// Ports picks n ports that are free now and below those that the kernel hands out, which others would get while a daemon restarts.
+// Until this process ends, no other call picks them, in whatever process.
 func Ports(n int) ([]int, error) {
 	const low, high, tries = 12_000, 32_000, 10_000
 	var ports []int
@@ -20,13 +22,46 @@ func Ports(n int) ([]int, error) {
 		if len(ports) == n {
 			return ports, nil
 		}
-		port := low + rand.IntN(high-low)
-		l, err := net.Listen("tcp", fmt.Sprintf(":%d", port)) //nolint:noctx // binding does not wait
-		if err != nil {
-			continue // taken
+		if port := low + rand.IntN(high-low); claim(port) && free(port) {
+			ports = append(ports, port)
 		}
-		defer func() { _ = l.Close() }() // all are held until all are picked
-		ports = append(ports, port)
 	}
 	return nil, errors.New("pick ports: none is free")
+}
+
+// Port is one of [Ports].
+func Port(tb testing.TB) int {
+	tb.Helper()
+	ports, err := Ports(1)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return ports[0]
+}
+
+// Addr is a [Port] on loopback, for a server that is called while it is away, or that comes back.
+func Addr(tb testing.TB) string {
+	tb.Helper()
+	return fmt.Sprint("127.0.0.1:", Port(tb))
+}
+
+// claim takes a name that stands for the port. Its socket is never closed, so the kernel gives it back when the process ends.
+func claim(port int) bool {
+	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	if err = unix.Bind(fd, &unix.SockaddrUnix{Name: fmt.Sprint("@gust-test-port-", port)}); err != nil {
+		_ = unix.Close(fd) // never used
+	}
+	return err == nil
+}
+
+// free binds the port and does not listen: in a child that is just being forked, a listener would live on and keep the server out.
+func free(port int) bool {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	return errors.Join(unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEADDR, 1), unix.Bind(fd, &unix.SockaddrInet4{Port: port}), unix.Close(fd)) == nil
 }

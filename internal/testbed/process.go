@@ -139,3 +139,14 @@ func end(text string) string {
 	const keep = 4000
 	return text[max(0, len(text)-keep):]
 }
+
+// WriteProgram writes a file that everybody can run at once. No child is forked meanwhile: until its exec it would have the file
+// open for writing, and the kernel would refuse to run that as "text file busy".
+func WriteProgram(path string, content []byte) error {
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	if err := os.WriteFile(path, content, 0o700); err != nil {
+		return err
+	}
+	return os.Chmod(path, 0o755)
+}

@@ -135,12 +135,14 @@ func TestWorkers(t *testing.T) {
 	}
 }
 
-func TestPorts(t *testing.T) {
+// Two draws of so many would have some twenty in common.
+func TestNoPortIsPickedTwice(t *testing.T) {
 	t.Parallel()
-	ports, err := testbed.Ports(50)
-	slices.Sort(ports)
-	if err != nil || len(slices.Compact(ports)) != 50 {
-		t.Errorf("%v, %v", ports, err)
+	const n = 600
+	first, err := testbed.Ports(n)
+	second, err2 := testbed.Ports(n)
+	if all := slices.Compact(slices.Sorted(slices.Values(append(first, second...)))); len(all) != 2*n {
+		t.Errorf("%d different ports: %v, %v", len(all), err, err2)
 	}
 }
 

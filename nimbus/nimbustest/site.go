@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -100,7 +101,7 @@ func Start(tb testing.TB, o Options) *Site {
 func (s *Site) StartZooKeeper(tb testing.TB) {
 	tb.Helper()
 	if s.zookeeper == "" {
-		s.zookeeper = Host + ":0"
+		s.zookeeper = testbed.Addr(tb)
 	}
 	zk, err := server.New(server.Config{Addr: s.zookeeper, Dir: filepath.Join(s.Dir, "zookeeper")}, s.Log)
 	if err != nil {
@@ -136,7 +137,9 @@ func (s *Site) StartNimbus(tb testing.TB, tune func(*nimbus.Config)) {
 	if err != nil {
 		tb.Fatalf("nimbus settings: %v", err)
 	}
-	cfg.Server.Addr = s.Addr()
+	if cfg.Server.Addr = s.Addr(); s.Port() == 0 {
+		cfg.Server.Addr = testbed.Addr(tb)
+	}
 	if tune != nil {
 		tune(&cfg)
 	}

@@ -22,6 +22,7 @@ import (
 	"go.uber.org/zap/zaptest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -96,7 +97,7 @@ func (s *site) start(id replica.Peer) {
 	if err := m.keeper.Open(); err != nil {
 		s.t.Fatal(err)
 	}
-	l, err := (&net.ListenConfig{}).Listen(s.t.Context(), "tcp", "127.0.0.1:0")
+	l, err := (&net.ListenConfig{}).Listen(s.t.Context(), "tcp", testbed.Addr(s.t)) // it is called when it has stopped, and all sites have one key
 	if err != nil {
 		s.t.Fatal(err)
 	}

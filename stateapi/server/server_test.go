@@ -18,6 +18,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/stateapi/wire"
@@ -426,10 +427,7 @@ func TestAStrangerOpensItsOwnStatesOnly(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Fatal("run as root: another user is played here")
 	}
-	dir := t.TempDir()
-	if err := errors.Join(os.Chmod(dir, 0o755), os.Chmod(filepath.Dir(dir), 0o755)); err != nil {
-		t.Fatal(err)
-	}
+	dir := testbed.OpenDir(t)
 	socket := start(t, newFake(), func(cfg *server.Config, _ *server.Server) {
 		cfg.Shared, cfg.Socket = true, filepath.Join(dir, "state.sock")
 	})
@@ -438,7 +436,7 @@ func TestAStrangerOpensItsOwnStatesOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	program := filepath.Join(dir, "stranger")
-	if err := os.WriteFile(program, self, 0o755); err != nil {
+	if err := testbed.WriteProgram(program, self); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestAStrangerOpensItsOwnStatesOnly$")

@@ -18,6 +18,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/client"
 	"github.com/gust-stream/gust/stateapi/server"
@@ -49,15 +50,13 @@ func TestUsersOfOneMachine(t *testing.T) {
 		beOtherUser(t, paths[0], paths[1:])
 		return
 	}
-	// Not in parallel: a child of another test would keep the program open for writing, and it could not be run.
 	must := func(errs ...error) {
 		t.Helper()
 		if err := errors.Join(errs...); err != nil {
 			t.Fatal(err)
 		}
 	}
-	dir := t.TempDir()
-	must(os.Chmod(dir, 0o755), os.Chmod(filepath.Dir(dir), 0o755))
+	dir := testbed.OpenDir(t)
 	m, err := server.NewMachine(server.MachineConfig{Dir: filepath.Join(dir, "state"), Shared: true, FreeOnStop: true}, zap.NewNop())
 	must(err)
 	done := make(chan error, 1)
@@ -78,7 +77,7 @@ func TestUsersOfOneMachine(t *testing.T) {
 	}
 	self, err := os.ReadFile("/proc/self/exe")
 	program := filepath.Join(dir, "other")
-	must(err, os.WriteFile(program, self, 0o755))
+	must(err, testbed.WriteProgram(program, self))
 	cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestUsersOfOneMachine$")
 	cmd.Dir, cmd.Env = dir, []string{strangerVariable + "=" + strings.Join(paths, ":")}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}

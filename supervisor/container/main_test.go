@@ -20,6 +20,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -46,7 +47,7 @@ func newSiteIn(t *testing.T, dir, script string, change ...func(*Config)) *site 
 	layout := localstate.Layout{Local: filepath.Join(dir, "local"), Artifacts: filepath.Join(dir, "logs", "workers-artifacts")}
 	java := filepath.Join(dir, "jdk", "bin", "java")
 	must(t, os.MkdirAll(filepath.Dir(java), 0o755))
-	must(t, os.WriteFile(java, []byte("#!/bin/sh\n"+script+"\n"), 0o755)) //nolint:gosec // a program
+	must(t, testbed.WriteProgram(java, []byte("#!/bin/sh\n"+script+"\n")))
 	topology := layout.Topology("wc-1-1")
 	must(t, os.MkdirAll(filepath.Join(topology, "resources"), 0o755))
 	cfg := Config{Layout: layout, Environ: []string{"PATH=" + os.Getenv("PATH"), "HOME=/nowhere"}, OutputEvery: 5 * time.Millisecond, CacheDir: filepath.Join(dir, "cache")}

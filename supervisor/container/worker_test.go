@@ -19,6 +19,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -120,7 +121,7 @@ func TestLaunchRefuses(t *testing.T) {
 		"NoProgram": func(c *Command) {
 			c.Host.JavaHome = t.TempDir()
 			must(t, os.Mkdir(filepath.Join(c.Host.JavaHome, "bin"), 0o755))
-			must(t, os.WriteFile(filepath.Join(c.Host.JavaHome, "bin", "java"), []byte("garbage"), 0o755)) //nolint:gosec // a program
+			must(t, testbed.WriteProgram(filepath.Join(c.Host.JavaHome, "bin", "java"), []byte("garbage")))
 		},
 		"ClassPath": func(c *Command) { c.Topology.Conf = config.Conf{config.TopologyClasspath: int64(3)} },
 	} {

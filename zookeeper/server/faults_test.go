@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/go-zookeeper/zk"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // faultyDisk makes log files that fail when told to.
@@ -297,10 +299,10 @@ func TestClockSetBack(t *testing.T) {
 }
 
 // TestRestartKeepsSessions resumes a session with the next server on the directory.
+// It runs alone: a child that another test forks would keep the closed port for a moment.
 func TestRestartKeepsSessions(t *testing.T) {
-	t.Parallel()
 	dir := t.TempDir()
-	s := start(t, dir, func(cfg *Config) { cfg.Addr = restartable })
+	s := start(t, dir, func(cfg *Config) { cfg.Addr = testbed.Addr(t) })
 	c, _ := connect(t, s.addr, 20*time.Second)
 	if _, err := c.Create("/e", []byte("x"), zk.FlagEphemeral, open); err != nil {
 		t.Fatal(err)
