@@ -435,3 +435,19 @@ func TestConnectSaysWhereNobodyListens(t *testing.T) {
 		t.Fatalf("logged while it waited: %v", logs.All())
 	}
 }
+
+// The race detector judges: the answer to a read that was given up comes all the same.
+func TestReadsThatAreGivenUp(t *testing.T) {
+	t.Parallel()
+	s := startZK(t).connect()
+	if err := s.SetSiteReport(t.Context(), cluster.SiteReport{Site: "eu"}); err != nil {
+		t.Fatal(err)
+	}
+	for range 200 {
+		ctx, cancel := context.WithCancel(t.Context())
+		go cancel()
+		if r, err := s.SiteReport(ctx); r.Site != "eu" && !errors.Is(err, context.Canceled) {
+			t.Fatalf("got %+v, %v", r, err)
+		}
+	}
+}

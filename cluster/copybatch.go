@@ -201,17 +201,16 @@ func unpackVersioned[T any](data []byte) (value T, err error) {
 // readVersioned reads a node and how many changes it has had, its making among them; 0: there is none.
 func readVersioned[T any](ctx context.Context, s *State, node string) (value T, changes int32, err error) {
 	var data []byte
-	err = s.call(ctx, func() error {
-		found, stat, err := s.conn.Get(s.root + node)
-		if err == nil {
-			data, changes = found, stat.Version+1
-		}
+	var stat *zk.Stat
+	err = s.call(ctx, func() (err error) {
+		data, stat, err = s.conn.Get(s.root + node)
 		return err
 	})
 	if errors.Is(err, zk.ErrNoNode) {
 		return value, 0, nil
 	}
 	if err == nil {
+		changes = stat.Version + 1
 		value, err = unpackVersioned[T](data)
 	}
 	if err != nil {

@@ -196,7 +196,7 @@ func (s *State) tellSessions() {
 }
 
 // call runs a blocking client call so that the caller's context can end the wait. The client fails its calls when the
-// connection breaks, so the goroutine ends then at the latest.
+// connection breaks, so the goroutine ends then at the latest. After an error do may still run, so the caller must not touch what it writes.
 func (s *State) call(ctx context.Context, do func() error) error {
 	if err := ctx.Err(); err != nil {
 		return err
