@@ -23,6 +23,9 @@ const applyPause = time.Second
 // mostBehind is how many bytes of commits may wait for the table until further changes wait too. Store and client keep them so long.
 const mostBehind = 16 << 20
 
+// headStart is how long the table waits at most for a commit to be answered: a copy may be slow.
+const headStart = 5 * time.Millisecond
+
 // settlePause is how often settle looks.
 const settlePause = 2 * time.Millisecond
 
@@ -39,6 +42,7 @@ type namespace struct {
 	pushed  uint64        // bytes of all batches that ever were in queue
 	working bool          // somebody brings the queue into the table
 	drained chan struct{} // closed when nobody works any more
+	answer  chan struct{} // closed when the change under way needs mu no more; nil: there is none
 	fault   error         // why the table is not up to date
 	gone    bool
 	unbuilt bool  // the table is to be built from the disk
@@ -170,7 +174,31 @@ func (n *namespace) work(s *Store) {
 		return
 	}
 	n.working, n.drained = true, make(chan struct{})
-	s.spawn(func(ctx context.Context) { n.drain(ctx, s) })
+	answer := n.answer
+	s.spawn(func(ctx context.Context) {
+		if answer != nil {
+			select {
+			case <-answer:
+			case <-time.After(headStart):
+			}
+		}
+		n.drain(ctx, s)
+	})
+}
+
+// answerFirst lets the table wait until done is called. It holds mu for a whole batch, and the answer, which needs mu too, would wait so long. The
+// caller has the turn.
+func (n *namespace) answerFirst() (done func()) {
+	answer := make(chan struct{})
+	n.mu.Lock()
+	n.answer = answer
+	n.mu.Unlock()
+	return func() {
+		n.mu.Lock()
+		n.answer = nil
+		n.mu.Unlock()
+		close(answer)
+	}
 }
 
 // drain brings the table up to date. While there is no room it tries again: what is in the queue is in the journal too.

@@ -277,6 +277,7 @@ func (s *Store) change(ctx context.Context, session uint64, r record, batch []by
 		return commit, s.copies.Spread(ctx, d.Name)
 	}
 	r.ID = n.id
+	defer n.answerFirst()()
 	if err := s.writeEverywhere(ctx, n, d, r, batch); err != nil {
 		return 0, err
 	}
