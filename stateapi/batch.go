@@ -7,6 +7,7 @@ package stateapi
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 )
 
 // The operations of a batch.
@@ -61,6 +62,9 @@ func (b *Batch) Bytes() []byte {
 	}
 	return b.encoded
 }
+
+// Grow makes room for so many more bytes.
+func (b *Batch) Grow(bytes int) { b.encoded = slices.Grow(b.encoded, bytes) }
 
 // Reset empties the batch and keeps its memory.
 func (b *Batch) Reset() { b.encoded = b.encoded[:0] }

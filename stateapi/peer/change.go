@@ -150,6 +150,9 @@ func (t *task) split(kind shard.Kind, batch []byte) (parts [][]byte, touched uin
 	if len(batch) > 0 {
 		err = stateapi.Operations(batch, func(op byte, key, value []byte) error {
 			b := &batches[shardOf(key, len(parts))]
+			if b.Len() == 0 { // to grow step by step leaves several times the batch as garbage
+				b.Grow((len(batch) + len(batch)/16) / len(parts))
+			}
 			if op == stateapi.OpDelete {
 				b.Delete(key)
 			} else {

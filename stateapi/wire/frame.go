@@ -113,7 +113,10 @@ func (r *Reader) Next() (Frame, error) {
 func (r *Reader) read(length int) error {
 	body := r.body[:0]
 	for len(body) < length {
-		step := min(length, max(2*len(body), firstRead))
+		step := length // counted down from there, so that all steps before the last leave a third of it as garbage
+		for step > max(4*len(body), firstRead) {
+			step = (step + 3) / 4
+		}
 		if step > cap(body) {
 			body = append(make([]byte, 0, step), body...)
 		}
