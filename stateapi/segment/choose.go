@@ -108,7 +108,7 @@ func grown(n int) int { return n + n/16 + 1 }
 
 const (
 	fixedLeastSlots = 3  // with fewer slots a block, searches are long
-	fixedGrowth     = 8  // Fixed grows by an eighth: fewer than one in a thousand inserts then meet a rebuild
+	fixedGrowth     = 8  // Fixed grows by an eighth
 	fixedWorth      = 20 // Fixed is faster than Packed: worth this part of the size
 )
 
@@ -125,10 +125,38 @@ func Choose(s Stats) Shape {
 	}
 	if s.Entries > 0 && !s.mixed && s.largest <= BlockSize/fixedLeastSlots && fixedSlots(uint8(s.keySize), uint8(s.valueSize)) >= fixedLeastSlots {
 		if f := chooseFixed(s); f.Length <= best.Length+best.Length/fixedWorth {
-			best = f
+			best = onLadder(f, s.Entries)
 		}
 	}
 	return best
+}
+
+// onLadder gives a large segment of 8-byte keys and values one of four sizes, which lead evenly from a half to a whole of MaxEntries. By eighths it
+// takes six rebuilds from split to split, the last for room that is never used; with four, fewer than one in a thousand inserts meet one.
+func onLadder(shape Shape, entries int) Shape {
+	if shape.KeySize != 8 || shape.ValueSize != 8 || grown(entries) < MaxEntries/2 || entries > MaxEntries {
+		return shape
+	}
+	for _, pages := range [...]uint32{lowestRung, 25, 30, 36} {
+		shape.Length, shape.Blocks = pages*page, (pages*page-HeaderSize)/BlockSize
+		if int(limit8(shape.Blocks)) >= grown(entries) {
+			break
+		}
+	}
+	return shape
+}
+
+const (
+	lowestRung  = 21 // pages
+	ladderSlack = 12 // in place of fixedSlack: after a longer step an entry still takes less than 22 bytes
+)
+
+// limit8 is fixedLimit for keys and values of 8 bytes.
+func limit8(blocks uint32) uint32 {
+	if blocks < (lowestRung*page-HeaderSize)/BlockSize {
+		return fixedLimit(blocks, slots8)
+	}
+	return blocks * slots8 * (256 - ladderSlack) / 256
 }
 
 func blocksShape(kind uint8, blocks int) Shape {

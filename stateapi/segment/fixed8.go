@@ -62,7 +62,7 @@ func put8(seg []byte, hash, key, value uint64) Result {
 		return Replaced
 	}
 	entries := get32(seg, atEntries)
-	if entries >= MaxEntries || entries >= fixedLimit(blocks, slots8) {
+	if entries >= MaxEntries || entries >= limit8(blocks) {
 		return Full
 	}
 	if !insertFixed8(seg, blocks, Place(hash, depth, blocks), hash, key, value) {
