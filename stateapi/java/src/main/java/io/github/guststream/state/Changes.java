@@ -18,8 +18,13 @@ final class Changes {
     private static final int HEADER = 4;
     private static final int LONGEST = Integer.MAX_VALUE - 64;
     private static final int WORTH_PACKING = 64 << 10;
-    private static final int MANY = 16 << 10; // keys
-    private static final int MUCH = 1 << 20; // bytes
+    private static final int MANY = 4 << 10; // keys
+    private static final int MUCH = 128 << 10; // bytes
+
+    // G1 gives an array of half a region or more whole regions, and keeps three times as much heap as is in use. So arrays end, with their header,
+    // just before such a size and not just behind it.
+    private static final int REGION = 1 << 20;
+    private static final int SPARED = 32; // bytes
 
     private byte[] log;
     private int end = HEADER;
@@ -41,7 +46,7 @@ final class Changes {
 
     private Changes(int keys, int bytes) {
         log = new byte[Math.max(256, bytes)];
-        index = new long[Integer.highestOneBit(Math.max(8, keys)) * 4];
+        index = new long[Integer.highestOneBit(Math.max(8, keys)) * 4 - SPARED / 8];
     }
 
     /** Reads a batch of the server's. */
@@ -176,7 +181,9 @@ final class Changes {
             if (most > LONGEST) {
                 throw new StateException(StateException.Reason.TOO_LARGE, "changes of 2 GiB were made since the last checkpoint");
             }
-            log = Arrays.copyOf(log, (int) Math.min(LONGEST, Math.max(most, log.length + (long) (log.length >> 1))));
+            long room = Math.max(most, log.length + (long) (log.length >> 1)) + SPARED;
+            long grain = Math.min(REGION, Long.highestOneBit(room));
+            log = Arrays.copyOf(log, (int) Math.min(LONGEST, (room + grain - 1) / grain * grain - SPARED));
         }
         log[end++] = value == null ? DELETE : PUT;
         end = putNumber(log, end, keyLength);
@@ -220,14 +227,14 @@ final class Changes {
 
     private void grow() {
         long[] old = index;
-        index = new long[old.length * 2];
+        index = new long[old.length * 2 + SPARED / 8];
         for (long word : old) {
             if (word == 0) {
                 continue;
             }
             int slot = home(word);
             while (index[slot] != 0) {
-                slot = slot + 1 & index.length - 1;
+                slot = following(slot);
             }
             index[slot] = word;
         }
@@ -235,13 +242,18 @@ final class Changes {
 
     /** Where the search for a hash begins. It takes bits that an index word has too, so growing reads no key. */
     private int home(long hash) {
-        return (int) (hash >>> 32) & index.length - 1;
+        long mixed = (hash >>> 32) * 0x9E3779B1L & 0xFFFFFFFFL; // an iteration yields keys with the same top bits
+        return (int) (mixed * index.length >>> 32);
+    }
+
+    private int following(int slot) {
+        return slot + 1 == index.length ? 0 : slot + 1;
     }
 
     /** The index word of a key, or the free one where it would come. */
     private int slot(long hash, byte[] from, int start, int length) {
         int slot = home(hash);
-        for (long word; (word = index[slot]) != 0; slot = slot + 1 & index.length - 1) {
+        for (long word; (word = index[slot]) != 0; slot = following(slot)) {
             if ((word ^ hash) >>> 32 == 0) {
                 int at = (int) word - 1;
                 int key = keyAt(at);
