@@ -67,12 +67,13 @@ record Encoding<K, V>(Serializer<K> keys, Serializer<V> values, String name) {
                 return new Side<>(made, serializer, false);
             }
             if (plain != null) {
-                return new Side<>(new DefaultStateSerializer<>(conf, context, List.of(Class.forName(plain))), "default of " + plain, true);
+                Serializer<T> kryo = new DefaultStateSerializer<>(conf, context, List.of(Class.forName(plain)));
+                return new Side<>(Shortcuts.around(kryo, conf), "default of " + plain, true);
             }
         } catch (ReflectiveOperationException | ClassCastException e) {
             throw new IllegalArgumentException(PROVIDER_CONFIG + " names a class for " + which + "s that cannot be used: " + e, e);
         }
-        return new Side<>(new DefaultStateSerializer<>(conf, context), "default", true);
+        return new Side<>(Shortcuts.around(new DefaultStateSerializer<T>(conf, context), conf), "default", true);
     }
 
     /** Kryo's major version: Storm 2.4 brings 3, 2.8 brings 5. */

@@ -216,7 +216,7 @@ final class Reader {
     }
 
     private boolean packed(byte[] key) {
-        byte last = key.length == 0 ? 0 : key[key.length - 1]; // most other keys differ in it
+        long tail = tail(key, key.length, key.length);
         for (int blocks = count; blocks > 0; blocks--) {
             block();
             int end = 2 + (block[0] & 0xFF);
@@ -235,7 +235,7 @@ final class Reader {
                 if (next > end) {
                     return false;
                 }
-                if (keyLength == key.length && (block[middle - 1] == last || keyLength == 0) && Arrays.equals(block, i, middle, key, 0, keyLength)) {
+                if (keyLength == key.length && tail(block, middle, keyLength) == tail && Arrays.equals(block, i, middle, key, 0, keyLength)) {
                     value = Arrays.copyOfRange(block, middle, next);
                     return true;
                 }
@@ -246,6 +246,14 @@ final class Reader {
             }
         }
         return true;
+    }
+
+    /** The last bytes of a key, in which nearly all other keys differ. */
+    private static long tail(byte[] in, int end, int length) {
+        if (length >= 8) {
+            return (long) XxHash64.LONGS.get(in, end - 8);
+        }
+        return length == 0 ? 0 : in[end - 1];
     }
 
     private boolean records(long hash, byte[] key, long number) throws DataFormatException, IOException {
