@@ -61,6 +61,10 @@ func stateBolts() Group {
 			row("state-worker-texts", "the same for keys of 8 to 24 characters and Long values, an entry", "state-worker-texts", inMemory, report.PerEntry, 0.25,
 				"at most 1/4"),
 			{
+				ID: "state-worker-texts-heap", Title: "the same, against the 172 bytes of heap alone that the in-memory state takes after a commit",
+				Gust: "state-worker-texts " + inGust, Unit: report.PerEntry, Factor: 172.0 / 4, Target: "at most 43 B",
+			},
+			{
 				ID: "state-words-bolt", Title: "words of 8 bytes with counters, 1 million, put by a Java bolt: all of the shared memory", Gust: "state-words-bolt",
 				Unit: report.PerEntry, Factor: 17, Target: "at most 17 B",
 			},
@@ -81,12 +85,13 @@ type wordLoad struct {
 func wordLoads() []wordLoad {
 	keys := fmt.Sprintf("bench.words=%d", keyedWords)
 	all := []string{inRedis, inMemory, inGust}
+	texts := []string{"state-worker-texts", "state-worker-texts-heap"}
 	thin := []string{"bench.acked=false", "bench.rate=40000", "topology.worker.childopts=-Xmx256m"}
 	return []wordLoad{
 		// What a state takes is the difference to the first of these.
-		{name: "state-empty", rows: []string{"state-worker", "state-worker-texts", "state-words-bolt"}, in: all[1:], take: (*side).wordMemory, conf: append(thin, "bench.words=1")},
+		{name: "state-empty", rows: append(texts, "state-worker", "state-words-bolt"), in: all[1:], take: (*side).wordMemory, conf: append(thin, "bench.words=1")},
 		{name: "state-full", rows: []string{"state-worker", "state-words-bolt"}, in: all[1:], take: (*side).wordMemory, conf: append(thin, keys)},
-		{name: "state-texts", rows: []string{"state-worker-texts"}, in: all[1:], take: (*side).wordMemory, conf: append(thin, keys, "bench.texts=true")},
+		{name: "state-texts", rows: texts, in: all[1:], take: (*side).wordMemory, conf: append(thin, keys, "bench.texts=true")},
 		// Without message ids words come as fast as they can be counted; with them it is acks that take the time.
 		{
 			name: "state-count", rows: []string{"state-count-redis", "state-count-memory", "state-get-p50", "state-get-p99"}, in: all,

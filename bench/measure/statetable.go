@@ -63,6 +63,7 @@ func stateTable() Group {
 			})
 		}
 		for _, o := range []struct{ id, as, title string }{
+			{"batched", "update", "update in batches of 10,000, as the state server does it"},
 			{"chained", "chained", "get that depends on the one before"},
 			{"read", "get", "get by a reader, as in other processes"},
 			{"read-chained", "chained", "the same, depending on the one before"},
@@ -75,11 +76,17 @@ func stateTable() Group {
 		}
 	}
 	rows = append(rows, report.Row{
+		ID: "state-numbers-floor", Title: "get of numbers beside one read at a time in an array of the table's size on tmpfs",
+		Stock: "state-numbers-floor gust", Gust: "state-numbers-get gust", Beside: "floor", Unit: report.PerSecond, Target: "printed",
+	}, report.Row{
 		ID: "state-pause-p999", Title: "inserts while the table grows to 4 million 8-byte keys, p99.9", Gust: "state-pause p999", Unit: report.Seconds,
 		Factor: 100e-6, Target: "under 0.1 ms",
 	}, report.Row{
 		ID: "state-pause-longest", Title: "the longest of them, processor time", Gust: "state-pause longest", Unit: report.Seconds,
 		Factor: 1e-3, Target: "under 1 ms",
+	}, report.Row{
+		ID: "state-pause-floor", Title: "the longest of as many updates, in which nothing grows: what the machine adds", Gust: "state-pause floor",
+		Unit: report.Seconds, Target: "printed",
 	})
 	return Group{ID: "state-table", Name: "the state table", Rows: append(rows, stateServerRows()...), Measure: measureStateTable}
 }
@@ -248,7 +255,7 @@ func stateDeleted(ctx context.Context, r *Run, p *rig.StatePrograms) error {
 func stateSpeed(ctx context.Context, r *Run, p *rig.StatePrograms) error {
 	for _, load := range []string{"numbers", "strings"} {
 		row := "state-" + load + "-"
-		if !r.wantsAny(row+"get", row+"update", row+"insert", row+"chained", row+"read", row+"read-chained") {
+		if !r.wantsAny(row+"get", row+"update", row+"insert", row+"chained", row+"read", row+"read-chained", row+"batched", row+"floor") {
 			continue
 		}
 		for rep := range r.Reps {
@@ -270,7 +277,7 @@ func stateSpeed(ctx context.Context, r *Run, p *rig.StatePrograms) error {
 }
 
 func statePauses(ctx context.Context, r *Run, p *rig.StatePrograms) error {
-	if !r.wantsAny("state-pause-p999", "state-pause-longest") {
+	if !r.wantsAny("state-pause-p999", "state-pause-longest", "state-pause-floor") {
 		return nil
 	}
 	for rep := range r.Reps {

@@ -163,6 +163,11 @@ func speed(h holder, entries uint64) error {
 	}
 	if g, ok := h.(*gust); ok {
 		operations = append(operations, operation{"read", g.read, false}, operation{"read-chained", g.read, true})
+		floor, err := g.floor(entries)
+		if err != nil {
+			return err
+		}
+		operations = append(operations, operation{"batched", g.batched, false}, operation{"floor", floor, true})
 	}
 	for _, o := range operations {
 		rate, err := o.inNoOrder(entries)
@@ -234,21 +239,37 @@ func pauses(h holder, entries uint64) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	took := make([]int32, entries)
-	var longest int64
-	for i := range entries {
-		cpu, began := threadTime(), time.Now()
-		if err := h.put(i); err != nil {
-			return err
-		}
-		took[i] = int32(min(time.Since(began), time.Second))
-		longest = max(longest, threadTime()-cpu)
+	longest, err := timePuts(h, took)
+	if err != nil {
+		return err
 	}
 	slices.Sort(took)
-	return errors.Join(
+	if err := errors.Join(
 		show("p999", entries, float64(took[entries-1-entries/1000])/1e9),
 		show("longest", entries, float64(longest)/1e9),
 		show("longest by the clock", entries, float64(took[entries-1])/1e9),
-	)
+	); err != nil {
+		return err
+	}
+	// The same puts again move nothing and take no page. What is long then is the machine's: interrupts and a host count as the thread's time.
+	if longest, err = timePuts(h, took); err != nil {
+		return err
+	}
+	return show("floor", entries, float64(longest)/1e9)
+}
+
+// timePuts notes the time by the clock of each put, and returns the longest processor time.
+func timePuts(h holder, took []int32) (longest int64, err error) {
+	for i := range took {
+		cpu, began := threadTime(), time.Now()
+		if err := h.put(uint64(i)); err != nil {
+			return 0, err
+		}
+		passed := time.Since(began)
+		longest = max(longest, threadTime()-cpu)
+		took[i] = int32(min(passed, time.Second)) // may take a page, which is not the table's time
+	}
+	return longest, nil
 }
 
 // threadTime is the processor time of this thread.

@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 	"github.com/gust-stream/gust/stateapi/table"
 )
@@ -49,6 +50,7 @@ type gust struct {
 	view      *arena.View
 	reader    *table.Reader
 	k, v, dst []byte
+	batch     stateapi.Batch
 }
 
 // capacity is address space for what is measured.
@@ -85,6 +87,31 @@ func (g *gust) get(i uint64) (uint64, bool, error) {
 func (g *gust) read(i uint64) (uint64, bool, error) {
 	v, found, err := g.reader.Get(g.dst, g.key(g.k, i))
 	return asNumber(v), found, err
+}
+
+// batched is put as the state server does it. To make the batch is in its time.
+func (g *gust) batched(i uint64) (value uint64, found bool, err error) {
+	if g.batch.Put(g.key(g.k, i), g.value(g.v, i)); g.batch.Len() == dirtyKeys {
+		err = g.table.Apply(g.batch.Bytes(), 1)
+		g.batch.Reset()
+	}
+	return i, true, err
+}
+
+// floor is the least that a get can do: one read in an array of the table's size in the arena, with no key, hash or search.
+func (g *gust) floor(entries uint64) (func(i uint64) (uint64, bool, error), error) {
+	each := g.table.Stats().Bytes / entries
+	offset, err := g.arena.Alloc(each * entries)
+	if err != nil {
+		return nil, err
+	}
+	array := g.arena.Bytes(offset, each*entries)
+	for i := range entries {
+		binary.LittleEndian.PutUint32(array[i*each:], uint32(i))
+	}
+	return func(i uint64) (uint64, bool, error) {
+		return uint64(binary.LittleEndian.Uint32(array[i*each:])), true, nil
+	}, nil
 }
 
 func asNumber(v []byte) uint64 {
