@@ -210,6 +210,9 @@ func appendList(b []byte, list []any) ([]byte, error) {
 
 // appendString quotes s for JSON without the escapes of HTML characters that encoding/json adds by default.
 func appendString(b []byte, s string) []byte {
+	if !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }) { // as most are
+		return append(append(append(b, '"'), s...), '"')
+	}
 	var buf bytes.Buffer
 	enc := json.NewEncoder(&buf)
 	enc.SetEscapeHTML(false)

@@ -52,11 +52,14 @@ func (n *Nimbus) clean(ctx context.Context) error {
 	}
 }
 
-// spareBlobs is the loop that gives blobs their spares, away from the path of a submit.
-func (n *Nimbus) spareBlobs(ctx context.Context) error {
+// tendBlobs is the loop that gives blobs their spares and keeps their journal short, away from the path of a submit.
+func (n *Nimbus) tendBlobs(ctx context.Context) error {
 	for {
 		if err := n.blobs.MakeSpares(ctx); err != nil && ctx.Err() == nil {
 			n.log.Warn("blob has no spare", zap.Error(err))
+		}
+		if err := n.blobs.Trim(); err != nil {
+			n.log.Warn("journal of blobs not begun anew", zap.Error(err))
 		}
 		if err := clock.Wait(ctx, max(n.cfg.MonitorEvery, time.Second)); err != nil {
 			return err

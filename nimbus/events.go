@@ -79,8 +79,12 @@ func (e *events) run(ctx context.Context) error {
 			waiting = append(waiting, e.take()...)
 			waiting = waiting[max(0, len(waiting)-cluster.MostEvents):]
 		}
+		_ = clock.Wait(ctx, writePause) // the end of ctx is seen above
 	}
 }
+
+// writePause lets a burst of events share a write, which is of the whole log and has submits wait behind it for the disk.
+const writePause = 100 * time.Millisecond
 
 // writeTimeout bounds one write of events.
 const writeTimeout = 5 * time.Second

@@ -238,7 +238,7 @@ func (n *Nimbus) run(ctx context.Context) error {
 	group.Go(func() error { return n.probe(ctx) })
 	group.Go(func() error { return n.keepStates(ctx) })
 	group.Go(func() error { return n.clean(ctx) })
-	group.Go(func() error { return n.spareBlobs(ctx) })
+	group.Go(func() error { return n.tendBlobs(ctx) })
 	group.Go(func() error { return n.pusher.run(ctx) })
 	group.Go(func() error { return n.events.run(ctx) })
 	group.Go(func() error { return n.findStragglers(ctx) })

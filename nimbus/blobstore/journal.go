@@ -29,9 +29,10 @@ import (
 const (
 	journalName   = "gust blobs "
 	journalHead   = journalName + "1\n"
-	recordHead    = 8       // length and CRC-32C of what follows
-	maxRecord     = 4 << 20 // a Put of more bytes goes without the journal
-	maxJournal    = 8 << 20 // at this size the journal begins anew
+	recordHead    = 8        // length and CRC-32C of what follows
+	maxRecord     = 4 << 20  // a Put of more bytes goes without the journal
+	longJournal   = 4 << 20  // at this size Trim begins the journal anew
+	maxJournal    = 32 << 20 // and at this a Put does, which waits for it
 	recordPut     = 'p'
 	recordDelete  = 'd'
 	journalSuffix = ".journal" // beside the folder: inside, every name is a bucket
@@ -117,6 +118,23 @@ func (j *journal) renew() error {
 	}
 	clear(j.keys)
 	return nil
+}
+
+// Trim begins a journal anew that has grown, so that no Put has to wait for all that anybody wrote to the file system.
+func (s *Store) Trim() error {
+	j := &s.journal
+	j.mu.Lock()
+	file, size := j.file, j.size
+	j.mu.Unlock()
+	if size < longJournal {
+		return nil
+	}
+	if err := unix.Syncfs(int(file.Fd())); err != nil { // leaves little for the one under the lock
+		return fmt.Errorf("sync the file system of %s: %w", file.Name(), err)
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.renew()
 }
 
 // forget sees to it that no record of a key is left that a replay would take for the truth. The caller holds mu.

@@ -186,13 +186,16 @@ func TestJournalBeginsAnew(t *testing.T) {
 	t.Parallel()
 	s := open(t, filepath.Join(t.TempDir(), "blobs"))
 	content := strings.Repeat("x", maxRecord-1000)
-	for i := range 5 {
+	for i := range 11 {
 		put(t, s, strconv.Itoa(i), content)
 		if s.journal.size > maxJournal+maxRecord {
 			t.Fatalf("journal of %d bytes", s.journal.size)
 		}
 	}
-	if got := len(open(t, s.dir).Keys()); got != 5 {
+	if must(t, s.Trim()); s.journal.size != int64(len(journalHead)) {
+		t.Fatalf("trimmed journal of %d bytes", s.journal.size)
+	}
+	if got := len(open(t, s.dir).Keys()); got != 11 {
 		t.Fatalf("%d keys", got)
 	}
 }
