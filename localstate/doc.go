@@ -14,7 +14,8 @@
 //   - Pids reads the process ids that a worker leaves behind.
 //   - WriteFile replaces a file as a whole: exclusive temporary file, fsync, rename, fsync of the folder.
 //
-// A version that is torn, empty or not Storm's is passed over and the next older one is used. Only when a folder has
+// The supervisor's stores keep a checksummed spare of their newest version beside the folder, from which damage is mended. Without it,
+// a version that is torn, empty or not Storm's is passed over and the next older one is used. Only when a folder has
 // versions and none can be read is there an error, a *CorruptError, and it names the files.
 //
 // The package keeps no cache across Store calls and starts no goroutine. It does not decide what a heartbeat's age means

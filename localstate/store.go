@@ -44,9 +44,10 @@ func (e *CorruptError) Unwrap() []error { return e.Faults }
 // Store is one LocalState folder. It is safe for use by several goroutines of one process; two processes must not write
 // the same folder, but one may read while another writes.
 type Store struct {
-	dir string
-	now func() time.Time
-	log *zap.Logger
+	dir   string
+	spare string // its path, "" for none
+	now   func() time.Time
+	log   *zap.Logger
 
 	mu sync.Mutex // held over read-change-write
 }
@@ -127,9 +128,11 @@ func (s *Store) Update(change func(*Records) error) error {
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", s.dir, err)
 	}
-	if err := writeVersion(s.dir, s.now().UnixMilli(), data); err != nil {
+	version, err := writeVersion(s.dir, s.now().UnixMilli(), data)
+	if err != nil {
 		return fmt.Errorf("write local state: %w", err)
 	}
+	s.keepSpare(version, data)
 	return nil
 }
 
@@ -167,8 +170,12 @@ func (s *Store) readOnce() (parts map[string]*storm.ThriftSerializedObject, vani
 	}
 	var faults []error
 	empty, gone := 0, 0
-	for _, version := range versions {
-		parts, err := readParts(s.dir, version)
+	for i, version := range versions {
+		if i == 0 {
+			parts, err = s.readNewest(version)
+		} else {
+			parts, err = readParts(s.dir, version)
+		}
 		if err == nil {
 			return parts, false, nil
 		}
@@ -196,6 +203,10 @@ func readParts(dir string, version int64) (map[string]*storm.ThriftSerializedObj
 	if err != nil {
 		return nil, err
 	}
+	return decodeParts(dir, version, data)
+}
+
+func decodeParts(dir string, version int64, data []byte) (map[string]*storm.ThriftSerializedObject, error) {
 	if len(data) == 0 {
 		return nil, fmt.Errorf("%s: %w", versionPath(dir, version), errEmpty)
 	}

@@ -99,37 +99,37 @@ func readVersion(dir string, version int64) ([]byte, error) {
 	return regular.ReadAtMost(path, maxVersionSize) // it may grow meanwhile
 }
 
-// writeVersion adds data as the newest version. at is the wanted number (milliseconds since 1970); it is raised when the
+// writeVersion adds data as the newest version and gives its number. at is the wanted one (milliseconds since 1970); it is raised when the
 // clock was set back, so that the newest data always has the greatest number.
-func writeVersion(dir string, at int64, data []byte) error {
+func writeVersion(dir string, at int64, data []byte) (int64, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
+		return 0, err
 	}
 	versions, err := completeVersions(dir)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if len(versions) > 0 && at <= versions[0] {
 		if versions[0] == math.MaxInt64 {
-			return fmt.Errorf("%s has the greatest possible number, no newer version can be written", versionPath(dir, versions[0]))
+			return 0, fmt.Errorf("%s has the greatest possible number, no newer version can be written", versionPath(dir, versions[0]))
 		}
 		at = versions[0] + 1
 	}
 	path := versionPath(dir, at)
 	if err := WriteFile(path, data, 0o644); err != nil {
-		return err
+		return 0, err
 	}
 	token, err := regular.OpenFile(path+VersionSuffix, os.O_WRONLY|os.O_CREATE, 0o644)
 	if err != nil {
-		return fmt.Errorf("complete version %s: %w", path, err)
+		return 0, fmt.Errorf("complete version %s: %w", path, err)
 	}
 	if err := token.Close(); err != nil {
-		return fmt.Errorf("complete version %s: %w", path, err)
+		return 0, fmt.Errorf("complete version %s: %w", path, err)
 	}
 	if err := regular.SyncDir(dir); err != nil {
-		return fmt.Errorf("complete version %s: %w", path, err)
+		return 0, fmt.Errorf("complete version %s: %w", path, err)
 	}
-	return dropOldVersions(dir)
+	return at, dropOldVersions(dir)
 }
 
 // dropOldVersions removes all but the newest complete versions, and what earlier crashes left.

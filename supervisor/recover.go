@@ -54,8 +54,8 @@ func (s *Supervisor) recover(ctx context.Context) (strays []string) {
 	return strays
 }
 
-// readState reads what was saved. What cannot be read is set aside, and this supervisor begins anew: then running workers
-// are ended as strays, and Nimbus says what to run.
+// readState reads what was saved. What cannot be read, even from its spare, is set aside, and this supervisor begins anew: then
+// running workers are ended as strays, and Nimbus says what to run.
 func (s *Supervisor) readState() (map[int]*storm.LocalAssignment, map[string]int32) {
 	saved, err := s.store.LocalAssignments()
 	approved, err2 := s.store.ApprovedWorkers()

@@ -97,7 +97,8 @@ func TestWorkersThatAreNobodysAreEnded(t *testing.T) {
 		"FilesMissing": func(s *site, _ *localstate.Store) {
 			s.ok(os.Remove(filepath.Join(s.layout().Topology(topology), localstate.TopologyCode)))
 		},
-		"StateUnreadable": func(s *site, store *localstate.Store) {
+		"StateAndSpareUnreadable": func(s *site, store *localstate.Store) {
+			s.ok(os.WriteFile(store.Dir()+localstate.SpareSuffix, []byte("no spare"), 0o600))
 			entries, err := os.ReadDir(store.Dir())
 			s.ok(err)
 			for _, entry := range entries {

@@ -125,7 +125,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 			Tries:      int(cfg.Conf.Int(config.SupervisorBlobstoreDownloadMaxRetries, 0)),
 			CacheBytes: cfg.Conf.Int(config.SupervisorLocalizerCacheTargetSizeMb, 0) << 20,
 		}, n, logger),
-		store: localstate.New(cfg.Layout.State(), time.Now, logger),
+		store: localstate.NewWithSpare(cfg.Layout.State(), time.Now, logger),
 		workers: container.New(container.Config{
 			Layout: cfg.Layout, Users: cfg.Users, Environ: withSocket(cfg.Environ, cfg.State),
 			ClassData: cfg.Conf.Bool(config.GustWorkerCdsEnabled, true), CacheDir: cfg.CacheDir,
@@ -232,7 +232,7 @@ func (s *Supervisor) prepare() error {
 	if err != nil {
 		return err
 	}
-	if s.id, err = identity(localstate.New(s.cfg.Layout.ID(), time.Now, s.log)); err != nil {
+	if s.id, err = identity(localstate.NewWithSpare(s.cfg.Layout.ID(), time.Now, s.log)); err != nil {
 		return err
 	}
 	if s.stormOptions, err = config.StormOptions(s.cfg.Overrides); err != nil {

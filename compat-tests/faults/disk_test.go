@@ -264,25 +264,36 @@ func (r *rig) localStateTorn(t *testing.T) {
 	})
 }
 
-// localStateDamaged flips bits in every version that a supervisor has. It sets them
-// aside, says so, and begins anew under its old id.
+// localStateDamaged flips bits in every version of a supervisor's state and id, and
+// then cuts them. It mends them, says so, and keeps its id and its workers.
 func (r *rig) localStateDamaged(t *testing.T) {
-	before := r.workersOn(t, supA)
+	if len(r.workersOn(t, supA)) == 0 {
+		t.Fatal("the supervisor has no worker to lose")
+	}
 	id, err := r.SupervisorID(supA)
 	check(t, err)
-	r.Daemon(supA).Kill()
-	for _, path := range r.localState(t) {
-		flip(t, path, 0)
+	ids, err := filepath.Glob(filepath.Join(r.LocalDir(supA), "supervisor", "isupervisor", "*[0-9]"))
+	check(t, err)
+	for _, damage := range []func(path string){
+		func(path string) { flip(t, path, 0) },
+		func(path string) { check(t, os.Truncate(path, 0)) },
+	} {
+		r.untouched(t, func() {
+			r.Daemon(supA).Kill()
+			versions := slices.DeleteFunc(r.localState(t), func(path string) bool {
+				_, err := os.Stat(path + ".version")
+				return err != nil // never completed
+			})
+			for _, path := range slices.Concat(versions, ids) {
+				damage(path)
+			}
+			check(t, r.StartDaemon(t.Context(), supA))
+			contains(t, "the supervisor", r.Daemon(supA).Output(), "mended from its spare", slices.Max(versions), slices.Max(ids))
+			again, err := r.SupervisorID(supA)
+			check(t, err)
+			same(t, "supervisor id", id, again)
+		})
 	}
-	check(t, r.StartDaemon(t.Context(), supA))
-	contains(t, "the supervisor", r.Daemon(supA).Output(), "saved state cannot be read", filepath.Join(r.LocalDir(supA), "supervisor", "localstate"))
-	again, err := r.SupervisorID(supA)
-	check(t, err)
-	same(t, "supervisor id", id, again)
-	_, err = r.steady.Await(t.Context(), jvmLimit, before...)
-	check(t, err)
-	check(t, r.steady.Flow(t.Context(), 600, lostLimit))
-	r.whole(t)
 }
 
 // localState lists the versions of a supervisor's saved state.

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package localstate_test
+
+// Tests of the spare: damage to either file loses nothing, and what others wrote stands.
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/localstate"
+)
+
+// spared is a store with a spare, whose version 1001 has the id "new".
+func spared(t *testing.T) *localstate.Store {
+	t.Helper()
+	s := localstate.NewWithSpare(filepath.Join(t.TempDir(), "state"), at(1000).Now, zap.NewNop())
+	must(t, s.SetSupervisorID("old"))
+	must(t, s.SetSupervisorID("new"))
+	return s
+}
+
+func hasID(t *testing.T, s *localstate.Store, want string) {
+	t.Helper()
+	if got, err := s.SupervisorID(); got != want || err != nil {
+		t.Fatalf("SupervisorID() = %q, %v, not %q", got, err, want)
+	}
+}
+
+func TestDamageAtEveryByteIsMended(t *testing.T) {
+	t.Parallel()
+	s := spared(t)
+	for _, path := range []string{filepath.Join(s.Dir(), "1001"), s.Dir() + localstate.SpareSuffix} {
+		whole, err := os.ReadFile(path)
+		must(t, err)
+		for i := range whole {
+			flipped := bytes.Clone(whole)
+			flipped[i] ^= 2 // which also makes a spare of a newer format
+			for _, damaged := range [][]byte{flipped, whole[:i]} {
+				write(t, path, string(damaged))
+				hasID(t, s, "new")
+				if now, err := os.ReadFile(path); err != nil || !bytes.Equal(now, whole) {
+					t.Fatalf("%s, damaged at %d, is now %q, %v", path, i, now, err)
+				}
+			}
+		}
+	}
+}
+
+func TestSpareUndoesNothing(t *testing.T) {
+	t.Parallel()
+	s := spared(t)
+	other, _ := newStore(s.Dir(), at(2000)) // as Storm, it knows of no spare
+	must(t, other.SetSupervisorID("Storm's"))
+	hasID(t, s, "Storm's")
+	write(t, filepath.Join(s.Dir(), "2000"), "") // it has a spare since it was read
+	hasID(t, s, "Storm's")
+
+	must(t, os.RemoveAll(s.Dir()))
+	hasID(t, s, "")
+	other, _ = newStore(s.Dir(), at(500))
+	must(t, other.SetSupervisorID("by a clock set back"))
+	hasID(t, s, "by a clock set back")
+}
