@@ -141,6 +141,15 @@ func TestStrangersAreToldNothing(t *testing.T) {
 	works(t, addr)
 }
 
+func TestIdleStrangersKeepNoPeerOut(t *testing.T) {
+	t.Parallel()
+	_, addr := listening(t)
+	for range mostConns + 10 {
+		dialed(t, addr)
+	}
+	works(t, addr)
+}
+
 func TestPeersWithNonsense(t *testing.T) {
 	t.Parallel()
 	k, addr := listening(t)

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/accept"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -29,39 +30,37 @@ import (
 const (
 	greetTimeout = 10 * time.Second
 	writeTimeout = time.Minute
-	// mostConns bounds the connections of peers, mostRequests what one connection has under way.
+	// mostConns bounds the connections of peers and, apart from them, of strangers; mostRequests what one connection has under way.
 	mostConns    = 1024
 	mostRequests = 64
 )
 
 // Serve answers peers that know key on l until ctx ends. It closes l.
 func (k *Keeper) Serve(ctx context.Context, l net.Listener, key []byte) error {
-	group, ctx := errgroup.WithContext(ctx)
-	stop := context.AfterFunc(ctx, func() { _ = l.Close() })
-	defer stop()
-	free := make(chan struct{}, mostConns)
-	for {
-		c, err := l.Accept()
-		if err != nil {
-			if ctx.Err() != nil {
-				return group.Wait()
-			}
-			return errors.Join(fmt.Errorf("accept peers: %w", err), group.Wait())
+	places := make(chan struct{}, mostConns)
+	accept.Serve(ctx, l, mostConns, func(c net.Conn, known func()) {
+		err := c.SetDeadline(time.Now().Add(greetTimeout))
+		if err == nil {
+			err = greet(c, key, false)
 		}
-		select {
-		case free <- struct{}{}:
-		default:
-			_ = c.Close()
-			continue
-		}
-		group.Go(func() error {
-			defer func() { <-free }()
-			if err := k.converse(ctx, c, key); err != nil && ctx.Err() == nil && !errors.Is(err, io.EOF) {
-				k.log.Info("connection of a peer ended", zap.Stringer("from", c.RemoteAddr()), zap.Error(err))
+		if err == nil {
+			known()
+			select {
+			case places <- struct{}{}:
+				err = k.converse(ctx, c)
+				<-places
+			default:
+				err = errors.New("too many peers")
 			}
-			return nil
-		})
+		}
+		if err != nil && ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
+			k.log.Info("connection of a peer ended", zap.Stringer("from", c.RemoteAddr()), zap.Error(err))
+		}
+	})
+	if ctx.Err() == nil {
+		return fmt.Errorf("accept peers: %w", net.ErrClosed)
 	}
+	return nil
 }
 
 // conversation is one connection.
@@ -81,16 +80,8 @@ type incoming struct {
 	fault error // why it cannot be kept; what still comes of it is dropped
 }
 
-func (k *Keeper) converse(ctx context.Context, c net.Conn, key []byte) error {
-	stop := context.AfterFunc(ctx, func() { _ = c.Close() })
-	defer stop()
-	defer func() { _ = c.Close() }()
-	if err := c.SetDeadline(time.Now().Add(greetTimeout)); err != nil {
-		return err
-	}
-	if err := greet(c, key, false); err != nil {
-		return err
-	}
+// converse serves a peer that has greeted. The greeting's deadline holds until its hello.
+func (k *Keeper) converse(ctx context.Context, c net.Conn) error {
 	in := bufio.NewReaderSize(c, 64<<10)
 	hello, _, err := readFrame(in, nil)
 	if err == nil && hello.Kind != kindHello {
