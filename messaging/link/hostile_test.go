@@ -13,6 +13,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -205,7 +206,7 @@ func heap() uint64 {
 
 // Peers that say nothing cost a few KiB each, and there is a most of them.
 func TestIdlePeers(t *testing.T) { //nolint:paralleltest // it measures memory
-	const most = 2000
+	const most, idlers = 2000, 10_000
 	s := newSink()
 	server, address, logs := observed(t, link.ServerConfig{Deliver: s.deliver, MaxPeers: most})
 	c, _ := dial(t, link.ClientConfig{Address: address})
@@ -219,7 +220,7 @@ func TestIdlePeers(t *testing.T) { //nolint:paralleltest // it measures memory
 	if took := int64(heap()) - int64(before); took > most*32<<10 {
 		t.Errorf("%d idle peers take %d bytes", most, took)
 	}
-	// One more takes a silent one's place, not that of the worker that works.
+	// Each further one takes a silent one's place, not that of the worker that has worked.
 	c.Send(words(0, 100))
 	s.wait(t, 100)
 	for range 3 {
@@ -228,7 +229,15 @@ func TestIdlePeers(t *testing.T) { //nolint:paralleltest // it measures memory
 	await(t, "lines", func() bool {
 		return logs.FilterMessage("too many connections, the longest silent is cut off").Len() == 3
 	})
-	await(t, "three to go", func() bool { return server.Peers() == most })
+	for i := most + 1; i <= idlers; i++ {
+		newest := raw(t, address).LocalAddr().String()
+		if i%100 == 0 { // before the listener's backlog is full
+			await(t, "the newest", func() bool { return slices.Contains(server.Addresses(), newest) })
+		}
+	}
+	await(t, "the others to go", func() bool { return server.Peers() == most })
+	// Those that were cut off end in their own time, and this test keeps its ends of them, 2 KiB each.
+	await(t, "their memory", func() bool { return int64(heap())-int64(before) <= most*32<<10+(idlers-most)*2<<10 })
 	c.Send(words(0, 100))
 	s.wait(t, 200)
 	if st := c.Stats(); st.Connects != 1 {

@@ -5,6 +5,7 @@ package link
 // This file holds one connection of a Server: a goroutine that reads, and one that writes the little that a server says.
 
 import (
+	"container/list"
 	"context"
 	"errors"
 	"fmt"
@@ -36,8 +37,10 @@ type peer struct {
 	address string
 	in      *frame.Input
 	kick    chan struct{} // room for one: there is something to say
-	// heard is when tuples came last, or when the connection began, in nanoseconds since the server was made.
+	// heard is when tuples came last, in nanoseconds since the server was made; 0 before the first.
 	heard atomic.Int64
+	// arrival is its place among the server's newcomers, guarded by the server's mu.
+	arrival *list.Element
 
 	mu sync.Mutex
 	// What is to be said, guarded by mu: it is collected, so a peer that reads slowly costs no more than one that does not.
@@ -57,7 +60,6 @@ func newPeer(s *Server, conn net.Conn) *peer {
 		Server: s, conn: conn, address: conn.RemoteAddr().String(), in: frame.NewInput(conn, s.budget, s.cfg.Stall),
 		kick: make(chan struct{}, 1), sayStatus: true,
 	}
-	p.heard.Store(int64(time.Since(s.made)))
 	return p
 }
 

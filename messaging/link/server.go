@@ -5,6 +5,7 @@ package link
 // This file holds the listener of a worker's port, and what it tells all its peers.
 
 import (
+	"container/list"
 	"context"
 	"errors"
 	"fmt"
@@ -83,6 +84,8 @@ type Server struct {
 
 	mu    sync.Mutex
 	peers map[*peer]struct{} // guarded by mu
+	// newcomers are the peers not yet found to have sent a tuple, oldest first; guarded by mu.
+	newcomers list.List
 }
 
 // NewServer opens nothing.
@@ -199,23 +202,36 @@ func (s *Server) enter(conn net.Conn) *peer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.peers) >= s.cfg.MaxPeers {
-		var silent *peer
-		for other := range s.peers {
-			if silent == nil || other.heard.Load() < silent.heard.Load() {
-				silent = other
-			}
-		}
+		silent := s.mostSilent()
 		delete(s.peers, silent)
 		_ = silent.conn.Close()
 		s.log.Warn("too many connections, the longest silent is cut off", zap.String("peer", silent.address), zap.Int("most", s.cfg.MaxPeers))
 	}
 	s.peers[p] = struct{}{}
+	p.arrival = s.newcomers.PushBack(p)
 	return p
+}
+
+// mostSilent picks who gives way: the oldest that never sent a tuple, so that a flood of idlers pushes out no worker and costs no
+// search; else the one whose last is oldest. Callers hold mu.
+func (s *Server) mostSilent() (silent *peer) {
+	for s.newcomers.Len() > 0 {
+		if p, ok := s.newcomers.Remove(s.newcomers.Front()).(*peer); ok && p.heard.Load() == 0 {
+			return p
+		}
+	}
+	for p := range s.peers {
+		if silent == nil || p.heard.Load() < silent.heard.Load() {
+			silent = p
+		}
+	}
+	return silent
 }
 
 func (s *Server) leave(p *peer) {
 	s.mu.Lock()
 	delete(s.peers, p)
+	s.newcomers.Remove(p.arrival)
 	s.mu.Unlock()
 }
 
