@@ -329,11 +329,15 @@ func (r *rig) stoppedAndStarted(t *testing.T) {
 	r.whole(t)
 }
 
-// thriftCall is a call of Nimbus, with its frame, as any client sends it.
-func thriftCall(method string) []byte {
+// thriftCall is a call whose arguments are strings, with its frame, as any client sends it.
+func thriftCall(method string, args ...string) []byte {
+	sized := func(text []byte) []byte { return append(length(uint32(len(text))), text...) }
 	message := binary.BigEndian.AppendUint32(nil, 0x80010001)
-	message = binary.BigEndian.AppendUint32(message, uint32(len(method))) //nolint:gosec // a short name
-	message = append(message, method...)
-	message = append(message, 0, 0, 0, 1, 0)                                            // sequence number, end of the empty argument struct
-	return append(binary.BigEndian.AppendUint32(nil, uint32(len(message))), message...) //nolint:gosec // short
+	message = append(message, sized([]byte(method))...)
+	message = append(message, 0, 0, 0, 1) // sequence number
+	for i, arg := range args {
+		const typeString = 11
+		message = slices.Concat(message, []byte{typeString, 0, byte(i + 1)}, sized([]byte(arg)))
+	}
+	return sized(append(message, 0)) // end of the arguments
 }

@@ -13,6 +13,8 @@ import (
 	"math/rand/v2"
 	"net"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -23,29 +25,52 @@ import (
 
 // memoryBound is what the whole gust dev may take, in bytes, whatever peers do.
 // Each of its listeners holds at most 64 MiB of frames that have not come to their
-// end, and ten thousand connections that idle cost about 80 MiB; 160 MiB were
+// end, and ten thousand connections that idle cost about 80 MiB; 201 MiB were
 // seen.
 const memoryBound = 256 << 20
 
 // idlers is how many connections idle at once on a listener.
 const idlers = 10_000
 
+// target is a listener, with what it answers to.
+type target struct {
+	port           int
+	hello, request []byte
+	answer         string // a part of what comes back
+	greets         bool   // it speaks first, and takes no request without the site's key
+}
+
+func (r *rig) targets() []target {
+	return []target{
+		{port: r.NimbusPort, request: thriftCall("getNimbusConf"), answer: "nimbus.seeds"},
+		// The answer repeats the id, and so fills the connection soon. Above 4 KiB it would wait for the memory that half frames hold.
+		{port: r.SupervisorPort(site.Dev), request: thriftCall("getLocalAssignmentForStorm", strings.Repeat("x", 3<<10)), answer: "No local assignment"},
+		{port: r.ZooKeeperPort, hello: stateHello(), request: stateRequest(), answer: "storm"},
+		// A slow reader who has the key is TestAPeerThatDoesNotRead in stateapi/peer.
+		{port: r.PeersPort(site.Dev), answer: "GUSTPEER", greets: true},
+	}
+}
+
 // hostilePeers attacks each listener while a topology runs and clients ask.
 func (r *rig) hostilePeers(t *testing.T) {
 	raiseFiles(t)
 	r.untouched(t, func() {
 		watch := r.watch(t)
-		for _, port := range []int{r.NimbusPort, r.SupervisorPort(site.Dev), r.ZooKeeperPort} {
-			peers := &peers{t: t, port: port}
+		for _, each := range r.targets() {
+			peers := &peers{t: t, target: each}
 			peers.randomBytes(200)
 			peers.beginnings(200, length(1000), make([]byte, 10))       // half a frame
 			peers.beginnings(200, length(1<<31-1), make([]byte, 4<<10)) // 2 GiB
 			peers.beginnings(200, length(1<<20-1), make([]byte, 1<<19)) // half of the largest
-			peers.slowReaders(20, r.NimbusPort)
+			peers.slowReaders(20)
 			check(t, r.steady.Flow(t.Context(), 20, jvmLimit)) // with all of them open
 			peers.close()
 			peers.idle(idlers)
 			await(t, jvmLimit, "all idle peers to be let in", func(context.Context) (bool, error) {
+				if each.greets { // it keeps only the newest strangers, and lets them in by their order
+					peers.hear(peers.conns[idlers-1])
+					return true, nil
+				}
 				fds, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", r.Daemon(site.Dev).PID()))
 				return len(fds) > idlers, err
 			})
@@ -123,8 +148,8 @@ func (r *rig) watch(t *testing.T) func(t *testing.T) {
 
 // peers are connections to one listener.
 type peers struct {
-	t     *testing.T
-	port  int
+	t *testing.T
+	target
 	conns []net.Conn
 }
 
@@ -171,17 +196,28 @@ func (p *peers) beginnings(n int, pieces ...[]byte) {
 	}
 }
 
-// slowReaders ask and ask and read nothing.
-func (p *peers) slowReaders(n, nimbus int) {
-	request := bytes.Repeat(thriftCall("getNimbusConf"), 64)
-	if p.port != nimbus {
-		request = bytes.Repeat(stateRequest(), 64)
+// hear reads until the listener's answer has come.
+func (p *peers) hear(conn net.Conn) {
+	p.t.Helper()
+	check(p.t, conn.SetReadDeadline(time.Now().Add(jvmLimit)))
+	var heard []byte
+	for piece := make([]byte, 4<<10); !bytes.Contains(heard, []byte(p.answer)); {
+		n, err := conn.Read(piece)
+		if err != nil {
+			p.t.Fatalf("port %d said %.200q, not %q: %v", p.port, heard, p.answer, err)
+		}
+		heard = append(heard, piece[:n]...)
 	}
+}
+
+// slowReaders see that they are understood; then they ask and ask and read nothing.
+func (p *peers) slowReaders(n int) {
+	request := bytes.Repeat(p.request, 64)
 	for range n {
 		conn := p.dial()
-		if p.port != nimbus {
-			write(conn, stateHello())
-		}
+		_, err := conn.Write(slices.Concat(p.hello, p.request))
+		check(p.t, err)
+		p.hear(conn)
 		for range 64 {
 			_ = conn.SetWriteDeadline(time.Now().Add(50 * time.Millisecond))
 			if _, err := conn.Write(request); err != nil {
