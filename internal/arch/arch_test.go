@@ -39,6 +39,13 @@ func (s source) test() bool { return strings.HasSuffix(s.path, "_test.go") }
 // sources parses every Go file of the module; compat-tests and bench are modules of their own.
 func sources(t *testing.T) []source {
 	t.Helper()
+	return sourcesBut(t, "compat-tests", "bench")
+}
+
+// sourcesBut parses the repository's Go files outside the folders of these names.
+func sourcesBut(t *testing.T, skipped ...string) []source {
+	t.Helper()
+	skipped = append(skipped, "build", "bin", "testdata", "node_modules")
 	root := filepath.Join("..", "..")
 	var found []source
 	err := filepath.WalkDir(root, func(file string, d fs.DirEntry, err error) error {
@@ -50,7 +57,7 @@ func sources(t *testing.T) []source {
 			return err
 		}
 		if d.IsDir() {
-			if strings.HasPrefix(d.Name(), ".") && relative != "." || slices.Contains([]string{"build", "bin", "compat-tests", "bench", "testdata", "node_modules"}, d.Name()) {
+			if strings.HasPrefix(d.Name(), ".") && relative != "." || slices.Contains(skipped, d.Name()) {
 				return filepath.SkipDir
 			}
 			return nil
@@ -209,6 +216,20 @@ func TestFiles(t *testing.T) {
 	for pkg, files := range docs {
 		if len(files) != 1 {
 			t.Errorf("package %s has %d docs, not one: %v", pkg, len(files), files)
+		}
+	}
+}
+
+// TestEveryPackageHasDocGo looks into the other modules too.
+func TestEveryPackageHasDocGo(t *testing.T) {
+	t.Parallel()
+	has := map[string]bool{}
+	for _, s := range sourcesBut(t) {
+		has[s.pkg()] = has[s.pkg()] || path.Base(s.path) == "doc.go" && s.file.Doc != nil
+	}
+	for pkg, ok := range has {
+		if !ok {
+			t.Errorf("package %s has no doc.go that says what it is", pkg)
 		}
 	}
 }

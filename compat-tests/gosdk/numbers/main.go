@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command numbers is a topology that leaves out nothing that the SDK has: a spout of numbers that sends again what fails, a bolt that
-// fails, panics and prints, and sinks by fields, by partial key and by task id.
+// This file is the topology and its components.
+
 package main
 
 import (

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command counting is the linked part of the topology whose bolts are moved: a spout that notes what becomes of its numbers, and a bolt
-// that counts them in its keyed state.
+// This file is the spout and the bolt.
+
 package main
 
 import (

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Command gotopology is a topology of linked Go components for the tests: numbers that are counted, acked, and timed from the
-// start of the worker's process to the first one that arrives.
+// This file is the topology and its components.
+
 package main
 
 import (
