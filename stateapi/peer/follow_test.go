@@ -172,6 +172,24 @@ func TestMoveWithFaults(t *testing.T) {
 		"task stays":      {1, func(m moving) { m.announce("") }, "m0"},
 	}
 	for point, reach := range points {
+		for _, lost := range [][]replica.Peer{{"m2"}, {"m2", "m3"}} {
+			t.Run(fmt.Sprint(point, "/", len(lost), " keepers lost"), func(t *testing.T) {
+				t.Parallel()
+				m := newMoving(t, 1, 4)
+				m.announce("m1")
+				reach(m)
+				for _, id := range lost {
+					m.lose(id)
+				}
+				m.mu.Lock()
+				m.complete = nil
+				m.mu.Unlock()
+				m.worksOn("m1")
+				m.announce("")
+				m.whole(m.bolt.def)
+				m.bolt.succeed(m.site, "m0")
+			})
+		}
 		for name, fault := range faults {
 			t.Run(point+"/"+name, func(t *testing.T) {
 				t.Parallel()
