@@ -40,7 +40,7 @@ type bolts struct {
 }
 
 func TestBoltsUnderFaults(t *testing.T) {
-	server := newBed(t, nil, false)
+	server := newServed(t, nil, false)
 	t.Setenv("GUST_STATE_SOCKET", server.socket)
 	b := startBolts(t, "gust.state.enabled: false")
 	b.acked(numbers / 6)

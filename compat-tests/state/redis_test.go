@@ -75,7 +75,7 @@ func redisJars(t testing.TB) string {
 
 func TestRedis(t *testing.T) {
 	path := compile(t, "redis", redisJars(t))
-	port, socket := redis(t), newBed(t, nil, false).socket
+	port, socket := redis(t), newServed(t, nil, false).socket
 	run := func(t *testing.T, args ...string) string {
 		t.Helper()
 		cmd := exec.Command("java", append([]string{

@@ -16,7 +16,7 @@ import (
 )
 
 func TestStormReleases(t *testing.T) {
-	b := newBed(t, nil, false)
+	b := newServed(t, nil, false)
 	for _, c := range []struct{ release, kryo string }{{"2.4.0", "3"}, {"2.6.4", "5"}, {testbed.Version, "5"}} {
 		t.Run(c.release, func(t *testing.T) {
 			home, err := testbed.Find("", filepath.Join("build", "storm-home", c.release), "lib-worker", "make storm-home storm-older")
