@@ -129,7 +129,7 @@ func (n *Nimbus) removeTopology(ctx context.Context, id string) error {
 // runDue carries out the delayed events whose time has come. One that fails is tried again shortly: it must not be lost.
 func (n *Nimbus) runDue(ctx context.Context) {
 	for _, e := range n.delays.due(n.now()) {
-		err := n.transit(ctx, e.id, lifecycle.Request{Event: e.event})
+		err := n.transitDue(ctx, e)
 		_, none := errors.AsType[*lifecycle.NoTransitionError](err)
 		_, gone := errors.AsType[*storm.NotAliveException](err)
 		switch {
@@ -142,4 +142,14 @@ func (n *Nimbus) runDue(ctx context.Context) {
 			n.delays.add(e)
 		}
 	}
+}
+
+// transitDue lets an order that is being given be stored first. Else a kill without a wait could remove the topology before that, and the other
+// sites would never hear who killed it.
+func (n *Nimbus) transitDue(ctx context.Context, e delayedEvent) error {
+	if t := n.model.byID(e.id); t != nil && t.span != nil {
+		n.ordering.Lock()
+		defer n.ordering.Unlock()
+	}
+	return n.transit(ctx, e.id, lifecycle.Request{Event: e.event})
 }

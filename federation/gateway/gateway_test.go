@@ -151,7 +151,12 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 	}
 
 	id = next()
-	must(t, us.Client(t).KillTopologyWithOpts(ctx, "words", now))
+	member := us.Client(t)
+	nimbustest.Until(t, "Nimbus knows what it has stored", func() bool {
+		summary, err := member.GetTopologySummaryByName(ctx, "words")
+		return err == nil && summary.ID == id
+	})
+	must(t, member.KillTopologyWithOpts(ctx, "words", now))
 	eu.hears(t, "killed there")
 	eu.await(t, id, storm.TopologyStatus_ACTIVE)
 
