@@ -174,8 +174,9 @@ keys:
     default: none
     doc: "An erasure code such as 4-of-6 in the place of whole copies: 6 other machines keep a quarter of each snapshot, and any 4 bring it back, see state.md. A topology may set it."
   - key: gust.state.copy.mb.per.sec
-    checks: [{is: IsInteger}, {is: IsPositiveNumber}]
-    doc: MB a second that a supervisor sends at most when it makes copies anew, so that streams do not suffer; unset means no bound. Bringing a lost state back is not bounded.
+    checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}]
+    default: 60
+    doc: MB a second that a supervisor sends at most when it makes copies anew, so that streams do not suffer. The default is half of a link of 1 Gbit/s; 0 means no bound. Bringing a lost state back is not bounded.
   - key: gust.state.spread.mb
     checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}]
     default: 256

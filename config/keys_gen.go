@@ -117,7 +117,7 @@ const (
 	GustStateCompressMinBytes = "gust.state.compress.min.bytes"
 	// GustStateCopies: Copies of each keyed state on other machines, beside the one on the machine that runs its task; 0: the loss of a machine loses its states. A topology may set it.
 	GustStateCopies = "gust.state.copies"
-	// GustStateCopyMbPerSec: MB a second that a supervisor sends at most when it makes copies anew, so that streams do not suffer; unset means no bound. Bringing a lost state back is not bounded.
+	// GustStateCopyMbPerSec: MB a second that a supervisor sends at most when it makes copies anew, so that streams do not suffer. The default is half of a link of 1 Gbit/s; 0 means no bound. Bringing a lost state back is not bounded.
 	GustStateCopyMbPerSec = "gust.state.copy.mb.per.sec"
 	// GustStateDir: Folder on a tmpfs with the keyed states in memory and the state server's socket; unset means one in /dev/shm that belongs to storm.local.dir.
 	GustStateDir = "gust.state.dir"
@@ -1252,7 +1252,7 @@ var keyTable = [...]keySpec{
 	{key: GustStateShards, field: "GUST_STATE_SHARDS", class: classGust, def: "32", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustStateCopies, field: "GUST_STATE_COPIES", class: classGust, def: "1", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustStateErasure, field: "GUST_STATE_ERASURE", class: classGust, def: `"none"`, checks: []check{{is: "NotNull"}}},
-	{key: GustStateCopyMbPerSec, field: "GUST_STATE_COPY_MB_PER_SEC", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustStateCopyMbPerSec, field: "GUST_STATE_COPY_MB_PER_SEC", class: classGust, def: "60", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}}},
 	{key: GustStateSpreadMb, field: "GUST_STATE_SPREAD_MB", class: classGust, def: "256", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}}},
 	{key: GustStateFailureDomain, field: "GUST_STATE_FAILURE_DOMAIN", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustStatePeersPort, field: "GUST_STATE_PEERS_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
