@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -46,7 +47,22 @@ func (s *Site) Supervisor(tb testing.TB, id string, ports ...int64) *Supervisor 
 	tb.Helper()
 	v := &Supervisor{ID: id, Ports: ports, site: s}
 	v.start(tb)
+	s.awaitKnown(tb, id)
 	return v
+}
+
+// awaitKnown waits until Nimbus has heard of a supervisor, so that the next submit finds its slots. One that is away reads it at its start.
+func (s *Site) awaitKnown(tb testing.TB, id string) {
+	tb.Helper()
+	client, err := rpc.Dial(tb.Context(), s.Addr(), rpc.ClientConfig{CallTimeout: Limit})
+	if err != nil {
+		return
+	}
+	defer func() { _ = client.Close() }()
+	Until(tb, "nimbus knows supervisor "+id, func() bool {
+		info, err := storm.NewNimbusClient(client).GetClusterInfo(tb.Context())
+		return err != nil || slices.ContainsFunc(info.Supervisors, func(v *storm.SupervisorSummary) bool { return v.SupervisorID == id })
+	})
 }
 
 func (v *Supervisor) start(tb testing.TB) {
