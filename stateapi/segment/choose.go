@@ -108,7 +108,7 @@ func grown(n int) int { return n + n/16 + 1 }
 
 const (
 	fixedLeastSlots = 3  // with fewer slots a block, searches are long
-	fixedGrowth     = 8  // Fixed grows by an eighth
+	fixedGrowth     = 10 // Fixed grows by a tenth, which keeps an entry of 24 bytes below 32
 	fixedWorth      = 20 // Fixed is faster than Packed: worth this part of the size
 )
 
@@ -131,8 +131,8 @@ func Choose(s Stats) Shape {
 	return best
 }
 
-// onLadder gives a large segment of 8-byte keys and values one of four sizes, which lead evenly from a half to a whole of MaxEntries. By eighths it
-// takes six rebuilds from split to split, the last for room that is never used; with four, fewer than one in a thousand inserts meet one.
+// onLadder gives a large segment of 8-byte keys and values one of four sizes, which lead evenly from a half to a whole of MaxEntries. By tenths it
+// takes seven rebuilds from split to split, the last for room that is never used; with four, fewer than one in a thousand inserts meet one.
 func onLadder(shape Shape, entries int) Shape {
 	if shape.KeySize != 8 || shape.ValueSize != 8 || grown(entries) < MaxEntries/2 || entries > MaxEntries {
 		return shape
