@@ -51,7 +51,9 @@ func (w *world) propose(n *node, kind replica.Kind, txid int64, batch keys) {
 
 // spread begins every request that is due, and ends the record under way when it is everywhere.
 func (w *world) spread(n *node, s *server) {
-	if ready := s.Ready(); len(ready) > 0 {
+	if n.config.Doubted {
+		w.nimbus.report(n, replica.Report{HasState: true})
+	} else if ready := s.Ready(); len(ready) > 0 {
 		w.nimbus.report(n, replica.Report{Ready: ready})
 	} else if n.config.Need > n.config.Data && s.Coded() {
 		w.nimbus.report(n, replica.Report{Recoded: true})

@@ -92,7 +92,7 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 		err = r.fetch(ctx)
 	}
 	if err != nil {
-		if c.Former != "" {
+		if c.Former != "" && !errors.Is(err, stateapi.ErrNoRoom) && !errors.Is(err, errNewer) { // which are no fault of a source
 			r.blame(ctx)
 		}
 		return err

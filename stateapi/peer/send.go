@@ -384,7 +384,10 @@ func expect(ctx context.Context, l *link, h head, body ...[]byte) error {
 func (t *task) sendImages(ctx context.Context, owner *replica.Owner, bulk *link, at target, position replica.Position, pending []byte) error {
 	last := head{Kind: kindInstall, Task: t.def, Last: true, Items: []item{{Shard: at.shard, Position: position, Size: len(pending)}}}
 	var x *exchange
-	out := &pieces{ctx: ctx, peers: t.peers, send: func(piece []byte) (err error) {
+	t.mu.Lock()
+	awaited := slices.Contains(of(t.config.Copies, at.shard), at.peer)
+	t.mu.Unlock()
+	out := &pieces{ctx: ctx, peers: t.peers, urgent: awaited, send: func(piece []byte) (err error) {
 		if x == nil {
 			x, err = bulk.begin(ctx, head{Kind: kindInstall}, piece)
 			return err
@@ -431,6 +434,8 @@ type pieces struct {
 	peers *Peers
 	send  func(piece []byte) error
 	buf   []byte
+
+	urgent bool // commits wait for this copy, so to go slowly would spare no stream
 }
 
 // image adds an image: u64 length, bytes.
@@ -454,6 +459,9 @@ func (p *pieces) flush() error {
 }
 
 func (p *pieces) piece(b []byte) error {
+	if p.urgent {
+		return p.send(b)
+	}
 	if err := p.peers.pace(p.ctx, len(b)); err != nil {
 		return err
 	}

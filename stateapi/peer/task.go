@@ -188,7 +188,7 @@ func (t *task) step(ctx context.Context) <-chan time.Time {
 		err = t.resume(ctx)
 	case !open && t.recovered != c.Epoch:
 		err = t.recover(ctx, c)
-	case !open:
+	case !open || c.Doubted:
 		return t.tell(ctx, replica.Report{Epoch: c.Epoch, HasState: true})
 	case newer > c.Epoch:
 		return t.overtake(ctx, c, newer)

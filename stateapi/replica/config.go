@@ -17,6 +17,7 @@ type Config struct {
 	Opened   bool     `json:"opened"`             // the owner has the state: it says so before it answers for anything
 	Sources  [][]Peer `json:"sources,omitempty"`  // where an owner that begins finds the state; empty: it begins with nothing
 	Former   Peer     `json:"former,omitempty"`   // until Opened: the last owner that had the state, which keeps it on its disk so long
+	Doubted  bool     `json:"doubted,omitempty"`  // the state was given back, and the owner has not said yet that it still has it
 	Copies   [][]Peer `json:"copies,omitempty"`   // what every answer waits for
 	Joining  [][]Peer `json:"joining,omitempty"`  // learners that the owner reported to be in step: waited for too
 	Learners [][]Peer `json:"learners,omitempty"` // sent everything, not waited for
@@ -112,14 +113,17 @@ func (c Config) HasState(epoch uint64) (Config, bool) {
 	if c.Epoch != epoch {
 		return c, false
 	}
-	c.Opened, c.Former = true, ""
+	if c.Doubted {
+		c.Epoch++ // within an epoch only Opened is news
+	}
+	c.Opened, c.Former, c.Doubted = true, "", false
 	return c, true
 }
 
 // Repair makes copies of what has joined, takes dead ones out and names others in their place. It must not be asked while the owner is dead or
 // has not got the state: then the dead ones' disks may be needed. False: nothing changes.
 func (c Config) Repair(s Site) (Config, bool) {
-	if !c.Opened {
+	if !c.Opened || c.Doubted {
 		return c, false
 	}
 	next, changed := c.sized(s.Shards), false
@@ -142,7 +146,7 @@ func (c Config) Repair(s Site) (Config, bool) {
 // back. An owner that never had the state leaves the sources as they were.
 func (c Config) Succeed(s Site, owner Peer) (Config, bool) {
 	next := c.sized(s.Shards)
-	next.Epoch, next.Owner, next.Opened = c.Epoch+1, owner, false
+	next.Epoch, next.Owner, next.Opened, next.Doubted = c.Epoch+1, owner, false, false
 	if c.Opened && c.Owner != owner {
 		next.Former = c.Owner
 	}
@@ -170,7 +174,7 @@ func (c Config) giveBack(s Site, home Peer, unsound map[int][]Peer) (Config, boo
 		return c, false
 	}
 	next, lacks := c.sized(s.Shards), false
-	next.Epoch, next.Owner, next.Opened, next.Former = c.Epoch+1, c.Former, true, ""
+	next.Epoch, next.Owner, next.Opened, next.Former, next.Doubted = c.Epoch+1, c.Former, true, "", true
 	for i, sources := range next.Sources {
 		next.Copies[i] = slices.DeleteFunc(sources, func(p Peer) bool { return slices.Contains(unsound[i], p) })
 		next.Sources[i], next.Learners[i] = nil, nil

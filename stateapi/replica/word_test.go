@@ -229,3 +229,21 @@ func TestAStateGoesBackToItsFormerOwner(t *testing.T) {
 		})
 	}
 }
+
+func TestAKeeperIsWaitedForIfTheFormerOwnerHasNothing(t *testing.T) {
+	t.Parallel()
+	s := begin(t, 1, "a", "b")
+	s.copied()
+	s.view.Home = "c"
+	s.live("a", "b", "c")
+	s.told()
+	s.live("a", "c")
+	s.told()
+	s.told(replica.Report{From: "a", Lost: true})
+	s.live("a", "b", "c")
+	s.told()
+	s.owner("c", false, 7)
+	if c := s.word.Config; !c.Names("b", 0) {
+		t.Errorf("the only copy is given up: %+v", c)
+	}
+}
