@@ -33,10 +33,10 @@ const (
 	spareRoom = 64 << 20
 )
 
-// identity tells a file from all that had its name before. Where the file system keeps no time of birth, the inode has to do.
+// identity tells a file from all that had its name before. Where the file system keeps no time of birth it cannot, and nothing is mended.
 type identity struct {
 	Inode uint64
-	Born  int64 // nanoseconds since 1970
+	Born  int64 // nanoseconds since 1970, or 0
 }
 
 // digest stands for a content.
@@ -90,7 +90,7 @@ func (s *Store) openSpare(file *os.File) (*os.File, spareHead) {
 		return nil, head
 	}
 	id, err := identify(file)
-	if err != nil || binary.Read(spare, binary.BigEndian, &head) != nil || head.Version != spareVersion || head.Of != id {
+	if err != nil || id.Born == 0 || binary.Read(spare, binary.BigEndian, &head) != nil || head.Version != spareVersion || head.Of != id {
 		_ = spare.Close() // only read
 		return nil, head
 	}
@@ -145,6 +145,13 @@ func (s *Store) MakeSpares(ctx context.Context) (err error) {
 	return err
 }
 
+// spareUploads is for what the journal does not have. It takes a while, so the caller holds no lock.
+func (s *Store) spareUploads(uploads ...*Upload) {
+	for _, u := range uploads {
+		_ = s.spareBlob(u.key) // MakeSpares tries again, and tells
+	}
+}
+
 func (s *Store) spareBlob(key string) (err error) {
 	s.mu.RLock()
 	e, err := s.find(key)
@@ -187,7 +194,7 @@ func (s *Store) spareFile(file *os.File) (err error) {
 		}
 	}
 	head := spareHead{Version: spareVersion}
-	if head.Of, err = identify(file); err != nil {
+	if head.Of, err = identify(file); err != nil || head.Of.Born == 0 {
 		return err
 	}
 	if head.Content, err = digestOf(from(file, 0)); err != nil {

@@ -125,6 +125,9 @@ type Blob struct {
 
 // Open opens a blob for reading, which the caller closes. It reads it through first: what is damaged is mended, or else is ErrDamaged.
 func (s *Store) Open(key string) (*Blob, error) {
+	if blob := s.openKnown(key); blob != nil {
+		return blob, nil
+	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	e, err := s.find(key)
@@ -145,6 +148,25 @@ func (s *Store) Open(key string) (*Blob, error) {
 	}
 	e.content.Store(&content)
 	return &Blob{File: file, Size: content.Size, Version: int64(content.Sum)}, nil
+}
+
+// openKnown opens a blob if it is what this process knows it to be, which it finds out without holding up writers. Else it is nil.
+func (s *Store) openKnown(key string) *Blob {
+	s.mu.RLock()
+	e, err := s.find(key)
+	s.mu.RUnlock()
+	if err != nil {
+		return nil
+	}
+	file, err := regular.Open(filepath.Join(s.folder(dataPrefix, key), fileName))
+	if err != nil {
+		return nil
+	}
+	if content := e.content.Load(); content != nil && content.fits(from(file, 0)) {
+		return &Blob{File: file, Size: content.Size, Version: int64(content.Sum)}
+	}
+	_ = file.Close() // only read
+	return nil
 }
 
 // Read returns the whole content of a blob; one above limit bytes is an error.

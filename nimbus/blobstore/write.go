@@ -84,6 +84,7 @@ func (s *Store) putAll(uploads []*Upload, contents []Content) error {
 	if err := group.Wait(); err != nil {
 		return err
 	}
+	defer s.spareUploads(uploads...)
 	s.journal.mu.Lock()
 	defer s.journal.mu.Unlock()
 	for _, u := range uploads {
@@ -210,7 +211,7 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 		encoded = mark.with(encoded)
 	}
 	folder := s.folder(metaPrefix, key)
-	if err := s.removeSpares(key); err != nil { // an inode can come again within one tick of the clock
+	if err := os.RemoveAll(filepath.Join(s.dir+spareSuffix, metaPrefix+key)); err != nil { // an inode can come again within one tick of the clock
 		return fmt.Errorf("set meta of blob %q: %w", key, err)
 	}
 	temp, err := s.tempMeta(key, encoded, true)
@@ -280,6 +281,7 @@ func (u *Upload) Commit() error {
 	if err := u.seal(); err != nil {
 		return err
 	}
+	defer u.store.spareUploads(u)
 	u.store.journal.mu.Lock()
 	defer u.store.journal.mu.Unlock()
 	if err := u.store.journal.forget(u.key); err != nil {
@@ -350,7 +352,7 @@ func (u *Upload) show() error {
 	return nil
 }
 
-// settle makes the names durable, and the spares.
+// settle makes the names durable.
 func (u *Upload) settle() error {
 	if err := u.store.syncPath(u.store.folder(metaPrefix, u.key)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
@@ -358,7 +360,6 @@ func (u *Upload) settle() error {
 	if err := u.store.syncPath(u.store.folder(dataPrefix, u.key)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
 	}
-	_ = u.store.spareBlob(u.key) // MakeSpares tries again, and tells
 	return nil
 }
 
