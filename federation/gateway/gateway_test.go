@@ -203,9 +203,10 @@ func TestTasksSlideToANewSiteAndBack(t *testing.T) {
 	have(4, 4)
 	us.start(t, nil)
 	have(4, 0)
-	if events, err := us.State.Events(t.Context()); !strings.Contains(fmt.Sprint(events), "go to site us: an operator asked") {
-		t.Errorf("events: %v, %v", events, err)
-	}
+	nimbustest.Until(t, "us tells why", func() bool {
+		events, err := us.State.Events(t.Context())
+		return err == nil && strings.Contains(fmt.Sprint(events), "go to site us: an operator asked")
+	})
 }
 
 func TestALeaseEndsAShareUntilItsHomeIsBack(t *testing.T) {
