@@ -34,9 +34,10 @@ type Copies interface {
 
 // Change is a change that may not be everywhere yet.
 type Change struct {
-	Kind        Kind
-	TxID        int64
-	Note, Batch []byte
+	Kind  Kind
+	TxID  int64
+	Note  []byte
+	Batch []byte `json:",omitempty"`
 }
 
 // Resumed is what Copies goes on with after a start.

@@ -7,6 +7,7 @@ package shard
 import (
 	"bufio"
 	"bytes"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -60,21 +61,53 @@ func newManifest(dir string) (*manifestWriter, error) {
 	return w, nil
 }
 
-// add writes a line: a *saved, or at last the manifest.
-func (w *manifestWriter) add(line any) error {
-	text, err := json.Marshal(line)
+// Write adds to the text that the checksum is of. An error stays, and end returns it.
+func (w *manifestWriter) Write(text []byte) (int, error) {
+	w.sum = crc32.Update(w.sum, castagnoli(), text)
+	return w.out.Write(text)
+}
+
+// add writes a namespace's line. Its batches go past encoding/json, which would keep a buffer of their size for as long as anybody encodes anything.
+func (w *manifestWriter) add(one *saved) error {
+	bare := *one
+	bare.Batch, bare.Changes = nil, nil
+	if err := w.begin(bare, one.Batch); err != nil {
+		return err
+	}
+	before, after := `,"Changes":[`, "}\n"
+	for _, c := range one.Changes {
+		batch := c.Batch
+		c.Batch = nil
+		_, _ = io.WriteString(w, before)
+		if err := w.begin(c, batch); err != nil {
+			return err
+		}
+		before, after = "},", "}]}\n"
+	}
+	_, err := io.WriteString(w, after)
+	return err
+}
+
+// begin writes a struct and a field Batch, without the closing brace.
+func (w *manifestWriter) begin(fields any, batch []byte) error {
+	text, err := json.Marshal(fields)
 	if err != nil {
 		return fmt.Errorf("write a manifest: %w", err)
 	}
-	text = append(text, '\n')
-	w.sum = crc32.Update(w.sum, castagnoli(), text)
-	_, err = w.out.Write(text)
+	if _, err := w.Write(text[:len(text)-1]); err != nil || len(batch) == 0 {
+		return err
+	}
+	_, _ = io.WriteString(w, `,"Batch":"`)
+	coded := base64.NewEncoder(base64.StdEncoding, w)
+	_, _ = coded.Write(batch)
+	_ = coded.Close()
+	_, err = io.WriteString(w, `"`)
 	return err
 }
 
 // end makes the manifest durable.
 func (w *manifestWriter) end(m manifest) error {
-	err := w.add(m)
+	err := json.NewEncoder(w).Encode(m)
 	if err == nil {
 		_, err = fmt.Fprintf(w.out, "%08x", w.sum)
 	}
