@@ -66,16 +66,22 @@ func measureRecovery(ctx context.Context, r *Run) error {
 		if !r.Wanted["recovery-"+run.series] && (!shared || !r.wantsAny("recovery-2", "recovery-4", "recovery-8")) {
 			continue
 		}
-		if err := r.Lock.Hold(ctx, func() error {
-			took, err := r.recover(ctx, run.peers, run.egress)
-			if err != nil {
+		reps := 1 // the link decides, and does so alike each time
+		if run.egress == "" {
+			reps = r.Reps
+		}
+		for range reps {
+			if err := r.Lock.Hold(ctx, func() error {
+				took, err := r.recover(ctx, run.peers, run.egress)
+				if err != nil {
+					return err
+				}
+				r.Samples.AddTime("recovery "+run.series, took)
+				r.Say("recovery-%s: %.2f s", run.series, took.Seconds())
+				return nil
+			}); err != nil {
 				return err
 			}
-			r.Samples.AddTime("recovery "+run.series, took)
-			r.Say("recovery-%s: %.2f s", run.series, took.Seconds())
-			return nil
-		}); err != nil {
-			return err
 		}
 	}
 	return nil

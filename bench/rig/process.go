@@ -45,9 +45,12 @@ func stat(pid int, fields ...int) (values []time.Duration, err error) {
 
 // Collect has a JVM collect its garbage.
 func (s *Site) Collect(ctx context.Context, pid int) error {
-	out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(s.Java), "jcmd"), strconv.Itoa(pid), "GC.run").CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("have process %d collect its garbage: %w\n%s", pid, err, out)
+	// What the JVM's compiler has freed stays with malloc, tens of megabytes more in one run than in the next.
+	for _, command := range []string{"GC.run", "System.trim_native_heap"} {
+		out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(s.Java), "jcmd"), strconv.Itoa(pid), command).CombinedOutput()
+		if err != nil {
+			return fmt.Errorf("have process %d do %s: %w\n%s", pid, command, err, out)
+		}
 	}
 	return nil
 }
