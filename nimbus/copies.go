@@ -39,6 +39,9 @@ func (n *Nimbus) keepStates(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return n.cluster.WatchCopyReports(ctx, n.stirStates) })
 	group.Go(func() error { return n.cluster.WatchStatePeers(ctx, n.stirStates) })
+	if n.cfg.Site.Name != "" {
+		group.Go(func() error { return n.keepKeyedNoted(ctx) })
+	}
 	group.Go(func() error {
 		every := time.NewTicker(max(n.cfg.Detection/ticksPerDetection, time.Millisecond))
 		defer every.Stop()

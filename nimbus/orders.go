@@ -26,9 +26,9 @@ func (n *Nimbus) ordered(ctx context.Context, t *topologyState, do func() error,
 	if err := do(); err != nil {
 		return err
 	}
-	err := n.changeOrder(ctx, t.id, func(o *span.Order) {
-		o.Number, o.Site = max(o.Number+1, n.now().UnixMilli()), t.span.here
-		note(o)
+	err := n.changeSpan(ctx, t.id, func(s *span.Span) {
+		s.Order.Number, s.Order.Site = max(s.Order.Number+1, n.now().UnixMilli()), t.span.here
+		note(&s.Order)
 	})
 	if err != nil {
 		return fmt.Errorf("done in this site, but the others will not hear of it; do it again: %w", err)
@@ -55,8 +55,8 @@ func noteRequest(o *span.Order, r lifecycle.Request) {
 	}
 }
 
-// changeOrder stores another order, unless the topology has been removed meanwhile. The caller holds ordering.
-func (n *Nimbus) changeOrder(ctx context.Context, id string, change func(*span.Order)) error {
+// changeSpan stores a change that leaves the placement as it is, unless the topology has been removed meanwhile. The caller holds ordering.
+func (n *Nimbus) changeSpan(ctx context.Context, id string, change func(*span.Span)) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
 	t := n.model.byID(id)
@@ -64,7 +64,7 @@ func (n *Nimbus) changeOrder(ctx context.Context, id string, change func(*span.O
 		return nil
 	}
 	next := *t.span
-	change(&next.Order)
+	change(&next.Span)
 	batch := n.cluster.Batch()
 	batch.SetSpan(&next.Span)
 	if err := batch.Commit(ctx); err != nil {
@@ -92,7 +92,7 @@ func (n *Nimbus) obey(ctx context.Context, id string, o span.Order) error {
 	if err := n.catchUp(ctx, t, o); err != nil {
 		return err
 	}
-	return n.changeOrder(ctx, id, func(own *span.Order) { *own = o })
+	return n.changeSpan(ctx, id, func(s *span.Span) { s.Order = o })
 }
 
 func (n *Nimbus) catchUp(ctx context.Context, t *topologyState, o span.Order) error {

@@ -25,12 +25,14 @@ type statePlaces struct {
 	topologies map[string]bool       // the names of those that have states
 	nodes      map[string]int        // the layout of each supervisor
 	states     map[stateapi.Name]int // that of each state
+
+	components map[stateapi.Name]bool // those that have states, by componentOf
 }
 
 func (s *states) places() *statePlaces {
-	p := &statePlaces{topologies: map[string]bool{}}
+	p := &statePlaces{topologies: map[string]bool{}, components: map[stateapi.Name]bool{}}
 	for name := range s.words {
-		p.topologies[name.Topology] = true
+		p.topologies[name.Topology], p.components[componentOf(name)] = true, true
 	}
 	nodes, layouts := map[string]int{}, map[int]bool{}
 	for id, peer := range s.last {

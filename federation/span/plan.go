@@ -86,6 +86,16 @@ func (p Plan) Component(id string) (Component, error) {
 	return Component{}, fmt.Errorf("there is no %s; the components are %s", id, strings.Join(known, ", "))
 }
 
+// Those are the ids of the user's components of which something holds.
+func (p Plan) Those(holds func(id string) bool) (ids []string) {
+	for _, c := range p.Components {
+		if c.placeable() && holds(c.ID) {
+			ids = append(ids, c.ID)
+		}
+	}
+	return ids
+}
+
 // Workers is how many workers a topology asks for in one site.
 func Workers(conf config.Conf, site string) int32 {
 	return int32(config.Conf(conf.Map(config.GustTopologySiteWorkers)).Int(site, conf.Int(config.TopologyWorkers, 1)))

@@ -18,9 +18,10 @@ type View struct {
 	// Held are those of the other's that it has admitted, Refused why it has not.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
-	// Placements and Flows are of all topologies of which both are members.
+	// Placements, Flows and its own entry of Span.Keyed are of all topologies of which both are members.
 	Placements map[string]Placement `json:"placements,omitempty"`
 	Flows      map[string][]Flow    `json:"flows,omitempty"`
+	Keyed      map[string][]string  `json:"keyed,omitempty"`
 	Terms      Terms                `json:"terms"`
 }
 
@@ -36,10 +37,10 @@ type Terms struct {
 
 // ViewFor is what the site here, which has these spans, tells a peer.
 func ViewFor(here, peer string, spans []Span) View {
-	v := View{Offered: map[string]Order{}, Held: map[string]Order{}, Placements: map[string]Placement{}}
+	v := View{Offered: map[string]Order{}, Held: map[string]Order{}, Placements: map[string]Placement{}, Keyed: map[string][]string{}}
 	for _, s := range spans {
 		if s.Plan.Placement.Has(peer) && !s.Ended {
-			v.Placements[s.ID] = s.Plan.Placement
+			v.Placements[s.ID], v.Keyed[s.ID] = s.Plan.Placement, s.Keyed[here]
 		}
 		switch {
 		case s.Home == peer:
@@ -59,6 +60,7 @@ const (
 	Admit  Verb = "admit"  // fetch the share and run it
 	Obey   Verb = "obey"   // make the order the own one
 	Follow Verb = "follow" // make the placement the own one
+	Note   Verb = "note"   // remember which components have keyed state at the peer
 	Forget Verb = "forget" // drop the record of a share that has ended
 )
 
@@ -70,6 +72,8 @@ type Step struct {
 	Order Order  `json:"order"`
 	// Placement is the peer's, in a Follow.
 	Placement Placement `json:"placement,omitzero"`
+	// Keyed are the components of a Note.
+	Keyed []string `json:"keyed,omitempty"`
 	// Share, and where its JAR lies in Nimbus's inbox, are added to an Admit by whoever fetched them.
 	Share *Share `json:"share,omitempty"`
 	Jar   string `json:"jar,omitempty"`
@@ -84,6 +88,11 @@ func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step
 		delete(fresh, s.ID)
 		if _, ok := s.Follow(here, peer, theirs.Placements[s.ID]); ok {
 			steps = append(steps, Step{Do: Follow, Peer: peer, ID: s.ID, Placement: theirs.Placements[s.ID]})
+		}
+		if told, ok := theirs.Keyed[s.ID]; ok && !s.Ended && s.Plan.Placement.Has(peer) {
+			if keyed := s.Plan.Those(func(id string) bool { return slices.Contains(told, id) }); !slices.Equal(keyed, s.Keyed[peer]) {
+				steps = append(steps, Step{Do: Note, Peer: peer, ID: s.ID, Keyed: keyed})
+			}
 		}
 		order, offered := theirs.Offered[s.ID]
 		switch _, member := ours[s.ID]; {

@@ -61,7 +61,7 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 		switch {
 		case moved < r.Tasks:
 			return next, fmt.Errorf("only %d tasks of %s could go; gust.topology.split.headroom gives more at the submit", moved, c.ID)
-		case moved > 0 && c.Stateful:
+		case moved > 0 && (c.Stateful || s.leavesState(c, sites)):
 			return next, fmt.Errorf("%s has keyed state, which does not leave its site", c.ID)
 		case moved > 0:
 			next.Sites[c.ID], what = sites, append(what, fmt.Sprintf("%d of %d tasks of %s", moved, c.Tasks(), c.ID))
@@ -72,6 +72,17 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 	}
 	next.Why = fmt.Sprintf("%.200s go to site %s: %.250s", strings.Join(what, ", "), r.To, cmp.Or(r.Why, "an operator asked for it"))
 	return next, nil
+}
+
+// leavesState says whether, with these sites, a task of a component would be gone from one in which that has keyed state.
+func (s Span) leavesState(c Component, sites []string) bool {
+	next := Placement{Sites: map[string][]string{c.ID: sites}}
+	for task := c.First; task <= c.Last; task++ {
+		if old := s.Plan.Placement.SiteOf(c, task); old != next.SiteOf(c, task) && slices.Contains(s.Keyed[old], c.ID) {
+			return true
+		}
+	}
+	return false
 }
 
 // apply gives a component's sites afterwards, and how many tasks change theirs.

@@ -27,6 +27,8 @@ type Span struct {
 	// Host and Ports, by neighbour, are where this site's workers find their gateway.
 	Host  string         `json:"host"`
 	Ports map[string]int `json:"ports"`
+	// Keyed has, by member, the components that have keyed state there, as it last told. Those in Go or Python show that only by opening one.
+	Keyed map[string][]string `json:"keyed,omitempty"`
 	// Ended says that the topology was removed here. The record stays while its home has it, or it would be admitted again.
 	Ended bool `json:"ended,omitempty"`
 }

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the slides and placements that a site refuses.
+
+package gateway
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// refuses waits until the rehearsal of a slide is refused for a reason, and then asks in earnest.
+func (s *site) refuses(t *testing.T, r span.Slide, why string) {
+	t.Helper()
+	r.Topology, r.DryRun = "words", true
+	nimbustest.Until(t, why, func() bool { return strings.Contains(fmt.Sprint(s.gateway.slide(t.Context(), r)), why) })
+	r.DryRun = false
+	if s.gateway.slide(t.Context(), r) == nil {
+		t.Fatalf("%+v is done", r)
+	}
+}
+
+// openState does what a supervisor does when the first task of a component asks for a state.
+func (s *site) openState(t *testing.T, id, component string) {
+	t.Helper()
+	machine := s.Supervisor(t, "m", 6700)
+	nimbustest.Until(t, "executors", func() bool { return machine.Executors(id) > 0 })
+	text, err := s.Client(t).GetTopologyConf(t.Context(), id)
+	must(t, err)
+	conf, err := config.ParseJSON([]byte(text))
+	name := stateapi.Name{Topology: "words", Owner: conf.String(config.TopologySubmitterUser, ""), Component: component}
+	must(t, err, s.State.SetStatePeer(t.Context(), "m", cluster.StatePeer{Addr: "m:1"}),
+		s.State.ReportCopies(t.Context(), replica.Report{Def: stateapi.Definition{Name: name, Tasks: 4, Shards: 1}, From: "m", Wanted: true}))
+}
+
+func TestAComponentThatOpenedAStateStays(t *testing.T) {
+	eu, us := pair(t, "run")
+	id := eu.submit(t, 1)
+	eu.openState(t, id, "split")
+	us.openState(t, id, "count/further")
+	eu.refuses(t, span.Slide{Component: "split", To: "us"}, "split has keyed state")
+	eu.refuses(t, span.Slide{Component: "count", To: "eu", Tasks: 1}, "count has keyed state")
+	us.stop()
+	eu.stop()
+	eu.StopNimbus()
+	eu.StartNimbus(t, nil)
+	eu.start(t, nil)
+	eu.refuses(t, span.Slide{From: "us", To: "eu"}, "count has keyed state")
+	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // it has none in us
+}

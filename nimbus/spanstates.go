@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Which components of a topology that spans sites have keyed state where. It is stored, since it counts most when that site is lost.
+
+package nimbus
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// keyedEvery is how often spans are compared with the states, both in memory.
+const keyedEvery = 500 * time.Millisecond
+
+// componentOf is what the names of all states of a component have in common.
+func componentOf(name stateapi.Name) stateapi.Name {
+	component, _, _ := strings.Cut(name.Component, "/")
+	return stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: component}
+}
+
+// keepKeyedNoted keeps this site's entry of each span true, until ctx ends. It runs apart from lookAtStates, which must not wait for a submit.
+func (n *Nimbus) keepKeyedNoted(ctx context.Context) error {
+	for clock.Wait(ctx, keyedEvery) == nil {
+		places := n.places.Load()
+		if places == nil || !n.Ready() {
+			continue
+		}
+		for _, t := range n.model.all() {
+			if t.span == nil || !t.readable() {
+				continue
+			}
+			owner := t.code.conf.String(config.TopologySubmitterUser, "")
+			keyed := t.span.Plan.Those(func(id string) bool {
+				return places.components[componentOf(stateapi.Name{Topology: t.name(), Owner: owner, Component: id})]
+			})
+			if slices.Equal(keyed, t.span.Keyed[t.span.here]) {
+				continue
+			}
+			if err := n.noteKeyed(ctx, t.id, t.span.here, keyed); err != nil && ctx.Err() == nil {
+				n.log.Warn("components with keyed state are not noted, tried again", zap.String("topology_id", t.id), zap.Error(err))
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+func (n *Nimbus) noteKeyed(ctx context.Context, id, site string, components []string) error {
+	n.ordering.Lock()
+	defer n.ordering.Unlock()
+	return n.changeSpan(ctx, id, func(s *span.Span) {
+		keyed := map[string][]string{}
+		maps.Copy(keyed, s.Keyed)
+		keyed[site] = components
+		s.Keyed = keyed
+	})
+}
