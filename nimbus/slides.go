@@ -25,7 +25,7 @@ func (n *Nimbus) slideAsked(ctx context.Context, r span.Slide) (none span.Slid, 
 	n.ordering.Lock()
 	defer n.ordering.Unlock()
 	t := cmp.Or(n.model.byID(r.Topology), n.bySiteName(r.Topology))
-	if t == nil {
+	if t == nil || !t.readable() {
 		return none, unknownName(r.Topology)
 	}
 	if t.span == nil {
@@ -35,19 +35,76 @@ func (n *Nimbus) slideAsked(ctx context.Context, r span.Slide) (none span.Slid, 
 	if err != nil {
 		return none, invalid("Topology %s: %v", t.name(), err)
 	}
-	if r.To != t.span.here {
-		report, err := n.cluster.SiteReport(ctx)
-		if err != nil {
-			return none, err
-		}
-		if report.Stale || !report.Terms[r.To].Run {
-			return none, invalid("Site %s is no peer, is away, or does not let site %s run topologies; see gust site ls", r.To, t.span.here)
-		}
+	if r.To == t.span.here {
+		err = n.checkGrowth(t, next)
+	} else {
+		err = n.checkTarget(ctx, t, r.To, next)
 	}
-	if !r.DryRun {
+	if err == nil && !r.DryRun {
 		err = n.place(ctx, t.id, next)
 	}
 	return span.Slid{ID: t.id, Placement: next}, err
+}
+
+// checkTarget refuses a placement that another site would, for all that it has told. Only the home's topologies count against its quota there,
+// so the home can do the sum of checkQuota itself.
+func (n *Nimbus) checkTarget(ctx context.Context, t *topologyState, site string, p span.Placement) error {
+	report, err := n.cluster.SiteReport(ctx)
+	if err != nil {
+		return err
+	}
+	if report.Stale || !report.Terms[site].Run {
+		return invalid("Site %s is no peer, is away, or does not let site %s run topologies; see gust site ls", site, t.span.here)
+	}
+	parts := map[string]span.Part{}
+	for _, part := range report.Parts {
+		if part.Site == site {
+			parts[part.Topology] = part
+		}
+	}
+	own, old := parts[t.id], t.span.Plan.Placement
+	if own.Refused != "" && own.Placement != old.Version() {
+		return invalid("Site %s refuses its share of topology %s: %q", site, t.name(), own.Refused)
+	}
+	all := t.workersIn(site, p, own)
+	if own.Placement != "" && all <= t.workersIn(site, old, own) {
+		return nil
+	}
+	for _, other := range n.model.all() {
+		if other.span == nil || other.span.Home != t.span.Home || other.id == t.id || !other.readable() {
+			continue
+		}
+		if at, part := other.span.Plan.Placement, parts[other.id]; at.Has(site) && (part.Placement != "" || part.Refused == "") {
+			all += other.workersIn(site, at, part)
+		}
+	}
+	return withinQuota(t.span.Home, site, all, report.Terms[site].Workers)
+}
+
+// workersIn is how many another site counts for its part under a placement. It admits a share as submitted, and catches up with rebalances afterwards.
+func (t *topologyState) workersIn(site string, p span.Placement, part span.Part) int {
+	asked := span.Workers(t.code.conf, site)
+	if r := t.span.Order.Rebalance; r != nil && part.Placement != "" && part.Refused == "" {
+		asked = cmp.Or(r.GetNumWorkers(), asked)
+	}
+	return t.seenFrom(site, p, asked).leastWorkers()
+}
+
+// seenFrom is a topology as a site would have it under a placement.
+func (t *topologyState) seenFrom(site string, p span.Placement, workers int32) *topologyState {
+	s, base := *t.span, *t.base
+	s.here, s.Plan.Placement, base.NumWorkers = site, p, workers
+	there := &topologyState{id: t.id, span: &s, base: &base}
+	there.setCode(t.code)
+	return there
+}
+
+// checkGrowth holds a placement against this site's quota if it takes another worker here, for tasks of a second engine.
+func (n *Nimbus) checkGrowth(t *topologyState, p span.Placement) error {
+	if next := t.seenFrom(t.span.here, p, t.base.NumWorkers); next.leastWorkers() > t.leastWorkers() {
+		return n.checkQuota(next, t.base.NumWorkers)
+	}
+	return nil
 }
 
 // follow takes on a peer's placement, if that counts.
@@ -74,6 +131,9 @@ func (n *Nimbus) place(ctx context.Context, id string, p span.Placement) error {
 	next.Plan.Placement = p
 	if err := next.Plan.Check(sites.CheckName); err != nil {
 		return asInvalid(err)
+	}
+	if err := n.checkGrowth(t, p); err != nil {
+		return err
 	}
 	if err := n.allotPorts(&next); err != nil {
 		return err

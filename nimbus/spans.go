@@ -103,8 +103,12 @@ func (n *Nimbus) checkQuota(t *topologyState, workers int32) error {
 			all += max(int(asked), other.leastWorkers())
 		}
 	}
+	return withinQuota(t.span.Home, t.span.here, all, most)
+}
+
+func withinQuota(home, site string, all, most int) error {
 	if most > 0 && all > most {
-		return invalid("Site %s would have %d workers in site %s, which grants it %d", t.span.Home, all, t.span.here, most)
+		return invalid("Site %s would have %d workers in site %s, which grants it %d", home, all, site, most)
 	}
 	return nil
 }

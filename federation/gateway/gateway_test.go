@@ -36,6 +36,11 @@ type site struct {
 // pair starts eu and us, which grant each other the same, with a quota of two workers.
 func pair(t *testing.T, grants ...any) (eu, us *site) {
 	t.Helper()
+	return pairWithQuota(t, 2, grants...)
+}
+
+func pairWithQuota(t *testing.T, workers int64, grants ...any) (eu, us *site) {
+	t.Helper()
 	dir, names, both := t.TempDir(), []string{"eu", "us"}, [2]*site{}
 	ports, err := testbed.Ports(4)
 	must(t, err, sites.NewIdentity(dir, "eu"), sites.NewIdentity(dir, "us"))
@@ -47,7 +52,7 @@ func pair(t *testing.T, grants ...any) (eu, us *site) {
 			config.GustFederationPort: int64(ports[i]), config.GustGatewayPorts: []any{int64(ports[2+i]), int64(ports[2+i])},
 			config.GustFederationLabels: map[string]any{"far": []any{names[1-i]}},
 			config.GustFederationPeers: []any{map[string]any{
-				"name": names[1-i], "address": fmt.Sprint("127.0.0.1:", ports[1-i]), "certificate": other, "may": grants, "workers": int64(2),
+				"name": names[1-i], "address": fmt.Sprint("127.0.0.1:", ports[1-i]), "certificate": other, "may": grants, "workers": workers,
 			}},
 		}})}
 		both[i].start(t, nil)

@@ -17,6 +17,9 @@ import (
 	"github.com/gust-stream/gust/internal/clock"
 )
 
+// killedThere is said of a member that has ended its share of a topology that runs on.
+const killedThere = "killed there"
+
 func (g *Gateway) keepReporting(ctx context.Context) {
 	for again := true; again; again = clock.Wait(ctx, cluster.SiteReportEvery) == nil {
 		if err := g.Cluster.SetSiteReport(ctx, g.report()); err != nil {
@@ -52,6 +55,8 @@ func (g *Gateway) report() cluster.SiteReport {
 			part := span.Part{Topology: s.ID, Home: s.Home, Site: site, Tasks: s.Plan.TasksIn(site), Flows: view.Flows[s.ID], Stale: !up, Refused: view.Refused[s.ID]}
 			if site == r.Site {
 				part.Placement, part.Flows, part.Stale = s.Plan.Placement.Version(), flows, false
+			} else if view.Held[s.ID].Kill != nil && s.Order.Kill == nil {
+				part.Refused = cmp.Or(part.Refused, killedThere)
 			} else if theirs, held := view.Placements[s.ID]; held {
 				part.Placement = theirs.Version()
 			}
@@ -70,7 +75,7 @@ func (g *Gateway) flows(s span.Span) (all []span.Flow) {
 		if why := view.Refused[s.ID]; why != "" {
 			f.Why = fmt.Sprintf("refused: %q", why)
 		} else if view.Held[s.ID].Kill != nil && s.Order.Kill == nil {
-			f.Why = "killed there"
+			f.Why = killedThere
 		}
 		if f.Why = cmp.Or(p.fault, f.Why); site != g.cfg.Site.Name || f.Waiting > 0 {
 			all = append(all, f)

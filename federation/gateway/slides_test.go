@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // refuses waits until the rehearsal of a slide is refused for a reason, and then asks in earnest.
@@ -55,4 +56,52 @@ func TestAComponentThatOpenedAStateStays(t *testing.T) {
 	eu.start(t, nil)
 	eu.refuses(t, span.Slide{From: "us", To: "eu"}, "count has keyed state")
 	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // it has none in us
+}
+
+// admitted waits until Nimbus has a share, and gives its record.
+func (s *site) admitted(t *testing.T, id string) *span.Span {
+	t.Helper()
+	client := s.Client(t)
+	nimbustest.Until(t, "the share", func() bool {
+		_, err := client.GetTopologySummaryByName(t.Context(), "words")
+		return err == nil
+	})
+	record, err := s.State.Span(t.Context(), id)
+	must(t, err)
+	return record
+}
+
+// follow hands Nimbus a placement as if eu had told it.
+func (s *site) follow(t *testing.T, id string, p span.Placement) error {
+	t.Helper()
+	return s.gateway.askNimbus(t.Context(), func(own ownNimbus) error {
+		return own.take(t.Context(), span.Step{Do: span.Follow, Peer: "eu", ID: id, Placement: p})
+	})
+}
+
+func TestNothingSlidesToASiteWhoseQuotaIsUsed(t *testing.T) {
+	eu, _ := pair(t, "run")
+	for name, site := range map[string]string{"other": "us", "words": "eu"} {
+		conf := config.Conf{config.GustTopologySites: map[string]any{"*": site}, config.TopologyWorkers: int64(2)}
+		nimbustest.Submit(t, eu.Client(t), name, conf, nimbustest.WordCount(1, 1, 1))
+	}
+	eu.refuses(t, span.Slide{Component: "count", To: "us"}, "4 workers in site us, which grants it 2")
+}
+
+func TestASecondEngineCountsAgainstTheQuota(t *testing.T) {
+	eu, us := pairWithQuota(t, 1, "run")
+	words := nimbustest.WordCount(1, 1, 1)
+	words.Bolts["count"].BoltObject = &storm.ComponentObject{Shell: &storm.ShellComponent{ExecutionCommand: "python3", Script: "count.py"}}
+	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
+		config.GustTopologySites: map[string]any{"split": "us"}, config.TopologyAckerExecutors: int64(0),
+	}, words)
+	r := span.Slide{Component: "count", To: "us"}
+	forced, err := us.admitted(t, id).Slide("eu", r)
+	must(t, err)
+	eu.refuses(t, r, "which grants it 1")
+	if err := us.follow(t, id, forced); !strings.Contains(fmt.Sprint(err), "which grants it 1") {
+		t.Errorf("a home that does not care: %v", err)
+	}
+	must(t, us.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	eu.refuses(t, span.Slide{Component: "spout", To: "us"}, killedThere)
 }

@@ -35,7 +35,8 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 			view.Flows[s.ID] = g.flows(s)
 		}
 	}
-	view.Terms = span.Terms{Run: g.cfg.Site.Peers[peer].May(sites.Run), Standby: g.cfg.Standby, Price: g.cfg.Balance.Contracts[peer].Price}
+	granted := g.cfg.Site.Peers[peer]
+	view.Terms = span.Terms{Run: granted.May(sites.Run), Workers: granted.Workers, Standby: g.cfg.Standby, Price: g.cfg.Balance.Contracts[peer].Price}
 	if g.load != nil {
 		view.Terms.Spare = g.load.Spare(peer)
 	}

@@ -33,7 +33,7 @@ type Part struct {
 	Site     string `json:"site"`
 	// Tasks counts them by component.
 	Tasks map[string]int `json:"tasks"`
-	// Placement is the version that it follows, "" before it has admitted its share; Flows are its own. Stale says that it is away, and both are old.
+	// Placement is the version that it follows, "" while it has no share; Flows are its own. Stale says that it is away, and both are old.
 	Placement string `json:"placement"`
 	Flows     []Flow `json:"flows"`
 	Stale     bool   `json:"stale"`

@@ -30,6 +30,8 @@ type Terms struct {
 	// Run says that it runs that peer's topologies. Standby is its gust.site.standby.
 	Run     bool   `json:"run"`
 	Standby string `json:"standby,omitempty"`
+	// Workers is the quota of that peer, 0 for none.
+	Workers int `json:"workers,omitempty"`
 	// Spare is how many more cores of work it takes under their contract, at Price for each.
 	Spare float64 `json:"spare_cores"`
 	Price float64 `json:"price"`
