@@ -63,6 +63,7 @@ func (n *Nimbus) makeRoom(t *topologyState) error {
 }
 
 // allotPorts gives a span that nobody else has yet a port of the gateway for each neighbour that has none. The caller holds ordering.
+// Those that are no peers share one, since a home can name as many as it likes.
 func (n *Nimbus) allotPorts(s *spanning) error {
 	var used []int
 	for _, other := range n.model.all() {
@@ -72,17 +73,32 @@ func (n *Nimbus) allotPorts(s *spanning) error {
 	}
 	first, last := n.cfg.GatewayPorts[0], n.cfg.GatewayPorts[1]
 	ports := map[string]int{}
-	var wanted []string
+	var wanted [][]string // each gets one
+	var strangers []string
+	common := 0
 	for _, site := range s.Plan.Placement.Neighbours(s.here) {
-		if ports[site] = s.Ports[site]; ports[site] == 0 {
-			wanted = append(wanted, site)
+		_, known := n.cfg.Site.Peers[site]
+		switch ports[site] = s.Ports[site]; {
+		case !known:
+			strangers, common = append(strangers, site), cmp.Or(common, ports[site])
+		case ports[site] == 0:
+			wanted = append(wanted, []string{site})
 		}
+	}
+	for _, site := range strangers {
+		ports[site] = common
+	}
+	if common == 0 && strangers != nil {
+		wanted = append(wanted, strangers)
 	}
 	// Round and round: workers of a topology that has just been removed may still call at its ports, and a frame does not say whose it is.
 	for tries := last - first + 1; tries > 0 && len(wanted) > 0; tries-- {
 		port := first + n.portsGiven%(last-first+1)
 		if n.portsGiven++; !slices.Contains(used, port) {
-			ports[wanted[0]], wanted = port, wanted[1:]
+			for _, site := range wanted[0] {
+				ports[site] = port
+			}
+			wanted = wanted[1:]
 		}
 	}
 	if s.Ports = ports; len(wanted) > 0 {

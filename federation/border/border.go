@@ -128,7 +128,12 @@ func (b *Border) open(ctx context.Context) error {
 	if err := b.resume(ctx); err != nil {
 		return err
 	}
+	opened := map[int]bool{}
 	for site, port := range b.cfg.Span.Ports {
+		if opened[port] {
+			continue
+		}
+		opened[port] = true
 		ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(b.cfg.Bind, strconv.Itoa(port)))
 		if err != nil {
 			return fmt.Errorf("open the port for site %s: %w", site, err)

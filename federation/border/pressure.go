@@ -52,14 +52,14 @@ func (p *pressure) pause(on bool) {
 	p.paused = on
 }
 
-// status is that of a site's tasks, until changed is closed.
-func (p *pressure) status(t *tasks, site string) (s kryo.Status, changed <-chan struct{}) {
+// status is that of the tasks at a site's port, until changed is closed.
+func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.Status, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, task := range t.all {
 		switch {
-		case task.site != site:
-		case p.full[way{site: site, Bolt: task.first}] > 0 && !p.paused:
+		case ports[task.site] != ports[site]:
+		case p.full[way{site: task.site, Bolt: task.first}] > 0 && !p.paused:
 			s.Blocked = append(s.Blocked, int32(id))
 		default:
 			s.Free = append(s.Free, int32(id))
@@ -72,7 +72,7 @@ func (p *pressure) status(t *tasks, site string) (s kryo.Status, changed <-chan 
 func (b *Border) tell(ctx context.Context, conn net.Conn, site string) {
 	defer func() { _ = conn.Close() }() // who is not told must not go on sending
 	for id := int64(1); ; id++ {
-		status, changed := b.pressure.status(b.tasks, site)
+		status, changed := b.pressure.status(b.tasks, b.cfg.Span.Ports, site)
 		status.ID, status.Worker = id, span.NodePrefix+site
 		payload, err := kryo.AppendObject(nil, status)
 		if err != nil || write(conn, frame.Append(nil, frame.Status, payload)) != nil {

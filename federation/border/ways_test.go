@@ -48,7 +48,10 @@ func runEU(t *testing.T, dir string, s span.Span) *near {
 	t.Helper()
 	ports, err := testbed.Ports(1)
 	must(t, err)
-	s.Ports = map[string]int{"us": ports[0]}
+	s.Ports = map[string]int{}
+	for _, site := range s.Plan.Placement.Neighbours("eu") {
+		s.Ports[site] = ports[0]
+	}
 	n := &near{}
 	open := func(ctx context.Context, _ string, hello Hello) (net.Conn, uint64, error) {
 		if far := n.far.Load(); far != nil {
@@ -137,6 +140,15 @@ func TestAFullBufferHoldsBackItsBoltAlone(t *testing.T) {
 	eu.far.Store(us)
 	arrived(t, us, 101)
 	awaitBlocked(t, told)
+}
+
+func TestSitesShareAPort(t *testing.T) {
+	s := words()
+	s.Plan.Placement.Members, s.Plan.Placement.Sites["tally"] = []string{"eu", "mars", "us"}, []string{"mars"}
+	eu := runEU(t, t.TempDir(), s)
+	eu.emit(t, 3, 0, 100)
+	eu.emit(t, 5, 0, 100)
+	awaitBlocked(t, framesOf(eu.conn), 3, 5)
 }
 
 func TestCheckpointsGetPastAFullBuffer(t *testing.T) {

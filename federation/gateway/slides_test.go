@@ -6,12 +6,15 @@ package gateway
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -104,4 +107,24 @@ func TestASecondEngineCountsAgainstTheQuota(t *testing.T) {
 	}
 	must(t, us.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
 	eu.refuses(t, span.Slide{Component: "spout", To: "us"}, killedThere)
+}
+
+func TestInventedMembersTakeOnePort(t *testing.T) {
+	eu, us := pair(t, "run")
+	id := eu.submit(t, 1)
+	p := us.admitted(t, id).Plan.Placement
+	us.stop() // so nobody opens these ports
+	for round := range 2 {
+		us.StopNimbus()
+		us.StartNimbus(t, func(cfg *nimbus.Config) { cfg.GatewayPorts = [2]int{100, 199} })
+		for i := range 10 {
+			p.Members = append(p.Members, fmt.Sprintf("x%d%d", round, i))
+		}
+		p.Number++
+		must(t, us.follow(t, id, p))
+	}
+	ports := us.admitted(t, id).Ports
+	if taken := slices.Compact(slices.Sorted(maps.Values(ports))); len(ports) != 21 || len(taken) != 2 || taken[0] == 0 {
+		t.Errorf("ports: %v", ports)
+	}
 }

@@ -24,7 +24,7 @@ type Span struct {
 	Home  string `json:"home"`
 	Plan  Plan   `json:"plan"`
 	Order Order  `json:"order"`
-	// Host and Ports, by neighbour, are where this site's workers find their gateway.
+	// Host and Ports, by neighbour, are where this site's workers find their gateway. Neighbours may share a port.
 	Host  string         `json:"host"`
 	Ports map[string]int `json:"ports"`
 	// Keyed has, by member, the components that have keyed state there, as it last told. Those in Go or Python show that only by opening one.
