@@ -143,6 +143,9 @@ func (t *tasks) index(tuples []held, body []byte, from way, to string) (_ []held
 		} else if w != (way{to, from.Bolt, from.Shed}) {
 			return nil, fmt.Errorf("%w: task %d is not at the end of this way to site %s", frame.ErrMalformed, c.task, to)
 		}
+		if !t.speaksFor(from.site, c.source) && from.site != to { // a site believes its own buffers
+			return nil, fmt.Errorf("%w: task %d has never run in site %s", frame.ErrMalformed, c.source, from.site)
+		}
 		tuples = append(tuples, held{at: uint32(at), task: uint16(c.task)})
 	}
 	return tuples, nil

@@ -253,6 +253,20 @@ func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 	}
 }
 
+func TestASiteSendsOnlyForTasksThatItHasOrHad(t *testing.T) {
+	s := words()
+	for _, r := range []span.Slide{{Component: "spout", To: "asia"}, {Component: "spout", To: "mars"}, {Component: "tally", To: "moon"}} {
+		next, err := s.Slide("eu", r)
+		must(t, err)
+		s.Plan.Placement = next
+	}
+	for site, may := range map[string]bool{"eu": true, "asia": true, "mars": true, "moon": false} {
+		if _, err := tasksOf(s.Plan).index(nil, good.appendToBatch(nil), way{site: site, Bolt: 3}, "us"); (err == nil) != may {
+			t.Errorf("a tuple of the spout from %s: %v", site, err)
+		}
+	}
+}
+
 func TestStrangersAtAPort(t *testing.T) {
 	eu := runEU(t, t.TempDir(), words())
 	eu.emit(t, 3, 0, 1)

@@ -52,10 +52,11 @@ type tasks struct {
 	checkpoints uint64
 	// slid says that tasks have changed sites, so a tuple may be of a task that is elsewhere by now.
 	slid bool
+	at   span.Placement
 }
 
 func tasksOf(p span.Plan) *tasks {
-	t := &tasks{all: make([]task, 1), slid: p.Placement.After(span.Placement{})}
+	t := &tasks{all: make([]task, 1), at: p.Placement, slid: p.Placement.After(span.Placement{})}
 	for _, c := range p.Components {
 		one := task{first: c.First, streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)}
 		for _, stream := range c.Streams {
@@ -99,6 +100,11 @@ func (t *tasks) wayOf(c *crossing, from string) (way, error) {
 		}
 	}
 	return way{}, fmt.Errorf("%w: no way leads from task %d, stream %d in site %s to task %d", frame.ErrMalformed, c.source, c.stream, from, c.task)
+}
+
+// speaksFor says whether a task, which wayOf has found to be one, is or was in a site.
+func (t *tasks) speaksFor(site string, task uint64) bool {
+	return t.all[task].site == site || t.at.Ran(site, task)
 }
 
 // crossing is a tuple without its anchors. In a batch it is four varints, task, source, stream and the length of values, and then those.

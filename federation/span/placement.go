@@ -31,6 +31,8 @@ type Placement struct {
 	Sites map[string][]string `json:"sites"`
 	// Members, sorted, are the home, its deputy, and all that ever had a task: one that has none left may still hold tuples.
 	Members []string `json:"members"`
+	// Had has, by member, a bit for each task that is or was there, from the first change on. It may hold tuples of these.
+	Had map[string][]byte `json:"had,omitempty"`
 	// Deputy is the home's standby, or "".
 	Deputy string `json:"deputy,omitempty"`
 	// Why tells people of the last change.
@@ -52,6 +54,29 @@ func (p Placement) SiteOf(c Component, task int32) string {
 		return ""
 	}
 	return sites[int(task-c.First)*len(sites)/c.Tasks()]
+}
+
+// Ran says whether Had has a task for a site.
+func (p Placement) Ran(site string, task uint64) bool {
+	bits := p.Had[site]
+	return task/8 < uint64(len(bits)) && bits[task/8]&(1<<(task%8)) != 0
+}
+
+// hadWith is the Had of a placement that comes after the plan's: all that either of them knows.
+func (p Plan) hadWith(next Placement) map[string][]byte {
+	had := map[string][]byte{}
+	for _, c := range p.Components {
+		for task := c.First; task <= c.Last; task++ {
+			before, after := p.Placement.SiteOf(c, task), next.SiteOf(c, task)
+			for _, site := range next.Members {
+				if site == before || site == after || p.Placement.Ran(site, uint64(task)) || next.Ran(site, uint64(task)) {
+					had[site] = append(had[site], make([]byte, int(task/8)+1-len(had[site]))...)
+					had[site][task/8] |= 1 << (task % 8)
+				}
+			}
+		}
+	}
+	return had
 }
 
 // Has says whether a site is a member.

@@ -167,6 +167,11 @@ func (p Plan) Check(checkName func(string) error) error {
 	if placed != len(at.Sites) || len(at.Members) > mostMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > mostWhy {
 		return fmt.Errorf("placement of %d components on %d sites is malformed", len(at.Sites), len(at.Members))
 	}
+	for site, bits := range at.Had {
+		if !at.Has(site) || len(bits) > int(next/8)+1 {
+			return fmt.Errorf("the former tasks of site %.100q are malformed", site)
+		}
+	}
 	for _, site := range at.Members {
 		if err := checkName(site); err != nil {
 			return err

@@ -5,6 +5,7 @@
 package span
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -70,6 +71,7 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 	if what == nil {
 		return next, fmt.Errorf("no such task runs outside of site %s", r.To)
 	}
+	next.Had = s.Plan.hadWith(next)
 	next.Why = fmt.Sprintf("%.200s go to site %s: %.250s", strings.Join(what, ", "), r.To, cmp.Or(r.Why, "an operator asked for it"))
 	return next, nil
 }
@@ -110,12 +112,16 @@ func (s Span) Follow(here, peer string, theirs Placement) (Placement, bool) {
 	if peer != s.Home && !s.Plan.deputyMay(theirs) {
 		return ours, false
 	}
-	// Only the home makes members. It may have made one that the deputy had not heard of, and which holds tuples by now.
-	if here == s.Home && !slices.Equal(theirs.Members, ours.Members) {
-		theirs.Members = ours.Members
-		theirs.Number++
+	if here != s.Home {
+		return theirs, true
 	}
-	return theirs, true
+	// Only the home makes members. It may have made one, or given one a task, that the deputy had not heard of, and which holds tuples by now.
+	next := theirs
+	next.Members = ours.Members
+	if next.Had = s.Plan.hadWith(next); !slices.Equal(next.Members, theirs.Members) || !maps.EqualFunc(next.Had, theirs.Had, bytes.Equal) {
+		next.Number++
+	}
+	return next, true
 }
 
 // mostAhead bounds the changes that a site believes a deputy it has missed, so that the home's counts have room.

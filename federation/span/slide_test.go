@@ -136,6 +136,13 @@ func TestSitesAgreeAfterPartitions(t *testing.T) {
 		}
 		hear("eu", "us")
 		want := held["eu"][0].Plan.Placement
+		for _, p := range versions {
+			for _, c := range words().Plan.Components[1:] {
+				if site := p.SiteOf(c, c.Last); !want.Ran(site, uint64(c.Last)) {
+					t.Fatalf("seed %d: it is forgotten that %s had task %d under %s", seed, site, c.Last, p.Version())
+				}
+			}
+		}
 		for _, site := range want.Neighbours("eu") {
 			if hear(site, "eu"); !reflect.DeepEqual(held[site][0].Plan.Placement, want) {
 				t.Fatalf("seed %d: %s has %+v, eu %+v", seed, site, held[site][0].Plan.Placement, want)
