@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// sitesReps is the most repetitions in this group, which has four minutes.
+	// sitesReps is the most repetitions in this group, which has six minutes.
 	sitesReps = 3
 	lineBits  = 200e6
 	longTrip  = 50 * time.Millisecond
@@ -45,6 +45,9 @@ func betweenSites() Group {
 			row("sites-cut-submit", "submit until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
 			row("sites-cut-kill", "kill -9 of a worker until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
 			row("sites-cut-rebalance", "rebalance until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
+			manySitesRow("sites-many-calls", "calls handled", "calls", report.Calls),
+			manySitesRow("sites-many-bytes", "memory held", "nimbus bytes", report.Bytes),
+			manySitesRow("sites-many-cpu", "processor time", "nimbus cpu", s),
 		},
 	}
 }
@@ -89,7 +92,7 @@ func measureSites(ctx context.Context, r *Run) (err error) {
 			return c.run(ctx, part.bolts, part.do)
 		}))
 	}
-	return errors.Join(err, measureCutOff(ctx, r))
+	return errors.Join(err, measureCutOff(ctx, r), measureManySites(ctx, r))
 }
 
 func (c crossing) run(ctx context.Context, bolts int, do func(crossing, context.Context) error) (err error) {

@@ -20,6 +20,7 @@ const (
 	PerSecond Unit = "1/s"
 	Cores     Unit = "cores"
 	PerEntry  Unit = "bytes an entry"
+	Calls     Unit = "calls"
 )
 
 // Row is one line of the table.
@@ -118,6 +119,8 @@ func amount(unit Unit, v float64) string {
 		return fmt.Sprintf("%.1f MB", v/1e6)
 	case unit == PerEntry:
 		return fmt.Sprintf("%.1f B", v)
+	case unit == Calls:
+		return fmt.Sprintf("%.0f calls", v)
 	case unit == Cores:
 		return fmt.Sprintf("%.2g %% of a core", v*100)
 	case unit == PerSecond && v >= 1e6:

@@ -5,6 +5,7 @@
 package rig
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -111,10 +112,14 @@ func (h *Half) start(ctx context.Context, s *Site, name string, conf, under []st
 	if h.Gateway, err = h.StartGateway(ctx, under...); err != nil {
 		return err
 	}
-	h.State, err = cluster.Connect(ctx, cluster.Config{
-		Servers: []string{fmt.Sprint(h.Host, ":", h.zookeeper)}, Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit,
-	}, zap.NewNop())
+	h.State, err = h.Connect(ctx)
 	return err
+}
+
+// Connect opens a session with the cluster state.
+func (c *Cluster) Connect(ctx context.Context) (*cluster.State, error) {
+	server := fmt.Sprint(cmp.Or(c.shape.Center, "127.0.0.1"), ":", c.zookeeper)
+	return cluster.Connect(ctx, cluster.Config{Servers: []string{server}, Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit}, zap.NewNop())
 }
 
 // Stop ends both sites, and removes their buffers.

@@ -67,6 +67,19 @@ func CPU(pids ...int) (sum time.Duration, err error) {
 	return sum, nil
 }
 
+// Anonymous is the resident bytes of a process that are of no file: its heap and stacks, without its binary.
+func Anonymous(pid int) (int64, error) {
+	var size, resident, shared int64
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
+	if err == nil {
+		_, err = fmt.Sscan(string(text), &size, &resident, &shared)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("look at process %d: %w", pid, err)
+	}
+	return (resident - shared) * int64(os.Getpagesize()), nil
+}
+
 // StartedAt is when a process was forked, at most 10 ms too early.
 func StartedAt(pid int) (time.Time, error) {
 	since, err := stat(pid, 22)
