@@ -12,10 +12,10 @@ import (
 	"syscall"
 	"testing"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/thrift/storm"
-
-	"go.uber.org/zap"
 )
 
 func pipe(t *testing.T, path string) {

@@ -62,7 +62,7 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 	text, _, summed := bytes.Cut(data, []byte("\n"))
 	if summed && !bytes.Equal(data, withSum(text)) || json.Unmarshal(text, &c) != nil {
 		k.log.Error("the list of copies is damaged", zap.String("file", path))
-		return 0, nil
+		return 0, nil //nolint:nilerr // their owners make the copies again
 	}
 	if c.Version < 1 || c.Version > layout {
 		return 0, fmt.Errorf("%s has layout version %d, this is %d: remove %s, its copies are made again", path, c.Version, layout, k.dir)
