@@ -61,8 +61,8 @@ func stateBolts() Group {
 			row("state-worker-texts", "the same for keys of 8 to 24 characters and Long values, an entry", "state-worker-texts", inMemory, report.PerEntry, 0.25,
 				"at most 1/4"),
 			{
-				ID: "state-worker-texts-heap", Title: "the same, against the 172 bytes of heap alone that the in-memory state takes after a commit",
-				Gust: "state-worker-texts " + inGust, Unit: report.PerEntry, Factor: 172.0 / 4, Target: "at most 43 B",
+				ID: "state-texts-rest", Title: "the same at 100 words a second, against the 172 bytes of heap that the in-memory state takes at rest after a commit",
+				Gust: "state-texts-rest", Unit: report.PerEntry, Factor: 172.0 / 4, Target: "at most 43 B",
 			},
 			{
 				ID: "state-words-bolt", Title: "words of 8 bytes with counters, 1 million, put by a Java bolt: all of the shared memory", Gust: "state-words-bolt",
@@ -85,13 +85,16 @@ type wordLoad struct {
 func wordLoads() []wordLoad {
 	keys := fmt.Sprintf("bench.words=%d", keyedWords)
 	all := []string{inRedis, inMemory, inGust}
-	texts := []string{"state-worker-texts", "state-worker-texts-heap"}
+	texts := []string{"state-worker-texts"}
+	rest := []string{"bench.acked=false", "bench.rate=100", "topology.worker.childopts=-Xmx256m"}
 	thin := []string{"bench.acked=false", "bench.rate=40000", "topology.worker.childopts=-Xmx256m"}
 	return []wordLoad{
 		// What a state takes is the difference to the first of these.
 		{name: "state-empty", rows: append(texts, "state-worker", "state-words-bolt"), in: all[1:], take: (*side).wordMemory, conf: append(thin, "bench.words=1")},
 		{name: "state-full", rows: []string{"state-worker", "state-words-bolt"}, in: all[1:], take: (*side).wordMemory, conf: append(thin, keys)},
 		{name: "state-texts", rows: texts, in: all[1:], take: (*side).wordMemory, conf: append(thin, keys, "bench.texts=true")},
+		{name: "state-rest-empty", rows: []string{"state-texts-rest"}, in: all[2:], take: (*side).wordMemory, conf: append(rest, "bench.words=1")},
+		{name: "state-rest", rows: []string{"state-texts-rest"}, in: all[2:], take: (*side).wordMemory, conf: append(rest, keys, "bench.texts=true")},
 		// Without message ids words come as fast as they can be counted; with them it is acks that take the time.
 		{
 			name: "state-count", rows: []string{"state-count-redis", "state-count-memory", "state-get-p50", "state-get-p99"}, in: all,
@@ -292,17 +295,19 @@ func (s *side) wordMemory(ctx context.Context, w wordCount) error {
 		s.Samples.Add(w.load.name+" arena", float64(arena))
 		s.Say("run %d: %s in %s: %.1f MB of it in gust, %.1f MB of shared memory", w.rep+1, w.load.name, w.state, float64(server)/1e6, float64(arena)/1e6)
 	}
-	more := taken - s.Samples["state-empty "+w.state][w.rep]
+	above := func(empty string) float64 { return taken - s.Samples[empty+" "+w.state][w.rep] }
 	switch w.load.name {
+	case "state-rest":
+		s.Samples.Add("state-texts-rest", above("state-rest-empty")/keyedWords)
 	case "state-texts":
-		s.Samples.Add("state-worker-texts "+w.state, more/keyedWords)
+		s.Samples.Add("state-worker-texts "+w.state, above("state-empty")/keyedWords)
 	case "state-full":
 		if w.state == inGust {
 			grown := s.Samples["state-full arena"][w.rep] - s.Samples["state-empty arena"][w.rep]
 			s.Samples.Add("state-words-bolt", grown/keyedWords)
 			s.Say("run %d: %.1f MB of shared memory for %d words", w.rep+1, grown/1e6, keyedWords)
 		}
-		s.Samples.Add("state-worker "+w.state, more)
+		s.Samples.Add("state-worker "+w.state, above("state-empty"))
 	}
 	return nil
 }
