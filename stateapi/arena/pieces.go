@@ -27,7 +27,20 @@ type slot struct {
 }
 
 // Alloc takes a piece of at least length bytes. It lies in one region; its content is what was there before.
-func (a *Arena) Alloc(length uint64) (uint64, error) {
+func (a *Arena) Alloc(length uint64) (uint64, error) { return a.alloc(length, true) }
+
+// AllocUntouched is Alloc for a piece that Fill is to write.
+func (a *Arena) AllocUntouched(length uint64) (uint64, error) { return a.alloc(length, false) }
+
+// Fill writes into a piece. Whole pages go through the file, for which the kernel need neither clear nor map them.
+func (a *Arena) Fill(offset uint64, content []byte) error {
+	head := min(uint64(len(content)), Page-offset%Page)
+	copy(a.Bytes(offset, head), content) // faults in a shortened file, which a write would lengthen
+	_, err := a.memory.file.WriteAt(content[head:], int64(offset+head))
+	return err
+}
+
+func (a *Arena) alloc(length uint64, populate bool) (uint64, error) {
 	if length > Region {
 		return 0, fmt.Errorf("piece of %d bytes: %w", length, stateapi.ErrTooLarge)
 	}
@@ -36,7 +49,7 @@ func (a *Arena) Alloc(length uint64) (uint64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("%s: %d bytes: %w", a.path, length, err)
 	}
-	if fresh >= populateFrom*Page {
+	if populate && fresh >= populateFrom*Page {
 		// A failure shows when the pages are touched, or never.
 		_ = unix.Madvise(a.Bytes(offset+length-fresh, fresh), unix.MADV_POPULATE_WRITE)
 	}

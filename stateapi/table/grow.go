@@ -23,11 +23,17 @@ func (t *Table) fresh(s segment.Shape, prefix uint64, depth uint8) (offset uint6
 	if offset, err = t.take(uint64(s.Length)); err != nil {
 		return 0, nil, fmt.Errorf("segment: %w", err)
 	}
-	seg = t.arena.Bytes(offset, uint64(s.Length))
-	segment.Sequence(seg).Store(t.arena.Sequence() + 1)
-	segment.Sequence(seg).Load() // after Store, a full barrier on every processor
+	seg = t.unfinished(offset, uint64(s.Length))
 	segment.Init(seg, s, t.id, prefix, depth)
 	return offset, seg, nil
+}
+
+// unfinished gives a piece that is to be a segment an odd number, before anything else is written to it.
+func (t *Table) unfinished(offset, length uint64) []byte {
+	seg := t.arena.Bytes(offset, length)
+	segment.Sequence(seg).Store(t.arena.Sequence() + 1)
+	segment.Sequence(seg).Load() // after Store, a full barrier on every processor
+	return seg
 }
 
 // finish makes the number of a new segment even.

@@ -156,10 +156,12 @@ func (t *Table) installWhole(image []byte, s Segment, runs []run) error {
 		}
 	}
 	from := image[:segment.Length(image)]
-	offset, seg, err := t.fresh(segment.ShapeOf(from), s.Prefix, s.Depth)
+	offset, err := t.arena.AllocUntouched(uint64(len(from)))
 	if err != nil {
-		return err
+		return fmt.Errorf("segment: %w", err)
 	}
+	t.count(wordBytes, size(uint64(len(from))))
+	seg := t.unfinished(offset, uint64(len(from)))
 	places := make([]uint64, 0, len(runs))
 	for _, r := range runs {
 		var taken run
@@ -169,7 +171,9 @@ func (t *Table) installWhole(image []byte, s Segment, runs []run) error {
 		places = append(places, taken.offset())
 	}
 	if err == nil {
-		copy(seg[8:], from[8:])
+		err = t.arena.Fill(offset+8, from[8:])
+	}
+	if err == nil {
 		segment.SetNamespace(seg, t.id)
 		err = replace(seg, places)
 	}
