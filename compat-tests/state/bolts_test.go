@@ -283,8 +283,10 @@ func (b *bolts) judge(begin func()) kept {
 		k.amounts[cells[0]] = amount
 	}
 	recent := has("recent", 1)
+	// The last window may be unfinished, and each restart can cost most of one, with Redis too: see "Windows" in docs/state.md.
+	least := numbers - 9*(len(b.book().Verb("recent", "init"))-1)
 	amount, err := strconv.Atoi(recent[0][0])
-	if err != nil || amount < numbers-9 {
+	if err != nil || amount < least {
 		b.t.Errorf("windows with %s numbers were kept of %d that were acked: %v", recent[0][0], numbers, err)
 	}
 	windows := map[string]bool{}
@@ -293,7 +295,7 @@ func (b *bolts) judge(begin func()) kept {
 			windows[number] = true
 		}
 	}
-	if len(windows) < numbers-9 {
+	if len(windows) < least {
 		b.t.Errorf("%d of %d numbers were in a window", len(windows), numbers)
 	}
 	b.t.Logf("sets of %d; amounts of %d, %d by replays; windows of %d", len(seen), sum, sum-numbers, amount)
