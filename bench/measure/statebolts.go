@@ -61,7 +61,11 @@ func stateBolts() Group {
 			row("state-worker-texts", "the same for keys of 8 to 24 characters and Long values, an entry", "state-worker-texts", inMemory, report.PerEntry, 0.25,
 				"at most 1/4"),
 			{
-				ID: "state-texts-rest", Title: "the same at 100 words a second, against the 172 bytes of heap that the in-memory state takes at rest after a commit",
+				ID: "state-worker-texts-heap", Title: "the same, against the 172 bytes of heap alone that the in-memory state takes after a commit",
+				Gust: "state-worker-texts " + inGust, Unit: report.PerEntry, Factor: 172.0 / 4, Target: "at most 43 B",
+			},
+			{
+				ID: "state-texts-rest", Title: "the same at 100 words a second",
 				Gust: "state-texts-rest", Unit: report.PerEntry, Factor: 172.0 / 4, Target: "at most 43 B",
 			},
 			{
@@ -85,7 +89,7 @@ type wordLoad struct {
 func wordLoads() []wordLoad {
 	keys := fmt.Sprintf("bench.words=%d", keyedWords)
 	all := []string{inRedis, inMemory, inGust}
-	texts := []string{"state-worker-texts"}
+	texts := []string{"state-worker-texts", "state-worker-texts-heap"}
 	rest := []string{"bench.acked=false", "bench.rate=100", "topology.worker.childopts=-Xmx256m"}
 	thin := []string{"bench.acked=false", "bench.rate=40000", "topology.worker.childopts=-Xmx256m"}
 	return []wordLoad{
