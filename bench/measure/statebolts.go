@@ -61,11 +61,11 @@ func stateBolts() Group {
 			row("state-worker-texts", "the same for keys of 8 to 24 characters and Long values, an entry", "state-worker-texts", inMemory, report.PerEntry, 0.25,
 				"at most 1/4"),
 			{
-				ID: "state-worker-texts-heap", Title: "the same, against the 172 bytes of heap alone that the in-memory state takes after a commit",
-				Gust: "state-worker-texts " + inGust, Unit: report.PerEntry, Factor: 172.0 / 4, Target: "at most 43 B",
+				ID: "state-worker-texts-heap", Title: "the same once free heap is given back, against the 172 bytes of heap in use that the in-memory state takes",
+				Gust: "state-worker-texts-heap", Unit: report.PerEntry, Factor: 172.0 / 4, Target: "at most 43 B",
 			},
 			{
-				ID: "state-texts-rest", Title: "the same at 100 words a second",
+				ID: "state-texts-rest", Title: "those keys at 100 words a second, free heap counted",
 				Gust: "state-texts-rest", Unit: report.PerEntry, Factor: 172.0 / 4, Target: "at most 43 B",
 			},
 			{
@@ -129,6 +129,14 @@ func measureStateBolts(ctx context.Context, r *Run) error {
 
 // countWords runs every load that a wanted row needs.
 func (s *side) countWords(ctx context.Context, rep int) error {
+	// Else the first worker, the empty one that is subtracted from the others, would be the only one without a class-data archive.
+	if s.Kind.IsGust() {
+		limited, cancel := context.WithTimeout(ctx, archiveLimit)
+		defer cancel()
+		if err := s.AwaitArchive(limited); err != nil {
+			return err
+		}
+	}
 	for _, l := range wordLoads() {
 		if !s.wantsAny(l.rows...) {
 			continue
@@ -267,21 +275,8 @@ func (s *side) wordMemory(ctx context.Context, w wordCount) error {
 	if w.state == inGust {
 		pids = append(pids, s.Daemons()...)
 	}
-	var readings []float64
-	for range collections { // words that wait for the next checkpoint are in some and not in others
-		if err := s.Site.Collect(ctx, w.worker); err != nil {
-			return err
-		}
-		pss, err := testbed.PSS(pids...)
-		if err != nil {
-			return err
-		}
-		readings = append(readings, float64(pss))
-		if err := pause(ctx, apart); err != nil {
-			return err
-		}
-	}
-	if _, err := s.wordLedger(w); err != nil {
+	readings, err := s.collected(ctx, w, pids)
+	if err != nil {
 		return err
 	}
 	taken := report.Median(readings)
@@ -313,5 +308,45 @@ func (s *side) wordMemory(ctx context.Context, w wordCount) error {
 		}
 		s.Samples.Add("state-worker "+w.state, above("state-empty"))
 	}
+	if w.state == inGust && (w.load.name == "state-empty" || w.load.name == "state-texts") {
+		return s.usedMemory(ctx, w, pids)
+	}
 	return nil
+}
+
+// usedMemory takes the memory again without most of G1's free heap, which is 2.3 times what is in use and resident or not by chance.
+func (s *side) usedMemory(ctx context.Context, w wordCount, pids []int) error {
+	if err := s.Site.KeepLittleFreeHeap(ctx, w.worker); err != nil {
+		return err
+	}
+	readings, err := s.collected(ctx, w, pids)
+	if err != nil {
+		return err
+	}
+	taken := report.Median(readings)
+	s.Samples.Add(w.load.name+" used", taken)
+	s.Say("run %d: %s with little free heap: %.1f MB (%.1f to %.1f)", w.rep+1, w.load.name, taken/1e6, slices.Min(readings)/1e6, slices.Max(readings)/1e6)
+	if w.load.name == "state-texts" {
+		s.Samples.Add("state-worker-texts-heap", (taken-s.Samples["state-empty used"][w.rep])/keyedWords)
+	}
+	return nil
+}
+
+// collected reads the memory of processes several times, each after a collection in the worker.
+func (s *side) collected(ctx context.Context, w wordCount, pids []int) (readings []float64, err error) {
+	for range collections { // words that wait for the next checkpoint are in some and not in others
+		if err := s.Site.Collect(ctx, w.worker); err != nil {
+			return nil, err
+		}
+		pss, err := testbed.PSS(pids...)
+		if err != nil {
+			return nil, err
+		}
+		readings = append(readings, float64(pss))
+		if err := pause(ctx, apart); err != nil {
+			return nil, err
+		}
+	}
+	_, err = s.wordLedger(w)
+	return readings, err
 }

@@ -46,7 +46,16 @@ func stat(pid int, fields ...int) (values []time.Duration, err error) {
 // Collect has a JVM collect its garbage.
 func (s *Site) Collect(ctx context.Context, pid int) error {
 	// What the JVM's compiler has freed stays with malloc, tens of megabytes more in one run than in the next.
-	for _, command := range []string{"GC.run", "System.trim_native_heap"} {
+	return s.jcmd(ctx, pid, "GC.run", "System.trim_native_heap")
+}
+
+// KeepLittleFreeHeap has a JVM keep at most 30 % of its heap free after its next collections. G1 would keep 70 %.
+func (s *Site) KeepLittleFreeHeap(ctx context.Context, pid int) error {
+	return s.jcmd(ctx, pid, "VM.set_flag MinHeapFreeRatio 10", "VM.set_flag MaxHeapFreeRatio 30")
+}
+
+func (s *Site) jcmd(ctx context.Context, pid int, commands ...string) error {
+	for _, command := range commands {
 		out, err := exec.CommandContext(ctx, filepath.Join(filepath.Dir(s.Java), "jcmd"), strconv.Itoa(pid), command).CombinedOutput()
 		if err != nil {
 			return fmt.Errorf("have process %d do %s: %w\n%s", pid, command, err, out)
