@@ -43,7 +43,7 @@ keys:
     doc: PEM file with the key of that certificate. Only the gateway reads it.
   - key: gust.federation.peers
     checks: [{is: IsListEntryType, type: java.util.Map}]
-    doc: "The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here) and compress (zstd for what it is sent)."
+    doc: "The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here), mb (most MB of its JARs and blobs here) and compress (zstd for what it is sent)."
   - key: gust.federation.port
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 6629
@@ -75,6 +75,9 @@ keys:
   - key: gust.topology.border.failures
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Times (up to 65535) that bolts may fail a tuple from another site before it is given up and counted; unset delivers it for ever.
+  - key: gust.topology.trusted.sites
+    checks: [{is: IsListEntryType, type: java.lang.String}]
+    doc: The other sites that get a topology's credentials. One that spans sites and has credentials is refused while this is unset.
   - key: gust.topology.lease.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Seconds without its home after which a site ends its part of a topology, until the home is back; unset goes on for ever.

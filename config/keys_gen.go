@@ -71,7 +71,7 @@ const (
 	GustBalanceCores = "gust.balance.cores"
 	// GustFederationLabels: Lists of sites by label, such as those that have a data source. gust.topology.sites takes "@label" for one.
 	GustFederationLabels = "gust.federation.labels"
-	// GustFederationPeers: The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here) and compress (zstd for what it is sent).
+	// GustFederationPeers: The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here), mb (most MB of its JARs and blobs here) and compress (zstd for what it is sent).
 	GustFederationPeers = "gust.federation.peers"
 	// GustFederationPort: Port on which the gateway takes calls of other sites.
 	GustFederationPort = "gust.federation.port"
@@ -169,6 +169,8 @@ const (
 	GustTopologySites = "gust.topology.sites"
 	// GustTopologySplitHeadroom: Factor on the tasks of each bolt at the submit, with the executors as they are, so that gust slide --tasks has something to split.
 	GustTopologySplitHeadroom = "gust.topology.split.headroom"
+	// GustTopologyTrustedSites: The other sites that get a topology's credentials. One that spans sites and has credentials is refused while this is unset.
+	GustTopologyTrustedSites = "gust.topology.trusted.sites"
 	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go; auto puts on Go workers what needs no Java. One component's conf may set it too. See engine.md.
 	GustTopologyWorkerEngine = "gust.topology.worker.engine"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
@@ -1224,6 +1226,7 @@ var keyTable = [...]keySpec{
 	{key: GustTopologySiteWorkers, field: "GUST_TOPOLOGY_SITE_WORKERS", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.Number"}}}},
 	{key: GustTopologyBorderPending, field: "GUST_TOPOLOGY_BORDER_PENDING", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustTopologyBorderFailures, field: "GUST_TOPOLOGY_BORDER_FAILURES", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: GustTopologyTrustedSites, field: "GUST_TOPOLOGY_TRUSTED_SITES", class: classGust, def: "", checks: []check{{is: "IsListEntryType", a: []string{"java.lang.String"}}}},
 	{key: GustTopologyLeaseSecs, field: "GUST_TOPOLOGY_LEASE_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustTopologySplitHeadroom, field: "GUST_TOPOLOGY_SPLIT_HEADROOM", class: classGust, def: "", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
 	{key: GustShed, field: "GUST_SHED", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.String"}}}},
@@ -1267,32 +1270,32 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 523, 522, 521, 518, 505, 506, 510, 507, 509, 508, 532, 530, 531, 533, 527,
-	534, 529, 528, 497, 517, 503, 520, 504, 502, 519, 538, 541, 543, 536, 550, 535, 542, 545, 537, 548,
-	546, 549, 547, 539, 540, 544, 498, 500, 501, 499, 514, 513, 524, 526, 515, 512, 511, 516, 525, 496,
-	495, 435, 433, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365,
-	364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337,
-	324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146,
-	142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338,
-	342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436,
-	440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430,
-	219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322,
-	97, 284, 215, 237, 551, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258,
-	257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456,
-	224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481,
-	482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222, 489, 286, 195, 193,
-	288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422,
-	229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235,
-	233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280,
-	282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5,
-	118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21,
-	14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105,
-	104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44,
-	39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40,
-	35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 9, 31,
-	15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376,
-	377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494,
-	301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
+	405, 136, 179, 182, 293, 524, 523, 522, 519, 505, 506, 510, 507, 509, 508, 533, 531, 532, 534, 528,
+	535, 530, 529, 497, 518, 503, 521, 504, 502, 520, 539, 542, 544, 537, 551, 536, 543, 546, 538, 549,
+	547, 550, 548, 540, 541, 545, 498, 500, 501, 499, 514, 513, 525, 527, 516, 512, 511, 517, 515, 526,
+	496, 495, 435, 433, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359,
+	365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267,
+	337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166,
+	146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141,
+	338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442,
+	436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431,
+	430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323,
+	322, 97, 284, 215, 237, 552, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259,
+	258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455,
+	456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480,
+	481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222, 489, 286, 195,
+	193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413,
+	422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230,
+	235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188,
+	280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91,
+	5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22,
+	21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3,
+	105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41,
+	44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112,
+	40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 9,
+	31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347,
+	376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345,
+	494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
 }
 
 // idleKeys are the keys of Storm's daemons that gust does nothing with, sorted.

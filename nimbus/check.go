@@ -50,11 +50,11 @@ func (n *Nimbus) checkSubmitted(submitted config.Conf, topo *storm.StormTopology
 	if err := cmp.Or(config.ValidateTopology(submitted), config.ValidateOwn(submitted)); err != nil {
 		return asInvalid(err)
 	}
-	return n.checkWhole(submitted, topo)
+	return n.checkWhole(submitted, topo, n.blobs.Has)
 }
 
-// checkWhole refuses what conf and topology cannot be together.
-func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology) error {
+// checkWhole refuses what conf and topology cannot be together. has says whether there is a blob.
+func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology, has func(key string) bool) error {
 	if n.cfg.Conf.Bool(config.StormDisableSymlinks, false) && len(blobMap(submitted)) > 0 {
 		return invalid("symlinks are disabled so blobs are not supported but %s is set", config.TopologyBlobstoreMap)
 	}
@@ -67,7 +67,7 @@ func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology) er
 	if err := topology.CheckHeap(submitted, n.cfg.Conf, topo); err != nil {
 		return asInvalid(err)
 	}
-	if err := n.checkBlobs(submitted, topo); err != nil {
+	if err := checkBlobs(submitted, topo, has); err != nil {
 		return err
 	}
 	return checkVersion(topo, n.cfg.Version)
@@ -83,9 +83,9 @@ func checkClasses(submitted config.Conf) error {
 }
 
 // checkBlobs wants every blob that the topology names to be there, and local names that stay in the worker's directory.
-func (n *Nimbus) checkBlobs(submitted config.Conf, topo *storm.StormTopology) error {
+func checkBlobs(submitted config.Conf, topo *storm.StormTopology, has func(key string) bool) error {
 	for key, options := range blobMap(submitted) {
-		if !n.blobs.Has(key) {
+		if !has(key) {
 			return invalid("Key not found: %s", key)
 		}
 		local := key
@@ -98,7 +98,7 @@ func (n *Nimbus) checkBlobs(submitted config.Conf, topo *storm.StormTopology) er
 	}
 	for _, list := range [][]string{topo.DependencyJars, topo.DependencyArtifacts} {
 		for _, key := range list {
-			if !n.blobs.Has(key) {
+			if !has(key) {
 				return invalid("Key not found: %s", key)
 			}
 		}

@@ -185,7 +185,7 @@ func (c *cleaner) remove(ctx context.Context, id string) error {
 		}
 	}
 	c.dropDependencies(ctx, id)
-	for _, key := range topologyKeys(id) {
+	for _, key := range c.n.blobsOf(id) {
 		if err := c.n.removeBlob(ctx, key); err != nil && !isKeyNotFound(err) {
 			return fmt.Errorf("clean up after topology %s: %w", id, err)
 		}

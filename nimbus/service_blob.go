@@ -86,7 +86,7 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 	if u.fresh {
 		return n.announceBlob(ctx, u.key)
 	}
-	return nil
+	return n.revise(ctx, func(t *topologyState) bool { return slices.Contains(namedBlobs(t.code.conf, t.code.user), u.key) })
 }
 
 // CancelBlobUpload gives an upload up.
@@ -211,10 +211,7 @@ func (n *Nimbus) removeBlob(ctx context.Context, key string) error {
 // userOfBlob returns the id of a living topology whose workers want this blob, or "".
 func (n *Nimbus) userOfBlob(key string) string {
 	for _, t := range n.model.all() {
-		if _, uses := blobMap(t.code.conf)[key]; uses {
-			return t.id
-		}
-		if slices.Contains(t.code.user.DependencyJars, key) || slices.Contains(t.code.user.DependencyArtifacts, key) {
+		if slices.Contains(namedBlobs(t.code.conf, t.code.user), key) {
 			return t.id
 		}
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Credentials of running topologies. They go into the cluster state and never leave through a call.
+// Credentials of running topologies. They go into the cluster state and leave only in a share, for a site that their submitter trusts.
 
 package nimbus
 
@@ -17,16 +17,26 @@ func (n *Nimbus) UploadNewCredentials(ctx context.Context, name string, creds *s
 	if err := n.ready(); err != nil {
 		return err
 	}
-	t := n.model.byName(name)
+	t := n.bySiteName(name)
 	if t == nil {
 		return unknownName(name)
 	}
 	if owner := creds.GetTopoOwner(); owner != "" && owner != t.base.GetOwner() {
 		return denied(fmt.Sprintf("credentials are for owner %s, but topology %s belongs to %s", owner, name, t.base.GetOwner()))
 	}
+	if err := t.checkShipping(creds); err != nil {
+		return err
+	}
+	if err := n.addCredentials(ctx, t.id, creds.GetCreds()); err != nil {
+		return err
+	}
+	return n.revise(ctx, func(other *topologyState) bool { return other.id == t.id })
+}
+
+func (n *Nimbus) addCredentials(ctx context.Context, id string, creds map[string]string) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	old, err := n.cluster.Credentials(ctx, t.id)
+	old, err := n.cluster.Credentials(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -34,6 +44,6 @@ func (n *Nimbus) UploadNewCredentials(ctx context.Context, name string, creds *s
 	if old != nil {
 		maps.Copy(next.Creds, old.Creds)
 	}
-	maps.Copy(next.Creds, creds.GetCreds())
-	return n.cluster.SetCredentials(ctx, t.id, next)
+	maps.Copy(next.Creds, creds)
+	return n.cluster.SetCredentials(ctx, id, next)
 }

@@ -56,7 +56,7 @@ func (n *Nimbus) existingName(name string) (*topologyState, error) {
 	if err := n.ready(); err != nil {
 		return nil, err
 	}
-	if t := n.model.byName(name); t != nil {
+	if t := n.bySiteName(name); t != nil {
 		return t, nil
 	}
 	return nil, unknownName(name)

@@ -146,7 +146,7 @@ func (n *Nimbus) checkOverrides(t *topologyState, text string) (string, error) {
 		return "", asInvalid(err)
 	}
 	merged := config.Merge(t.code.conf, overrides)
-	if err := n.checkWhole(merged, t.code.user); err != nil {
+	if err := n.checkWhole(merged, t.code.user, n.blobs.Has); err != nil {
 		return "", err
 	}
 	c, err := newCode(merged, t.code.user)

@@ -20,6 +20,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	p := storm.NewNimbusProcessor(n)
 	move.Serve(p, n.moveAsked)
 	span.ShareCall().Serve(p, n.shareAsked)
+	span.DeliveryCall().Serve(p, n.deliveryAsked)
 	span.StepCall().Serve(p, n.stepAsked)
 	span.SlideCall().Serve(p, n.slideAsked)
 	span.WorkCall().Serve(p, n.workAsked)

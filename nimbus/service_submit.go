@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -81,6 +82,8 @@ type submit struct {
 	jar   string
 	state *topologyState
 	creds *storm.Credentials
+	// blobs are the files of those that come with a share, by key.
+	blobs map[string]string
 }
 
 // prepare checks a submission in Storm's order and makes everything that will be stored.
@@ -130,6 +133,9 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	}
 	t, err := n.newTopology(ctx, sub, n.cfg.Site.Name, c, status)
 	if err != nil {
+		return nil, err
+	}
+	if err := t.checkShipping(options.Creds); err != nil {
 		return nil, err
 	}
 	s := &submit{id: sub.id, state: t}
@@ -184,7 +190,7 @@ func (n *Nimbus) reserve(ctx context.Context, name string) (free func(), err err
 	}
 }
 
-// store writes the three blobs, which nobody sees yet, and then everything else at once: the topology exists from that write on.
+// store writes the blobs, which nobody sees yet, and then everything else at once: the topology exists from that write on.
 func (n *Nimbus) store(ctx context.Context, s *submit) error {
 	if s.state.span != nil {
 		n.ordering.Lock()
@@ -202,10 +208,13 @@ func (n *Nimbus) store(ctx context.Context, s *submit) error {
 	if err != nil {
 		return err
 	}
-	err = n.blobs.Put(ctx,
-		blobstore.Content{Key: jarKey(s.id), Meta: meta, File: s.jar},
-		blobstore.Content{Key: confKey(s.id), Meta: meta, Data: conf},
-		blobstore.Content{Key: codeKey(s.id), Meta: meta, Data: encoded})
+	contents := []blobstore.Content{
+		{Key: jarKey(s.id), Meta: meta, File: s.jar}, {Key: confKey(s.id), Meta: meta, Data: conf}, {Key: codeKey(s.id), Meta: meta, Data: encoded},
+	}
+	for key, file := range s.blobs {
+		contents = append(contents, blobstore.Content{Key: key, Meta: meta, File: file})
+	}
+	err = n.blobs.Put(ctx, contents...)
 	if errors.Is(err, fs.ErrNotExist) {
 		return invalid("Uploaded JAR '%s' does not exist", s.jar)
 	}
@@ -224,7 +233,7 @@ func (n *Nimbus) store(ctx context.Context, s *submit) error {
 // storeState writes what the cluster state gets of a new topology.
 func (n *Nimbus) storeState(ctx context.Context, s *submit) error {
 	batch := n.cluster.Batch()
-	for _, key := range topologyKeys(s.id) {
+	for _, key := range slices.AppendSeq(topologyKeys(s.id), maps.Keys(s.blobs)) {
 		batch.AddBlob(key, n.self, 1)
 	}
 	if s.creds != nil {
@@ -272,7 +281,7 @@ func (n *Nimbus) settled(ctx context.Context, id string) (bool, error) {
 
 // dropBlobs takes back the blobs of a submit that failed. The cleaner takes what stays.
 func (n *Nimbus) dropBlobs(id string) {
-	for _, key := range topologyKeys(id) {
+	for _, key := range n.blobsOf(id) {
 		if err := n.blobs.Delete(key); err != nil && !errors.Is(err, blobstore.ErrNotFound) {
 			n.log.Warn("blob of a failed submit not removed", blobField(key), zap.Error(err))
 		}

@@ -50,9 +50,11 @@ func pairWithQuota(t *testing.T, workers int64, grants ...any) (eu, us *site) {
 		both[i] = &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{
 			config.GustSiteName: name, config.GustSiteCertificate: own, config.GustSiteKey: key, "only.in." + name: "x",
 			config.GustFederationPort: int64(ports[i]), config.GustGatewayPorts: []any{int64(ports[2+i]), int64(ports[2+i])},
+			config.NimbusTopologyBlobstoreDeletionDelayMs: int64(0), config.NimbusMonitorFreqSecs: int64(1),
 			config.GustFederationLabels: map[string]any{"far": []any{names[1-i]}},
 			config.GustFederationPeers: []any{map[string]any{
 				"name": names[1-i], "address": fmt.Sprint("127.0.0.1:", ports[1-i]), "certificate": other, "may": grants, "workers": workers,
+				"mb": int64(3),
 			}},
 		}})}
 		both[i].start(t, nil)
@@ -151,7 +153,7 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 	}
 	id := eu.submit(t, 3)
 	eu.hears(t, "which grants it 2")
-	if _, err := span.ShareCall().Ask(ctx, eu.Client(t), span.Proved[string]{Request: id}); !strings.Contains(fmt.Sprint(err), "Only the site's gateway") {
+	if _, err := span.ShareCall().Ask(ctx, eu.Client(t), span.Proved[span.Addressee]{Request: span.Addressee{ID: id, Site: "us"}}); !strings.Contains(fmt.Sprint(err), "Only the site's gateway") {
 		t.Errorf("a client asks for a share: %v", err)
 	}
 

@@ -2,14 +2,15 @@
 
 // This file brings a topology from its home's Nimbus to that of another site.
 //
-// On the stream the member asks with the id and is answered the share. If its Nimbus would admit that it sends one byte, and gets the JAR: a
-// big-endian i64 length and the bytes. So a refusal costs no transfer, however often it is tried again.
+// On the stream the member asks with the id. It gets the share's JSON, and then each file for which it sends the index, a big-endian u16.
+// Each comes as a big-endian i64 length and the bytes.
 
 package gateway
 
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -18,97 +19,118 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 )
 
+// A file goes into Nimbus's inbox in pieces of fileChunk bytes, of which each may take chunkTime.
 const (
-	// maxJar bounds what a peer may put into Nimbus's inbox at once, jarChunk a piece of it, in bytes.
-	maxJar   = 2 << 30
-	jarChunk = 256 << 10
-	// chunkTime is how long a piece may take.
+	fileChunk = 256 << 10
 	chunkTime = time.Minute
 )
 
 // ship is the home's end.
 func (g *Gateway) ship(ctx context.Context, c *sites.Call) error {
-	var id string
-	if err := c.Question(&id); err != nil {
+	to := span.Addressee{Site: c.From.Name}
+	if err := c.Question(&to.ID); err != nil {
 		return err
 	}
-	view, _, err := g.viewFor(c.From.Name)
-	if _, offered := view.Offered[id]; err != nil || !offered {
-		return fmt.Errorf("site %s has no share of topology %s for site %s", g.cfg.Site.Name, id, c.From.Name)
+	view, _, err := g.viewFor(to.Site)
+	if _, offered := view.Offered[to.ID]; err != nil || !offered {
+		return fmt.Errorf("site %s has no share of topology %s for site %s", g.cfg.Site.Name, to.ID, to.Site)
 	}
-	if _, busy := g.shipping.LoadOrStore(c.From.Name, true); busy { // each takes a connection to Nimbus
-		return fmt.Errorf("site %s is fetching another share", c.From.Name)
+	if _, busy := g.shipping.LoadOrStore(to.Site, true); busy { // each takes a connection to Nimbus
+		return fmt.Errorf("site %s is fetching another share", to.Site)
 	}
-	defer g.shipping.Delete(c.From.Name)
+	defer g.shipping.Delete(to.Site)
 	return g.askNimbus(ctx, func(nimbus ownNimbus) error {
-		share, err := span.ShareCall().Ask(ctx, nimbus.NimbusClient, span.Proved[string]{Proof: nimbus.proof, Request: id})
+		parcel, err := span.ShareCall().Ask(ctx, nimbus.NimbusClient, span.Proved[span.Addressee]{Proof: nimbus.proof, Request: to})
 		if err != nil {
 			return err
 		}
-		if err := c.Answer(share); err != nil {
+		if err := c.Answer(nil); err != nil {
 			return err
 		}
-		_ = c.SetDeadline(time.Now().Add(chunkTime)) // a stream takes any
-		if _, err := c.Read(make([]byte, 1)); err != nil {
-			return err
-		}
-		download, err := nimbus.BeginBlobDownload(ctx, share.JarKey)
-		if err != nil {
-			return err
-		}
-		chunk := binary.BigEndian.AppendUint64(nil, uint64(download.GetDataSize()))
-		for ; len(chunk) > 0; chunk, err = nimbus.DownloadBlobChunk(ctx, download.Session) {
-			_ = c.SetDeadline(time.Now().Add(chunkTime))
-			if _, err := c.Write(chunk); err != nil {
+		for session, size := parcel.Session, parcel.Size; ; {
+			if err := nimbus.shipFile(ctx, c, session, size); err != nil {
 				return err
 			}
+			var index uint16
+			if err := binary.Read(c, binary.BigEndian, &index); err != nil {
+				return err
+			}
+			if int(index) >= len(parcel.Keys) {
+				return fmt.Errorf("topology %s has no file %d", to.ID, index)
+			}
+			download, err := nimbus.BeginBlobDownload(ctx, parcel.Keys[index])
+			if err != nil {
+				return err
+			}
+			session, size = download.Session, download.GetDataSize()
 		}
-		return err
 	})
 }
 
-// fetch is the member's end.
-func (g *Gateway) fetch(ctx context.Context, nimbus ownNimbus, step span.Step) error {
-	stream, err := g.mesh.Open(ctx, step.Peer, shareKind, step.ID, &step.Share)
+func (n ownNimbus) shipFile(ctx context.Context, c *sites.Call, session string, size int64) (err error) {
+	for chunk := binary.BigEndian.AppendUint64(nil, uint64(size)); len(chunk) > 0; chunk, err = n.DownloadBlobChunk(ctx, session) {
+		_ = c.SetDeadline(time.Now().Add(chunkTime)) // a stream takes any
+		if _, err := c.Write(chunk); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// fetch is the member's end. It leaves nothing in the inbox, which a peer could fill by trying again and again.
+func (g *Gateway) fetch(ctx context.Context, nimbus ownNimbus, step span.Step) (err error) {
+	stream, err := g.mesh.Open(ctx, step.Peer, shareKind, step.ID, new(struct{}))
 	if err != nil {
 		return fmt.Errorf("fetch the share: %w", err)
 	}
 	defer stream.End()
-	if err := nimbus.take(ctx, step); err != nil {
-		return err
+	d := span.Delivery{Peer: step.Peer, ID: step.ID, Files: map[int]string{}}
+	deliver := func() (map[int]int64, error) {
+		return span.DeliveryCall().Ask(ctx, nimbus.NimbusClient, span.Proved[span.Delivery]{Proof: nimbus.proof, Request: d})
 	}
-	if step.Jar, err = fetchJar(ctx, nimbus, stream); err != nil {
-		return fmt.Errorf("fetch the JAR: %w", err)
+	defer func() {
+		d.Over = true
+		_, _ = deliver() // else the inbox's cleaner takes them
+	}()
+	if d.Share, err = nimbus.fetchFile(ctx, stream, span.MaxText); err != nil {
+		return fmt.Errorf("fetch the share: %w", err)
 	}
-	return nimbus.take(ctx, step)
+	for {
+		wanted, err := deliver()
+		if err != nil || len(wanted) == 0 {
+			return err
+		}
+		for index, size := range wanted {
+			_ = stream.SetDeadline(time.Now().Add(chunkTime)) // a stream takes any
+			if err = binary.Write(stream, binary.BigEndian, uint16(index)); err == nil {
+				d.Files[index], err = nimbus.fetchFile(ctx, stream, size)
+			}
+			if err != nil {
+				return fmt.Errorf("fetch file %d of the share: %w", index, err)
+			}
+		}
+	}
 }
 
-// fetchJar gives the place in Nimbus's inbox.
-func fetchJar(ctx context.Context, nimbus ownNimbus, stream *sites.Stream) (string, error) {
+// fetchFile takes one of at most so many bytes, and gives its place in the inbox, also where only a part has come.
+func (n ownNimbus) fetchFile(ctx context.Context, stream *sites.Stream, most int64) (location string, err error) {
 	_ = stream.SetDeadline(time.Now().Add(chunkTime)) // a stream takes any
-	if _, err := stream.Write([]byte{1}); err != nil {
-		return "", err
-	}
 	var left int64
 	if err := binary.Read(stream, binary.BigEndian, &left); err != nil {
 		return "", err
 	}
-	if left < 0 || left > maxJar {
-		return "", fmt.Errorf("%d bytes, at most %d are taken", left, int64(maxJar))
+	if left < 0 || left > most {
+		return "", fmt.Errorf("%d bytes, at most %d are taken", left, most)
 	}
-	location, err := nimbus.BeginFileUpload(ctx)
-	if err != nil {
+	if location, err = n.BeginFileUpload(ctx); err != nil {
 		return "", err
 	}
-	for chunk := make([]byte, jarChunk); left > 0; left -= jarChunk {
+	for chunk := make([]byte, min(left, fileChunk)); left > 0 && err == nil; left -= fileChunk {
 		_ = stream.SetDeadline(time.Now().Add(chunkTime))
-		n, err := io.ReadFull(stream, chunk[:min(left, jarChunk)])
-		if err != nil {
-			return "", err
-		}
-		if err := nimbus.UploadChunk(ctx, location, chunk[:n]); err != nil {
-			return "", err
+		piece := chunk[:min(left, fileChunk)]
+		if _, err = io.ReadFull(stream, piece); err == nil {
+			err = n.UploadChunk(ctx, location, piece)
 		}
 	}
-	return location, nimbus.FinishFileUpload(ctx, location)
+	return location, errors.Join(err, n.FinishFileUpload(ctx, location))
 }

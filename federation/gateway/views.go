@@ -80,7 +80,7 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.Vi
 	}
 	for _, step := range span.Reconcile(g.cfg.Site.Name, peer.Name, spans, theirs, peer.May(sites.Steer)) {
 		err := g.askNimbus(ctx, func(nimbus ownNimbus) error {
-			if step.Do == span.Admit {
+			if step.Do == span.Admit || step.Do == span.Renew {
 				return g.fetch(ctx, nimbus, step)
 			}
 			return nimbus.take(ctx, step)

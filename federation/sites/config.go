@@ -39,6 +39,8 @@ type Peer struct {
 	Grants      []Grant `json:"may"`
 	// Workers bounds the workers of all its topologies here; 0 is no bound.
 	Workers int `json:"workers"`
+	// MB bounds the JARs and blobs of all its topologies here; 0 is no bound.
+	MB int64 `json:"mb"`
 	// Compress has what is sent to it compressed by zstd.
 	Compress bool `json:"compress"`
 }
@@ -76,7 +78,7 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 		err = decoder.Decode(&peers)
 	}
 	if err != nil {
-		return cfg, fmt.Errorf("%s takes a list of {name, address, certificate, may, workers, compress}: %w", config.GustFederationPeers, err)
+		return cfg, fmt.Errorf("%s takes a list of {name, address, certificate, may, workers, mb, compress}: %w", config.GustFederationPeers, err)
 	}
 	var faults []error
 	if err := CheckName(cfg.Name); err != nil && (cfg.Name != "" || len(peers) > 0) {
@@ -101,8 +103,8 @@ func (c Config) check(p Peer) error {
 	if p.Certificate == "" {
 		return errors.New("it needs a certificate")
 	}
-	if p.Workers < 0 {
-		return errors.New("workers must not be negative")
+	if p.Workers < 0 || p.MB < 0 {
+		return errors.New("workers and mb must not be negative")
 	}
 	for _, g := range p.Grants {
 		if g != Run && g != Steer && g != Relay {

@@ -21,7 +21,7 @@ import (
 )
 
 // protocol is agreed on in the handshake; it changes with anything that sites tell each other.
-const protocol = "gust-sites/2"
+const protocol = "gust-sites/3"
 
 // Files are where NewIdentity puts a site's certificate and key.
 func Files(dir, name string) (certificate, key string) {

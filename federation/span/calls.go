@@ -6,11 +6,6 @@ package span
 
 import "github.com/gust-stream/gust/thrift/jsoncall"
 
-// ShareCall gives the Share of a topology whose home is that site, by its id, to a caller who knows the site's Proof.
-func ShareCall() jsoncall.Method[Proved[string], Share] {
-	return jsoncall.Method[Proved[string], Share]{Name: "gustShare1", MaxRequest: 4 << 10}
-}
-
 // StepCall has a Step taken.
 func StepCall() jsoncall.Method[Proved[Step], struct{}] {
 	return jsoncall.Method[Proved[Step], struct{}]{Name: "gustStep1", MaxRequest: 4 << 20}

@@ -37,9 +37,6 @@ func check(conf config.Conf, t *storm.StormTopology, tasks int) error {
 	if _, err := fmt.Sscanf(t.GetStormVersion(), "%d.%d", &major, &minor); err == nil && major <= 2 && minor < 6 {
 		return fmt.Errorf("it is of Storm %s, and a gateway speaks the wire of 2.6 and newer", t.GetStormVersion())
 	}
-	if len(t.DependencyJars)+len(t.DependencyArtifacts) > 0 {
-		return errors.New("only its own JAR is shipped to other sites; put what --jars and --artifacts name into that")
-	}
 	if tasks > mostTasks {
 		return fmt.Errorf("it has %d tasks, at most %d can be addressed", tasks, mostTasks)
 	}

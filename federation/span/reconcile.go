@@ -15,6 +15,8 @@ import (
 type View struct {
 	// Offered are all of its own topologies that the other has a share of: one that is missing has ended.
 	Offered map[string]Order `json:"offered,omitempty"`
+	// Revisions are those of the offered ones, where they are not 0.
+	Revisions map[string]int64 `json:"revisions,omitempty"`
 	// Held are those of the other's that it has admitted, Refused why it has not.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
@@ -40,6 +42,7 @@ type Terms struct {
 // ViewFor is what the site here, which has these spans, tells a peer.
 func ViewFor(here, peer string, spans []Span) View {
 	v := View{Offered: map[string]Order{}, Held: map[string]Order{}, Placements: map[string]Placement{}, Keyed: map[string][]string{}}
+	v.Revisions = map[string]int64{}
 	for _, s := range spans {
 		if s.Plan.Placement.Has(peer) && !s.Ended {
 			v.Placements[s.ID], v.Keyed[s.ID] = s.Plan.Placement, s.Keyed[here]
@@ -48,7 +51,9 @@ func ViewFor(here, peer string, spans []Span) View {
 		case s.Home == peer:
 			v.Held[s.ID] = s.Order
 		case s.Home == here && s.Plan.Placement.Has(peer):
-			v.Offered[s.ID] = s.Order
+			if v.Offered[s.ID] = s.Order; s.Revision != 0 {
+				v.Revisions[s.ID] = s.Revision
+			}
 		}
 	}
 	return v
@@ -60,6 +65,7 @@ type Verb string
 // The steps.
 const (
 	Admit  Verb = "admit"  // fetch the share and run it
+	Renew  Verb = "renew"  // fetch what has changed of its blobs and credentials
 	Obey   Verb = "obey"   // make the order the own one
 	Follow Verb = "follow" // make the placement the own one
 	Note   Verb = "note"   // remember which components have keyed state at the peer
@@ -76,9 +82,6 @@ type Step struct {
 	Placement Placement `json:"placement,omitzero"`
 	// Keyed are the components of a Note.
 	Keyed []string `json:"keyed,omitempty"`
-	// Share, and where its JAR lies in Nimbus's inbox, are added to an Admit by whoever fetched them.
-	Share *Share `json:"share,omitempty"`
-	Jar   string `json:"jar,omitempty"`
 }
 
 // Reconcile says what the site here has to do about a peer's view. steers says whether that peer's orders count for topologies whose home is here.
@@ -109,6 +112,8 @@ func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step
 			step(Obey, s.ID, endedFor(peer))
 		case offered && order.Overrides(s.Order):
 			step(Obey, s.ID, order)
+		case s.Order.Kill == nil && theirs.Revisions[s.ID] > s.Revision:
+			step(Renew, s.ID, Order{})
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(fresh)) {

@@ -6,7 +6,6 @@ package span
 
 import (
 	"cmp"
-	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
@@ -29,6 +28,9 @@ type Span struct {
 	Ports map[string]int `json:"ports"`
 	// Keyed has, by member, the components that have keyed state there, as it last told. Those in Go or Python show that only by opening one.
 	Keyed map[string][]string `json:"keyed,omitempty"`
+	// Revision counts the home's changes of the topology's blobs and credentials; a member has that of its last delivery, and Bytes of its files.
+	Revision int64 `json:"revision,omitempty"`
+	Bytes    int64 `json:"bytes,omitempty"`
 	// Ended says that the topology was removed here. The record stays while its home has it, or it would be admitted again.
 	Ended bool `json:"ended,omitempty"`
 }
@@ -53,18 +55,6 @@ func (o Order) Overrides(old Order) bool {
 		return o.Kill != nil
 	}
 	return cmp.Or(cmp.Compare(o.Number, old.Number), cmp.Compare(o.Site, old.Site)) > 0
-}
-
-// Share is what a home site ships beside the JAR.
-type Share struct {
-	// JarKey is the JAR's blob at home.
-	JarKey string `json:"jar_key"`
-	// Conf is the normalized conf as Shipped leaves it, Code the blob of the normalized topology.
-	Conf json.RawMessage `json:"conf"`
-	Code []byte          `json:"code"`
-	// Plan must come out the same in the site that gets it, or their workers would not understand each other.
-	Plan   Plan `json:"plan"`
-	Active bool `json:"active"`
 }
 
 // Shipped is the part of a stored conf that belongs to the topology. A stored conf has all of its Nimbus's in it: addresses, folders and secrets

@@ -188,20 +188,26 @@ func (s *Store) Read(key string, limit int64) ([]byte, error) {
 
 // Version returns the version of a blob's content, which is read for that once at most.
 func (s *Store) Version(key string) (int64, error) {
+	_, version, err := s.Stat(key)
+	return version, err
+}
+
+// Stat is Version with the size in bytes.
+func (s *Store) Stat(key string) (size, version int64, err error) {
 	s.mu.RLock()
 	e, err := s.find(key)
 	s.mu.RUnlock()
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	if content := e.content.Load(); content != nil {
-		return int64(content.Sum), nil
+		return content.Size, int64(content.Sum), nil
 	}
 	blob, err := s.Open(key)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	return blob.Version, blob.Close()
+	return blob.Size, blob.Version, blob.Close()
 }
 
 // Meta returns a blob's meta as it was set.

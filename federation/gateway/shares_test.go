@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file ships blobs, dependencies and credentials, and has a home that lies about them.
+
+package gateway
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// put makes or updates a blob.
+func put(t *testing.T, c *storm.NimbusClient, key, content string) {
+	t.Helper()
+	session, err := c.BeginUpdateBlob(t.Context(), key)
+	if err != nil {
+		session, err = c.BeginCreateBlob(t.Context(), key, &storm.SettableBlobMeta{})
+	}
+	for chunk := range slices.Chunk([]byte(content), fileChunk) {
+		must(t, err, c.UploadBlobChunk(t.Context(), session, chunk))
+	}
+	must(t, err, c.FinishBlobUpload(t.Context(), session))
+}
+
+func download(ctx context.Context, t *testing.T, c *storm.NimbusClient, session string) (content []byte) {
+	t.Helper()
+	for {
+		chunk, err := c.DownloadBlobChunk(ctx, session)
+		if must(t, err); len(chunk) == 0 {
+			return content
+		}
+		content = append(content, chunk...)
+	}
+}
+
+func get(t *testing.T, c *storm.NimbusClient, key string) string {
+	t.Helper()
+	begun, err := c.BeginBlobDownload(t.Context(), key)
+	must(t, err)
+	return string(download(t.Context(), t, c, begun.Session))
+}
+
+func (s *site) awaitEmptyInbox(t *testing.T) {
+	t.Helper()
+	nimbustest.Until(t, "an empty inbox", func() bool {
+		left, err := os.ReadDir(filepath.Join(config.LocalDir(s.Conf, ""), "nimbus", "inbox"))
+		return err == nil && len(left) == 0
+	})
+}
+
+func TestBlobsAndDependenciesAreShippedUnderKeysOfTheirOwn(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, "run")
+	ctx, home, member := t.Context(), eu.Client(t), us.Client(t)
+	put(t, member, "model", "of us")
+	put(t, member, "my.shipped.model", "of us")
+	put(t, home, "model", "of eu")
+	put(t, home, "dep-a.jar", "a")
+	put(t, home, "dep-b.jar", "")
+	words := nimbustest.WordCount(1, 1, 1)
+	words.DependencyJars, words.DependencyArtifacts = []string{"dep-b.jar"}, []string{"dep-a.jar"}
+	large := make([]byte, 900<<10) // as base64 it would not fit into a frame
+	_, _ = rand.Read(large)
+	words.Bolts["count"].BoltObject = &storm.ComponentObject{SerializedJava: large}
+	id := nimbustest.Submit(t, home, "words", config.Conf{
+		config.GustTopologySites: map[string]any{"count": "us"}, config.TopologyBlobstoreMap: map[string]any{"model": map[string]any{"workerRestart": true}},
+	}, words)
+	us.admitted(t, id)
+	code, model := storm.NewStormTopology(), id+".shipped.model"
+	text, err := member.GetTopologyConf(ctx, id)
+	conf, err2 := config.ParseJSON([]byte(text))
+	must(t, err, err2, cluster.Decode(ctx, []byte(get(t, member, id+"-stormcode.ser")), code))
+	got := fmt.Sprint(conf[config.TopologyBlobstoreMap], []string{get(t, member, model), get(t, member, code.DependencyArtifacts[0]), get(t, member, code.DependencyJars[0])})
+	if want := "map[" + model + ":map[localname:model workerRestart:true]] [of eu a ]"; got != want {
+		t.Errorf("have %s, want %s", got, want)
+	}
+
+	put(t, home, "model", strings.Repeat("x", 3<<20))
+	eu.hears(t, "4 MB of JARs and blobs in site us, which grants it 3")
+	put(t, home, "model", "newer")
+	nimbustest.Until(t, "the update", func() bool { return get(t, member, model) == "newer" })
+	us.awaitEmptyInbox(t)
+
+	must(t, home.KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	nimbustest.Until(t, "us has its own blobs, and no others", func() bool {
+		list, err := member.ListBlobs(ctx, "")
+		return err == nil && slices.Equal(list.Keys, []string{"model", "my.shipped.model"}) && get(t, member, "model") == "of us"
+	})
+}
+
+func TestCredentialsGoOnlyToTrustedSites(t *testing.T) {
+	t.Parallel()
+	for trusted, want := range map[string]string{"[]": "map[]", `["us"]`: "map[first:1 second:2]"} {
+		eu, us := pair(t, "run")
+		ctx, home := t.Context(), eu.Client(t)
+		submit := func(more string) error {
+			return home.SubmitTopologyWithOpts(ctx, "words", nimbustest.Upload(t, home), `{"gust.topology.sites": {"count": "us"}`+more+"}", nimbustest.WordCount(1, 1, 1),
+				&storm.SubmitOptions{InitialStatus: storm.TopologyInitialStatus_ACTIVE, Creds: &storm.Credentials{Creds: map[string]string{"first": "1"}}})
+		}
+		if err := submit(""); !strings.Contains(fmt.Sprint(err), config.GustTopologyTrustedSites) {
+			t.Errorf("without a word on them: %v", err)
+		}
+		must(t, submit(`, "gust.topology.trusted.sites": `+trusted))
+		summary, err := home.GetTopologySummaryByName(ctx, "eu/words")
+		must(t, err)
+		us.admitted(t, summary.ID)
+		must(t, home.UploadNewCredentials(ctx, "eu/words", &storm.Credentials{Creds: map[string]string{"second": "2"}}))
+		nimbustest.Until(t, "the renewal", func() bool { return us.admitted(t, summary.ID).Revision == 1 })
+		creds, err := us.State.Credentials(ctx, summary.ID)
+		if must(t, err); creds == nil {
+			creds = &storm.Credentials{}
+		}
+		if fmt.Sprint(creds.Creds) != want {
+			t.Errorf("trusted %s: %v", trusted, creds.Creds)
+		}
+		us.awaitEmptyInbox(t)
+	}
+}
+
+func TestAHomeThatLiesAboutItsShare(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, "run")
+	us.stop()
+	ctx, member := t.Context(), us.Client(t)
+	id := eu.submit(t, 1)
+	ofEU, err := eu.State.GatewayProof(ctx)
+	ofUS, err2 := us.State.GatewayProof(ctx)
+	parcel, err3 := span.ShareCall().Ask(ctx, eu.Client(t), span.Proved[span.Addressee]{Proof: ofEU, Request: span.Addressee{ID: id, Site: "us"}})
+	must(t, err, err2, err3)
+	honest := download(ctx, t, eu.Client(t), parcel.Session)
+	upload := func(content []byte) string {
+		location, err := member.BeginFileUpload(ctx)
+		must(t, err, member.UploadChunk(ctx, location, content), member.FinishFileUpload(ctx, location))
+		return location
+	}
+	code := upload([]byte(get(t, eu.Client(t), parcel.Keys[span.CodeFile])))
+	names := func(blobs string, files int) func(*span.Share) {
+		return func(s *span.Share) {
+			var conf map[string]json.RawMessage
+			must(t, json.Unmarshal(s.Conf, &conf))
+			maps.Copy(conf, map[string]json.RawMessage{config.TopologyBlobstoreMap: []byte(blobs)})
+			s.Conf, _ = json.Marshal(conf)
+			s.Files = append(s.Files, make([]span.File, files)...)
+		}
+	}
+	put(t, member, "secret", "of us")
+	for want, lie := range map[string]func(*span.Share){
+		"names 1 blobs, and its share has 0": names(`{"secret": {}}`, 0),
+		"is not a plain file name":           names(`{"a": {"localname": "../../x"}}`, 1),
+		"Key not found":                      names(`{"../a": {"localname": "x"}}`, 1),
+		"at most 500":                        names(`{}`, span.MostBlobs+1),
+		"file of -1 bytes":                   func(s *span.Share) { s.Files[span.JarFile].Size = -1 },
+		"which grants it 3":                  func(s *span.Share) { s.Files[span.JarFile].Size = 1 << 30 },
+		"not as announced":                   func(s *span.Share) { s.Files[span.CodeFile].Size++ },
+	} {
+		var share span.Share
+		must(t, json.Unmarshal(honest, &share))
+		lie(&share)
+		text, err := json.Marshal(share)
+		must(t, err)
+		d := span.Delivery{Peer: "eu", ID: id, Share: upload(text), Files: map[int]string{span.CodeFile: code}}
+		if _, err := span.DeliveryCall().Ask(ctx, member, span.Proved[span.Delivery]{Proof: ofUS, Request: d}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", want, err)
+		}
+	}
+}
