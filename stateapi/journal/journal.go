@@ -59,6 +59,7 @@ type Journal struct {
 	ahead  bool       // somebody makes it
 	end    uint64     // position behind the last record
 	synced uint64     // up to here all is durable
+	pieces [][]byte   // write's own
 	round  chan struct{}
 	broken error // sticky: after a failed fsync nobody knows what is on the disk
 }
@@ -109,15 +110,31 @@ func (j *Journal) write(h head, parts [][]byte) error {
 		return err
 	}
 	raw := h.encode()
-	for i := -1; i <= len(parts); i++ {
-		part := raw[:]
-		if i >= 0 && i < len(parts) {
-			part = parts[i]
+	// One call: for a small record each costs as much as all else that Append does.
+	j.pieces = append(append(append(j.pieces[:0], raw[:]), parts...), raw[:])
+	defer clear(j.pieces)
+	if err := writeAll(current.f, j.pieces, at); err != nil {
+		return fmt.Errorf("write %s at %d: %w", current.path, at, full(err))
+	}
+	return nil
+}
+
+// writeAll writes pieces one behind the other, and changes the list.
+func writeAll(f *os.File, pieces [][]byte, at int64) error {
+	const mostPieces = 1024 // the kernel's IOV_MAX
+	for len(pieces) > 0 {
+		n, err := unix.Pwritev(int(f.Fd()), pieces[:min(len(pieces), mostPieces)], at)
+		if errors.Is(err, unix.EINTR) {
+			continue
+		} else if err != nil {
+			return err
 		}
-		if _, err := current.f.WriteAt(part, at); err != nil {
-			return fmt.Errorf("write %s at %d: %w", current.path, at, full(err))
+		for at += int64(n); len(pieces) > 0 && n >= len(pieces[0]); pieces = pieces[1:] {
+			n -= len(pieces[0])
 		}
-		at += int64(len(part))
+		if n > 0 {
+			pieces[0] = pieces[0][n:]
+		}
 	}
 	return nil
 }
