@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/bench/measure"
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
+	"github.com/gust-stream/gust/bench/standin"
 )
 
 func main() { os.Exit(execute(os.Args[1:])) }
@@ -41,6 +42,12 @@ type options struct {
 }
 
 func execute(args []string) int {
+	if len(args) > 1 && args[0] == standin.RelayCommand {
+		if err := standin.Relay(context.Background(), args[1:], os.Stdout); err != nil {
+			return 1
+		}
+		return 0
+	}
 	var o options
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.StringVar(&o.rows, "rows", "", "comma-separated rows or groups of them (--list names both); default all")

@@ -16,10 +16,12 @@ import (
 )
 
 const (
-	// sitesReps is the most repetitions in this group, which has six minutes.
+	// sitesReps is the most repetitions in this group, which has ten minutes.
 	sitesReps = 3
-	lineBits  = 200e6
-	longTrip  = 50 * time.Millisecond
+	// sampled is how long a rate is taken for. Tuples arrive in bursts of up to a round trip, which is to be 1 % of it.
+	sampled  = 100 * longTrip
+	lineBits = 200e6
+	longTrip = 50 * time.Millisecond
 )
 
 func betweenSites() Group {
@@ -31,10 +33,18 @@ func betweenSites() Group {
 		return r
 	}
 	const s, rate = report.Seconds, report.PerSecond
+	floor := row("sites-p50-floor", "the same beside two processes that only pass bytes on, over TLS", s, 1.1, "within 10 %, where the aim is below it", "bare relays")
+	floor.Gust = "sites-p50"
+	spanning := func(step string) report.Row {
+		r := row("sites-span-"+step, step+" until acked, of a topology whose bolt is in the site that is cut off", s, 0, "printed", "no site")
+		r.Stock = "sites-cut-" + step + " beside"
+		return r
+	}
 	return Group{
 		ID: "sites", Name: "between sites", Measure: measureSites,
 		Rows: []report.Row{
 			row("sites-p50", "latency that two gateways add, p50", s, 150e-6, "at most 150 us", ""),
+			floor,
 			row("sites-p99", "latency that two gateways add, p99", s, 1e-3, "at most 1 ms", ""),
 			row("sites-cpu-near", "processor time of the sending gateway for a tuple of 100 bytes", s, 0.7e-6, "at most 0.7 us", ""),
 			row("sites-cpu-far", "processor time of the receiving gateway for a tuple of 100 bytes", s, 1e-6, "at most 1 us", ""),
@@ -45,6 +55,7 @@ func betweenSites() Group {
 			row("sites-cut-submit", "submit until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
 			row("sites-cut-kill", "kill -9 of a worker until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
 			row("sites-cut-rebalance", "rebalance until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
+			spanning("submit"), spanning("kill"), spanning("rebalance"),
 			manySitesRow("sites-many-calls", "calls handled", "calls", report.Calls),
 			manySitesRow("sites-many-bytes", "memory held", "nimbus bytes", report.Bytes),
 			manySitesRow("sites-many-cpu", "processor time", "nimbus cpu", s),
@@ -71,7 +82,7 @@ func measureSites(ctx context.Context, r *Run) (err error) {
 		tbf    string
 		do     func(crossing, context.Context) error
 	}{
-		{[]string{"sites-p50", "sites-p99"}, 1, false, "", crossing.latency},
+		{[]string{"sites-p50", "sites-p50-floor", "sites-p99"}, 1, false, "", crossing.latency},
 		{[]string{"sites-cpu-near", "sites-cpu-far"}, 1, false, "", crossing.cost},
 		{[]string{"sites-line"}, 1, true, "200mbit", crossing.slowLine},
 		{[]string{"sites-trip"}, 1, true, "", longLine("sites-trip", lineBits, 100_000)},
@@ -119,7 +130,7 @@ func (c crossing) run(ctx context.Context, bolts int, do func(crossing, context.
 	}
 	return standin.Run(ctx, c.pair, func(ctx context.Context, ends *standin.Ends) error {
 		c.Ends = ends
-		if _, err := c.Delays(ctx, 100, false); err != nil { // until all is connected
+		if _, err := c.Delays(ctx, 100, standin.Gateways); err != nil { // until all is connected
 			return err
 		}
 		return do(c, ctx)
@@ -131,17 +142,22 @@ func (c crossing) reps() int { return min(c.Reps, sitesReps) }
 func (c crossing) latency(ctx context.Context) error {
 	const n = 2000
 	for range c.reps() {
-		direct, err := c.Delays(ctx, n, true)
+		direct, err := c.Delays(ctx, n, standin.Nothing)
 		if err != nil {
 			return err
 		}
-		through, err := c.Delays(ctx, n, false)
+		relayed, err := c.Delays(ctx, n, standin.Relays)
+		if err != nil {
+			return err
+		}
+		through, err := c.Delays(ctx, n, standin.Gateways)
 		if err != nil {
 			return err
 		}
 		for id, at := range map[string]int{"sites-p50": n / 2, "sites-p99": n * 99 / 100} {
 			c.Samples.AddTime(id, through[at]-direct[at])
-			c.Say("%s: %v through the gateways, %v without", id, through[at], direct[at])
+			c.Samples.AddTime(id+"-floor beside", relayed[at]-direct[at])
+			c.Say("%s: %v through the gateways, %v through bare relays, %v without", id, through[at], relayed[at], direct[at])
 		}
 	}
 	return nil
@@ -154,7 +170,7 @@ func (c crossing) rates(ctx context.Context, series string, samples, bolts int, 
 	err := pause(ctx, 1500*time.Millisecond)
 	for i := 0; i < samples && err == nil; i++ {
 		before, began := c.Arrived(bolts), time.Now()
-		if err = pause(ctx, 2*time.Second); err == nil {
+		if err = pause(ctx, sampled); err == nil {
 			c.Samples.Add(series, float64(c.Arrived(bolts)-before)/time.Since(began).Seconds())
 		}
 	}

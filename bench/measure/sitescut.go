@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file measures a site's own work on a topology whose other site is cut off, beside a cluster that is no site.
+// This file measures a site's own work while its peer is cut off, beside a cluster that is no site.
 
 package measure
 
@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/internal/testbed"
@@ -18,7 +19,9 @@ import (
 )
 
 func measureCutOff(ctx context.Context, r *Run) error {
-	if !r.wantsAny("sites-cut-submit", "sites-cut-kill", "sites-cut-rebalance") {
+	inside := r.wantsAny("sites-cut-submit", "sites-cut-kill", "sites-cut-rebalance")
+	across := r.wantsAny("sites-span-submit", "sites-span-kill", "sites-span-rebalance")
+	if !inside && !across {
 		return nil
 	}
 	ports, err := testbed.Ports(1)
@@ -34,14 +37,24 @@ func measureCutOff(ctx context.Context, r *Run) error {
 	if err != nil {
 		return err
 	}
-	for id := range r.topology.Spouts { // there is one
-		site = append(site, fmt.Sprintf(`gust.topology.sites: {%q: near, "*": far}`, id))
+	type way struct {
+		series string // with a %s for the step
+		conf   []string
 	}
-	for range min(r.Reps, sitesReps) {
-		for _, conf := range [][]string{nil, site} {
+	ways := []way{{"sites-cut-%s beside", nil}}
+	if inside {
+		ways = append(ways, way{"sites-cut-%s", site})
+	}
+	for id := range r.topology.Spouts { // there is one
+		if across {
+			ways = append(ways, way{"sites-span-%s", append(slices.Clone(site), fmt.Sprintf(`gust.topology.sites: {%q: near, "*": far}`, id))})
+		}
+	}
+	for range r.Reps {
+		for _, w := range ways {
 			// Making the archive would compete with what is measured.
-			shape := rig.Shape{Slots: 2, Conf: append([]string{"gust.worker.cds.enabled: false"}, conf...)}
-			if err := r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error { return r.ownWork(ctx, c, conf != nil) }); err != nil {
+			shape := rig.Shape{Slots: 2, Conf: append([]string{"gust.worker.cds.enabled: false"}, w.conf...)}
+			if err := r.with(ctx, rig.Three, shape, func(c *rig.Cluster) error { return r.ownWork(ctx, c, w.series, w.conf != nil) }); err != nil {
 				return err
 			}
 		}
@@ -49,13 +62,11 @@ func measureCutOff(ctx context.Context, r *Run) error {
 	return nil
 }
 
-func (r *Run) ownWork(ctx context.Context, c *rig.Cluster, isSite bool) error {
+func (r *Run) ownWork(ctx context.Context, c *rig.Cluster, series string, isSite bool) error {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
-	suffix := " beside"
 	_, err := c.Start(ctx)
 	if err == nil && isSite {
-		suffix = ""
 		_, err = c.StartGateway(ctx)
 	}
 	if err != nil {
@@ -71,10 +82,12 @@ func (r *Run) ownWork(ctx context.Context, c *rig.Cluster, isSite bool) error {
 		id string
 		do func() error
 	}{
-		{"sites-cut-submit", func() error { return r.submit(ctx, c, nimbus, "own") }},
-		{"sites-cut-kill", func() error { return testbed.Kill(stamp.PID) }},
-		{"sites-cut-rebalance", func() error {
-			return nimbus.Rebalance(ctx, "own", &storm.RebalanceOptions{WaitSecs: new(int32), NumWorkers: new(int32(2))})
+		{"submit", func() error { return r.submit(ctx, c, nimbus, "own") }},
+		{"kill", func() error { return testbed.Kill(stamp.PID) }},
+		{"rebalance", func() error {
+			// A new spout can reach the worker that is still ending, and then waits for the timeout of what it sent there.
+			timeout := `{"topology.message.timeout.secs": 10}`
+			return nimbus.Rebalance(ctx, "own", &storm.RebalanceOptions{WaitSecs: new(int32), NumWorkers: new(int32(2)), TopologyConfOverrides: &timeout})
 		}},
 	} {
 		began := time.Now()
@@ -84,8 +97,8 @@ func (r *Run) ownWork(ctx context.Context, c *rig.Cluster, isSite bool) error {
 		if stamp, err = c.AwaitAck(ctx, "own", began); err != nil {
 			return err
 		}
-		r.Samples.AddTime(step.id+suffix, stamp.First.Sub(began))
-		r.Say("%s: %.2f s", step.id+suffix, stamp.First.Sub(began).Seconds())
+		r.Samples.AddTime(fmt.Sprintf(series, step.id), stamp.First.Sub(began))
+		r.Say("%s: %.2f s", fmt.Sprintf(series, step.id), stamp.First.Sub(began).Seconds())
 	}
 	return nil
 }

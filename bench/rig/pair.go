@@ -21,9 +21,11 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
+func (s *Site) identities() string { return filepath.Join(s.Dir, "identities") }
+
 // SiteConf is what makes a cluster a site that listens on a port and has one peer.
 func (s *Site) SiteConf(name string, port int, peer, address string) ([]string, error) {
-	dir := filepath.Join(s.Dir, "identities")
+	dir := s.identities()
 	for _, name := range []string{name, peer} {
 		if err := sites.NewIdentity(dir, name); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, err
@@ -74,7 +76,11 @@ func (h *Half) StopNimbus() {
 }
 
 // Pair is the sites near and far.
-type Pair struct{ Near, Far Half }
+type Pair struct {
+	Near, Far Half
+	// Identities is the folder with their certificates.
+	Identities string
+}
 
 // NewPair starts two sites. The near gateway is behind line, or with nil on the loopback device as all else.
 func (s *Site) NewPair(ctx context.Context, line *Line) (*Pair, error) {
@@ -83,7 +89,7 @@ func (s *Site) NewPair(ctx context.Context, line *Line) (*Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Pair{Half{GatewayHost: loopback, Host: loopback}, Half{GatewayHost: loopback, Host: loopback}}
+	p := &Pair{Half{GatewayHost: loopback, Host: loopback}, Half{GatewayHost: loopback, Host: loopback}, s.identities()}
 	farEnd, under := loopback, []string(nil)
 	if line != nil {
 		p.Near.GatewayHost, p.Near.Host, farEnd, under = besideInside, besideOutside, lineOutside, []string{"ip", "netns", "exec", lineSpace}

@@ -35,16 +35,17 @@ const (
 
 // Ends are the workers of both sites. Only Arrived may be called beside another method.
 type Ends struct {
-	near, far worker
-	running   *errgroup.Group
-	began     time.Time
-	progress  chan struct{}
-	delays    chan time.Duration
-	bolts     []int32 // that are not blocked
-	out       []byte
-	total     int64
-	sent      [128]int64 // by task
-	arrived   [128]atomic.Int64
+	near, far  worker
+	running    *errgroup.Group
+	began      time.Time
+	identities string // a folder
+	progress   chan struct{}
+	delays     chan time.Duration
+	bolts      []int32 // that are not blocked
+	out        []byte
+	total      int64
+	sent       [128]int64 // by task
+	arrived    [128]atomic.Int64
 }
 
 // Run waits for a topology whose spout is near and whose bolts, at most 120, are far, and calls do with its workers.
@@ -60,7 +61,7 @@ func Run(ctx context.Context, p *rig.Pair, do func(context.Context, *Ends) error
 		return err
 	}
 	tasks, done := layoutOf(near[0].Plan), errors.New("done")
-	e := &Ends{began: time.Now(), progress: make(chan struct{}, 1), delays: make(chan time.Duration, 1<<16), bolts: tasks.bolts}
+	e := &Ends{began: time.Now(), progress: make(chan struct{}, 1), delays: make(chan time.Duration, 1<<16), bolts: tasks.bolts, identities: p.Identities}
 	e.running, ctx = errgroup.WithContext(ctx)
 	e.running.Go(func() error {
 		if err := errors.Join(e.near.join(ctx, &p.Near, near[0], int32(tasks.spout.task)), e.far.join(ctx, &p.Far, far[0], e.bolts...)); err != nil {
@@ -176,11 +177,21 @@ func (e *Ends) Unblock(ctx context.Context) error {
 	return errors.Join(e.far.block(0), e.drain(ctx))
 }
 
-// Delays sends n tuples, one a millisecond, and gives how long they took, sorted. With direct set they pass no gateway.
-func (e *Ends) Delays(ctx context.Context, n int, direct bool) (all []time.Duration, err error) {
+// Way is what lies between the two workers.
+type Way int
+
+// The ways.
+const (
+	Gateways Way = iota
+	Relays
+	Nothing
+)
+
+// Delays sends n tuples, one a millisecond, and gives how long they took, sorted.
+func (e *Ends) Delays(ctx context.Context, n int, way Way) (all []time.Duration, err error) {
 	conn := e.near.out
-	if direct {
-		if conn, err = e.shortcut(ctx); err != nil {
+	if way != Gateways {
+		if conn, err = e.shortcut(ctx, way); err != nil {
 			return nil, err
 		}
 	}
@@ -201,13 +212,22 @@ func (e *Ends) Delays(ctx context.Context, n int, direct bool) (all []time.Durat
 }
 
 // shortcut is a connection from one worker to the other, until ctx ends.
-func (e *Ends) shortcut(ctx context.Context) (net.Conn, error) {
+func (e *Ends) shortcut(ctx context.Context, way Way) (net.Conn, error) {
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = ln.Close() }()
-	near, err := new(net.Dialer).DialContext(ctx, "tcp", ln.Addr().String())
+	address := ln.Addr().String()
+	if way == Relays {
+		if address, err = e.startRelay(ctx, address, e.identities); err == nil {
+			address, err = e.startRelay(ctx, address)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	near, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
