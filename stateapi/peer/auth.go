@@ -23,8 +23,8 @@ const (
 
 var errKey = errors.New("the peer does not know this site's key")
 
-// greet runs the handshake on either side: both send a nonce, both answer the other's with a code over both, marked with who speaks.
-func greet(rw io.ReadWriter, key []byte, dialed bool) error {
+// Greet runs the handshake on either side: both send a nonce, both answer the other's with a code over both, marked with who speaks.
+func Greet(rw io.ReadWriter, key []byte, dialed bool) error {
 	mine := make([]byte, 0, helloSize)
 	mine = append(mine, magic...)
 	mine = binary.LittleEndian.AppendUint32(mine, Version)

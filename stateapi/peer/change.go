@@ -67,8 +67,8 @@ func (p *Peers) Abandon(name stateapi.Name) {
 }
 
 // Spread takes a change to all copies; see shard.Copies.
-func (p *Peers) Spread(ctx context.Context, name stateapi.Name) error {
-	t := p.find(name)
+func (p *Peers) Spread(ctx context.Context, def stateapi.Definition) error {
+	t := p.find(def.Name)
 	if t == nil {
 		return stateapi.ErrFenced
 	}

@@ -97,7 +97,7 @@ func (f *feeding) begin(ctx context.Context, p *Peers, h head, send func(head, [
 	if _, _, err := f.stage(); err != nil {
 		return err
 	}
-	feed, base, unmarked, err := p.Store.Feed(t.def.Name)
+	feed, base, unmarked, err := p.Store.Feed(t.def.Name, "heir")
 	if err != nil {
 		return err
 	}

@@ -51,14 +51,14 @@ func scripted(l net.Listener, frames []head) error {
 		return err
 	}
 	defer func() { _ = c.Close() }()
-	if err := greet(c, siteKey, false); err != nil {
+	if err := Greet(c, siteKey, false); err != nil {
 		return err
 	}
 	for {
-		request, _, err := readFrame(c, nil)
+		request, _, err := ReadFrame[head](c, nil)
 		for last := request.Kind == kindHello; err == nil && !last && len(frames) > 0; frames = frames[1:] {
 			frames[0].ID, last = request.ID, frames[0].Last
-			err = writeFrame(c, frames[0], []byte{9, 9, 9})
+			err = WriteFrame(c, frames[0], []byte{9, 9, 9})
 		}
 		if err != nil {
 			return nil // the heir hangs up

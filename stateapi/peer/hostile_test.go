@@ -67,7 +67,7 @@ func dialed(t *testing.T, addr string) net.Conn {
 func greeted(t *testing.T, addr string, from replica.Peer) net.Conn {
 	t.Helper()
 	c := dialed(t, addr)
-	if err := errors.Join(greet(c, siteKey, true), writeFrame(c, head{Kind: kindHello, From: from, Generation: time.Now().UnixNano()})); err != nil {
+	if err := errors.Join(Greet(c, siteKey, true), WriteFrame(c, head{Kind: kindHello, From: from, Generation: time.Now().UnixNano()})); err != nil {
 		t.Fatal(err)
 	}
 	return c
@@ -102,7 +102,7 @@ func TestStrangersAreToldNothing(t *testing.T) {
 	t.Parallel()
 	_, addr := listening(t)
 	c := dialed(t, addr)
-	if err := greet(c, []byte("another key"), true); err == nil {
+	if err := Greet(c, []byte("another key"), true); err == nil {
 		t.Error("one who does not know the key is greeted")
 	}
 	if got := ended(t, c); len(got) > 0 {
@@ -218,7 +218,7 @@ func TestAPeerThatDoesNotRead(t *testing.T) {
 	slow := greeted(t, addr, "slow")
 	var request bytes.Buffer
 	for i := range 2000 {
-		if err := writeFrame(&request, head{ID: uint64(i + 1), Kind: kindFetch, Task: task1(), Items: []item{{Shard: 1, Epoch: 1}}}); err != nil {
+		if err := WriteFrame(&request, head{ID: uint64(i + 1), Kind: kindFetch, Task: task1(), Items: []item{{Shard: 1, Epoch: 1}}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -230,12 +230,12 @@ func TestAPeerThatDoesNotRead(t *testing.T) {
 
 func FuzzReadFrame(f *testing.F) {
 	var good bytes.Buffer
-	if err := writeFrame(&good, head{Kind: kindAppend, Task: task1(), Items: []item{{Shard: 1, Size: 3}}}, []byte("abc")); err != nil {
+	if err := WriteFrame(&good, head{Kind: kindAppend, Task: task1(), Items: []item{{Shard: 1, Size: 3}}}, []byte("abc")); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(good.Bytes())
 	f.Fuzz(func(t *testing.T, data []byte) {
-		h, body, err := readFrame(bytes.NewReader(data), nil)
+		h, body, err := ReadFrame[head](bytes.NewReader(data), nil)
 		if err != nil || h.check() != nil {
 			return
 		}
@@ -258,7 +258,7 @@ func TestAPeerOfAnotherVersion(t *testing.T) {
 		if got := ended(t, c); len(got) != helloSize {
 			t.Errorf("version %d is sent %q, more than which one this is", other, got)
 		}
-		err := greet(bytes.NewBuffer(hello), siteKey, true)
+		err := Greet(bytes.NewBuffer(hello), siteKey, true)
 		if want := fmt.Sprintf("speaks version %d, this is %d", other, Version); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("who dials version %d is told: %v", other, err)
 		}

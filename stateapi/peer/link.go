@@ -148,11 +148,11 @@ func (l *link) connect(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", errAway, err)
 	}
 	deadline, _ := ctx.Deadline()
-	if err := errors.Join(c.SetDeadline(deadline), greet(c, l.key, true), c.SetDeadline(time.Time{})); err != nil {
+	if err := errors.Join(c.SetDeadline(deadline), Greet(c, l.key, true), c.SetDeadline(time.Time{})); err != nil {
 		return errors.Join(err, c.Close())
 	}
 	out := bufio.NewWriterSize(c, 64<<10)
-	if err := errors.Join(writeFrame(out, l.hello), out.Flush()); err != nil {
+	if err := errors.Join(WriteFrame(out, l.hello), out.Flush()); err != nil {
 		return errors.Join(fmt.Errorf("%w: %w", errAway, err), c.Close())
 	}
 	l.mu.Lock()
@@ -175,7 +175,7 @@ func (l *link) write(h head, body ...[]byte) error {
 	}
 	err := c.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if err == nil {
-		err = writeFrame(out, h, body...)
+		err = WriteFrame(out, h, body...)
 	}
 	if err == nil {
 		err = out.Flush()
@@ -196,7 +196,7 @@ func (l *link) read(c net.Conn) {
 		case spare = <-l.spare:
 		default:
 		}
-		h, body, err := readFrame(in, spare)
+		h, body, err := ReadFrame[head](in, spare)
 		if err != nil {
 			break
 		}

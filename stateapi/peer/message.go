@@ -96,8 +96,8 @@ const (
 	whatPrepared = "prepared"
 )
 
-// writeFrame writes u32 length of the head, u32 length of the body, head, body.
-func writeFrame(w io.Writer, h head, body ...[]byte) error {
+// WriteFrame writes u32 length of the head, u32 length of the body, the head as JSON, and the body: at most 1 and 300 MiB.
+func WriteFrame(w io.Writer, h any, body ...[]byte) error {
 	encoded, err := json.Marshal(h)
 	if err != nil {
 		return fmt.Errorf("encode a message: %w", err)
@@ -120,23 +120,23 @@ func writeFrame(w io.Writer, h head, body ...[]byte) error {
 	return nil
 }
 
-// readFrame reads one frame, the body into spare if that fits. Memory follows what has come, not what is announced.
-func readFrame(r io.Reader, spare []byte) (head, []byte, error) {
+// ReadFrame reads one frame, the body into spare if that fits. Memory follows what has come, not what is announced.
+func ReadFrame[Head any](r io.Reader, spare []byte) (none Head, _ []byte, _ error) {
 	var lengths [8]byte
 	if _, err := io.ReadFull(r, lengths[:]); err != nil {
-		return head{}, nil, err
+		return none, nil, err
 	}
 	headSize, size := binary.LittleEndian.Uint32(lengths[:]), binary.LittleEndian.Uint32(lengths[4:])
 	if headSize > maxHead || size > maxBody {
-		return head{}, nil, fmt.Errorf("a message of %d and %d bytes is announced: %w", headSize, size, stateapi.ErrTooLarge)
+		return none, nil, fmt.Errorf("a message of %d and %d bytes is announced: %w", headSize, size, stateapi.ErrTooLarge)
 	}
 	encoded, err := readExactly(r, int(headSize), nil)
 	if err != nil {
-		return head{}, nil, err
+		return none, nil, err
 	}
-	var h head
+	var h Head
 	if err := json.Unmarshal(encoded, &h); err != nil {
-		return head{}, nil, fmt.Errorf("head of a message: %w: %w", stateapi.ErrCorrupt, err)
+		return none, nil, fmt.Errorf("head of a message: %w: %w", stateapi.ErrCorrupt, err)
 	}
 	body, err := readExactly(r, int(size), spare)
 	return h, body, err

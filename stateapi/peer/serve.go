@@ -41,7 +41,7 @@ func (k *Keeper) Serve(ctx context.Context, l net.Listener, key []byte) error {
 	accept.Serve(ctx, l, mostConns, func(c net.Conn, known func()) {
 		err := c.SetDeadline(time.Now().Add(greetTimeout))
 		if err == nil {
-			err = greet(c, key, false)
+			err = Greet(c, key, false)
 		}
 		if err == nil {
 			known()
@@ -83,7 +83,7 @@ type incoming struct {
 // converse serves a peer that has greeted. The greeting's deadline holds until its hello.
 func (k *Keeper) converse(ctx context.Context, c net.Conn) error {
 	in := bufio.NewReaderSize(c, 64<<10)
-	hello, _, err := readFrame(in, nil)
+	hello, _, err := ReadFrame[head](in, nil)
 	if err == nil && hello.Kind != kindHello {
 		err = fmt.Errorf("a peer begins with %q", hello.Kind)
 	}
@@ -102,7 +102,7 @@ func (k *Keeper) converse(ctx context.Context, c net.Conn) error {
 	group.SetLimit(mostRequests)
 	defer func() { _ = group.Wait() }()
 	for ctx.Err() == nil {
-		h, body, err := readFrame(in, nil)
+		h, body, err := ReadFrame[head](in, nil)
 		if err != nil {
 			return err
 		}
@@ -213,7 +213,7 @@ func (v *conversation) write(h head, body []byte) error {
 	if err := v.conn.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil {
 		return err
 	}
-	if err := writeFrame(v.out, h, body); err != nil {
+	if err := WriteFrame(v.out, h, body); err != nil {
 		return err
 	}
 	return v.out.Flush()

@@ -18,11 +18,14 @@ type Word struct {
 	Config Config              `json:"config"`         // Epoch 0: there is no state; no Owner: it was removed
 	// Missing are machines that the task waits for: of some shard nobody else has all. Empty: it waits for nobody.
 	Missing []Peer `json:"missing,omitempty"`
+	// Came names the last arrival from another site whose keys are all in the state.
+	Came string `json:"came,omitempty"`
 }
 
 // Same says whether two words on one task say the same. An epoch has one Config, but for what HasState changes.
 func (w Word) Same(o Word) bool {
-	return w.Def == o.Def && w.Copies == o.Copies && w.Data == o.Data && w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened && slices.Equal(w.Missing, o.Missing)
+	return w.Def == o.Def && w.Copies == o.Copies && w.Data == o.Data && w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened &&
+		w.Came == o.Came && slices.Equal(w.Missing, o.Missing)
 }
 
 // Report is what an owner, or one that would be, tells Nimbus.
@@ -38,6 +41,7 @@ type Report struct {
 	Newer    uint64              `json:"newer,omitempty"`    // an epoch that a copy has seen, and that no word has had since the cluster state began
 	Lost     bool                `json:"lost,omitempty"`     // the owner's disk has lost the state
 	Gone     bool                `json:"gone,omitempty"`     // the state is to be forgotten, wherever it is
+	Came     string              `json:"came,omitempty"`     // the owner of this epoch has brought in the keys of this arrival
 
 	Heir Heir `json:"heir,omitzero"` // how far the sender has come as an heir
 }
@@ -135,6 +139,8 @@ func (w Word) heed(v View, r Report) Word {
 	case r.Heir.Stage != 0:
 		next, ok = c.heedHeir(r.From, r.Heir)
 	case r.Epoch != c.Epoch || r.From != c.Owner:
+	case r.Came != "" && c.Opened:
+		w.Came = r.Came
 	case r.HasState:
 		next, ok = c.HasState(r.Epoch)
 	case r.Newer > c.Epoch:

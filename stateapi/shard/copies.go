@@ -25,7 +25,7 @@ type Copies interface {
 	// Abandon says that the change did not get into the journal.
 	Abandon(name stateapi.Name)
 	// Spread returns when the change is on every copy. It is called when the change is durable here, and where one is answered again.
-	Spread(ctx context.Context, name stateapi.Name) error
+	Spread(ctx context.Context, def stateapi.Definition) error
 	// Forget returns when the copies of a namespace that is about to be removed will not come back.
 	Forget(ctx context.Context, def stateapi.Definition) error
 	// Damaged says that this machine has lost a namespace, memory and disk. Ready then returns when it has come from its copies, or if there are none.

@@ -23,6 +23,7 @@ func (c Change) Cost() int { return 128 + len(c.Note) + len(c.Batch) }
 // Feed collects the changes of a namespace as they become durable. It never holds one up.
 type Feed struct {
 	n    *namespace
+	who  string
 	more chan struct{}
 
 	// Guarded by the namespace's mu.
@@ -37,30 +38,35 @@ type Tail struct {
 	Unmarked int    // how many of the namespace's newest changes Mark does not stand for
 }
 
-// Feed begins to collect a namespace's changes, in place of an older Feed. It returns what the namespace is beside its keys, and the changes
+// Feed begins to collect a namespace's changes, in place of an older Feed for the same who. It returns what the namespace is beside its keys, and the changes
 // since that Mark. Images that are exported from now on, and then all Tails, give the keys.
-func (s *Store) Feed(name stateapi.Name) (*Feed, Finish, []Change, error) {
+func (s *Store) Feed(name stateapi.Name, who string) (*Feed, Finish, []Change, error) {
 	n := s.find(name)
 	if n == nil {
 		return nil, Finish{}, nil, fmt.Errorf("%s is not here", called(name))
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.feed = &Feed{n: n, more: make(chan struct{}, 1)}
+	feed := &Feed{n: n, who: who, more: make(chan struct{}, 1)}
+	if n.feeds == nil {
+		n.feeds = map[string]*Feed{}
+	}
+	n.feeds[who] = feed
 	v := &n.saved
 	f := Finish{Commit: v.Commit, Prepared: v.Prepared, TxID: v.TxID, Pending: v.Batch, CommittedTx: v.LastTx, HasCommitted: v.HasLast, Mark: v.Mark}
-	return n.feed, f, slices.Clone(v.Changes), nil
+	return feed, f, slices.Clone(v.Changes), nil
 }
 
-// add collects a record if it is a client's change; f may be nil. The caller holds the namespace's mu.
+// add collects a record if it is a client's change. The caller holds the namespace's mu.
 func (f *Feed) add(r record, batch []byte) {
-	if f == nil || r.Kind > KindDrop {
+	if r.Kind > KindDrop {
 		return
 	}
 	c := Change{Kind: r.Kind, TxID: r.TxID, Note: r.Note, Batch: batch}
 	f.queue = append(f.queue, c)
 	if f.bytes += c.Cost(); f.bytes > MostFed {
-		f.queue, f.n.feed = nil, nil
+		f.queue = nil
+		delete(f.n.feeds, f.who)
 	}
 	select {
 	case f.more <- struct{}{}:
@@ -85,7 +91,7 @@ func (f *Feed) Take(ctx context.Context, last bool) (Tail, error) {
 	switch {
 	case f.bytes > MostFed:
 		return Tail{}, fmt.Errorf("the state changes faster than it is copied: more than %d MB wait", MostFed>>20)
-	case n.gone || n.feed != f:
+	case n.gone || n.feeds[f.who] != f:
 		return Tail{}, errors.New("the state was removed, or goes elsewhere")
 	}
 	t := Tail{Changes: f.queue, Mark: n.saved.Mark, Unmarked: len(n.saved.Changes)}
@@ -97,8 +103,8 @@ func (f *Feed) Take(ctx context.Context, last bool) (Tail, error) {
 func (f *Feed) Close() {
 	f.n.mu.Lock()
 	defer f.n.mu.Unlock()
-	if f.n.feed == f {
-		f.n.feed = nil
+	if f.n.feeds[f.who] == f {
+		delete(f.n.feeds, f.who)
 	}
 }
 

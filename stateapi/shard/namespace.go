@@ -45,9 +45,9 @@ type namespace struct {
 	answer  chan struct{} // closed when the change under way needs mu no more; nil: there is none
 	fault   error         // why the table is not up to date
 	gone    bool
-	unbuilt bool  // the table is to be built from the disk
-	writing int   // records that are in the journal, or about to be, and not yet noted
-	feed    *Feed // nil: nobody mirrors the namespace
+	unbuilt bool             // the table is to be built from the disk
+	writing int              // records that are in the journal, or about to be, and not yet noted
+	feeds   map[string]*Feed // by who mirrors the namespace
 }
 
 // saved is what is known of a namespace, and what a snapshot's manifest has of it.

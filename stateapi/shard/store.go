@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -211,7 +212,9 @@ func (s *Store) write(ctx context.Context, n *namespace, r record, batch []byte)
 	if err != nil {
 		return err
 	}
-	n.feed.add(r, batch)
+	for _, f := range n.feeds {
+		f.add(r, batch)
+	}
 	older := n.saved.Session
 	if c, ok := n.saved.note(r, batch); ok {
 		c.position = end
@@ -274,7 +277,7 @@ func (s *Store) change(ctx context.Context, session uint64, r record, batch []by
 	case already && s.copies == nil:
 		return commit, nil
 	case already:
-		return commit, s.copies.Spread(ctx, d.Name)
+		return commit, s.copies.Spread(ctx, d)
 	}
 	r.ID = n.id
 	defer n.answerFirst()()
@@ -298,7 +301,7 @@ func (s *Store) writeEverywhere(ctx context.Context, n *namespace, d stateapi.De
 		s.copies.Abandon(d.Name)
 		return err
 	}
-	return s.copies.Spread(ctx, d.Name)
+	return s.copies.Spread(ctx, d)
 }
 
 // allows says whether a session may change the namespace. The caller holds mu.
@@ -321,6 +324,9 @@ func (s *Store) Prepare(ctx context.Context, session uint64, txid int64, batch [
 	return err
 }
 
+// AnyTx, committed last, stands for whichever txid comes: a state from another site may meet the second half of a checkpoint that it had no part in.
+const AnyTx = math.MinInt64
+
 // Commit makes what is prepared under txid visible for good and returns the commit's number, when the mark is durable; the table
 // follows. To commit the last committed txid again succeeds.
 func (s *Store) Commit(ctx context.Context, session uint64, txid int64) (uint64, error) {
@@ -328,7 +334,7 @@ func (s *Store) Commit(ctx context.Context, session uint64, txid int64) (uint64,
 		switch {
 		case have.Prepared && have.TxID == txid:
 			return false, nil
-		case have.HasLast && have.LastTx == txid:
+		case have.HasLast && (have.LastTx == txid || have.LastTx == AnyTx && !have.Prepared):
 			return true, nil
 		}
 		return false, fmt.Errorf("commit of %d: %w", txid, stateapi.ErrUnknownPrepare)
