@@ -22,6 +22,8 @@ const (
 	spansDir = "/gust-spans"
 	// siteNode has the gateway's last SiteReport.
 	siteNode = "/gust-site"
+	// depotNode has the port of its depot.
+	depotNode = "/gust-depot"
 )
 
 // SetSpan adds the write of a span.
@@ -125,4 +127,22 @@ func (s *State) SiteReport(ctx context.Context) (SiteReport, error) {
 	report, _, err := readVersioned[SiteReport](ctx, s, siteNode)
 	report.Stale = time.Since(time.UnixMilli(report.Time)) > 5*SiteReportEvery
 	return report, err
+}
+
+// SetDepotPort tells the site's supervisors where the gateway takes keyed states.
+func (s *State) SetDepotPort(ctx context.Context, port int) error {
+	data, err := packVersioned(port)
+	if err != nil {
+		return err
+	}
+	return s.set(ctx, depotNode, data)
+}
+
+// DepotPort returns what was told last.
+func (s *State) DepotPort(ctx context.Context) (int, error) {
+	port, _, err := readVersioned[int](ctx, s, depotNode)
+	if err == nil && port == 0 {
+		err = errors.New("the site's gateway takes no keyed states yet")
+	}
+	return port, err
 }

@@ -55,6 +55,14 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0
     doc: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See streams.md.
+  - key: gust.gateway.states.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 0
+    doc: Port on which the gateway passes keyed states between this site's supervisors and other sites, open once a topology needs it; 0 takes any.
+  - key: gust.gateway.states.max.mb
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 16384
+    doc: MB that the tables of all keyed states which the gateway keeps for other sites may take; its disk needs up to three times that.
   - key: gust.gateway.ports
     checks: [{is: IsListEntryType, type: java.lang.Number}, {is: NotNull}]
     default: [6900, 6999]
@@ -171,6 +179,10 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 1
     doc: "Copies of each keyed state on other machines, beside the one on the machine that runs its task; 0: the loss of a machine loses its states. A topology may set it."
+  - key: gust.state.standby
+    checks: [{is: IsString}]
+    default: none
+    doc: "A copy of each keyed state in gust.site.standby, for topologies that span sites: none; wait, where no commit is answered without it; or lag, where commits go on when it falls behind. A topology may set it."
   - key: gust.state.erasure
     type: string
     checks: [{is: NotNull}]

@@ -81,6 +81,10 @@ const (
 	GustGatewayHost = "gust.gateway.host"
 	// GustGatewayPorts: First and last of the gateway's ports for this site's workers. A topology takes one for each other site that it spans.
 	GustGatewayPorts = "gust.gateway.ports"
+	// GustGatewayStatesMaxMb: MB that the tables of all keyed states which the gateway keeps for other sites may take; its disk needs up to three times that.
+	GustGatewayStatesMaxMb = "gust.gateway.states.max.mb"
+	// GustGatewayStatesPort: Port on which the gateway passes keyed states between this site's supervisors and other sites, open once a topology needs it; 0 takes any.
+	GustGatewayStatesPort = "gust.gateway.states.port"
 	// GustGatewayStreamsPort: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See streams.md.
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
 	// GustMultilangChildMemoryMb: Memory in MB that a child of a Go worker and its own children may use together before they are killed; unset means no bound.
@@ -145,6 +149,8 @@ const (
 	GustStateShards = "gust.state.shards"
 	// GustStateSpreadMb: MB of a lost machine's keyed states that one new worker fetches before tasks are spread over more workers than topology.workers; 0 means never.
 	GustStateSpreadMb = "gust.state.spread.mb"
+	// GustStateStandby: A copy of each keyed state in gust.site.standby, for topologies that span sites: none; wait, where no commit is answered without it; or lag, where commits go on when it falls behind. A topology may set it.
+	GustStateStandby = "gust.state.standby"
 	// GustStragglerPolicy: What is done about executors that are slower than their siblings: report, move, or off, see stragglers.md. A topology may set it too.
 	GustStragglerPolicy = "gust.straggler.policy"
 	// GustSupervisorLogMaxBytes: Size in bytes at which the file with the captured output of a worker is rotated.
@@ -1220,6 +1226,8 @@ var keyTable = [...]keySpec{
 	{key: GustFederationPort, field: "GUST_FEDERATION_PORT", class: classGust, def: "6629", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustGatewayHost, field: "GUST_GATEWAY_HOST", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustGatewayStreamsPort, field: "GUST_GATEWAY_STREAMS_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustGatewayStatesPort, field: "GUST_GATEWAY_STATES_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustGatewayStatesMaxMb, field: "GUST_GATEWAY_STATES_MAX_MB", class: classGust, def: "16384", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustGatewayPorts, field: "GUST_GATEWAY_PORTS", class: classGust, def: "[6900,6999]", checks: []check{{is: "IsListEntryType", a: []string{"java.lang.Number"}}, {is: "NotNull"}}},
 	{key: GustGatewayBufferMb, field: "GUST_GATEWAY_BUFFER_MB", class: classGust, def: "1024", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustTopologySites, field: "GUST_TOPOLOGY_SITES", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.util.Map"}}}},
@@ -1254,6 +1262,7 @@ var keyTable = [...]keySpec{
 	{key: GustStateRetainSecs, field: "GUST_STATE_RETAIN_SECS", class: classGust, def: "604800", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustStateShards, field: "GUST_STATE_SHARDS", class: classGust, def: "32", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustStateCopies, field: "GUST_STATE_COPIES", class: classGust, def: "1", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustStateStandby, field: "GUST_STATE_STANDBY", class: classGust, def: `"none"`, checks: []check{{is: "IsString"}}},
 	{key: GustStateErasure, field: "GUST_STATE_ERASURE", class: classGust, def: `"none"`, checks: []check{{is: "NotNull"}}},
 	{key: GustStateCopyMbPerSec, field: "GUST_STATE_COPY_MB_PER_SEC", class: classGust, def: "60", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}}},
 	{key: GustStateSpreadMb, field: "GUST_STATE_SPREAD_MB", class: classGust, def: "256", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}}},
@@ -1270,32 +1279,32 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 524, 523, 522, 519, 505, 506, 510, 507, 509, 508, 533, 531, 532, 534, 528,
-	535, 530, 529, 497, 518, 503, 521, 504, 502, 520, 539, 542, 544, 537, 551, 536, 543, 546, 538, 549,
-	547, 550, 548, 540, 541, 545, 498, 500, 501, 499, 514, 513, 525, 527, 516, 512, 511, 517, 515, 526,
-	496, 495, 435, 433, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359,
-	365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267,
-	337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166,
-	146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141,
-	338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442,
-	436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431,
-	430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323,
-	322, 97, 284, 215, 237, 552, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259,
-	258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455,
-	456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480,
-	481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222, 489, 286, 195,
-	193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413,
-	422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230,
-	235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188,
-	280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91,
-	5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22,
-	21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3,
-	105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41,
-	44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112,
-	40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 9,
-	31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347,
-	376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345,
-	494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
+	405, 136, 179, 182, 293, 526, 525, 524, 521, 505, 506, 512, 507, 511, 510, 509, 508, 535, 533, 534,
+	536, 530, 537, 532, 531, 497, 520, 503, 523, 504, 502, 522, 541, 544, 547, 539, 554, 538, 546, 549,
+	540, 552, 550, 553, 551, 542, 543, 548, 545, 498, 500, 501, 499, 516, 515, 527, 529, 518, 514, 513,
+	519, 517, 528, 496, 495, 435, 433, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360,
+	362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325,
+	328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269,
+	331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154,
+	162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445,
+	444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474,
+	475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214,
+	213, 321, 323, 322, 97, 284, 215, 237, 555, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244,
+	243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454,
+	457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447,
+	450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222,
+	489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335,
+	409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491,
+	178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279,
+	191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126,
+	124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72,
+	23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54,
+	52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106,
+	88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114,
+	115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95,
+	96, 0, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351,
+	375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352,
+	344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
 }
 
 // idleKeys are the keys of Storm's daemons that gust does nothing with, sorted.

@@ -39,6 +39,8 @@ func (n *Nimbus) stepAsked(ctx context.Context, asked span.Proved[span.Step]) (n
 		return none, batch.Commit(ctx)
 	case step.Do == span.Follow:
 		return none, n.follow(ctx, step)
+	case step.Do == span.Place:
+		return none, n.placeNext(ctx, step)
 	case step.Do == span.Note && t != nil && t.span != nil:
 		return none, n.noteKeyed(ctx, t.id, step.Peer, step.Keyed)
 	case step.Do == span.Obey && t != nil && t.span != nil && (t.span.Home == step.Peer || peer.May(sites.Steer)):

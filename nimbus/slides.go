@@ -31,14 +31,17 @@ func (n *Nimbus) slideAsked(ctx context.Context, r span.Slide) (none span.Slid, 
 	if t.span == nil {
 		return none, invalid(`Topology %s does not span sites; submit it with gust.topology.sites, if only with {"*": %q}`, t.name(), n.cfg.Site.Name)
 	}
+	if err := n.addCopies(ctx, t, &r); err != nil {
+		return none, err
+	}
 	next, err := t.span.Slide(t.span.here, r)
 	if err != nil {
 		return none, invalid("Topology %s: %v", t.name(), err)
 	}
 	if r.To == t.span.here {
-		err = n.checkGrowth(t, next)
+		err = n.checkGrowth(t, next.Final())
 	} else {
-		err = n.checkTarget(ctx, t, r.To, next)
+		err = n.checkTarget(ctx, t, r.To, next.Final())
 	}
 	if err == nil && !r.DryRun {
 		err = n.place(ctx, t.id, next)
@@ -129,6 +132,7 @@ func (n *Nimbus) place(ctx context.Context, id string, p span.Placement) error {
 	}
 	next := *t.span
 	next.Plan.Placement = p
+	nameStates(&next.Span, t.code.conf)
 	if err := next.Plan.Check(sites.CheckName); err != nil {
 		return asInvalid(err)
 	}

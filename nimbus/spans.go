@@ -51,7 +51,9 @@ func (n *Nimbus) newSpanning(sub submission, home string, c *code, active bool) 
 		return nil, invalid("Topology %s asks for %d workers in site %s, whose %s is %d", sub.name, workers, site.Name, config.NimbusSlotsPerTopology, most)
 	}
 	host := n.cfg.Conf.String(config.GustGatewayHost, n.cfg.Host)
-	return &spanning{Span: span.Span{ID: sub.id, Home: home, Plan: plan, Host: host, Order: span.Order{Active: active}}, here: site.Name}, nil
+	s := &spanning{Span: span.Span{ID: sub.id, Home: home, Plan: plan, Host: host, Order: span.Order{Active: active}}, here: site.Name}
+	nameStates(&s.Span, c.conf)
+	return s, nil
 }
 
 // makeRoom holds a new topology against its home's quota, and gives it its ports. The caller holds ordering.

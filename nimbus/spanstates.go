@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Which components of a topology that spans sites have keyed state where. It is stored, since it counts most when that site is lost.
+// And what slides of such components need beside others.
 
 package nimbus
 
@@ -63,4 +64,40 @@ func (n *Nimbus) noteKeyed(ctx context.Context, id, site string, components []st
 		keyed[site] = components
 		s.Keyed = keyed
 	})
+}
+
+// nameStates tells gateway and supervisors which states are a span's, and what its conf wants for them.
+func nameStates(s *span.Span, conf config.Conf) {
+	s.Name, s.Owner, s.Copy = conf.String(config.TopologyName, ""), conf.String(config.TopologySubmitterUser, ""), span.CopyModeOf(conf)
+}
+
+// addCopies completes a slide with what the gateway knows.
+func (n *Nimbus) addCopies(ctx context.Context, t *topologyState, r *span.Slide) error {
+	report, err := n.cluster.SiteReport(ctx)
+	if err != nil || report.Stale {
+		return err
+	}
+	for _, part := range report.Parts {
+		if part.Topology == t.id && part.Stale {
+			r.Away = append(r.Away, part.Site)
+		}
+		if part.Topology == t.id && part.Site == r.To {
+			r.Copies = part.Copies
+		}
+	}
+	return nil
+}
+
+// placeNext stores what the home's gateway has made of a placement, unless that has changed meanwhile.
+func (n *Nimbus) placeNext(ctx context.Context, step span.Step) error {
+	n.ordering.Lock()
+	defer n.ordering.Unlock()
+	t, next := n.model.byID(step.ID), step.Placement
+	if t == nil || t.span == nil || t.span.Home != t.span.here {
+		return unknownID(step.ID)
+	}
+	if now := t.span.Plan.Placement; next.Term != now.Term || next.Number != now.Number+1 {
+		return nil
+	}
+	return n.place(ctx, t.id, next)
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/peer"
@@ -45,6 +46,7 @@ const (
 type CopiesConfig struct {
 	Port      int    // 0: any
 	CopyBytes int    // a second, when copies are made anew; 0: no bound
+	Site      string // gust.site.name
 	Domain    string // what this machine fails together with; "": its host
 }
 
@@ -52,6 +54,7 @@ func copiesConfig(conf config.Conf) CopiesConfig {
 	return CopiesConfig{
 		Port:      int(conf.Int(config.GustStatePeersPort, 0)),
 		CopyBytes: int(max(conf.Int(config.GustStateCopyMbPerSec, 0), 0)) << 20,
+		Site:      conf.String(config.GustSiteName, ""),
 		Domain:    conf.String(config.GustStateFailureDomain, ""),
 	}
 }
@@ -72,8 +75,24 @@ type copies struct {
 
 var _ server.Copies = (*copies)(nil)
 
+// siteCopies are those of a machine in a site, whose states may leave it.
+type siteCopies struct {
+	*depot.Courier
+	inside *copies
+}
+
+// Run is that of both.
+func (c siteCopies) Run(ctx context.Context) error {
+	var courier sync.WaitGroup
+	defer courier.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	courier.Go(func() { c.Courier.Run(ctx) })
+	return c.inside.Run(ctx)
+}
+
 // newCopies makes the copies of a machine that is about to run.
-func (k *states) newCopies(node string, key []byte, m *server.Machine) *copies {
+func (k *states) newCopies(node string, key []byte, m *server.Machine) server.Copies {
 	dir := filepath.Join(k.cfg.Dir, copiesFolder)
 	c := &copies{
 		dir: dir, keeper: peer.NewKeeper(dir, k.log), control: newControl(k.cluster, node), key: key, domain: k.copies.Domain,
@@ -84,7 +103,10 @@ func (k *states) newCopies(node string, key []byte, m *server.Machine) *copies {
 		Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: k.copies.CopyBytes,
 	}, k.log)
 	c.keeper.FeedFrom(c.Peers)
-	return c
+	if k.copies.Site == "" {
+		return c
+	}
+	return siteCopies{depot.NewCourier(k.copies.Site, c.Self, m.Store(), c, k.cluster, k.log), c}
 }
 
 // Run takes in copies and brings out changes until ctx ends.

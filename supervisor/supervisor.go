@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/localstate"
@@ -49,6 +50,7 @@ type ClusterState interface {
 	StateReports(ctx context.Context) (map[string]cluster.StateReport, error)
 	StateControl
 	MoveControl
+	depot.Cluster
 }
 
 // StateControl is what supervisors and Nimbus tell each other about copies of keyed states; see package cluster.

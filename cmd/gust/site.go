@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/span"
 )
 
 func newSite() *cobra.Command {
@@ -149,7 +150,30 @@ func printSites(out io.Writer, r cluster.SiteReport) error {
 		if p.Placement = cmp.Or(p.Placement, "-"); p.Stale {
 			p.Placement += " (stale)"
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, countsText(p.Tasks))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, countsText(p.Tasks)+copiesText(p))
 	}
 	return table.Flush()
+}
+
+// copiesText tells of the keyed states that a site keeps for others, and of a slide that waits for some.
+func copiesText(p span.Part) (text string) {
+	whole, behind, why := 0, time.Duration(0), ""
+	for _, c := range p.Copies {
+		if why = max(why, c.Why); c.Whole {
+			whole, behind = whole+1, max(behind, time.Duration(c.BehindMs)*time.Millisecond)
+		}
+	}
+	if len(p.Copies) > 0 {
+		text = fmt.Sprintf("; whole copies of the states of %d of %d tasks", whole, len(p.Copies))
+	}
+	if whole > 0 {
+		text += fmt.Sprintf(", in step %v ago", behind.Round(time.Second))
+	}
+	if why != "" {
+		text += fmt.Sprintf("; %q", why)
+	}
+	if p.Bringing {
+		text += "; a slide waits for its states"
+	}
+	return text
 }

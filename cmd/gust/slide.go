@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
@@ -28,6 +29,7 @@ func newSlide() *cobra.Command {
 		Use:   "slide TOPOLOGY [COMPONENT] --to SITE",
 		Short: "Take a running component, or some of its tasks, to another site",
 		Long: "Call it in the topology's home site. Tuples wait upstream meanwhile, and workers that gain or lose a task start again.\n" +
+			"Keyed state is copied first, while the tasks work on; if that fails, all stays where it is.\n" +
 			"--tasks splits the component. --from without a component takes all that a site runs, as when it is lost; the standby of a lost\n" +
 			"home may do that too. The command returns when the sites that are up follow. gust move is for tasks within a site.",
 		Example: "  gust slide words count --to us\n  gust slide words count --tasks 2 --to asia --dry-run\n  gust slide eu/words --from asia --to us",
@@ -110,10 +112,50 @@ func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) erro
 	if err != nil || r.DryRun {
 		return err
 	}
+	if slid.Placement.Bringing != nil {
+		if slid.Placement, err = awaitStates(cmd.Context(), conf, slid); err != nil {
+			return err
+		}
+	}
 	if err := awaitFollowers(cmd.Context(), conf, slid); err != nil {
 		return fmt.Errorf("the slide stands and tuples wait for it (see gust site ls, or slide back), but %w", err)
 	}
 	return nil
+}
+
+// awaitStates gives the placement that an announced slide has led to.
+func awaitStates(ctx context.Context, conf config.Conf, slid span.Slid) (span.Placement, error) {
+	announced, next := slid.Placement, slid.Placement.Final()
+	for {
+		report, err := siteReport(ctx, conf)
+		if err != nil {
+			return next, err
+		}
+		own, held := ownPart(report, slid.ID)
+		switch {
+		case report.Stale:
+			return next, errors.New("this site's gateway is silent; it goes on with the slide when it is back, see gust events")
+		case !held:
+			return next, fmt.Errorf("topology %s has ended", slid.ID)
+		case own.Brought == announced.Version():
+			next.Number++
+			return next, nil
+		case own.Placement != announced.Version() && announced.ReachedBy(own.Placement):
+			return next, fmt.Errorf("the slide did not come to pass: %s", own.Why)
+		}
+		if err := clock.Wait(ctx, time.Second/2); err != nil {
+			return next, fmt.Errorf("the slide goes on, see gust events: %w", err)
+		}
+	}
+}
+
+func ownPart(report cluster.SiteReport, id string) (span.Part, bool) {
+	for _, p := range report.Parts {
+		if p.Topology == id && p.Site == report.Site {
+			return p, true
+		}
+	}
+	return span.Part{}, false
 }
 
 func awaitFollowers(ctx context.Context, conf config.Conf, slid span.Slid) error {
@@ -127,7 +169,7 @@ func awaitFollowers(ctx context.Context, conf config.Conf, slid span.Slid) error
 		}
 		var late []string
 		for _, p := range report.Parts {
-			if p.Topology != slid.ID || p.Stale || p.Placement == slid.Placement.Version() || p.Placement == "" && len(p.Tasks) == 0 {
+			if p.Topology != slid.ID || p.Stale || slid.Placement.ReachedBy(p.Placement) || p.Placement == "" && len(p.Tasks) == 0 {
 				continue
 			}
 			if late = append(late, p.Site); p.Refused != "" && slid.Placement.Runs(p.Site) {

@@ -7,8 +7,6 @@
 package federation
 
 import (
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -16,43 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
-
-func command(t *testing.T, s *site.Site, line string) string {
-	t.Helper()
-	binary, err := harness.Binary()
-	must(t, err)
-	cmd := exec.CommandContext(t.Context(), binary, strings.Fields(line)...)
-	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+filepath.Join(s.Dir, "conf"))
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("gust %s: %v: %s", line, err, out)
-	}
-	return string(out)
-}
-
-// configure adds lines to the conf of a site's Nimbus and gateway, and starts them again.
-func configure(t *testing.T, s *site.Site, lines string) {
-	t.Helper()
-	for _, daemon := range []string{site.Nimbus, site.Gateway} {
-		path := filepath.Join(s.Dir, "confs", daemon, "storm.yaml")
-		text, err := os.ReadFile(path)
-		s.Daemon(daemon).Stop()
-		must(t, err, os.WriteFile(path, append(text, lines...), 0o600), s.StartDaemon(t.Context(), daemon))
-	}
-}
-
-func awaitWorkers(t *testing.T, s *site.Site, want int) {
-	t.Helper()
-	until(t, "the workers of "+filepath.Base(s.Dir), func() (bool, error) {
-		workers, err := s.Workers()
-		return len(workers) == want, err
-	})
-}
 
 func submitWords(t *testing.T, s *site.Site) books {
 	t.Helper()

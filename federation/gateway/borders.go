@@ -51,6 +51,7 @@ func (g *Gateway) followSpans(ctx context.Context, parts *sync.WaitGroup) {
 	g.mu.Lock()
 	before := g.spans
 	g.spans = spans
+	g.known.Store(&spans)
 	over := maps.Clone(g.posts)
 	for _, s := range spans {
 		if s.Ended {

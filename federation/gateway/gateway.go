@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -22,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream"
@@ -46,6 +48,9 @@ type Config struct {
 	// Dir holds the upstream buffers, of Buffer bytes each.
 	Dir    string
 	Buffer int64
+	// StatePort is for supervisors' keyed states, and StateBytes bounds those of other sites; 0 is any, and no bound.
+	StatePort  int
+	StateBytes uint64
 	// Standby is this site's, or "". Failover is how long another may be away before its own takes over.
 	Standby  string
 	Failover time.Duration
@@ -69,6 +74,7 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 		Standby: standby, Failover: time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second, Balance: contracts,
 		Site: site, Bind: bind, Port: int(conf.Int(config.GustFederationPort, 0)),
 		Dir: filepath.Join(config.LocalDir(conf, stormHome), "gateway"), Buffer: conf.Int(config.GustGatewayBufferMb, 0) << 20,
+		StatePort: int(conf.Int(config.GustGatewayStatesPort, 0)), StateBytes: uint64(max(conf.Int(config.GustGatewayStatesMaxMb, 0), 0)) << 20,
 		Streams: stream.ConfigFrom(conf, stormHome, bind),
 	}, errors.Join(err, fault)
 }
@@ -90,6 +96,9 @@ type Gateway struct {
 	hub  *stream.Hub
 	// shipping has the names of the peers that are fetching a share.
 	shipping sync.Map
+	// depot is nil until a topology needs one. known is spans for it, which must not take mu.
+	depot atomic.Pointer[depot.Depot]
+	known atomic.Pointer[[]span.Span]
 
 	mu      sync.Mutex                   // guards all below
 	spans   []span.Span                  // nil until they are read; never changed in place
@@ -106,6 +115,7 @@ func New(cfg Config, deps Deps) *Gateway {
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
 		viewKind: g.tellView, shareKind: g.ship, tuplesKind: g.takeTuples, stream.Kind: g.hub.Answer,
+		depot.Kind: g.takeState,
 	}, deps.Log)
 	return g
 }
@@ -133,6 +143,8 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 	parts.Go(func() { g.serveStreams(ctx) })
 	parts.Go(func() { g.keepReporting(ctx) })
 	parts.Go(func() { g.mindAbsence(ctx) })
+	parts.Go(func() { g.keepDepot(ctx) })
+	parts.Go(func() { g.mindStates(ctx) })
 	if g.cfg.Balance.Cores > 0 {
 		parts.Go(func() { g.mindLoad(ctx) })
 	}

@@ -30,9 +30,10 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	}
 	view := span.ViewFor(g.cfg.Site.Name, peer, g.spans)
 	view.Refused, view.Flows = g.refused[peer], map[string][]span.Flow{}
+	view.Keeping = map[string]span.Keeping{}
 	for _, s := range g.spans {
 		if _, shared := view.Placements[s.ID]; shared {
-			view.Flows[s.ID] = g.flows(s)
+			view.Flows[s.ID], view.Keeping[s.ID] = g.flows(s), g.keeping(s)
 		}
 	}
 	granted := g.cfg.Site.Peers[peer]

@@ -37,6 +37,9 @@ func check(conf config.Conf, t *storm.StormTopology, tasks int) error {
 	if _, err := fmt.Sscanf(t.GetStormVersion(), "%d.%d", &major, &minor); err == nil && major <= 2 && minor < 6 {
 		return fmt.Errorf("it is of Storm %s, and a gateway speaks the wire of 2.6 and newer", t.GetStormVersion())
 	}
+	if mode := conf.String(config.GustStateStandby, "none"); mode != "none" && CopyModeOf(conf) == "" {
+		return fmt.Errorf("%s is %q; it takes none, lag or wait", config.GustStateStandby, mode)
+	}
 	if tasks > mostTasks {
 		return fmt.Errorf("it has %d tasks, at most %d can be addressed", tasks, mostTasks)
 	}

@@ -39,4 +39,10 @@ type Part struct {
 	Stale     bool   `json:"stale"`
 	// Refused says why it does not do what this site wants.
 	Refused string `json:"refused,omitempty"`
+	// Copies are those that it keeps of other sites' keyed states, by task.
+	Copies map[int32]Copy `json:"copies,omitempty"`
+	// Bringing, Brought and Why are those of the placement, in this site's own part.
+	Bringing bool   `json:"bringing,omitempty"`
+	Brought  string `json:"brought,omitempty"`
+	Why      string `json:"why,omitempty"`
 }

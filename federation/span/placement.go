@@ -35,6 +35,12 @@ type Placement struct {
 	Had map[string][]byte `json:"had,omitempty"`
 	// Deputy is the home's standby, or "".
 	Deputy string `json:"deputy,omitempty"`
+	// Came has, by task, how it last changed sites with keyed state. Standbys has, by member, who keeps copies of its states.
+	Came     map[int32]Arrival `json:"came,omitempty"`
+	Standbys map[string]string `json:"standbys,omitempty"`
+	// Bringing is a slide that waits for its states to be copied. Brought is the version that announced the last one which came to pass.
+	Bringing *Bringing `json:"bringing,omitempty"`
+	Brought  string    `json:"brought,omitempty"`
 	// Why tells people of the last change.
 	Why string `json:"why,omitempty"`
 }
@@ -45,6 +51,13 @@ func (p Placement) Version() string { return fmt.Sprintf("%d.%d", p.Term, p.Numb
 // After says whether p takes the place of old.
 func (p Placement) After(old Placement) bool {
 	return cmp.Or(cmp.Compare(p.Term, old.Term), cmp.Compare(p.Number, old.Number)) > 0
+}
+
+// ReachedBy says whether a Version is p's or a later one's.
+func (p Placement) ReachedBy(version string) bool {
+	var other Placement
+	_, err := fmt.Sscanf(version, "%d.%d", &other.Term, &other.Number)
+	return err == nil && !p.After(other)
 }
 
 // SiteOf is where one of a component's tasks runs, "" for everywhere.

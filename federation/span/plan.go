@@ -177,5 +177,5 @@ func (p Plan) Check(checkName func(string) error) error {
 			return err
 		}
 	}
-	return nil
+	return p.checkStates(checkName)
 }

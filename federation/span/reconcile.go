@@ -20,10 +20,11 @@ type View struct {
 	// Held are those of the other's that it has admitted, Refused why it has not.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
-	// Placements, Flows and its own entry of Span.Keyed are of all topologies of which both are members.
+	// Placements, Flows, Keeping and its own entry of Span.Keyed are of all topologies of which both are members.
 	Placements map[string]Placement `json:"placements,omitempty"`
 	Flows      map[string][]Flow    `json:"flows,omitempty"`
 	Keyed      map[string][]string  `json:"keyed,omitempty"`
+	Keeping    map[string]Keeping   `json:"keeping,omitempty"`
 	Terms      Terms                `json:"terms"`
 }
 
@@ -69,6 +70,7 @@ const (
 	Obey   Verb = "obey"   // make the order the own one
 	Follow Verb = "follow" // make the placement the own one
 	Note   Verb = "note"   // remember which components have keyed state at the peer
+	Place  Verb = "place"  // store what Span.Next has decided; on no peer's word
 	Forget Verb = "forget" // drop the record of a share that has ended
 )
 
@@ -78,7 +80,7 @@ type Step struct {
 	Peer  string `json:"peer"`
 	ID    string `json:"id"`
 	Order Order  `json:"order"`
-	// Placement is the peer's, in a Follow.
+	// Placement is the peer's, in a Follow; the next one, in a Place.
 	Placement Placement `json:"placement,omitzero"`
 	// Keyed are the components of a Note.
 	Keyed []string `json:"keyed,omitempty"`

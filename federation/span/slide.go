@@ -28,6 +28,10 @@ type Slide struct {
 	Why string `json:"why,omitempty"`
 	// DryRun only asks what would come of it.
 	DryRun bool `json:"dry_run,omitempty"`
+
+	// Away are the sites that the deciding one misses, and Copies those that site To keeps. Nimbus adds them.
+	Away   []string       `json:"-"`
+	Copies map[int32]Copy `json:"-"`
 }
 
 // Slid is what came of a Slide.
@@ -36,7 +40,8 @@ type Slid struct {
 	Placement Placement `json:"placement"`
 }
 
-// Slide is the placement that the site here makes of a request. The error is a sentence for operators.
+// Slide is the placement that the site here makes of a request. If keyed state has to be copied first, it only announces the slide.
+// The error is a sentence for operators.
 func (s Span) Slide(here string, r Slide) (Placement, error) {
 	next := s.Plan.Placement
 	switch {
@@ -62,8 +67,6 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 		switch {
 		case moved < r.Tasks:
 			return next, fmt.Errorf("only %d tasks of %s could go; gust.topology.split.headroom gives more at the submit", moved, c.ID)
-		case moved > 0 && (c.Stateful || s.leavesState(c, sites)):
-			return next, fmt.Errorf("%s has keyed state, which does not leave its site", c.ID)
 		case moved > 0:
 			next.Sites[c.ID], what = sites, append(what, fmt.Sprintf("%d of %d tasks of %s", moved, c.Tasks(), c.ID))
 		}
@@ -71,20 +74,8 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 	if what == nil {
 		return next, fmt.Errorf("no such task runs outside of site %s", r.To)
 	}
-	next.Had = s.Plan.hadWith(next)
 	next.Why = fmt.Sprintf("%.200s go to site %s: %.250s", strings.Join(what, ", "), r.To, cmp.Or(r.Why, "an operator asked for it"))
-	return next, nil
-}
-
-// leavesState says whether, with these sites, a task of a component would be gone from one in which that has keyed state.
-func (s Span) leavesState(c Component, sites []string) bool {
-	next := Placement{Sites: map[string][]string{c.ID: sites}}
-	for task := c.First; task <= c.Last; task++ {
-		if old := s.Plan.Placement.SiteOf(c, task); old != next.SiteOf(c, task) && slices.Contains(s.Keyed[old], c.ID) {
-			return true
-		}
-	}
-	return false
+	return s.withStates(here, next, r)
 }
 
 // apply gives a component's sites afterwards, and how many tasks change theirs.
@@ -131,5 +122,5 @@ const mostAhead = 1 << 10
 func (p Plan) deputyMay(theirs Placement) bool {
 	ours := p.Placement
 	return theirs.Term > ours.Term && theirs.Term-ours.Term < mostAhead && theirs.Number < ours.Number+mostAhead &&
-		!slices.ContainsFunc(p.Components, func(c Component) bool { return c.Stateful && !slices.Equal(theirs.Sites[c.ID], ours.Sites[c.ID]) })
+		p.deputyKeepsStates(theirs)
 }

@@ -31,6 +31,10 @@ type Span struct {
 	// Revision counts the home's changes of the topology's blobs and credentials; a member has that of its last delivery, and Bytes of its files.
 	Revision int64 `json:"revision,omitempty"`
 	Bytes    int64 `json:"bytes,omitempty"`
+	// Name and Owner are those of its states in this site. Copy says whether they have a copy in the site's standby.
+	Name  string   `json:"name,omitempty"`
+	Owner string   `json:"owner,omitempty"`
+	Copy  CopyMode `json:"copy,omitempty"`
 	// Ended says that the topology was removed here. The record stays while its home has it, or it would be admitted again.
 	Ended bool `json:"ended,omitempty"`
 }

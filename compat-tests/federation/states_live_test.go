@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file has keyed state split, slide in vain, outlive its home, and go with a bolt in Go.
+
+package federation
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/compat-tests/site"
+)
+
+func TestStateIsSplitAndStaysWhereItCannotGo(t *testing.T) {
+	all := start(t, gustProvider+"gust.topology.sites: {sum: us}", "eu", "us", "asia")
+	eu, us, asia := all[0], all[1], all[2]
+	obstacle := filepath.Join(asia.LocalDir(site.Gateway), "gateway-states")
+	must(t, os.WriteFile(obstacle, nil, 0o600))
+	out := submitSums(t, eu)
+	workers, err := us.Workers()
+	must(t, err)
+
+	text, err := try(t, eu, "slide sums sum --to asia")
+	if err == nil || !strings.Contains(text, "all stays where it is, since site asia passes no states") {
+		t.Fatalf("a slide to a site that cannot keep states: %v: %s", err, text)
+	}
+	out.whole(t)
+	if now, err := us.Workers(); err != nil || len(now) != 1 || now[0].PID != workers[0].PID {
+		t.Errorf("the workers of us were %v and are %v: %v", workers, now, err)
+	}
+
+	for _, slide := range []string{"--tasks 1 --to eu", "--to us"} { // into checkpoints that are under way, and back
+		t.Log(command(t, eu, "slide sums sum "+slide))
+		out.whole(t)
+	}
+
+	must(t, us.Crash())
+	awaitText(t, eu, "site ls", "(stale)")
+	if text, err := try(t, eu, "slide sums --from us --to eu"); err == nil || !strings.Contains(text, "no whole copy") {
+		t.Errorf("a takeover without copies: %v: %s", err, text)
+	}
+}
+
+func TestStateOutlivesItsHome(t *testing.T) {
+	all := start(t, gustProvider+"gust.topology.sites: {words: asia, seen: asia}\ngust.state.standby: lag", "eu", "us", "asia")
+	eu, us, ctx := all[0], all[1], t.Context()
+	configure(t, eu, "gust.site.standby: us")
+	out := submitSums(t, eu)
+	awaitText(t, us, "site ls", "whole copies of the states of 2 of 2 tasks")
+
+	t.Log("commits go on without a copy that may lag, and it catches up")
+	us.Daemon(site.Gateway).Kill()
+	out.whole(t)
+	out.whole(t) // more than may be unacked at a bolt
+	must(t, us.StartDaemon(ctx, site.Gateway))
+	out.whole(t)
+	awaitText(t, us, "site ls", "2 of 2 tasks, in step 0s ago")
+
+	must(t, eu.Crash())
+	awaitText(t, us, "events", "both miss site eu")
+	out.whole(t)
+
+	t.Log("the home returns with an old state, and gets the new one")
+	must(t, eu.Start(ctx), eu.StartDaemon(ctx, site.Gateway))
+	awaitText(t, eu, "events", "both miss site eu")
+	awaitWorkers(t, eu, 0)
+	t.Log(command(t, eu, "slide sums sum --to eu"))
+	out.whole(t)
+}
+
+func TestStateOfAGoBoltSlides(t *testing.T) {
+	program, out := filepath.Join(t.TempDir(), "counting"), t.TempDir()
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../goworker/counting")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if text, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	all := start(t, "gust.topology.sites: {linked: us}\ntopology.tick.tuple.freq.secs: 1\ntopology.message.timeout.secs: 10", "eu", "us", "asia")
+	eu, asia := all[0], all[2]
+	command(t, eu, "submit "+program+" -c test.out="+out)
+	// counts waits until the bolt, in another worker than before, has counted all that is acked by now. It must begin where that one has committed.
+	worker := 0
+	counts := func() {
+		t.Helper()
+		old, acks := worker, 0
+		until(t, "the bolt to count all", func() (bool, error) {
+			if notes, _ := os.ReadFile(filepath.Join(out, "spout.notes")); acks == 0 {
+				acks = bytes.Count(notes, []byte("ack"))
+			}
+			notes, _ := os.ReadFile(filepath.Join(out, "linked"))
+			committed, last := 0, 0
+			worker = 0
+			for line := range strings.Lines(string(notes)) {
+				var pid, n int
+				if _, err := fmt.Sscanln(line, &pid, &n); err != nil || !strings.HasSuffix(line, "\n") {
+					break
+				}
+				if pid == worker && n > last { // the commit after the line before has not failed
+					committed = last
+				}
+				if worker, last = pid, n; n < committed {
+					t.Fatalf("the state counts %d after %d were committed", n, committed)
+				}
+			}
+			return worker != old && committed > max(acks, 1000), nil
+		})
+	}
+	counts()
+	for _, to := range []string{"asia", "us"} {
+		t.Log(command(t, eu, "slide counting linked --to "+to))
+		counts()
+	}
+
+	t.Log("to a site in which it never runs, and on")
+	asia.Daemon("one").Kill()
+	t.Log(command(t, eu, "slide counting linked --to asia"), command(t, eu, "slide counting linked --to eu"))
+	counts()
+}

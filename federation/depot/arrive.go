@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file fills a state whose task has come from another site. It does so as a client would, so the copies inside the site get all of it.
+
+package depot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+// reportPause is the wait between two looks whether Nimbus has noted an arrival.
+const reportPause = 50 * time.Millisecond
+
+// filler marks the context of the calls that fill a state: the store passes them to the Courier like any others.
+type filler struct{}
+
+func isFiller(ctx context.Context) bool { return ctx.Value(filler{}) != nil }
+
+// filling is one attempt. It goes on when its client gives up, whose successor then waits for the same.
+type filling struct {
+	stamp string
+	done  chan struct{}
+	err   error // set before done is closed
+}
+
+// awaitArrival returns when Nimbus's word says that a state has arrived.
+func (c *Courier) awaitArrival(ctx context.Context, def stateapi.Definition, p place) error {
+	stamp := p.Stamp(p.hello.Task)
+	if stamp == "" {
+		return nil
+	}
+	c.mu.Lock()
+	f := c.filling[def.Name]
+	if f == nil {
+		f = &filling{stamp: stamp, done: make(chan struct{})}
+		c.filling[def.Name] = f
+		c.start(func(ctx context.Context) {
+			if f.err = c.fill(context.WithValue(ctx, filler{}, true), def, p); f.err != nil && !errors.Is(f.err, errNotOwner) && ctx.Err() == nil {
+				c.log.Warn("a state has not come from its other site, its task waits", zap.Any("state", def.Name), zap.Error(f.err))
+				_ = clock.Wait(ctx, lookEvery) // its client asks again at once
+			}
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			delete(c.filling, def.Name)
+			close(f.done)
+		})
+	}
+	c.mu.Unlock()
+	select {
+	case <-ctx.Done():
+		return fmt.Errorf("the state is coming from another site: %w", stateapi.ErrNotReady)
+	case <-f.done:
+	}
+	switch {
+	case errors.Is(f.err, stateapi.ErrEncoder), errors.Is(f.err, stateapi.ErrTasks):
+		return f.err
+	case f.err != nil || f.stamp != stamp:
+		return fmt.Errorf("the state has not come from its other site (%v): %w", f.err, stateapi.ErrNotReady) //nolint:errorlint // all else is waited out
+	}
+	return nil
+}
+
+// fill replaces what a state has, unless that was done.
+func (c *Courier) fill(ctx context.Context, def stateapi.Definition, p place) error {
+	stamp, began := p.Stamp(p.hello.Task), time.Now()
+	calling, cancel := context.WithTimeout(ctx, callTime)
+	w, err := c.cluster.StateWord(calling, def.Name)
+	cancel()
+	switch {
+	case err != nil || w.Came == stamp:
+		return err
+	case w.Config.Owner != c.self || !w.Config.Opened:
+		return errNotOwner
+	}
+	opening, cancel := context.WithTimeout(ctx, callTime)
+	opened, err := c.store.Open(opening, def, 0) // which fences a worker of an earlier tenure
+	cancel()
+	if err != nil {
+		return err
+	}
+	// Another supervisor may have owned and filled it meanwhile. From here on that would end the session.
+	if w, err := c.owned(ctx, def.Name); err != nil || w.Came == stamp {
+		return err
+	}
+	bytes, err := c.fetch(ctx, opened.Session, p)
+	if err != nil {
+		return err
+	}
+	if err := c.noteArrival(ctx, def, opened.Session, stamp); err != nil {
+		return err
+	}
+	c.log.Info("state has come from another site", zap.Any("state", def.Name), zap.Int("bytes", bytes), zap.Duration("took", time.Since(began)))
+	return nil
+}
+
+// fetch writes the Depot's keys. What was only prepared is left out: its tuples were not acked, and its txid is of another site's checkpoints.
+func (c *Courier) fetch(ctx context.Context, session uint64, p place) (bytes int, _ error) {
+	conn, err := c.dial(ctx, p.Host, p.hello)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = conn.Close() }() // nothing was sent that counts
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	change := func(do func(ctx context.Context) error) error {
+		ctx, cancel := context.WithTimeout(ctx, frameTime)
+		defer cancel()
+		return do(ctx)
+	}
+	if err := change(func(ctx context.Context) error { return c.store.Drop(ctx, session) }); err != nil {
+		return 0, err
+	}
+	_, err = newLine(conn).hearBase(frameTime, func(batch []byte) error {
+		bytes += len(batch)
+		return change(func(ctx context.Context) error {
+			_, err := c.store.Write(ctx, session, batch)
+			return err
+		})
+	})
+	if err != nil {
+		return 0, err
+	}
+	return bytes, change(func(ctx context.Context) error {
+		if err := c.store.Prepare(ctx, session, shard.AnyTx, new(stateapi.Batch).Bytes()); err != nil {
+			return err
+		}
+		_, err := c.store.Commit(ctx, session, shard.AnyTx)
+		return err
+	})
+}
+
+// noteArrival has Nimbus note that the state is whole. It does not give up while a report may still be heeded, since the next attempt empties the state.
+func (c *Courier) noteArrival(ctx context.Context, def stateapi.Definition, session uint64, stamp string) error {
+	for {
+		w, err := c.owned(ctx, def.Name)
+		if w.Came == stamp {
+			return nil
+		}
+		if errors.Is(err, errNotOwner) {
+			return err
+		}
+		if err == nil {
+			calling, cancel := context.WithTimeout(ctx, callTime)
+			if err = c.store.Rollback(calling, session); err == nil { // of nothing: it tells whether the state is still the one that was filled
+				_ = c.cluster.ReportCopies(calling, replica.Report{Def: def, From: c.self, Epoch: w.Config.Epoch, Came: stamp}) // the next look tells
+			}
+			cancel()
+		}
+		if errors.Is(err, stateapi.ErrFenced) || clock.Wait(ctx, reportPause) != nil {
+			return errors.Join(err, ctx.Err())
+		}
+	}
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has what a home does unasked about keyed state: it ends an announced slide one way or the other, and names standbys.
+
+package span
+
+import (
+	"fmt"
+	"maps"
+	"time"
+)
+
+// BringWithin is how long a slide may be announced.
+const BringWithin = 30 * time.Minute
+
+// Next is the placement that a home makes of the views of the sites that are up, its own too. waited is the age of the present one.
+func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool) {
+	at := s.Plan.Placement
+	next := at.successor()
+	next.Number++
+	if at.Bringing == nil {
+		return s.withStandby(next, views)
+	}
+	final := at.Final()
+	if why := s.obstacle(views, waited); why != "" {
+		return s.GiveUp(why), true
+	}
+	// A deputy that knows of the announcement takes nothing over, so there are never two successors of one tenure.
+	if theirs, held := views[at.Deputy].Placements[s.ID]; held && theirs.Version() != at.Version() {
+		return at, false
+	}
+	target := views[at.Bringing.To]
+	for _, m := range s.Plan.moves(final) {
+		source, kept := views[m.from].Keeping[s.ID], target.Keeping[s.ID].Copies[m.task]
+		if source.Listed != at.Version() || !hasAll(kept.States, source.Leaving[m.task]) || len(kept.States) > 0 && kept.Promised != at.Version() {
+			return at, false
+		}
+		s.Plan.arrive(&next, m.task, kept.States)
+	}
+	next.Sites, next.Why, next.Brought = final.Sites, at.Bringing.Why, at.Version()
+	next.Had = s.Plan.hadWith(next)
+	return next, target.Placements[s.ID].Version() == at.Version()
+}
+
+// GiveUp is the placement that ends an announced slide without a change.
+func (s Span) GiveUp(why string) Placement {
+	next := s.Plan.Placement.successor()
+	next.Number++
+	next.Why = fmt.Sprintf("all stays where it is, since %.300s. Given up: %.300s", why, s.Plan.Placement.Bringing.Why)
+	return next
+}
+
+// obstacle is why an announced slide cannot come to pass, or "".
+func (s Span) obstacle(views map[string]View, waited time.Duration) string {
+	at := s.Plan.Placement
+	to := at.Bringing.To
+	needed := []string{to}
+	for _, m := range s.Plan.moves(at.Final()) {
+		if why := views[to].Keeping[s.ID].Copies[m.task].Why; why != "" {
+			return fmt.Sprintf("site %s cannot keep the state of task %d: %q", to, m.task, why)
+		}
+		if !s.Plan.CanHave(m.task, views[m.from].Keeping[s.ID].Leaving[m.task]) {
+			return fmt.Sprintf("task %d has more than %d states, or one with a name of more than %d bytes", m.task, MostStates, MostStateName)
+		}
+		needed = append(needed, m.from)
+	}
+	for _, site := range joined(needed) {
+		switch view, up := views[site]; {
+		case !up:
+			return "site " + site + " is away"
+		case view.Refused[s.ID] != "" && view.Placements[s.ID].Version() != at.Version():
+			return fmt.Sprintf("site %s refuses: %q", site, view.Refused[s.ID])
+		case view.Keeping[s.ID].Why != "":
+			return fmt.Sprintf("site %s passes no states: %q", site, view.Keeping[s.ID].Why)
+		case view.Held[s.ID].Kill != nil || s.Order.Kill != nil:
+			return "the topology is killed in site " + site
+		}
+	}
+	if _, up := views[at.Deputy]; !up && at.Deputy != "" {
+		return "site " + at.Deputy + ", the home's standby, is away"
+	}
+	if waited > BringWithin {
+		return fmt.Sprintf("the states are not copied after %v", BringWithin)
+	}
+	return ""
+}
+
+// withStandby meets the wish of one member. A standby becomes a member, so it has the JAR before it is needed.
+func (s Span) withStandby(next Placement, views map[string]View) (Placement, bool) {
+	for _, site := range next.Members {
+		standby := views[site].Terms.Standby
+		if !views[site].Keeping[s.ID].Wish || standby == site || standby == next.Standbys[site] || standby != s.Home && !views[standby].Terms.Run {
+			continue
+		}
+		standbys := map[string]string{}
+		maps.Copy(standbys, next.Standbys)
+		standbys[site] = standby
+		next.Standbys, next.Members = standbys, joined(next.Members, standby)
+		next.Had, next.Why = s.Plan.hadWith(next), fmt.Sprintf("site %s keeps copies of the keyed states of site %s", standby, site)
+		return next, s.Order.Kill == nil
+	}
+	return s.Plan.Placement, false
+}

@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file decides how keyed state changes sites. It always goes as a copy that the new site has before the task comes: a slide has one made, and
+// a fail-over finds one. Package depot carries it out.
+
+package span
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// MostStates bounds the states of one task that change sites, MostStateName the bytes of their Name.Component.
+const (
+	MostStates    = 16
+	MostStateName = 250
+)
+
+// CopyMode says whether a site's states have a copy in its standby.
+type CopyMode string
+
+// The values of gust.state.standby; none is "".
+const (
+	Lag  CopyMode = "lag"  // commits wait for the copy while it keeps up
+	Wait CopyMode = "wait" // commits always wait for it
+)
+
+// CopyModeOf reads a topology's conf.
+func CopyModeOf(conf config.Conf) CopyMode {
+	if mode := CopyMode(conf.String(config.GustStateStandby, "")); mode == Lag || mode == Wait {
+		return mode
+	}
+	return ""
+}
+
+// Arrival is how a task came to its site. Its time there is a tenure, named by Version; the one from the submit on is "".
+type Arrival struct {
+	Version string `json:"version"`
+	// Of is the tenure from whose copies its states begin. Those of States must be there; others begin empty if they are not.
+	Of     string   `json:"of,omitempty"`
+	States []string `json:"states,omitempty"`
+}
+
+// Bringing is an announced slide: Sites and Why as they are to be.
+type Bringing struct {
+	To    string              `json:"to"`
+	Sites map[string][]string `json:"sites"`
+	Why   string              `json:"why"`
+}
+
+// Copy is what a site keeps of the states of a task in its present tenure.
+type Copy struct {
+	Tenure string `json:"tenure,omitempty"`
+	// States are their Name.Component, sorted. Whole says that each has been in step, at most BehindMs ago.
+	States   []string `json:"states"`
+	Whole    bool     `json:"whole"`
+	BehindMs int64    `json:"behind_ms"`
+	// Promised is the version of an announcement during which no change is answered that the copy lacks.
+	Promised string `json:"promised,omitempty"`
+	// Why says why one cannot be kept.
+	Why string `json:"why,omitempty"`
+}
+
+// Keeping is what a member tells of a topology's states.
+type Keeping struct {
+	// Wish says that it has some, and wants copies in its standby.
+	Wish   bool           `json:"wish,omitempty"`
+	Copies map[int32]Copy `json:"copies,omitempty"`
+	// Why says why it passes no states at all.
+	Why string `json:"why,omitempty"`
+	// Leaving has, by task, all states that the announcement with the version Listed takes from it.
+	Listed  string             `json:"listed,omitempty"`
+	Leaving map[int32][]string `json:"leaving,omitempty"`
+}
+
+// Want is a copy that a state must have.
+type Want struct {
+	Site string
+	// Wait says that commits wait for it however long. Promise is the version of the announcement that it is for, or "".
+	Wait    bool
+	Promise string
+}
+
+// Final is the placement with the sites that an announced slide leads to.
+func (p Placement) Final() Placement {
+	if p.Bringing != nil {
+		p.Sites, p.Bringing = p.Bringing.Sites, nil
+	}
+	return p
+}
+
+// MovesStates says whether any state has or had a copy in another site.
+func (p Placement) MovesStates() bool { return p.Bringing != nil || len(p.Came)+len(p.Standbys) > 0 }
+
+// Holder finds one of the user's tasks, if a state by this Name.Component can be its.
+func (p Plan) Holder(task int32, state string) (Component, bool) {
+	id, _, _ := strings.Cut(state, "/")
+	c, err := p.Component(id)
+	return c, err == nil && task >= c.First && task <= c.Last
+}
+
+// TaskOf is the task that has a state of this site, if it is one of the span's user's.
+func (s Span) TaskOf(d stateapi.Definition) (Component, int32, bool) {
+	id, _, _ := strings.Cut(d.Component, "/")
+	c, err := s.Plan.Component(id)
+	return c, c.First + d.Task, err == nil && d.Topology == s.Name && d.Owner == s.Owner && int(d.Tasks) == c.Tasks() && d.Task >= 0 && d.Task < d.Tasks
+}
+
+// Stamp is the replica.Word.Came of a task's states once they have arrived, "" if they need not.
+func (s Span) Stamp(task int32) string {
+	if a, came := s.Plan.Placement.Came[task]; came {
+		return s.ID + "@" + a.Version
+	}
+	return ""
+}
+
+// Wants are the copies that a task's states must have. Only the site that runs the task knows whether commits wait for its standby.
+func (s Span) Wants(c Component, task int32) (wants []Want) {
+	at := s.Plan.Placement
+	site, next := at.SiteOf(c, task), at.Final().SiteOf(c, task)
+	if next != site {
+		wants = append(wants, Want{Site: next, Wait: true, Promise: at.Version()})
+	}
+	if standby := at.Standbys[site]; standby != "" && standby != next {
+		wants = append(wants, Want{Site: standby, Wait: s.Copy == Wait})
+	}
+	return wants
+}
+
+// move is a task that changes sites.
+type move struct {
+	Component
+	task int32
+	from string
+}
+
+func (p Plan) moves(next Placement) (all []move) {
+	for _, c := range p.Components {
+		for task := c.First; task <= c.Last; task++ {
+			if from := p.Placement.SiteOf(c, task); from != next.SiteOf(c, task) {
+				all = append(all, move{c, task, from})
+			}
+		}
+	}
+	return all
+}
+
+// arrive notes in next that a task comes with these states.
+func (p Plan) arrive(next *Placement, task int32, states []string) {
+	next.Came[task] = Arrival{Version: next.Version(), Of: p.Placement.Came[task].Version, States: states}
+}
+
+// successor is a placement whose Came may be changed.
+func (p Placement) successor() Placement {
+	came := map[int32]Arrival{}
+	maps.Copy(came, p.Came)
+	p.Came, p.Bringing = came, nil
+	return p
+}
+
+// withStates completes the placement of a slide, or makes an announcement of it. It ends an earlier announcement.
+func (s Span) withStates(here string, next Placement, r Slide) (Placement, error) {
+	at := s.Plan.Placement
+	if here != s.Home && at.Bringing != nil {
+		return next, fmt.Errorf("site %s was about to slide keyed state, and only it knows whether it has", s.Home)
+	}
+	next = next.successor()
+	announce, behind := false, int64(-1)
+	for _, m := range s.Plan.moves(next) {
+		came, kept := at.Came[m.task], r.Copies[m.task]
+		keyed := len(came.States)+len(kept.States) > 0 || slices.Contains(s.Keyed[m.from], m.ID)
+		switch lost := slices.Contains(r.Away, m.from); {
+		case !keyed && m.Stateful:
+			return next, fmt.Errorf("%s is a stateful bolt, and site %s has no keyed state of it: it has not opened one yet, or %s is not gust's",
+				m.ID, m.from, config.TopologyStateProvider)
+		case !keyed:
+		case !lost && here == s.Home:
+			announce = true
+		case !lost || r.From != m.from:
+			return next, fmt.Errorf("%s has keyed state in site %s, whose copies count only if it is away and named by --from", m.ID, m.from)
+		case !kept.Whole || kept.Tenure != came.Version || !hasAll(kept.States, came.States):
+			return next, fmt.Errorf("%s has keyed state in site %s, and site %s has no whole copy of task %d; see %s", m.ID, m.from, r.To, m.task, config.GustStateStandby)
+		default:
+			s.Plan.arrive(&next, m.task, kept.States)
+			behind = max(behind, kept.BehindMs)
+		}
+	}
+	if behind >= 0 {
+		next.Why += fmt.Sprintf("; their states begin from copies that were in step %v ago", (time.Duration(behind) * time.Millisecond).Round(time.Second))
+	}
+	if announce {
+		next.Bringing = &Bringing{To: r.To, Sites: next.Sites, Why: next.Why}
+		next.Sites, next.Why = at.Sites, "keyed state is copied before "+next.Why
+	}
+	next.Had = s.Plan.hadWith(next)
+	return next, nil
+}
+
+func hasAll(have, needed []string) bool {
+	return !slices.ContainsFunc(needed, func(state string) bool { return !slices.Contains(have, state) })
+}
+
+// deputyKeepsStates says whether a takeover leaves each task that is known to have state where it is, or takes it from the home with its copy.
+func (p Plan) deputyKeepsStates(theirs Placement) bool {
+	ours := p.Placement
+	for _, c := range p.Components {
+		for task := c.First; task <= c.Last; task++ {
+			old, next := ours.Came[task], theirs.Came[task]
+			stays := ours.SiteOf(c, task) == theirs.SiteOf(c, task) && old.Version == next.Version
+			taken := theirs.SiteOf(c, task) == ours.Deputy && ours.Standbys[ours.SiteOf(c, task)] == ours.Deputy && next.Version != "" && next.Of == old.Version
+			if (c.Stateful || len(old.States) > 0) && !stays && !taken {
+				return false
+			}
+		}
+	}
+	return theirs.Bringing == nil
+}
+
+// checkStates is the part of Check for what this file adds to a placement.
+func (p Plan) checkStates(checkName func(string) error) error {
+	at := p.Placement
+	for task, a := range at.Came {
+		if a.Version == "" || !p.CanHave(task, a.States) {
+			return fmt.Errorf("the states of task %d are malformed", task)
+		}
+	}
+	for site, standby := range at.Standbys {
+		if !at.Has(site) || !at.Has(standby) || site == standby {
+			return fmt.Errorf("the standby of site %.100q is malformed", site)
+		}
+	}
+	if at.Bringing == nil {
+		return nil
+	}
+	p.Placement = at.Final()
+	p.Placement.Why = at.Bringing.Why
+	return p.Check(checkName)
+}
+
+// CanHave says whether a list can be that of a task's states.
+func (p Plan) CanHave(task int32, states []string) bool {
+	return len(states) <= MostStates && !slices.ContainsFunc(states, func(state string) bool {
+		_, ok := p.Holder(task, state)
+		return !ok || len(state) > MostStateName
+	})
+}
