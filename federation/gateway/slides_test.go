@@ -41,23 +41,34 @@ func (s *site) openState(t *testing.T, id, component string) {
 	must(t, err)
 	conf, err := config.ParseJSON([]byte(text))
 	name := stateapi.Name{Topology: "words", Owner: conf.String(config.TopologySubmitterUser, ""), Component: component}
-	must(t, err, s.State.SetStatePeer(t.Context(), "m", cluster.StatePeer{Addr: "m:1"}),
-		s.State.ReportCopies(t.Context(), replica.Report{Def: stateapi.Definition{Name: name, Tasks: 4, Shards: 1}, From: "m", Wanted: true}))
+	must(t, err)
+	c, _ := s.admitted(t, id).Plan.Component(strings.Split(component, "/")[0])
+	must(t, s.State.SetStatePeer(t.Context(), "m", cluster.StatePeer{Addr: "m:1"}),
+		s.State.ReportCopies(t.Context(), replica.Report{Def: stateapi.Definition{Name: name, Tasks: int32(c.Tasks()), Shards: 1}, From: "m", Wanted: true}))
 }
 
-func TestAComponentThatOpenedAStateStays(t *testing.T) {
+func TestAComponentStaysWhileItsStateIsNotCopied(t *testing.T) {
 	eu, us := pair(t, "run")
 	id := eu.submit(t, 1)
 	eu.openState(t, id, "split")
 	us.openState(t, id, "count/further")
-	eu.refuses(t, span.Slide{Component: "split", To: "us"}, "split has keyed state")
-	eu.refuses(t, span.Slide{Component: "count", To: "eu", Tasks: 1}, "count has keyed state")
+	nimbustest.Until(t, "both states to be known", func() bool {
+		keyed := eu.admitted(t, id).Keyed
+		return len(keyed["eu"]) > 0 && len(keyed["us"]) > 0
+	})
+	before := eu.admitted(t, id).Plan.Placement.Sites
+	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "count", To: "eu"}))
+	nimbustest.Until(t, "us to list a state that no supervisor sends", func() bool { return len(eu.gateway.viewsOfAll()["us"].Keeping[id].Leaving) == 1 })
 	us.stop()
+	nimbustest.Until(t, "the slide to be given up", func() bool { return eu.admitted(t, id).Plan.Placement.Bringing == nil })
+	if at := eu.admitted(t, id).Plan.Placement; !maps.EqualFunc(at.Sites, before, slices.Equal) || !strings.Contains(at.Why, "site us is away") {
+		t.Errorf("afterwards: %+v", at)
+	}
 	eu.stop()
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
 	eu.start(t, nil)
-	eu.refuses(t, span.Slide{From: "us", To: "eu"}, "count has keyed state")
+	eu.refuses(t, span.Slide{From: "us", To: "eu"}, "site eu has no whole copy")
 	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // it has none in us
 }
 
