@@ -241,6 +241,28 @@ func (s *State) get(ctx context.Context, node string) ([]byte, error) {
 	return data, nil
 }
 
+// getSince returns the id of a node's last change, 0 when it is absent, and its data unless that id is the known one.
+func (s *State) getSince(ctx context.Context, node string, known int64) ([]byte, int64, error) {
+	var data []byte
+	var stat *zk.Stat
+	err := s.call(ctx, func() (err error) {
+		if known != 0 {
+			if _, stat, err = s.conn.Exists(s.root + node); err != nil || stat.Mzxid == known {
+				return err
+			}
+		}
+		data, stat, err = s.conn.Get(s.root + node)
+		return err
+	})
+	if errors.Is(err, zk.ErrNoNode) {
+		return nil, 0, nil
+	}
+	if err != nil {
+		return nil, 0, fmt.Errorf("read %s: %w", node, err)
+	}
+	return data, stat.Mzxid, nil
+}
+
 // set writes a node, made with its parents when it is absent.
 func (s *State) set(ctx context.Context, node string, data []byte) error {
 	if err := checkSize(node, len(data)); err != nil {

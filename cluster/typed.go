@@ -115,6 +115,20 @@ func (s *State) WorkerBeat(ctx context.Context, topologyID, node string, port in
 	return read(ctx, s, dir, fmt.Sprintf("%s-%d", node, port), storm.NewClusterWorkerHeartbeat())
 }
 
+// WorkerBeatSince returns the version of what the worker on a slot last wrote, 0 if there is nothing, and its bytes for Unpack unless
+// that version is the known one.
+func (s *State) WorkerBeatSince(ctx context.Context, topologyID, node string, port, known int64) (packed []byte, version int64, err error) {
+	dir, err := child(workerBeatsDir, topologyID)
+	if err != nil {
+		return nil, 0, err
+	}
+	path, err := child(dir, fmt.Sprintf("%s-%d", node, port))
+	if err != nil {
+		return nil, 0, err
+	}
+	return s.getSince(ctx, path, known)
+}
+
 // WorkerBeatTopologies returns the ids of topologies that have a place for statistics, dead ones included.
 func (s *State) WorkerBeatTopologies(ctx context.Context) ([]string, error) {
 	return s.sorted(ctx, workerBeatsDir)

@@ -36,6 +36,7 @@ func (n *Nimbus) clean(ctx context.Context) error {
 			return ctx.Err()
 		case <-leftovers.C:
 			n.expireTransfers()
+			n.stats.sweep(n.model.known)
 			if n.Ready() {
 				if err := c.leftovers(ctx); err != nil && ctx.Err() == nil {
 					n.log.Warn("leftovers of topologies not removed", zap.Error(err))

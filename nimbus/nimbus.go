@@ -66,6 +66,7 @@ type Nimbus struct {
 	pusher  *pusher
 	events  *events
 	mover   mover
+	stats   statistics
 
 	uploads       *sessions[*os.File]
 	blobUploads   *sessions[*blobUpload]

@@ -8,6 +8,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -18,6 +19,11 @@ func TestPages(t *testing.T) {
 	sup := site.Supervisor(t, "sup-1", 6700, 6701)
 	id := nimbustest.Submit(t, c, "wc", config.Conf{config.TopologyWorkers: int64(2)}, nimbustest.WordCount(1, 2, 3))
 	nimbustest.Until(t, "it is assigned", func() bool { return sup.Executors(id) == 8 })
+	early, err := c.GetTopologyPageInfo(t.Context(), id, ":all-time", false)
+	if err != nil || early.IDToBoltAggStats["count"].GetCommonStats().GetNumExecutors() != 3 || early.IDToBoltAggStats["count"].CommonStats.Emitted == nil {
+		t.Errorf("topology page before any heartbeat is %v, %v", early, err)
+	}
+	tell(t, site, id, 10)
 	page, err := c.GetTopologyPageInfo(t.Context(), id, ":all-time", false)
 	if err != nil || page.GetNumExecutors() != 8 || page.GetNumTasks() != 8 || page.GetNumWorkers() != 2 || len(page.Workers) != 2 ||
 		len(page.IDToSpoutAggStats) != 1 || len(page.IDToBoltAggStats) != 2 {
@@ -66,6 +72,70 @@ func TestPages(t *testing.T) {
 		err := call()
 		if e, ok := errors.AsType[*storm.NotAliveException](err); !ok || e.Msg != "nope" {
 			t.Errorf("%s of an unknown id says %v", name, err)
+		}
+	}
+}
+
+// tell writes the heartbeats of all workers of a word count: each executor has emitted n tuples, and each bolt has taken as many
+// in 2 ms each.
+func tell(t *testing.T, site *nimbustest.Site, id string, n int64) {
+	t.Helper()
+	info, err := site.Client(t).GetTopologyInfo(t.Context(), id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	beats := map[int32]*storm.ClusterWorkerHeartbeat{}
+	for _, e := range info.Executors {
+		if beats[e.Port] == nil {
+			beats[e.Port] = &storm.ClusterWorkerHeartbeat{StormID: id, UptimeSecs: 20, ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{}}
+		}
+		beats[e.Port].ExecutorStats[e.ExecutorInfo] = statstest.Steady(e.ComponentID == "spout", n, 2)
+	}
+	for port, beat := range beats {
+		if err := site.State.SetWorkerBeat(t.Context(), id, "sup-1", int64(port), beat); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestPagesFollowHeartbeats(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	c := site.Client(t)
+	sup := site.Supervisor(t, "sup-1", 6700, 6701)
+	conf := config.Conf{config.TopologyWorkers: int64(2), config.TopologyEventloggerExecutors: int64(1)}
+	id := nimbustest.Submit(t, c, "wc", conf, nimbustest.WordCount(1, 2, 3))
+	nimbustest.Until(t, "it is assigned", func() bool { return sup.Executors(id) == 9 })
+	if err := site.State.AddError(t.Context(), id, "count", &storm.ErrorInfo{Error: "oh", Host: new("h"), Port: new(int32(6700))}, 10); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range []int64{10, 1000} { // a call sees what was written before it
+		tell(t, site, id, n)
+		page, err := c.GetTopologyPageInfo(t.Context(), id, "600", false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		count := page.IDToBoltAggStats["count"]
+		if bolt := count.SpecificStats.Bolt; bolt.GetExecuted() != 3*n || bolt.GetExecuteLatencyMs() != 2 || bolt.GetCapacity() != float64(2*n)/20000 ||
+			count.GetLastError().GetError() != "oh" || page.TopologyStats.WindowToEmitted["600"] != 6*n || page.Workers[0].GetUptimeSecs() != 20 {
+			t.Errorf("after %d tuples the page is %v", n, page)
+		}
+	}
+	component, err := c.GetComponentPageInfo(t.Context(), id, "%63ount", "600", false)
+	if err != nil || len(component.GsidToInputStats) != 1 || component.SidToOutputStats["default"].GetCommonStats().GetEmitted() != 3000 ||
+		component.GetEventlogHost() != nimbustest.Host || component.GetEventlogPort() == 0 || len(component.Errors) != 1 {
+		t.Errorf("component page is %v, %v", component, err)
+	}
+	if err := site.State.RemoveWorkerBeat(t.Context(), id, "sup-1", 6700); err != nil {
+		t.Fatal(err)
+	}
+	info, err := c.GetTopologyInfo(t.Context(), id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range info.Executors {
+		if (e.Stats == nil) != (e.Port == 6700) {
+			t.Errorf("after the worker on 6700 has ended there is %v", e)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The pages of the UI: one topology, one component, one supervisor. Numbers of executors, places, requests and errors are right;
-// the statistics of tuples are zeros for now: adding them up over windows is package nimbus/stats's job, which does not exist yet.
+// The pages of the UI: one topology, one component, one supervisor. Package stats adds up the tuples; this file adds what Nimbus knows.
 
 package nimbus
 
@@ -10,56 +9,56 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"slices"
+	"unicode/utf16"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
 
-// windows are the spans over which statistics are kept, in seconds, as keys of maps.
-func windows() []string { return []string{"600", "10800", "86400", ":all-time"} }
-
 // GetTopologyPageInfo returns what the UI shows of a topology.
-func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, _ string, sys bool) (*storm.TopologyPageInfo, error) {
+func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys bool) (*storm.TopologyPageInfo, error) {
 	t, err := n.existing(id)
 	if err != nil {
 		return nil, err
 	}
-	text, err := config.Redact(config.Merge(n.cfg.Conf, t.code.conf)).JSON()
+	conf, err := config.Redact(config.Merge(n.cfg.Conf, t.code.conf)).JSON()
 	if err != nil {
 		return nil, err
 	}
-	conf, name, status, uptime, replicas := string(text), t.name(), t.base.Status.String(), n.uptime(t), int32(1)
-	summary := n.topologySummary(t)
-	tasks := int32(len(t.code.tasks))
-	workers := n.workerSummaries(t, sys, "")
-	page := &storm.TopologyPageInfo{
-		ID: t.id, Name: &name, UptimeSecs: &uptime, Status: &status, NumTasks: &tasks, NumWorkers: &summary.NumWorkers,
-		NumExecutors: &summary.NumExecutors, TopologyConf: &conf, Owner: t.base.Owner, ReplicationCount: &replicas, Workers: workers,
-		StormVersion: t.code.user.StormVersion, TopologyVersion: t.base.TopologyVersion, SchedStatus: summary.SchedStatus,
-		DebugOptions: t.base.ComponentDebug[t.id], TopologyStats: emptyStats(),
-		IDToSpoutAggStats: map[string]*storm.ComponentAggregateStats{}, IDToBoltAggStats: map[string]*storm.ComponentAggregateStats{},
-	}
-	sizes := sizesOf(t)
-	for component := range t.code.system.Spouts {
-		page.IDToSpoutAggStats[component] = aggregate(t, component, storm.ComponentType_SPOUT, sizes[component])
-	}
-	delete(page.IDToSpoutAggStats, topology.BorderID)
-	for component := range t.code.system.Bolts {
-		if !isSystemID(component) || sys {
-			page.IDToBoltAggStats[component] = aggregate(t, component, storm.ComponentType_BOLT, sizes[component])
-		}
+	now, err := n.statsOf(ctx, t)
+	if err != nil {
+		return nil, err
 	}
 	faults, err := n.errorsOf(ctx, t, storm.NumErrorsChoice_ONE)
 	if err != nil {
 		return nil, err
 	}
-	for _, stats := range []map[string]*storm.ComponentAggregateStats{page.IDToSpoutAggStats, page.IDToBoltAggStats} {
-		for component, s := range stats {
-			if list := faults[component]; len(list) > 0 {
-				s.LastError = list[0]
-			}
+	page := now.Page(stats.WindowOf(window), sys)
+	page.ID, page.Name, page.UptimeSecs, page.Status = t.id, new(t.name()), new(n.uptime(t)), new(t.base.Status.String())
+	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), new(string(conf)), t.base.Owner, new(int32(1))
+	page.StormVersion, page.TopologyVersion, page.DebugOptions = t.code.user.StormVersion, t.base.TopologyVersion, t.base.ComponentDebug[t.id]
+	page.Workers = workerSummaries(t, now, sys)
+	if t.status != "" {
+		page.SchedStatus = &t.status
+	}
+	for component, of := range sizesOf(t) {
+		if *page.NumTasks += of.tasks; !sys && stats.IsSystem(component) {
+			continue
+		}
+		lines, spout := page.IDToBoltAggStats, t.code.system.Spouts[component] != nil
+		if spout {
+			lines = page.IDToSpoutAggStats
+		}
+		if lines[component] == nil { // none of its executors has told yet
+			lines[component] = stats.Component{Spout: spout, Executors: of.executors, Tasks: of.tasks}.Thrift()
+		}
+		lines[component].CommonStats.ResourcesMap = resourcesOf(t, component)
+		if list := faults[component]; len(list) > 0 {
+			lines[component].LastError = list[0]
 		}
 	}
 	return page, nil
@@ -68,119 +67,87 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, _ string, sys bool
 // size is how much of a topology a component has.
 type size struct{ executors, tasks int32 }
 
-func sizesOf(t *topologyState) map[string]size {
-	sizes := make(map[string]size, len(t.code.system.Bolts))
-	for _, component := range t.components {
-		s := sizes[component]
-		s.executors++
-		sizes[component] = s
-	}
+// sizesOf has the size of each component that has tasks, but for the border, which never runs.
+func sizesOf(t *topologyState) map[string]*size {
+	sizes := map[string]*size{}
 	for _, component := range t.code.tasks {
-		s := sizes[component]
-		s.tasks++
-		sizes[component] = s
+		if sizes[component] == nil {
+			sizes[component] = &size{}
+		}
+		sizes[component].tasks++
 	}
+	for component, s := range sizes {
+		s.executors = min(s.tasks, t.base.ComponentExecutors[component])
+	}
+	delete(sizes, topology.BorderID)
 	return sizes
 }
 
-func isSystemID(component string) bool { return len(component) > 1 && component[:2] == "__" }
-
-// emptyStats are statistics of a topology that has processed nothing.
-func emptyStats() *storm.TopologyStats {
-	counts := func() map[string]int64 {
-		m := map[string]int64{}
-		for _, w := range windows() {
-			m[w] = 0
-		}
-		return m
-	}
-	latencies := map[string]float64{}
-	for _, w := range windows() {
-		latencies[w] = 0
-	}
-	return &storm.TopologyStats{
-		WindowToEmitted: counts(), WindowToTransferred: counts(), WindowToAcked: counts(), WindowToFailed: counts(),
-		WindowToCompleteLatenciesMs: latencies,
-	}
-}
-
-// aggregate are the numbers of a component, with zeros for what it processed.
-func aggregate(t *topologyState, component string, kind storm.ComponentType, of size) *storm.ComponentAggregateStats {
-	zero := func() *int64 { return new(int64) }
+// resourcesOf is what one executor of a component asks for.
+func resourcesOf(t *topologyState, component string) map[string]float64 {
 	r := t.code.requests[component]
 	resources := map[string]float64{"cpu.pcore.percent": r.CPU, "onheap.memory.mb": r.OnHeap, "offheap.memory.mb": r.OffHeap}
 	maps.Copy(resources, r.Other)
-	out := &storm.ComponentAggregateStats{
-		Type: &kind,
-		CommonStats: &storm.CommonAggregateStats{
-			NumExecutors: &of.executors, NumTasks: &of.tasks, Emitted: zero(), Transferred: zero(), Acked: zero(), Failed: zero(), ResourcesMap: resources,
-		},
-		SpecificStats: &storm.SpecificAggregateStats{},
-	}
-	if kind == storm.ComponentType_SPOUT {
-		out.SpecificStats.Spout = &storm.SpoutAggregateStats{CompleteLatencyMs: new(float64)}
-	} else {
-		out.SpecificStats.Bolt = &storm.BoltAggregateStats{
-			ExecuteLatencyMs: new(float64), ProcessLatencyMs: new(float64), Executed: zero(), Capacity: new(float64),
-		}
-	}
-	return out
+	return resources
 }
 
 // GetComponentPageInfo returns what the UI shows of a component.
-func (n *Nimbus) GetComponentPageInfo(ctx context.Context, id, component, _ string, _ bool) (*storm.ComponentPageInfo, error) {
+func (n *Nimbus) GetComponentPageInfo(ctx context.Context, id, component, window string, sys bool) (*storm.ComponentPageInfo, error) {
 	t, err := n.existing(id)
 	if err != nil {
 		return nil, err
 	}
-	kind, err := kindOf(t, component)
-	if err != nil {
+	if component, err = componentNamed(t, component); err != nil {
 		return nil, err
 	}
 	faults, err := n.cluster.Errors(ctx, t.id, component)
 	if err != nil && !n.damaged(ctx, err) {
 		return nil, err
 	}
-	if faults == nil {
-		faults = []*storm.ErrorInfo{}
-	}
-	beats, err := n.beatsOf(ctx, t)
+	now, err := n.statsOf(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	of := sizesOf(t)[component]
-	name, status, stats := t.name(), t.base.Status.String(), aggregate(t, component, kind, of)
-	page := &storm.ComponentPageInfo{
-		ComponentID: component, ComponentType: kind, TopologyID: &t.id, TopologyName: &name, TopologyStatus: &status,
-		NumExecutors: stats.CommonStats.NumExecutors, NumTasks: stats.CommonStats.NumTasks, Errors: faults,
-		WindowToStats:    map[string]*storm.ComponentAggregateStats{},
-		GsidToInputStats: map[*storm.GlobalStreamId]*storm.ComponentAggregateStats{}, SidToOutputStats: map[string]*storm.ComponentAggregateStats{},
-		ExecStats: []*storm.ExecutorAggregateStats{}, DebugOptions: t.base.ComponentDebug[component], ResourcesMap: stats.CommonStats.ResourcesMap,
-	}
-	for _, w := range windows() {
-		page.WindowToStats[w] = stats
-	}
-	for _, e := range executorSummaries(t, beats) {
-		if e.ComponentID == component {
-			page.ExecStats = append(page.ExecStats, &storm.ExecutorAggregateStats{ExecSummary: e, Stats: aggregate(t, component, kind, of)})
-		}
+	page := now.ComponentPage(component, t.code.system.Spouts[component] != nil, stats.WindowOf(window), sys)
+	page.TopologyID, page.TopologyName, page.TopologyStatus = &t.id, new(t.name()), new(t.base.Status.String())
+	page.Errors, page.DebugOptions, page.ResourcesMap = append([]*storm.ErrorInfo{}, faults...), t.base.ComponentDebug[component], resourcesOf(t, component)
+	if w := eventLogger(now, component); w != nil {
+		page.EventlogHost, page.EventlogPort = new(w.Host), new(w.Port)
 	}
 	return page, nil
 }
 
-func kindOf(t *topologyState, component string) (storm.ComponentType, error) {
-	switch {
-	case t.code.system.Spouts[component] != nil:
-		return storm.ComponentType_SPOUT, nil
-	case t.code.system.Bolts[component] != nil:
-		return storm.ComponentType_BOLT, nil
-	default:
-		return 0, fmt.Errorf("topology %s has no component %s", t.id, component)
+// componentNamed finds a component by its name as it is, or as Storm's UI hands it on: encoded for a URL.
+func componentNamed(t *topologyState, asked string) (string, error) {
+	decoded, _ := url.QueryUnescape(asked)
+	for _, name := range []string{asked, decoded} {
+		if t.code.system.Spouts[name] != nil || t.code.system.Bolts[name] != nil {
+			return name, nil
+		}
 	}
+	return "", fmt.Errorf("topology %s has no component %s", t.id, asked)
+}
+
+// eventLogger is the worker that logs the sampled tuples of a component, or nil. They are grouped by the component's name.
+func eventLogger(now *stats.Topology, component string) *stats.Worker {
+	var byTask []*stats.Worker
+	for _, e := range now.Executors {
+		if e.Component == topology.EventLoggerID {
+			byTask = append(byTask, slices.Repeat([]*stats.Worker{e.Worker}, int(e.Tasks()))...)
+		}
+	}
+	if len(byTask) == 0 {
+		return nil
+	}
+	var hash int32 // Java's of the name; that of a list of it alone is 31 more
+	for _, unit := range utf16.Encode([]rune(component)) {
+		hash = 31*hash + int32(unit)
+	}
+	return byTask[(int(hash+31)%len(byTask)+len(byTask))%len(byTask)]
 }
 
 // GetSupervisorPageInfo returns what the UI shows of one supervisor, or of all on a host.
-func (n *Nimbus) GetSupervisorPageInfo(_ context.Context, id, host string, sys bool) (*storm.SupervisorPageInfo, error) {
+func (n *Nimbus) GetSupervisorPageInfo(ctx context.Context, id, host string, sys bool) (*storm.SupervisorPageInfo, error) {
 	if err := n.ready(); err != nil {
 		return nil, err
 	}
@@ -197,7 +164,15 @@ func (n *Nimbus) GetSupervisorPageInfo(_ context.Context, id, host string, sys b
 		}
 		page.SupervisorSummaries = append(page.SupervisorSummaries, n.supervisorSummary(sup, info, len(used[sup]), read))
 		for _, t := range topologies {
-			page.WorkerSummaries = append(page.WorkerSummaries, n.workerSummaries(t, sys, sup)...)
+			if !t.runsOn(sup) {
+				continue
+			}
+			now, err := n.statsOf(ctx, t)
+			if err != nil {
+				return nil, err
+			}
+			here := slices.DeleteFunc(workerSummaries(t, now, sys), func(w *storm.WorkerSummary) bool { return w.GetSupervisorID() != sup })
+			page.WorkerSummaries = append(page.WorkerSummaries, here...)
 		}
 	}
 	if len(page.SupervisorSummaries) == 0 {
@@ -206,45 +181,20 @@ func (n *Nimbus) GetSupervisorPageInfo(_ context.Context, id, host string, sys b
 	return page, nil
 }
 
-// workerSummaries lists the workers of a topology, all or those on one supervisor, by host and port.
-func (n *Nimbus) workerSummaries(t *topologyState, sys bool, node string) []*storm.WorkerSummary {
-	out := []*storm.WorkerSummary{}
-	if t.assignment == nil {
-		return out
-	}
-	resources := map[slotKey]*storm.WorkerResources{}
-	for info, r := range t.assignment.WorkerResources {
-		resources[keyOf(info)] = r
-	}
-	for slot, executors := range group(slotMap(t.assignment)) {
-		if node != "" && slot.node != node {
-			continue
+// runsOn says whether a supervisor has a worker of the topology.
+func (t *topologyState) runsOn(node string) bool {
+	for _, info := range t.places() {
+		if info.Node == node {
+			return true
 		}
-		out = append(out, n.workerSummary(t, slot, executors, resources[slot], sys))
 	}
-	slices.SortFunc(out, func(a, b *storm.WorkerSummary) int {
-		if *a.Host != *b.Host {
-			return slices.Compare([]byte(*a.Host), []byte(*b.Host))
-		}
-		return int(*a.Port - *b.Port)
-	})
-	return out
+	return false
 }
 
-func (n *Nimbus) workerSummary(t *topologyState, slot slotKey, executors []storm.ExecutorID, r *storm.WorkerResources, sys bool) *storm.WorkerSummary {
-	host, port, count, name := t.assignment.NodeHost[slot.node], int32(slot.port), int32(len(executors)), t.name()
-	tasks := map[string]int64{}
-	for _, id := range executors {
-		if c := t.components[id]; sys || !isSystemID(c) {
-			tasks[c] += id[1] - id[0] + 1
-		}
+func workerSummaries(t *topologyState, now *stats.Topology, sys bool) []*storm.WorkerSummary {
+	out := now.WorkerSummaries(sys)
+	for _, w := range out {
+		w.TopologyID, w.TopologyName, w.Owner = &t.id, new(t.name()), t.base.Owner
 	}
-	// How long the worker is up is known from its place's age until statistics are read.
-	uptime := int32(max(0, n.now().Sub(t.placed[executors[0]]).Seconds()))
-	onHeap, offHeap, cpu := r.GetMemOnHeap(), r.GetMemOffHeap(), r.GetCPU()
-	return &storm.WorkerSummary{
-		SupervisorID: &slot.node, Host: &host, Port: &port, TopologyID: &t.id, TopologyName: &name, NumExecutors: &count,
-		ComponentToNumTasks: tasks, UptimeSecs: &uptime, Owner: t.base.Owner, AssignedMemonheap: &onHeap, AssignedMemoffheap: &offHeap,
-		AssignedCPU: &cpu, RequestedMemonheap: &onHeap, RequestedMemoffheap: &offHeap, RequestedCPU: &cpu,
-	}
+	return out
 }

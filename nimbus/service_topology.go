@@ -6,7 +6,6 @@ package nimbus
 
 import (
 	"context"
-	"slices"
 
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -49,13 +48,13 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *topologyState, options *st
 	if err != nil {
 		return nil, err
 	}
-	beats, err := n.beatsOf(ctx, t)
+	now, err := n.statsOf(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	replicas := int32(1)
 	info := &storm.TopologyInfo{
-		ID: t.id, Name: t.name(), UptimeSecs: n.uptime(t), Executors: executorSummaries(t, beats), Status: t.base.Status.String(),
+		ID: t.id, Name: t.name(), UptimeSecs: n.uptime(t), Executors: now.ExecutorSummaries(), Status: t.base.Status.String(),
 		Errors: faults, ComponentDebug: t.base.ComponentDebug, StormVersion: t.code.user.StormVersion, Owner: t.base.Owner,
 		ReplicationCount: &replicas,
 	}
@@ -97,56 +96,4 @@ func (n *Nimbus) errorsOf(ctx context.Context, t *topologyState, choice storm.Nu
 		out[component] = list
 	}
 	return out, nil
-}
-
-// executorBeat is what a worker last wrote about one executor.
-type executorBeat struct {
-	stats  *storm.ExecutorStats
-	uptime int32
-}
-
-// beatsOf reads what the workers of a topology last wrote. Beats of slots that it has left do not count, nor do those that are no
-// beats: workers write them, so they may be anything.
-func (n *Nimbus) beatsOf(ctx context.Context, t *topologyState) (map[storm.ExecutorID]executorBeat, error) {
-	out := map[storm.ExecutorID]executorBeat{}
-	if t.assignment == nil {
-		return out, nil
-	}
-	for slot, executors := range group(slotMap(t.assignment)) {
-		beat, err := n.cluster.WorkerBeat(ctx, t.id, slot.node, slot.port)
-		if err != nil && !n.damaged(ctx, err) {
-			return nil, err
-		}
-		if beat == nil {
-			continue
-		}
-		for e, stats := range beat.ExecutorStats {
-			if id := (storm.ExecutorID{int64(e.TaskStart), int64(e.TaskEnd)}); slices.Contains(executors, id) {
-				out[id] = executorBeat{stats: stats, uptime: beat.UptimeSecs}
-			}
-		}
-	}
-	return out, nil
-}
-
-// executorSummaries lists the assigned executors by ascending first task.
-func executorSummaries(t *topologyState, beats map[storm.ExecutorID]executorBeat) []*storm.ExecutorSummary {
-	out := []*storm.ExecutorSummary{}
-	if t.assignment == nil {
-		return out
-	}
-	ids := make([]storm.ExecutorID, 0, len(t.assignment.ExecutorNodePort))
-	for id := range t.assignment.ExecutorNodePort {
-		ids = append(ids, id)
-	}
-	slices.SortFunc(ids, compareExecutors)
-	for _, id := range ids {
-		slot := keyOf(t.assignment.ExecutorNodePort[id])
-		out = append(out, &storm.ExecutorSummary{
-			ExecutorInfo: &storm.ExecutorInfo{TaskStart: int32(id[0]), TaskEnd: int32(id[1])},
-			ComponentID:  t.components[id], Host: t.assignment.NodeHost[slot.node], Port: int32(slot.port),
-			UptimeSecs: beats[id].uptime, Stats: beats[id].stats,
-		})
-	}
-	return out
 }

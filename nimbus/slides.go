@@ -9,11 +9,11 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -171,12 +171,6 @@ func (t *topologyState) reshaped() bool {
 		slices.ContainsFunc(t.executors, func(id storm.ExecutorID) bool { return t.assignment.ExecutorNodePort[id] == nil }))
 }
 
-// The shortest window of statistics, as a key and in seconds.
-const (
-	recent     = "600"
-	recentSecs = 600
-)
-
 // workAsked tells what the bolts of all topologies do here.
 func (n *Nimbus) workAsked(ctx context.Context, _ struct{}) ([]span.Work, error) {
 	if err := n.assertLeader(); err != nil {
@@ -187,25 +181,20 @@ func (n *Nimbus) workAsked(ctx context.Context, _ struct{}) ([]span.Work, error)
 		if t.assignment == nil || !t.readable() {
 			continue
 		}
-		beats, err := n.beatsOf(ctx, t)
+		now, err := n.statsOf(ctx, t)
 		if err != nil {
 			return nil, err
 		}
-		for _, id := range t.executors { // those of a component follow each other
-			tuples, millis := executed(beats[id].stats, recent)
-			if tuples == 0 {
+		for _, e := range now.Executors { // those of a component follow each other
+			sum := e.Counts.Sum(stats.TenMinutes, false)
+			if sum.Executed == 0 {
 				continue
 			}
-			if last := len(all) - 1; last < 0 || all[last].Topology != t.id || all[last].Component != t.components[id] {
-				all = append(all, span.Work{Topology: t.id, Component: t.components[id]})
+			if last := len(all) - 1; last < 0 || all[last].Topology != t.id || all[last].Component != e.Component {
+				all = append(all, span.Work{Topology: t.id, Component: e.Component})
 			}
-			w, secs := &all[len(all)-1], float64(min(max(beats[id].uptime, 1), recentSecs))
-			w.Cores, w.In = w.Cores+millis/1000/secs, w.In+tuples/secs
-			for stream, count := range beats[id].stats.Transferred[recent] {
-				if !strings.HasPrefix(stream, "__") {
-					w.Out += float64(max(count, 0)) / secs
-				}
-			}
+			w, secs := &all[len(all)-1], float64(max(e.RecentSecs(), 1))
+			w.Cores, w.In, w.Out = w.Cores+sum.ExecuteMillis/1000/secs, w.In+float64(sum.Executed)/secs, w.Out+float64(sum.Transferred)/secs
 		}
 	}
 	return all, nil

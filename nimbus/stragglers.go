@@ -15,8 +15,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/nimbus/straggler"
-	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // findStragglers looks again and again until ctx ends.
@@ -124,18 +124,17 @@ func (n *Nimbus) readings(ctx context.Context) ([]straggler.Reading, error) {
 		if policy == config.IgnoreStragglers || t.assignment == nil || !t.readable() || !hasSiblings(t) {
 			continue
 		}
-		beats, err := n.beatsOf(ctx, t)
+		now, err := n.statsOf(ctx, t)
 		if err != nil {
 			return nil, err
 		}
-		for id, info := range t.assignment.ExecutorNodePort {
-			slot := keyOf(info)
-			r := straggler.Reading{
-				Executor:   straggler.Executor{Topology: t.id, Component: t.components[id], First: int32(id[0]), Last: int32(id[1])},
-				Supervisor: slot.node, Port: slot.port, Uptime: beats[id].uptime,
-			}
-			r.Executed, r.Millis = executed(beats[id].stats, allTime)
-			all = append(all, r)
+		for _, e := range now.Executors {
+			sum := e.Counts.Sum(stats.AllTime, false)
+			all = append(all, straggler.Reading{
+				Executor:   straggler.Executor{Topology: t.id, Component: e.Component, First: e.First, Last: e.Last},
+				Supervisor: e.Worker.Supervisor, Port: int64(e.Worker.Port), Uptime: e.Uptime(),
+				Executed: float64(sum.Executed), Millis: sum.ExecuteMillis,
+			})
 		}
 	}
 	return all, nil
@@ -151,26 +150,4 @@ func hasSiblings(t *topologyState) bool {
 		seen[component] = true
 	}
 	return false
-}
-
-// allTime is the window of statistics that begins with the worker.
-const allTime = ":all-time"
-
-// executed is how many tuples a bolt's executor took in a window, and how many milliseconds it worked on them.
-func executed(stats *storm.ExecutorStats, window string) (tuples, millis float64) {
-	if stats == nil || stats.Specific == nil || stats.Specific.Bolt == nil {
-		return 0, 0
-	}
-	bolt := stats.Specific.Bolt
-	mean := map[storm.GlobalStreamId]float64{} // the keys are pointers
-	for stream, ms := range bolt.ExecuteMsAvg[window] {
-		if ms >= 0 && ms < 1e9 { // workers write it, so it may be anything
-			mean[*stream] = ms
-		}
-	}
-	for stream, count := range bolt.Executed[window] {
-		tuples += float64(max(count, 0))
-		millis += float64(max(count, 0)) * mean[*stream]
-	}
-	return tuples, millis
 }

@@ -152,7 +152,7 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 		Intervals: map[string]int{},
 	}
 	cfg.State, cfg.Copies = stateConfig(conf, cfg.Layout), copiesConfig(conf)
-	for key, secs := range intervals(conf) {
+	for key, secs := range intervals() {
 		if from := src.Of[key]; from == "" || from == "defaults" {
 			cfg.Intervals[key] = secs
 		}
@@ -174,14 +174,10 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 	return cfg, errors.Join(append(faults, cfg.check())...)
 }
 
-// intervals are what workers do more often than Storm's do: look for their peers' new places, and tell their statistics, by which
-// Nimbus finds stragglers.
-func intervals(conf config.Conf) map[string]int {
-	all := map[string]int{config.TaskRefreshPollSecs: 1}
-	if policy, _ := config.ParseStragglerPolicy(conf[config.GustStragglerPolicy]); policy != config.IgnoreStragglers { // Nimbus refuses a policy that is none
-		all[config.ExecutorMetricsFrequencySecs] = 10
-	}
-	return all
+// intervals are what workers do more often than Storm's do: look for their peers' new places, and tell their statistics, which pages
+// show and by which Nimbus finds stragglers.
+func intervals() map[string]int {
+	return map[string]int{config.TaskRefreshPollSecs: 1, config.ExecutorMetricsFrequencySecs: 10}
 }
 
 // check gathers everything that cannot work.
