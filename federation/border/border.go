@@ -65,8 +65,10 @@ type Border struct {
 	parts      sync.WaitGroup          // all that Run waits for
 	stop       context.CancelCauseFunc // ends Run
 
-	opening sync.Mutex // guards outlets
-	outlets map[way]*outlet
+	opening  sync.Mutex // guards the next three
+	outlets  map[way]*outlet
+	homeless map[way]homeless
+	stranded []stranded
 
 	mu        sync.Mutex // guards all below; taken once a batch, never with an outlet's, and nothing waits under it
 	inlets    map[way]*inlet
@@ -87,7 +89,7 @@ func New(cfg Config, log *zap.Logger) *Border {
 		complaints: rate.Sometimes{First: 10, Interval: 10 * time.Second}, tasks: tasksOf(plan), began: time.Now(),
 		budget: frame.NewBudget(8 * maxTuple), budgets: map[string]*frame.Budget{}, assigned: newSignal(), ended: make(chan struct{}),
 		pressure: pressure{full: map[way]int{}, changed: make(chan struct{})},
-		outlets:  map[way]*outlet{}, inlets: map[way]*inlet{}, workers: map[string]*worker{},
+		outlets:  map[way]*outlet{}, homeless: map[way]homeless{}, inlets: map[way]*inlet{}, workers: map[string]*worker{},
 	}
 	b.routes = make([]route, len(b.tasks.all))
 	b.trees = newTrees(len(b.tasks.all), time.Duration(plan.TimeoutSecs)*time.Second, plan.Pending)
@@ -113,6 +115,7 @@ func (b *Border) Run(ctx context.Context) error {
 	stateful := slices.ContainsFunc(b.cfg.Span.Plan.Components, func(c span.Component) bool { return c.Stateful && here[c.ID] > 0 })
 	for ticks := 1; clock.Wait(ctx, tick) == nil; ticks++ {
 		b.look()
+		b.retryBuffers()
 		b.pressure.pause(stateful && ticks%pauseEvery == 0)
 	}
 	b.parts.Wait()
@@ -142,7 +145,7 @@ func (b *Border) open(ctx context.Context) error {
 			accept.Serve(ctx, ln, mostSilent, func(conn net.Conn, known func()) { b.serveWorker(ctx, conn, site, known) })
 		})
 	}
-	return nil
+	return b.handStranded(ctx)
 }
 
 // Flow is what passes between this site and another, over all ways.
@@ -162,6 +165,7 @@ func (b *Border) Flow(site string) span.Flow {
 		}
 		o.mu.Unlock()
 	}
+	b.addFullDisk(&f)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, in := range b.inlets {

@@ -152,7 +152,7 @@ func (b *buffer) tidy() error {
 		return err
 	}
 	raw := binary.LittleEndian.AppendUint64(nil, position)
-	if _, err := b.mark.WriteAt(binary.LittleEndian.AppendUint64(raw, xxhash.Sum64(raw)), 0); err != nil {
+	if _, err := b.mark.WriteAt(binary.LittleEndian.AppendUint64(raw, xxhash.Sum64(raw)), 0); err != nil && !noRoom(err) {
 		return err
 	}
 	b.marked = position

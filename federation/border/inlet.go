@@ -140,7 +140,7 @@ func (t *tasks) index(tuples []held, body []byte, from way, to string) (_ []held
 		}
 		if w, err := t.wayOf(&c, from.site); err != nil {
 			return nil, err
-		} else if w != (way{to, from.Bolt, from.Shed}) {
+		} else if w != (way{site: to, Bolt: from.Bolt, Shed: from.Shed}) {
 			return nil, fmt.Errorf("%w: task %d is not at the end of this way to site %s", frame.ErrMalformed, c.task, to)
 		}
 		if !t.speaksFor(from.site, c.source) && from.site != to { // a site believes its own buffers

@@ -97,6 +97,10 @@ func (r *reading) add(ctx context.Context, f frame.Frame) error {
 	}
 	h, err := r.sort(ctx, &c)
 	if err != nil {
+		if noRoom(err) {
+			r.drop(&c)
+			return nil
+		}
 		return err
 	}
 	if h.anchors = tasks.appendAnchors(h.anchors, anchors, int32(f.Code)); len(h.batch) >= batchBytes || h.tuples == batchTuples {

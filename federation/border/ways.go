@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
@@ -24,6 +26,8 @@ type way struct {
 	// Bolt is its first task. Shed is 0, or 1 more than the stream's index in the plan's.
 	Bolt int32 `json:"bolt"`
 	Shed int   `json:"shed"`
+	// Stranded marks a way beside the usual one, for tuples that come straight from a buffer of an earlier placement.
+	Stranded bool `json:"stranded,omitempty"`
 }
 
 // wayFolder is the name of a way's buffer, in the folder of its placement.
@@ -45,7 +49,13 @@ func (b *Border) outlet(ctx context.Context, w way) (*outlet, error) {
 	if o := b.outlets[w]; o != nil {
 		return o, nil
 	}
+	if err := b.homeless[w].err; err != nil {
+		return nil, err
+	}
 	buffer, err := openBuffer(ctx, filepath.Join(b.cfg.Dir, b.version, fmt.Sprintf(wayFolder, w.Bolt, w.Shed, w.site)), b.log)
+	if noRoom(err) {
+		b.noBuffer(w, err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +75,9 @@ func (b *Border) allOutlets() []*outlet {
 
 // resume takes up the buffers on the disk. Those of an earlier placement are poured into the ways that their tuples have now.
 func (b *Border) resume(ctx context.Context) error {
-	if err := errors.Join(os.MkdirAll(b.cfg.Dir, 0o700), os.RemoveAll(filepath.Join(b.cfg.Dir, poured))); err != nil {
+	if err := errors.Join(os.MkdirAll(b.cfg.Dir, 0o700), os.RemoveAll(filepath.Join(b.cfg.Dir, poured))); noRoom(err) { // so it has none
+		return nil
+	} else if err != nil {
 		return err
 	}
 	return fs.WalkDir(os.DirFS(b.cfg.Dir), ".", func(path string, entry fs.DirEntry, err error) error {
@@ -77,7 +89,9 @@ func (b *Border) resume(ctx context.Context) error {
 		if version != b.version {
 			err = b.pour(ctx, dir)
 		} else if _, err = fmt.Sscanf(entry.Name(), wayFolder, &w.Bolt, &w.Shed, &w.site); err == nil && b.knows(w) {
-			_, err = b.outlet(ctx, w)
+			if _, err = b.outlet(ctx, w); noRoom(err) { // it was never begun
+				err = nil
+			}
 		}
 		if err != nil {
 			return fmt.Errorf("take up buffer %s: %w", dir, err)
@@ -86,59 +100,87 @@ func (b *Border) resume(ctx context.Context) error {
 	})
 }
 
-// pour empties a buffer and removes it. It gives back disk as it goes; after a crash some tuples come twice.
+// pour empties a buffer into the present ones. What the disk has no room for is stranded.
 func (b *Border) pour(ctx context.Context, dir string) error {
-	old, err := openBuffer(ctx, dir, b.log)
-	if err != nil {
+	left, err := b.empty(ctx, dir, bufferFile, b.pourBatches)
+	if !noRoom(err) {
 		return err
 	}
-	for start, end := old.extent(); start < end && err == nil; start, _ = old.extent() {
+	if left == 0 { // it was never begun
+		return nil
+	}
+	b.log.Warn("no room to pour a buffer, its tuples go straight to their bolts", zap.String("dir", dir), zap.Error(err))
+	b.opening.Lock()
+	defer b.opening.Unlock()
+	b.stranded = append(b.stranded, stranded{dir, left})
+	return nil
+}
+
+// empty offers a buffer to take, about so many bytes at once, and removes it; after an error it says how many are left. take says how many of the
+// batches are safe with it. Disk is given back on the way; after a crash some tuples come twice.
+func (b *Border) empty(ctx context.Context, dir string, bytes uint64, take func(context.Context, []journal.Record) (int, error)) (left int64, _ error) {
+	old, err := openBuffer(ctx, dir, b.log)
+	if err != nil {
+		return 0, err
+	}
+	start, end := old.extent()
+	for ; start < end && err == nil; start, _ = old.extent() {
 		var batches []journal.Record
-		if batches, err = old.read(nil, start, min(end, start+bufferFile)); err == nil {
-			err = b.pourBatches(ctx, batches)
+		if batches, err = old.read(nil, start, min(end, start+bytes)); err != nil {
+			break
 		}
-		if err == nil {
-			err = errors.Join(old.release(batches[len(batches)-1].End), old.tidy(), ctx.Err())
+		var done int
+		if done, err = take(ctx, batches); done > 0 {
+			err = errors.Join(err, old.release(batches[done-1].End), old.tidy(), ctx.Err())
 		}
 	}
 	if err := errors.Join(err, old.close(context.WithoutCancel(ctx))); err != nil {
-		return err
+		return int64(end - start), err
 	}
 	// In one step, since half a journal would be taken for a damaged one.
 	gone := filepath.Join(b.cfg.Dir, poured)
 	err = errors.Join(os.Rename(dir, gone), os.RemoveAll(gone))
 	_ = os.Remove(filepath.Dir(dir)) // with its last buffer
-	return err
+	return 0, err
 }
 
-// pourBatches returns when their tuples are durable in the present buffers. They were acked long ago, so no bound counts.
-func (b *Border) pourBatches(ctx context.Context, batches []journal.Record) (err error) {
+// pourBatches says how many are durable in the present buffers. Their tuples were acked long ago, so no bound counts.
+func (b *Border) pourBatches(ctx context.Context, batches []journal.Record) (done int, err error) {
 	s := sorter{Border: b}
-	for _, batch := range batches {
-		for rest := batch.Body; len(rest) > 0; {
-			var c crossing
-			if rest, err = c.fromBatch(rest); err != nil {
-				return err
-			}
-			if _, err := s.sort(ctx, &c); err != nil {
-				return err
-			}
-		}
-		for _, h := range s.heaps {
-			if h.tuples == 0 {
-				continue
-			}
-			if err := h.to.buffer.add(h.batch); err != nil {
-				return err
-			}
-			h.reset()
+	for ; done < len(batches); done++ {
+		if err = s.pourBatch(ctx, batches[done].Body); err != nil {
+			break
 		}
 	}
 	for _, h := range s.heaps {
-		err = errors.Join(err, h.to.buffer.sync(ctx))
+		if err := h.to.buffer.sync(ctx); err != nil {
+			return 0, err
+		}
 		h.to.toSend.raise()
 	}
-	return err
+	return done, err
+}
+
+func (s *sorter) pourBatch(ctx context.Context, rest []byte) (err error) {
+	for len(rest) > 0 {
+		var c crossing
+		if rest, err = c.fromBatch(rest); err != nil {
+			return err
+		}
+		if _, err := s.sort(ctx, &c); err != nil {
+			return err
+		}
+	}
+	for _, h := range s.heaps {
+		if h.tuples == 0 {
+			continue
+		}
+		if err := h.to.buffer.add(h.batch); err != nil {
+			return err
+		}
+		h.reset()
+	}
+	return nil
 }
 
 // heap is tuples for one way that become a batch.

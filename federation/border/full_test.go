@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file runs borders on a disk that is full, and with tuples that nobody would replay.
+
+package border
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/topology"
+)
+
+func TestAFullDiskAcksNothingThatItDoesNotHave(t *testing.T) {
+	t.Parallel()
+	disk := t.TempDir()
+	testbed.SmallDisk(t, disk, "256k")
+	eu, us, acker := runEU(t, filepath.Join(disk, "words"), words()), inUS(), &worker{}
+	eu.mu.Lock()
+	eu.routes[2].worker, eu.unproved = acker, nil
+	eu.mu.Unlock()
+	eu.emit(t, 3, 0, 1)
+	until(t, "the first", func() bool { return eu.Flow("us").Sent == 1 })
+	filler := testbed.Fill(t, disk)
+	eu.emit(t, 3, 1, 50)
+	eu.emit(t, 5, 50, 60) // its buffer cannot even be made
+	until(t, "all to be taken or dropped", func() bool { f := eu.Flow("us"); return f.Sent+f.Dropped == 60 })
+	told, kept := framesOf(eu.conn), eu.Flow("us").Sent
+	awaitBlocked(t, told, 3, 5)
+
+	must(t, os.Remove(filler))
+	awaitBlocked(t, told)
+	eu.far.Store(us)
+	got := arrived(t, us, kept)
+	var acks []byte
+	for _, number := range got {
+		acks = eu.tasks.appendAck(acks, 2, anchor{int64(number), 1, 3})
+	}
+	eu.emit(t, 5, 60, 61)
+	acks = eu.tasks.appendAck(acks, 2, anchor{60, 1, 5})
+	until(t, "acks of just those that have come", func() bool {
+		eu.mu.Lock()
+		defer eu.mu.Unlock()
+		return slices.Equal(acker.out, acks)
+	})
+	if last := arrived(t, us, 1); len(got) > 10 || !slices.Equal(last, []int{60}) {
+		t.Errorf("these came: %v, then %v", got, last)
+	}
+}
+
+func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
+	t.Parallel()
+	for _, room := range []int64{0, 1 << 20} {
+		const all = 3 * mostHanded / 1000
+		disk, s := t.TempDir(), words()
+		dir := filepath.Join(disk, "words")
+		testbed.SmallDisk(t, disk, "32m")
+		eu := runEU(t, dir, s)
+		eu.emit(t, 3, 0, all)
+		eu.emit(t, 5, 0, 7)
+		until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == all+7 })
+		eu.end()
+		for _, name := range []string{"3.0.us", "5.0.us"} { // which gives back what they had allocated ahead
+			b, err := openBuffer(t.Context(), filepath.Join(dir, "0.0", name), zap.NewNop())
+			must(t, err)
+			must(t, b.close(t.Context()))
+		}
+		filler := testbed.Fill(t, disk)
+		info, err := os.Stat(filler)
+		must(t, err)
+		s.Plan.Placement, err = s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
+		must(t, err, os.Truncate(filler, info.Size()-room))
+
+		eu = runEU(t, dir, s) // so its port is open
+		if f := eu.Flow("eu"); f.Waiting < all*1000-room {
+			t.Errorf("room %d: %+v", room, f)
+		}
+		if got := arrived(t, eu.Border, all); len(slices.Compact(slices.Sorted(slices.Values(got)))) != all {
+			t.Errorf("room %d: of %d tuples some came twice", room, len(got))
+		}
+		eu.far.Store(New(Config{Site: "us", Span: s}, zap.NewNop()))
+		arrived(t, eu.far.Load(), 7)
+		until(t, "the old buffers to go", func() bool {
+			_, err := os.Stat(filepath.Join(dir, "0.0"))
+			return err != nil && eu.Flow("eu").Waiting == 0
+		})
+	}
+}
+
+func TestATupleWithoutAnAnchorGetsARootUnlessThereAreNoAckers(t *testing.T) {
+	t.Parallel()
+	for acker, deliveries := range map[string]int{topology.AckerID: 2, "__other": 1} {
+		s, w := words(), &worker{}
+		s.Plan.Components[1].ID = acker
+		eu, us := runEU(t, t.TempDir(), s), New(Config{Site: "us", Span: s}, zap.NewNop())
+		us.workers["w"], w.status.Free = w, []int32{2, 3}
+		us.Assign(map[int32]string{2: "w", 3: "w"})
+		us.hear([]answer{{root: us.probe, acker: 2}})
+		eu.far.Store(us)
+		must(t, write(eu.conn, good.appendFrame(nil, 0, 0)))
+		until(t, "the tuple", func() bool { return us.Flow("eu").Received == 1 })
+		us.doubt() // as when its worker dies
+		us.hear([]answer{{root: us.probe, acker: 2}})
+		us.mu.Lock()
+		released := us.inlets[fromEU].released > 0
+		if got := bytes.Count(w.out, good.values); got != deliveries || released != (deliveries == 1) {
+			t.Errorf("with %s: delivered %d times, released: %t", acker, got, released)
+		}
+		us.mu.Unlock()
+	}
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has a small disk that a test can fill.
+
+package testbed
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+// SmallDisk mounts a tmpfs of a size such as "8m" on a folder, which it makes, until the test ends. That takes root.
+func SmallDisk(tb testing.TB, dir, size string) {
+	tb.Helper()
+	if err := errors.Join(os.MkdirAll(dir, 0o700), syscall.Mount("gust-test", dir, "tmpfs", 0, "size="+size)); err != nil {
+		tb.Fatalf("mount a small disk, which takes root: %v", err)
+	}
+	tb.Cleanup(func() {
+		if err := syscall.Unmount(dir, syscall.MNT_DETACH); err != nil {
+			tb.Error(err)
+		}
+	})
+}
+
+// Fill takes all room that a SmallDisk has left, and names the file that has it.
+func Fill(tb testing.TB, dir string) string {
+	tb.Helper()
+	path := filepath.Join(dir, "filler")
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	for block := make([]byte, 1<<20); err == nil; {
+		_, err = file.Write(block)
+	}
+	if !errors.Is(err, syscall.ENOSPC) || file.Close() != nil {
+		tb.Fatalf("fill %s: %v", dir, err)
+	}
+	return path
+}
