@@ -7,6 +7,7 @@ package nimbus
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/gust-stream/gust/config"
@@ -78,13 +79,19 @@ func (n *Nimbus) GetTopologyConf(_ context.Context, id string) (string, error) {
 	return string(text), err
 }
 
-// GetUserTopology returns a topology as it is stored.
+// GetUserTopology returns a topology as it is stored, without the spout of its border.
 func (n *Nimbus) GetUserTopology(_ context.Context, id string) (*storm.StormTopology, error) {
 	t, err := n.existing(id)
 	if err != nil {
 		return nil, err
 	}
-	return t.code.user, nil
+	if t.span == nil {
+		return t.code.user, nil
+	}
+	user := *t.code.user
+	user.Spouts = maps.Clone(user.Spouts)
+	delete(user.Spouts, topology.BorderID)
+	return &user, nil
 }
 
 // GetTopology returns a topology with the system's components.

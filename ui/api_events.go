@@ -9,6 +9,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/gust-stream/gust/cluster"
 )
@@ -28,6 +29,11 @@ func (s *Server) events(ctx context.Context, r *http.Request) (any, error) {
 		after = 0 // the log was begun anew
 	}
 	id, list := r.PathValue("id"), []cluster.Event{}
+	if strings.Contains(id, "/") {
+		if id, _, err = s.topology(ctx, r); err != nil {
+			return nil, err
+		}
+	}
 	for i := range all {
 		if all[i].Number > after && (id == "" || all[i].Topology == id) {
 			list = append(list, all[i])

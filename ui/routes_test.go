@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -50,7 +51,7 @@ func start(tb testing.TB, timeout time.Duration, files *openfiles.Share) *bed {
 	must(tb, err)
 	cfg, err := ConfigFrom(site.Conf)
 	must(tb, err)
-	cfg.Timeout = timeout
+	cfg.Timeout, cfg.Site = timeout, "eu"
 	s := New(cfg, Deps{Listener: l, Cluster: site.State, Files: files, Log: site.Log})
 	nimbustest.Background(tb, "ui", s.Run)
 	return &bed{Server: s, tb: tb, site: site}
@@ -79,6 +80,10 @@ func TestRoutes(t *testing.T) {
 	for _, name := range []string{"words", "ü %41 <b>"} {
 		must(t, b.cluster.SetStorm(ctx, name+"-1-2", &storm.StormBase{Name: name, Status: storm.TopologyStatus_ACTIVE, Owner: new("alice")}))
 	}
+	shared := b.cluster.Batch()
+	shared.SetStorm(ctx, "far-us-1-2", &storm.StormBase{Name: "far", Status: storm.TopologyStatus_ACTIVE})
+	shared.SetSpan(&span.Span{ID: "far-us-1-2", Home: "us"})
+	must(t, shared.Commit(ctx))
 	slow := cluster.Event{
 		Time: 2000, Kind: cluster.StragglerFound, Topology: "words-1-2", Supervisor: "s1", Host: "h1", Why: "a move helps",
 		Straggler: &cluster.Straggler{Component: "count", FirstTask: 3, LastTask: 4, Port: 6700, Cause: "slow machine", Slower: 10, More: 1, Busy: 0.9},

@@ -25,12 +25,14 @@ const (
 	idleTimeout = time.Minute
 )
 
-// Config bounds requests.
+// Config bounds requests, and names the site.
 type Config struct {
 	// HeaderBytes bounds a request's line and headers; net/http allows 4 KiB more.
 	HeaderBytes int
 	// Timeout bounds each of: the arrival of a request, the making of its answer, the sending of that. 0 is 10 s.
 	Timeout time.Duration
+	// Site is gust.site.name, or "".
+	Site string
 }
 
 // ConfigFrom reads a conf. It refuses one that asks for a protection that is not there, or everybody could read what is meant for some.
@@ -41,7 +43,7 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 	if conf.Int(config.UiHttpsPort, 0) > 0 {
 		return Config{}, fmt.Errorf("conf key %s: the REST API does not speak TLS yet", config.UiHttpsPort)
 	}
-	return Config{HeaderBytes: int(conf.Int(config.UiHeaderBufferBytes, 4096))}, nil
+	return Config{HeaderBytes: int(conf.Int(config.UiHeaderBufferBytes, 4096)), Site: conf.String(config.GustSiteName, "")}, nil
 }
 
 // Deps is what a Server stands on.

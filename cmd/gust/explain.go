@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -19,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -45,7 +47,7 @@ func newExplain() *cobra.Command {
 		Example: "  gust explain words\n  gust explain words.yaml --json\n  gust explain ./wordcount -c gust.topology.worker.engine=java",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if strings.ContainsAny(args[0], "/\\.") { // no name of a topology has one
+			if isPath(args[0]) {
 				from.file = args[0]
 				overrides, err := config.ParseOverrides(s.options)
 				if err != nil {
@@ -220,4 +222,14 @@ func (s *settings) printPlan(out io.Writer, plan engine.Plan) error {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, r.Reason)
 	}
 	return table.Flush()
+}
+
+// isPath tells a file or folder from the name of a topology, which has no dot, and a slash only behind its site.
+func isPath(text string) bool {
+	if site, name, ok := strings.Cut(text, "/"); ok && name != "" && sites.CheckName(site) == nil {
+		if _, err := os.Lstat(site); err != nil {
+			text = name
+		}
+	}
+	return strings.ContainsAny(text, "/\\.")
 }

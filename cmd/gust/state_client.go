@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/stateapi/wire"
+	"github.com/gust-stream/gust/thrift/leader"
 )
 
 // stateSettings say which state server is meant.
@@ -121,6 +123,20 @@ func (f *stateFilter) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.owner, "owner", "", "user who submitted the topology (default any)")
 	cmd.Flags().StringVar(&f.component, "component", "", "one component (default all)")
 	cmd.Flags().Int32Var(&f.task, "task", -1, "one task (default all)")
+}
+
+// name picks the states of a topology. They go by its plain name, so Nimbus has to vouch for SITE/NAME.
+func (f *stateFilter) name(ctx context.Context, s *settings, text string) error {
+	if f.topology = text; !strings.Contains(text, "/") {
+		return nil
+	}
+	return s.ask(ctx, func(n *leader.Nimbus) error {
+		summary, err := n.GetTopologySummaryByName(ctx, text)
+		if err == nil {
+			f.topology = summary.Name
+		}
+		return err
+	})
 }
 
 func (f *stateFilter) picks(n stateapi.Name) bool {

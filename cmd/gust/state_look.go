@@ -181,7 +181,9 @@ func newStateShow() *cobra.Command {
 		Example: "  gust state show words\n  gust state show words --component count --task 3 --json",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			filter.topology = args[0]
+			if err := filter.name(cmd.Context(), &s.settings, args[0]); err != nil {
+				return err
+			}
 			var infos []wire.Info
 			err := s.with(cmd.Context(), func(c *stateClient) (err error) {
 				infos, err = c.list(filter)
@@ -303,7 +305,9 @@ func newStateRemove() *cobra.Command {
 		Example: "  gust state rm words\n  gust state rm words --component count --owner ann\n  gust state rm words --lost",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			filter.topology = args[0]
+			if err := filter.name(cmd.Context(), &s.settings, args[0]); err != nil {
+				return err
+			}
 			if lost {
 				return s.removeLost(cmd.Context(), cmd.OutOrStdout(), filter)
 			}

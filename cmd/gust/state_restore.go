@@ -26,7 +26,9 @@ func newStateRestore() *cobra.Command {
 		Example: "  gust state restore words\n  gust state restore words --component count --task 3",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			filter.topology = args[0]
+			if err := filter.name(cmd.Context(), &s.settings, args[0]); err != nil {
+				return err
+			}
 			return s.with(cmd.Context(), func(c *stateClient) error { return c.restoreAll(cmd.OutOrStdout(), filter, s.json) })
 		},
 	}

@@ -101,15 +101,11 @@ func newSetLogLevel() *cobra.Command {
 				return err
 			}
 			err = s.ask(cmd.Context(), func(n *leader.Nimbus) error {
-				topologies, err := n.GetTopologySummaries(cmd.Context())
+				summary, err := n.GetTopologySummaryByName(cmd.Context(), args[0])
 				if err != nil {
 					return err
 				}
-				at := slices.IndexFunc(topologies, func(t *storm.TopologySummary) bool { return t.Name == args[0] })
-				if at < 0 {
-					return fmt.Errorf("%s is not alive", args[0])
-				}
-				return n.SetLogConfig(cmd.Context(), topologies[at].ID, levels)
+				return n.SetLogConfig(cmd.Context(), summary.ID, levels)
 			})
 			if err != nil {
 				return err
