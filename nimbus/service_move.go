@@ -22,7 +22,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	span.ShareCall().Serve(p, n.shareAsked)
 	span.DeliveryCall().Serve(p, n.deliveryAsked)
 	span.StepCall().Serve(p, n.stepAsked)
-	span.SlideCall().Serve(p, n.slideAsked)
+	span.SlideCall().Serve(p, n.slideWhenReady)
 	span.WorkCall().Serve(p, n.workAsked)
 	return p
 }
@@ -72,6 +72,11 @@ func (n *Nimbus) moveAsked(ctx context.Context, r move.Request) ([]move.Moved, e
 // executorsAsked lists the executors that a request names; none is an error.
 func executorsAsked(t *topologyState, r move.Request) ([]storm.ExecutorID, error) {
 	var found []storm.ExecutorID
+	if site, id := t.siteAndComponent(r.Component); site != "" {
+		if r.Component = id; site != t.span.here {
+			return nil, fmt.Errorf("site %s moves its own tasks; this is site %s, and gust slide takes tasks between sites", site, t.span.here)
+		}
+	}
 	for _, id := range t.executors {
 		if t.components[id] == r.Component || id[0] <= int64(r.Task) && int64(r.Task) <= id[1] {
 			found = append(found, id)

@@ -210,3 +210,12 @@ func (n *Nimbus) bySiteName(name string) *topologyState {
 	}
 	return t
 }
+
+// siteAndComponent takes apart a member, a slash and a component. site is "" for any other text, and for a component that is called just so.
+func (t *topologyState) siteAndComponent(text string) (site, id string) {
+	site, id, ok := strings.Cut(text, "/")
+	if !ok || id == "" || t.span == nil || !t.span.Plan.Placement.Has(site) || slices.Contains(t.code.tasks, text) {
+		return "", text
+	}
+	return site, id
+}

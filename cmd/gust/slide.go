@@ -32,8 +32,9 @@ func newSlide() *cobra.Command {
 			"Keyed state is copied first, while the tasks work on; if that fails, all stays where it is.\n" +
 			"--tasks splits the component. --from without a component takes all that a site runs, as when it is lost; the standby of a lost\n" +
 			"home may do that too. The command returns when the sites that are up follow. gust move is for tasks within a site.",
-		Example: "  gust slide words count --to us\n  gust slide words count --tasks 2 --to asia --dry-run\n  gust slide eu/words --from asia --to us",
-		Args:    usage(cobra.RangeArgs(1, 2)),
+		Example: "  gust slide words count --to us\n  gust slide words count --tasks 2 --to asia --dry-run\n  gust slide words asia/count --to us\n" +
+			"  gust slide eu/words --from asia --to us",
+		Args: usage(cobra.RangeArgs(1, 2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if r.Topology = args[0]; len(args) == 2 {
 				r.Component = args[1]
@@ -94,7 +95,7 @@ func newSiteBalance() *cobra.Command {
 }
 
 func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) error {
-	nimbus, err := dialNimbus(cmd.Context(), conf)
+	nimbus, err := dialNimbusFor(cmd.Context(), conf, 2*slidePatience) // it waits for the target too
 	if err != nil {
 		return err
 	}

@@ -94,8 +94,8 @@ type Gateway struct {
 	cfg  Config
 	mesh *sites.Mesh
 	hub  *stream.Hub
-	// shipping has the names of the peers that are fetching a share.
-	shipping sync.Map
+	// shipping has room for one share that is being fetched, by peer.
+	shipping map[string]chan struct{}
 	// depot is nil until a topology needs one. known is spans for it, which must not take mu.
 	depot atomic.Pointer[depot.Depot]
 	known atomic.Pointer[[]span.Span]
@@ -104,6 +104,7 @@ type Gateway struct {
 	spans   []span.Span                  // nil until they are read; never changed in place
 	posts   map[string]*post             // by topology id
 	load    *balance.Site                // as last measured, or nil; never changed in place
+	slots   *int                         // the free ones, or nil; never changed in place
 	heard   map[string]span.View         // the last of each peer
 	refused map[string]map[string]string // by peer and topology id, why a step was not taken; the inner maps are never changed in place
 }
@@ -112,6 +113,10 @@ type Gateway struct {
 func New(cfg Config, deps Deps) *Gateway {
 	deps.Log = deps.Log.Named("gateway")
 	g := &Gateway{Deps: deps, cfg: cfg, posts: map[string]*post{}, heard: map[string]span.View{}, refused: map[string]map[string]string{}}
+	g.shipping = map[string]chan struct{}{}
+	for name := range cfg.Site.Peers {
+		g.shipping[name] = make(chan struct{}, 1)
+	}
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
 		viewKind: g.tellView, shareKind: g.ship, tuplesKind: g.takeTuples, stream.Kind: g.hub.Answer,
@@ -145,6 +150,7 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 	parts.Go(func() { g.mindAbsence(ctx) })
 	parts.Go(func() { g.keepDepot(ctx) })
 	parts.Go(func() { g.mindStates(ctx) })
+	parts.Go(func() { g.mindSlots(ctx) })
 	if g.cfg.Balance.Cores > 0 {
 		parts.Go(func() { g.mindLoad(ctx) })
 	}

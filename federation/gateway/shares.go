@@ -35,10 +35,12 @@ func (g *Gateway) ship(ctx context.Context, c *sites.Call) error {
 	if _, offered := view.Offered[to.ID]; err != nil || !offered {
 		return fmt.Errorf("site %s has no share of topology %s for site %s", g.cfg.Site.Name, to.ID, to.Site)
 	}
-	if _, busy := g.shipping.LoadOrStore(to.Site, true); busy { // each takes a connection to Nimbus
+	select { // each takes a connection to Nimbus; the one before may just be ending
+	case g.shipping[to.Site] <- struct{}{}:
+		defer func() { <-g.shipping[to.Site] }()
+	case <-time.After(retryPause):
 		return fmt.Errorf("site %s is fetching another share", to.Site)
 	}
-	defer g.shipping.Delete(to.Site)
 	return g.askNimbus(ctx, func(nimbus ownNimbus) error {
 		parcel, err := span.ShareCall().Ask(ctx, nimbus.NimbusClient, span.Proved[span.Addressee]{Proof: nimbus.proof, Request: to})
 		if err != nil {

@@ -38,6 +38,9 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	}
 	granted := g.cfg.Site.Peers[peer]
 	view.Terms = span.Terms{Run: granted.May(sites.Run), Workers: granted.Workers, Standby: g.cfg.Standby, Price: g.cfg.Balance.Contracts[peer].Price}
+	if view.Terms.Run {
+		view.Terms.Slots = g.slots
+	}
 	if g.load != nil {
 		view.Terms.Spare = g.load.Spare(peer)
 	}

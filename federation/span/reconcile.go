@@ -35,6 +35,8 @@ type Terms struct {
 	Standby string `json:"standby,omitempty"`
 	// Workers is the quota of that peer, 0 for none.
 	Workers int `json:"workers,omitempty"`
+	// Slots is how many are free, if it has a share without tasks and knows.
+	Slots *int `json:"free_slots,omitempty"`
 	// Spare is how many more cores of work it takes under their contract, at Price for each.
 	Spare float64 `json:"spare_cores"`
 	Price float64 `json:"price"`

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has targets that cannot take a slide, names with a site, the hidden spout, and a site that returns with a topology that was replaced.
+
+package gateway
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, "run")
+	ctx, inEU := t.Context(), eu.Supervisor(t, "e", 6700)
+	nimbustest.Submit(t, us.Client(t), "words", nil, nimbustest.WordCount(1, 1, 1))
+	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"*": "eu"}}, nimbustest.WordCount(1, 1, 1))
+	r := span.Slide{Topology: "eu/words", Component: "eu/count", To: "us", DryRun: true}
+	nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.slide(ctx, r) == nil })
+	r.DryRun = false
+	stays := func(why string) {
+		t.Helper()
+		err := eu.gateway.slide(ctx, r)
+		record, err2 := eu.State.Span(ctx, id)
+		if must(t, err2); !strings.Contains(fmt.Sprint(err), why) || record.Plan.Placement.Runs("us") || inEU.Executors(id) != 4 {
+			t.Fatalf("%s: %v, with %+v", why, err, record.Plan.Placement)
+		}
+	}
+	stays("already alive")
+
+	must(t, us.Client(t).KillTopologyWithOpts(ctx, "us/words", &storm.KillOptions{WaitSecs: new(int32)}))
+	nimbustest.Until(t, "us to take it back", func() bool {
+		return eu.gateway.slide(ctx, span.Slide{Topology: id, From: "eu", To: "us", DryRun: true}) == nil
+	})
+	stays("no free slot")
+
+	inUS := us.Supervisor(t, "u", 6700)
+	must(t, eu.gateway.slide(ctx, r))
+	nimbustest.Until(t, "a counter and an acker in us", func() bool { return inEU.Executors(id) == 3 && inUS.Executors(id) == 2 })
+	r.Component, r.To = "us/split", "eu"
+	eu.refuses(t, r, "no such task")
+}
+
+func TestASiteThatReturnsWithAnOldTopologyTakesTheNewOne(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, "run")
+	old := eu.submit(t, 1)
+	us.admitted(t, old)
+	us.stop()
+	must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
+	home := eu.Client(t)
+	nimbustest.Until(t, "the name is free", func() bool {
+		free, err := home.IsTopologyNameAllowed(t.Context(), "words")
+		return err == nil && free
+	})
+	next := eu.submit(t, 1)
+	us.start(t, nil)
+	us.await(t, old, 0)
+	us.await(t, next, storm.TopologyStatus_ACTIVE)
+}
+
+func TestTheBordersSpoutIsInNoList(t *testing.T) {
+	t.Parallel()
+	eu, _ := pair(t, "run")
+	machine, ctx, home := eu.Supervisor(t, "e", 6700), t.Context(), eu.Client(t)
+	id := eu.submit(t, 1)
+	nimbustest.Until(t, "executors", func() bool { return machine.Executors(id) > 0 })
+	user, err := home.GetUserTopology(ctx, id)
+	info, err2 := home.GetTopologyInfoByName(ctx, "eu/words")
+	page, err3 := home.GetTopologyPageInfo(ctx, id, ":all-time", true)
+	must(t, err, err2, err3)
+	for _, list := range []any{user.Spouts, info.Executors, page.IDToSpoutAggStats, info.Errors} {
+		if text := fmt.Sprint(list); strings.Contains(text, topology.BorderID) || !strings.Contains(text, "spout") {
+			t.Errorf("%T: %s", list, text)
+		}
+	}
+}
