@@ -12,6 +12,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -46,6 +47,11 @@ func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 	nimbustest.Until(t, "a counter and an acker in us", func() bool { return inEU.Executors(id) == 3 && inUS.Executors(id) == 2 })
 	r.Component, r.To = "us/split", "eu"
 	eu.refuses(t, r, "no such task")
+	for component, want := range map[string]string{"us/count": "site us moves its own tasks", "eu/count": `runs no component "count"`} {
+		if _, err := move.Ask(ctx, eu.Client(t), move.Request{Topology: "eu/words", Component: component}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("move %s: %v", component, err)
+		}
+	}
 }
 
 func TestASiteThatReturnsWithAnOldTopologyTakesTheNewOne(t *testing.T) {
