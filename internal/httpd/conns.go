@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file bounds the number of connections.
+
+package httpd
+
+import (
+	"crypto/tls"
+	"net"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/gust-stream/gust/internal/openfiles"
+)
+
+const mostConns = 256
+
+// conns are the open connections. At the bound a new one takes the place of the one on which nothing has happened for longest, so those who
+// send or read nothing keep nobody out.
+type conns struct {
+	files  *openfiles.Share
+	served sync.WaitGroup // the goroutines of net/http, one a connection
+
+	mu   sync.Mutex
+	open []net.Conn // by their last change, the oldest first; guarded by mu
+}
+
+// changed is http.Server's ConnState.
+func (c *conns) changed(conn net.Conn, state http.ConnState) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	at := slices.Index(c.open, conn)
+	switch state {
+	case http.StateNew:
+		c.served.Add(1)
+		c.open = append(c.open, conn)
+		if len(c.open) > mostConns || !c.files.Take() {
+			cut(c.open[0]) // its file is the new one's now
+			c.open = slices.Delete(c.open, 0, 1)
+		}
+	case http.StateActive, http.StateIdle:
+		if at >= 0 {
+			c.open = append(slices.Delete(c.open, at, at+1), conn)
+		}
+	case http.StateClosed, http.StateHijacked:
+		if at >= 0 {
+			c.open = slices.Delete(c.open, at, at+1)
+			c.files.Give()
+		}
+		c.served.Done()
+	}
+}
+
+// closeAll ends every connection and waits for its handler.
+func (c *conns) closeAll() {
+	c.mu.Lock()
+	for _, conn := range c.open {
+		cut(conn)
+	}
+	c.mu.Unlock()
+	c.served.Wait()
+}
+
+// cut closes a connection without the last words of TLS, which would wait for a peer that does not read.
+func cut(conn net.Conn) {
+	if secured, ok := conn.(*tls.Conn); ok {
+		conn = secured.NetConn()
+	}
+	_ = conn.Close() // it fails when it is closed already
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file listens, and bounds what a peer can take.
+
+package httpd
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/internal/openfiles"
+)
+
+const idleTimeout = time.Minute
+
+// Listeners are the open ports of a server; one of the two may be nil.
+type Listeners struct {
+	Plain, TLS net.Listener
+}
+
+// Listen opens the ports on an address; "" is every address of this machine.
+func (c *Config) Listen(ctx context.Context, host string) (l Listeners, err error) {
+	open := func(key string, port int) (net.Listener, error) {
+		one, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+		if err != nil {
+			l.Close()
+			return nil, fmt.Errorf("open %s: %w", key, err)
+		}
+		return one, nil
+	}
+	if c.Port >= 0 {
+		if l.Plain, err = open(c.keys.port, c.Port); err != nil {
+			return Listeners{}, err
+		}
+	}
+	if c.TLS != nil {
+		if l.TLS, err = open(c.keys.tlsPort, c.TLSPort); err != nil {
+			return Listeners{}, err
+		}
+	}
+	return l, nil
+}
+
+// URL is scheme, address and port, those of TLS where there are both; "" if nothing is open.
+func (l Listeners) URL() string {
+	switch {
+	case l.TLS != nil:
+		return "https://" + l.TLS.Addr().String()
+	case l.Plain != nil:
+		return "http://" + l.Plain.Addr().String()
+	}
+	return ""
+}
+
+// Close gives the ports back where Serve will not be called.
+func (l Listeners) Close() {
+	for _, one := range []net.Listener{l.Plain, l.TLS} {
+		if one != nil {
+			_ = one.Close() // it fails when it is closed already
+		}
+	}
+}
+
+// Serve answers until ctx ends; requests that are under way then are cut off. It closes the listeners, and returns when all handlers have.
+// Each connection takes one of files; nil gives without end.
+func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, files *openfiles.Share, log *zap.Logger) error {
+	group, serving := errgroup.WithContext(ctx)
+	open := &conns{files: files}
+	server := &http.Server{
+		Handler: l.named(handler), ConnState: open.changed, MaxHeaderBytes: c.HeaderBytes,
+		ReadTimeout: c.Timeout, WriteTimeout: 2 * c.Timeout, IdleTimeout: idleTimeout,
+		BaseContext: func(net.Listener) context.Context { return serving },
+	}
+	server.ErrorLog, _ = zap.NewStdLogAt(log, zap.InfoLevel) // it fails for unknown levels only
+	defer context.AfterFunc(serving, l.Close)()
+	if l.Plain != nil {
+		group.Go(func() error { return server.Serve(l.Plain) })
+	}
+	if l.TLS != nil {
+		group.Go(func() error { return server.Serve(tls.NewListener(l.TLS, c.TLS)) })
+	}
+	err := group.Wait()
+	open.closeAll()
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return fmt.Errorf("serve %s: %w", l.URL(), err)
+}
+
+// named refuses a Host header that cannot mean a server on loopback. Else any web page could use one, by having its own name lead there.
+// With TLS the browser checks the name.
+func (l Listeners) named(next http.Handler) http.HandlerFunc {
+	loopback := false
+	if l.Plain != nil {
+		addr, ok := l.Plain.Addr().(*net.TCPAddr)
+		loopback = ok && addr.IP.IsLoopback()
+	}
+	return func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Content-Type-Options", "nosniff")
+		if loopback && r.TLS == nil {
+			if name := (&url.URL{Host: r.Host}).Hostname(); name != "" && !strings.EqualFold(name, "localhost") && net.ParseIP(name) == nil {
+				Fail(w, http.StatusForbidden, fmt.Sprintf("a server on loopback goes by localhost or its address, not by %q", r.Host))
+				return
+			}
+		}
+		next.ServeHTTP(w, r)
+	}
+}
+
+// Fail answers with an error in Storm's form: {"error": "403 Forbidden", "errorMessage": message}.
+func Fail(w http.ResponseWriter, status int, message string) {
+	w.Header().Set("Content-Type", "application/json;charset=utf-8")
+	w.Header().Set("Cache-Control", "no-cache, no-store")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(Fault(status, message)) // a peer that is gone needs no answer
+}
+
+// Fault is the value that Fail sends.
+func Fault(status int, message string) map[string]string {
+	text := http.StatusText(status)
+	if status == http.StatusInternalServerError {
+		text = "Server Error" // Jetty's words
+	}
+	return map[string]string{"error": fmt.Sprint(status, " ", text), "errorMessage": message}
+}
+
+// Flowing gives a writer for an answer that takes long, such as a download or a stream of events. Each write is sent at once, and has
+// patience from its own beginning.
+func Flowing(w http.ResponseWriter, patience time.Duration) io.Writer {
+	return flowing{w, http.NewResponseController(w), patience}
+}
+
+type flowing struct {
+	w        io.Writer
+	control  *http.ResponseController
+	patience time.Duration
+}
+
+func (f flowing) Write(p []byte) (int, error) {
+	_ = f.control.SetWriteDeadline(time.Now().Add(f.patience)) // without a connection there is no deadline to move
+	n, err := f.w.Write(p)
+	if err == nil {
+		err = f.control.Flush()
+	}
+	return n, err
+}
