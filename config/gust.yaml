@@ -21,6 +21,10 @@ keys:
     checks: [{is: NotNull}]
     default: report
     doc: "What is done about executors that are slower than their siblings: report, move, or off, see stragglers.md. A topology may set it too."
+  - key: gust.ui.jsonp
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether Storm's routes of the REST API heed the parameter callback. Any web page that a user opens can then read what he may, see rest.md.
   - key: gust.supervisor.worker.users
     checks: [{is: IsStringList}]
     doc: The users that workers may run as under supervisor.run.worker.as.user, see security.md. Topologies of other owners get no worker here.

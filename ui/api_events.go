@@ -34,8 +34,9 @@ func (s *Server) events(ctx context.Context, r *http.Request) (any, error) {
 			return nil, err
 		}
 	}
+	seen := s.seen(ctx)
 	for i := range all {
-		if all[i].Number > after && (id == "" || all[i].Topology == id) {
+		if of := all[i].Topology; all[i].Number > after && (id == "" || of == id) && (of == "" || seen(of)) {
 			list = append(list, all[i])
 		}
 	}

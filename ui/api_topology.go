@@ -1,85 +1,183 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file answers for a topology that runs.
+// This file answers with the list of topologies and the page of one.
 
 package ui
 
 import (
+	"cmp"
 	"context"
+	"fmt"
+	"maps"
 	"net/http"
 	"slices"
-	"strings"
+	"time"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// topology finds the one whose id is in the path, or its home site, a slash and its name.
-func (s *Server) topology(ctx context.Context, r *http.Request) (string, *storm.StormBase, error) {
-	id := r.PathValue("id")
-	ids, err := s.cluster.Storms(ctx)
-	if err != nil {
-		return "", nil, err
-	}
-	if site, name, ok := strings.Cut(id, "/"); ok {
-		if found, err := s.bySiteName(ctx, ids, site, name); err != nil {
-			return "", nil, err
-		} else if found != "" {
-			id = found
-		}
-	}
-	if slices.Contains(ids, id) { // so a caller's text never becomes the path of a znode
-		if base, err := s.cluster.Storm(ctx, id); base != nil || err != nil {
-			return id, base, err
-		}
-	}
-	return "", nil, refuse(http.StatusNotFound, "no topology has the id %q", id)
+const (
+	// shortError is how many characters of a component's last error a list shows.
+	shortError = 200
+	// samplingOffered is the percentage that a form offers while debugging is off.
+	samplingOffered double = 10
+)
+
+func (s *Server) topologySummary(ctx context.Context, _ *http.Request) (any, error) {
+	all, err := s.nimbus().GetTopologySummaries(ctx)
+	return s.displayed(object{"topologies": each(all, summaryObject)}), err
 }
 
-// bySiteName is one of ids, or "".
-func (s *Server) bySiteName(ctx context.Context, ids []string, site, name string) (string, error) {
-	for _, id := range ids {
-		if !strings.HasPrefix(id, name+"-") {
-			continue
-		}
-		base, err := s.cluster.Storm(ctx, id)
-		if err != nil {
-			return "", err
-		}
-		if base == nil || base.Name != name {
-			continue
-		}
-		span, err := s.cluster.Span(ctx, id)
-		if err != nil || span != nil && span.Home == site || span == nil && site != "" && site == s.cfg.Site {
-			return id, err
-		}
+// described is what a TopologySummary and a TopologyPageInfo both tell.
+type described interface {
+	GetID() string
+	GetName() string
+	GetStatus() string
+	GetUptimeSecs() int32
+	GetNumTasks() int32
+	GetNumWorkers() int32
+	GetNumExecutors() int32
+	GetReplicationCount() int32
+	GetRequestedMemonheap() float64
+	GetRequestedMemoffheap() float64
+	GetRequestedCPU() float64
+	GetRequestedGenericResources() map[string]float64
+	GetAssignedMemonheap() float64
+	GetAssignedMemoffheap() float64
+	GetAssignedCPU() float64
+	GetAssignedGenericResources() map[string]float64
+}
+
+func topologyObject(t described, owner, schedulerInfo, stormVersion, topologyVersion *string) object {
+	return object{
+		"id": t.GetID(), "encodedId": encoded(t.GetID()), "name": t.GetName(), "status": t.GetStatus(), "owner": owner,
+		"uptime": uptime(t.GetUptimeSecs()), "uptimeSeconds": t.GetUptimeSecs(), "replicationCount": t.GetReplicationCount(),
+		"tasksTotal": t.GetNumTasks(), "workersTotal": t.GetNumWorkers(), "executorsTotal": t.GetNumExecutors(),
+		"schedulerInfo": schedulerInfo, "stormVersion": stormVersion, "topologyVersion": topologyVersion,
+		"requestedMemOnHeap": double(t.GetRequestedMemonheap()), "requestedMemOffHeap": double(t.GetRequestedMemoffheap()),
+		"requestedTotalMem": double(t.GetRequestedMemonheap() + t.GetRequestedMemoffheap()), "requestedCpu": double(t.GetRequestedCPU()),
+		"assignedMemOnHeap": double(t.GetAssignedMemonheap()), "assignedMemOffHeap": double(t.GetAssignedMemoffheap()),
+		"assignedTotalMem": double(t.GetAssignedMemonheap() + t.GetAssignedMemoffheap()), "assignedCpu": double(t.GetAssignedCPU()),
+		"requestedGenericResources": generics(t.GetRequestedGenericResources()), "assignedGenericResources": generics(t.GetAssignedGenericResources()),
 	}
-	return "", nil
 }
 
-// straggler is an executor that holds its component up.
-type straggler struct {
-	cluster.Straggler
-	Supervisor string `json:"supervisor"`
-	Host       string `json:"host"`
-	Since      int64  `json:"since"` // milliseconds since 1970
-	Why        string `json:"why"`
+func summaryObject(t *storm.TopologySummary) object {
+	return topologyObject(t, t.Owner, t.SchedStatus, t.StormVersion, t.TopologyVersion)
 }
 
-func (s *Server) stragglers(ctx context.Context, r *http.Request) (any, error) {
-	id, base, err := s.topology(ctx, r)
+func (s *Server) topologyPage(ctx context.Context, r *http.Request) (any, error) {
+	v, err := viewOf(r)
 	if err != nil {
 		return nil, err
 	}
-	all, err := s.cluster.Stragglers(ctx)
+	p, err := s.nimbus().GetTopologyPageInfo(ctx, r.PathValue("id"), v.window, v.sys)
 	if err != nil {
 		return nil, err
 	}
-	list := []straggler{}
-	for i := range all {
-		if e := &all[i]; e.Topology == id && e.Straggler != nil {
-			list = append(list, straggler{Straggler: *e.Straggler, Supervisor: e.Supervisor, Host: e.Host, Since: e.Time, Why: e.Why})
+	conf, err := s.confs.read(p.GetTopologyConf())
+	if err != nil {
+		return nil, err
+	}
+	debug, sampling := orEmpty(p.DebugOptions).GetEnable(), samplingOffered
+	if debug {
+		sampling = double(p.DebugOptions.GetSamplingpct())
+	}
+	return s.framed(ctx, with(topologyObject(p, p.Owner, p.SchedStatus, p.StormVersion, p.TopologyVersion), object{
+		"window": v.window, "windowHint": windowHint(v.window), "debug": debug, "samplingPct": sampling, "visualizationTable": []object{},
+		"configuration": conf.text, "msgTimeout": conf.values.Int(config.TopologyMessageTimeoutSecs, 0),
+		"topologyStats": topologyStats(orEmpty(p.TopologyStats)), "workers": each(p.Workers, s.workerObject),
+		"spouts": s.components(p.ID, p.IDToSpoutAggStats, "spoutId", "encodedSpoutId"),
+		"bolts":  s.components(p.ID, p.IDToBoltAggStats, "boltId", "encodedBoltId"),
+
+		"requestedRegularOnHeapMem": double(p.GetRequestedRegularOnHeapMemory()), "requestedSharedOnHeapMem": double(p.GetRequestedSharedOnHeapMemory()),
+		"requestedRegularOffHeapMem": double(p.GetRequestedRegularOffHeapMemory()), "requestedSharedOffHeapMem": double(p.GetRequestedSharedOffHeapMemory()),
+		"assignedRegularOnHeapMem": double(p.GetAssignedRegularOnHeapMemory()), "assignedSharedOnHeapMem": double(p.GetAssignedSharedOnHeapMemory()),
+		"assignedRegularOffHeapMem": double(p.GetAssignedRegularOffHeapMemory()), "assignedSharedOffHeapMem": double(p.GetAssignedSharedOffHeapMemory()),
+	})), nil
+}
+
+func topologyStats(stats *storm.TopologyStats) []object {
+	return each(byLength(stats.WindowToEmitted), func(window string) object {
+		latency := "0"
+		if ms, ok := stats.WindowToCompleteLatenciesMs[window]; ok {
+			latency = fixed(ms)
+		}
+		return object{
+			"window": window, "windowPretty": windowHint(window), "completeLatency": latency, "emitted": stats.WindowToEmitted[window],
+			"transferred": stats.WindowToTransferred[window], "acked": stats.WindowToAcked[window], "failed": stats.WindowToFailed[window],
+		}
+	})
+}
+
+// components are the lines of a topology's spouts, or of its bolts.
+func (s *Server) components(id string, all map[string]*storm.ComponentAggregateStats, key, encodedKey string) []object {
+	return each(slices.Sorted(maps.Keys(all)), func(component string) object {
+		stats := all[component]
+		o, common := statsObject(stats), orEmpty(stats.CommonStats)
+		o[key], o[encodedKey], o["executors"], o["tasks"] = component, encoded(component), common.GetNumExecutors(), common.GetNumTasks()
+		if common.ResourcesMap != nil {
+			requested(o, common.ResourcesMap, "requestedGenericResourcesComp")
+		}
+		if o["lastError"] = lastError(stats); stats.LastError != nil {
+			return with(o, s.errorObject(id, stats.LastError))
+		}
+		o["errorHost"], o["errorWorkerLogLink"], o["errorPort"], o["errorTime"], o["errorLapsedSecs"] = "", "", nil, nil, nil
+		return o
+	})
+}
+
+// requested adds what each executor of a component asks for.
+func requested(o object, resources map[string]float64, genericKey string) object {
+	o["requestedMemOnHeap"], o["requestedMemOffHeap"] = number(resources, resourceOnHeap), number(resources, resourceOffHeap)
+	o["requestedCpu"], o[genericKey] = number(resources, resourceCPU), generics(resources)
+	return o
+}
+
+func lastError(stats *storm.ComponentAggregateStats) string {
+	return fmt.Sprintf("%.*s", shortError, orEmpty(stats.LastError).Error)
+}
+
+// errorObject is where and when an error was, without its text.
+func (s *Server) errorObject(id string, e *storm.ErrorInfo) object {
+	return object{
+		"errorHost": e.Host, "errorPort": e.GetPort(), "errorWorkerLogLink": s.cfg.logviewer.workerLog(e.GetHost(), e.GetPort(), id),
+		"errorTime": e.ErrorTimeSecs, "errorLapsedSecs": time.Now().Unix() - int64(e.ErrorTimeSecs),
+	}
+}
+
+// executors gives those of a topology, without asking for errors.
+func (s *Server) executors(ctx context.Context, id string) ([]*storm.ExecutorSummary, error) {
+	info, err := s.nimbus().GetTopologyInfoWithOpts(ctx, id, &storm.GetInfoOptions{NumErrChoice: new(storm.NumErrorsChoice_NONE)})
+	return orEmpty(info).Executors, err
+}
+
+func (s *Server) topologyWorkers(ctx context.Context, r *http.Request) (any, error) {
+	list, err := s.executors(ctx, r.PathValue("id"))
+	order := func(a, b *storm.ExecutorSummary) int {
+		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port))
+	}
+	slices.SortFunc(list, order)
+	list = slices.CompactFunc(list, func(a, b *storm.ExecutorSummary) bool { return order(a, b) == 0 })
+	places := each(list, func(e *storm.ExecutorSummary) object { return object{"host": e.Host, "port": e.Port} })
+	return s.cfg.logviewer.named(object{"hostPortList": places}), err
+}
+
+// lag names the Kafka spouts and says how to find their lag. Storm's UI runs a Java program for it, with settings that the topology gives.
+func (s *Server) lag(ctx context.Context, r *http.Request) (any, error) {
+	t, err := s.nimbus().GetUserTopology(ctx, r.PathValue("id"))
+	lags := object{}
+	if err != nil || s.cfg.conf.Bool(config.UiDisableSpoutLagMonitoring, true) {
+		return lags, err
+	}
+	for id, spout := range t.Spouts {
+		own, _ := config.ParseJSON([]byte(orEmpty(spout.Common).GetJSONConf())) // a spout without a conf is not Kafka's
+		own = config.Redact(own)
+		if group, servers := own.String("config.groupid", ""), own.String("config.bootstrap.servers", ""); group != "" && servers != "" {
+			lags[id] = object{"spoutId": id, "spoutType": "KAFKA", "errorInfo": fmt.Sprintf(
+				"gust does not ask Kafka; kafka-consumer-groups.sh --describe shows the lag of the group %q at %s", group, servers)}
 		}
 	}
-	return map[string]any{"id": id, "name": base.Name, "stragglers": list}, nil
+	return lags, nil
 }

@@ -1,102 +1,99 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the table of routes, and turns what they return into HTTP.
+// This file has the table of routes.
 
 package ui
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"net"
 	"net/http"
-	"net/url"
-	"strings"
 
-	"go.uber.org/zap"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// route gives the value of an answer. An error that is no refusal means that the cluster state did not answer.
-type route func(ctx context.Context, r *http.Request) (any, error)
+// answer gives the value of a reply in JSON. An error that is no refusal means that Nimbus or the cluster state did not answer.
+type answer func(ctx context.Context, r *http.Request) (any, error)
+
+// route is what happens with a request. It has an answer or a handler.
+type route struct {
+	answer answer
+	// handler writes a reply itself, such as a file or a stream (see httpd.Flowing). It is called after the checks below, and has no time limit.
+	handler http.HandlerFunc
+	// right is what the caller needs. With SeeTopology and ChangeTopology the pattern has {id}, which is a plain id by then (but see since).
+	// ChangeTopology makes the route an action: it is logged, and a browser has to show the CSRF token.
+	right httpd.Right
+	// anyUser asks for no right, only for the login. public does not even ask for that.
+	anyUser, public bool
+	// storm marks a route of Storm's: it answers 500 for every fault but those of access, and may be asked by JSONP.
+	storm bool
+	// since is a key that came into gust's conf together with what the route reads in the cluster state. A Nimbus without it does not
+	// write that. Such a route may use s.cluster, and finds its {id} by s.topology.
+	since string
+}
 
 // routes are all that there are, by the patterns of http.ServeMux.
 func (s *Server) routes() map[string]route {
-	return map[string]route{
-		"GET /api/v1/events":                   s.events,
-		"GET /api/v1/sites":                    s.sites,
-		"GET /api/v1/state":                    s.states,
-		"GET /api/v1/streams":                  s.streams,
-		"GET /api/v1/streams/{site}/{name}":    s.stream,
-		"GET /api/v1/topology/{id}/events":     s.events,
-		"GET /api/v1/topology/{id}/state":      s.topologyStates,
-		"GET /api/v1/topology/{id}/stragglers": s.stragglers,
+	const see, seeOne = httpd.SeeCluster, httpd.SeeTopology
+	routes := map[string]route{
+		"GET /api/v1/session":                  {answer: s.session, anyUser: true},
+		"GET /api/v1/events":                   {answer: s.events, right: see, since: config.GustStragglerPolicy},
+		"GET /api/v1/sites":                    {answer: s.sites, right: see, since: config.GustFederationPort},
+		"GET /api/v1/state":                    {answer: s.states, right: httpd.Administer, since: config.GustStateEnabled},
+		"GET /api/v1/streams":                  {answer: s.streams, right: see, since: config.GustGatewayStreamsPort},
+		"GET /api/v1/streams/{site}/{name}":    {answer: s.stream, right: see, since: config.GustGatewayStreamsPort},
+		"GET /api/v1/topology/{id}/events":     {answer: s.events, right: seeOne, since: config.GustStragglerPolicy},
+		"GET /api/v1/topology/{id}/state":      {answer: s.topologyStates, right: seeOne, since: config.GustStateEnabled},
+		"GET /api/v1/topology/{id}/stragglers": {answer: s.stragglers, right: seeOne, since: config.GustStragglerPolicy},
 	}
-}
-
-// refusalError is a fault of the request.
-type refusalError struct {
-	error
-	status int
-}
-
-func refuse(status int, format string, args ...any) error {
-	return refusalError{fmt.Errorf(format, args...), status}
-}
-
-func (s *Server) handler() *http.ServeMux {
-	mux := http.NewServeMux()
-	for pattern, route := range s.routes() {
-		mux.Handle(pattern, s.serve(route))
-	}
-	mux.Handle("/", s.serve(func(_ context.Context, r *http.Request) (any, error) {
-		return nil, refuse(http.StatusNotFound, "no route %s %s", r.Method, r.URL.EscapedPath())
-	}))
-	return mux
-}
-
-// serve answers in JSON, an error with the two keys that Storm's UI has for it.
-func (s *Server) serve(route route) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/json;charset=utf-8")
-		w.Header().Set("X-Content-Type-Options", "nosniff")
-		w.Header().Set("Cache-Control", "no-store")
-		value, err := s.ask(r.Context(), route, r)
-		if err != nil {
-			status := http.StatusServiceUnavailable
-			if refusal, ok := errors.AsType[refusalError](err); ok {
-				status = refusal.status
-			}
-			w.WriteHeader(status)
-			value = map[string]string{"error": fmt.Sprint(status, " ", http.StatusText(status)), "errorMessage": err.Error()}
-		}
-		if err := json.NewEncoder(w).Encode(value); err != nil {
-			s.log.Debug("answer not sent", zap.String("peer", r.RemoteAddr), zap.Error(err))
+	for right, answers := range s.stormRoutes() {
+		for pattern, answer := range answers {
+			routes[pattern] = route{answer: answer, right: right, storm: true}
 		}
 	}
+	return routes
 }
 
-// ask calls a route when it is its turn. The turn ends before the answer is sent, so a slow reader holds none.
-func (s *Server) ask(ctx context.Context, route route, r *http.Request) (any, error) {
-	if !s.goesBy(r.Host) {
-		return nil, refuse(http.StatusForbidden, "a server on loopback goes by localhost or its address, not by %q", r.Host)
+// stormRoutes are those of Storm's UI, by the right that they need.
+func (s *Server) stormRoutes() map[httpd.Right]map[string]answer {
+	const get, post = "GET /api/v1/topology/{id}", "POST /api/v1/topology/{id}"
+	return map[httpd.Right]map[string]answer{
+		httpd.SeeCluster: {
+			"GET /api/v1/cluster/configuration":   s.clusterConfiguration,
+			"GET /api/v1/cluster/summary":         s.clusterSummary,
+			"GET /api/v1/history/summary":         s.historySummary,
+			"GET /api/v1/nimbus/summary":          s.nimbusSummary,
+			"GET /api/v1/owner-resources":         s.owners,
+			"GET /api/v1/owner-resources/{owner}": s.owner,
+			"GET /api/v1/supervisor":              s.supervisorPage,
+			"GET /api/v1/supervisor/summary":      s.supervisorSummary,
+			"GET /api/v1/topology/summary":        s.topologySummary,
+		},
+		httpd.SeeTopology: {
+			"GET /api/v1/topology-workers/{id}": s.topologyWorkers,
+			get:                                 s.topologyPage,
+			get + "/component/{component}":      s.componentPage,
+			get + "/lag":                        s.lag,
+			get + "/logconfig":                  s.logConfig,
+			get + "/metrics":                    s.topologyPage,
+			get + "/visualization":              s.visualization,
+			get + "/visualization-init":         s.visualizationInit,
+		},
+		httpd.ChangeTopology: {
+			get + "/profiling/dumpheap/{worker}":                     s.profile(storm.ProfileAction_JMAP_DUMP),
+			get + "/profiling/dumpjstack/{worker}":                   s.profile(storm.ProfileAction_JSTACK_DUMP),
+			get + "/profiling/dumpprofile/{worker}":                  s.profile(storm.ProfileAction_JPROFILE_DUMP),
+			get + "/profiling/restartworker/{worker}":                s.profile(storm.ProfileAction_JVM_RESTART),
+			get + "/profiling/start/{worker}/{minutes}":              s.startProfile,
+			get + "/profiling/stop/{worker}":                         s.profile(storm.ProfileAction_JPROFILE_STOP),
+			post + "/activate":                                       s.activate,
+			post + "/component/{component}/debug/{action}/{percent}": s.debug,
+			post + "/deactivate":                                     s.deactivate,
+			post + "/debug/{action}/{percent}":                       s.debug,
+			post + "/kill/{wait}":                                    s.kill,
+			post + "/logconfig":                                      s.setLogConfig,
+			post + "/rebalance/{wait}":                               s.rebalance,
+		},
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.Timeout)
-	defer cancel()
-	select {
-	case s.reading <- struct{}{}:
-		defer func() { <-s.reading }()
-		return route(ctx, r)
-	case <-ctx.Done():
-		return nil, fmt.Errorf("wait for a turn at the cluster state: %w", ctx.Err())
-	}
-}
-
-// goesBy says whether a Host header can mean this server. Else any web page could read a server on loopback, by having its own name lead there.
-func (s *Server) goesBy(host string) bool {
-	if addr, ok := s.listener.Addr().(*net.TCPAddr); !ok || !addr.IP.IsLoopback() {
-		return true
-	}
-	name := (&url.URL{Host: host}).Hostname()
-	return name == "" || strings.EqualFold(name, "localhost") || net.ParseIP(name) != nil
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -24,15 +25,19 @@ import (
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
+
+const acl = "org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer"
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 type bed struct {
 	*Server
-	tb   testing.TB
-	site *nimbustest.Site
+	tb       testing.TB
+	site     *nimbustest.Site
+	listener net.Listener
 }
 
 func must(tb testing.TB, errs ...error) {
@@ -47,14 +52,24 @@ func start(tb testing.TB, timeout time.Duration, files *openfiles.Share) *bed {
 	tb.Helper()
 	site := nimbustest.Start(tb, nimbustest.Options{Quiet: true})
 	site.StopNimbus()
-	l, err := (&net.ListenConfig{}).Listen(tb.Context(), "tcp", "127.0.0.1:0")
+	return serveSite(tb, site, config.Conf{config.GustSiteName: "eu"}, func(cfg *Config, deps *Deps) { cfg.HTTP.Timeout, deps.Files = timeout, files })
+}
+
+// serveSite runs a server whose conf is the site's with own laid over it. tune may be nil.
+func serveSite(tb testing.TB, site *nimbustest.Site, own config.Conf, tune func(*Config, *Deps)) *bed {
+	tb.Helper()
+	cfg, err := ConfigFrom(config.Merge(site.Conf, own))
 	must(tb, err)
-	cfg, err := ConfigFrom(site.Conf)
+	cfg.HTTP.Port, cfg.HTTP.Timeout = 0, nimbustest.Limit
+	deps := Deps{Nimbus: leader.Config{Seeds: []string{site.Addr()}}, Cluster: site.State, Log: site.Log}
+	deps.Listeners, err = cfg.HTTP.Listen(tb.Context(), nimbustest.Host)
 	must(tb, err)
-	cfg.Timeout, cfg.Site = timeout, "eu"
-	s := New(cfg, Deps{Listener: l, Cluster: site.State, Files: files, Log: site.Log})
+	if tune != nil {
+		tune(&cfg, &deps)
+	}
+	s := New(cfg, deps)
 	nimbustest.Background(tb, "ui", s.Run)
-	return &bed{Server: s, tb: tb, site: site}
+	return &bed{Server: s, tb: tb, site: site, listener: deps.Listeners.Plain}
 }
 
 // call asks on a new connection, as a page of another origin would.
@@ -98,7 +113,9 @@ func TestRoutes(t *testing.T) {
 		Name: "eu/trades", Definition: query.Definition{Schema: query.Schema{{Name: "price", Type: query.Float}}, RetainMB: 64}, Published: 9, Retained: 9,
 		Counts: query.Counts{Sent: 5, Shed: 4}, Grants: []query.Grant{{Site: "us", Rate: 5}}, Subscribers: []query.Subscriber{{Site: "us", Done: 9}},
 	}}))
+	b.secret = []byte("the same in each run")
 	unasked := b.routes()
+	maps.DeleteFunc(unasked, func(_ string, r route) bool { return r.storm }) // TestStormRoutes in compat-tests/rest asks those
 	datadriven.RunTest(t, "testdata/routes.txt", func(_ *testing.T, d *datadriven.TestData) string {
 		_, pattern := b.handler().Handler(httptest.NewRequestWithContext(ctx, d.Cmd, d.Input, http.NoBody))
 		delete(unasked, pattern)
@@ -126,7 +143,7 @@ func TestClusterStateAway(t *testing.T) {
 
 func TestProtectionThatIsNotThereIsRefused(t *testing.T) {
 	t.Parallel()
-	for key, value := range (config.Conf{config.UiFilter: "a.b.Filter", config.UiHttpsPort: int64(8443)}) {
+	for key, value := range (config.Conf{config.UiFilter: "a.b.Filter", config.UiHttpsPort: int64(8443), config.NimbusAuthorizer: acl}) {
 		if _, err := ConfigFrom(config.Conf{key: value}); err == nil || !strings.Contains(err.Error(), key) {
 			t.Errorf("%s: %v", key, err)
 		}

@@ -1,92 +1,109 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file listens, and bounds what a peer can take.
+// This file has the server's settings and its life.
 
 package ui
 
 import (
-	"cmp"
 	"context"
+	"crypto/rand"
 	"fmt"
-	"net"
-	"net/http"
-	"time"
 
 	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/thrift/leader"
 )
 
-const (
-	// mostReading is how many requests read the cluster state at once. In "gust dev" they share their session with Nimbus.
-	mostReading = 4
-	idleTimeout = time.Minute
-)
+// mostReading is how many requests read the cluster state at once. In "gust dev" they share their session with Nimbus.
+const mostReading = 4
 
-// Config bounds requests, and names the site.
+// Config is what a conf says about the UI.
 type Config struct {
-	// HeaderBytes bounds a request's line and headers; net/http allows 4 KiB more.
-	HeaderBytes int
-	// Timeout bounds each of: the arrival of a request, the making of its answer, the sending of that. 0 is 10 s.
-	Timeout time.Duration
-	// Site is gust.site.name, or "".
-	Site string
+	// HTTP's Timeout also bounds the making of an answer.
+	HTTP       httpd.Config
+	Authorizer *httpd.Authorizer
+
+	conf      config.Conf // for the keys that answers repeat
+	logviewer logviewer
 }
 
-// ConfigFrom reads a conf. It refuses one that asks for a protection that is not there, or everybody could read what is meant for some.
-func ConfigFrom(conf config.Conf) (Config, error) {
-	if conf.String(config.UiFilter, "") != "" {
-		return Config{}, fmt.Errorf("conf key %s: the REST API cannot ask who calls yet", config.UiFilter)
+// ConfigFrom reads a conf. It refuses one that asks for a protection that it cannot give, or everybody could do what is meant for some.
+func ConfigFrom(conf config.Conf) (cfg Config, err error) {
+	cfg = Config{conf: conf, logviewer: logviewerOf(conf)}
+	if cfg.HTTP, err = httpd.ForUI(conf); err != nil {
+		return Config{}, err
 	}
-	if conf.Int(config.UiHttpsPort, 0) > 0 {
-		return Config{}, fmt.Errorf("conf key %s: the REST API does not speak TLS yet", config.UiHttpsPort)
+	if cfg.Authorizer, err = httpd.ReadAuthorizer(conf); err != nil {
+		return Config{}, err
 	}
-	return Config{HeaderBytes: int(conf.Int(config.UiHeaderBufferBytes, 4096)), Site: conf.String(config.GustSiteName, "")}, nil
+	if cfg.Authorizer != nil && cfg.HTTP.Login == nil {
+		return Config{}, fmt.Errorf("conf key %s needs %s, to know who calls", config.NimbusAuthorizer, config.UiFilter)
+	}
+	return cfg, nil
 }
 
 // Deps is what a Server stands on.
 type Deps struct {
-	Listener net.Listener // Run closes it
-	Cluster  *cluster.State
-	Files    *openfiles.Share // one is taken for each connection; nil gives without end
-	Log      *zap.Logger
+	Listeners httpd.Listeners // Run closes them
+	Nimbus    leader.Config
+	// Cluster is the cluster state. Where it is nil, Run calls Connect and closes what that gives; Storm's routes do not wait for it.
+	Cluster *cluster.State
+	Connect func(context.Context) (*cluster.State, error)
+	Files   *openfiles.Share // one is taken for each connection; nil gives without end
+	Log     *zap.Logger
 }
 
 // Server answers the REST API.
 type Server struct {
-	cfg      Config
-	listener net.Listener
-	cluster  *cluster.State
-	log      *zap.Logger
-	conns    *conns
-	reading  chan struct{} // has a mark for each request that reads
+	cfg     Config
+	deps    Deps
+	log     *zap.Logger
+	pool    *pool
+	flights singleflight.Group
+	confs   confs
+	kind    nimbusKind
+	secret  []byte // of CSRF tokens
+
+	cluster   *cluster.State // may be read once connected is closed
+	connected chan struct{}
+	reading   chan struct{} // has a mark for each request that reads the cluster state
 }
 
 // New makes a Server; it starts nothing.
 func New(cfg Config, deps Deps) *Server {
-	cfg.Timeout = cmp.Or(cfg.Timeout, 10*time.Second)
-	return &Server{
-		cfg: cfg, listener: deps.Listener, cluster: deps.Cluster, log: deps.Log,
-		conns: &conns{files: deps.Files}, reading: make(chan struct{}, mostReading),
+	s := &Server{
+		cfg: cfg, deps: deps, log: deps.Log, pool: newPool(deps.Nimbus), secret: []byte(rand.Text()),
+		cluster: deps.Cluster, connected: make(chan struct{}), reading: make(chan struct{}, mostReading),
 	}
+	if s.cluster != nil {
+		close(s.connected)
+	}
+	return s
 }
 
 // Run answers until ctx ends. Requests that are under way then are cut off.
 func (s *Server) Run(ctx context.Context) error {
-	server := &http.Server{
-		Handler: s.handler(), ConnState: s.conns.changed, ErrorLog: zap.NewStdLog(s.log), MaxHeaderBytes: s.cfg.HeaderBytes,
-		ReadTimeout: s.cfg.Timeout, WriteTimeout: 2 * s.cfg.Timeout, IdleTimeout: idleTimeout,
-		BaseContext: func(net.Listener) context.Context { return ctx },
+	group, ctx := errgroup.WithContext(ctx)
+	if s.deps.Cluster == nil {
+		group.Go(func() (err error) {
+			if s.cluster, err = s.deps.Connect(ctx); err == nil {
+				close(s.connected)
+			}
+			return err
+		})
 	}
-	s.log.Info("REST API is served", zap.Stringer("address", s.listener.Addr()))
-	defer context.AfterFunc(ctx, func() { _ = s.listener.Close() })()
-	err := server.Serve(s.listener)
-	_ = server.Close() // it fails for listeners only
-	s.conns.served.Wait()
-	if ctx.Err() != nil {
-		return ctx.Err()
+	s.log.Info("REST API is served", zap.String("address", s.deps.Listeners.URL()))
+	group.Go(func() error { return s.cfg.HTTP.Serve(ctx, s.deps.Listeners, s.handler(), s.deps.Files, s.log) })
+	err := group.Wait()
+	s.pool.drop()
+	if s.deps.Cluster == nil && s.cluster != nil {
+		s.cluster.Close()
 	}
-	return fmt.Errorf("serve the REST API: %w", err)
+	return err
 }

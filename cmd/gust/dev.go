@@ -74,7 +74,7 @@ func newDev() *cobra.Command {
 func announce(out io.Writer, site devSite) error {
 	conf, rest := site.conf, ""
 	if site.ui != nil {
-		rest = fmt.Sprintf(" REST http://%s/api/v1,", site.ui.Addr())
+		rest = fmt.Sprintf(" REST %s/api/v1,", site.ui.Listeners.URL())
 	}
 	if name := conf.String(config.GustSiteName, ""); name != "" {
 		rest += " site " + name + ","
@@ -92,7 +92,7 @@ type devSite struct {
 	log     *zap.Logger
 	confDir string // where the conf is written, "" for nowhere
 
-	ui       net.Listener // of the REST API, nil for none
+	ui       *ui.Deps // its ports and the way to Nimbus; nil is no REST API
 	uiConfig ui.Config
 }
 
@@ -179,7 +179,8 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 	}
 	stack.Start("supervisor", s.Run)
 	if site.ui != nil {
-		stack.Start("ui", ui.New(site.uiConfig, ui.Deps{Listener: site.ui, Cluster: state, Files: files.Share(), Log: site.log.Named("ui")}).Run)
+		site.ui.Cluster, site.ui.Files = state, files.Share()
+		stack.Start("ui", ui.New(site.uiConfig, *site.ui).Run)
 	}
 	return n, nil
 }

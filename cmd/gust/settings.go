@@ -154,6 +154,19 @@ func dialNimbus(ctx context.Context, conf config.Conf) (*leader.Nimbus, error) {
 
 // dialNimbusFor connects for calls that may take so long.
 func dialNimbusFor(ctx context.Context, conf config.Conf, patience time.Duration) (*leader.Nimbus, error) {
+	cfg, err := wayToNimbus(conf, patience)
+	if err != nil {
+		return nil, err
+	}
+	nimbus, err := leader.Dial(ctx, cfg)
+	if errors.Is(err, leader.ErrNone) && ctx.Err() == nil {
+		err = fmt.Errorf("%w\nnimbus.seeds and nimbus.thrift.port, in storm.yaml or by -c, say where it is; for a gust dev --dir DIR, STORM_CONF_DIR=DIR/conf does", err)
+	}
+	return nimbus, err
+}
+
+// wayToNimbus reads where Nimbus is and how it is spoken to.
+func wayToNimbus(conf config.Conf, patience time.Duration) (leader.Config, error) {
 	cfg := leader.Config{
 		Seeds: conf.Strings(config.NimbusSeeds),
 		Port:  int(conf.Int(config.NimbusThriftPort, 6627)),
@@ -165,14 +178,10 @@ func dialNimbusFor(ctx context.Context, conf config.Conf, patience time.Duration
 	}
 	if conf.Bool(config.NimbusThriftClientUseTls, false) {
 		if err := useTLS(conf, &cfg); err != nil {
-			return nil, fmt.Errorf("%s: %w", config.NimbusThriftClientUseTls, err)
+			return cfg, fmt.Errorf("%s: %w", config.NimbusThriftClientUseTls, err)
 		}
 	}
-	nimbus, err := leader.Dial(ctx, cfg)
-	if errors.Is(err, leader.ErrNone) && ctx.Err() == nil {
-		err = fmt.Errorf("%w\nnimbus.seeds and nimbus.thrift.port, in storm.yaml or by -c, say where it is; for a gust dev --dir DIR, STORM_CONF_DIR=DIR/conf does", err)
-	}
-	return nimbus, err
+	return cfg, nil
 }
 
 // printJSON writes a value as indented JSON.

@@ -8,14 +8,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"net"
-	"strconv"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/ui"
@@ -25,17 +24,17 @@ func newUI() *cobra.Command {
 	var d daemonSettings
 	cmd := &cobra.Command{
 		Use:   "ui",
-		Short: "Serve the REST API: stragglers, events and keyed states",
-		Long: "Answers gust's own routes below /api/v1 on ui.host and ui.port, from the cluster state. They only read, and everybody who reaches\n" +
-			"the port may ask. Storm's routes and pages are not there yet.",
-		Example: "  gust ui --config /etc/storm/storm.yaml\n  curl localhost:8080/api/v1/events",
+		Short: "Serve the REST API of Storm's UI, and gust's own routes",
+		Long: "Answers below /api/v1 on ui.host and ui.port, or ui.https.port. Nimbus may be gust's or Apache Storm's. Without ui.filter\n" +
+			"everybody who reaches the port may read all and kill any topology; docs/rest.md says how to ask for a login.",
+		Example: "  gust ui --config /etc/storm/storm.yaml\n  curl localhost:8080/api/v1/topology/summary",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conf, _, log, err := d.start()
 			if err != nil {
 				return err
 			}
-			cfg, err := ui.ConfigFrom(conf)
+			cfg, deps, err := prepareUI(conf, log)
 			if err != nil {
 				return err
 			}
@@ -43,17 +42,12 @@ func newUI() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			state, err := connectCluster(cmd.Context(), conf, log)
-			if err != nil {
-				return told(cmd.Context(), err)
-			}
-			defer state.Close()
-			l, err := listenUI(cmd.Context(), cmp.Or(d.bind, conf.String(config.UiHost, "")), conf.Int(config.UiPort, 0))
-			if err != nil {
+			if deps.Listeners, err = cfg.HTTP.Listen(cmd.Context(), cmp.Or(d.bind, conf.String(config.UiHost, ""))); err != nil {
 				return err
 			}
-			server := ui.New(cfg, ui.Deps{Listener: l, Cluster: state, Files: files.Share(), Log: log.Named("ui")})
-			return quiet(settled(cmd.Context(), log, server.Run))
+			deps.Files = files.Share()
+			deps.Connect = func(ctx context.Context) (*cluster.State, error) { return connectCluster(ctx, conf, log) }
+			return quiet(settled(cmd.Context(), log, ui.New(cfg, deps).Run))
 		},
 	}
 	d.register(cmd, "")
@@ -61,24 +55,26 @@ func newUI() *cobra.Command {
 	return cmd
 }
 
-func listenUI(ctx context.Context, host string, port int64) (net.Listener, error) {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", net.JoinHostPort(host, strconv.FormatInt(port, 10)))
-	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", config.UiPort, err)
-	}
-	return l, nil
+// prepareUI reads all that the conf says; it opens nothing.
+func prepareUI(conf config.Conf, log *zap.Logger) (ui.Config, ui.Deps, error) {
+	cfg, err := ui.ConfigFrom(conf)
+	way, lost := wayToNimbus(conf, time.Minute)
+	return cfg, ui.Deps{Nimbus: way, Log: log.Named("ui")}, errors.Join(err, lost)
 }
 
 // openUI gives a "gust dev" the port of its REST API. Many programs want 8080, so where nobody chose that port any other will do. A conf
 // that the REST API refuses is no reason not to run topologies.
-func (s *devSite) openUI(ctx context.Context) (err error) {
-	if s.uiConfig, err = ui.ConfigFrom(s.conf); err != nil {
+func (s *devSite) openUI(ctx context.Context) error {
+	cfg, deps, err := prepareUI(s.conf, s.log)
+	if err != nil {
 		s.log.Warn("no REST API", zap.Error(err))
 		return nil
 	}
-	s.ui, err = listenUI(ctx, s.bind, s.conf.Int(config.UiPort, 0))
-	if errors.Is(err, syscall.EADDRINUSE) && ofHome(s.sources, config.UiPort) {
-		s.ui, err = listenUI(ctx, s.bind, 0)
+	deps.Listeners, err = cfg.HTTP.Listen(ctx, s.bind)
+	if errors.Is(err, syscall.EADDRINUSE) && cfg.HTTP.Port > 0 && ofHome(s.sources, config.UiPort) {
+		cfg.HTTP.Port = 0
+		deps.Listeners, err = cfg.HTTP.Listen(ctx, s.bind)
 	}
+	s.ui, s.uiConfig = &deps, cfg
 	return err
 }

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file decides whether a request may be made: by this caller, and from where it comes.
+
+package ui
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"net/http"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
+)
+
+const tokenHeader = "X-Csrf-Token" //nolint:gosec // the name of a header
+
+// admit refuses what the caller may not ask, and turns a site/name in the path into an id.
+func (s *Server) admit(ctx context.Context, route route, r *http.Request) error {
+	if route.public || route.anyUser {
+		return nil
+	}
+	caller := httpd.CallerOf(ctx)
+	if route.right == httpd.ChangeTopology {
+		if !s.cfg.conf.Bool(config.UiActionsEnabled, true) {
+			return refuse(http.StatusForbidden, "actions are turned off by %s", config.UiActionsEnabled)
+		}
+		if ofBrowser(r) && !hmac.Equal([]byte(r.Header.Get(tokenHeader)), []byte(s.token(caller))) {
+			return refuse(http.StatusForbidden, "an action from a browser needs the csrfToken of /api/v1/session in the header %s", tokenHeader)
+		}
+	}
+	// No id has a slash. Routes that read the cluster state look a name up there, so that without an authorizer they need no Nimbus.
+	if name := r.PathValue("id"); strings.Contains(name, "/") && (route.since == "" || s.cfg.Authorizer != nil) {
+		summary, err := s.nimbus().GetTopologySummaryByName(ctx, name)
+		if err != nil {
+			return err
+		}
+		r.SetPathValue("id", summary.ID)
+	}
+	ok, err := s.may(ctx, route.right, r.PathValue("id"))
+	if err == nil && !ok {
+		err = refuse(http.StatusForbidden, "UI request '%s %s' for '%s' user is not authorized", r.Method, r.URL.EscapedPath(), caller.Name)
+	}
+	return err
+}
+
+// may says whether the caller has a right; id is the topology that it is about, or "". One that has ended is left to administrators.
+func (s *Server) may(ctx context.Context, right httpd.Right, id string) (bool, error) {
+	caller := httpd.CallerOf(ctx)
+	if ok := s.cfg.Authorizer.Permits(caller, right, nil); ok || id == "" {
+		return ok, nil
+	}
+	text, err := s.nimbus().GetTopologyConf(ctx, id)
+	if err != nil {
+		return false, err
+	}
+	conf, err := s.confs.read(text)
+	return err == nil && s.cfg.Authorizer.Permits(caller, right, conf.values), err
+}
+
+// seen gives a function that says whether the caller may see a topology, for one request that lists many. In doubt he may not.
+func (s *Server) seen(ctx context.Context) func(id string) bool {
+	known := map[string]bool{}
+	return func(id string) bool {
+		ok, asked := known[id]
+		if !asked {
+			ok, _ = s.may(ctx, httpd.SeeTopology, id)
+			known[id] = ok
+		}
+		return ok
+	}
+}
+
+// ofBrowser tells a browser, which any page can send here, from a script. Origin is missing in a GET, and Sec-Fetch-Site over plain HTTP,
+// so the last test is needed for an image whose address is that of restartworker. No page can take these headers away.
+func ofBrowser(r *http.Request) bool {
+	has := func(name string) bool { return len(r.Header.Values(name)) > 0 }
+	return has("Origin") || has("Sec-Fetch-Site") || strings.HasPrefix(r.UserAgent(), "Mozilla/") && has("Accept-Language")
+}
+
+// token is valid for one user, until this server ends.
+func (s *Server) token(caller httpd.Caller) string {
+	mac := hmac.New(sha256.New, s.secret)
+	mac.Write([]byte(caller.Name))
+	return hex.EncodeToString(mac.Sum(nil))
+}
+
+// session is what a page needs before all else. It asks nobody, so it answers while Nimbus does not.
+func (s *Server) session(ctx context.Context, _ *http.Request) (any, error) {
+	return object{
+		"user": user(ctx), "csrfToken": s.token(httpd.CallerOf(ctx)), "actionsEnabled": s.cfg.conf.Bool(config.UiActionsEnabled, true),
+		"title": s.cfg.conf[config.UiTitle], "site": s.cfg.conf[config.GustSiteName],
+	}, nil
+}
+
+// user is the caller's name, or null.
+func user(ctx context.Context) any {
+	if name := httpd.CallerOf(ctx).Name; name != "" {
+		return name
+	}
+	return nil
+}
