@@ -8,7 +8,6 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
-	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -23,7 +22,7 @@ func TestPages(t *testing.T) {
 	if err != nil || early.IDToBoltAggStats["count"].GetCommonStats().GetNumExecutors() != 3 || early.IDToBoltAggStats["count"].CommonStats.Emitted == nil {
 		t.Errorf("topology page before any heartbeat is %v, %v", early, err)
 	}
-	tell(t, site, id, 10)
+	site.Tell(t, id, 10)
 	page, err := c.GetTopologyPageInfo(t.Context(), id, ":all-time", false)
 	if err != nil || page.GetNumExecutors() != 8 || page.GetNumTasks() != 8 || page.GetNumWorkers() != 2 || len(page.Workers) != 2 ||
 		len(page.IDToSpoutAggStats) != 1 || len(page.IDToBoltAggStats) != 2 {
@@ -76,28 +75,6 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// tell writes the heartbeats of all workers of a word count: each executor has emitted n tuples, and each bolt has taken as many
-// in 2 ms each.
-func tell(t *testing.T, site *nimbustest.Site, id string, n int64) {
-	t.Helper()
-	info, err := site.Client(t).GetTopologyInfo(t.Context(), id)
-	if err != nil {
-		t.Fatal(err)
-	}
-	beats := map[int32]*storm.ClusterWorkerHeartbeat{}
-	for _, e := range info.Executors {
-		if beats[e.Port] == nil {
-			beats[e.Port] = &storm.ClusterWorkerHeartbeat{StormID: id, UptimeSecs: 20, ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{}}
-		}
-		beats[e.Port].ExecutorStats[e.ExecutorInfo] = statstest.Steady(e.ComponentID == "spout", n, 2)
-	}
-	for port, beat := range beats {
-		if err := site.State.SetWorkerBeat(t.Context(), id, "sup-1", int64(port), beat); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 func TestPagesFollowHeartbeats(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
@@ -110,7 +87,7 @@ func TestPagesFollowHeartbeats(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, n := range []int64{10, 1000} { // a call sees what was written before it
-		tell(t, site, id, n)
+		site.Tell(t, id, n)
 		page, err := c.GetTopologyPageInfo(t.Context(), id, "600", false)
 		if err != nil {
 			t.Fatal(err)

@@ -29,11 +29,11 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 	if err != nil {
 		return nil, err
 	}
-	now, err := n.statsOf(ctx, t)
+	now, err := n.wholeStatsOf(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	faults, err := n.errorsOf(ctx, t, storm.NumErrorsChoice_ONE)
+	faults, err := n.errorsOf(ctx, t, now, storm.NumErrorsChoice_ONE)
 	if err != nil {
 		return nil, err
 	}
@@ -41,9 +41,14 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 	page.ID, page.Name, page.UptimeSecs, page.Status = t.id, new(t.name()), new(n.uptime(t)), new(t.base.Status.String())
 	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), new(string(conf)), t.base.Owner, new(int32(1))
 	page.StormVersion, page.TopologyVersion, page.DebugOptions = t.code.user.StormVersion, t.base.TopologyVersion, t.base.ComponentDebug[t.id]
-	page.Workers = workerSummaries(t, now, sys)
+	page.Workers = workerSummaries(t, now.Topology, sys)
 	if t.status != "" {
 		page.SchedStatus = &t.status
+	}
+	for _, e := range now.Executors { // the system's tasks run in each site
+		if e.Worker.Site != "" && (stats.IsSystem(e.Component) || e.Component == topology.CheckpointID) {
+			*page.NumTasks += e.Tasks()
+		}
 	}
 	for component, of := range sizesOf(t) {
 		if *page.NumTasks += of.tasks; !sys && stats.IsSystem(component) {
@@ -104,14 +109,15 @@ func (n *Nimbus) GetComponentPageInfo(ctx context.Context, id, component, window
 	if err != nil && !n.damaged(ctx, err) {
 		return nil, err
 	}
-	now, err := n.statsOf(ctx, t)
+	now, err := n.wholeStatsOf(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	page := now.ComponentPage(component, t.code.system.Spouts[component] != nil, stats.WindowOf(window), sys)
 	page.TopologyID, page.TopologyName, page.TopologyStatus = &t.id, new(t.name()), new(t.base.Status.String())
-	page.Errors, page.DebugOptions, page.ResourcesMap = append([]*storm.ErrorInfo{}, faults...), t.base.ComponentDebug[component], resourcesOf(t, component)
-	if w := eventLogger(now, component); w != nil {
+	page.Errors = now.withErrors(component, faults, storm.NumErrorsChoice_ALL)
+	page.DebugOptions, page.ResourcesMap = t.base.ComponentDebug[component], resourcesOf(t, component)
+	if w := eventLogger(now.own, component); w != nil {
 		page.EventlogHost, page.EventlogPort = new(w.Host), new(w.Port)
 	}
 	return page, nil

@@ -44,11 +44,11 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *topologyState, options *st
 	if options != nil && options.NumErrChoice != nil {
 		choice = *options.NumErrChoice
 	}
-	faults, err := n.errorsOf(ctx, t, choice)
+	now, err := n.wholeStatsOf(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	now, err := n.statsOf(ctx, t)
+	faults, err := n.errorsOf(ctx, t, now, choice)
 	if err != nil {
 		return nil, err
 	}
@@ -64,8 +64,8 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *topologyState, options *st
 	return info, nil
 }
 
-// errorsOf reads the errors of all components that have tasks.
-func (n *Nimbus) errorsOf(ctx context.Context, t *topologyState, choice storm.NumErrorsChoice) (map[string][]*storm.ErrorInfo, error) {
+// errorsOf reads the errors of all components that have tasks, in all sites.
+func (n *Nimbus) errorsOf(ctx context.Context, t *topologyState, now *wholeStats, choice storm.NumErrorsChoice) (map[string][]*storm.ErrorInfo, error) {
 	faulty, err := n.cluster.Faulty(ctx, t.id)
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (n *Nimbus) errorsOf(ctx context.Context, t *topologyState, choice storm.Nu
 		if _, done := out[component]; done || component == topology.BorderID {
 			continue
 		}
-		list := []*storm.ErrorInfo{}
+		var list []*storm.ErrorInfo
 		switch {
 		case choice == storm.NumErrorsChoice_NONE || !faulty[component]:
 		case choice == storm.NumErrorsChoice_ONE:
@@ -93,7 +93,7 @@ func (n *Nimbus) errorsOf(ctx context.Context, t *topologyState, choice storm.Nu
 			}
 			list = append(list, all...)
 		}
-		out[component] = list
+		out[component] = now.withErrors(component, list, choice)
 	}
 	return out, nil
 }

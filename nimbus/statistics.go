@@ -47,6 +47,9 @@ type board struct {
 	of    *topologyState
 	slots map[slotKey]*slotBeat
 	own   *stats.Topology
+	// sites and whole are of a topology that spans sites.
+	sites map[string]*sitePart
+	whole *wholeStats
 }
 
 // slotBeat is the heartbeat of a slot; nil if there is none or it is not readable.
@@ -82,19 +85,26 @@ func (n *Nimbus) statsOf(ctx context.Context, t *topologyState) (*stats.Topology
 	called, b := time.Now(), n.stats.board(t.id)
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.of == t && b.own != nil && b.read.After(called) {
+		return b.own, nil
+	}
+	err := n.refresh(ctx, b, t)
+	return b.own, err
+}
+
+// refresh makes this site's part of a board current. The caller holds its lock.
+func (n *Nimbus) refresh(ctx context.Context, b *board, t *topologyState) error {
 	if b.of != t {
 		b.follow(t)
-	} else if b.own != nil && b.read.After(called) {
-		return b.own, nil
 	}
 	began := time.Now()
 	if err := n.readBeats(ctx, b); err != nil {
-		return nil, err
+		return err
 	}
 	if b.read = began; b.own == nil {
 		b.own = ownStats(t, b.slots)
 	}
-	return b.own, nil
+	return nil
 }
 
 // follow takes on a changed topology. Beats of slots that it has left do not count.
@@ -106,6 +116,7 @@ func (b *board) follow(t *topologyState) {
 		}
 	}
 	b.of, b.slots, b.own = t, slots, nil
+	b.sites, b.whole = map[string]*sitePart{}, nil
 }
 
 // places has the slot of each executor that has one in this site.
@@ -131,7 +142,7 @@ func (n *Nimbus) readBeats(ctx context.Context, b *board) error {
 			if *known = (slotBeat{version: version}); version == 0 {
 				return nil
 			}
-			if known.beat, err = unpackBeat(packed, maxBeat); err != nil {
+			if known.beat, err = unpackBeat(packed); err != nil {
 				n.log.Warn("statistics of a worker not readable, left out", zap.String("topology_id", b.of.id), zap.String("node", slot.node),
 					zap.Int64("port", slot.port), zap.Error(err))
 			}
@@ -141,12 +152,12 @@ func (n *Nimbus) readBeats(ctx context.Context, b *board) error {
 	return group.Wait()
 }
 
-func unpackBeat(packed []byte, limit int) (*stats.Beat, error) {
+func unpackBeat(packed []byte) (*stats.Beat, error) {
 	plain, err := cluster.Unpack(packed)
 	if err != nil {
 		return nil, err
 	}
-	return stats.Decode(plain, limit)
+	return stats.Decode(plain, maxBeat)
 }
 
 // ownStats puts the assignment and the beats together.
@@ -167,7 +178,7 @@ func ownStats(t *topologyState, slots map[slotKey]*slotBeat) *stats.Topology {
 	}
 	for id, info := range t.places() {
 		slot := keyOf(info)
-		out.Executors = append(out.Executors, t.executorOf(id, workers[slot], slots[slot].beat))
+		out.Executors = append(out.Executors, t.executorOf(id, t.components[id], workers[slot], slots[slot].beat))
 	}
 	sortStats(out)
 	return out
@@ -175,8 +186,8 @@ func ownStats(t *topologyState, slots map[slotKey]*slotBeat) *stats.Topology {
 
 // executorOf is an executor with what the beat of its worker, which may be nil, says of it. The worker gets its times from a beat that
 // knows one of its executors: any other is left from one that had the slot before.
-func (t *topologyState) executorOf(id storm.ExecutorID, w *stats.Worker, beat *stats.Beat) stats.Executor {
-	e := stats.Executor{First: int32(id[0]), Last: int32(id[1]), Component: t.components[id], Worker: w}
+func (t *topologyState) executorOf(id storm.ExecutorID, component string, w *stats.Worker, beat *stats.Beat) stats.Executor {
+	e := stats.Executor{First: int32(id[0]), Last: int32(id[1]), Component: component, Worker: w}
 	if beat == nil {
 		return e
 	}
@@ -187,7 +198,7 @@ func (t *topologyState) executorOf(id storm.ExecutorID, w *stats.Worker, beat *s
 }
 
 func sortStats(t *stats.Topology) {
-	slices.SortFunc(t.Executors, func(a, b stats.Executor) int { return cmp.Compare(a.First, b.First) })
+	slices.SortStableFunc(t.Executors, func(a, b stats.Executor) int { return cmp.Compare(a.First, b.First) })
 	slices.SortFunc(t.Workers, func(a, b *stats.Worker) int {
 		return cmp.Or(cmp.Compare(a.Site, b.Site), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Supervisor, b.Supervisor))
 	})

@@ -94,6 +94,8 @@ type Gateway struct {
 	cfg  Config
 	mesh *sites.Mesh
 	hub  *stream.Hub
+	// stats has its own locks.
+	stats exchange
 	// shipping has room for one share that is being fetched, by peer.
 	shipping map[string]chan struct{}
 	// depot is nil until a topology needs one. known is spans for it, which must not take mu.
@@ -120,7 +122,7 @@ func New(cfg Config, deps Deps) *Gateway {
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
 		viewKind: g.tellView, shareKind: g.ship, tuplesKind: g.takeTuples, stream.Kind: g.hub.Answer,
-		depot.Kind: g.takeState,
+		depot.Kind: g.takeState, statsKind: g.tellStats,
 	}, deps.Log)
 	return g
 }
@@ -156,6 +158,7 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 	}
 	for _, peer := range g.cfg.Site.Peers {
 		parts.Go(func() { g.keepUpWith(ctx, peer) })
+		parts.Go(func() { g.keepStatsOf(ctx, peer.Name) })
 	}
 	return g.Cluster.WatchSpans(ctx, func() { g.followSpans(ctx, &parts) })
 }

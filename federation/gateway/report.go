@@ -60,6 +60,7 @@ func (g *Gateway) report() cluster.SiteReport {
 			} else if theirs, held := view.Placements[s.ID]; held {
 				part.Placement = theirs.Version()
 			}
+			part.Stats = g.stats.heardOf(site, s.ID)
 			g.addCopies(s, &part)
 			r.Parts = append(r.Parts, part)
 		}

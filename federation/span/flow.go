@@ -37,6 +37,8 @@ type Part struct {
 	Placement string `json:"placement"`
 	Flows     []Flow `json:"flows"`
 	Stale     bool   `json:"stale"`
+	// Stats is of the numbers that this site's pages show of it; zero in this site's own part.
+	Stats Heard `json:"stats,omitzero"`
 	// Refused says why it does not do what this site wants.
 	Refused string `json:"refused,omitempty"`
 	// Copies are those that it keeps of other sites' keyed states, by task.

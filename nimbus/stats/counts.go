@@ -6,6 +6,7 @@ package stats
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/gust-stream/gust/thrift/storm"
@@ -156,6 +157,17 @@ func (c *Counts) Sum(w Window, sys bool) (sum Sum) {
 		sum.Add(c.streams[i].sum(w, sys))
 	}
 	return sum
+}
+
+// Only returns the counts of the streams that keep wants, nil for nil. Those that an executor emits have no source.
+func (c *Counts) Only(keep func(source, stream string) bool) *Counts {
+	unwanted := func(s stream) bool { return s.id.input == (s.id.source == "") || !keep(s.id.source, s.id.name) }
+	if c == nil || !slices.ContainsFunc(c.streams, unwanted) {
+		return c
+	}
+	kept := *c
+	kept.streams = slices.DeleteFunc(slices.Clone(c.streams), unwanted)
+	return &kept
 }
 
 // Thrift returns the counts in the form in which the worker wrote them, nil for nil.

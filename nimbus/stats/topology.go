@@ -8,7 +8,7 @@ package stats
 type Topology struct {
 	// Workers are by site, host and port.
 	Workers []*Worker
-	// Executors are by ascending first task, so those of a component follow each other.
+	// Executors are by ascending first task, so those of a component follow each other. The system's may be there once for each site.
 	Executors []Executor
 }
 

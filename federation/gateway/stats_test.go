@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has each member show the whole of a topology.
+
+package gateway
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/nimbus/stats/statstest"
+	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// wordsInBoth has the spout and a splitter in eu, a splitter and four counters on two workers in us.
+func wordsInBoth(t *testing.T) (eu, us *site, id string) {
+	t.Helper()
+	eu, us = pair(t, "run")
+	inEU, inUS := eu.Supervisor(t, "e", 6700), us.Supervisor(t, "u", 6710, 6711)
+	id = eu.submit(t, 2)
+	nimbustest.Until(t, "executors in both", func() bool { return inEU.Executors(id) == 3 && inUS.Executors(id) == 6 })
+	return eu, us, id
+}
+
+func (s *site) page(t *testing.T, id string) *storm.TopologyPageInfo {
+	t.Helper()
+	nimbus, err := leader.Dial(t.Context(), leader.Config{Seeds: []string{s.Addr()}})
+	must(t, err)
+	page, err := nimbus.GetTopologyPageInfo(t.Context(), id, ":all-time", false)
+	must(t, err, nimbus.Close())
+	return page
+}
+
+func (s *site) awaitEmitted(t *testing.T, id string, want int64) {
+	t.Helper()
+	nimbustest.Until(t, fmt.Sprint(want, " emitted"), func() bool { return s.page(t, id).TopologyStats.WindowToEmitted["600"] == want })
+}
+
+func TestEachMemberShowsTheWholeTopology(t *testing.T) {
+	t.Parallel()
+	eu, us, id := wordsInBoth(t)
+	ctx := t.Context()
+	eu.Tell(t, id, 1)
+	us.Tell(t, id, 100)
+	must(t, us.State.AddError(ctx, id, "count", &storm.ErrorInfo{Error: "far away", ErrorTimeSecs: 7, Host: new("h"), Port: new(int32(6710))}, 10))
+	for _, s := range []*site{eu, us} {
+		s.awaitEmitted(t, id, 2*1+5*100)
+		nimbustest.Until(t, "the error", func() bool { return s.page(t, id).IDToBoltAggStats["count"].GetLastError() != nil })
+		page := s.page(t, id)
+		if split := page.IDToBoltAggStats["split"]; split.SpecificStats.Bolt.GetExecuted() != 101 || split.CommonStats.GetNumExecutors() != 2 ||
+			page.GetNumWorkers() != 3 || page.GetNumExecutors() != 9 || page.GetNumTasks() != 9 || page.TopologyStats.WindowToAcked["600"] != 1 {
+			t.Errorf("page: %v", page)
+		}
+	}
+	if last := eu.page(t, id).Workers[2]; last.GetSupervisorID() != "us/u" || last.GetPort() != 6711 || last.GetUptimeSecs() != 20 {
+		t.Errorf("worker in us: %v", last)
+	}
+	count, err := eu.Client(t).GetComponentPageInfo(ctx, id, "count", "600", false)
+	if must(t, err); len(count.ExecStats) != 4 || len(count.GsidToInputStats) != 1 || len(count.Errors) != 1 || count.Errors[0].Error != "far away" {
+		t.Errorf("counters: %v", count)
+	}
+
+	// What has not changed is confirmed, and neither sent nor stored again.
+	stored, version, err := eu.State.SiteStatsSince(ctx, id, "us", 0)
+	must(t, err)
+	now := time.Now().UnixMilli()
+	nimbustest.Until(t, "a later word of us", func() bool { return eu.gateway.stats.heardOf("us", id).Time > now })
+	if _, later, err := eu.State.SiteStatsSince(ctx, id, "us", 0); later != version || err != nil {
+		t.Errorf("stored again: %v", err)
+	}
+	must(t, us.State.RemoveWorkerBeat(ctx, id, "u", 6711))
+	var answer span.Stats
+	nimbustest.Until(t, "another version", func() bool {
+		stream, err := eu.gateway.mesh.Open(ctx, "us", statsKind, stored.Question(id), &answer)
+		must(t, err)
+		stream.End()
+		return answer.Version != stored.Version
+	})
+	if len(answer.Workers) != 2 || slices.ContainsFunc(answer.Workers, func(w span.SiteWorker) bool { return w.Beat != nil }) {
+		t.Errorf("a heartbeat is sent twice: %v", answer)
+	}
+	if _, err := eu.gateway.mesh.Open(ctx, "us", statsKind, span.StatsQuestion{ID: "other"}, &answer); !strings.Contains(fmt.Sprint(err), "shares no topology") {
+		t.Errorf("asked for another topology: %v", err)
+	}
+
+	// The numbers of a site that is away stay, also over a start of Nimbus, and catch up afterwards.
+	us.Tell(t, id, 200)
+	eu.awaitEmitted(t, id, 2*1+5*200)
+	us.stop()
+	us.Tell(t, id, 300)
+	eu.StopNimbus()
+	eu.StartNimbus(t, nil)
+	eu.Tell(t, id, 2)
+	eu.awaitEmitted(t, id, 2*2+5*200)
+	us.start(t, nil)
+	eu.awaitEmitted(t, id, 2*2+5*300)
+}
+
+func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
+	t.Parallel()
+	eu, us, id := wordsInBoth(t)
+	ctx := t.Context()
+	eu.Tell(t, id, 1)
+	us.stop()
+	s := eu.gateway.sharedWith("us")[0]
+	counters, err := s.Plan.Component("count")
+	spout, err2 := s.Plan.Component("spout")
+	must(t, err, err2)
+	wild := statstest.Steady(false, math.MaxInt64, math.NaN())
+	wild.Emitted["600"]["undeclared"] = 5
+	beat, err := cluster.Encode(ctx, &storm.ClusterWorkerHeartbeat{UptimeSecs: -1, ExecutorStats: map[*storm.ExecutorInfo]*storm.ExecutorStats{
+		{TaskStart: counters.First, TaskEnd: counters.First}: wild, {TaskStart: counters.Last, TaskEnd: counters.Last}: wild,
+		{TaskStart: spout.First, TaskEnd: spout.First}: statstest.Steady(true, 1000, 1),
+	}})
+	bomb, err2 := cluster.Pack(make([]byte, 65<<20))
+	must(t, err, err2)
+	one := func(task int32) [2]int32 { return [2]int32{task, task} }
+	eu.stop() // so that what is stored is this alone, and has passed no gateway's check
+	must(t, eu.State.SetSiteStats(ctx, id, "us", span.Stats{
+		Workers: []span.SiteWorker{
+			{Host: "evil/<script>", Beat: beat, CPU: -5, Executors: [][2]int32{
+				one(counters.First), one(counters.First), one(counters.Last), one(spout.First), one(0), one(9999), {math.MinInt32, math.MaxInt32},
+			}},
+			{Beat: bomb, Executors: [][2]int32{one(counters.First + 1)}},
+		},
+		Errors: map[string][]*storm.ErrorInfo{"spout": {{Error: "not its own"}}, "count": {nil, {Error: strings.Repeat("x", 1e6), ErrorTimeSecs: math.MaxInt32}}},
+		Taken:  9000,
+	}))
+	page := eu.page(t, id)
+	count, own := page.IDToBoltAggStats["count"], page.IDToSpoutAggStats["spout"]
+	if own.CommonStats.GetEmitted() != 1 || own.LastError != nil || page.GetNumExecutors() != 3+3 {
+		t.Errorf("us speaks for eu: %v of %d executors", own, page.GetNumExecutors())
+	}
+	if bolt := count.SpecificStats.Bolt; bolt.GetExecuted() != math.MaxInt64 || bolt.GetExecuteLatencyMs() != 0 || count.CommonStats.GetNumExecutors() != 2 ||
+		len(count.LastError.Error) != 2000 || count.LastError.ErrorTimeSecs != 9 {
+		t.Errorf("counters: %.500v", count)
+	}
+	if w := page.Workers[2]; w.GetHost() != "evil__script_" || w.GetAssignedCPU() != 0 || w.GetUptimeSecs() != 0 {
+		t.Errorf("worker: %v", w)
+	}
+	streams, err := eu.Client(t).GetComponentPageInfo(ctx, id, "count", "600", false)
+	if must(t, err); len(streams.SidToOutputStats) != 1 {
+		t.Errorf("streams: %v", streams.SidToOutputStats)
+	}
+}
