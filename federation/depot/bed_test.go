@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has sites of one store, Courier and Depot each. Their cluster states are maps, and pipes join their Depots.
+
+package depot
+
+import (
+	"context"
+	"errors"
+	"net"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func until(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	must(t, testbed.Await(ctx, what, 10*time.Millisecond, func() (bool, error) { return holds(), nil }))
+}
+
+// counts has one task with state, the first, in eu.
+func counts() span.Span {
+	return span.Span{ID: "counts-1", Home: "eu", Name: "counts", Host: "127.0.0.1", Keyed: map[string][]string{"eu": {"count"}}, Plan: span.Plan{
+		Components: []span.Component{{ID: "count", First: 1, Last: 1}},
+		Placement:  span.Placement{Members: []string{"eu", "us"}, Sites: map[string][]string{"count": {"eu"}}},
+	}}
+}
+
+func withStandby(mode span.CopyMode) span.Span {
+	s := counts()
+	s.Copy, s.Plan.Placement.Standbys = mode, map[string]string{"eu": "us"}
+	return s
+}
+
+// site is also its own cluster state, and the copies inside it, of which there are none.
+type site struct {
+	name, dir string
+	other     *site
+	store     *shard.Store
+	depot     atomic.Pointer[Depot]
+	stopDepot func()
+	changed   chan struct{}
+	parts     *sync.WaitGroup
+
+	mu    sync.Mutex
+	span  span.Span
+	port  int
+	words map[stateapi.Name]replica.Word
+}
+
+func pair(t *testing.T, s span.Span) (eu, us *site) {
+	t.Helper()
+	parts := new(sync.WaitGroup)
+	newSite := func(name string) *site {
+		return &site{name: name, dir: t.TempDir(), span: s, changed: make(chan struct{}, 1), words: map[stateapi.Name]replica.Word{}, parts: parts}
+	}
+	eu, us = newSite("eu"), newSite("us")
+	eu.other, us.other = us, eu
+	t.Cleanup(parts.Wait)
+	for _, one := range []*site{eu, us} {
+		one.store = shard.New(shard.Config{Dir: filepath.Join(one.dir, "state"), ArenaDir: one.dir, Capacity: 1 << 30}, zap.NewNop())
+		c := NewCourier(one.name, "m", one.store, one, one, zap.NewNop())
+		one.store.SetCopies(c)
+		below, stop := context.WithCancel(context.Background())
+		parts.Go(func() { _ = one.store.Run(below) })
+		<-one.store.Ready()
+		parts.Go(func() {
+			defer stop()
+			c.Run(t.Context())
+		})
+		one.startDepot(t, 1<<28)
+	}
+	return eu, us
+}
+
+func (s *site) newDepot(most uint64) *Depot {
+	return New(Config{Site: s.name, Dir: filepath.Join(s.dir, "depot"), Most: most, Listen: "127.0.0.1:0", Open: s.call, Spans: func() []span.Span {
+		return []span.Span{s.now()}
+	}}, s, zap.NewNop())
+}
+
+func (s *site) startDepot(t *testing.T, most uint64) {
+	t.Helper()
+	d := s.newDepot(most)
+	s.depot.Store(d)
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan struct{})
+	s.stopDepot = func() {
+		cancel()
+		<-ended
+	}
+	s.parts.Go(func() {
+		defer close(ended)
+		if err := d.Run(ctx); err != nil && ctx.Err() == nil {
+			t.Error(err)
+		}
+	})
+	until(t, "the depot", func() bool { return d.Keeping(s.now()).Copies != nil })
+}
+
+// call is a stream to the other site.
+func (s *site) call(ctx context.Context, _ string, hello Hello) (net.Conn, error) {
+	near, far := net.Pipe()
+	answer := make(chan error, 2)
+	s.parts.Go(func() {
+		defer far.Close()
+		answer <- s.other.depot.Load().Receive(ctx, s.name, hello, far, func() error {
+			answer <- nil
+			return nil
+		})
+	})
+	return near, <-answer
+}
+
+func (s *site) now() span.Span {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.span
+}
+
+func (s *site) place(p span.Placement) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.span.Plan.Placement = p
+	mark(s.changed)
+}
+
+func (s *site) view() span.View {
+	now := s.now()
+	return span.View{Placements: map[string]span.Placement{now.ID: now.Plan.Placement}, Keeping: map[string]span.Keeping{now.ID: s.depot.Load().Keeping(now)}}
+}
+
+func (s *site) copy() span.Copy { return s.depot.Load().Keeping(s.now()).Copies[1] }
+
+func definition(state string) stateapi.Definition {
+	return stateapi.Definition{Name: stateapi.Name{Topology: "counts", Component: state}, Tasks: 1, Shards: 4}
+}
+
+// open does as a client, and gives the session.
+func (s *site) open(t *testing.T, state string) (session uint64) {
+	t.Helper()
+	until(t, "the state to open", func() bool {
+		opened, err := s.store.Open(t.Context(), definition(state), 0)
+		if session = opened.Session; !errors.Is(err, stateapi.ErrNotReady) {
+			must(t, err)
+		}
+		return err == nil
+	})
+	return session
+}
+
+func put(key, value string) []byte {
+	var b stateapi.Batch
+	b.Put([]byte(key), []byte(value))
+	return b.Bytes()
+}
+
+func (s *site) write(ctx context.Context, session uint64, batch []byte) error {
+	_, err := s.store.Write(ctx, session, batch)
+	return err
+}
+
+func (s *site) get(t *testing.T, session uint64, key string) string {
+	t.Helper()
+	value, _, err := s.store.Get(t.Context(), session, nil, []byte(key))
+	must(t, err)
+	return string(value)
+}
+
+func (s *site) Spans(context.Context) ([]span.Span, error) { return []span.Span{s.now()}, nil }
+
+func (s *site) WatchSpans(ctx context.Context, changed func()) error {
+	for {
+		changed()
+		select {
+		case <-s.changed:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (s *site) StateWord(_ context.Context, name stateapi.Name) (cluster.StateWord, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return cluster.StateWord{Word: s.words[name]}, nil
+}
+
+func (s *site) StateWords(context.Context) (all []cluster.StateWord, _ uint64, _ error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, w := range s.words {
+		all = append(all, cluster.StateWord{Word: w})
+	}
+	return all, 0, nil
+}
+
+func (s *site) ReportCopies(_ context.Context, r replica.Report) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.words[r.Def.Name] = s.words[r.Def.Name].Decide(replica.View{Home: "m", After: 1, Live: []replica.Candidate{{Peer: "m"}}}, []replica.Report{r})
+	return nil
+}
+
+func (s *site) SetDepotPort(_ context.Context, port int) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.port = port
+	return nil
+}
+
+func (s *site) DepotPort(context.Context) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.port, nil
+}
+
+func (s *site) GatewayProof(context.Context) ([]byte, error) { return []byte(s.name), nil }
+
+func (s *site) Ready(ctx context.Context, def stateapi.Definition) (stateapi.Definition, error) {
+	return def, s.ReportCopies(ctx, replica.Report{Def: def, From: "m", Wanted: true})
+}
+
+func (*site) Begin(context.Context, stateapi.Definition, shard.Kind, int64, []byte) ([]byte, error) {
+	return nil, nil
+}
+func (*site) Abandon(stateapi.Name)                             {}
+func (*site) Spread(context.Context, stateapi.Definition) error { return nil }
+func (*site) Forget(context.Context, stateapi.Definition) error { return nil }
+func (*site) Damaged(stateapi.Name)                             {}

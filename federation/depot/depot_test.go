@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file takes states from one site to another, with faults and with peers that do not behave.
+
+package depot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/peer"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+// bring announces a slide in both sites, and gives the placement that ends it.
+func bring(t *testing.T, from, to *site) (next span.Placement) {
+	t.Helper()
+	announced, err := from.now().Slide("eu", span.Slide{Component: "count", To: to.name})
+	must(t, err)
+	from.place(announced)
+	to.place(announced)
+	until(t, "the end of the announcement", func() (due bool) {
+		next, due = from.now().Next(map[string]span.View{from.name: from.view(), to.name: to.view()}, 0)
+		return due
+	})
+	return next
+}
+
+// takeOver gives the task to us, and eu does not hear of it.
+func takeOver(t *testing.T, us *site) {
+	t.Helper()
+	next, err := us.now().Slide("eu", span.Slide{From: "eu", To: "us", Away: []string{"eu"}, Copies: map[int32]span.Copy{1: us.copy()}})
+	must(t, err)
+	us.place(next)
+}
+
+// briefly is for calls that must not succeed however long they take.
+func briefly(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+func TestASlideUnderLoadAndBack(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, counts())
+	old, long := eu.open(t, "count"), strings.Repeat("x", 100_000)
+	for i := range 30 {
+		must(t, eu.write(t.Context(), old, put(fmt.Sprint("long", i), long)))
+	}
+	var answered atomic.Int64
+	ended := make(chan error, 1)
+	go func() {
+		var err error
+		for i := int64(1); err == nil; i++ {
+			if err = eu.write(t.Context(), old, put(fmt.Sprint(i), "there")); err == nil {
+				answered.Store(i)
+			}
+		}
+		ended <- err
+	}()
+	next := bring(t, eu, us)
+	then := answered.Load()
+	until(t, "commits during the announcement", func() bool { return answered.Load() > then+5 })
+	us.place(next)
+	successor, then := us.open(t, "count"), answered.Load()
+	if _, err := us.store.Commit(t.Context(), successor, 17); err != nil {
+		t.Errorf("the rest of a checkpoint of the new site: %v", err)
+	}
+	eu.place(next)
+	if err := <-ended; !errors.Is(err, stateapi.ErrFenced) {
+		t.Errorf("the old owner is told %v", err)
+	}
+	for i := range answered.Load() {
+		if us.get(t, successor, fmt.Sprint(i+1)) != "there" {
+			t.Fatalf("commit %d of %d is lost; the successor began at %d", i+1, answered.Load(), then)
+		}
+	}
+	if _, err := eu.store.Open(t.Context(), definition("count"), 0); !errors.Is(err, stateapi.ErrFenced) {
+		t.Errorf("an opening in the old site: %v", err)
+	}
+
+	var change stateapi.Batch
+	change.Delete([]byte("1"))
+	change.Put([]byte("2"), []byte("new"))
+	must(t, us.store.Prepare(t.Context(), successor, 18, change.Bytes()))
+	if _, err := us.store.Commit(t.Context(), successor, 19); !errors.Is(err, stateapi.ErrUnknownPrepare) {
+		t.Errorf("a commit of another txid: %v", err)
+	}
+	_, err := us.store.Commit(t.Context(), successor, 18)
+	must(t, err)
+	if again := us.open(t, "count"); us.get(t, again, "2") != "new" {
+		t.Error("a second opening has brought the copy in again")
+	}
+	next = bring(t, us, eu)
+	eu.place(next)
+	back := eu.open(t, "count")
+	if eu.get(t, back, "1") != "" || eu.get(t, back, "2") != "new" || eu.get(t, back, "long29") != long {
+		t.Error("the slide back has not brought the new state")
+	}
+}
+
+func TestAStateGoesOnFromASiteThatNeverOpenedIt(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, counts())
+	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
+	us.place(bring(t, eu, us))
+	eu.place(bring(t, us, eu))
+	if eu.get(t, eu.open(t, "count"), "a") != "1" {
+		t.Error("the state is lost")
+	}
+}
+
+func TestCommitsWaitForAStandbyOrLeaveItBehind(t *testing.T) {
+	t.Parallel()
+	for mode, goesOn := range map[span.CopyMode]bool{span.Wait: false, span.Lag: true} {
+		eu, us := pair(t, withStandby(mode))
+		session := eu.open(t, "count")
+		until(t, "a whole copy", func() bool { return us.copy().Whole })
+		us.stopDepot()
+		ctx := t.Context()
+		if !goesOn {
+			ctx = briefly(t)
+		}
+		if err := eu.write(ctx, session, put("a", "1")); (err == nil) != goesOn {
+			t.Fatalf("%s, without the standby: %v", mode, err)
+		}
+		back := time.Now()
+		us.startDepot(t, 1<<28)
+		until(t, "the copy to catch up", func() bool { return us.copy().BehindMs < time.Since(back).Milliseconds()-1 && us.copy().Whole })
+		if !goesOn {
+			must(t, eu.write(t.Context(), session, put("a", "1")))
+		}
+		takeOver(t, us)
+		if us.get(t, us.open(t, "count"), "a") != "1" {
+			t.Errorf("%s: a commit is lost", mode)
+		}
+	}
+}
+
+func TestTheStatesOfATaskAreOfOneCheckpointAlsoAfterARestart(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, withStandby(span.Wait))
+	sessions := map[string]uint64{}
+	for state, txid := range map[string]int64{"count": 7, "count/window": 7, "count/other": 8} {
+		sessions[state] = eu.open(t, state)
+		must(t, eu.store.Prepare(t.Context(), sessions[state], txid, put("a", "1")))
+	}
+	_, err := eu.store.Commit(t.Context(), sessions["count"], 7)
+	must(t, err)
+	takeOver(t, us)
+	us.stopDepot()
+	us.startDepot(t, 1<<28)
+	for state, want := range map[string]string{"count": "1", "count/window": "1", "count/other": "", "count/new": ""} {
+		if got := us.get(t, us.open(t, state), "a"); got != want {
+			t.Errorf("%s has %q", state, got)
+		}
+	}
+	until(t, "the copies to go", func() bool { return len(us.depot.Load().store.Namespaces()) == 0 })
+}
+
+func TestNoTaskBeginsWithoutItsCopy(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, withStandby(span.Wait))
+	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
+	takeOver(t, us)
+	us.stopDepot()
+	path := filepath.Join(us.dir, "depot", indexFile)
+	text, err := os.ReadFile(path)
+	must(t, err)
+	newer := []byte(`{"Version":2}`)
+	for _, bad := range []string{string(text[:len(text)/2]), strings.Replace(string(text), "count", "mount", 1), fmt.Sprintf("%s\n%s", newer, checksum(newer))} {
+		must(t, os.WriteFile(path, []byte(bad), 0o600))
+		if err := us.newDepot(0).Run(t.Context()); !strings.Contains(fmt.Sprint(err), path) {
+			t.Errorf("index %q: %v", bad, err)
+		}
+	}
+	must(t, os.RemoveAll(filepath.Dir(path)))
+	us.startDepot(t, 1<<28)
+	until(t, "the reason", func() bool {
+		_, err := us.store.Open(t.Context(), definition("count"), 0)
+		if err == nil {
+			t.Fatal("the state is open, and empty")
+		}
+		return strings.Contains(err.Error(), "the copy of the state is gone")
+	})
+}
+
+func TestASlideToAFullDepotIsGivenUp(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, counts())
+	us.stopDepot()
+	us.startDepot(t, 2<<20)
+	session, value, random := eu.open(t, "count"), make([]byte, 100_000), rand.NewChaCha8([32]byte{})
+	for i := range 50 {
+		_, _ = random.Read(value)
+		must(t, eu.write(t.Context(), session, put(fmt.Sprint(i), string(value))))
+	}
+	next := bring(t, eu, us)
+	if next.Sites["count"][0] != "eu" || !strings.Contains(next.Why, "no room") {
+		t.Fatalf("%+v", next)
+	}
+	must(t, eu.write(t.Context(), session, put("a", "1")))
+}
+
+func TestOnlyATasksOwnerIsHeard(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, withStandby(span.Wait))
+	good := Hello{Topology: "counts-1", Task: 1, State: "count", Shards: 1, Epoch: 5}
+	_, err := eu.call(t.Context(), "us", good)
+	must(t, err)
+	for i, spoil := range []func(*Hello){
+		func(h *Hello) { h.Topology = "other" }, func(h *Hello) { h.Task = 2 }, func(h *Hello) { h.State = "../count" }, func(h *Hello) { h.Tenure = "0.9" },
+		func(h *Hello) { h.Shards = 3 }, func(h *Hello) { h.Epoch = 4 }, func(h *Hello) { h.State += "/" + strings.Repeat("x", 300) },
+	} {
+		hello := good
+		spoil(&hello)
+		if _, err := eu.call(t.Context(), "us", hello); err == nil {
+			t.Errorf("hello %d is taken", i)
+		}
+	}
+	if err := us.depot.Load().Receive(t.Context(), "asia", good, nil, nil); err == nil {
+		t.Error("a site that does not run the task is heard")
+	}
+	for i := range span.MostStates {
+		hello := good
+		hello.State += "/" + strconv.Itoa(i)
+		if _, err := eu.call(t.Context(), "us", hello); (err == nil) != (i < span.MostStates-1) {
+			t.Errorf("further state %d: %v", i, err)
+		}
+	}
+
+	until(t, "the port", func() bool { port, _ := us.DepotPort(t.Context()); return port != 0 })
+	port, _ := us.DepotPort(t.Context())
+	stranger, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
+	must(t, err)
+	defer stranger.Close()
+	if peer.Greet(stranger, []byte("a guess"), true) == nil || newLine(stranger).ask(head{Kind: kindHello, Hello: good}) == nil {
+		t.Error("a stranger is served")
+	}
+}
+
+// FuzzStream has a stream end without harm, whatever comes over it.
+func FuzzStream(f *testing.F) {
+	frames := func(heads ...head) []byte {
+		var all strings.Builder
+		for _, h := range heads {
+			_ = peer.WriteFrame(&all, h, put("a", "1")[:8])
+		}
+		return []byte(all.String())
+	}
+	f.Add([]byte("\xff\xff\xff\x7f\xff\xff\xff\x7f"))
+	f.Add(frames(head{Kind: kindKeys}))
+	f.Add(frames(head{Kind: kindBase})[:20])
+	f.Add(frames(head{Kind: kindSync, Step: true}))
+	f.Add(frames(head{Kind: kindBase, Base: shard.Finish{Prepared: true}}))
+	f.Add(frames(head{Kind: kindBase}, head{Kind: kindChange, Change: shard.KindCommit}, head{Kind: kindSync, Step: true}))
+	f.Add(frames(head{Kind: kindBase}, head{Kind: kindChange, Change: 6}, head{Kind: kindSync, Step: true}))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		_, us := pair(t, withStandby(span.Wait))
+		d := us.depot.Load()
+		near, far := net.Pipe()
+		defer far.Close()
+		us.parts.Go(func() { _, _ = io.Copy(io.Discard, near) })
+		us.parts.Go(func() {
+			_, _ = near.Write(data)
+			_ = near.Close()
+		})
+		_ = d.Receive(t.Context(), "eu", Hello{Topology: "counts-1", Task: 1, State: "count", Shards: 1}, far, func() error { return nil })
+		if kept := d.store.Namespaces(); len(kept) > 0 != us.copy().Whole {
+			t.Errorf("%d states are left, and the copy is %+v", len(kept), us.copy())
+		}
+	})
+}
