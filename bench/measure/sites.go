@@ -56,6 +56,7 @@ func betweenSites() Group {
 			row("sites-cut-kill", "kill -9 of a worker until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
 			row("sites-cut-rebalance", "rebalance until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
 			spanning("submit"), spanning("kill"), spanning("rebalance"),
+			lostSiteRow(),
 			manySitesRow("sites-many-calls", "calls handled", "calls", report.Calls),
 			manySitesRow("sites-many-bytes", "memory held", "nimbus bytes", report.Bytes),
 			manySitesRow("sites-many-cpu", "processor time", "nimbus cpu", s),
@@ -103,7 +104,7 @@ func measureSites(ctx context.Context, r *Run) (err error) {
 			return c.run(ctx, part.bolts, part.do)
 		}))
 	}
-	return errors.Join(err, measureCutOff(ctx, r), measureManySites(ctx, r))
+	return errors.Join(err, measureCutOff(ctx, r), measureLostSite(ctx, r), measureManySites(ctx, r))
 }
 
 func (c crossing) run(ctx context.Context, bolts int, do func(crossing, context.Context) error) (err error) {

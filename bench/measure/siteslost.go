@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file measures how long a stateful bolt stands still when its site is lost, and its standby has copies of its state.
+
+package measure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
+
+	"github.com/gust-stream/gust/bench/report"
+	"github.com/gust-stream/gust/bench/rig"
+)
+
+const lostSiteID = "sites-lost"
+
+func lostSiteRow() report.Row {
+	return report.Row{
+		ID: lostSiteID, Title: "site lost until its bolt counts in the standby, on 1 million keys from the copy there, less a JVM's start", Gust: lostSiteID,
+		Unit: report.Seconds, Factor: 10, Target: "under 10 s",
+	}
+}
+
+func measureLostSite(ctx context.Context, r *Run) error {
+	if !r.wantsAny(lostSiteID) {
+		return nil
+	}
+	for range min(r.Reps, sitesReps) {
+		if err := r.Lock.Hold(ctx, func() error { return r.loseSite(ctx) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Run) loseSite(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, stepLimit)
+	defer cancel()
+	confs, err := r.Site.PeerConfs("home", "lost", "spare")
+	if err != nil {
+		return err
+	}
+	confs["lost"] = append(confs["lost"], "gust.site.standby: spare")
+	confs["home"] = append(confs["home"], "gust.topology.sites: {"+countID+": lost}")
+	all := map[string]*rig.Cluster{}
+	defer func() {
+		for _, c := range all {
+			err = errors.Join(err, c.Stop(), c.DropStateMemory())
+		}
+	}()
+	for name, conf := range confs {
+		// Making three archives would compete with what is measured.
+		c, err := r.Site.NewCluster(rig.Three, name, rig.Shape{Slots: 1, Conf: append(conf, "gust.worker.cds.enabled: false")})
+		if err != nil {
+			return err
+		}
+		all[name] = c
+		if _, err := c.Start(ctx); err != nil {
+			return err
+		}
+		if _, err := c.StartGateway(ctx); err != nil {
+			return err
+		}
+	}
+	return r.timeTakeover(ctx, all["home"], all["lost"])
+}
+
+func (r *Run) timeTakeover(ctx context.Context, home, lost *rig.Cluster) error {
+	const name = "lost"
+	filled := filepath.Join(home.Out(), "filled") // once it is there, a bolt that finds no words fails
+	err := home.SubmitByJar(ctx, rig.StateMain, name, "compat.out="+filepath.Join(home.Out(), name), fmt.Sprint("bench.words=", keyedWords), "bench.rate=200",
+		"bench.filled="+filled, "topology.state.provider=io.github.guststream.state.KeyValueStateProvider", "gust.state.standby=wait")
+	if err != nil {
+		return err
+	}
+	spout, err := home.AwaitAck(ctx, name+"/spout", time.Time{})
+	if err != nil {
+		return err
+	}
+	started, err := rig.StartedAt(spout.PID)
+	if err != nil {
+		return err
+	}
+	if _, err := home.AwaitAck(ctx, name+"/"+countID, time.Time{}); err != nil { // a bolt's ledger has what it executed
+		return err
+	}
+	if err := errors.Join(awaitCopy(ctx, home), os.WriteFile(filled, nil, 0o600)); err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := lost.Crash(); err != nil {
+		return err
+	}
+	bolt, err := home.AwaitAck(ctx, name+"/"+countID, began)
+	if err != nil {
+		return err
+	}
+	launched, err := rig.StartedAt(bolt.PID)
+	took, jvm := bolt.First.Sub(began), spout.Opened.Sub(started)
+	r.Samples.AddTime(lostSiteID, took-jvm)
+	r.Say("%s: %.1f s in all, the worker is launched after %.1f s; a JVM's start is %.1f s", lostSiteID, took.Seconds(), launched.Sub(began).Seconds(), jvm.Seconds())
+	r.note(lostSiteID, "a run took %.1f s with the JVM's start, taken as the %.1f s from the exec of the spout's worker to its open", took.Seconds(), jvm.Seconds())
+	return err
+}
+
+// awaitCopy returns when a standby has a whole copy, and the bolt has committed since it filled its state: its senders' buffer is shorter than it was.
+func awaitCopy(ctx context.Context, home *rig.Cluster) error {
+	state, err := home.Connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer state.Close()
+	most, committed := int64(0), false
+	return testbed.Await(ctx, "a whole copy", 250*time.Millisecond, func() (bool, error) {
+		seen, err := state.SiteReport(ctx)
+		for _, f := range seen.Flows {
+			if f.Site == "lost" {
+				most, committed = max(most, f.Waiting), committed || f.Waiting < most
+			}
+		}
+		for _, part := range seen.Parts {
+			for _, c := range part.Copies {
+				return committed && c.Whole && c.BehindMs < 1500, nil
+			}
+		}
+		return false, err
+	})
+}
