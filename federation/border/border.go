@@ -85,7 +85,7 @@ type Border struct {
 func New(cfg Config, log *zap.Logger) *Border {
 	plan := cfg.Span.Plan
 	b := &Border{
-		cfg: cfg, version: plan.Placement.Version(), log: log.With(zap.String("topology_id", cfg.Span.ID)),
+		cfg: cfg, version: plan.Placement.Routes(), log: log.With(zap.String("topology_id", cfg.Span.ID)),
 		complaints: rate.Sometimes{First: 10, Interval: 10 * time.Second}, tasks: tasksOf(plan), began: time.Now(),
 		budget: frame.NewBudget(8 * maxTuple), budgets: map[string]*frame.Budget{}, assigned: newSignal(), ended: make(chan struct{}),
 		pressure: pressure{full: map[way]int{}, changed: make(chan struct{})},

@@ -57,7 +57,7 @@ func (g *Gateway) followSpans(ctx context.Context, parts *sync.WaitGroup) {
 		if s.Ended {
 			continue
 		}
-		old, version := g.posts[s.ID], s.Plan.Placement.Version()
+		old, version := g.posts[s.ID], s.Plan.Placement.Routes()
 		if delete(over, s.ID); old != nil && old.version == version {
 			continue
 		}

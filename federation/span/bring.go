@@ -47,7 +47,7 @@ func (s Span) GiveUp(why string) Placement {
 	next := s.Plan.Placement.successor()
 	next.Number++
 	next.Why = fmt.Sprintf("all stays where it is, since %.300s. Given up: %.300s", why, s.Plan.Placement.Bringing.Why)
-	return next
+	return s.Plan.quietly(next)
 }
 
 // obstacle is why an announced slide cannot come to pass, or "".
@@ -89,15 +89,19 @@ func (s Span) obstacle(views map[string]View, waited time.Duration) string {
 func (s Span) withStandby(next Placement, views map[string]View) (Placement, bool) {
 	for _, site := range next.Members {
 		standby := views[site].Terms.Standby
-		if !views[site].Keeping[s.ID].Wish || standby == site || standby == next.Standbys[site] || standby != s.Home && !views[standby].Terms.Run {
+		takes := standby == "" || standby == s.Home || views[standby].Terms.Run
+		if !views[site].Keeping[s.ID].Wish || standby == site || standby == next.Standbys[site] || !takes {
 			continue
 		}
 		standbys := map[string]string{}
 		maps.Copy(standbys, next.Standbys)
-		standbys[site] = standby
-		next.Standbys, next.Members = standbys, joined(next.Members, standby)
-		next.Had, next.Why = s.Plan.hadWith(next), fmt.Sprintf("site %s keeps copies of the keyed states of site %s", standby, site)
-		return next, s.Order.Kill == nil
+		delete(standbys, site)
+		next.Standbys, next.Why = standbys, fmt.Sprintf("the keyed states of site %s have no copies in another any more", site)
+		if standby != "" {
+			standbys[site] = standby
+			next.Members, next.Why = joined(next.Members, standby), fmt.Sprintf("site %s keeps copies of the keyed states of site %s", standby, site)
+		}
+		return s.Plan.quietly(next), s.Order.Kill == nil
 	}
 	return s.Plan.Placement, false
 }

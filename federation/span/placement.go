@@ -41,12 +41,22 @@ type Placement struct {
 	// Bringing is a slide that waits for its states to be copied. Brought is the version that announced the last one which came to pass.
 	Bringing *Bringing `json:"bringing,omitempty"`
 	Brought  string    `json:"brought,omitempty"`
+	// Quiet, where its first is Version, says that nothing has changed for tuples since the version that is its second.
+	Quiet [2]string `json:"quiet,omitzero"`
 	// Why tells people of the last change.
 	Why string `json:"why,omitempty"`
 }
 
 // Version names a placement among those of its topology.
 func (p Placement) Version() string { return fmt.Sprintf("%d.%d", p.Term, p.Number) }
+
+// Routes is the version by which tuples pass. Borders start anew when it changes, which can cost a checkpoint its timeout.
+func (p Placement) Routes() string {
+	if p.Quiet[0] == p.Version() {
+		return p.Quiet[1]
+	}
+	return p.Version()
+}
 
 // After says whether p takes the place of old.
 func (p Placement) After(old Placement) bool {

@@ -164,6 +164,16 @@ func (p Placement) successor() Placement {
 	return p
 }
 
+// quietly completes a placement that moves no task.
+func (p Plan) quietly(next Placement) Placement {
+	if slices.Equal(next.Members, p.Placement.Members) {
+		next.Quiet = [2]string{next.Version(), p.Placement.Routes()}
+	} else {
+		next.Had = p.hadWith(next)
+	}
+	return next
+}
+
 // withStates completes the placement of a slide, or makes an announcement of it. It ends an earlier announcement.
 func (s Span) withStates(here string, next Placement, r Slide) (Placement, error) {
 	at := s.Plan.Placement
@@ -197,6 +207,7 @@ func (s Span) withStates(here string, next Placement, r Slide) (Placement, error
 	if announce {
 		next.Bringing = &Bringing{To: r.To, Sites: next.Sites, Why: next.Why}
 		next.Sites, next.Why = at.Sites, "keyed state is copied before "+next.Why
+		return s.Plan.quietly(next), nil
 	}
 	next.Had = s.Plan.hadWith(next)
 	return next, nil
@@ -219,7 +230,7 @@ func (p Plan) deputyKeepsStates(theirs Placement) bool {
 			}
 		}
 	}
-	return theirs.Bringing == nil
+	return theirs.Bringing == nil && theirs.Routes() == theirs.Version()
 }
 
 // checkStates is the part of Check for what this file adds to a placement.
@@ -235,12 +246,21 @@ func (p Plan) checkStates(checkName func(string) error) error {
 			return fmt.Errorf("the standby of site %.100q is malformed", site)
 		}
 	}
+	if at.Routes() != at.Version() && !at.isEarlier(at.Routes()) { // it becomes a folder
+		return fmt.Errorf("version %.30q is none before %s", at.Routes(), at.Version())
+	}
 	if at.Bringing == nil {
 		return nil
 	}
 	p.Placement = at.Final()
 	p.Placement.Why = at.Bringing.Why
 	return p.Check(checkName)
+}
+
+func (p Placement) isEarlier(version string) bool {
+	var other Placement
+	_, err := fmt.Sscanf(version, "%d.%d", &other.Term, &other.Number)
+	return err == nil && other.Version() == version && p.After(other)
 }
 
 // CanHave says whether a list can be that of a task's states.

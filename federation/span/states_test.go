@@ -23,10 +23,12 @@ func TestAnAnnouncedSlide(t *testing.T) {
 		spoil func(views map[string]View)
 		want  string
 	}{
-		"Ready":            {func(map[string]View) {}, "true [asia asia asia eu] map[5:{0.2  [count count/w]}]"},
-		"NotListed":        {func(v map[string]View) { delete(v["asia"].Keeping, id) }, "false"},
-		"StateMissing":     {func(v map[string]View) { v["asia"].Keeping[id].Leaving[5] = []string{"count/x"} }, "false"},
-		"OldPromise":       {func(v map[string]View) { v["eu"].Keeping[id].Copies[5] = Copy{States: []string{"count"}, Promised: "0.0"} }, "false"},
+		"Ready":        {func(map[string]View) {}, "true [asia asia asia eu] map[5:{0.2  [count count/w]}]"},
+		"NotListed":    {func(v map[string]View) { delete(v["asia"].Keeping, id) }, "false"},
+		"StateMissing": {func(v map[string]View) { v["asia"].Keeping[id].Leaving[5] = []string{"count/x"} }, "false"},
+		"OldPromise": {func(v map[string]View) {
+			v["eu"].Keeping[id].Copies[5] = Copy{States: []string{"count"}, Promised: "0.0"}
+		}, "false"},
 		"DeputyLate":       {func(v map[string]View) { v["us"].Placements[id] = Placement{} }, "false"},
 		"DeputyAway":       {func(v map[string]View) { delete(v, "us") }, "true [asia] map[] all stays where it is, since site us"},
 		"SourceAway":       {func(v map[string]View) { delete(v, "asia") }, "true [asia] map[] all stays where it is, since site asia is away"},
@@ -36,6 +38,9 @@ func TestAnAnnouncedSlide(t *testing.T) {
 		announced, err := s.Slide("eu", Slide{Component: "count", To: "eu", Tasks: 1})
 		if s.Plan.Placement = announced; err != nil || announced.Sites["count"][0] != "asia" || s.Plan.Check(func(string) error { return nil }) != nil {
 			t.Fatalf("%+v: %v", announced, err)
+		}
+		if announced.Routes() != "0.0" {
+			t.Fatal("an announcement starts the borders anew")
 		}
 		if _, err := s.Slide("us", Slide{From: "eu", To: "us"}); err == nil {
 			t.Fatal("the deputy takes over during an announcement")
@@ -49,7 +54,7 @@ func TestAnAnnouncedSlide(t *testing.T) {
 		}
 		c.spoil(views)
 		next, due := s.Next(views, time.Second)
-		if got := fmt.Sprintf("%t %v %v %s", due, next.Sites["count"], next.Came, next.Why); !strings.HasPrefix(got, c.want) {
+		if got := fmt.Sprintf("%t %v %v %s", due, next.Sites["count"], next.Came, next.Why); !strings.HasPrefix(got, c.want) || due && (next.Routes() == "0.2") != (len(next.Came) > 0) {
 			t.Errorf("%s: %s", name, got)
 		}
 		if late, due := s.Next(views, time.Hour); !due || late.Bringing != nil || len(late.Came) > 0 {
@@ -73,5 +78,21 @@ func TestATakeoverNeedsAWholeCopyOfEachTask(t *testing.T) {
 		if got := fmt.Sprint(next.Sites["count"], len(next.Came), err); !strings.Contains(got, c.want) {
 			t.Errorf("%+v: %s", c.last, got)
 		}
+	}
+}
+
+func TestAStandbyIsNamedAndWithdrawn(t *testing.T) {
+	s := keyedWords()
+	for _, c := range [][2]string{{"us", "true map[asia:us] 0.0"}, {"us", "false"}, {"venus", "false"}, {"mars", "true map[asia:mars] 0.2"}, {"", "true map[] 0.2"}} {
+		runs := View{Terms: Terms{Run: true}}
+		next, due := s.Next(map[string]View{"asia": {Terms: Terms{Standby: c[0]}, Keeping: map[string]Keeping{s.ID: {Wish: true}}}, "us": runs, "mars": runs}, 0)
+		if got := fmt.Sprint(due, next.Standbys, " ", next.Routes()); !strings.HasPrefix(got, c[1]) {
+			t.Errorf("%q: %s", c[0], got)
+		}
+		s.Plan.Placement = next
+	}
+	s.Plan.Placement.Quiet[1] = "0.1/../.."
+	if s.Plan.Check(func(string) error { return nil }) == nil {
+		t.Error("a path is taken for a version")
 	}
 }
