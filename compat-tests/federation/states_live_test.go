@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -75,15 +76,17 @@ func TestStateOutlivesItsHome(t *testing.T) {
 	out.whole(t)
 }
 
-func TestStateOfAGoBoltSlides(t *testing.T) {
+func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 	program, out := filepath.Join(t.TempDir(), "counting"), t.TempDir()
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../goworker/counting")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	all := start(t, "gust.topology.sites: {linked: us}\ntopology.tick.tuple.freq.secs: 1\ntopology.message.timeout.secs: 10", "eu", "us", "asia")
-	eu, asia := all[0], all[2]
+	all := startWith(t, map[string]string{"one": "localhost", "two": "127.0.0.1"},
+		"gust.topology.sites: {linked: us}\ntopology.tick.tuple.freq.secs: 1\ntopology.message.timeout.secs: 10\ngust.state.standby: wait", "eu", "us", "asia")
+	eu, us, asia := all[0], all[1], all[2]
+	configure(t, us, "gust.site.standby: eu")
 	command(t, eu, "submit "+program+" -c test.out="+out)
 	// counts waits until the bolt, in another worker than before, has counted all that is acked by now. It must begin where that one has committed.
 	worker := 0
@@ -118,8 +121,20 @@ func TestStateOfAGoBoltSlides(t *testing.T) {
 		counts()
 	}
 
-	t.Log("to a site in which it never runs, and on")
-	asia.Daemon("one").Kill()
-	t.Log(command(t, eu, "slide counting linked --to asia"), command(t, eu, "slide counting linked --to eu"))
+	t.Log("a state that has arrived outlives its machine, and its next owner keeps the standby's copy up")
+	state, err := us.State(t.Context())
+	must(t, err)
+	defer state.Close()
+	until(t, "a copy inside the site", func() (bool, error) {
+		words, _, err := state.StateWords(t.Context())
+		return len(words) == 1 && len(slices.Concat(words[0].Config.Copies...)) == int(words[0].Def.Shards), err
+	})
+	workers, err := us.Workers()
+	must(t, err)
+	us.Daemon(workers[0].Supervisor).Kill()
+	must(t, workers[0].Kill())
+	counts()
+	awaitText(t, asia, "site ls", "whole copies of the states of 1 of 1 tasks")
+	must(t, us.Crash())
 	counts()
 }

@@ -35,7 +35,12 @@ func until(t *testing.T, what string, holds func() (bool, error)) {
 }
 
 // start brings up sites that let each other run topologies.
-func start(t *testing.T, conf string, names ...string) (all []*site.Site) {
+func start(t *testing.T, conf string, names ...string) []*site.Site {
+	t.Helper()
+	return startWith(t, map[string]string{"one": "localhost"}, conf, names...)
+}
+
+func startWith(t *testing.T, supervisors map[string]string, conf string, names ...string) (all []*site.Site) {
 	t.Helper()
 	dir := t.TempDir()
 	ports, err := testbed.Ports(len(names))
@@ -54,7 +59,7 @@ func start(t *testing.T, conf string, names ...string) (all []*site.Site) {
 				lines = append(lines, fmt.Sprintf(`  - {name: %s, address: "localhost:%d", certificate: %q, may: [run]}`, peer, ports[j], certificate))
 			}
 		}
-		s, err := site.New(site.Options{Dir: filepath.Join(dir, name), Supervisors: map[string]string{"one": "localhost"}, Slots: 1, More: lines})
+		s, err := site.New(site.Options{Dir: filepath.Join(dir, name), Supervisors: supervisors, Slots: 1, More: lines})
 		must(t, err)
 		t.Cleanup(func() {
 			if must(t, s.Stop()); t.Failed() {

@@ -126,7 +126,7 @@ func (s *site) call(ctx context.Context, _ string, hello Hello) (net.Conn, error
 	near, far := net.Pipe()
 	answer := make(chan error, 2)
 	s.parts.Go(func() {
-		defer far.Close()
+		defer func() { _ = far.Close() }()
 		answer <- s.other.depot.Load().Receive(ctx, s.name, hello, far, func() error {
 			answer <- nil
 			return nil

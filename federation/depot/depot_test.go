@@ -49,6 +49,7 @@ func takeOver(t *testing.T, us *site) {
 
 // briefly is for calls that must not succeed however long they take.
 func briefly(t *testing.T) context.Context {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	t.Cleanup(cancel)
 	return ctx
@@ -66,7 +67,7 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 	go func() {
 		var err error
 		for i := int64(1); err == nil; i++ {
-			if err = eu.write(t.Context(), old, put(fmt.Sprint(i), "there")); err == nil {
+			if err = eu.write(t.Context(), old, put(strconv.FormatInt(i, 10), "there")); err == nil {
 				answered.Store(i)
 			}
 		}
@@ -85,7 +86,7 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 		t.Errorf("the old owner is told %v", err)
 	}
 	for i := range answered.Load() {
-		if us.get(t, successor, fmt.Sprint(i+1)) != "there" {
+		if us.get(t, successor, strconv.FormatInt(i+1, 10)) != "there" {
 			t.Fatalf("commit %d of %d is lost; the successor began at %d", i+1, answered.Load(), then)
 		}
 	}
@@ -207,7 +208,7 @@ func TestASlideToAFullDepotIsGivenUp(t *testing.T) {
 	session, value, random := eu.open(t, "count"), make([]byte, 100_000), rand.NewChaCha8([32]byte{})
 	for i := range 50 {
 		_, _ = random.Read(value)
-		must(t, eu.write(t.Context(), session, put(fmt.Sprint(i), string(value))))
+		must(t, eu.write(t.Context(), session, put(strconv.Itoa(i), string(value))))
 	}
 	next := bring(t, eu, us)
 	if next.Sites["count"][0] != "eu" || !strings.Contains(next.Why, "no room") {
@@ -247,7 +248,7 @@ func TestOnlyATasksOwnerIsHeard(t *testing.T) {
 	port, _ := us.DepotPort(t.Context())
 	stranger, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
 	must(t, err)
-	defer stranger.Close()
+	defer func() { _ = stranger.Close() }()
 	if peer.Greet(stranger, []byte("a guess"), true) == nil || newLine(stranger).ask(head{Kind: kindHello, Hello: good}) == nil {
 		t.Error("a stranger is served")
 	}
@@ -273,7 +274,7 @@ func FuzzStream(f *testing.F) {
 		_, us := pair(t, withStandby(span.Wait))
 		d := us.depot.Load()
 		near, far := net.Pipe()
-		defer far.Close()
+		defer func() { _ = far.Close() }()
 		us.parts.Go(func() { _, _ = io.Copy(io.Discard, near) })
 		us.parts.Go(func() {
 			_, _ = near.Write(data)

@@ -324,7 +324,7 @@ func (s *Store) Prepare(ctx context.Context, session uint64, txid int64, batch [
 	return err
 }
 
-// AnyTx, committed last, stands for whichever txid comes: a state from another site may meet the second half of a checkpoint that it had no part in.
+// AnyTx as the last committed txid stands for whichever comes: a state from another site may meet the second half of a checkpoint that it had no part in.
 const AnyTx = math.MinInt64
 
 // Commit makes what is prepared under txid visible for good and returns the commit's number, when the mark is durable; the table
