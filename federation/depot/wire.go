@@ -25,8 +25,8 @@ const (
 	// frameTime is how long one frame, or its answer, may take; callTime bounds a greeting or a call to the cluster state.
 	frameTime = 2 * time.Minute
 	callTime  = 10 * time.Second
-	// pageBytes is about how many bytes of keys and values go into a frame.
-	pageBytes = 1 << 20
+	// pageBytes is about how many bytes of keys and values are read at once, while commits wait.
+	pageBytes = 256 << 10
 )
 
 // Hello says which state a stream is about.
@@ -122,21 +122,18 @@ func (l line) refuse(err error) error {
 
 // sendBase sends a state as it is. Keys may be newer than base; the changes since put them right.
 func (l line) sendBase(ctx context.Context, store *shard.Store, name stateapi.Name, base shard.Finish) error {
-	var batch stateapi.Batch
-	for cursor := uint64(0); ; {
+	var p pool
+	for cursor, more := uint64(0), true; more; {
 		page, next, err := store.Entries(ctx, name, cursor, pageBytes)
 		if err != nil {
 			return err
 		}
-		batch.Reset()
-		for _, e := range page {
-			batch.Put(e.Key, e.Value)
+		p.add(page)
+		if cursor, more = next, next != 0; more && len(p.bytes) < poolBytes {
+			continue
 		}
-		if err := l.put(head{Kind: kindKeys}, batch.Bytes()); err != nil {
+		if err := p.drain(func(batch []byte) error { return l.put(head{Kind: kindKeys}, batch) }); err != nil {
 			return err
-		}
-		if cursor = next; cursor == 0 {
-			break
 		}
 	}
 	pending := base.Pending
