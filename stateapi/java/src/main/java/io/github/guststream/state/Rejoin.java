@@ -126,7 +126,9 @@ final class Rejoin {
     /** Whether a task got its slot later than another one. */
     private static boolean assignedLater(Assignment assignment, int task) {
         Map<List<Long>, Long> times = assignment.get_executor_start_time_secs();
-        return times.get(Ticks.executorOf(assignment, task)) > Collections.min(assignment.get_executor_node_port().keySet().stream().map(times::get).toList());
+        // Executors in other sites have no time.
+        return times.get(Ticks.executorOf(assignment, task))
+            > Collections.min(assignment.get_executor_node_port().keySet().stream().filter(times::containsKey).map(times::get).toList());
     }
 
     /** The tasks of the topology's own spouts. Go workers keep time without ticks. */
