@@ -46,6 +46,8 @@ const (
 	MoveByRecovery EventKind = "move recovers"
 	// TasksSlid tells that tasks of a topology have changed sites.
 	TasksSlid EventKind = "slid"
+	// TaskCopied tells that a task shares its tuples with copies in another way, or no more.
+	TaskCopied EventKind = "copied"
 	// ExecutorsWaiting tells that executors of a topology have no slot.
 	ExecutorsWaiting EventKind = "no room"
 	// StateUncopied tells of a topology that was submitted with gust.state.copies 0.

@@ -96,6 +96,9 @@ keys:
   - key: gust.topology.split.headroom
     checks: [{is: IsInteger}, {is: IsPositiveNumber}]
     doc: Factor on the tasks of each bolt at the submit, with the executors as they are, so that gust slide --tasks has something to split.
+  - key: gust.topology.copies
+    checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
+    doc: 'Bolts on Go workers that may be copied behind a router, as {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See copy.md.'
   - key: gust.shed
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.String}]
     doc: 'Streams that lose tuples at a full border and hold nobody back: component or component/stream to newest, oldest, random or window.'

@@ -11,16 +11,20 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // Context is a task's context as Storm's TopologyContext gives it to children. The topology may be the system topology, tasks name the
-// component of each task.
-func Context(topology *storm.StormTopology, tasks map[int32]string, task int32) map[string]any {
-	commons := usersOf(topology)
-	id := tasks[task]
+// component of each task. A copy is told that it is a task of its original.
+func Context(system *storm.StormTopology, tasks map[int32]string, task int32) map[string]any {
+	commons := usersOf(system)
+	id := topology.Original(system, tasks[task])
 	names := make(map[string]any, len(tasks))
 	for t, component := range tasks {
 		names[strconv.Itoa(int(t))] = component
+	}
+	if id != tasks[task] {
+		names[strconv.Itoa(int(task))] = id
 	}
 	streams := []any{}
 	fields := map[string]any{}
@@ -103,9 +107,11 @@ func usersOf(t *storm.StormTopology) map[string]*storm.ComponentCommon {
 			return
 		}
 		own := &storm.ComponentCommon{Inputs: map[*storm.GlobalStreamId]*storm.Grouping{}, Streams: maps.Clone(common.Streams)}
-		maps.DeleteFunc(own.Streams, func(stream string, _ *storm.StreamInfo) bool { return strings.HasPrefix(stream, systems) })
+		maps.DeleteFunc(own.Streams, func(stream string, _ *storm.StreamInfo) bool {
+			return strings.HasPrefix(stream, systems) || topology.OfCopies(stream)
+		})
 		for source, grouping := range common.Inputs {
-			if !strings.HasPrefix(source.ComponentId, systems) && !strings.HasPrefix(source.StreamId, systems) {
+			if !strings.HasPrefix(source.ComponentId, systems) && !strings.HasPrefix(source.StreamId, systems) && !topology.OfCopies(source.StreamId) {
 				own.Inputs[source] = grouping
 			}
 		}

@@ -96,6 +96,8 @@ type Nimbus struct {
 	// ordering is held while a topology that spans sites is stored or given an order, and taken before changing. It guards portsGiven.
 	ordering   sync.Mutex
 	portsGiven int
+	// routing is held while routes to copies are read, changed and written.
+	routing sync.Mutex
 	// reconciled says that the folder of blobs was compared with the cluster state; only the goroutine that stands reads and writes it.
 	reconciled bool
 	// owner is what only the owner goroutine touches.
@@ -243,6 +245,7 @@ func (n *Nimbus) run(ctx context.Context) error {
 	group.Go(func() error { return n.pusher.run(ctx) })
 	group.Go(func() error { return n.events.run(ctx) })
 	group.Go(func() error { return n.findStragglers(ctx) })
+	group.Go(func() error { return n.keepRoutes(ctx) })
 	if err := group.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("nimbus: %w", err)
 	}

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -19,6 +20,7 @@ import (
 func (n *Nimbus) processor() *storm.NimbusProcessor {
 	p := storm.NewNimbusProcessor(n)
 	move.Serve(p, n.moveAsked)
+	balance.CopyCall().Serve(p, n.copyAsked)
 	span.ShareCall().Serve(p, n.shareAsked)
 	span.DeliveryCall().Serve(p, n.deliveryAsked)
 	span.StepCall().Serve(p, n.stepAsked)

@@ -14,7 +14,7 @@ import (
 // Normalize gives the topology as it is stored: with the number of tasks of each
 // component in its conf. That number is topology.tasks of the component, else
 // of conf, else its parallelism, and at most topology.max.task.parallelism. conf is
-// the topology's whole conf, with the daemon's below it.
+// the topology's whole conf, with the daemon's below it. Bolts of gust.topology.copies get their room.
 func Normalize(conf config.Conf, user *storm.StormTopology) (*storm.StormTopology, error) {
 	t := clone(user)
 	for _, c := range components(t) {
@@ -39,6 +39,9 @@ func Normalize(conf config.Conf, user *storm.StormTopology) (*storm.StormTopolog
 		if err := c.setConf(own); err != nil {
 			return nil, err
 		}
+	}
+	if err := addCopies(conf, t); err != nil {
+		return nil, err
 	}
 	return t, nil
 }

@@ -197,6 +197,7 @@ func (w *Worker) serve(ctx context.Context) error {
 	group.Go(func() error { return w.tellStats(running) })
 	group.Go(func() error { return w.followStorm(ctx) })
 	group.Go(func() error { return w.followLevels(ctx) })
+	group.Go(func() error { return w.followRoutes(ctx) })
 	group.Go(func() error { return w.followCredentials(ctx) })
 	group.Go(func() error {
 		paceCollector(ctx)

@@ -92,7 +92,7 @@ func newGust() *cobra.Command {
 	root.Args = usage(cobra.NoArgs)
 	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	root.AddCommand(newDev(), newDemo(), newSubmit(), newRun(), newExplain(), newNimbus(), newSupervisor(), newWorker(), newZookeeper(), newGateway(), newSite(), newUI(), newState(), newEvents(), newMove(), newVersion(), storm)
-	root.AddCommand(newSlide(), newStream())
+	root.AddCommand(newSlide(), newCopy(), newStream())
 	return root
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/topology"
 )
 
 const (
@@ -145,8 +146,10 @@ func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 		if !c.placeable() {
 			continue
 		}
-		if first.Sites[c.ID] = wishes[c.ID]; wishes[c.ID] == nil {
-			first.Sites[c.ID] = wishes[rest]
+		for _, id := range []string{rest, strings.TrimSuffix(c.ID, topology.CopiesSuffix), c.ID} { // copies begin where their bolt is
+			if wishes[id] != nil {
+				first.Sites[c.ID] = wishes[id]
+			}
 		}
 		first.Members = joined(first.Members, first.Sites[c.ID]...)
 	}

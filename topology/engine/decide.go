@@ -251,6 +251,11 @@ func (d *decision) placeSystem() {
 // refuse is the error where Go was asked for and is impossible. Where the system's components run follows from the user's, so
 // these are named only if all of those can.
 func (d *decision) refuse() error {
+	for _, c := range d.all {
+		if id := topology.Original(d.in.Topology, c.id); id != c.id && d.byID[id] != nil && (c.choice.Engine == Java || d.byID[id].choice.Engine == Java) {
+			return invalid("%s, %s: it runs on Java workers, which have no router and no merge: %s", config.GustTopologyCopies, id, d.byID[id].choice.Reason)
+		}
+	}
 	faults := d.faults(func(c *component) bool { return !system(c.id) && c.setting == setting(Go) })
 	if len(faults) == 0 {
 		faults = d.faults(func(c *component) bool { return system(c.id) && d.wants == setting(Go) })

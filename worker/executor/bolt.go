@@ -37,6 +37,7 @@ func (b *bolt) runLinked() error {
 	b.setTimers()
 	b.bolts, b.outputs, b.held, b.sweepAt = nil, nil, nil, minSweep
 	for _, t := range b.tasks {
+		t.beginLife()
 		made := b.made
 		if b.made = nil; made == nil {
 			made = b.make()
@@ -96,7 +97,9 @@ func (b *bolt) work() {
 	for b.in.at < len(batch.Tuples) {
 		m := batch.Tuples[b.in.at]
 		b.in.at++
-		b.execute(int(m.Task-b.first), m.Tuple)
+		if t := b.task(m.Task); t.copying == nil || t.admit(m.Tuple) {
+			b.execute(int(m.Task-b.first), m.Tuple)
+		}
 		if now, look, flush := b.step(); look {
 			if flush {
 				b.router.Flush()
@@ -170,14 +173,17 @@ func (b *bolt) keep(t *tuple.Tuple) {
 
 // tick gives each task a tick.
 func (b *bolt) tick(int64) {
-	for i := range b.tasks {
-		b.execute(i, b.tuple(b.engine.tickSource, []any{b.tickSecs}))
+	for i, t := range b.tasks {
+		if !t.dormant() {
+			b.execute(i, b.tuple(b.engine.tickSource, []any{b.tickSecs}))
+		}
 	}
 }
 
 // abandon fails what the bolts had after they ended in the middle of it.
 func (b *bolt) abandon() {
-	if t := b.in.last(); t != nil && !t.Settled() {
+	b.failTurns()
+	if t := b.in.last(); t != nil && !t.Settled() && b.turns == nil {
 		b.held = append(b.held, t)
 	}
 	for _, t := range b.held {

@@ -349,13 +349,14 @@ func (b *builder) equip(t *task, routes map[string]*transfer.Route) {
 	}
 	streams := b.commons[t.component].Streams
 	for _, name := range slices.Sorted(maps.Keys(streams)) {
-		if strings.HasPrefix(name, "__") {
+		if strings.HasPrefix(name, "__") || topology.OfCopies(name) {
 			continue // a component cannot emit on what is the system's
 		}
 		s := &component.Stream{Name: name, Fields: streams[name].OutputFields, Direct: streams[name].Direct, Index: len(t.streams)}
 		t.streams = append(t.streams, s)
 		t.outs = append(t.outs, to(name))
 	}
+	b.equipCopying(t, to)
 }
 
 // system makes the worker's own task, if anybody takes its metrics.

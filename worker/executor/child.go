@@ -191,7 +191,7 @@ func (n *nursery) apply(batch *multilang.Batch) {
 func (n *nursery) start(now int64, started func(*child)) int64 {
 	next := int64(never)
 	for _, c := range n.children {
-		if c.running {
+		if c.running || c.task.dormant() {
 			continue
 		}
 		if c.restartAt > now {
@@ -200,6 +200,7 @@ func (n *nursery) start(now int64, started func(*child)) int64 {
 		}
 		ctx, cancel := context.WithCancel(n.ctx)
 		c.cancel, c.began, c.running = cancel, time.Now(), true
+		c.task.beginLife()
 		cfg := c.config
 		cfg.TryApply = n.borrow
 		var run func(context.Context) error

@@ -50,6 +50,8 @@ type core struct {
 	ids      ids
 	slab     []tuple.Tuple
 	chosen   []int32 // scratch
+	// turns has what the bolts here have got and is in a line; nil but with merge ordered.
+	turns map[*tuple.Tuple]*turn
 
 	timers  timers
 	alarm   *time.Timer

@@ -50,8 +50,9 @@ func (b *builder) kind(c *core) (runner, error) {
 		return b.linkedBolt(c, makeBolt, nil), err
 	}
 	if registry != nil {
-		if made := registry.NewBolt(c.component); made != nil {
-			return b.linkedBolt(c, func() component.Bolt { return registry.NewBolt(c.component) }, made), nil
+		id := topology.Original(b.config.Topology, c.component)
+		if made := registry.NewBolt(id); made != nil {
+			return b.linkedBolt(c, func() component.Bolt { return registry.NewBolt(id) }, made), nil
 		}
 	}
 	return newShellBolt(c, b.counting.Rate), nil

@@ -9,13 +9,16 @@ import (
 	"maps"
 
 	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/topology"
 )
 
 // context is what a linked component is told about itself.
 func (t *task) context() *component.Context {
 	cfg := &t.engine.config
+	tasks := cfg.Tasks.Map()
+	tasks[t.id] = topology.Original(cfg.Topology, t.component)
 	return &component.Context{
-		Topology: cfg.TopologyID, Component: t.component, Task: t.id, Conf: maps.Clone(map[string]any(t.conf)), Tasks: cfg.Tasks.Map(), Dir: cfg.Resources,
+		Topology: cfg.TopologyID, Component: tasks[t.id], Task: t.id, Conf: maps.Clone(map[string]any(t.conf)), Tasks: tasks, Dir: cfg.Resources,
 	}
 }
 

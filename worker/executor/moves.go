@@ -103,6 +103,7 @@ func (c *core) stops() bool { return c.leaves() || c.engine.phase() == closing }
 // forward stands in for an executor that is away, until it comes back or the worker ends. It heeds its new inbox, so senders that heed the old one do too.
 func (c *core) forward() {
 	c.setGone(true)
+	c.forgetTurns()
 	remote := c.engine.config.Remote
 	if b, ok := c.self.(*shellBolt); ok {
 		queued := b.unqueue()

@@ -98,20 +98,24 @@ func (b *shellBolt) unqueue() (queued []tuple.Message) {
 
 // feed gives the children what they have room for. It says whether more is welcome.
 func (b *shellBolt) feed() (space bool) {
-	delivered := 0
+	delivered, routed := 0, 0
 	for {
 		space = true
 		for _, c := range b.nursery.children {
 			delivered += b.give(c)
 			space = space && len(c.queue) < queued
 		}
-		if !space || !b.more() {
+		if !space || routed > 0 && b.router.Full() || !b.more() {
 			break
 		}
 		batch := b.in.taken[b.in.batch]
 		for _, m := range batch.Tuples {
 			c := b.nursery.children[m.Task-b.first]
-			c.queue = append(c.queue, m.Tuple)
+			if c.task.copying == nil || c.task.admit(m.Tuple) {
+				c.queue = append(c.queue, m.Tuple)
+			} else {
+				routed++
+			}
 		}
 		b.moved()
 	}
@@ -120,7 +124,7 @@ func (b *shellBolt) feed() (space bool) {
 			c.bolt.Flush()
 		}
 	}
-	b.inbox.Done(delivered)
+	b.inbox.Done(delivered + routed)
 	return space
 }
 
@@ -175,7 +179,7 @@ func (b *shellBolt) died(c *child, _ int64) {
 // tick leaves a tick for each task. A child that has not taken the last one gets no second.
 func (b *shellBolt) tick(int64) {
 	for _, c := range b.nursery.children {
-		if c.tick == nil {
+		if c.tick == nil && !c.task.dormant() {
 			c.tick = b.tuple(b.engine.tickSource, []any{b.tickSecs})
 		}
 	}

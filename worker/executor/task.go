@@ -42,6 +42,8 @@ type task struct {
 
 	linked any    // the component once it is opened or prepared, nil if it is a child
 	child  *child // nil if it is linked
+
+	copying *copying // nil unless its bolt may be copied
 }
 
 // out is one stream that a task emits on.
@@ -63,6 +65,9 @@ func (t *task) Emit(s *component.Stream, anchor *tuple.Tuple, more []*tuple.Tupl
 	if err != nil {
 		return nil, err
 	}
+	if t.copying != nil {
+		return nil, t.emitMerged(s, anchor, more, values)
+	}
 	to, err := o.route.Choose(values, t.chosen[:0])
 	if err != nil {
 		return nil, fmt.Errorf("emit on stream %q: %w", s.Name, err)
@@ -76,13 +81,21 @@ func (t *task) Emit(s *component.Stream, anchor *tuple.Tuple, more []*tuple.Tupl
 }
 
 // Choose gives the tasks for the next tuple on a stream, if its values do not decide.
-func (t *task) Choose(s *component.Stream) ([]int32, bool) { return t.outs[s.Index].route.Foresee() }
+func (t *task) Choose(s *component.Stream) ([]int32, bool) {
+	if t.copying != nil {
+		return nil, true
+	}
+	return t.outs[s.Index].route.Foresee()
+}
 
 // EmitTo sends values to tasks that Choose gave.
 func (t *task) EmitTo(to []int32, s *component.Stream, anchor *tuple.Tuple, more []*tuple.Tuple, id any, values []any) error {
 	o, err := t.check(s, anchor, more, values)
 	if err != nil {
 		return err
+	}
+	if t.copying != nil {
+		return t.emitMerged(s, anchor, more, values)
 	}
 	t.send(o, to, anchor, more, id, values)
 	return nil
@@ -199,6 +212,12 @@ func join(t *tuple.Tuple, root, edge int64) {
 
 // Ack tells the trees of a tuple that it is done. A second time does nothing.
 func (t *task) Ack(done *tuple.Tuple) {
+	if t.turns == nil || !t.endTurn(done, acked) {
+		t.ack(done)
+	}
+}
+
+func (t *task) ack(done *tuple.Tuple) {
 	started, ok := settle(done)
 	if !ok {
 		return
@@ -217,6 +236,12 @@ func (t *task) Ack(done *tuple.Tuple) {
 
 // Fail tells the trees of a tuple that they failed.
 func (t *task) Fail(done *tuple.Tuple) {
+	if t.turns == nil || !t.endTurn(done, failed) {
+		t.fail(done)
+	}
+}
+
+func (t *task) fail(done *tuple.Tuple) {
 	started, ok := settle(done)
 	if !ok {
 		return

@@ -20,6 +20,9 @@ func (c *core) setTimers() {
 	if c.refreshes {
 		c.timers.add(now, second, c.refresh)
 	}
+	if own := c.tasks[0].copying; own != nil && own.original == 0 {
+		c.timers.add(now, int64(MeasureEvery/looks), c.watchCopies)
+	}
 	if c.tasks[0].metrics.route.Empty() {
 		return
 	}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds what Nimbus and Go workers tell each other of bolts that may be copied. Storm has nothing like it.
+
+package cluster
+
+import (
+	"context"
+	"fmt"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/federation/balance"
+)
+
+// routesDir has a node for each such topology with its routes, which Nimbus writes, and below that one for each slot with its worker's measures.
+const (
+	routesDir   = "/gust-routes"
+	routesName  = "/routes"
+	measuresDir = "/measures"
+)
+
+// SetRoutes replaces those of a topology.
+func (s *State) SetRoutes(ctx context.Context, topologyID string, routes balance.Routes) error {
+	dir, err := child(routesDir, topologyID)
+	if err != nil {
+		return err
+	}
+	data, err := packVersioned(routes)
+	if err != nil {
+		return err
+	}
+	return s.set(ctx, dir+routesName, data)
+}
+
+// Routes are those of a topology, never nil. What is not readable is logged and counts as none, with which every result is the same.
+func (s *State) Routes(ctx context.Context, topologyID string) (balance.Routes, error) {
+	dir, err := child(routesDir, topologyID)
+	if err != nil {
+		return nil, err
+	}
+	data, err := s.get(ctx, dir+routesName)
+	return s.decodeRoutes(data), err
+}
+
+// WatchRoutes calls changed at once and after each change, until ctx ends.
+func (s *State) WatchRoutes(ctx context.Context, topologyID string, changed func(balance.Routes)) error {
+	dir, err := child(routesDir, topologyID)
+	if err != nil {
+		return err
+	}
+	return s.watchData(ctx, dir+routesName, func(data []byte) { changed(s.decodeRoutes(data)) })
+}
+
+func (s *State) decodeRoutes(data []byte) balance.Routes {
+	routes, err := unpackVersioned[balance.Routes](data)
+	if err != nil && data != nil {
+		s.log.Warn("routes are not readable, no copy is used", zap.Error(err))
+	}
+	if routes == nil {
+		return balance.Routes{}
+	}
+	return routes
+}
+
+// SetMeasures replaces those of the worker on a slot.
+func (s *State) SetMeasures(ctx context.Context, topologyID, node string, port int, measures []balance.Measure) error {
+	dir, err := child(routesDir, topologyID)
+	if err != nil {
+		return err
+	}
+	own, err := child(dir+measuresDir, fmt.Sprintf("%s-%d", node, port))
+	if err != nil {
+		return err
+	}
+	data, err := packVersioned(measures)
+	if err != nil {
+		return err
+	}
+	return s.set(ctx, own, data)
+}
+
+// Measures has the latest of each task that has ever told one.
+func (s *State) Measures(ctx context.Context, topologyID string) (map[int32]balance.Measure, error) {
+	dir, err := child(routesDir, topologyID)
+	if err != nil {
+		return nil, err
+	}
+	latest := map[int32]balance.Measure{}
+	err = eachVersioned(ctx, s, dir+measuresDir, func(_ string, measures []balance.Measure, _ int32) {
+		for _, m := range measures {
+			if m.Time > latest[m.Task].Time {
+				latest[m.Task] = m
+			}
+		}
+	})
+	return latest, err
+}
+
+// Routed are the ids of the topologies that have routes or measures.
+func (s *State) Routed(ctx context.Context) ([]string, error) { return s.sorted(ctx, routesDir) }
+
+// RemoveRoutes removes both of a topology.
+func (s *State) RemoveRoutes(ctx context.Context, topologyID string) error {
+	return s.drop(ctx, routesDir, topologyID)
+}
