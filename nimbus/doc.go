@@ -9,7 +9,7 @@
 // something happened: a submit, a supervisor that came or fell silent, a kill, a rebalance. Who counts as dead is decided in
 // judge.go, where executors go in package scheduler, what an event does to a topology in package lifecycle: all pure.
 //
-// It does not run anything itself: supervisors do. It does not aggregate statistics over windows yet, has no users and groups, and
+// It does not run anything itself: supervisors do. Package stats adds up what workers count. It has no users and groups, and
 // keeps one copy of each blob; a standby Nimbus stands in the election but does not fetch blobs.
 //
 // It stands for org.apache.storm.daemon.nimbus.Nimbus, HeartbeatCache and TopoCache, and for AssignmentDistributionService. The

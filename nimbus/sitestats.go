@@ -95,7 +95,9 @@ func partOf(t *topologyState, site string, told span.Stats) *sitePart {
 		part.Workers = append(part.Workers, w)
 		for _, id := range their.Executors {
 			e := t.executorOf(storm.ExecutorID{int64(id[0]), int64(id[1])}, t.code.tasks[id[0]-1], w, beat)
-			e.Counts = e.Counts.Only(func(source, stream string) bool { return slices.Contains(declared[cmp.Or(source, e.Component)], stream) })
+			e.Counts = e.Counts.Only(func(source, stream string) bool {
+				return slices.Contains(declared[cmp.Or(source, e.Component)], stream)
+			})
 			part.Executors = append(part.Executors, e)
 		}
 	}

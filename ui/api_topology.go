@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -84,7 +85,13 @@ func (s *Server) topologyPage(ctx context.Context, r *http.Request) (any, error)
 	if debug {
 		sampling = double(p.DebugOptions.GetSamplingpct())
 	}
-	return s.framed(ctx, with(topologyObject(p, p.Owner, p.SchedStatus, p.StormVersion, p.TopologyVersion), object{
+	page := topologyObject(p, p.Owner, p.SchedStatus, p.StormVersion, p.TopologyVersion)
+	if span.Wanted(conf.values) {
+		if page["sites"], err = s.memberSites(ctx, p.ID); err != nil {
+			page["sitesError"] = err.Error()
+		}
+	}
+	return s.framed(ctx, with(page, object{
 		"window": v.window, "windowHint": windowHint(v.window), "debug": debug, "samplingPct": sampling, "visualizationTable": []object{},
 		"configuration": conf.text, "msgTimeout": conf.values.Int(config.TopologyMessageTimeoutSecs, 0),
 		"topologyStats": topologyStats(orEmpty(p.TopologyStats)), "workers": each(p.Workers, s.workerObject),
@@ -176,7 +183,8 @@ func (s *Server) lag(ctx context.Context, r *http.Request) (any, error) {
 		own = config.Redact(own)
 		if group, servers := own.String("config.groupid", ""), own.String("config.bootstrap.servers", ""); group != "" && servers != "" {
 			lags[id] = object{"spoutId": id, "spoutType": "KAFKA", "errorInfo": fmt.Sprintf(
-				"gust does not ask Kafka; kafka-consumer-groups.sh --describe shows the lag of the group %q at %s", group, servers)}
+				"gust does not ask Kafka; kafka-consumer-groups.sh --describe shows the lag of the group %q at %s", group, servers,
+			)}
 		}
 	}
 	return lags, nil

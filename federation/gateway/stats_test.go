@@ -5,8 +5,10 @@
 package gateway
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/ui"
 )
 
 // wordsInBoth has the spout and a splitter in eu, a splitter and four counters on two workers in us.
@@ -150,4 +153,64 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 	if must(t, err); len(streams.SidToOutputStats) != 1 {
 		t.Errorf("streams: %v", streams.SidToOutputStats)
 	}
+}
+
+// restPage is a part of what /api/v1/topology/ID answers.
+type restPage struct {
+	ExecutorsTotal int
+	TopologyStats  []struct{ Emitted int64 }
+	Sites          []struct {
+		Name               string
+		Home, Local, Stale bool
+		AgeSecs            *int
+		Tasks              map[string]int
+	}
+}
+
+// rest starts the site's UI, and gives a function that waits until the page of a topology is as wanted.
+func (s *site) rest(t *testing.T, id string) func(what string, wanted func(restPage) bool) restPage {
+	t.Helper()
+	cfg, err := ui.ConfigFrom(s.Conf)
+	must(t, err)
+	cfg.HTTP.Port, cfg.HTTP.Timeout = 0, nimbustest.Limit
+	deps := ui.Deps{Nimbus: leader.Config{Seeds: []string{s.Addr()}}, Cluster: s.State, Log: s.Log}
+	deps.Listeners, err = cfg.HTTP.Listen(t.Context(), nimbustest.Host)
+	must(t, err)
+	nimbustest.Background(t, "ui", ui.New(cfg, deps).Run)
+	return func(what string, wanted func(restPage) bool) (page restPage) {
+		nimbustest.Until(t, what, func() bool {
+			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprint("http://", deps.Listeners.Plain.Addr(), "/api/v1/topology/", id), http.NoBody)
+			must(t, err)
+			r.Close = true
+			answer, err := http.DefaultClient.Do(r)
+			must(t, err)
+			page = restPage{}
+			if must(t, json.NewDecoder(answer.Body).Decode(&page), answer.Body.Close()); len(page.Sites) != 2 {
+				t.Fatalf("%s with %+v", answer.Status, page)
+			}
+			return wanted(page)
+		})
+		return page
+	}
+}
+
+func TestRESTSaysWhoseNumbersAreStale(t *testing.T) {
+	t.Parallel()
+	eu, us, id := wordsInBoth(t)
+	eu.Tell(t, id, 1)
+	us.Tell(t, id, 100)
+	await := us.rest(t, id)
+	whole := func(p restPage) bool { return len(p.TopologyStats) > 0 && p.TopologyStats[0].Emitted == 2*1+5*100 }
+	page := await("fresh numbers of eu", func(p restPage) bool { return whole(p) && !p.Sites[0].Stale })
+	if far, own := page.Sites[0], page.Sites[1]; far.Name != "eu" || !far.Home || far.Local || far.AgeSecs == nil || far.Tasks["spout"] != 1 ||
+		own.Name != "us" || own.Home || !own.Local || own.Stale || page.ExecutorsTotal != 9 {
+		t.Errorf("page: %+v", page)
+	}
+	eu.stop()
+	page = await("old numbers of eu", func(p restPage) bool { return p.Sites[0].Stale && *p.Sites[0].AgeSecs >= 3 })
+	if !whole(page) || page.Sites[1].Stale {
+		t.Errorf("while eu is away: %+v", page)
+	}
+	eu.start(t, nil)
+	await("eu is back", func(p restPage) bool { return !p.Sites[0].Stale })
 }
