@@ -18,6 +18,9 @@ import (
 	"syscall"
 	"time"
 
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -225,6 +228,13 @@ func (c *Cluster) Client(ctx context.Context) (*leader.Nimbus, error) {
 		Seeds: []string{"localhost"}, Port: c.nimbus,
 		RPC: rpc.ClientConfig{ConnectTimeout: 10 * time.Second, CallTimeout: 2 * time.Minute, MaxFrame: 64 << 20},
 	})
+}
+
+// State connects to the cluster state.
+func (c *Cluster) State(ctx context.Context) (*cluster.State, error) {
+	return cluster.Connect(ctx, cluster.Config{
+		Servers: []string{fmt.Sprint("localhost:", c.zookeeper)}, Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit,
+	}, zap.NewNop())
 }
 
 // Began is when the cluster was started last.
