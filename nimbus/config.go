@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/nimbus/rates"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -54,6 +55,8 @@ type Config struct {
 	RecoveryTimeout time.Duration
 	// StragglersEvery is the time between two looks for stragglers.
 	StragglersEvery time.Duration
+	// HistoryEvery is the time between two points of a history of rates.
+	HistoryEvery time.Duration
 	// MonitorEvery is the time between two passes that nothing called for.
 	MonitorEvery time.Duration
 	// InboxEvery and InboxKeep are how often old JARs are looked for, and from which age they go.
@@ -129,6 +132,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		LaunchTimeout:   secs(config.NimbusTaskLaunchSecs, 120),
 		RecoveryTimeout: secs(config.SupervisorWorkerHeartbeatsMaxTimeoutSecs, 600),
 		StragglersEvery: 10 * time.Second,
+		HistoryEvery:    rates.Step,
 		MonitorEvery:    secs(config.NimbusMonitorFreqSecs, 10),
 		InboxEvery:      secs(config.NimbusCleanupInboxFreqSecs, 600),
 		InboxKeep:       secs(config.NimbusInboxJarExpirationSecs, 3600),

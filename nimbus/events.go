@@ -12,6 +12,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -26,6 +27,8 @@ type events struct {
 	state *cluster.State
 	log   *zap.Logger
 	wake  chan struct{}
+	// written counts the events that are in the cluster state.
+	written atomic.Uint64
 
 	mu sync.Mutex
 	// noted are events that the writer has not taken yet; guarded by mu.
@@ -68,6 +71,7 @@ func (e *events) run(ctx context.Context) error {
 		for tries := 0; len(waiting) > 0; tries++ {
 			err := e.write(ctx, waiting)
 			if err == nil {
+				e.written.Add(uint64(len(waiting)))
 				break
 			}
 			if tries == 0 {
@@ -156,6 +160,7 @@ func (n *Nimbus) noteLost(before, now judgement) {
 			continue
 		}
 		host := n.hostOf(node)
+		n.watcher.lose(node, host, n.now())
 		n.log.Warn("supervisor lost", zap.String("node", node), zap.String("host", host))
 		n.events.note(cluster.Event{
 			Kind: cluster.SupervisorLost, Supervisor: node, Host: host,

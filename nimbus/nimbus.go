@@ -67,6 +67,7 @@ type Nimbus struct {
 	events  *events
 	mover   mover
 	stats   statistics
+	watcher watcher
 
 	uploads       *sessions[*os.File]
 	blobUploads   *sessions[*blobUpload]
@@ -133,6 +134,7 @@ func New(cfg Config, deps Deps) *Nimbus {
 		started: now(),
 		wake:    make(chan struct{}, 1),
 
+		watcher:   watcher{turn: make(chan struct{}, 1), topologies: map[string]*watched{}},
 		stateWake: make(chan struct{}, 1),
 		suspects:  make(chan map[string]bool),
 		elections: make(chan struct{}, 1),
@@ -245,6 +247,7 @@ func (n *Nimbus) run(ctx context.Context) error {
 	group.Go(func() error { return n.pusher.run(ctx) })
 	group.Go(func() error { return n.events.run(ctx) })
 	group.Go(func() error { return n.findStragglers(ctx) })
+	group.Go(func() error { return n.keepHistory(ctx) })
 	group.Go(func() error { return n.keepRoutes(ctx) })
 	if err := group.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("nimbus: %w", err)

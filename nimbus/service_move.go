@@ -26,6 +26,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	span.StepCall().Serve(p, n.stepAsked)
 	span.SlideCall().Serve(p, n.slideWhenReady)
 	span.WorkCall().Serve(p, n.workAsked)
+	n.serveMonitor(p)
 	return p
 }
 

@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -27,10 +28,11 @@ type statePlaces struct {
 	states     map[stateapi.Name]int // that of each state
 
 	components map[stateapi.Name]bool // those that have states, by componentOf
+	unwell     map[stateapi.Name][]problems.State
 }
 
 func (s *states) places() *statePlaces {
-	p := &statePlaces{topologies: map[string]bool{}, components: map[stateapi.Name]bool{}}
+	p := &statePlaces{topologies: map[string]bool{}, components: map[stateapi.Name]bool{}, unwell: s.unwell()}
 	for name := range s.words {
 		p.topologies[name.Topology], p.components[componentOf(name)] = true, true
 	}

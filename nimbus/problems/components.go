@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Problems of spouts and bolts.
+
+package problems
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+const (
+	// bursts is how long a problem stays that shows only now and then: tuples time out all at once.
+	bursts = time.Minute
+	// swings is how long an overload stays, so that a bolt at the limit does not come and go.
+	swings = 20 * time.Second
+	// recent is how long an error counts.
+	recent = 10 * time.Minute
+	// someFail and mostFail are parts of the tuples that end.
+	someFail, mostFail = 0.01, 0.5
+	// longestLine bounds what a problem quotes of an error, in characters.
+	longestLine = 300
+)
+
+func (l look) components(t *Topology) {
+	for _, s := range t.Stragglers {
+		l.straggler(t, s)
+	}
+	var failers []string
+	spoutsFail := false
+	for i := range t.Flow.Components {
+		if c := &t.Flow.Components[i]; c.Kind == monitor.Bolt && c.Failed > 0 {
+			failers = append(failers, c.ID)
+		} else if failedPart(c) >= someFail {
+			spoutsFail = true
+		}
+	}
+	for i := range t.Flow.Components {
+		c := &t.Flow.Components[i]
+		if failedPart(c) >= someFail && (c.Kind == monitor.Spout || !spoutsFail) { // one failure is told once
+			l.failing(t, c, failers)
+		}
+		if c.BackPressure && !slices.ContainsFunc(t.Stragglers, func(s Straggler) bool { return s.Component == c.ID }) {
+			l.overloaded(t, c)
+		}
+		if e := c.Error; e != nil && l.Now.Sub(time.UnixMilli(e.Time)) < recent {
+			line, _, _ := strings.Cut(strings.TrimSpace(e.Text), "\n")
+			l.add(t, monitor.Problem{
+				Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
+				What: c.Kind + " " + c.ID + " reported an error", Why: fmt.Sprintf("%.*s", longestLine, line),
+				Advice: fmt.Sprintf("read all of it with storm get-errors, or in the worker.log on %s:%d", e.Host, e.Port),
+			})
+		}
+	}
+}
+
+func failedPart(c *monitor.Component) float64 {
+	if c.Failed == 0 {
+		return 0
+	}
+	return c.Failed / (c.Failed + c.Acked)
+}
+
+func (l look) failing(t *Topology, c *monitor.Component, failers []string) {
+	p := monitor.Problem{
+		Kind: "failing", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
+		What: fmt.Sprintf("%.0f%% of the tuples of %s %s fail", 100*failedPart(c), c.Kind, c.ID), Advice: "read the errors and logs of the bolts that fail them",
+	}
+	if failedPart(c) >= mostFail {
+		p.Severity = monitor.Critical
+	}
+	switch {
+	case c.Kind == monitor.Bolt:
+		p.Why, p.Advice = "its own code fails them", "read its errors and its worker.log"
+	case len(failers) > 0:
+		p.Why = "they are failed by " + strings.Join(failers[:min(len(failers), 5)], ", ")
+	default:
+		p.Why = fmt.Sprintf("no bolt fails any, so they are not acked within %d s", t.TimeoutSecs)
+		p.Advice = "look for a dead worker, an overloaded bolt or one that does not ack; else lower topology.max.spout.pending or raise topology.message.timeout.secs"
+	}
+	l.keep(t, p, bursts)
+}
+
+func (l look) overloaded(t *Topology, c *monitor.Component) {
+	advice := "make it faster, or submit it with more tasks: each has an executor of its own already"
+	if c.Tasks > c.Executors {
+		advice = fmt.Sprintf("give it more executors: storm rebalance %s -e %s=%d", t.Flow.Name, c.ID, min(c.Tasks, 2*c.Executors))
+	}
+	l.keep(t, monitor.Problem{
+		Kind: "overloaded", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID}, What: "bolt " + c.ID + " is overloaded",
+		Why:    fmt.Sprintf("its busiest executor works %.0f%% of the time, at %.3g ms a tuple, so those who send to it wait", 100*min(c.Capacity, 1), c.Latency),
+		Advice: advice,
+	}, swings)
+}
+
+func (l look) straggler(t *Topology, s Straggler) {
+	p := monitor.Problem{
+		Kind: "straggler", Severity: monitor.Warning, Where: s.Where, Since: s.Since.UnixMilli(), Why: s.Why,
+		What: fmt.Sprintf("task %d of %s is behind its siblings", s.Task, s.Component), Advice: "find out what makes its tuples heavier",
+	}
+	switch {
+	case s.Skew:
+		p.Kind, p.What = "skew", fmt.Sprintf("task %d of %s gets more than its share", s.Task, s.Component)
+		p.Advice = "group by fields whose values are more even, or add up before the grouping"
+	case s.Machine:
+		p.Advice = fmt.Sprintf("check %s, or move the task: gust move %s --task %d", s.Host, t.Flow.Name, s.Task)
+	}
+	l.add(t, p)
+}

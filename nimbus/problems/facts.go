@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What is known, from which problems are found.
+
+package problems
+
+import (
+	"time"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+// Site is all of one moment.
+type Site struct {
+	Now         time.Time
+	Supervisors int
+	Lost        []Lost
+	// Away are the other sites that do not answer. GatewaySilent is the time of the last report of a gateway that has stopped, else zero.
+	Away          []Away
+	GatewaySilent time.Time
+	// Topologies are those that are meant to run.
+	Topologies []Topology
+}
+
+// Lost is a supervisor that is gone; Slots is how many workers are still assigned to it.
+type Lost struct {
+	ID, Host string
+	Since    time.Time
+	Slots    int
+}
+
+// Away is another site that does not answer.
+type Away struct {
+	Site, Why string
+	Since     time.Time
+}
+
+// Topology is what is known of one.
+type Topology struct {
+	Flow *monitor.Flow
+	// Broken says why its blobs cannot be read.
+	Broken string
+	// Unplaced is how many executors have no slot, Verdict what the scheduler says. Cramped says that it has fewer workers than it asks for.
+	Unplaced int
+	Verdict  string
+	Cramped  bool
+	// TimeoutSecs is topology.message.timeout.secs.
+	TimeoutSecs int64
+
+	Workers    []Worker
+	Stragglers []Straggler
+	Borders    []Border
+	States     []State
+}
+
+// Worker is one of this site.
+type Worker struct {
+	Supervisor, Host string
+	Port             int32
+	// Placed is when it was assigned.
+	Placed time.Time
+	// Silence is the time since its last sign of life, and Dead says that it is too long. Started says that it gave one on this slot.
+	Silence       time.Duration
+	Dead, Started bool
+	// Lost says that its supervisor is.
+	Lost bool
+	// Mute is since when it has no current statistics, else zero.
+	Mute time.Time
+	// Restarts are those of the last ten minutes.
+	Restarts []time.Time
+}
+
+// Straggler is an executor that holds its component up. Where needs no topology.
+type Straggler struct {
+	monitor.Where
+	Since time.Time
+	// Skew says that it gets more tuples than its siblings, Machine that its machine is slow; else its tuples are heavier.
+	Skew, Machine bool
+	Why           string
+}
+
+// Border is the way to another site. Why says what keeps tuples from flowing.
+type Border struct {
+	Site, Why string
+	Blocked   bool
+	// Waiting is in bytes. GivenUp counts tuples that were shed or abandoned, and may start anew.
+	Waiting, GivenUp int64
+}
+
+// State counts the tasks of a component whose keyed states are not as they should be.
+type State struct {
+	Component string
+	// Waiting wait for the supervisors in Missing; Recovering are being fetched.
+	Waiting, Recovering int
+	Missing             []string
+	// Bare have a shard without any copy, Short one with fewer than Wanted.
+	Bare, Short, Wanted int
+}

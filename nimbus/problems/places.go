@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Problems of machines, slots, sites and states.
+
+package problems
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+const (
+	// startPatience is how long a worker may take to its first sign of life, and statsPatience to its first statistics.
+	startPatience = 30 * time.Second
+	statsPatience = 2 * time.Minute
+	// crashLoop is how many restarts within ten minutes are critical.
+	crashLoop = 3
+)
+
+func (l look) site() {
+	for _, s := range l.Lost {
+		p := monitor.Problem{
+			Kind: "supervisor-lost", Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),
+			What: "the supervisor on " + cmp.Or(s.Host, s.ID) + " is lost", Why: "it gives no sign of life; no work is left on it",
+			Advice: "check the machine and its network, and start the supervisor again",
+		}
+		if s.Slots > 0 {
+			p.Severity, p.Why = monitor.Critical, "it gives no sign of life, and no other has room for its "+count(s.Slots, "worker")
+		}
+		l.add(nil, p)
+	}
+	for _, s := range l.Away {
+		l.add(nil, monitor.Problem{
+			Kind: "site-away", Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
+			What: "site " + s.Site + " is away", Why: cmp.Or(s.Why, "it does not answer"),
+			Advice: "check its gateway and the way there (gust site ls); tuples for it wait at the border",
+		})
+	}
+	if !l.GatewaySilent.IsZero() {
+		l.add(nil, monitor.Problem{
+			Kind: "site-away", Severity: monitor.Critical, Since: l.GatewaySilent.UnixMilli(),
+			What: "all other sites are out of reach", Why: "this site's gateway has stopped reporting", Advice: "start gust gateway again, and read its log",
+		})
+	}
+}
+
+func (l look) topology(t *Topology) {
+	switch {
+	case t.Broken != "":
+		l.add(t, monitor.Problem{
+			Kind: "broken", Severity: monitor.Critical, What: "the topology cannot be scheduled", Why: t.Broken, Advice: "kill it and submit it again",
+		})
+	case t.Unplaced > 0:
+		l.add(t, monitor.Problem{
+			Kind: "no-slots", Severity: monitor.Critical, What: "no slot for " + count(t.Unplaced, "executor"), Why: t.Verdict,
+			Advice: "add a supervisor or ports (supervisor.slots.ports), or kill or shrink another topology",
+		})
+	case t.Cramped:
+		l.add(t, monitor.Problem{
+			Kind: "no-slots", Severity: monitor.Notice, What: "the topology has fewer workers than it asks for", Why: t.Verdict,
+			Advice: "add a supervisor or ports (supervisor.slots.ports); it spreads out by itself",
+		})
+	}
+	for i := range t.Workers {
+		l.worker(t, &t.Workers[i])
+	}
+	for _, b := range t.Borders {
+		l.border(t, b)
+	}
+	for _, s := range t.States {
+		l.recovery(t, s)
+		l.copies(t, s)
+	}
+	l.components(t)
+}
+
+func (l look) worker(t *Topology, w *Worker) {
+	name := fmt.Sprintf("the worker on %s:%d", w.Host, w.Port)
+	p := monitor.Problem{
+		Kind: "worker-dead", Severity: monitor.Critical, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
+		Since: l.Now.Add(-w.Silence).UnixMilli(), What: name + " is dead", Advice: "read its worker.log and the supervisor's log",
+	}
+	switch waited := l.Now.Sub(w.Placed); {
+	case w.Lost:
+		p.Why, p.Advice = "its supervisor is lost", "bring the supervisor back, or add one with a free slot"
+	case w.Started && w.Dead:
+		p.Why = "no heartbeat for " + w.Silence.Round(time.Second).String()
+	case !w.Started && w.Dead && waited >= startPatience:
+		p.Since, p.What, p.Why = w.Placed.UnixMilli(), name+" has not started", "no heartbeat since it was assigned "+waited.Round(time.Second).String()+" ago"
+	case !w.Mute.IsZero() && l.Now.Sub(w.Mute) >= statsPatience:
+		p.Severity, p.Since, p.What = monitor.Warning, w.Mute.UnixMilli(), name+" tells no statistics"
+		p.Why = "it has heartbeats, but may die at each start, hang, or not reach the cluster state"
+	}
+	if p.Why != "" {
+		l.add(t, p)
+	}
+	if n := len(w.Restarts); n > 0 {
+		p.Kind, p.Severity, p.Since, p.What = "worker-restarting", monitor.Warning, w.Restarts[0].UnixMilli(), name+" was restarted"
+		p.Why = fmt.Sprintf("%s within ten minutes, the last %v ago", count(n, "restart"), l.Now.Sub(w.Restarts[n-1]).Round(time.Second))
+		p.Advice = "read the end of its worker.log: an exception, a lack of memory or a missed heartbeat ends a worker"
+		if n >= crashLoop {
+			p.Severity, p.What = monitor.Critical, name+" keeps restarting"
+		}
+		l.add(t, p)
+	}
+}
+
+func (l look) border(t *Topology, b Border) {
+	p := monitor.Problem{
+		Kind: "border-blocked", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "no tuples pass to site " + b.Site,
+		Why:    fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it takes fewer tuples than come"), float64(b.Waiting)/1e6),
+		Advice: "see gust site ls; bring that site back or give it more workers, or take its tasks elsewhere with gust slide",
+	}
+	if b.Blocked {
+		p.Severity, p.What = monitor.Critical, "the buffer for site "+b.Site+" is full, and senders wait"
+	}
+	if b.Blocked || b.Why != "" {
+		l.add(t, p)
+	}
+}
+
+func (l look) shedding(t *Topology, b Border) {
+	l.keep(t, monitor.Problem{
+		Kind: "border-shedding", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "tuples are given up at the border to site " + b.Site,
+		Why:    fmt.Sprintf("%d so far were shed for lack of room or kept failing, as the topology's conf allows", b.GivenUp),
+		Advice: "gust site ls names the streams; give the site that takes them more workers or a faster link",
+	}, bursts)
+}
+
+func (l look) recovery(t *Topology, s State) {
+	p := monitor.Problem{Kind: "state-recovering", Where: monitor.Where{Component: s.Component}}
+	switch {
+	case s.Waiting > 0:
+		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %s is out of reach", count(s.Waiting, "task"), s.Component)
+		p.Why, p.Advice = "all of it is only on "+strings.Join(s.Missing, ", "), "bring one of these supervisors back; gust state --help tells what else can be done"
+	case s.Recovering > 0:
+		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being recovered", count(s.Recovering, "task"), s.Component)
+		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its copies", "wait; gust state ls shows where it is"
+	default:
+		return
+	}
+	l.add(t, p)
+}
+
+func (l look) copies(t *Topology, s State) {
+	if s.Bare+s.Short == 0 {
+		return
+	}
+	p := monitor.Problem{
+		Kind: "state-no-copy", Severity: monitor.Notice, Where: monitor.Where{Component: s.Component},
+		What: fmt.Sprintf("the keyed state of %s of %s has no copy", count(s.Bare, "task"), s.Component),
+		Why:  "copies are being made, or the other supervisors have no room", Advice: "see gust state ls",
+	}
+	switch {
+	case s.Wanted == 0:
+		p.Why, p.Advice = "gust.state.copies is 0, so it is lost with its machine", "submit with copies if the state matters"
+	case l.Supervisors <= s.Wanted:
+		p.Why, p.Advice = fmt.Sprintf("the copies that are wanted take %d supervisors, and the site has %d", s.Wanted+1, l.Supervisors), "add supervisors"
+	}
+	if s.Bare == 0 {
+		p.What = fmt.Sprintf("the keyed state of %s of %s has too few copies", count(s.Short, "task"), s.Component)
+	} else if s.Wanted > 0 && l.Supervisors > 1 {
+		p.Severity = monitor.Warning
+	}
+	l.add(t, p)
+}
+
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The graph of a topology, and the rates in it.
+
+package rates
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// full is the capacity from which a bolt is taken to hold up those who send to it. Heartbeats say nothing of queues.
+const full = 0.9
+
+// fewTuples is below how many between two heartbeats are too few to tell a capacity.
+const fewTuples = 100
+
+// hidden says whether a component or a stream is Storm's own, those of checkpoints too.
+func hidden(id string) bool { return stats.IsSystem(id) || strings.HasPrefix(id, "$checkpoint") }
+
+// Graph has the components and edges of a topology, without sizes and rates.
+func Graph(t *storm.StormTopology) monitor.Flow {
+	f := monitor.Flow{Components: []monitor.Component{}, Edges: []monitor.Edge{}, Slots: []monitor.Slot{}}
+	for id, bolt := range t.Bolts {
+		for in, g := range bolt.Common.Inputs {
+			if !hidden(id) && !hidden(in.ComponentId) && !hidden(in.StreamId) {
+				f.Edges = append(f.Edges, monitor.Edge{From: in.ComponentId, To: id, Stream: in.StreamId, Grouping: grouping(g), Fields: g.Fields})
+			}
+		}
+	}
+	slices.SortFunc(f.Edges, func(a, b monitor.Edge) int {
+		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To), cmp.Compare(a.Stream, b.Stream))
+	})
+	takers, listed := map[string][]string{}, map[string]bool{}
+	for _, e := range f.Edges {
+		takers[e.From] = append(takers[e.From], e.To)
+	}
+	list := func(kind string, ids []string) {
+		for _, id := range ids {
+			if !listed[id] && !hidden(id) {
+				listed[id], f.Components = true, append(f.Components, monitor.Component{ID: id, Kind: kind})
+			}
+		}
+	}
+	list(monitor.Spout, slices.Sorted(maps.Keys(t.Spouts)))
+	for i := 0; i < len(f.Components); i++ { //nolint:intrange // the list grows
+		list(monitor.Bolt, takers[f.Components[i].ID])
+	}
+	list(monitor.Bolt, slices.Sorted(maps.Keys(t.Bolts))) // those that no spout feeds
+	return f
+}
+
+func grouping(g *storm.Grouping) string {
+	switch {
+	case len(g.Fields) > 0:
+		return "fields"
+	case g.Fields != nil:
+		return "global"
+	case g.Shuffle != nil:
+		return "shuffle"
+	case g.All != nil:
+		return "all"
+	case g.None != nil:
+		return "none"
+	case g.Direct != nil:
+		return "direct"
+	case g.LocalOrShuffle != nil:
+		return "local_or_shuffle"
+	}
+	return "custom"
+}
+
+// Facts is what Nimbus knows beside the statistics.
+type Facts struct {
+	Now time.Time
+	// Site is the name of this site if the topology spans sites.
+	Site string
+	// Down has the workers that are known to be dead, Blocked the sites to which the border takes no more.
+	Down    map[*stats.Worker]bool
+	Blocked map[string]bool
+}
+
+// Fill puts the slots and the rates of the last reading into a Graph whose components have their sizes.
+func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
+	components, edges := map[string]*monitor.Component{}, map[[3]string]*monitor.Edge{}
+	for i := range f.Components {
+		c := &f.Components[i]
+		components[c.ID], c.Silent = c, c.Executors
+	}
+	for i := range f.Edges {
+		e := &f.Edges[i]
+		edges[[3]string{e.From, e.Stream, e.To}] = e
+	}
+	m.fillSlots(f, facts.Site)
+	for i, rate := range m.executors {
+		e := &m.last.Executors[i]
+		c := components[e.Component]
+		if c == nil {
+			continue
+		}
+		if site := cmp.Or(e.Worker.Site, facts.Site); site != "" && !slices.Contains(c.Sites, site) {
+			c.Sites = append(c.Sites, site)
+		}
+		if rate.secs == 0 || facts.Down[e.Worker] || !m.workers[keyOf(e.Worker)].current(facts.Now) {
+			continue
+		}
+		rate.addTo(c)
+		c.Capacity = max(c.Capacity, rate.capacity(e))
+		for in, sum := range rate.inputs {
+			if edge := edges[[3]string{in.Source, in.Stream, c.ID}]; edge != nil {
+				edge.Rate, edge.Failed = edge.Rate+float64(sum.Executed)/rate.secs, edge.Failed+float64(sum.Failed)/rate.secs
+			}
+		}
+	}
+	total(f)
+	for i := range f.Edges {
+		if e := &f.Edges[i]; components[e.From] != nil {
+			finishEdge(e, components[e.From], components[e.To], facts)
+		}
+	}
+}
+
+// addTo adds an executor to its component, whose Latency is milliseconds a second until total divides it.
+func (e executor) addTo(c *monitor.Component) {
+	c.Silent = max(0, c.Silent-1)
+	c.Emitted += float64(e.sum.Emitted) / e.secs
+	taken := e.sum
+	if c.Kind == monitor.Bolt { // ticks and checkpoints take time, but are none of the topology's tuples
+		taken = stats.Sum{}
+		for _, sum := range e.inputs {
+			taken.Add(sum)
+		}
+	}
+	c.Executed += float64(taken.Executed) / e.secs
+	c.Acked += float64(taken.Acked) / e.secs
+	c.Failed += float64(taken.Failed) / e.secs
+	c.Latency += (taken.CompleteMillis + taken.ExecuteMillis) / e.secs
+}
+
+// capacity is the part of its time that an executor spent in execute. Workers time one tuple in twenty and count it twenty times, so
+// a few slow ones would look like more than all the time: then the last ten minutes tell it.
+func (e executor) capacity(of *stats.Executor) float64 {
+	if e.sum.Executed > 0 && e.sum.Executed < fewTuples {
+		return of.Capacity()
+	}
+	return e.sum.ExecuteMillis / 1000 / e.secs
+}
+
+// total finishes the components and adds them up.
+func total(f *monitor.Flow) {
+	for i := range f.Components {
+		c := &f.Components[i]
+		slices.Sort(c.Sites)
+		f.Emitted, f.Capacity = f.Emitted+c.Emitted, max(f.Capacity, c.Capacity)
+		tuples := c.Executed
+		if c.Kind == monitor.Spout {
+			tuples, f.Acked, f.Failed, f.Latency = c.Acked, f.Acked+c.Acked, f.Failed+c.Failed, f.Latency+c.Latency
+		}
+		c.Rates, c.Executed = finished(c.Rates, tuples), round(c.Executed)
+		c.BackPressure = c.Capacity >= full
+	}
+	f.Rates = finished(f.Rates, f.Acked)
+}
+
+func finished(r monitor.Rates, tuples float64) monitor.Rates {
+	out := monitor.Rates{Emitted: round(r.Emitted), Acked: round(r.Acked), Failed: round(r.Failed), Capacity: round(r.Capacity)}
+	if tuples > 0 {
+		out.Latency = round(r.Latency / tuples)
+	}
+	return out
+}
+
+// round keeps four places, and keeps what a worker may claim within what JSON carries.
+func round(x float64) float64 {
+	if math.IsNaN(x) {
+		return 0
+	}
+	return math.Round(min(x, 1e15)*1e4) / 1e4
+}
+
+func finishEdge(e *monitor.Edge, from, to *monitor.Component, facts Facts) {
+	e.Rate, e.Failed = round(e.Rate), round(e.Failed)
+	e.CrossesSites = len(from.Sites) > 0 && len(to.Sites) > 0 && (len(from.Sites) > 1 || !slices.Equal(from.Sites, to.Sites))
+	blocked := slices.Contains(from.Sites, facts.Site) && slices.ContainsFunc(to.Sites, func(site string) bool { return facts.Blocked[site] })
+	e.BackPressure = to.BackPressure || blocked
+}
+
+func (m *Meter) fillSlots(f *monitor.Flow, site string) {
+	f.Workers, f.Executors, f.Slots = len(m.last.Workers), len(m.last.Executors), make([]monitor.Slot, len(m.last.Workers))
+	slots := make(map[*stats.Worker]*monitor.Slot, f.Workers)
+	for i, w := range m.last.Workers {
+		f.Slots[i] = monitor.Slot{
+			Site: cmp.Or(w.Site, site), Supervisor: w.Supervisor, Host: w.Host, Port: w.Port, Components: []string{}, Uptime: w.Uptime, Time: int64(w.Time) * 1000,
+		}
+		slots[w], f.Time = &f.Slots[i], max(f.Time, f.Slots[i].Time)
+	}
+	for _, e := range m.last.Executors {
+		s := slots[e.Worker]
+		s.Executors++
+		if n := len(s.Components); !hidden(e.Component) && (n == 0 || s.Components[n-1] != e.Component) {
+			s.Components = append(s.Components, e.Component)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// An hour of rates in little memory.
+
+package rates
+
+import (
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+const (
+	// Step is the time between two points, and Points how many are kept.
+	Step   = 10 * time.Second
+	Points = 360
+	// MostComponents is how many components of a topology have a history, the first of its flow. Each takes 4 KiB.
+	MostComponents = 200
+
+	stepSecs = int64(Step / time.Second)
+)
+
+// History has the last Points of a topology and its components. The zero value is ready.
+type History struct {
+	// added counts all points; point i is at i % Points, and those from oldest on are there.
+	added, oldest int
+	times         [Points]int64
+	whole         series
+	components    map[string]*series
+}
+
+// series has each point's rates in the order of the columns, all zero where nothing was known.
+type series [Points][5]small
+
+// Add notes a flow at a time in seconds since 1970. A clock that was set back takes the points that now lie in the future away.
+func (h *History) Add(f *monitor.Flow, at int64) {
+	for h.added > h.oldest && h.times[(h.added-1)%Points] >= at {
+		h.added--
+	}
+	i := h.added % Points
+	h.added++
+	h.oldest, h.times[i], h.whole[i] = max(h.oldest, h.added-Points), at, [5]small{}
+	if h.components == nil {
+		h.components = map[string]*series{}
+	}
+	for _, s := range h.components {
+		s[i] = [5]small{}
+	}
+	for n := range f.Components {
+		c := &f.Components[n]
+		if h.components[c.ID] == nil && len(h.components) < MostComponents {
+			h.components[c.ID] = &series{}
+		}
+		if c.Silent == c.Executors {
+			continue
+		}
+		h.whole[i] = pointOf(f.Rates)
+		if s := h.components[c.ID]; s != nil {
+			s[i] = pointOf(c.Rates)
+		}
+	}
+}
+
+func pointOf(r monitor.Rates) [5]small {
+	return [5]small{shrink(r.Emitted), shrink(r.Acked), shrink(r.Failed), shrink(r.Latency), shrink(r.Capacity)}
+}
+
+// Columns gives the points after a time of a component, or of the topology for "". Where points are missing there is one without values, so
+// that a chart shows the gap.
+func (h *History) Columns(component string, after int64) monitor.History {
+	out := monitor.History{
+		Component: component, Step: int(stepSecs), Series: []string{"time", "emitted", "acked", "failed", "latency_ms", "capacity"},
+		Data: [][]*float64{{}, {}, {}, {}, {}, {}},
+	}
+	s := &h.whole
+	if component != "" {
+		s = h.components[component]
+	}
+	add := func(at int64, point [5]small) {
+		if at <= after {
+			return
+		}
+		out.Data[0] = append(out.Data[0], new(float64(at)))
+		for column, value := range point {
+			out.Data[column+1] = append(out.Data[column+1], value.grow())
+		}
+	}
+	for n := h.oldest; n < h.added && s != nil; n++ {
+		at := h.times[n%Points]
+		if before := h.times[(n+Points-1)%Points]; n > h.oldest && at-before > 3*stepSecs {
+			add(before+stepSecs, [5]small{})
+		}
+		add(at, s[n%Points])
+	}
+	return out
+}
+
+// small is a number from 1e-6 to 1e13 with three good digits: six bits of a float32's exponent and ten of its fraction. 0 is no number, 1 is zero.
+type small uint16
+
+const (
+	dropped = 23 - 10
+	lowest  = (127 - 20) << 10
+)
+
+func shrink(x float64) small {
+	bits := (int64(math.Float32bits(float32(max(x, 0)))) + 1<<(dropped-1)) >> dropped
+	return small(min(max(bits-lowest, 1), math.MaxUint16))
+}
+
+func (s small) grow() *float64 {
+	if s == 0 {
+		return nil
+	}
+	x := 0.0
+	if s > 1 { // a text that FormatFloat made parses
+		x, _ = strconv.ParseFloat(strconv.FormatFloat(float64(math.Float32frombits((uint32(s)+lowest)<<dropped)), 'e', 2, 32), 64)
+	}
+	return &x
+}

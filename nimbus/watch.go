@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What goes on now: Nimbus looks at all topologies each ten seconds, and more often while somebody asks. Packages rates and problems make
+// sense of it; watchfacts.go gathers what they need.
+
+package nimbus
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/nimbus/rates"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	// viewAge is how long a view is given out, or ten times as long as it took to make if that is more: watching takes a tenth of a core at most.
+	viewAge = time.Second
+	// viewPatience bounds the wait for a view.
+	viewPatience = 8 * time.Second
+	// mostProblems bounds the list of a site.
+	mostProblems = 1000
+)
+
+// watcher is what is kept from one view to the next.
+type watcher struct {
+	// turn has a mark while a view is made or a history read. It guards all but lost.
+	turn       chan struct{}
+	view       *view
+	topologies map[string]*watched
+	problems   problems.Watch
+
+	// lost has a problems.Lost for each supervisor that was judged so.
+	lost sync.Map
+}
+
+// view is a site at one moment. It is never changed.
+type view struct {
+	overview monitor.Overview
+	flows    map[string]*monitor.Flow
+	marks    map[string]monitor.Mark
+	// version is the model's from before it was made; until is when it is too old.
+	version uint64
+	until   time.Time
+}
+
+// watched is one topology.
+type watched struct {
+	of      *topologyState
+	meter   rates.Meter
+	history rates.History
+	mark    monitor.Mark
+	// faults are the last errors by component, read at faultsRead.
+	faults     map[string][]*storm.ErrorInfo
+	faultsRead time.Time
+}
+
+// take waits for the turn; the caller gives it back by done.
+func (w *watcher) take(ctx context.Context) (done func(), err error) {
+	select {
+	case w.turn <- struct{}{}:
+		return func() { <-w.turn }, nil
+	case <-ctx.Done():
+		return nil, fmt.Errorf("wait for the cluster state: %w", ctx.Err())
+	}
+}
+
+// keepHistory adds a point to each history at each step, until ctx ends.
+func (n *Nimbus) keepHistory(ctx context.Context) error {
+	every := time.NewTicker(max(n.cfg.HistoryEvery, time.Millisecond))
+	defer every.Stop()
+	for had := false; ; {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-every.C:
+		}
+		has := len(n.model.all()) > 0
+		if !n.Ready() || !has && !had { // one more view lets go of the last topology
+			continue
+		}
+		had = has
+		if _, err := n.viewNow(ctx, true); err != nil && ctx.Err() == nil {
+			n.log.Warn("statistics not read, the history has a gap", zap.Error(err))
+		}
+	}
+}
+
+// viewNow gives a view that has all that was decided before the call, and statistics of about a second ago. point makes a new one in any
+// case, and adds it to the histories.
+func (n *Nimbus) viewNow(ctx context.Context, point bool) (*view, error) {
+	if err := n.assertLeader(); err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, viewPatience)
+	defer cancel()
+	w, version := &n.watcher, n.model.currentVersion()
+	done, err := w.take(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	if point || w.view == nil || w.view.version < version || time.Now().After(w.view.until) {
+		v, err := n.makeView(ctx, point)
+		if err != nil {
+			return nil, fmt.Errorf("read the cluster state: %w", err)
+		}
+		w.view = v
+	}
+	return w.view, nil
+}
+
+func (n *Nimbus) makeView(ctx context.Context, point bool) (*view, error) {
+	w, began := &n.watcher, time.Now()
+	v := &view{version: n.model.currentVersion(), flows: map[string]*monitor.Flow{}, marks: map[string]monitor.Mark{}}
+	topologies := n.model.all()
+	around, err := n.surroundings(ctx, topologies)
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(w.topologies, func(id string, _ *watched) bool { return !n.model.known(id) })
+	v.overview = n.emptyOverview(topologies, around.Now)
+	for _, t := range topologies {
+		k := w.topologies[t.id]
+		if k == nil {
+			k = &watched{}
+			w.topologies[t.id] = k
+		}
+		facts, err := n.factsOf(ctx, t, k, around)
+		if err != nil {
+			return nil, err
+		}
+		if t.base.Status != storm.TopologyStatus_KILLED {
+			around.Topologies = append(around.Topologies, facts)
+		}
+		if point {
+			k.history.Add(facts.Flow, around.Now.Unix())
+			k.mark.Stats++
+		}
+		v.flows[t.id], v.marks[t.id], v.overview.Topologies = facts.Flow, k.mark, append(v.overview.Topologies, facts.Flow.Topology)
+	}
+	slices.SortFunc(v.overview.Topologies, func(a, b monitor.Topology) int { return cmp.Compare(a.Name, b.Name) })
+	v.marks[""] = monitor.Mark{Status: crc32.ChecksumIEEE(fmt.Append(nil, v.overview.Slots, slices.Sorted(maps.Keys(n.model.supervisorsNow()))))}
+	v.takeProblems(w.problems.Look(&around.Site))
+	v.until = time.Now().Add(max(viewAge, 10*time.Since(began)))
+	return v, nil
+}
+
+func (n *Nimbus) emptyOverview(topologies []*topologyState, now time.Time) monitor.Overview {
+	o := monitor.Overview{Time: now.UnixMilli(), Site: n.cfg.Site.Name, Topologies: make([]monitor.Topology, 0, len(topologies))}
+	used := usedPorts(topologies)
+	for id, info := range n.model.supervisorsNow() {
+		o.Supervisors, o.Slots, o.UsedSlots = o.Supervisors+1, o.Slots+len(info.Meta), o.UsedSlots+len(used[id])
+	}
+	return o
+}
+
+// takeProblems gives each to its topology.
+func (v *view) takeProblems(list []monitor.Problem) {
+	v.overview.Problems = list[:min(len(list), mostProblems)]
+	for i := range list {
+		p := &list[i]
+		mark := v.marks[p.Topology]
+		mark.Problems = crc32.Update(mark.Problems, crc32.IEEETable, []byte(p.Key+string(p.Severity)))
+		v.marks[p.Topology] = mark
+		if f := v.flows[p.Topology]; f != nil {
+			f.Problems = append(f.Problems, *p)
+		}
+	}
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What a view is made of: statistics, heartbeats, errors, the gateway's report, stragglers and states.
+
+package nimbus
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/nimbus/rates"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/nimbus/straggler"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	// faultsAge is how long errors are not read again while there are no new statistics.
+	faultsAge = 5 * time.Second
+	// longestFault bounds the text of an error in a flow, in characters.
+	longestFault = 1000
+	// lostKept is how long a supervisor that has no work left is missed.
+	lostKept = time.Hour
+)
+
+// surroundings is what a view reads once for all topologies. Its maps are by topology id, but lost, which is by supervisor.
+type surroundings struct {
+	problems.Site
+	lost       map[string]bool
+	borders    map[string][]problems.Border
+	stragglers map[string][]problems.Straggler
+}
+
+func (n *Nimbus) surroundings(ctx context.Context, topologies []*topologyState) (*surroundings, error) {
+	s := &surroundings{lost: map[string]bool{}, borders: map[string][]problems.Border{}, stragglers: map[string][]problems.Straggler{}}
+	s.Now, s.Supervisors = n.now(), len(n.model.supervisorsNow())
+	n.findLost(s, usedPorts(topologies))
+	found, err := n.cluster.Stragglers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range found {
+		if e := &found[i]; e.Straggler != nil {
+			cause := straggler.Cause(e.Straggler.Cause)
+			s.stragglers[e.Topology] = append(s.stragglers[e.Topology], problems.Straggler{
+				Where: monitor.Where{Component: e.Straggler.Component, Task: e.Straggler.FirstTask, Supervisor: e.Supervisor, Host: e.Host, Port: int32(e.Straggler.Port)},
+				Since: time.UnixMilli(e.Time), Skew: cause == straggler.MoreTuples, Machine: cause == straggler.SlowMachine, Why: e.Why,
+			})
+		}
+	}
+	if n.cfg.Site.Name == "" {
+		return s, nil
+	}
+	report, err := n.cluster.SiteReport(ctx)
+	if err != nil && !n.damaged(ctx, err) {
+		return nil, err
+	}
+	s.takeReport(&report, len(n.cfg.Site.Peers) > 0)
+	return s, nil
+}
+
+func (s *surroundings) takeReport(report *cluster.SiteReport, hasPeers bool) {
+	if report.Stale {
+		if report.Site != "" && hasPeers {
+			s.GatewaySilent = time.UnixMilli(report.Time)
+		}
+		return
+	}
+	for i := range report.Peers {
+		if p := &report.Peers[i]; !p.Up {
+			s.Away = append(s.Away, problems.Away{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since)})
+		}
+	}
+	for _, f := range report.Flows {
+		b := problems.Border{Site: f.Site, Why: f.Why, Blocked: f.Blocked, Waiting: f.Waiting, GivenUp: f.Abandoned}
+		for _, shed := range f.Shed {
+			b.GivenUp += shed
+		}
+		s.borders[f.Topology] = append(s.borders[f.Topology], b)
+	}
+}
+
+// lose notes a supervisor that is gone, unless that is known.
+func (w *watcher) lose(id, host string, since time.Time) {
+	w.lost.LoadOrStore(id, problems.Lost{ID: id, Host: host, Since: since})
+}
+
+// findLost lists the supervisors that were judged lost and have not spoken since. Those without work are never judged, so they are found here.
+func (n *Nimbus) findLost(s *surroundings, used map[string]map[int64]bool) {
+	for id, info := range n.model.supervisorsNow() {
+		if silence, reported := n.live.supervisorSilence(id, s.Now); reported && silence >= n.deadAfter() && len(used[id]) == 0 {
+			n.watcher.lose(id, info.Hostname, s.Now.Add(-silence))
+		}
+	}
+	for id, value := range n.watcher.lost.Range {
+		lost, _ := value.(problems.Lost)
+		lost.Slots = len(used[lost.ID])
+		if silence, reported := n.live.supervisorSilence(lost.ID, s.Now); reported && silence < n.cfg.Detection || lost.Slots == 0 && s.Now.Sub(lost.Since) > lostKept {
+			n.watcher.lost.Delete(id)
+			continue
+		}
+		s.lost[lost.ID], s.Lost = true, append(s.Lost, lost)
+	}
+}
+
+// deadAfter is the silence from which people are told: later than a supervisor's verdict, sooner than an executor's.
+func (n *Nimbus) deadAfter() time.Duration { return 2 * n.cfg.Detection }
+
+// factsOf brings what is kept of a topology up to date, and gives its flow, still without problems, and all that those are found in.
+func (n *Nimbus) factsOf(ctx context.Context, t *topologyState, k *watched, around *surroundings) (problems.Topology, error) {
+	if k.of != t {
+		k.of = t
+		k.mark.Status++
+	}
+	facts := problems.Topology{
+		Unplaced: len(t.unplaced), Verdict: t.status, TimeoutSecs: t.code.conf.Int(config.TopologyMessageTimeoutSecs, n.cfg.Conf.Int(config.TopologyMessageTimeoutSecs, 0)),
+		Stragglers: around.stragglers[t.id], Borders: around.borders[t.id], States: n.placesNow().unwell[stateapi.Name{Topology: t.name(), Owner: t.base.GetOwner()}],
+	}
+	if facts.Flow = n.graphOf(t); !t.readable() {
+		facts.Broken = t.broken.Error()
+		return facts, nil
+	}
+	now, err := n.wholeStatsOf(ctx, t)
+	if err != nil {
+		return facts, err
+	}
+	news := k.meter.Read(now.Topology, around.Now)
+	if news {
+		k.mark.Stats++
+	}
+	if news || around.Now.Sub(k.faultsRead) >= faultsAge {
+		faults, err := n.errorsOf(ctx, t, now, storm.NumErrorsChoice_ONE)
+		if err != nil {
+			return facts, err
+		}
+		maps.DeleteFunc(faults, func(_ string, list []*storm.ErrorInfo) bool { return len(list) == 0 })
+		k.faults, k.faultsRead = faults, around.Now
+	}
+	for i := range facts.Flow.Components {
+		if c := &facts.Flow.Components[i]; k.faults[c.ID] != nil {
+			e := k.faults[c.ID][0]
+			c.Error = &monitor.Fault{Time: int64(e.ErrorTimeSecs) * 1000, Host: e.GetHost(), Port: e.GetPort(), Text: fmt.Sprintf("%.*s", longestFault, e.Error)}
+		}
+	}
+	known := rates.Facts{Now: around.Now, Blocked: map[string]bool{}}
+	if t.span != nil {
+		known.Site = t.span.here
+	}
+	for _, b := range facts.Borders {
+		known.Blocked[b.Site] = b.Blocked
+	}
+	facts.Workers, known.Down = n.workersOf(t, now.own, &k.meter, around)
+	facts.Cramped = strings.Contains(t.verdict, "no free slot")
+	k.meter.Fill(facts.Flow, known)
+	return facts, nil
+}
+
+// graphOf is a flow without anything that workers tell.
+func (n *Nimbus) graphOf(t *topologyState) *monitor.Flow {
+	f := rates.Graph(t.code.user)
+	f.Topology, f.Problems = monitor.Topology{ID: t.id, Name: t.name(), Status: t.base.Status.String(), Uptime: n.uptime(t)}, []monitor.Problem{}
+	sizes := sizesOf(t)
+	for i := range f.Components {
+		if c := &f.Components[i]; sizes[c.ID] != nil {
+			c.Executors, c.Tasks = int(sizes[c.ID].executors), int(sizes[c.ID].tasks)
+		}
+	}
+	return &f
+}
+
+// workersOf tells how the workers of this site are, and which of them are down. The executor that has been longest on a slot speaks for it.
+func (n *Nimbus) workersOf(t *topologyState, own *stats.Topology, meter *rates.Meter, around *surroundings) (list []problems.Worker, down map[*stats.Worker]bool) {
+	eldest, down := map[*stats.Worker]storm.ExecutorID{}, map[*stats.Worker]bool{}
+	for _, e := range own.Executors {
+		id := storm.ExecutorID{int64(e.First), int64(e.Last)}
+		if other, ok := eldest[e.Worker]; !ok || t.placed[id].Before(t.placed[other]) {
+			eldest[e.Worker] = id
+		}
+	}
+	for w, id := range eldest {
+		placed, silence := t.placed[id], n.live.workerSilence(t.id, id, around.Now)
+		p := problems.Worker{
+			Supervisor: w.Supervisor, Host: w.Host, Port: w.Port, Placed: placed, Silence: silence, Dead: silence >= n.deadAfter(),
+			Started: n.live.heardSince(t.id, id, placed), Lost: around.lost[w.Supervisor], Restarts: meter.Restarts(w, placed, around.Now),
+		}
+		if seen, current := meter.Told(w, around.Now); !current {
+			p.Mute = latest(seen, placed)
+		}
+		list, down[w] = append(list, p), p.Dead && (p.Started || placed.Before(n.started))
+	}
+	return list, down
+}
+
+// unwell counts, by the name and owner of their topology, the keyed states that wait, are being fetched or lack copies.
+func (s *states) unwell() map[stateapi.Name][]problems.State {
+	byComponent := map[stateapi.Name]problems.State{}
+	for name, k := range s.words {
+		if k.Config.Epoch == 0 || k.Config.Owner == "" && len(k.Missing) == 0 {
+			continue
+		}
+		least := 0
+		if len(k.Config.Copies) > 0 {
+			least = len(slices.MinFunc(k.Config.Copies, func(a, b []replica.Peer) int { return len(a) - len(b) }))
+		}
+		key := stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: name.Component}
+		c := byComponent[key]
+		switch {
+		case len(k.Missing) > 0:
+			c.Waiting++
+			for _, peer := range k.Missing {
+				c.Missing = append(c.Missing, string(peer))
+			}
+		case !k.Config.Opened && (len(k.Config.Sources) > 0 || k.Config.Former != ""):
+			c.Recovering++
+		case k.Config.Opened && least == 0:
+			c.Bare++
+		case k.Config.Opened && least < k.Copies:
+			c.Short++
+		default:
+			continue
+		}
+		c.Component, c.Wanted = name.Component, max(c.Wanted, k.Copies)
+		byComponent[key] = c
+	}
+	out := map[stateapi.Name][]problems.State{}
+	for key, c := range byComponent {
+		slices.Sort(c.Missing)
+		c.Missing, key.Component = slices.Compact(c.Missing), ""
+		out[key] = append(out[key], c)
+	}
+	return out
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has what the calls carry.
+
+package monitor
+
+// Overview is a site at one moment.
+type Overview struct {
+	Time        int64  `json:"time"`
+	Site        string `json:"site,omitempty"`
+	Supervisors int    `json:"supervisors"`
+	Slots       int    `json:"slots"`
+	UsedSlots   int    `json:"used_slots"`
+	// Topologies are by name, Problems the worst first.
+	Topologies []Topology `json:"topologies"`
+	Problems   []Problem  `json:"problems"`
+}
+
+// Rates is what happened between the last two heartbeats of each worker.
+type Rates struct {
+	Emitted float64 `json:"emitted"`
+	Acked   float64 `json:"acked"`
+	Failed  float64 `json:"failed"`
+	// Latency is the complete latency of spouts, or a bolt's time in execute.
+	Latency float64 `json:"latency_ms"`
+	// Capacity is the part of its time that the busiest executor spent in execute.
+	Capacity float64 `json:"capacity"`
+}
+
+// Topology is one in all its sites. Acked, Failed and Latency are those of its spouts.
+type Topology struct {
+	ID     string `json:"id"`
+	Name   string `json:"name"`
+	Status string `json:"status"`
+	Uptime int32  `json:"uptime_secs"`
+	// Workers and Executors, the system's too, are those that are assigned.
+	Workers   int `json:"workers"`
+	Executors int `json:"executors"`
+	// Time is that of the newest heartbeat, 0 before the first.
+	Time int64 `json:"time"`
+	Rates
+}
+
+// Flow is a topology with its parts, Storm's own left out.
+type Flow struct {
+	Topology
+	// Components has the spouts first, and then the bolts as the streams lead to them.
+	Components []Component `json:"components"`
+	Edges      []Edge      `json:"edges"`
+	Slots      []Slot      `json:"slots"`
+	Problems   []Problem   `json:"problems"`
+}
+
+// The kinds of components.
+const (
+	Spout = "spout"
+	Bolt  = "bolt"
+)
+
+// Component is a spout or a bolt.
+type Component struct {
+	ID        string `json:"id"`
+	Kind      string `json:"kind"`
+	Executors int    `json:"executors"`
+	Tasks     int    `json:"tasks"`
+	// Silent is how many executors are not in the rates, since nothing current is known of them.
+	Silent int `json:"silent"`
+	// Sites are where it runs, if the topology spans sites.
+	Sites    []string `json:"sites,omitempty"`
+	Executed float64  `json:"executed"`
+	Rates
+	// BackPressure is inferred: an executor is so busy that those who send to it have to wait.
+	BackPressure bool   `json:"back_pressure"`
+	Error        *Fault `json:"error,omitempty"`
+}
+
+// Fault is the last error that a component reported, cut where it is long.
+type Fault struct {
+	Time int64  `json:"time"`
+	Host string `json:"host"`
+	Port int32  `json:"port"`
+	Text string `json:"text"`
+}
+
+// Edge is a stream that a bolt takes.
+type Edge struct {
+	From     string   `json:"from"`
+	To       string   `json:"to"`
+	Stream   string   `json:"stream"`
+	Grouping string   `json:"grouping"`
+	Fields   []string `json:"fields,omitempty"`
+	// Rate is what the bolt executes of it, Failed what it fails.
+	Rate   float64 `json:"rate"`
+	Failed float64 `json:"failed"`
+	// BackPressure says that the bolt has it, or that the edge leads over a border that is blocked.
+	BackPressure bool `json:"back_pressure"`
+	CrossesSites bool `json:"crosses_sites,omitempty"`
+}
+
+// Slot is a worker.
+type Slot struct {
+	// Site is empty unless the topology spans sites.
+	Site       string   `json:"site,omitempty"`
+	Supervisor string   `json:"supervisor"`
+	Host       string   `json:"host"`
+	Port       int32    `json:"port"`
+	Executors  int      `json:"executors"`
+	Components []string `json:"components"`
+	// Uptime and Time are those of its last heartbeat.
+	Uptime int32 `json:"uptime_secs"`
+	Time   int64 `json:"time"`
+}
+
+// Severity says how bad a problem is.
+type Severity string
+
+// Critical is what stops tuples or loses them, Warning what slows them down or may get critical, Notice what is good to know.
+const (
+	Critical Severity = "critical"
+	Warning  Severity = "warning"
+	Notice   Severity = "notice"
+)
+
+// Problem is something that is wrong now.
+type Problem struct {
+	// Key stays for as long as the problem does.
+	Key      string   `json:"key"`
+	Kind     string   `json:"kind"`
+	Severity Severity `json:"severity"`
+	Where
+	Since int64 `json:"since"`
+	// What, Why and Advice are sentences without their ends.
+	What   string `json:"what"`
+	Why    string `json:"why"`
+	Advice string `json:"advice"`
+}
+
+// Where has what says anything about the place of a problem.
+type Where struct {
+	// Topology is an id, Name its name.
+	Topology   string `json:"topology,omitempty"`
+	Name       string `json:"name,omitempty"`
+	Component  string `json:"component,omitempty"`
+	Task       int32  `json:"task,omitempty"`
+	Supervisor string `json:"supervisor,omitempty"`
+	Host       string `json:"host,omitempty"`
+	Port       int32  `json:"port,omitempty"`
+	Site       string `json:"site,omitempty"`
+}
+
+// History is the last hour of a topology or a component.
+type History struct {
+	ID        string `json:"id"`
+	Component string `json:"component,omitempty"`
+	Step      int    `json:"step_secs"`
+	// Series names the columns of Data. The first has times in seconds since 1970, ascending; the others have nil where nothing was known.
+	Series []string     `json:"series"`
+	Data   [][]*float64 `json:"data"`
+}
+
+// Marks tell whether there is news: each number changes with what it stands for, and means nothing else.
+type Marks struct {
+	// Nimbus is another after its start.
+	Nimbus int64  `json:"nimbus"`
+	Events uint64 `json:"events"`
+	// Topologies are by id. Under "" is the site: its supervisors, and the problems of no topology.
+	Topologies map[string]Mark `json:"topologies"`
+}
+
+// Mark is the marks of one topology.
+type Mark struct {
+	Stats    uint32 `json:"stats"`
+	Status   uint32 `json:"status"`
+	Problems uint32 `json:"problems"`
+}
