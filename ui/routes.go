@@ -6,6 +6,7 @@ package ui
 
 import (
 	"context"
+	"maps"
 	"net/http"
 
 	"github.com/gust-stream/gust/config"
@@ -47,6 +48,7 @@ func (s *Server) routes() map[string]route {
 		"GET /api/v1/topology/{id}/state":      {answer: s.topologyStates, right: seeOne, since: config.GustStateEnabled},
 		"GET /api/v1/topology/{id}/stragglers": {answer: s.stragglers, right: seeOne, since: config.GustStragglerPolicy},
 	}
+	maps.Copy(routes, s.monitorRoutes())
 	for right, answers := range s.stormRoutes() {
 		for pattern, answer := range answers {
 			routes[pattern] = route{answer: answer, right: right, storm: true}

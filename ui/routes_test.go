@@ -116,6 +116,9 @@ func TestRoutes(t *testing.T) {
 	b.secret = []byte("the same in each run")
 	unasked := b.routes()
 	maps.DeleteFunc(unasked, func(_ string, r route) bool { return r.storm }) // TestStormRoutes in compat-tests/rest asks those
+	for pattern := range b.monitorRoutes() {                                  // they need Nimbus: monitor_test.go
+		delete(unasked, pattern)
+	}
 	datadriven.RunTest(t, "testdata/routes.txt", func(_ *testing.T, d *datadriven.TestData) string {
 		_, pattern := b.handler().Handler(httptest.NewRequestWithContext(ctx, d.Cmd, d.Input, http.NoBody))
 		delete(unasked, pattern)

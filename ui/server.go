@@ -68,6 +68,7 @@ type Server struct {
 	flights singleflight.Group
 	confs   confs
 	kind    nimbusKind
+	poller  poller
 	secret  []byte // of CSRF tokens
 
 	cluster   *cluster.State // may be read once connected is closed
@@ -78,7 +79,7 @@ type Server struct {
 // New makes a Server; it starts nothing.
 func New(cfg Config, deps Deps) *Server {
 	s := &Server{
-		cfg: cfg, deps: deps, log: deps.Log, pool: newPool(deps.Nimbus), secret: []byte(rand.Text()),
+		cfg: cfg, deps: deps, log: deps.Log, pool: newPool(deps.Nimbus), secret: []byte(rand.Text()), poller: newPoller(),
 		cluster: deps.Cluster, connected: make(chan struct{}), reading: make(chan struct{}, mostReading),
 	}
 	if s.cluster != nil {
