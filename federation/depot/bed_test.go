@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/shard"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -65,10 +66,11 @@ type site struct {
 	changed   chan struct{}
 	parts     *sync.WaitGroup
 
-	mu    sync.Mutex
-	span  span.Span
-	port  int
-	words map[stateapi.Name]replica.Word
+	mu         sync.Mutex
+	span       span.Span
+	port       int
+	assignment *storm.Assignment
+	words      map[stateapi.Name]replica.Word
 }
 
 func pair(t *testing.T, s span.Span) (eu, us *site) {
@@ -223,6 +225,12 @@ func (s *site) ReportCopies(_ context.Context, r replica.Report) error {
 	defer s.mu.Unlock()
 	s.words[r.Def.Name] = s.words[r.Def.Name].Decide(replica.View{Home: "m", After: 1, Live: []replica.Candidate{{Peer: "m"}}}, []replica.Report{r})
 	return nil
+}
+
+func (s *site) Assignment(context.Context, string) (*storm.Assignment, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.assignment, nil
 }
 
 func (s *site) SetDepotPort(_ context.Context, port int) error {

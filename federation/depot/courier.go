@@ -22,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/shard"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 const (
@@ -37,6 +38,7 @@ type Cluster interface {
 	WatchSpans(ctx context.Context, changed func()) error
 	StateWord(ctx context.Context, name stateapi.Name) (cluster.StateWord, error)
 	ReportCopies(ctx context.Context, report replica.Report) error
+	Assignment(ctx context.Context, topologyID string) (*storm.Assignment, error)
 	DepotPort(ctx context.Context) (int, error)
 	GatewayProof(ctx context.Context) ([]byte, error)
 }
@@ -106,6 +108,7 @@ func (c *Courier) start(job func(context.Context)) {
 
 func (c *Courier) follow(ctx context.Context, changed <-chan struct{}) {
 	var again <-chan time.Time
+	var met map[tenure]bool
 	for stale := true; ; {
 		select {
 		case <-ctx.Done():
@@ -115,7 +118,9 @@ func (c *Courier) follow(ctx context.Context, changed <-chan struct{}) {
 		case <-again:
 		}
 		stale = stale && c.refresh(ctx, callTime) != nil
-		if again = nil; stale || c.takeUp(ctx) {
+		var more bool
+		met, more = c.meet(ctx, met)
+		if again = nil; stale || c.takeUp(ctx) || more {
 			again = time.After(lookEvery)
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/shard"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // bring announces a slide in both sites, and gives the placement that ends it.
@@ -121,6 +122,23 @@ func TestAStateGoesOnFromASiteThatNeverOpenedIt(t *testing.T) {
 	us.place(bring(t, eu, us))
 	eu.place(bring(t, us, eu))
 	if eu.get(t, eu.open(t, "count"), "a") != "1" {
+		t.Error("the state is lost")
+	}
+}
+
+func TestAStateArrivesBeforeItsWorkerAsks(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, withStandby(span.Wait))
+	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
+	takeOver(t, us)
+	us.mu.Lock()
+	us.assignment = &storm.Assignment{ExecutorNodePort: map[storm.ExecutorID]*storm.NodeInfo{{1, 1}: {Node: "m"}}}
+	us.mu.Unlock()
+	until(t, "the arrival", func() bool {
+		w, _ := us.StateWord(t.Context(), definition("count").Name)
+		return w.Came != ""
+	})
+	if us.get(t, us.open(t, "count"), "a") != "1" {
 		t.Error("the state is lost")
 	}
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // This file takes entries out of the order of their hashes. A table that grows by keys in that order has them all at one end of a segment, and
-// takes a hundred times as long.
+// takes many times as long.
 
 package depot
 

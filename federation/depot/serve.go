@@ -93,6 +93,8 @@ func (d *Depot) handOut(ctx context.Context, l line, hello Hello) error {
 	}
 	d.mu.Unlock()
 	switch {
+	case hello.Shards == 0:
+		return errors.Join(l.put(head{Kind: kindDone}, nil), l.say(head{Kind: kindHello, Hello: Hello{Shards: e.Whole.Shards, Encoder: e.Whole.Encoder}}, nil))
 	case e.Whole.Topology != "" && e.Whole.Encoder != hello.Encoder:
 		return fmt.Errorf("the encoder is %q and was %q: %w", hello.Encoder, e.Whole.Encoder, stateapi.ErrEncoder)
 	case e.Whole.Topology == "" && !e.Taken && slices.Contains(came.States, k.State): // one that was taken is asked for again only after gust state rm

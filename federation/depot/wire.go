@@ -39,7 +39,8 @@ type Hello struct {
 	State  string `json:"state"`
 	Tenure string `json:"tenure,omitempty"`
 	// Epoch is that in which the sender owns the state, 0 for a Depot that passes one on.
-	Epoch   uint64 `json:"epoch,omitempty"`
+	Epoch uint64 `json:"epoch,omitempty"`
+	// Without Shards a Depot hands out no keys, but a hello with these two, if it still has the state.
 	Shards  int32  `json:"shards,omitempty"`
 	Encoder string `json:"encoder,omitempty"`
 }
