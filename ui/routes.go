@@ -8,6 +8,7 @@ import (
 	"context"
 	"maps"
 	"net/http"
+	"slices"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
@@ -55,6 +56,14 @@ func (s *Server) routes() map[string]route {
 		}
 	}
 	return routes
+}
+
+// StormRoutes are the patterns of Storm's routes, so that a test can tell whether it has asked them all.
+func StormRoutes() (patterns []string) {
+	for _, answers := range new(Server).stormRoutes() {
+		patterns = slices.AppendSeq(patterns, maps.Keys(answers))
+	}
+	return patterns
 }
 
 // stormRoutes are those of Storm's UI, by the right that they need.

@@ -20,7 +20,7 @@ import (
 // readers names the parts of gust by the folder that their source lies in.
 func readers() map[string]string {
 	return map[string]string{
-		"nimbus": "nimbus", "topology": "nimbus", "supervisor": "supervisor", "cmd": "commands", "ui": "ui", "federation": "sites",
+		"nimbus": "nimbus", "topology": "nimbus", "supervisor": "supervisor", "cmd": "commands", "ui": "ui", "internal/httpd": "ui", "federation": "sites",
 		"worker": "Go worker", "multilang": "Go worker", "messaging": "Go worker", "program": "Go worker",
 		"config": "all", "cluster": "commands", "federation/stream": "gateway",
 	}
