@@ -6,11 +6,12 @@ package worker
 
 import (
 	"errors"
-	"path/filepath"
 	"sync"
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/logfile"
 )
 
 // The files' names are Storm's, where log shippers and viewers look for them.
@@ -22,8 +23,8 @@ const (
 // sideLog is a file of plain lines, bounded as worker.log is, that comes into being with its first line.
 type sideLog struct {
 	mu     sync.Mutex
-	file   *logFile // nil until then; guarded by mu, as is failed
-	failed bool     // the last line was lost, which was told
+	file   *logfile.File // nil until then; guarded by mu, as is failed
+	failed bool          // the last line was lost, which was told
 }
 
 // metric takes a line of the metrics consumer that logs.
@@ -40,7 +41,7 @@ func (l *logs) writeSide(s *sideLog, name, line string) {
 	var err error
 	file := s.file
 	if file == nil {
-		file, err = openLogFile(filepath.Join(filepath.Dir(l.file.path), name), l.file.maxBytes, l.file.keep)
+		file, err = l.file.Beside(name)
 	}
 	if err == nil {
 		s.file = file
