@@ -25,6 +25,13 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
     doc: Whether Storm's routes of the REST API heed the parameter callback. Any web page that a user opens can then read what he may, see rest.md.
+  - key: gust.logviewer.secret
+    checks: [{is: IsString}]
+    doc: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see logs.md.
+  - key: gust.daemon.log.files
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: true
+    doc: Whether daemons write their logs to storm.log.dir too, where the logviewer finds them, and not only to standard error.
   - key: gust.supervisor.worker.users
     checks: [{is: IsStringList}]
     doc: The users that workers may run as under supervisor.run.worker.as.user, see security.md. Topologies of other owners get no worker here.

@@ -69,6 +69,8 @@ const (
 	GustBalanceContracts = "gust.balance.contracts"
 	// GustBalanceCores: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See slides.md.
 	GustBalanceCores = "gust.balance.cores"
+	// GustDaemonLogFiles: Whether daemons write their logs to storm.log.dir too, where the logviewer finds them, and not only to standard error.
+	GustDaemonLogFiles = "gust.daemon.log.files"
 	// GustFederationLabels: Lists of sites by label, such as those that have a data source. gust.topology.sites takes "@label" for one.
 	GustFederationLabels = "gust.federation.labels"
 	// GustFederationPeers: The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here), mb (most MB of its JARs and blobs here) and compress (zstd for what it is sent).
@@ -87,6 +89,8 @@ const (
 	GustGatewayStatesPort = "gust.gateway.states.port"
 	// GustGatewayStreamsPort: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See streams.md.
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
+	// GustLogviewerSecret: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see logs.md.
+	GustLogviewerSecret = "gust.logviewer.secret"
 	// GustMultilangChildMemoryMb: Memory in MB that a child of a Go worker and its own children may use together before they are killed; unset means no bound.
 	GustMultilangChildMemoryMb = "gust.multilang.child.memory.mb"
 	// GustMultilangLogHandler: Command that Go workers start beside each child. It reads the child's log messages as lines of JSON; what it prints goes to the worker's log.
@@ -1221,6 +1225,8 @@ var keyTable = [...]keySpec{
 	{key: GustNimbusDetectionTimeoutSecs, field: "GUST_NIMBUS_DETECTION_TIMEOUT_SECS", class: classGust, def: "5", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustStragglerPolicy, field: "GUST_STRAGGLER_POLICY", class: classGust, def: `"report"`, checks: []check{{is: "NotNull"}}},
 	{key: GustUiJsonp, field: "GUST_UI_JSONP", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustLogviewerSecret, field: "GUST_LOGVIEWER_SECRET", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustDaemonLogFiles, field: "GUST_DAEMON_LOG_FILES", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustSupervisorWorkerUsers, field: "GUST_SUPERVISOR_WORKER_USERS", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
 	{key: GustSupervisorLogMaxBytes, field: "GUST_SUPERVISOR_LOG_MAX_BYTES", class: classGust, def: "104857600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustSupervisorLogMaxFiles, field: "GUST_SUPERVISOR_LOG_MAX_FILES", class: classGust, def: "9", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
@@ -1285,32 +1291,32 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 528, 527, 526, 523, 506, 507, 513, 508, 512, 511, 510, 509, 537, 535, 536,
-	538, 532, 539, 534, 533, 497, 522, 504, 525, 505, 503, 524, 543, 546, 549, 541, 556, 540, 548, 551,
-	542, 554, 552, 555, 553, 544, 545, 550, 547, 498, 501, 502, 500, 517, 516, 521, 529, 531, 519, 515,
-	514, 520, 518, 530, 499, 496, 495, 435, 433, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363,
-	361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416,
-	417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418,
-	330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153,
-	155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470,
-	134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449,
-	473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135,
-	186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 557, 310, 239, 241, 242, 240, 248, 305, 261, 247,
-	246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206,
-	451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465,
-	265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488,
-	223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221,
-	196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408,
-	490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283,
-	263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123,
-	125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66,
-	71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111,
-	53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17,
-	98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127,
-	113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86,
-	85, 95, 96, 0, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108,
-	493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386,
-	387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
+	405, 136, 179, 182, 293, 530, 529, 528, 501, 525, 508, 509, 515, 510, 514, 513, 512, 511, 500, 539,
+	537, 538, 540, 534, 541, 536, 535, 497, 524, 506, 527, 507, 505, 526, 545, 548, 551, 543, 558, 542,
+	550, 553, 544, 556, 554, 557, 555, 546, 547, 552, 549, 498, 503, 504, 502, 519, 518, 523, 531, 533,
+	521, 517, 516, 522, 520, 532, 499, 496, 495, 435, 433, 371, 370, 372, 354, 356, 355, 348, 373, 374,
+	369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334,
+	268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278,
+	216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152,
+	151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131,
+	130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472,
+	299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110,
+	266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 559, 310, 239, 241, 242, 240, 248, 305,
+	261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203,
+	452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479,
+	466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487,
+	285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200,
+	194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262,
+	407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170,
+	231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90,
+	8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76,
+	77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67,
+	10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128,
+	16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55,
+	63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87,
+	82, 86, 85, 95, 96, 0, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109,
+	107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385,
+	384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
 }
 
 // idleKeys are the keys of Storm's daemons that gust does nothing with, sorted.

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Where a cluster's files lie: Storm's rules for relative folders.
+// Where a cluster's files lie, by Storm's rules for relative folders, and what the machine is called.
 
 package config
 
-import "path/filepath"
+import (
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+)
 
 // LocalDir is the folder of a daemon's state, storm.local.dir. A relative one lies in the Storm home, not in the working
 // directory; unset, it is storm-local there.
@@ -33,6 +39,23 @@ func LogDir(conf Conf, stormHome string) string {
 // the log folder.
 func ArtifactsDir(conf Conf, stormHome string) string {
 	return within(LogDir(conf, stormHome), conf.String(StormWorkersArtifactsDir, "workers-artifacts"))
+}
+
+// Hostname is storm.local.hostname, or else the machine's full name as its resolver knows it.
+func Hostname(conf Conf) (string, error) {
+	if name := conf.String(StormLocalHostname, ""); name != "" {
+		return name, nil
+	}
+	name, err := os.Hostname()
+	if err != nil {
+		return "", fmt.Errorf("find own host name (%s is not set): %w", StormLocalHostname, err)
+	}
+	if full, err := net.LookupCNAME(name); err == nil { //nolint:noctx // at start, before there is anything to cancel
+		if full = strings.TrimSuffix(full, "."); strings.HasPrefix(full, name+".") {
+			return full, nil
+		}
+	}
+	return name, nil
 }
 
 func within(base, dir string) string {

@@ -7,7 +7,6 @@ package supervisor
 import (
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"strings"
 	"time"
@@ -105,7 +104,7 @@ type Health struct {
 // that cannot work.
 func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 	var faults []error
-	hostname, err := hostname(conf)
+	hostname, err := config.Hostname(conf)
 	self, err2 := os.Executable()
 	cache, _ := os.UserCacheDir() // a user without a home has none
 	users, err3 := workerUsers(conf, os.Geteuid())
@@ -213,23 +212,6 @@ func (c Config) limits(t *localizer.Topology, a *storm.LocalAssignment) slot.Lim
 	program, err := c.program(t, a)
 	java := program == "" && err == nil
 	return slot.Limits{FirstHeartbeat: max(c.StartTimeout, beat), Heartbeat: beat, Twin: twin && java, Java: java, Follows: program != ""}
-}
-
-// hostname is storm.local.hostname, or else the machine's full name as its resolver knows it.
-func hostname(conf config.Conf) (string, error) {
-	if name := conf.String(config.StormLocalHostname, ""); name != "" {
-		return name, nil
-	}
-	name, err := os.Hostname()
-	if err != nil {
-		return "", fmt.Errorf("find own host name (%s is not set): %w", config.StormLocalHostname, err)
-	}
-	if full, err := net.LookupCNAME(name); err == nil { //nolint:noctx // at start, before there is anything to cancel
-		if full = strings.TrimSuffix(full, "."); strings.HasPrefix(full, name+".") {
-			return full, nil
-		}
-	}
-	return name, nil
 }
 
 // resources is what the machine offers, by the names that schedulers compare.

@@ -50,6 +50,7 @@ func (s *Server) routes() map[string]route {
 		"GET /api/v1/topology/{id}/stragglers": {answer: s.stragglers, right: seeOne, since: config.GustStragglerPolicy},
 	}
 	maps.Copy(routes, s.monitorRoutes())
+	maps.Copy(routes, s.logRoutes())
 	for right, answers := range s.stormRoutes() {
 		for pattern, answer := range answers {
 			routes[pattern] = route{answer: answer, right: right, storm: true}

@@ -31,6 +31,7 @@ type Config struct {
 
 	conf      config.Conf // for the keys that answers repeat
 	logviewer logviewer
+	logSecret httpd.Secret
 }
 
 // ConfigFrom reads a conf. It refuses one that asks for a protection that it cannot give, or everybody could do what is meant for some.
@@ -40,6 +41,9 @@ func ConfigFrom(conf config.Conf) (cfg Config, err error) {
 		return Config{}, err
 	}
 	if cfg.Authorizer, err = httpd.ReadAuthorizer(conf); err != nil {
+		return Config{}, err
+	}
+	if cfg.logSecret, err = httpd.ReadSecret(conf); err != nil {
 		return Config{}, err
 	}
 	if cfg.Authorizer != nil && cfg.HTTP.Login == nil {
@@ -69,6 +73,7 @@ type Server struct {
 	confs   confs
 	kind    nimbusKind
 	poller  poller
+	hosts   knownHosts
 	secret  []byte // of CSRF tokens
 
 	cluster   *cluster.State // may be read once connected is closed

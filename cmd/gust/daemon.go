@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds what all daemons share: the logger, the flags, the connection to the cluster state.
+// This file holds what all daemons share: the flags, the connection to the cluster state.
 
 package main
 
@@ -16,7 +16,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
-	"go.uber.org/zap/zapcore"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
@@ -29,10 +28,12 @@ type daemonSettings struct {
 	settings
 	bind  string
 	level string
+	name  string // of the command, and of its log
 }
 
 func (d *daemonSettings) register(cmd *cobra.Command, bind string) {
 	d.settings.register(cmd)
+	d.name = cmd.Name()
 	cmd.Flags().StringVar(&d.bind, "bind", bind, "address that listeners bind to; empty is every address of this machine")
 	cmd.Flags().StringVar(&d.level, "log-level", "info", "debug, info, warn or error")
 }
@@ -61,6 +62,7 @@ func (d *daemonSettings) start() (config.Conf, config.Sources, *zap.Logger, erro
 	if err := validate(conf); err != nil {
 		return nil, sources, nil, err
 	}
+	log = withFile(log, d.name, conf, sources)
 	warn(log, sources)
 	return conf, sources, log, nil
 }
@@ -78,21 +80,6 @@ func validate(conf config.Conf) error {
 		return fmt.Errorf("the conf has faults:\n%w", err)
 	}
 	return nil
-}
-
-// newLogger writes lines for people to standard error.
-func newLogger(level string) (*zap.Logger, error) {
-	parsed, err := zapcore.ParseLevel(level)
-	if err != nil {
-		return nil, usagef("--log-level takes debug, info, warn or error, not %q", level)
-	}
-	cfg := zap.NewProductionConfig()
-	cfg.Level = zap.NewAtomicLevelAt(parsed)
-	cfg.Encoding = "console"
-	cfg.EncoderConfig.EncodeTime = zapcore.ISO8601TimeEncoder
-	cfg.DisableCaller, cfg.DisableStacktrace = true, true
-	cfg.Sampling = nil
-	return cfg.Build()
 }
 
 // connectCluster opens a session with the ZooKeeper servers that the conf names, and does not give up while they do not answer or

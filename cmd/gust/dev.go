@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/internal/run"
+	"github.com/gust-stream/gust/logviewer"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
 	"github.com/gust-stream/gust/ui"
@@ -32,7 +33,7 @@ func newDev() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run everything of one machine in one process",
-		Long: "Runs the cluster state, Nimbus, a supervisor and the REST API in the foreground, on the ports of Storm's own keys, and prints a line that\n" +
+		Long: "Runs the cluster state, Nimbus, a supervisor, the REST API and the logviewer in the foreground, on the ports of Storm's own keys, and prints a line that\n" +
 			"starts with \"gust ready\" when topologies can be submitted. Everything it writes lies in --dir; what it leaves there is taken\n" +
 			"up again by the next start. Ctrl-C ends it and its workers; after a kill -9 the workers run on and are adopted.",
 		Example: "  gust dev --dir /tmp/gust\n  gust dev --dir /tmp/gust -c supervisor.slots.ports='[6700, 6701]' -c nimbus.thrift.port=16627\n  gust dev --dir /tmp/sites --sites 3",
@@ -59,7 +60,7 @@ func newDev() *cobra.Command {
 			if sites > 0 {
 				return runDevSites(cmd.Context(), cmd.OutOrStdout(), site, sites)
 			}
-			if err := site.openUI(cmd.Context()); err != nil {
+			if err := errors.Join(site.openLogviewer(cmd.Context()), site.openUI(cmd.Context())); err != nil {
 				return err
 			}
 			return runDev(cmd.Context(), site, func(context.Context) error { return announce(cmd.OutOrStdout(), site) })
@@ -75,6 +76,9 @@ func announce(out io.Writer, site devSite) error {
 	conf, rest := site.conf, ""
 	if site.ui != nil {
 		rest = fmt.Sprintf(" REST %s/api/v1,", site.ui.Listeners.URL())
+	}
+	if site.logviewer != nil {
+		rest += " logs " + site.logviewer.Listeners.URL() + ","
 	}
 	if name := conf.String(config.GustSiteName, ""); name != "" {
 		rest += " site " + name + ","
@@ -94,6 +98,17 @@ type devSite struct {
 
 	ui       *ui.Deps // its ports and the way to Nimbus; nil is no REST API
 	uiConfig ui.Config
+
+	logviewer       *logviewer.Deps // its ports; nil is none
+	logviewerConfig logviewer.Config
+}
+
+// logOf is the logger of a part. It has the file that it would have as a daemon, if there is a logviewer to show that.
+func (s *devSite) logOf(daemon string) *zap.Logger {
+	if s.logviewer == nil {
+		return s.log
+	}
+	return withFile(s.log, daemon, s.conf, s.sources)
 }
 
 // runDev starts the parts, calls ready once topologies can be submitted, and stops them when ctx ends or ready fails. The
@@ -133,7 +148,7 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 	if err != nil {
 		return nil, err
 	}
-	zk, err := newZookeeperServer(site.conf, site.bind, filepath.Join(local, "zookeeper"), files, site.log)
+	zk, err := newZookeeperServer(site.conf, site.bind, filepath.Join(local, "zookeeper"), files, site.logOf("zookeeper"))
 	if err != nil {
 		return nil, err
 	}
@@ -150,7 +165,7 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		state.Close()
 		return nil
 	})
-	n, err := buildNimbus(site.conf, site.sources, site.bind, nimbus.Deps{Cluster: state, Files: files, Log: site.log})
+	n, err := buildNimbus(site.conf, site.sources, site.bind, nimbus.Deps{Cluster: state, Files: files, Log: site.logOf("nimbus")})
 	if err != nil {
 		return nil, err
 	}
@@ -165,22 +180,26 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 	}
 	stack.Start("nimbus", n.Run)
 	if site.conf.Has(config.GustSiteName) { // before workers, which wait for it
-		build, err := prepareGateway(site.conf, site.sources, site.bind, site.log)
+		build, err := prepareGateway(site.conf, site.sources, site.bind, site.logOf("gateway"))
 		if err != nil {
 			return nil, err
 		}
 		stack.Start("gateway", build(state).Run)
 	}
 	s, err := buildSupervisor(site.conf, site.sources, site.bind, supervisor.Deps{
-		Cluster: state, Files: files.Share(), StateFiles: files.Share(), Log: site.log,
+		Cluster: state, Files: files.Share(), StateFiles: files.Share(), Log: site.logOf("supervisor"),
 	}, true)
 	if err != nil {
 		return nil, err
 	}
 	stack.Start("supervisor", s.Run)
 	if site.ui != nil {
-		site.ui.Cluster, site.ui.Files = state, files.Share()
+		site.ui.Cluster, site.ui.Files, site.ui.Log = state, files.Share(), site.logOf("ui").Named("ui")
 		stack.Start("ui", ui.New(site.uiConfig, *site.ui).Run)
+	}
+	if site.logviewer != nil {
+		site.logviewer.Files, site.logviewer.Log = files.Share(), site.logOf("logviewer").Named("logviewer")
+		stack.Start("logviewer", logviewer.New(site.logviewerConfig, *site.logviewer).Run)
 	}
 	return n, nil
 }

@@ -91,7 +91,7 @@ func newGust() *cobra.Command {
 	storm.Short = "Storm's client commands: jar, list, kill, ..."
 	root.Args = usage(cobra.NoArgs)
 	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	root.AddCommand(newDev(), newDemo(), newSubmit(), newRun(), newExplain(), newNimbus(), newSupervisor(), newWorker(), newZookeeper(), newGateway(), newSite(), newUI(), newState(), newEvents(), newMove(), newVersion(), storm)
+	root.AddCommand(newDev(), newDemo(), newSubmit(), newRun(), newExplain(), newNimbus(), newSupervisor(), newWorker(), newZookeeper(), newGateway(), newSite(), newUI(), newLogviewer(), newState(), newEvents(), newMove(), newVersion(), storm)
 	root.AddCommand(newSlide(), newCopy(), newStream())
 	return root
 }
@@ -107,6 +107,6 @@ func newStorm() *cobra.Command {
 	root.Args = usage(cobra.NoArgs)
 	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	root.AddCommand(newJar(), newList(), newKill(), newActivate(), newDeactivate(), newRebalance(), newGetErrors(),
-		newSetLogLevel(), newUploadCredentials(), newVersion(), newClasspath(), newConfValue())
+		newSetLogLevel(), newUploadCredentials(), newVersion(), newClasspath(), newConfValue(), newLogviewer())
 	return root
 }

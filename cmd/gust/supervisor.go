@@ -5,10 +5,9 @@
 package main
 
 import (
-	"context"
-
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/openfiles"
@@ -17,12 +16,13 @@ import (
 
 func newSupervisor() *cobra.Command {
 	var d daemonSettings
+	var viewLogs bool
 	cmd := &cobra.Command{
 		Use:   "supervisor",
 		Short: "Run a supervisor: starts workers and keeps them running",
 		Long: "Runs a supervisor with the slots of supervisor.slots.ports. Its workers outlive it: the next supervisor over the same\n" +
 			"storm.local.dir adopts them.",
-		Example: "  gust supervisor --config /etc/storm/storm.yaml",
+		Example: "  gust supervisor --config /etc/storm/storm.yaml --logviewer",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conf, sources, log, err := d.start()
@@ -49,10 +49,20 @@ func newSupervisor() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return settled(cmd.Context(), log, func(ctx context.Context) error { return quiet(s.Run(ctx)) })
+			group, ctx := errgroup.WithContext(cmd.Context())
+			if viewLogs {
+				viewer, err := openLogviewer(ctx, conf, sources, d.bind, files, log)
+				if err != nil {
+					return err
+				}
+				group.Go(func() error { return quiet(viewer.Run(ctx)) })
+			}
+			group.Go(func() error { return quiet(settled(ctx, log, s.Run)) })
+			return group.Wait()
 		},
 	}
 	d.register(cmd, "")
+	cmd.Flags().BoolVar(&viewLogs, "logviewer", false, "also do what gust logviewer does")
 	return cmd
 }
 

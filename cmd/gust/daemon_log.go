@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file gives daemons their logs: standard error, and a file in storm.log.dir for the logviewer.
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/logfile"
+)
+
+// The size at which a daemon's log is cut and the number of older parts are those of Storm's log4j2/cluster.xml.
+const daemonLogBytes, daemonLogParts = 100 << 20, 9
+
+// newLogger writes lines for people to standard error.
+func newLogger(level string) (*zap.Logger, error) {
+	parsed, err := zapcore.ParseLevel(level)
+	if err != nil {
+		return nil, usagef("--log-level takes debug, info, warn or error, not %q", level)
+	}
+	return zap.New(zapcore.NewCore(lines(), zapcore.Lock(os.Stderr), parsed)), nil
+}
+
+func lines() zapcore.Encoder {
+	cfg := zap.NewProductionEncoderConfig()
+	cfg.EncodeTime = zapcore.ISO8601TimeEncoder
+	return zapcore.NewConsoleEncoder(cfg)
+}
+
+// withFile gives a logger that also writes to DAEMON.log, which stays open until the process ends. A daemon runs without it too.
+func withFile(log *zap.Logger, daemon string, conf config.Conf, sources config.Sources) *zap.Logger {
+	if !conf.Bool(config.GustDaemonLogFiles, true) {
+		return log
+	}
+	if conf.Bool(config.SupervisorRunWorkerAsUser, false) {
+		syscall.Umask(0o022) // as the supervisor will: its users have to get through the folder
+	}
+	dir := config.LogDir(conf, sources.StormHome)
+	_ = os.MkdirAll(dir, 0o755) //nolint:gosec // as above; the open tells if it is not there
+	file, err := logfile.Open(filepath.Join(dir, daemon+".log"), 0o600, daemonLogBytes, daemonLogParts)
+	if err != nil {
+		log.Warn("log goes to standard error only", zap.Error(err))
+		return log
+	}
+	return log.WithOptions(zap.WrapCore(func(first zapcore.Core) zapcore.Core {
+		return zapcore.NewTee(first, zapcore.NewCore(lines(), lossy{file}, first))
+	}))
+}
+
+// lossy drops lines while the disk is full. Standard error has them, and would get a complaint with each.
+type lossy struct{ *logfile.File }
+
+func (l lossy) Write(line []byte) (int, error) {
+	_, _ = l.File.Write(line)
+	return len(line), nil
+}

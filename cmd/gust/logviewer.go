@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust logviewer", and the logviewer of "gust dev" and "gust supervisor".
+
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"net"
+	"syscall"
+
+	"github.com/spf13/cobra"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/logviewer"
+)
+
+func newLogviewer() *cobra.Command {
+	var d daemonSettings
+	cmd := &cobra.Command{
+		Use:   "logviewer",
+		Short: "Serve this machine's logs and dumps, as Storm's logviewer does",
+		Long: "Answers on logviewer.port, or logviewer.https.port, and removes old logs where logviewer.cleanup.interval.secs is set. Without\n" +
+			"ui.filter or logviewer.filter everybody who reaches the port may read all logs and heap dumps; see docs/logs.md.\n" +
+			"\"gust supervisor --logviewer\" does the same without a process of its own.",
+		Example: "  gust logviewer --config /etc/storm/storm.yaml\n  curl localhost:8000/api/v1/listLogs",
+		Args:    usage(cobra.NoArgs),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			conf, sources, log, err := d.start()
+			if err != nil {
+				return err
+			}
+			files, err := openfiles.OfProcess()
+			if err != nil {
+				return err
+			}
+			viewer, err := openLogviewer(cmd.Context(), conf, sources, d.bind, files, log)
+			if err != nil {
+				return err
+			}
+			return quiet(settled(cmd.Context(), log, viewer.Run))
+		},
+	}
+	d.register(cmd, "")
+	return cmd
+}
+
+// openLogviewer makes a logviewer and opens its ports, which its Run closes.
+func openLogviewer(ctx context.Context, conf config.Conf, sources config.Sources, bind string, files *openfiles.Pool, log *zap.Logger,
+) (*logviewer.Server, error) {
+	cfg, err := logviewer.ConfigFrom(conf, sources.StormHome)
+	if err != nil {
+		return nil, err
+	}
+	listeners, err := cfg.HTTP.Listen(ctx, bind)
+	if err != nil {
+		return nil, err
+	}
+	return logviewer.New(cfg, logviewer.Deps{Listeners: listeners, Files: files.Share(), Log: log.Named("logviewer")}), nil
+}
+
+// openLogviewer is to the logviewer of a "gust dev" what openUI is to its REST API. It comes first, since that reads the conf as it is left here.
+func (s *devSite) openLogviewer(ctx context.Context) error {
+	if s.conf.String(config.UiFilter, "") != "" && s.conf.String(config.GustLogviewerSecret, "") == "" {
+		s.conf[config.GustLogviewerSecret] = rand.Text()
+	}
+	cfg, err := logviewer.ConfigFrom(s.conf, s.sources.StormHome)
+	if err != nil {
+		s.log.Warn("no logviewer", zap.Error(err))
+		return nil
+	}
+	listeners, err := cfg.HTTP.Listen(ctx, s.bind)
+	if errors.Is(err, syscall.EADDRINUSE) && cfg.HTTP.Port > 0 && ofHome(s.sources, config.LogviewerPort) {
+		cfg.HTTP.Port = 0
+		listeners, err = cfg.HTTP.Listen(ctx, s.bind)
+	}
+	if err != nil {
+		return err
+	}
+	if listeners.Plain != nil {
+		s.conf[config.LogviewerPort] = int64(listeners.Plain.Addr().(*net.TCPAddr).Port) //nolint:forcetypeassert,errcheck // it is TCP
+	}
+	s.logviewer, s.logviewerConfig = &logviewer.Deps{Listeners: listeners}, cfg
+	return nil
+}
