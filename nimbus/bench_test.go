@@ -73,3 +73,23 @@ func BenchmarkSubmitToPush(b *testing.B) {
 		nimbustest.Until(b, "pushed", func() bool { return sup.Executors(id) > 0 })
 	}
 }
+
+// BenchmarkTopologyPage asks for the page of 2,000 executors in 40 workers whose heartbeats stay.
+func BenchmarkTopologyPage(b *testing.B) {
+	site := nimbustest.Start(b, nimbustest.Options{Quiet: true})
+	c := site.Client(b)
+	var ports []int64
+	for port := range int64(40) {
+		ports = append(ports, 6700+port)
+	}
+	sup := site.Supervisor(b, "sup-1", ports...)
+	id := nimbustest.Submit(b, c, "wc", config.Conf{config.TopologyWorkers: int64(40)}, nimbustest.WordCount(160, 900, 900))
+	nimbustest.Until(b, "it is assigned", func() bool { return sup.Executors(id) == 2000 })
+	site.Tell(b, id, 10)
+	b.ReportAllocs()
+	for b.Loop() {
+		if _, err := c.GetTopologyPageInfo(b.Context(), id, "600", false); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

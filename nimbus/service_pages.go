@@ -25,7 +25,7 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 	if err != nil {
 		return nil, err
 	}
-	conf, err := config.Redact(config.Merge(n.cfg.Conf, t.code.conf)).JSON()
+	conf, err := n.shownConf(t)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 	}
 	page := now.Page(stats.WindowOf(window), sys)
 	page.ID, page.Name, page.UptimeSecs, page.Status = t.id, new(t.name()), new(n.uptime(t)), new(t.base.Status.String())
-	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), new(string(conf)), t.base.Owner, new(int32(1))
+	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), &conf, t.base.Owner, new(int32(1))
 	page.StormVersion, page.TopologyVersion, page.DebugOptions = t.code.user.StormVersion, t.base.TopologyVersion, t.base.ComponentDebug[t.id]
 	page.Workers = workerSummaries(t, now.Topology, sys)
 	if t.status != "" {
@@ -67,6 +67,21 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 		}
 	}
 	return page, nil
+}
+
+// shownConf is the whole conf of a topology as JSON, without secrets. Looking for those would be a third of a page's time, so it is kept.
+func (n *Nimbus) shownConf(t *topologyState) (string, error) {
+	b := n.stats.board(t.id)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.confOf != t.code {
+		text, err := config.Redact(config.Merge(n.cfg.Conf, t.code.conf)).JSON()
+		if err != nil {
+			return "", err
+		}
+		b.conf, b.confOf = string(text), t.code
+	}
+	return b.conf, nil
 }
 
 // size is how much of a topology a component has.

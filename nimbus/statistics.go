@@ -50,6 +50,9 @@ type board struct {
 	// sites and whole are of a topology that spans sites.
 	sites map[string]*sitePart
 	whole *wholeStats
+	// conf is what pages show of confOf.
+	conf   string
+	confOf *code
 }
 
 // slotBeat is the heartbeat of a slot; nil if there is none or it is not readable.
