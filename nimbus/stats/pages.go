@@ -4,7 +4,11 @@
 
 package stats
 
-import "github.com/gust-stream/gust/thrift/storm"
+import (
+	"math"
+
+	"github.com/gust-stream/gust/thrift/storm"
+)
 
 // Thrift returns the component as pages hold it.
 func (c Component) Thrift() *storm.ComponentAggregateStats {
@@ -52,7 +56,7 @@ func (t *Topology) Page(w Window, sys bool) *storm.TopologyPageInfo {
 		NumWorkers: new(int32(len(workers))), NumExecutors: new(int32(len(t.Executors))), TopologyStats: totals(&spouts, &bolts), //nolint:gosec // task ids are int32
 		IDToSpoutAggStats: map[string]*storm.ComponentAggregateStats{}, IDToBoltAggStats: map[string]*storm.ComponentAggregateStats{},
 	}
-	for id, c := range t.Components(w, sys) {
+	for id, c := range t.components(w, sys, math.Trunc) { // here, and only here, Storm counts whole milliseconds
 		if c.Spout {
 			page.IDToSpoutAggStats[id] = c.Thrift()
 		} else {

@@ -65,13 +65,13 @@ type Component struct {
 	Capacity float64
 }
 
-func (c *Component) add(e *Executor, w Window, sys bool) {
-	c.Add(e.Counts.Sum(w, sys))
-	c.Spout, c.Executors, c.Tasks, c.Capacity = e.Counts.Spout, c.Executors+1, c.Tasks+e.Tasks(), max(c.Capacity, e.Capacity())
-}
-
 // Components adds up each component of which an executor has told. Without sys the system's components and streams are left out.
 func (t *Topology) Components(w Window, sys bool) map[string]*Component {
+	return t.components(w, sys, func(millis float64) float64 { return millis })
+}
+
+// components passes each executor's times through round.
+func (t *Topology) components(w Window, sys bool, round func(float64) float64) map[string]*Component {
 	out := map[string]*Component{}
 	for i := range t.Executors {
 		e := &t.Executors[i]
@@ -80,10 +80,13 @@ func (t *Topology) Components(w Window, sys bool) map[string]*Component {
 		}
 		c := out[e.Component]
 		if c == nil {
-			c = &Component{}
+			c = &Component{Spout: e.Counts.Spout}
 			out[e.Component] = c
 		}
-		c.add(e, w, sys)
+		sum := e.Counts.Sum(w, sys)
+		sum.CompleteMillis, sum.ExecuteMillis, sum.ProcessMillis = round(sum.CompleteMillis), round(sum.ExecuteMillis), round(sum.ProcessMillis)
+		c.Add(sum)
+		c.Executors, c.Tasks, c.Capacity = c.Executors+1, c.Tasks+e.Tasks(), max(c.Capacity, e.Capacity())
 	}
 	return out
 }
