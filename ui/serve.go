@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/ui/web"
 )
 
 // statusHeader has the status that fits a fault, also where Storm's is 500.
@@ -45,10 +46,15 @@ func (s *Server) handler() *http.ServeMux {
 		return nil, refuse(http.StatusNotFound, "HTTP 404 Not Found: no route %s %s", r.Method, r.URL.EscapedPath())
 	}
 	fallback := s.serve(route{answer: unknown, anyUser: true, storm: true})
+	page := s.cfg.HTTP.Login.Guard(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !web.Serve(w, r) {
+			httpd.Fail(w, http.StatusNotFound, "no page "+r.URL.EscapedPath())
+		}
+	}))
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		switch path, slash := strings.CutSuffix(r.URL.EscapedPath(), "/"); {
 		case !strings.HasPrefix(path, "/api/v1/"):
-			httpd.Fail(w, http.StatusNotFound, "no page "+r.URL.EscapedPath())
+			page.ServeHTTP(w, r)
 		case slash: // Storm does not mind one at the end
 			r = r.Clone(r.Context())
 			r.URL.Path, r.URL.RawPath = strings.TrimSuffix(r.URL.Path, "/"), path

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The pages of a spout or bolt, and of one of its executors.
+
+import type { PageProps } from ".";
+import { api, useApi } from "../api";
+import * as f from "../format";
+import { Debug } from "../parts/actions";
+import { Card, Facts, Head, Loaded, Note, Pill, Tiles } from "../parts/basics";
+import { Charts } from "../parts/heavy";
+import { States } from "../parts/lists";
+import { Problems } from "../parts/problems";
+import { errorPlace, measures, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
+import { linked, number, Table, text } from "../parts/table";
+import { link, to } from "../route";
+import type { ComponentError, ComponentPage, Executor as ExecutorLine, Flow, StateLine, Stats } from "../types";
+
+export const above = (topology: string): [string, string][] => [
+  ["Topologies", "./topologies"],
+  [f.nameOf(topology) || "Topology", to.topology(topology)],
+];
+
+const gone = "There is no such component, or its topology has ended.";
+
+export function Component({ query: { topology_id: topology = "", id = "", filter } }: PageProps) {
+  const path = api`topology/${topology}/component/${id}`;
+  const answer = useStats<ComponentPage>(path);
+  const flow = useApi<Flow>(api`topology/${topology}/flow`);
+  const states = useApi<{ states: StateLine[] | null }>(api`topology/${topology}/state`).data?.states?.filter((s) => s.component === id) ?? [];
+  const now = flow.data?.components.find((c) => c.id === id);
+  const c = answer.data;
+  const beside = c && (
+    <>
+      <Pill tone="plain">{c.componentType}</Pill>
+      {now?.back_pressure && <Pill tone="warn">back-pressure</Pill>}
+      <small>
+        {f.plural(c.executors, "executor")} · {f.plural(c.tasks, "task")}
+      </small>
+    </>
+  );
+  return (
+    <>
+      <Head title={id || "Component"} above={above(topology)} beside={beside}>
+        {c?.eventLogLink && (
+          <a class="button" href={eventLog(c.eventLogLink)}>
+            Event log
+          </a>
+        )}
+        {c && <Debug path={path} name={id} on={c.debug} percent={c.samplingPct} />}
+      </Head>
+      <Problems inside answer={flow} only={(p) => p.component === id} />
+      {now && (
+        <>
+          <Tiles>
+            <RateTiles now={now} bolt={now.kind === "bolt"} spout={now.kind === "spout"} />
+          </Tiles>
+          <Charts topology={topology} component={id} kind={now.kind} />
+        </>
+      )}
+      <Loaded answer={answer} gone={gone}>
+        {(c) => (
+          <>
+            <WindowBar />
+            <WindowTable title={c.boltStats ? "Bolt stats" : "Spout stats"} rows={c.boltStats ?? c.spoutSummary ?? []} />
+            {c.inputStats && (
+              <Table<Stats & { component: string; stream: string }>
+                title="Input stats"
+                rows={c.inputStats}
+                columns={[
+                  linked(
+                    "Component",
+                    (s) => s.component,
+                    (s) => to.component(topology, s.component),
+                  ),
+                  text("Stream", (s) => s.stream),
+                  ...statsColumns(c.inputStats),
+                ]}
+              />
+            )}
+            <Table<Stats & { stream: string }>
+              title="Output stats"
+              rows={c.outputStats}
+              columns={[text("Stream", (s) => s.stream), ...statsColumns(c.outputStats)]}
+            />
+            <Table<ExecutorLine>
+              title="Executors"
+              rows={c.executorStats}
+              filter={filter}
+              tools={<small>Profiling and debugging are on a worker's page</small>}
+              columns={[
+                linked(
+                  "Id",
+                  (e) => e.id,
+                  (e) => to.executor(topology, id, e.id),
+                ),
+                linked(
+                  "Worker",
+                  (e) => `${e.host}:${e.port}`,
+                  (e) => to.worker(topology, e.host, e.port),
+                ),
+                number("Uptime", (e) => e.uptimeSeconds, f.duration),
+                ...statsColumns(c.executorStats),
+                linked(
+                  "Log",
+                  () => "log",
+                  (e) => to.workerLog(topology, e.host, e.port),
+                ),
+              ]}
+            />
+            <Errors topology={topology} rows={c.componentErrors} />
+            {states.length > 0 && <States rows={states} running={() => topology} />}
+            {c.requestedCpu != null && (
+              <Card title="Requested for each executor">
+                <Facts
+                  of={{
+                    "On-heap memory": `${f.count(c.requestedMemOnHeap)} MB`,
+                    "Off-heap memory": `${f.count(c.requestedMemOffHeap)} MB`,
+                    CPU: `${f.count(c.requestedCpu)}%`,
+                    "Generic resources": c.requestedGenericResources,
+                  }}
+                />
+              </Card>
+            )}
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+/** eventLog turns Storm's link to a logviewer into one to the log page. It is no URL for a browser where the host's name is odd. */
+function eventLog(href: string): string {
+  const [, host = "", file = ""] = /^\w+:\/\/\[?(.*?)\]?:\d+\/.*\?file=(.*)$/.exec(href) ?? [];
+  return link("log", { host: decodeURIComponent(host), file: decodeURIComponent(file) });
+}
+
+function Errors({ topology, rows }: { topology: string; rows: ComponentError[] }) {
+  const show = ({ error }: { error: string }) => {
+    const [first, ...rest] = error.trim().split("\n");
+    if (rest.length === 0) return <code>{first}</code>;
+    return (
+      <details>
+        <summary>
+          <code>{first}</code>
+        </summary>
+        <code>{rest.join("\n")}</code>
+      </details>
+    );
+  };
+  return (
+    <Table<ComponentError>
+      title="Errors"
+      rows={rows.toReversed()}
+      columns={[...errorPlace<ComponentError>(topology), text("Error", (e) => e.error, { kind: "prose", show })]}
+    />
+  );
+}
+
+export function Executor({ query: { topology_id: topology = "", component = "", id = "" } }: PageProps) {
+  const answer = useStats<ComponentPage>(api`topology/${topology}/component/${component}`);
+  const flow = useApi<Flow>(api`topology/${topology}/flow`);
+  const draw = (c: ComponentPage) => {
+    const e = c.executorStats.find((e) => e.id === id);
+    if (!e) return <Note>The component has no such executor now; a rebalance changes them.</Note>;
+    const rows = (Object.keys(measures) as (keyof Stats)[])
+      .filter((key) => key in e)
+      .map((key) => {
+        const all = c.executorStats.map((other) => Number(other[key])).sort((a, b) => a - b);
+        const median = (all[(all.length - 1) >> 1] + all[all.length >> 1]) / 2;
+        return {
+          name: measures[key][0],
+          own: Number(e[key]),
+          least: all[0],
+          median,
+          most: all.at(-1)!,
+          format: typeof e[key] === "string" ? f.fixed : f.count,
+        };
+      });
+    const column = (name: string, key: "own" | "least" | "median" | "most") =>
+      number<(typeof rows)[number]>(name, (row) => row[key], f.count, { show: (row) => row.format(row[key]) });
+    return (
+      <>
+        <Problems inside answer={flow} only={(p) => p.host === e.host && p.port === e.port && (p.component ?? component) === component} />
+        <Card title="Executor summary">
+          <Facts
+            of={{
+              Worker: <a href={to.worker(topology, e.host, e.port)}>{`${e.host}:${e.port}`}</a>,
+              Host: <a href={to.host(e.host)}>{e.host}</a>,
+              Uptime: f.duration(e.uptimeSeconds),
+              Log: <a href={to.workerLog(topology, e.host, e.port)}>worker.log</a>,
+            }}
+          />
+        </Card>
+        <WindowBar />
+        <Table<(typeof rows)[number]>
+          title="Beside its siblings"
+          rows={rows}
+          columns={[
+            text("Measure", (row) => row.name),
+            column("This executor", "own"),
+            number(
+              "Times the median",
+              (row) => (row.median ? row.own / row.median : undefined),
+              (n) => n?.toFixed(2) ?? "–",
+            ),
+            column("Least", "least"),
+            column("Median", "median"),
+            column("Most", "most"),
+          ]}
+        />
+        <Errors topology={topology} rows={c.componentErrors.filter((error) => error.errorHost === e.host && error.errorPort === e.port)} />
+      </>
+    );
+  };
+  return (
+    <>
+      <Head title={`Executor ${id}`} above={[...above(topology), [component || "Component", to.component(topology, component)]]} />
+      <Loaded answer={answer} gone={gone}>
+        {draw}
+      </Loaded>
+    </>
+  );
+}

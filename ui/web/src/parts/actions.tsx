@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What can be done to a topology, a component and a worker.
+
+import { act, api, probe, useApi } from "../api";
+import { count, moment, plural } from "../format";
+import { idOf, type ClusterSummary, type ComponentPage, type TopologyPage } from "../types";
+import { Loaded } from "./basics";
+import { Action, Field, NumberField } from "./dialog";
+import { Table, text } from "./table";
+
+export function TopologyActions({ t }: { t: TopologyPage }) {
+  const path = api`topology/${t.id}`;
+  const settled = t.status === "ACTIVE" || t.status === "INACTIVE";
+  const wait = <NumberField label="Wait" hint="seconds, with the spouts stopped" name="wait" value={t.msgTimeout} min={0} />;
+  return (
+    <>
+      {t.status === "INACTIVE" ? (
+        <Action label="Activate" question={`Activate ${t.name}?`} done={`${t.name} is active.`} run={() => act(`${path}/activate`)}>
+          <p>Its spouts emit again.</p>
+        </Action>
+      ) : (
+        <Action label="Deactivate" question={`Deactivate ${t.name}?`} done={`${t.name} is inactive.`} disabled={!settled} run={() => act(`${path}/deactivate`)}>
+          <p>Its spouts stop emitting. Workers keep running and finish what is under way.</p>
+        </Action>
+      )}
+      <Rebalance t={t} disabled={!settled} wait={wait} />
+      <Debug path={path} name={t.name} on={t.debug} percent={t.samplingPct} topology={t} />
+      <Action label="Kill" danger question={`Kill ${t.name}?`} done={`${t.name} is killed.`} run={(field) => act(`${path}/kill/${Number(field("wait"))}`)}>
+        <p>Its workers end after the wait. This cannot be undone: it has to be submitted again.</p>
+        {wait}
+      </Action>
+    </>
+  );
+}
+
+function Rebalance({ t, disabled, wait }: { t: TopologyPage; disabled: boolean; wait: preact.ComponentChild }) {
+  const free = useApi<ClusterSummary>(probe).data?.slotsFree ?? 0;
+  const components = [...t.spouts, ...t.bolts].filter((c) => !idOf(c).startsWith("__"));
+  const workers = t.workersTotal || Number(t.configuration["topology.workers"] ?? 1);
+  // Only what was changed is sent: a topology may want more workers than it has, and that wish is to stay.
+  const run = (field: (name: string) => string) => {
+    const changed = (name: string, now: number) => (field(name) && Number(field(name)) !== now ? Number(field(name)) : undefined);
+    const executors = Object.fromEntries(components.map((c, i) => [idOf(c), changed(`executors${i}`, c.executors)]));
+    return act(api`topology/${t.id}/rebalance/${Number(field("wait"))}`, { rebalanceOptions: { numWorkers: changed("workers", t.workersTotal), executors } });
+  };
+  return (
+    <Action label="Rebalance" question={`Rebalance ${t.name}?`} done={`${t.name} is rebalancing.`} disabled={disabled} run={run}>
+      <p>After the wait its executors are spread anew over the workers.</p>
+      {wait}
+      <NumberField
+        label="Workers"
+        hint={`has ${count(t.workersTotal)}; ${plural(free, "more slot is", "more slots are")} free`}
+        name="workers"
+        value={workers}
+        min={1}
+      />
+      <fieldset>
+        <legend>Executors, at most one for each task</legend>
+        {components.map(
+          (c, i) =>
+            c.tasks > 0 && <NumberField label={idOf(c)} hint={plural(c.tasks, "task")} name={`executors${i}`} value={c.executors} min={1} max={c.tasks} />,
+        )}
+      </fieldset>
+    </Action>
+  );
+}
+
+/** Debug turns the sampling of tuples on or off, for the topology or the component at `path`. */
+export function Debug(p: { path: string; name: string; on: boolean; percent: number; topology?: TopologyPage }) {
+  if (p.on) {
+    return (
+      <Action label="Stop debug" question={`Stop debugging ${p.name}?`} done="Debugging is off." run={() => act(`${p.path}/debug/disable/0`)}>
+        <p>No more tuples are written to events.log.</p>
+      </Action>
+    );
+  }
+  return (
+    <Action label="Debug" question={`Debug ${p.name}?`} done="Debugging is on." run={(field) => act(`${p.path}/debug/enable/${Number(field("percent"))}`)}>
+      <p>A sample of the emitted tuples is written to events.log, with their values.</p>
+      {p.topology?.configuration["topology.eventlogger.executors"] === 0 && (
+        <p class="banner warn">Nothing will be written: this topology was submitted with topology.eventlogger.executors 0.</p>
+      )}
+      <NumberField label="Sample" hint="percent" name="percent" value={p.percent} min={1} max={100} />
+    </Action>
+  );
+}
+
+type Levels = Record<string, { target_level: string; timeout_epoch: number }>;
+
+export function LogLevels({ id }: { id: string }) {
+  const path = api`topology/${id}/logconfig`;
+  const set = (logger: string, level: string | null, timeout: number) => act(path, { namedLoggerLevels: { [logger]: { target_level: level, timeout } } });
+  const change = (
+    <Action
+      label="Change log level"
+      question="Change a log level?"
+      done="The log level is set."
+      run={(f) => set(f("logger"), f("level"), Number(f("timeout")))}
+    >
+      <Field label="Logger" hint="ROOT, or one such as com.example">
+        <input name="logger" required defaultValue="ROOT" />
+      </Field>
+      <Field label="Level">
+        <select name="level">
+          {["DEBUG", "ALL", "TRACE", "INFO", "WARN", "ERROR", "FATAL", "OFF"].map((level) => (
+            <option>{level}</option>
+          ))}
+        </select>
+      </Field>
+      <NumberField label="Timeout" hint="seconds; 0 is for ever" name="timeout" value={30} min={0} />
+    </Action>
+  );
+  const clear = (logger: string) => (
+    <Action label="Clear" question={`Clear the level of ${logger}?`} done="The log level is cleared." run={() => set(logger, null, 0)}>
+      <p>The logger goes back to the level that it had.</p>
+    </Action>
+  );
+  return (
+    <Loaded answer={useApi<{ namedLoggerLevels: Levels }>(path)}>
+      {({ namedLoggerLevels }) => (
+        <Table<[string, Levels[string]]>
+          title="Log levels"
+          tools={change}
+          empty="No level has been changed."
+          rows={Object.entries(namedLoggerLevels)}
+          columns={[
+            text("Logger", ([name]) => name),
+            text("Level", ([, l]) => l.target_level),
+            text("Expires at", ([, l]) => (l.timeout_epoch ? moment(l.timeout_epoch) : "never")),
+            text("Action", () => "", { show: ([name]) => clear(name) }),
+          ]}
+        />
+      )}
+    </Loaded>
+  );
+}
+
+/** WorkerActions needs the page of any of the worker's components, which knows about the profiler. */
+export function WorkerActions({ topology, host, port, page }: { topology: string; host: string; port: number; page?: ComponentPage }) {
+  const worker = `${host}:${port}`;
+  const address = host.includes(":") ? `[${host}]:${port}` : worker;
+  const ask = (what: string, more = "") => act(api`topology/${topology}/profiling/${what}/${address}` + more, undefined, "GET");
+  const soon = "The supervisor is asked; the file will be among the worker's files.";
+  const profiling = page?.profilerActive.some((p) => p.host === host && Number(p.port) === port);
+  return (
+    <>
+      <Action label="JStack" question={`Dump the stacks of ${worker}?`} done={soon} run={() => ask("dumpjstack")}>
+        <p>What each thread or goroutine is doing is written to a file.</p>
+      </Action>
+      <Action label="Heap dump" question={`Dump the heap of ${worker}?`} done={soon} run={() => ask("dumpheap")}>
+        <p>A Java worker stands still meanwhile, and the file is as large as its heap.</p>
+      </Action>
+      {profiling ? (
+        <>
+          <Action label="Dump profile" question={`Dump the profile of ${worker}?`} done={soon} run={() => ask("dumpprofile")}>
+            <p>What was recorded so far is written to a file.</p>
+          </Action>
+          <Action label="Stop profiler" question={`Stop profiling ${worker}?`} done={soon} run={() => ask("stop")}>
+            <p>The recording ends and is written to a file.</p>
+          </Action>
+        </>
+      ) : (
+        page?.profileActionEnabled && (
+          <Action
+            label="Start profiler"
+            question={`Profile ${worker}?`}
+            done="The profiler is asked to start."
+            run={(f) => ask("start", `/${Number(f("minutes"))}`)}
+          >
+            <NumberField label="Stop after" hint="minutes" name="minutes" value={10} min={1} />
+          </Action>
+        )
+      )}
+      <Action label="Restart worker" danger question={`Restart ${worker}?`} done="The supervisor is asked to restart it." run={() => ask("restartworker")}>
+        <p>The process is ended and started again. Tuples that are in it fail, and what its bolts keep in memory is lost.</p>
+      </Action>
+    </>
+  );
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// "What is wrong", which stands first on a page.
+
+import { useState } from "preact/hooks";
+import type { Answer } from "../api";
+import { duration, nameOf, plural, type Tone } from "../format";
+import { to } from "../route";
+import type { Problem } from "../types";
+
+export const toneOf = (p: Problem): Tone => (p.severity === "critical" ? "bad" : p.severity === "warning" ? "warn" : "plain");
+
+function placeOf(p: Problem): string {
+  if (p.topology && p.component) return to.component(p.topology, p.component);
+  if (p.topology && p.host && p.port) return to.worker(p.topology, p.host, p.port);
+  if (p.site) return to.site(p.site);
+  if (p.topology) return to.topology(p.topology);
+  return p.supervisor ? "./supervisors" : "./events";
+}
+
+const first = 4;
+
+interface Props {
+  answer: Answer<{ problems: Problem[] }>;
+  /** only picks those of a page about one thing; such a page says nothing while there are none. */
+  only?: (p: Problem) => boolean;
+  /** inside leaves the topology's name out. */
+  inside?: boolean;
+}
+
+export function Problems({ answer: { data, fault }, only, inside }: Props) {
+  const [all, setAll] = useState(false);
+  const problems = data?.problems.filter((p) => !only || only(p)) ?? [];
+  if (problems.length === 0) {
+    if (only) return null;
+    // "Nothing is wrong" is said only on a current answer.
+    if (fault?.status === 501)
+      return (
+        <p class="banner plain">
+          This Nimbus is Apache Storm's or an older gust's: it tells no problems, current rates or history. Storm's numbers are all here.
+        </p>
+      );
+    if (fault) return <p class="banner plain">What is wrong is not known: {fault.message}</p>;
+    return data ? (
+      <p class="banner good">Nothing is wrong.</p>
+    ) : (
+      <p class="banner plain" aria-busy="true">
+        Looking for problems…
+      </p>
+    );
+  }
+  return (
+    <section class="card problems">
+      <header>
+        <h2>What is wrong</h2>
+        {problems.length > first && (
+          <button aria-expanded={all} onClick={() => setAll(!all)}>
+            {all ? "Show the worst" : `Show all ${plural(problems.length, "problem")}`}
+          </button>
+        )}
+      </header>
+      <ul>
+        {(all ? problems : problems.slice(0, first)).map((p) => (
+          <li key={p.key}>
+            <span class={`pill ${toneOf(p)}`}>{p.severity}</span>
+            <div>
+              {!inside && p.topology && (
+                <a class="where" href={to.topology(p.topology)}>
+                  {p.name ?? nameOf(p.topology)}
+                </a>
+              )}
+              <a href={placeOf(p)}>{p.what}</a>
+              <p>
+                {p.why} {p.advice && <span class="advice">{p.advice}</span>}
+              </p>
+            </div>
+            {p.since > 0 && <small>for {duration((Date.now() - p.since) / 1000)}</small>}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}

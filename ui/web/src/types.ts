@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The answers of the REST API (docs/rest.md), as far as the page reads them. Storm's have camel case and latencies as strings.
+
+export interface Session {
+  user: string | null;
+  csrfToken: string;
+  actionsEnabled: boolean;
+  title: string | null;
+  site: string | null;
+}
+
+type Numbers<Keys extends string> = Record<Keys, number>;
+type Generics<Keys extends string> = Record<Keys, string | null>;
+export type Conf = Record<string, unknown>;
+
+export interface ClusterSummary
+  extends
+    Numbers<"supervisors" | "topologies" | "tasksTotal" | "executorsTotal" | `slots${"Total" | "Used" | "Free"}`>,
+    Numbers<`${"total" | "avail" | "fragmented"}${"Mem" | "Cpu"}`>,
+    Generics<"totalGenerics" | "availGenerics" | "bugtracker-url" | "central-log-url"> {
+  stormVersion: string;
+}
+
+export interface Nimbus {
+  host: string;
+  port: number | string;
+  status: string;
+  version: string;
+  nimbusUpTimeSeconds: number | string;
+}
+
+export interface Supervisor
+  extends
+    Numbers<"uptimeSeconds" | `slots${"Total" | "Used" | "Free"}` | `${"total" | "used" | "avail"}${"Mem" | "Cpu"}`>,
+    Generics<`${"total" | "used" | "avail"}GenericResources`> {
+  id: string;
+  host: string;
+  version: string;
+  blacklisted: boolean;
+}
+
+export interface Worker extends Numbers<"port" | "executorsTotal" | "uptimeSeconds" | `assigned${"Cpu" | "MemOnHeap" | "MemOffHeap"}`> {
+  supervisorId: string;
+  host: string;
+  topologyId: string;
+  topologyName: string;
+  owner: string | null;
+  componentNumTasks: Record<string, number> | null;
+}
+
+export interface Owner
+  extends
+    Numbers<`total${"Topologies" | "Executors" | "Workers" | "Tasks" | "MemoryUsage" | "CpuUsage" | "ReqMem" | "ReqCpu"}` | "isolatedNodes">,
+    Numbers<`total${"Req" | "Assigned"}${"On" | "Off"}HeapMem`>,
+    Record<`${"memory" | "cpu"}Guarantee${"" | "Remaining"}`, number | "N/A"> {
+  owner: string;
+  topologies?: TopologySummary[];
+}
+
+type Sides = "requested" | "assigned";
+
+export interface TopologySummary
+  extends
+    Numbers<"uptimeSeconds" | "replicationCount" | `${"tasks" | "workers" | "executors"}Total` | `${Sides}${"TotalMem" | "Cpu"}`>,
+    Generics<`${Sides}GenericResources` | "owner" | "schedulerInfo" | "stormVersion" | "topologyVersion"> {
+  id: string;
+  name: string;
+  status: string;
+}
+
+/** Stats are the numbers of a line in any of Storm's tables; which are there depends on the table. */
+export type Stats = Partial<Numbers<"emitted" | "transferred" | "acked" | "failed" | "executed">> &
+  Partial<Record<"completeLatency" | "executeLatency" | "processLatency" | "capacity", string | number>>;
+
+export type WindowStats = Stats & { window: string };
+
+export interface Requested extends Partial<Numbers<"requestedMemOnHeap" | "requestedMemOffHeap" | "requestedCpu">> {
+  executors: number;
+  tasks: number;
+}
+
+export interface ErrorPlace {
+  errorHost: string;
+  errorPort: number;
+  errorTime: number;
+  errorLapsedSecs: number;
+}
+
+export type ComponentError = ErrorPlace & { error: string };
+
+export interface ComponentLine extends Stats, Requested, ErrorPlace {
+  spoutId?: string;
+  boltId?: string;
+  lastError: string;
+  requestedGenericResourcesComp?: string | null;
+}
+
+export const idOf = (line: ComponentLine) => line.spoutId ?? line.boltId!;
+
+export interface TopologyPage extends TopologySummary, Numbers<"msgTimeout" | "samplingPct" | `${Sides}${"Regular" | "Shared"}${"On" | "Off"}HeapMem`> {
+  debug: boolean;
+  configuration: Conf;
+  topologyStats: WindowStats[];
+  workers: Worker[];
+  spouts: ComponentLine[];
+  bolts: ComponentLine[];
+}
+
+export interface Executor extends Stats {
+  id: string;
+  host: string;
+  port: number;
+  uptimeSeconds: number;
+}
+
+export interface ComponentPage extends Requested {
+  id: string;
+  componentType: "spout" | "bolt";
+  topologyId: string;
+  name: string;
+  debug: boolean;
+  samplingPct: number;
+  requestedGenericResources: string | null;
+  eventLogLink?: string;
+  profileActionEnabled: boolean;
+  profilerActive: { host: string; port: string; timestamp: number }[];
+  spoutSummary?: WindowStats[];
+  boltStats?: WindowStats[];
+  inputStats?: (Stats & { component: string; stream: string })[];
+  outputStats: (Stats & { stream: string })[];
+  executorStats: Executor[];
+  componentErrors: ComponentError[];
+}
+
+export interface Problem {
+  key: string;
+  severity: "critical" | "warning" | "notice";
+  topology?: string;
+  name?: string;
+  component?: string;
+  supervisor?: string;
+  host?: string;
+  port?: number;
+  site?: string;
+  since: number;
+  what: string;
+  why: string;
+  advice: string;
+}
+
+export type Rates = Numbers<"emitted" | "acked" | "failed" | "latency_ms" | "capacity">;
+
+export interface Overview {
+  topologies: (Rates & { id: string; time: number })[];
+  problems: Problem[];
+}
+
+export interface FlowNode extends Rates, Numbers<"executors" | "silent" | "executed"> {
+  id: string;
+  kind: "spout" | "bolt";
+  sites?: string[];
+  back_pressure: boolean;
+  error?: { time: number; text: string };
+}
+
+export interface FlowEdge extends Numbers<"rate" | "failed"> {
+  from: string;
+  to: string;
+  stream: string;
+  grouping: string;
+  fields?: string[];
+  back_pressure: boolean;
+  crosses_sites?: boolean;
+}
+
+export interface Graph {
+  components: FlowNode[];
+  edges: FlowEdge[];
+}
+
+export interface Flow extends Rates, Graph {
+  time: number;
+  problems: Problem[];
+}
+
+export interface History {
+  series: string[];
+  data: (number | null)[][];
+}
+
+interface Place {
+  host: string;
+  port: number;
+}
+
+export interface SiteEvent {
+  number: number;
+  time: number;
+  kind: string;
+  topology?: string;
+  supervisor?: string;
+  host?: string;
+  moves?: { from: Place; to: Place; executors: number }[];
+  straggler?: { component: string; first_task: number; last_task: number; cause: string };
+  why?: string;
+}
+
+export interface StateLine extends Numbers<"tasks" | "entries" | "bytes" | "opened"> {
+  node: string;
+  host: string;
+  topology: string;
+  owner: string;
+  component: string;
+  here: number[] | null;
+  committed?: number;
+  copies?: { wanted: number; complete: boolean; nodes: Record<string, number> | null; missing?: unknown[]; data?: number; making?: boolean; lacking?: number };
+}
+
+export interface Peer extends Numbers<"since" | "round_trip_ns" | "sent_bytes" | "received_bytes"> {
+  name: string;
+  address?: string;
+  up: boolean;
+  why?: string;
+  via?: string[];
+  sees: string[] | null;
+}
+
+export interface BorderFlow extends Numbers<"sent" | "dropped" | "sent_bytes" | "waiting_bytes" | "received" | "repeated" | "abandoned"> {
+  topology: string;
+  site: string;
+  shed?: Record<string, number>;
+  blocked: boolean;
+  why?: string;
+}
+
+export interface Part {
+  topology: string;
+  home: string;
+  site: string;
+  tasks: Record<string, number> | null;
+  stale: boolean;
+  refused?: string;
+  why?: string;
+}
+
+export interface Sites {
+  site: string;
+  time: number;
+  stale: boolean;
+  peers: Peer[] | null;
+  flows: BorderFlow[] | null;
+  parts: Part[] | null;
+  terms: Record<string, { run: boolean; standby?: string; workers?: number; free_slots?: number; spare_cores: number; price: number }> | null;
+  advice?: { cores: number; why: string };
+}
+
+export interface NamedStream extends Numbers<"published" | "retained" | "sent" | "shed" | "missed"> {
+  name: string;
+  fault?: string;
+  grants: { site: string }[] | null;
+  subscribers: unknown[] | null;
+}
