@@ -16,6 +16,10 @@ keys:
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 5
     doc: Seconds of silence after which Nimbus takes a supervisor for lost and moves its executors.
+  - key: gust.nimbus.history.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}, {is: NotNull}]
+    default: 3600
+    doc: Seconds that Nimbus's history of rates covers, always in 360 points, see monitoring/README.md. With 0 it keeps none, and looks at rates only while somebody asks.
   - key: gust.straggler.policy
     type: string
     checks: [{is: NotNull}]

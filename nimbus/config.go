@@ -55,7 +55,7 @@ type Config struct {
 	RecoveryTimeout time.Duration
 	// StragglersEvery is the time between two looks for stragglers.
 	StragglersEvery time.Duration
-	// HistoryEvery is the time between two points of a history of rates.
+	// HistoryEvery is the time between two points of a history of rates; 0 keeps none.
 	HistoryEvery time.Duration
 	// MonitorEvery is the time between two passes that nothing called for.
 	MonitorEvery time.Duration
@@ -132,7 +132,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		LaunchTimeout:   secs(config.NimbusTaskLaunchSecs, 120),
 		RecoveryTimeout: secs(config.SupervisorWorkerHeartbeatsMaxTimeoutSecs, 600),
 		StragglersEvery: 10 * time.Second,
-		HistoryEvery:    rates.Step,
+		HistoryEvery:    secs(config.GustNimbusHistorySecs, 3600) / rates.Points,
 		MonitorEvery:    secs(config.NimbusMonitorFreqSecs, 10),
 		InboxEvery:      secs(config.NimbusCleanupInboxFreqSecs, 600),
 		InboxKeep:       secs(config.NimbusInboxJarExpirationSecs, 3600),

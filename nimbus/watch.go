@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What goes on now: Nimbus looks at all topologies each ten seconds, and more often while somebody asks. Packages rates and problems make
+// What goes on now: Nimbus looks at all topologies at each step of their histories, and more often while somebody asks. Packages rates and problems make
 // sense of it; watchfacts.go gathers what they need.
 
 package nimbus
@@ -77,7 +77,10 @@ func (w *watcher) take(ctx context.Context) (done func(), err error) {
 
 // keepHistory adds a point to each history at each step, until ctx ends.
 func (n *Nimbus) keepHistory(ctx context.Context) error {
-	every := time.NewTicker(max(n.cfg.HistoryEvery, time.Millisecond))
+	if n.cfg.HistoryEvery <= 0 {
+		return nil
+	}
+	every := time.NewTicker(n.cfg.HistoryEvery)
 	defer every.Stop()
 	for had := false; ; {
 		select {
@@ -133,7 +136,7 @@ func (n *Nimbus) makeView(ctx context.Context, point bool) (*view, error) {
 	for _, t := range topologies {
 		k := w.topologies[t.id]
 		if k == nil {
-			k = &watched{}
+			k = &watched{history: rates.History{Step: n.cfg.HistoryEvery}}
 			w.topologies[t.id] = k
 		}
 		facts, err := n.factsOf(ctx, t, k, around)
@@ -144,7 +147,7 @@ func (n *Nimbus) makeView(ctx context.Context, point bool) (*view, error) {
 			around.Topologies = append(around.Topologies, facts)
 		}
 		if point {
-			k.history.Add(facts.Flow, around.Now.Unix())
+			k.history.Add(facts.Flow, around.Now)
 			k.mark.Stats++
 		}
 		v.flows[t.id], v.marks[t.id], v.overview.Topologies = facts.Flow, k.mark, append(v.overview.Topologies, facts.Flow.Topology)

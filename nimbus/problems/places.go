@@ -7,6 +7,7 @@ package problems
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -131,8 +132,17 @@ func (l look) shedding(t *Topology, b Border) {
 	}, bursts)
 }
 
+// where is the state's component. A component's further states, such as its windows, have its name, a slash and their own.
+func (s *State) where(t *Topology) monitor.Where {
+	if slash := strings.LastIndexByte(s.Component, '/'); slash > 0 &&
+		!slices.ContainsFunc(t.Flow.Components, func(c monitor.Component) bool { return c.ID == s.Component }) {
+		return monitor.Where{Component: s.Component[:slash]}
+	}
+	return monitor.Where{Component: s.Component}
+}
+
 func (l look) recovery(t *Topology, s State) {
-	p := monitor.Problem{Kind: "state-recovering", Where: monitor.Where{Component: s.Component}}
+	p := monitor.Problem{Kind: "state-recovering", Where: s.where(t)}
 	switch {
 	case s.Waiting > 0:
 		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %s is out of reach", count(s.Waiting, "task"), s.Component)
@@ -151,7 +161,7 @@ func (l look) copies(t *Topology, s State) {
 		return
 	}
 	p := monitor.Problem{
-		Kind: "state-no-copy", Severity: monitor.Notice, Where: monitor.Where{Component: s.Component},
+		Kind: "state-no-copy", Severity: monitor.Notice, Where: s.where(t),
 		What: fmt.Sprintf("the keyed state of %s of %s has no copy", count(s.Bare, "task"), s.Component),
 		Why:  "copies are being made, or the other supervisors have no room", Advice: "see gust state ls",
 	}

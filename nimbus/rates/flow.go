@@ -114,9 +114,9 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 		}
 		rate.addTo(c)
 		c.Capacity = max(c.Capacity, rate.capacity(e))
-		for in, sum := range rate.inputs {
+		for _, in := range rate.inputs {
 			if edge := edges[[3]string{in.Source, in.Stream, c.ID}]; edge != nil {
-				edge.Rate, edge.Failed = edge.Rate+float64(sum.Executed)/rate.secs, edge.Failed+float64(sum.Failed)/rate.secs
+				edge.Rate, edge.Failed = edge.Rate+float64(in.Executed)/rate.secs, edge.Failed+float64(in.Failed)/rate.secs
 			}
 		}
 	}
@@ -135,8 +135,8 @@ func (e executor) addTo(c *monitor.Component) {
 	taken := e.sum
 	if c.Kind == monitor.Bolt { // ticks and checkpoints take time, but are none of the topology's tuples
 		taken = stats.Sum{}
-		for _, sum := range e.inputs {
-			taken.Add(sum)
+		for _, in := range e.inputs {
+			taken.Add(in.Sum)
 		}
 	}
 	c.Executed += float64(taken.Executed) / e.secs

@@ -13,20 +13,22 @@ import (
 )
 
 const (
-	// Step is the time between two points, and Points how many are kept.
-	Step   = 10 * time.Second
+	// Points is how many a history has.
 	Points = 360
 	// MostComponents is how many components of a topology have a history, the first of its flow. Each takes 4 KiB.
 	MostComponents = 200
-
-	stepSecs = int64(Step / time.Second)
+	// gap is the shortest time without a point that is shown as such.
+	gap = 5 * time.Second
 )
 
-// History has the last Points of a topology and its components. The zero value is ready.
+// History has the last Points of a topology and its components.
 type History struct {
+	// Step is the time between two points.
+	Step time.Duration
+
 	// added counts all points; point i is at i % Points, and those from oldest on are there.
 	added, oldest int
-	times         [Points]int64
+	times         [Points]int64 // milliseconds since 1970
 	whole         series
 	components    map[string]*series
 }
@@ -34,8 +36,12 @@ type History struct {
 // series has each point's rates in the order of the columns, all zero where nothing was known.
 type series [Points][5]small
 
-// Add notes a flow at a time in seconds since 1970. A clock that was set back takes the points that now lie in the future away.
-func (h *History) Add(f *monitor.Flow, at int64) {
+// Add notes a flow at a time. A clock that was set back takes the points that now lie in the future away.
+func (h *History) Add(f *monitor.Flow, now time.Time) {
+	at := now.UnixMilli()
+	if h.Step >= 2*time.Second {
+		at = now.Unix() * 1000
+	}
 	for h.added > h.oldest && h.times[(h.added-1)%Points] >= at {
 		h.added--
 	}
@@ -67,11 +73,12 @@ func pointOf(r monitor.Rates) [5]small {
 	return [5]small{shrink(r.Emitted), shrink(r.Acked), shrink(r.Failed), shrink(r.Latency), shrink(r.Capacity)}
 }
 
-// Columns gives the points after a time of a component, or of the topology for "". Where points are missing there is one without values, so
+// Columns gives the points of a component, or of the topology for "", after a time in seconds since 1970.
+// Where points are missing there is one without values, so
 // that a chart shows the gap.
 func (h *History) Columns(component string, after int64) monitor.History {
 	out := monitor.History{
-		Component: component, Step: int(stepSecs), Series: []string{"time", "emitted", "acked", "failed", "latency_ms", "capacity"},
+		Component: component, Step: h.Step.Seconds(), Series: []string{"time", "emitted", "acked", "failed", "latency_ms", "capacity"},
 		Data: [][]*float64{{}, {}, {}, {}, {}, {}},
 	}
 	s := &h.whole
@@ -79,18 +86,18 @@ func (h *History) Columns(component string, after int64) monitor.History {
 		s = h.components[component]
 	}
 	add := func(at int64, point [5]small) {
-		if at <= after {
+		if float64(at)/1000 <= float64(after) {
 			return
 		}
-		out.Data[0] = append(out.Data[0], new(float64(at)))
+		out.Data[0] = append(out.Data[0], new(float64(at)/1000))
 		for column, value := range point {
 			out.Data[column+1] = append(out.Data[column+1], value.grow())
 		}
 	}
 	for n := h.oldest; n < h.added && s != nil; n++ {
 		at := h.times[n%Points]
-		if before := h.times[(n+Points-1)%Points]; n > h.oldest && at-before > 3*stepSecs {
-			add(before+stepSecs, [5]small{})
+		if before := h.times[(n+Points-1)%Points]; n > h.oldest && at-before > max(3*h.Step, gap).Milliseconds() {
+			add(before+max(h.Step.Milliseconds(), 1), [5]small{})
 		}
 		add(at, s[n%Points])
 	}

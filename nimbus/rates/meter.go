@@ -5,6 +5,7 @@
 package rates
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -59,7 +60,13 @@ type executor struct {
 	// secs is the time in which sum and inputs were counted; 0 if nothing is known.
 	secs   float64
 	sum    stats.Sum
-	inputs map[stats.Input]stats.Sum
+	inputs []input
+}
+
+// input is what a bolt has counted of one stream.
+type input struct {
+	stats.Input
+	stats.Sum
 }
 
 // Read takes in a topology's statistics, and says whether they are others than the last.
@@ -102,8 +109,8 @@ func (k *worker) read(w *stats.Worker, now time.Time) {
 		return
 	case k.seen.IsZero():
 		k.span, k.period = -1, slowestBeat
-	// An uptime may also grow over a restart, but by less than the time. So it does when a clock is set, which leaves the start where it was.
-	case k.span < 0, w.Time-k.time > k.span+slack && w.Time-w.Uptime >= k.time-slack && seconds(w.Uptime) <= now.Sub(k.seen)+k.period:
+	// An uptime may also grow over a restart, but by less than the time. So it does when a clock is set: then more time has passed than here.
+	case k.span < 0, w.Time-k.time > k.span+slack && w.Time-w.Uptime >= k.time-slack && seconds(w.Time-k.time) <= now.Sub(k.seen)+k.period+slowestBeat:
 		k.span = -1
 		k.restarts = slices.DeleteFunc(k.restarts, func(r Restart) bool { return now.Sub(r.At) > restartsKept })
 		k.restarts = append(k.restarts, Restart{Before: k.seen.Add(-seconds(k.uptime)), At: now.Add(-seconds(w.Uptime))})
@@ -129,10 +136,9 @@ func (e executor) next(now *stats.Executor, span int32) executor {
 	if e.counts != nil && span > 0 {
 		if sum, ok := minus(now.Counts.Sum(stats.AllTime, false), e.counts.Sum(stats.AllTime, false)); ok {
 			inputs := inputsOf(now.Counts, stats.AllTime)
-			for in, was := range e.counts.Inputs(stats.AllTime) {
-				if is, ok := inputs[in]; ok {
-					inputs[in], _ = minus(is, was)
-				}
+			before := maps.Collect(e.counts.Inputs(stats.AllTime))
+			for i := range inputs {
+				inputs[i].Sum, _ = minus(inputs[i].Sum, before[inputs[i].Input])
 			}
 			return executor{counts: now.Counts, secs: float64(span), sum: sum, inputs: inputs}
 		}
@@ -142,14 +148,10 @@ func (e executor) next(now *stats.Executor, span int32) executor {
 	}
 }
 
-func inputsOf(c *stats.Counts, w stats.Window) map[stats.Input]stats.Sum {
-	if c.Spout {
-		return nil
-	}
-	inputs := map[stats.Input]stats.Sum{}
+func inputsOf(c *stats.Counts, w stats.Window) (inputs []input) {
 	for in, sum := range c.Inputs(w) {
 		if !hidden(in.Source) && !hidden(in.Stream) {
-			inputs[in] = sum
+			inputs = append(inputs, input{in, sum})
 		}
 	}
 	return inputs

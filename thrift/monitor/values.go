@@ -150,9 +150,9 @@ type Where struct {
 
 // History is the last hour of a topology or a component.
 type History struct {
-	ID        string `json:"id"`
-	Component string `json:"component,omitempty"`
-	Step      int    `json:"step_secs"`
+	ID        string  `json:"id"`
+	Component string  `json:"component,omitempty"`
+	Step      float64 `json:"step_secs"`
 	// Series names the columns of Data. The first has times in seconds since 1970, ascending; the others have nil where nothing was known.
 	Series []string     `json:"series"`
 	Data   [][]*float64 `json:"data"`

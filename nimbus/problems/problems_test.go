@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// "go test -rewrite" writes testdata/looks.txt anew.
+
+package problems_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+// TestLooks shows one Watch a Site in JSON at each "look at=SECONDS". All times are on the first day of 1970.
+func TestLooks(t *testing.T) {
+	t.Parallel()
+	var w problems.Watch
+	datadriven.RunTest(t, "testdata/looks.txt", func(t *testing.T, d *datadriven.TestData) string {
+		t.Helper()
+		var site problems.Site
+		var at int64
+		d.ScanArgs(t, "at", &at)
+		decoder := json.NewDecoder(strings.NewReader(d.Input))
+		decoder.DisallowUnknownFields()
+		if err := decoder.Decode(&site); err != nil {
+			t.Fatal(err)
+		}
+		site.Now = time.Unix(at, 0)
+		var out strings.Builder
+		for _, p := range w.Look(&site) {
+			fmt.Fprintf(&out, "%s %s since %d: %s\n  why: %s\n  do: %s\n", p.Severity, p.Key, p.Since/1000, p.What, p.Why, p.Advice)
+		}
+		return out.String()
+	})
+}
+
+func TestOneTopologyDoesNotFillTheList(t *testing.T) {
+	t.Parallel()
+	many := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "many"}}}
+	for port := range int32(500) {
+		many.Workers = append(many.Workers, problems.Worker{Supervisor: "s", Port: port + 1, Lost: true})
+	}
+	other := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "other"}}, Cramped: true}
+	list := new(problems.Watch).Look(&problems.Site{Now: time.Unix(1, 0), Topologies: []problems.Topology{many, other}})
+	if len(list) != 51 || list[50].Topology != "other" {
+		t.Errorf("%d problems, the last is %+v", len(list), list[len(list)-1])
+	}
+}

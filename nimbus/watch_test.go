@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package nimbus_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// TestProblemsComeAndGo has everything go wrong that Nimbus learns of without statistics.
+func TestProblemsComeAndGo(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) {
+		c.Detection, c.Site.Name, c.StragglersEvery, c.TaskTimeout = time.Second, "eu", time.Hour, time.Hour
+	}})
+	c := site.Client(t)
+	id := nimbustest.Submit(t, c, "words", nil, nimbustest.WordCount(1, 1, 1))
+	expect := func(want string) {
+		t.Helper()
+		last := ""
+		nimbustest.Until(t, "the problems are "+want, func() bool {
+			o, err := monitor.GetOverview.Ask(t.Context(), c, monitor.Query{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var kinds []string
+			for _, p := range o.Problems {
+				kinds = append(kinds, p.Kind)
+			}
+			if got := strings.Join(slices.Sorted(slices.Values(kinds)), " "); got != last {
+				t.Log(got)
+				last = got
+			}
+			return last == want
+		})
+	}
+	expect("no-slots")
+	busy := site.Supervisor(t, "busy", 6700)
+	nimbustest.Until(t, "it is assigned", func() bool { return busy.Executors(id) > 0 })
+	idle := site.Supervisor(t, "idle")
+	expect("")
+	busy.Mute(true)
+	idle.Cut()
+	beat := &storm.SupervisorWorkerHeartbeat{StormID: id, TimeSecs: -1} // so both were heard at least once
+	for task := range int32(4) {
+		beat.Executors = append(beat.Executors, &storm.ExecutorInfo{TaskStart: task + 1, TaskEnd: task + 1})
+	}
+	if err := errors.Join(c.SendSupervisorWorkerHeartbeat(t.Context(), beat),
+		c.SendSupervisorWorkerHeartbeats(t.Context(), &storm.SupervisorWorkerHeartbeats{SupervisorID: "idle"})); err != nil {
+		t.Fatal(err)
+	}
+	expect("supervisor-lost worker-dead")
+	busy.Stop()
+	expect("no-slots supervisor-lost supervisor-lost worker-dead")
+	busy.Mute(false)
+	busy.Restart(t)
+	expect("supervisor-lost")
+
+	if err := site.State.SetStragglers(t.Context(), []cluster.Event{{Topology: id, Straggler: &cluster.Straggler{Component: "count", Cause: "more tuples"}}}); err != nil {
+		t.Fatal(err)
+	}
+	if err := site.State.SetSiteReport(t.Context(), cluster.SiteReport{
+		Site: "eu", Time: time.Now().Add(time.Hour).UnixMilli(), Peers: []sites.Status{{Name: "us"}, {Name: "asia", Up: true}},
+		Flows: []span.Flow{{Topology: id, Site: "us", Blocked: true}, {Topology: id, Site: "asia"}},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	expect("border-blocked site-away skew supervisor-lost")
+}
