@@ -184,6 +184,15 @@ func wayToNimbus(conf config.Conf, patience time.Duration) (leader.Config, error
 	return cfg, nil
 }
 
+// tell prints a line, or with --json a value.
+func (s *settings) tell(cmd *cobra.Command, line string, value any) error {
+	if s.json {
+		return printJSON(cmd.OutOrStdout(), value)
+	}
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), line)
+	return err
+}
+
 // printJSON writes a value as indented JSON.
 func printJSON(out io.Writer, value any) error {
 	encoder := json.NewEncoder(out)

@@ -36,6 +36,7 @@ func newSite() *cobra.Command {
 }
 
 func newSiteInit() *cobra.Command {
+	var s settings
 	var dir string
 	cmd := &cobra.Command{
 		Use:     "init NAME",
@@ -52,11 +53,12 @@ func newSiteInit() *cobra.Command {
 				return err
 			}
 			certificate, key := sites.Files(dir, args[0])
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "gust.site.name: %q\ngust.site.certificate: %q\ngust.site.key: %q\n", args[0], certificate, key)
-			return err
+			return s.tell(cmd, fmt.Sprintf("gust.site.name: %q\ngust.site.certificate: %q\ngust.site.key: %q", args[0], certificate, key),
+				config.Conf{config.GustSiteName: args[0], config.GustSiteCertificate: certificate, config.GustSiteKey: key})
 		},
 	}
 	cmd.Flags().StringVar(&dir, "dir", ".", "folder for the two files")
+	s.registerJSON(cmd)
 	return cmd
 }
 

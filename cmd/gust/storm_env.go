@@ -46,11 +46,12 @@ func newClasspath() *cobra.Command {
 			if err := needHome(sources); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), clientClasspath(sources.StormHome))
-			return err
+			path := clientClasspath(sources.StormHome)
+			return s.tell(cmd, path, filepath.SplitList(path))
 		},
 	}
 	s.register(cmd)
+	s.registerJSON(cmd)
 	return cmd
 }
 
@@ -102,10 +103,10 @@ func newConfValue() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s: %v\n", args[0], conf[args[0]])
-			return err
+			return s.tell(cmd, fmt.Sprintf("%s: %v", args[0], conf[args[0]]), map[string]any{args[0]: conf[args[0]]})
 		},
 	}
 	s.register(cmd)
+	s.registerJSON(cmd)
 	return cmd
 }

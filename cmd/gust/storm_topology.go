@@ -110,6 +110,7 @@ func newKill() *cobra.Command {
 		},
 	}
 	s.register(cmd)
+	s.registerJSON(cmd)
 	cmd.Flags().Int32VarP(&wait, "wait", "w", 0, "seconds between the spouts' stop and the workers' end (default the topology's message timeout)")
 	cmd.Flags().BoolVarP(&ignore, "ignore-errors", "i", false, "go on with the next topology after an error")
 	return cmd
@@ -137,20 +138,31 @@ func newSwitch(name, short, done string, call func(*storm.NimbusClient, context.
 		},
 	}
 	s.register(cmd)
+	s.registerJSON(cmd)
 	return cmd
 }
 
-// each does one thing to every named topology over one connection.
+// outcome is what --json prints of a command that changes a topology: the command's name, or why it went wrong.
+type outcome struct {
+	Topology string `json:"topology"`
+	Did      string `json:"did,omitempty"`
+	Error    string `json:"error,omitempty"`
+}
+
+// each does one thing to every named topology over one connection. With --json it prints an outcome for each, one after the other.
 func (s *settings) each(cmd *cobra.Command, names []string, done string, ignore bool, do func(context.Context, *leader.Nimbus, string) error) error {
 	return s.ask(cmd.Context(), func(n *leader.Nimbus) error {
 		for _, name := range names {
 			err := do(cmd.Context(), n, name)
 			switch {
 			case err == nil:
-				fmt.Fprintf(cmd.OutOrStdout(), "%s: %s\n", done, name)
+				err = s.tell(cmd, done+": "+name, outcome{Topology: name, Did: cmd.Name()})
+			case ignore && s.json:
+				err = printJSON(cmd.OutOrStdout(), outcome{Topology: name, Error: explain(err).Error()})
 			case ignore:
-				fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", name, explain(err))
-			default:
+				_, err = fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", name, explain(err))
+			}
+			if err != nil {
 				return err
 			}
 		}
@@ -192,5 +204,6 @@ func newGetErrors() *cobra.Command {
 		},
 	}
 	s.register(cmd)
+	s.registerJSON(cmd)
 	return cmd
 }

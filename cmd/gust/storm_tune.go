@@ -45,11 +45,11 @@ func newRebalance() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Topology %s is rebalancing\n", args[0])
-			return err
+			return s.tell(cmd, "Topology "+args[0]+" is rebalancing", outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
 	s.register(cmd)
+	s.registerJSON(cmd)
 	flags := cmd.Flags()
 	flags.Int32VarP(&wait, "wait", "w", 0, "seconds for which the topology pauses first (default its message timeout)")
 	flags.Int32VarP(&workers, "num-workers", "n", 0, "new number of workers")
@@ -110,11 +110,11 @@ func newSetLogLevel() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Log levels sent to topology %s\n", args[0])
-			return err
+			return s.tell(cmd, "Log levels sent to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
 	s.register(cmd)
+	s.registerJSON(cmd)
 	cmd.Flags().StringArrayVarP(&set, "log-setting", "l", nil, "logger=LEVEL[:seconds]; may be repeated")
 	cmd.Flags().StringArrayVarP(&remove, "remove-log-setting", "r", nil, "logger whose setting ends; may be repeated")
 	return cmd
@@ -173,11 +173,11 @@ func newUploadCredentials() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Uploaded new credentials to topology %s\n", args[0])
-			return err
+			return s.tell(cmd, "Uploaded new credentials to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
 	s.register(cmd)
+	s.registerJSON(cmd)
 	cmd.Flags().StringVarP(&file, "file", "f", "", "JSON file of credentials")
 	cmd.Flags().StringVarP(&user, "user", "u", "", "user that the topology must belong to")
 	cmd.Flags().BoolVarP(&needSome, "exception-when-empty", "e", false, "fail when there is nothing to upload")
