@@ -93,6 +93,7 @@ func newGust() *cobra.Command {
 	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	root.AddCommand(newDev(), newDemo(), newSubmit(), newRun(), newExplain(), newNimbus(), newSupervisor(), newWorker(), newZookeeper(), newGateway(), newSite(), newUI(), newLogviewer(), newState(), newEvents(), newMove(), newVersion(), storm)
 	root.AddCommand(newSlide(), newCopy(), newStream())
+	root.AddCommand(newTop(), newTopology())
 	return root
 }
 
