@@ -48,6 +48,7 @@ func monitoring() Group {
 				ID: "topology-page-new", Title: "the same when all heartbeats are new since the last call", Stock: "topology-page-new stock",
 				Gust: "topology-page-new gust", Unit: report.Seconds,
 			},
+			historyRow(),
 		},
 		Measure: measureMonitoring,
 	}
@@ -56,6 +57,9 @@ func monitoring() Group {
 func measureMonitoring(ctx context.Context, r *Run) error {
 	shape := alone()
 	shape.Conf = []string{"nimbus.task.launch.secs: 3600", "gust.nimbus.detection.timeout.secs: 3600"} // nothing gives a sign of life
+	if err := r.measureHistory(ctx, shape); err != nil || !r.wantsAny("topology-page", "topology-page-new") {
+		return err
+	}
 	for range r.Reps {
 		for _, kind := range []rig.Kind{rig.Stock, rig.Three} {
 			if r.skips(kind) {
