@@ -329,6 +329,21 @@ docs:
   topology.subprocess.timeout.secs: Seconds of silence after which a child that owes an answer is taken for dead; unset means supervisor.worker.timeout.secs.
   topology.worker.max.heap.size.mb: Most heap in MB that a component may ask for.
   topology.workers: Number of workers of a topology.
+  topology.groups: "Groups that may see and change this topology in the UI."
+  topology.readonly.groups: "Groups that may only see this topology in the UI."
+  topology.readonly.users: "Who may only see this topology in the UI."
+  topology.users: "Who may see and change this topology in the UI, where that has an authorizer."
+  ui.actions.enabled: "Whether the UI may kill, rebalance and otherwise change topologies."
+  ui.disable.http.binding: "Whether ui.port stays closed where there is a ui.https.port."
+  ui.disable.spout.lag.monitoring: "Unless true, the route lag lists Kafka spouts; gust does not ask Kafka."
+  ui.filter: "How the UI finds out who calls: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate, see rest.md."
+  ui.filter.params: "Settings of ui.filter."
+  ui.header.buffer.bytes: "Most bytes in the head of a request to the UI."
+  ui.https.keystore.path: "The UI's key and certificates, as JKS, PKCS12 or PEM."
+  ui.https.need.client.auth: "Whether clients of the UI have to show a certificate."
+  ui.https.port: "Port on which the UI speaks TLS."
+  ui.https.truststore.path: "Certificates that vouch for clients of the UI."
+  ui.https.want.client.auth: "Whether clients of the UI may show a certificate."
   ui.host: Address that the UI listens on.
   ui.port: Port of the UI.
   worker.childopts: "Java options of every worker on this machine; %ID%, %HEAP-MEM% and the like are replaced."

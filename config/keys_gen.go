@@ -590,16 +590,17 @@ const (
 	TopologyExecutorOverflowLimit        = "topology.executor.overflow.limit"
 	TopologyExecutorReceiveBufferSize    = "topology.executor.receive.buffer.size"
 	TopologyFallBackOnJavaSerialization  = "topology.fall.back.on.java.serialization"
-	TopologyGroups                       = "topology.groups"
-	TopologyIsolateMachines              = "topology.isolate.machines"
-	TopologyKryoDecorators               = "topology.kryo.decorators"
-	TopologyKryoFactory                  = "topology.kryo.factory"
-	TopologyKryoRegister                 = "topology.kryo.register"
-	TopologyLocalityawareHigherBound     = "topology.localityaware.higher.bound"
-	TopologyLocalityawareLowerBound      = "topology.localityaware.lower.bound"
-	TopologyLoggingConfig                = "topology.logging.config"
-	TopologyLoggingSensitivity           = "topology.logging.sensitivity"
-	TopologyMaxErrorReportPerInterval    = "topology.max.error.report.per.interval"
+	// TopologyGroups: Groups that may see and change this topology in the UI.
+	TopologyGroups                    = "topology.groups"
+	TopologyIsolateMachines           = "topology.isolate.machines"
+	TopologyKryoDecorators            = "topology.kryo.decorators"
+	TopologyKryoFactory               = "topology.kryo.factory"
+	TopologyKryoRegister              = "topology.kryo.register"
+	TopologyLocalityawareHigherBound  = "topology.localityaware.higher.bound"
+	TopologyLocalityawareLowerBound   = "topology.localityaware.lower.bound"
+	TopologyLoggingConfig             = "topology.logging.config"
+	TopologyLoggingSensitivity        = "topology.logging.sensitivity"
+	TopologyMaxErrorReportPerInterval = "topology.max.error.report.per.interval"
 	// TopologyMaxReplicationWaitTimeSec: Seconds to wait for that; -1 waits without end.
 	TopologyMaxReplicationWaitTimeSec = "topology.max.replication.wait.time.sec"
 	TopologyMaxSpoutPending           = "topology.max.spout.pending"
@@ -627,9 +628,11 @@ const (
 	TopologyRasOneComponentPerWorker          = "topology.ras.one.component.per.worker"
 	TopologyRasOneExecutorPerWorker           = "topology.ras.one.executor.per.worker"
 	TopologyRasOrderExecutorsByProximityNeeds = "topology.ras.order.executors.by.proximity.needs"
-	TopologyReadonlyGroups                    = "topology.readonly.groups"
-	TopologyReadonlyUsers                     = "topology.readonly.users"
-	TopologySchedulerFavoredNodes             = "topology.scheduler.favored.nodes"
+	// TopologyReadonlyGroups: Groups that may only see this topology in the UI.
+	TopologyReadonlyGroups = "topology.readonly.groups"
+	// TopologyReadonlyUsers: Who may only see this topology in the UI.
+	TopologyReadonlyUsers         = "topology.readonly.users"
+	TopologySchedulerFavoredNodes = "topology.scheduler.favored.nodes"
 	// TopologySchedulerStrategy: Strategy of the resource aware scheduler for this topology, by Storm's class name.
 	TopologySchedulerStrategy            = "topology.scheduler.strategy"
 	TopologySchedulerUnfavoredNodes      = "topology.scheduler.unfavored.nodes"
@@ -664,12 +667,13 @@ const (
 	TopologyTridentBatchEmitIntervalMillis  = "topology.trident.batch.emit.interval.millis"
 	TopologyTridentWindowingCacheTupleLimit = "topology.trident.windowing.cache.tuple.limit"
 	TopologyTupleSerializer                 = "topology.tuple.serializer"
-	TopologyUsers                           = "topology.users"
-	TopologyV2MetricsTickIntervalSeconds    = "topology.v2.metrics.tick.interval.seconds"
-	TopologyVersion                         = "topology.version"
-	TopologyWorkerChildopts                 = "topology.worker.childopts"
-	TopologyWorkerGcChildopts               = "topology.worker.gc.childopts"
-	TopologyWorkerLogwriterChildopts        = "topology.worker.logwriter.childopts"
+	// TopologyUsers: Who may see and change this topology in the UI, where that has an authorizer.
+	TopologyUsers                        = "topology.users"
+	TopologyV2MetricsTickIntervalSeconds = "topology.v2.metrics.tick.interval.seconds"
+	TopologyVersion                      = "topology.version"
+	TopologyWorkerChildopts              = "topology.worker.childopts"
+	TopologyWorkerGcChildopts            = "topology.worker.gc.childopts"
+	TopologyWorkerLogwriterChildopts     = "topology.worker.logwriter.childopts"
 	// TopologyWorkerMaxHeapSizeMb: Most heap in MB that a component may ask for.
 	TopologyWorkerMaxHeapSizeMb            = "topology.worker.max.heap.size.mb"
 	TopologyWorkerMetrics                  = "topology.worker.metrics"
@@ -682,29 +686,40 @@ const (
 	TransactionalZookeeperPort    = "transactional.zookeeper.port"
 	TransactionalZookeeperRoot    = "transactional.zookeeper.root"
 	TransactionalZookeeperServers = "transactional.zookeeper.servers"
-	UiActionsEnabled              = "ui.actions.enabled"
-	UiCentralLoggingUrl           = "ui.central.logging.url"
-	UiChildopts                   = "ui.childopts"
-	UiDisableHttpBinding          = "ui.disable.http.binding"
-	UiDisableSpoutLagMonitoring   = "ui.disable.spout.lag.monitoring"
-	UiFilter                      = "ui.filter"
-	UiFilterParams                = "ui.filter.params"
-	UiHeaderBufferBytes           = "ui.header.buffer.bytes"
+	// UiActionsEnabled: Whether the UI may kill, rebalance and otherwise change topologies.
+	UiActionsEnabled    = "ui.actions.enabled"
+	UiCentralLoggingUrl = "ui.central.logging.url"
+	UiChildopts         = "ui.childopts"
+	// UiDisableHttpBinding: Whether ui.port stays closed where there is a ui.https.port.
+	UiDisableHttpBinding = "ui.disable.http.binding"
+	// UiDisableSpoutLagMonitoring: Unless true, the route lag lists Kafka spouts; gust does not ask Kafka.
+	UiDisableSpoutLagMonitoring = "ui.disable.spout.lag.monitoring"
+	// UiFilter: How the UI finds out who calls: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate, see rest.md.
+	UiFilter = "ui.filter"
+	// UiFilterParams: Settings of ui.filter.
+	UiFilterParams = "ui.filter.params"
+	// UiHeaderBufferBytes: Most bytes in the head of a request to the UI.
+	UiHeaderBufferBytes = "ui.header.buffer.bytes"
 	// UiHost: Address that the UI listens on.
-	UiHost                    = "ui.host"
-	UiHttpCredsPlugin         = "ui.http.creds.plugin"
-	UiHttpsEnableSslReload    = "ui.https.enable.ssl.reload"
-	UiHttpsKeyPassword        = "ui.https.key.password"
-	UiHttpsKeystorePassword   = "ui.https.keystore.password"
-	UiHttpsKeystorePath       = "ui.https.keystore.path"
-	UiHttpsKeystoreType       = "ui.https.keystore.type"
-	UiHttpsNeedClientAuth     = "ui.https.need.client.auth"
+	UiHost                  = "ui.host"
+	UiHttpCredsPlugin       = "ui.http.creds.plugin"
+	UiHttpsEnableSslReload  = "ui.https.enable.ssl.reload"
+	UiHttpsKeyPassword      = "ui.https.key.password"
+	UiHttpsKeystorePassword = "ui.https.keystore.password"
+	// UiHttpsKeystorePath: The UI's key and certificates, as JKS, PKCS12 or PEM.
+	UiHttpsKeystorePath = "ui.https.keystore.path"
+	UiHttpsKeystoreType = "ui.https.keystore.type"
+	// UiHttpsNeedClientAuth: Whether clients of the UI have to show a certificate.
+	UiHttpsNeedClientAuth = "ui.https.need.client.auth"
+	// UiHttpsPort: Port on which the UI speaks TLS.
 	UiHttpsPort               = "ui.https.port"
 	UiHttpsTruststorePassword = "ui.https.truststore.password"
-	UiHttpsTruststorePath     = "ui.https.truststore.path"
-	UiHttpsTruststoreType     = "ui.https.truststore.type"
-	UiHttpsWantClientAuth     = "ui.https.want.client.auth"
-	UiPagination              = "ui.pagination"
+	// UiHttpsTruststorePath: Certificates that vouch for clients of the UI.
+	UiHttpsTruststorePath = "ui.https.truststore.path"
+	UiHttpsTruststoreType = "ui.https.truststore.type"
+	// UiHttpsWantClientAuth: Whether clients of the UI may show a certificate.
+	UiHttpsWantClientAuth = "ui.https.want.client.auth"
+	UiPagination          = "ui.pagination"
 	// UiPort: Port of the UI.
 	UiPort                           = "ui.port"
 	UiProjectBugtrackerUrl           = "ui.project.bugtracker.url"

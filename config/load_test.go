@@ -201,13 +201,13 @@ func TestLoadWarnings(t *testing.T) {
 func TestLoadKeysWithoutEffect(t *testing.T) {
 	t.Parallel()
 	_, src, err := Load(Options{Overrides: Conf{
-		StormResourceIsolationPluginEnable: true, NimbusUsers: []any{"ann"}, NimbusChildopts: "-Xmx1024m",
+		StormResourceIsolationPluginEnable: true, NimbusDaemonUsers: []any{"ann"}, NimbusChildopts: "-Xmx1024m",
 		NimbusAdmins: []any{}, StormNimbusZookeeperAclsCheck: false, NimbusGroups: nil, UiChildopts: "-Xmx1m", NimbusThriftThreads: int64(1),
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"set, and without effect in gust: nimbus.users, storm.resource.isolation.plugin.enable"}
+	want := []string{"set, and without effect in gust: nimbus.daemon.users, storm.resource.isolation.plugin.enable"}
 	if d := cmp.Diff(want, src.Warnings); d != "" {
 		t.Error(d)
 	}

@@ -66,7 +66,7 @@ func (s *Server) visualization(ctx context.Context, r *http.Request) (any, error
 	for id, n := range nodes {
 		out[id] = with(n.numbers(v), object{
 			":link":  "/component.html?id=" + encoded(id) + "&topology_id=" + encoded(r.PathValue("id")),
-			":stats": each(n.executors, func(e *storm.ExecutorSummary) object { return sentObject(e, v) }),
+			":stats": each(n.executors, sentObject),
 			":inputs": each(slices.SortedFunc(maps.Keys(n.common.Inputs), bySource), func(from *storm.GlobalStreamId) object {
 				return object{
 					":component": from.ComponentId, ":stream": from.StreamId, ":sani-stream": sanitized(from.StreamId), ":grouping": groupingName(n.common.Inputs[from]),
@@ -152,17 +152,15 @@ func (n *node) numbers(v view) object {
 	return o
 }
 
-// sentObject is an executor with what it has transferred, by window and stream.
-func sentObject(e *storm.ExecutorSummary, v view) object {
+// sentObject is an executor with what it has transferred, by window and stream; Storm's own streams are always among them.
+func sentObject(e *storm.ExecutorSummary) object {
 	var windows map[string]map[string]int64
 	if e.Stats != nil {
 		windows = map[string]map[string]int64{}
 		for window, streams := range e.Stats.Transferred {
 			windows[window] = map[string]int64{}
 			for stream, count := range streams {
-				if v.sys || !isSystem(stream) {
-					windows[window][sanitized(stream)] += count
-				}
+				windows[window][sanitized(stream)] += count
 			}
 		}
 	}

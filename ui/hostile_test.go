@@ -22,7 +22,7 @@ import (
 
 func TestSlowReadersHoldNoTurn(t *testing.T) {
 	t.Parallel()
-	b := start(t, time.Hour, nil)
+	b := start(t, time.Hour)
 	tcp, _ := b.listener.(*net.TCPListener)
 	raw, err := tcp.SyscallConn()
 	must(t, err)
@@ -45,7 +45,7 @@ func TestSlowReadersHoldNoTurn(t *testing.T) {
 }
 
 func FuzzRequest(f *testing.F) {
-	handler := start(f, nimbustest.Limit, nil).handler()
+	handler := start(f, nimbustest.Limit).handler()
 	f.Add("words-1-2", "after=1")
 	f.Add("../\x00\xff<script>", "after=%zz;callback=<script>")
 	f.Fuzz(func(t *testing.T, id, query string) {
@@ -56,6 +56,23 @@ func FuzzRequest(f *testing.F) {
 			handler.ServeHTTP(w, r)
 			if w.Code >= http.StatusInternalServerError || !json.Valid(w.Body.Bytes()) || strings.Contains(w.Body.String(), "<") {
 				t.Errorf("%s: %d %s", r.URL, w.Code, w.Body)
+			}
+		}
+	})
+}
+
+// FuzzAction has no topology to act on, so each request is either bad or about an unknown one.
+func FuzzAction(f *testing.F) {
+	handler := serveSite(f, nimbustest.Start(f, nimbustest.Options{Quiet: true}), nil, nil).handler()
+	f.Add("0", `{"rebalanceOptions": {"numWorkers": "2", "executors": {"a": null}}, "namedLoggerLevels": {"a": null}}`)
+	f.Add("<b>\xff:", `{"rebalanceOptions": [[[1e999`)
+	f.Fuzz(func(t *testing.T, part, body string) {
+		for _, request := range []string{"POST rebalance/1", "POST logconfig?", "POST debug/enable/1", "GET profiling/dumpheap/h"} {
+			method, path, _ := strings.Cut(request, " ")
+			w := httptest.NewRecorder()
+			handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, "/api/v1/topology/t-1-1/"+path+url.PathEscape(part), strings.NewReader(body)))
+			if status := w.Header().Get(statusHeader); status != "400" && status != "404" || !json.Valid(w.Body.Bytes()) || strings.Contains(w.Body.String(), "<") {
+				t.Errorf("%s: %s %s", request, status, w.Body)
 			}
 		}
 	})

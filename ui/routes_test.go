@@ -23,7 +23,6 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream/query"
-	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -48,11 +47,11 @@ func must(tb testing.TB, errs ...error) {
 }
 
 // start runs a server over a cluster state that nobody else writes to.
-func start(tb testing.TB, timeout time.Duration, files *openfiles.Share) *bed {
+func start(tb testing.TB, timeout time.Duration) *bed {
 	tb.Helper()
 	site := nimbustest.Start(tb, nimbustest.Options{Quiet: true})
 	site.StopNimbus()
-	return serveSite(tb, site, config.Conf{config.GustSiteName: "eu"}, func(cfg *Config, deps *Deps) { cfg.HTTP.Timeout, deps.Files = timeout, files })
+	return serveSite(tb, site, config.Conf{config.GustSiteName: "eu"}, func(cfg *Config, _ *Deps) { cfg.HTTP.Timeout = timeout })
 }
 
 // serveSite runs a server whose conf is the site's with own laid over it. tune may be nil.
@@ -91,7 +90,7 @@ func (b *bed) call(method, path string) (status int, body string) {
 
 func TestRoutes(t *testing.T) {
 	t.Parallel()
-	b, ctx := start(t, nimbustest.Limit, nil), t.Context()
+	b, ctx := start(t, nimbustest.Limit), t.Context()
 	for _, name := range []string{"words", "ü %41 <b>"} {
 		must(t, b.cluster.SetStorm(ctx, name+"-1-2", &storm.StormBase{Name: name, Status: storm.TopologyStatus_ACTIVE, Owner: new("alice")}))
 	}
@@ -135,7 +134,7 @@ func TestRoutes(t *testing.T) {
 
 func TestClusterStateAway(t *testing.T) {
 	t.Parallel()
-	b := start(t, 5*time.Second, nil)
+	b := start(t, 5*time.Second)
 	b.site.StopZooKeeper()
 	if status, body := b.call(http.MethodGet, "/api/v1/events"); status != http.StatusServiceUnavailable {
 		t.Errorf("%d %s", status, body)

@@ -105,11 +105,18 @@ func submits(ctx context.Context, r *Run, c *rig.Cluster) (float64, error) {
 
 // infos gives the rate at which getClusterInfo is answered to all clients.
 func infos(ctx context.Context, c *rig.Cluster) (float64, error) {
+	return rateOf(ctx, clients, func(ctx context.Context, answered *atomic.Int64, stopped *atomic.Bool) error {
+		return ask(ctx, c, topologies, answered, stopped)
+	})
+}
+
+// rateOf runs so many of a client, and gives their answers a second once they are warm.
+func rateOf(ctx context.Context, clients int, client func(ctx context.Context, answered *atomic.Int64, stopped *atomic.Bool) error) (float64, error) {
 	var answered atomic.Int64
 	var stopped atomic.Bool
 	group, ctx := errgroup.WithContext(ctx)
 	for range clients {
-		group.Go(func() error { return ask(ctx, c, &answered, &stopped) })
+		group.Go(func() error { return client(ctx, &answered, &stopped) })
 	}
 	var rate float64
 	group.Go(func() error {
@@ -127,8 +134,8 @@ func infos(ctx context.Context, c *rig.Cluster) (float64, error) {
 	return rate, group.Wait()
 }
 
-// ask asks over one connection until it is stopped.
-func ask(ctx context.Context, c *rig.Cluster, answered *atomic.Int64, stopped *atomic.Bool) error {
+// ask asks over one connection until it is stopped, and expects so many topologies.
+func ask(ctx context.Context, c *rig.Cluster, topologies int, answered *atomic.Int64, stopped *atomic.Bool) error {
 	nimbus, err := c.Client(ctx)
 	if err != nil {
 		return err

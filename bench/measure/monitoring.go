@@ -7,6 +7,7 @@ package measure
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -39,7 +40,7 @@ func monitoring() Group {
 	return Group{
 		ID:   "monitoring",
 		Name: "monitoring",
-		Rows: []report.Row{
+		Rows: append([]report.Row{
 			{
 				ID: "topology-page", Title: "getTopologyPageInfo, 2,000 executors in 40 workers that each write every 10 s", Stock: "topology-page stock",
 				Gust: "topology-page gust", Unit: report.Seconds, Factor: 1.0 / 10, Target: "at most 1/10",
@@ -49,15 +50,15 @@ func monitoring() Group {
 				Gust: "topology-page-new gust", Unit: report.Seconds,
 			},
 			historyRow(),
+		}, restRows()...),
+		Measure: func(ctx context.Context, r *Run) error {
+			return errors.Join(measureMonitoring(ctx, r), measureREST(ctx, r))
 		},
-		Measure: measureMonitoring,
 	}
 }
 
 func measureMonitoring(ctx context.Context, r *Run) error {
-	shape := alone()
-	shape.Conf = []string{"nimbus.task.launch.secs: 3600", "gust.nimbus.detection.timeout.secs: 3600"} // nothing gives a sign of life
-	if err := r.measureHistory(ctx, shape); err != nil || !r.wantsAny("topology-page", "topology-page-new") {
+	if err := r.measureHistory(ctx, lifeless()); err != nil || !r.wantsAny("topology-page", "topology-page-new") {
 		return err
 	}
 	for range r.Reps {
@@ -65,7 +66,7 @@ func measureMonitoring(ctx context.Context, r *Run) error {
 			if r.skips(kind) {
 				continue
 			}
-			err := r.with(ctx, kind, shape, func(c *rig.Cluster) error {
+			err := r.with(ctx, kind, lifeless(), func(c *rig.Cluster) error {
 				return r.withLarge(ctx, c, func(l *large) error { return l.timePages(ctx, r, sideOf(kind)) })
 			})
 			if err != nil {
@@ -74,6 +75,13 @@ func measureMonitoring(ctx context.Context, r *Run) error {
 		}
 	}
 	return nil
+}
+
+// lifeless is a cluster that does not mind that no supervisor or worker gives a sign of life.
+func lifeless() rig.Shape {
+	shape := alone()
+	shape.Conf = []string{"nimbus.task.launch.secs: 3600", "gust.nimbus.detection.timeout.secs: 3600"}
+	return shape
 }
 
 // large is a topology of 2,000 executors that is assigned and has heartbeats.

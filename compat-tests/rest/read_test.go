@@ -127,7 +127,7 @@ func (b *bed) numbers() {
 	b.want("8", owner, "totalTasks")
 	b.want("[]", b.get("owner-resources/nobody"), "topologies")
 
-	split := at(b.get(b.path+"/visualization"), "split")
+	split := at(b.get(b.path+"/visualization?sys=true"), "split")
 	var sum int64
 	for _, e := range list(split, ":stats") {
 		streams, _ := at(e, ":transferred", ":all-time").(map[string]any)

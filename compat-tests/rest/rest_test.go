@@ -48,8 +48,13 @@ func TestStormRoutes(t *testing.T) {
 		name string
 		run  func(*bed)
 	}{
-		{"Keys", (*bed).keys}, {"Numbers", (*bed).numbers}, {"OddNames", (*bed).oddNames}, {"Errors", (*bed).faults},
-		{"Tuning", (*bed).tuning}, {"Profiling", (*bed).profiling}, {"LifeCycle", (*bed).lifeCycle},
+		{"Keys", (*bed).keys},
+		{"Numbers", (*bed).numbers},
+		{"OddNames", (*bed).oddNames},
+		{"Errors", (*bed).faults},
+		{"Tuning", (*bed).tuning},
+		{"Profiling", (*bed).profiling},
+		{"LifeCycle", (*bed).lifeCycle},
 	} {
 		t.Run(step.name, func(t *testing.T) {
 			own := *b

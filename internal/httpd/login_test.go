@@ -66,7 +66,9 @@ func TestPasswordFile(t *testing.T) {
 		hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
 		must(t, err, os.WriteFile(file+".new", fmt.Appendf(nil, "# users\n%s:$2y%s\n", name, hash[3:]), 0o600), os.Rename(file+".new", file))
 	}
-	basic := func(pair string) string { return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(pair)) }
+	basic := func(pair string) string {
+		return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte(pair))
+	}
 	set("ann", "one")
 	b := serveConf(t, config.Conf{config.UiFilter: passwordFilter, config.UiFilterParams: map[string]any{"file": file}})
 	b.expect("Www-Authenticate: Basic")
