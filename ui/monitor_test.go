@@ -135,7 +135,9 @@ func (s *stuck) Write([]byte) (int, error) {
 
 func TestASlowReaderIsDropped(t *testing.T) {
 	t.Parallel()
-	b, w := start(t, 100*time.Millisecond, nil), &stuck{ResponseWriter: httptest.NewRecorder()}
+	site, _ := withWords(t, nil)
+	b := serveSite(t, site, nil, func(cfg *Config, _ *Deps) { cfg.HTTP.Timeout = 100 * time.Millisecond })
+	w := &stuck{ResponseWriter: httptest.NewRecorder()}
 	b.live(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/api/v1/live", http.NoBody))
 	if w.deadline.IsZero() || len(b.poller.streams) > 0 {
 		t.Errorf("the deadline is %v, and %d streams are left", w.deadline, len(b.poller.streams))

@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // full is the capacity from which a bolt is taken to hold up those who send to it. Heartbeats say nothing of queues.
@@ -23,8 +24,10 @@ const full = 0.9
 // fewTuples is below how many between two heartbeats are too few to tell a capacity.
 const fewTuples = 100
 
-// hidden says whether a component or a stream is Storm's own, those of checkpoints too.
-func hidden(id string) bool { return stats.IsSystem(id) || strings.HasPrefix(id, "$checkpoint") }
+// hidden says whether a component or a stream is Storm's own, those of checkpoints and the border too.
+func hidden(id string) bool {
+	return stats.IsSystem(id) || strings.HasPrefix(id, "$checkpoint") || id == topology.BorderID
+}
 
 // Graph has the components and edges of a topology, without sizes and rates.
 func Graph(t *storm.StormTopology) monitor.Flow {

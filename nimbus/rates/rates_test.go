@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"strconv"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 // told is an executor alone in a worker whose heartbeat says that it has handled n tuples in millis each.
@@ -106,6 +108,18 @@ func TestFlowOverSites(t *testing.T) {
 	}
 }
 
+func TestGraphLeavesTheSystemOut(t *testing.T) {
+	t.Parallel()
+	words := nimbustest.WordCount(1, 1, 1)
+	for _, id := range []string{topology.BorderID, topology.CheckpointID, topology.AckerID} {
+		words.Spouts[id] = words.Spouts["spout"]
+		words.Bolts["split"].Common.Inputs[&storm.GlobalStreamId{ComponentId: id, StreamId: "default"}] = &storm.Grouping{}
+	}
+	if f := rates.Graph(words); len(f.Components) != 3 || len(f.Edges) != 2 {
+		t.Errorf("%+v", f)
+	}
+}
+
 func TestWhatAWorkerClaimsStaysJSON(t *testing.T) {
 	t.Parallel()
 	var m rates.Meter
@@ -154,7 +168,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	t.Parallel()
 	h, f := rates.History{Step: time.Second}, monitor.Flow{}
 	for i := range rates.MostComponents + 1 {
-		f.Components = append(f.Components, monitor.Component{ID: fmt.Sprint(i), Executors: 1})
+		f.Components = append(f.Components, monitor.Component{ID: strconv.Itoa(i), Executors: 1})
 	}
 	h.Add(&f, time.Unix(1, 0))
 	if kept, beyond := h.Columns("199", 0), h.Columns("200", 0); len(kept.Data[0]) != 1 || len(beyond.Data[0]) != 0 {
