@@ -70,7 +70,11 @@ func TestRights(t *testing.T) {
 		if route.public || !strings.Contains(pattern, "/api/v1/") {
 			continue
 		}
-		for _, topology := range []string{id, "eu%2Fwords"} {
+		names := []string{id}
+		if route.since != "" { // these have a way of their own to look a name up
+			names = append(names, "eu%2Fwords")
+		}
+		for _, topology := range names {
 			request := strings.NewReplacer("/api/v1/", "", "{id}", topology, "{", "", "}", "").Replace(pattern)
 			b.expect(http.StatusUnauthorized, "", request)
 			for i, user := range weakest {
