@@ -152,6 +152,9 @@ func (s *State) Close() {
 	<-s.drained
 }
 
+// Connected says whether there is a session with a server at this moment.
+func (s *State) Connected() bool { return s.conn.State() == zk.StateHasSession }
+
 // Sessions returns a channel that receives a mark each time a session was established, the first one included: whoever
 // holds ephemeral nodes then writes them again. Marks that nobody has taken yet are merged.
 func (s *State) Sessions() <-chan struct{} {

@@ -36,6 +36,7 @@ func (p *port) carryOut(a slot.Action) {
 	case slot.Release:
 		p.release(a.TopologyID)
 	case slot.Launch:
+		p.shown.launches.Add(1)
 		p.launch(a)
 	case slot.Prepare:
 		p.prepareTwin(a)

@@ -44,6 +44,7 @@ func (s *Supervisor) tellBeats(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
+		s.heard.Store(err == nil)
 		if trouble.report(err) {
 			s.askNow() // Nimbus may have been away while something changed
 		}

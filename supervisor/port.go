@@ -54,6 +54,8 @@ type port struct {
 
 	killOnStop atomic.Bool
 	refused    atomic.Int64 // launches without a process so far
+	// shown is for [Supervisor.Facts].
+	shown struct{ state, launches, relaunches atomic.Int64 }
 }
 
 // running is a worker process that was started or adopted.
@@ -157,6 +159,10 @@ func (p *port) takeInbox() []report {
 func (p *port) step(ev slot.Event) {
 	for _, a := range p.machine.Step(time.Since(p.origin), ev) {
 		p.carryOut(a)
+	}
+	now := int64(p.machine.State())
+	if p.shown.state.Swap(now) != now && now == int64(slot.KillAndRelaunch) {
+		p.shown.relaunches.Add(1)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -80,6 +81,7 @@ type Supervisor struct {
 	server  *rpc.Server
 	poll    chan struct{} // holds a mark when assignments shall be asked for now
 	ready   chan struct{} // closed when Run serves
+	heard   atomic.Bool   // Nimbus took the last report of heartbeats
 
 	// Set by prepare, before any goroutine runs.
 	id           string

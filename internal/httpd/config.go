@@ -7,6 +7,7 @@ package httpd
 import (
 	"crypto/tls"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -29,8 +30,18 @@ type Config struct {
 	Timeout time.Duration
 	// Login is nil where nobody is asked who he is.
 	Login *Login
+	// Load, where set, is told of requests and connections.
+	Load *Load
 
 	keys keys
+}
+
+// Load is what a server has had to do.
+type Load struct{ Requests, Connections atomic.Int64 }
+
+// OnPort is plain HTTP without a login, on a port that a conf key names.
+func OnPort(key string, port int) Config {
+	return Config{Port: port, HeaderBytes: 4096, Timeout: DefaultTimeout, keys: keys{port: key}}
 }
 
 // keys are the names of one daemon's settings.

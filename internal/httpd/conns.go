@@ -20,6 +20,7 @@ const mostConns = 256
 // send or read nothing keep nobody out.
 type conns struct {
 	files  *openfiles.Share
+	load   *Load
 	served sync.WaitGroup // the goroutines of net/http, one a connection
 
 	mu   sync.Mutex
@@ -30,6 +31,10 @@ type conns struct {
 func (c *conns) changed(conn net.Conn, state http.ConnState) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	defer func() { c.load.Connections.Store(int64(len(c.open))) }()
+	if state == http.StateActive {
+		c.load.Requests.Add(1)
+	}
 	at := slices.Index(c.open, conn)
 	switch state {
 	case http.StateNew:

@@ -5,6 +5,7 @@
 package httpd
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -77,7 +78,7 @@ func (l Listeners) Close() {
 // Each connection takes one of files; nil gives without end.
 func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, files *openfiles.Share, log *zap.Logger) error {
 	group, serving := errgroup.WithContext(ctx)
-	open := &conns{files: files}
+	open := &conns{files: files, load: cmp.Or(c.Load, &Load{})}
 	server := &http.Server{
 		Handler: l.named(handler), ConnState: open.changed, MaxHeaderBytes: c.HeaderBytes,
 		ReadTimeout: c.Timeout, WriteTimeout: 2 * c.Timeout, IdleTimeout: idleTimeout,

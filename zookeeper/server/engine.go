@@ -127,6 +127,8 @@ func newEngine(s *Server, st *store, rec recovered) *engine {
 func (e *engine) run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	e.group = g
+	e.s.facts.serving.Store(true)
+	defer e.s.facts.serving.Store(false)
 	g.Go(func() error { return e.syncBatches() })
 	g.Go(func() error {
 		defer close(e.sync)
@@ -206,6 +208,7 @@ func (e *engine) publish() {
 	f.zxid.Store(e.tree.Zxid())
 	f.nodes.Store(int64(e.tree.Len()))
 	f.sessions.Store(int64(len(e.sessions)))
+	f.full.Store(e.full)
 }
 
 // syncBatches writes each batch with one fsync, then lets its answers go.

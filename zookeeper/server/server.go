@@ -43,8 +43,11 @@ type Server struct {
 	opener func(path string, flag int) (logFile, error)
 }
 
-// facts are numbers for the srvr word, written by the engine.
-type facts struct{ zxid, nodes, sessions atomic.Int64 }
+// facts are for the srvr word and for [Server.Facts], written by the engine.
+type facts struct {
+	zxid, nodes, sessions atomic.Int64
+	serving, full         atomic.Bool
+}
 
 // request is one thing for the engine: the first frame of a connection, a later one,
 // or the end of the connection (no frame).

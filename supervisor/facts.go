@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package supervisor
+
+// This file is what a supervisor tells of itself, for monitoring.
+
+import (
+	"github.com/gust-stream/gust/stateapi/shard"
+	"github.com/gust-stream/gust/supervisor/slot"
+)
+
+// Facts is a supervisor at one moment.
+type Facts struct {
+	// Started says that it serves, Nimbus that its last report of heartbeats was taken.
+	Started, Nimbus bool
+	// Slots counts them by state.
+	Slots map[slot.State]int
+	// Launches counts the workers that were to start, Relaunches the times that one died, hung or did not come up.
+	Launches, Relaunches int64
+	// StateMemory is the folder of keyed states' tables, "" where none are to be kept. StateServed says that they are at the moment.
+	StateMemory string
+	StateServed bool
+}
+
+// Facts may be called at any time, and waits for no disk and no peer.
+func (s *Supervisor) Facts() Facts {
+	f := Facts{
+		Started: closed(s.ready), Nimbus: s.heard.Load(), Slots: map[slot.State]int{},
+		StateMemory: s.states.cfg.Memory, StateServed: s.states.store() != nil,
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.ports {
+		f.Slots[slot.State(p.shown.state.Load())]++
+		f.Launches += p.shown.launches.Load()
+		f.Relaunches += p.shown.relaunches.Load()
+	}
+	return f
+}
+
+// States lists the keyed states that this machine owns, without the copies that it keeps for others.
+func (s *Supervisor) States() []shard.Info {
+	if store := s.states.store(); store != nil {
+		return store.Namespaces()
+	}
+	return nil
+}
+
+// store is nil while no states are served.
+func (k *states) store() *shard.Store {
+	if m := k.get(); m != nil && closed(m.Ready()) {
+		return m.Store()
+	}
+	return nil
+}
+
+func closed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
