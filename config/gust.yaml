@@ -78,6 +78,46 @@ keys:
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 16384
     doc: MB that the tables of all keyed states which the gateway keeps for other sites may take; its disk needs up to three times that.
+  - key: gust.metrics.host
+    type: string
+    checks: [{is: NotNull}]
+    default: 127.0.0.1
+    doc: Address on which a daemon without --bind answers /metrics and /health; 0.0.0.0 is every one. See monitoring/metrics.md.
+  - key: gust.metrics.bearer.file
+    checks: [{is: IsString}]
+    doc: File with the token that /metrics asks for. It is read at each scrape.
+  - key: gust.metrics.open
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether /metrics answers without a token although the UI asks who calls. It shows names and numbers of all users' topologies.
+  - key: gust.metrics.dev.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 6680
+    doc: Port of /metrics and /health of gust dev; 0 takes a free one, -1 is none.
+  - key: gust.metrics.zookeeper.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 6681
+    doc: Port of /metrics and /health of gust zookeeper; 0 takes a free one, -1 is none.
+  - key: gust.metrics.nimbus.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 6682
+    doc: Port of /metrics and /health of gust nimbus; 0 takes a free one, -1 is none.
+  - key: gust.metrics.supervisor.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 6683
+    doc: Port of /metrics and /health of gust supervisor; 0 takes a free one, -1 is none.
+  - key: gust.metrics.gateway.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 6684
+    doc: Port of /metrics and /health of gust gateway; 0 takes a free one, -1 is none.
+  - key: gust.metrics.ui.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 6685
+    doc: Port of /metrics and /health of gust ui; 0 takes a free one, -1 is none.
+  - key: gust.metrics.logviewer.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 6686
+    doc: Port of /metrics and /health of gust logviewer; 0 takes a free one, -1 is none.
   - key: gust.gateway.ports
     checks: [{is: IsListEntryType, type: java.lang.Number}, {is: NotNull}]
     default: [6900, 6999]

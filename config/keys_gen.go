@@ -91,6 +91,26 @@ const (
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
 	// GustLogviewerSecret: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see logs.md.
 	GustLogviewerSecret = "gust.logviewer.secret"
+	// GustMetricsBearerFile: File with the token that /metrics asks for. It is read at each scrape.
+	GustMetricsBearerFile = "gust.metrics.bearer.file"
+	// GustMetricsDevPort: Port of /metrics and /health of gust dev; 0 takes a free one, -1 is none.
+	GustMetricsDevPort = "gust.metrics.dev.port"
+	// GustMetricsGatewayPort: Port of /metrics and /health of gust gateway; 0 takes a free one, -1 is none.
+	GustMetricsGatewayPort = "gust.metrics.gateway.port"
+	// GustMetricsHost: Address on which a daemon without --bind answers /metrics and /health; 0.0.0.0 is every one. See monitoring/metrics.md.
+	GustMetricsHost = "gust.metrics.host"
+	// GustMetricsLogviewerPort: Port of /metrics and /health of gust logviewer; 0 takes a free one, -1 is none.
+	GustMetricsLogviewerPort = "gust.metrics.logviewer.port"
+	// GustMetricsNimbusPort: Port of /metrics and /health of gust nimbus; 0 takes a free one, -1 is none.
+	GustMetricsNimbusPort = "gust.metrics.nimbus.port"
+	// GustMetricsOpen: Whether /metrics answers without a token although the UI asks who calls. It shows names and numbers of all users' topologies.
+	GustMetricsOpen = "gust.metrics.open"
+	// GustMetricsSupervisorPort: Port of /metrics and /health of gust supervisor; 0 takes a free one, -1 is none.
+	GustMetricsSupervisorPort = "gust.metrics.supervisor.port"
+	// GustMetricsUiPort: Port of /metrics and /health of gust ui; 0 takes a free one, -1 is none.
+	GustMetricsUiPort = "gust.metrics.ui.port"
+	// GustMetricsZookeeperPort: Port of /metrics and /health of gust zookeeper; 0 takes a free one, -1 is none.
+	GustMetricsZookeeperPort = "gust.metrics.zookeeper.port"
 	// GustMultilangChildMemoryMb: Memory in MB that a child of a Go worker and its own children may use together before they are killed; unset means no bound.
 	GustMultilangChildMemoryMb = "gust.multilang.child.memory.mb"
 	// GustMultilangLogHandler: Command that Go workers start beside each child. It reads the child's log messages as lines of JSON; what it prints goes to the worker's log.
@@ -1257,6 +1277,16 @@ var keyTable = [...]keySpec{
 	{key: GustGatewayStreamsPort, field: "GUST_GATEWAY_STREAMS_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustGatewayStatesPort, field: "GUST_GATEWAY_STATES_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustGatewayStatesMaxMb, field: "GUST_GATEWAY_STATES_MAX_MB", class: classGust, def: "16384", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
+	{key: GustMetricsHost, field: "GUST_METRICS_HOST", class: classGust, def: `"127.0.0.1"`, checks: []check{{is: "NotNull"}}},
+	{key: GustMetricsBearerFile, field: "GUST_METRICS_BEARER_FILE", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustMetricsOpen, field: "GUST_METRICS_OPEN", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustMetricsDevPort, field: "GUST_METRICS_DEV_PORT", class: classGust, def: "6680", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustMetricsZookeeperPort, field: "GUST_METRICS_ZOOKEEPER_PORT", class: classGust, def: "6681", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustMetricsNimbusPort, field: "GUST_METRICS_NIMBUS_PORT", class: classGust, def: "6682", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustMetricsSupervisorPort, field: "GUST_METRICS_SUPERVISOR_PORT", class: classGust, def: "6683", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustMetricsGatewayPort, field: "GUST_METRICS_GATEWAY_PORT", class: classGust, def: "6684", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustMetricsUiPort, field: "GUST_METRICS_UI_PORT", class: classGust, def: "6685", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustMetricsLogviewerPort, field: "GUST_METRICS_LOGVIEWER_PORT", class: classGust, def: "6686", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustGatewayPorts, field: "GUST_GATEWAY_PORTS", class: classGust, def: "[6900,6999]", checks: []check{{is: "IsListEntryType", a: []string{"java.lang.Number"}}, {is: "NotNull"}}},
 	{key: GustGatewayBufferMb, field: "GUST_GATEWAY_BUFFER_MB", class: classGust, def: "1024", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustTopologySites, field: "GUST_TOPOLOGY_SITES", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.util.Map"}}}},
@@ -1309,32 +1339,33 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 531, 530, 529, 502, 526, 509, 510, 516, 511, 515, 514, 513, 512, 501, 540,
-	538, 539, 541, 535, 542, 537, 536, 497, 498, 525, 507, 528, 508, 506, 527, 546, 549, 552, 544, 559,
-	543, 551, 554, 545, 557, 555, 558, 556, 547, 548, 553, 550, 499, 504, 505, 503, 520, 519, 524, 532,
-	534, 522, 518, 517, 523, 521, 533, 500, 496, 495, 435, 433, 371, 370, 372, 354, 356, 355, 348, 373,
-	374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339,
-	334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143,
-	278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148,
-	152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390,
-	131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212,
-	472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264,
-	110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 560, 310, 239, 241, 242, 240, 248,
-	305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238,
-	203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464,
-	479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276,
-	487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201,
-	200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236,
-	262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171,
-	170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83,
-	90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75,
-	76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84,
-	67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204,
-	128, 16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102,
-	55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4,
-	87, 82, 86, 85, 95, 96, 0, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18,
-	109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379,
-	385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
+	405, 136, 179, 182, 293, 541, 540, 539, 502, 536, 509, 510, 526, 511, 525, 514, 513, 512, 501, 516,
+	518, 522, 515, 524, 520, 517, 521, 523, 519, 550, 548, 549, 551, 545, 552, 547, 546, 497, 498, 535,
+	507, 538, 508, 506, 537, 556, 559, 562, 554, 569, 553, 561, 564, 555, 567, 565, 568, 566, 557, 558,
+	563, 560, 499, 504, 505, 503, 530, 529, 534, 542, 544, 532, 528, 527, 533, 531, 543, 500, 496, 495,
+	435, 433, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364,
+	366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324,
+	270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142,
+	145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342,
+	333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440,
+	438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219,
+	291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97,
+	284, 215, 237, 570, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257,
+	256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224,
+	139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482,
+	483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288,
+	289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229,
+	424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233,
+	167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282,
+	281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118,
+	119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14,
+	1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104,
+	94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44, 39,
+	43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35,
+	56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 9, 31, 15,
+	68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377,
+	378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301,
+	226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
 }
 
 // idleKeys are the keys of Storm's daemons that gust does nothing with, sorted.

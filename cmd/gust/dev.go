@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/internal/run"
 	"github.com/gust-stream/gust/logviewer"
+	"github.com/gust-stream/gust/monitor"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
 	"github.com/gust-stream/gust/ui"
@@ -60,7 +62,7 @@ func newDev() *cobra.Command {
 			if sites > 0 {
 				return runDevSites(cmd.Context(), cmd.OutOrStdout(), site, sites)
 			}
-			if err := errors.Join(site.openLogviewer(cmd.Context()), site.openUI(cmd.Context())); err != nil {
+			if err := errors.Join(site.openLogviewer(cmd.Context()), site.openUI(cmd.Context()), site.openMonitor(cmd.Context())); err != nil {
 				return err
 			}
 			return runDev(cmd.Context(), site, func(context.Context) error { return announce(cmd.OutOrStdout(), site) })
@@ -79,6 +81,9 @@ func announce(out io.Writer, site devSite) error {
 	}
 	if site.logviewer != nil {
 		rest += " logs " + site.logviewer.Listeners.URL() + ","
+	}
+	if url := site.monitor.listeners.URL(); url != "" {
+		rest += " metrics " + url + "/metrics,"
 	}
 	if name := conf.String(config.GustSiteName, ""); name != "" {
 		rest += " site " + name + ","
@@ -101,6 +106,8 @@ type devSite struct {
 
 	logviewer       *logviewer.Deps // its ports; nil is none
 	logviewerConfig logviewer.Config
+
+	monitor monitored // the zero value is no metrics
 }
 
 // logOf is the logger of a part. It has the file that it would have as a daemon, if there is a logviewer to show that.
@@ -148,6 +155,8 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 	if err != nil {
 		return nil, err
 	}
+	site.monitor.start(stack, files)
+	watched := cmp.Or(site.monitor.Server, monitor.New(monitor.Config{}, site.log))
 	zk, err := newZookeeperServer(site.conf, site.bind, filepath.Join(local, "zookeeper"), files, site.logOf("zookeeper"))
 	if err != nil {
 		return nil, err
@@ -156,6 +165,7 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		return nil, err
 	}
 	stack.Start("cluster state", zk.Run)
+	watched.Zookeeper(zk, filepath.Join(local, "zookeeper"))
 	state, err := connectCluster(ctx, site.conf, site.log)
 	if err != nil {
 		return nil, err
@@ -179,12 +189,15 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		}
 	}
 	stack.Start("nimbus", n.Run)
+	watched.Nimbus(n, state, local)
 	if site.conf.Has(config.GustSiteName) { // before workers, which wait for it
 		build, err := prepareGateway(site.conf, site.sources, site.bind, site.logOf("gateway"))
 		if err != nil {
 			return nil, err
 		}
-		stack.Start("gateway", build(state).Run)
+		g := build(state)
+		stack.Start("gateway", g.Run)
+		watched.Gateway(g, local)
 	}
 	s, err := buildSupervisor(site.conf, site.sources, site.bind, supervisor.Deps{
 		Cluster: state, Files: files.Share(), StateFiles: files.Share(), Log: site.logOf("supervisor"),
@@ -193,14 +206,18 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		return nil, err
 	}
 	stack.Start("supervisor", s.Run)
+	watched.Supervisor(s, state, local)
 	if site.ui != nil {
 		site.ui.Cluster, site.ui.Files, site.ui.Log = state, files.Share(), site.logOf("ui").Named("ui")
+		site.uiConfig.HTTP.Load = watched.UI(site.ui.Nimbus)
 		stack.Start("ui", ui.New(site.uiConfig, *site.ui).Run)
 	}
 	if site.logviewer != nil {
 		site.logviewer.Files, site.logviewer.Log = files.Share(), site.logOf("logviewer").Named("logviewer")
+		site.logviewerConfig.HTTP.Load = watched.Logviewer(config.LogDir(site.conf, site.sources.StormHome))
 		stack.Start("logviewer", logviewer.New(site.logviewerConfig, *site.logviewer).Run)
 	}
+	watched.Started()
 	return n, nil
 }
 

@@ -34,7 +34,7 @@ func runDevSites(ctx context.Context, out io.Writer, first devSite, n int) error
 			return err
 		}
 		all[i] = first.asSite(dir, names, i)
-		if err := errors.Join(validate(all[i].conf), all[i].openLogviewer(ctx), all[i].openUI(ctx)); err != nil {
+		if err := errors.Join(validate(all[i].conf), all[i].openLogviewer(ctx), all[i].openUI(ctx), all[i].openMonitor(ctx)); err != nil {
 			return fmt.Errorf("site %s: %w", name, err)
 		}
 	}
@@ -88,6 +88,9 @@ func (s *devSite) asSite(dir string, names []string, i int) devSite {
 	site.conf, site.log, site.confDir = config.Merge(s.conf, own), s.log.Named(names[i]), filepath.Join(home, "conf")
 	for _, key := range []string{config.UiPort, config.LogviewerPort} {
 		site.conf[key] = s.conf.Int(key, 0) + shift // still nobody's choice, if it was none
+	}
+	if port := s.conf.Int(config.GustMetricsDevPort, 0); port > 0 {
+		site.conf[config.GustMetricsDevPort] = port + shift
 	}
 	site.sources.ConfDir, site.sources.Of = site.confDir, maps.Clone(s.sources.Of)
 	for key := range own {

@@ -27,20 +27,20 @@ func newGateway() *cobra.Command {
 		Example: "  gust gateway --config /etc/storm/storm.yaml",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conf, sources, log, err := d.start()
-			if err != nil {
-				return err
-			}
-			build, err := prepareGateway(conf, sources, d.bind, log)
-			if err != nil {
-				return err
-			}
-			state, err := connectCluster(cmd.Context(), conf, log)
-			if err != nil {
-				return told(cmd.Context(), err)
-			}
-			defer state.Close()
-			return quiet(settled(cmd.Context(), log, build(state).Run))
+			return d.run(cmd.Context(), config.GustMetricsGatewayPort, func(ctx context.Context, p process) error {
+				build, err := prepareGateway(p.conf, p.sources, d.bind, p.log)
+				if err != nil {
+					return err
+				}
+				state, err := connectCluster(ctx, p.conf, p.log)
+				if err != nil {
+					return told(ctx, err)
+				}
+				defer state.Close()
+				g := build(state)
+				p.monitor.Gateway(g, p.local())
+				return p.serve(ctx, g.Run)
+			})
 		},
 	}
 	d.register(cmd, "")

@@ -15,7 +15,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/logviewer"
 )
 
@@ -30,19 +29,13 @@ func newLogviewer() *cobra.Command {
 		Example: "  gust logviewer --config /etc/storm/storm.yaml\n  curl localhost:8000/api/v1/listLogs",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conf, sources, log, err := d.start()
-			if err != nil {
-				return err
-			}
-			files, err := openfiles.OfProcess()
-			if err != nil {
-				return err
-			}
-			viewer, err := openLogviewer(cmd.Context(), conf, sources, d.bind, files, log)
-			if err != nil {
-				return err
-			}
-			return quiet(settled(cmd.Context(), log, viewer.Run))
+			return d.run(cmd.Context(), config.GustMetricsLogviewerPort, func(ctx context.Context, p process) error {
+				viewer, err := openLogviewer(ctx, p, d.bind)
+				if err != nil {
+					return err
+				}
+				return p.serve(ctx, viewer.Run)
+			})
 		},
 	}
 	d.register(cmd, "")
@@ -50,9 +43,8 @@ func newLogviewer() *cobra.Command {
 }
 
 // openLogviewer makes a logviewer and opens its ports, which its Run closes.
-func openLogviewer(ctx context.Context, conf config.Conf, sources config.Sources, bind string, files *openfiles.Pool, log *zap.Logger,
-) (*logviewer.Server, error) {
-	cfg, err := logviewer.ConfigFrom(conf, sources.StormHome)
+func openLogviewer(ctx context.Context, p process, bind string) (*logviewer.Server, error) {
+	cfg, err := logviewer.ConfigFrom(p.conf, p.sources.StormHome)
 	if err != nil {
 		return nil, err
 	}
@@ -60,7 +52,8 @@ func openLogviewer(ctx context.Context, conf config.Conf, sources config.Sources
 	if err != nil {
 		return nil, err
 	}
-	return logviewer.New(cfg, logviewer.Deps{Listeners: listeners, Files: files.Share(), Log: log.Named("logviewer")}), nil
+	cfg.HTTP.Load = p.monitor.Logviewer(config.LogDir(p.conf, p.sources.StormHome))
+	return logviewer.New(cfg, logviewer.Deps{Listeners: listeners, Files: p.files.Share(), Log: p.log.Named("logviewer")}), nil
 }
 
 // openLogviewer is to the logviewer of a "gust dev" what openUI is to its REST API. It comes first, since that reads the conf as it is left here.

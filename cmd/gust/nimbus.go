@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 )
@@ -26,24 +25,19 @@ func newNimbus() *cobra.Command {
 		Example: "  gust nimbus --config /etc/storm/storm.yaml",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conf, sources, log, err := d.start()
-			if err != nil {
-				return err
-			}
-			state, err := connectCluster(cmd.Context(), conf, log)
-			if err != nil {
-				return told(cmd.Context(), err)
-			}
-			defer state.Close()
-			files, err := openfiles.OfProcess()
-			if err != nil {
-				return err
-			}
-			n, err := buildNimbus(conf, sources, d.bind, nimbus.Deps{Cluster: state, Files: files, Log: log})
-			if err != nil {
-				return err
-			}
-			return settled(cmd.Context(), log, func(ctx context.Context) error { return runNimbus(ctx, n) })
+			return d.run(cmd.Context(), config.GustMetricsNimbusPort, func(ctx context.Context, p process) error {
+				state, err := connectCluster(ctx, p.conf, p.log)
+				if err != nil {
+					return told(ctx, err)
+				}
+				defer state.Close()
+				n, err := buildNimbus(p.conf, p.sources, d.bind, nimbus.Deps{Cluster: state, Files: p.files, Log: p.log})
+				if err != nil {
+					return err
+				}
+				p.monitor.Nimbus(n, state, p.local())
+				return p.serve(ctx, func(ctx context.Context) error { return runNimbus(ctx, n) })
+			})
 		},
 	}
 	d.register(cmd, "")

@@ -5,12 +5,13 @@
 package main
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/supervisor"
 )
 
@@ -25,40 +26,35 @@ func newSupervisor() *cobra.Command {
 		Example: "  gust supervisor --config /etc/storm/storm.yaml --logviewer",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conf, sources, log, err := d.start()
-			if err != nil {
-				return err
-			}
-			obstacle, err := lookForJava(sources)
-			if err != nil {
-				return err
-			}
-			if obstacle != "" {
-				log.Warn("conf", zap.String("warning", obstacle))
-			}
-			state, err := connectCluster(cmd.Context(), conf, log)
-			if err != nil {
-				return told(cmd.Context(), err)
-			}
-			defer state.Close()
-			files, err := openfiles.OfProcess()
-			if err != nil {
-				return err
-			}
-			s, err := buildSupervisor(conf, sources, d.bind, supervisor.Deps{Cluster: state, Files: files.Share(), StateFiles: files.Share(), Log: log}, false)
-			if err != nil {
-				return err
-			}
-			group, ctx := errgroup.WithContext(cmd.Context())
-			if viewLogs {
-				viewer, err := openLogviewer(ctx, conf, sources, d.bind, files, log)
+			return d.run(cmd.Context(), config.GustMetricsSupervisorPort, func(ctx context.Context, p process) error {
+				obstacle, err := lookForJava(p.sources)
 				if err != nil {
 					return err
 				}
-				group.Go(func() error { return quiet(viewer.Run(ctx)) })
-			}
-			group.Go(func() error { return quiet(settled(ctx, log, s.Run)) })
-			return group.Wait()
+				if obstacle != "" {
+					p.log.Warn("conf", zap.String("warning", obstacle))
+				}
+				state, err := connectCluster(ctx, p.conf, p.log)
+				if err != nil {
+					return told(ctx, err)
+				}
+				defer state.Close()
+				s, err := buildSupervisor(p.conf, p.sources, d.bind, supervisor.Deps{Cluster: state, Files: p.files.Share(), StateFiles: p.files.Share(), Log: p.log}, false)
+				if err != nil {
+					return err
+				}
+				p.monitor.Supervisor(s, state, p.local())
+				group, ctx := errgroup.WithContext(ctx)
+				if viewLogs {
+					viewer, err := openLogviewer(ctx, p, d.bind)
+					if err != nil {
+						return err
+					}
+					group.Go(func() error { return quiet(viewer.Run(ctx)) })
+				}
+				group.Go(func() error { return p.serve(ctx, s.Run) })
+				return group.Wait()
+			})
 		},
 	}
 	d.register(cmd, "")

@@ -16,7 +16,6 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/ui"
 )
 
@@ -30,24 +29,18 @@ func newUI() *cobra.Command {
 		Example: "  gust ui --config /etc/storm/storm.yaml\n  curl localhost:8080/api/v1/topology/summary",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conf, _, log, err := d.start()
-			if err != nil {
-				return err
-			}
-			cfg, deps, err := prepareUI(conf, log)
-			if err != nil {
-				return err
-			}
-			files, err := openfiles.OfProcess()
-			if err != nil {
-				return err
-			}
-			if deps.Listeners, err = cfg.HTTP.Listen(cmd.Context(), cmp.Or(d.bind, conf.String(config.UiHost, ""))); err != nil {
-				return err
-			}
-			deps.Files = files.Share()
-			deps.Connect = func(ctx context.Context) (*cluster.State, error) { return connectCluster(ctx, conf, log) }
-			return quiet(settled(cmd.Context(), log, ui.New(cfg, deps).Run))
+			return d.run(cmd.Context(), config.GustMetricsUiPort, func(ctx context.Context, p process) error {
+				cfg, deps, err := prepareUI(p.conf, p.log)
+				if err != nil {
+					return err
+				}
+				if deps.Listeners, err = cfg.HTTP.Listen(ctx, cmp.Or(d.bind, p.conf.String(config.UiHost, ""))); err != nil {
+					return err
+				}
+				deps.Files, cfg.HTTP.Load = p.files.Share(), p.monitor.UI(deps.Nimbus)
+				deps.Connect = func(ctx context.Context) (*cluster.State, error) { return connectCluster(ctx, p.conf, p.log) }
+				return p.serve(ctx, ui.New(cfg, deps).Run)
+			})
 		},
 	}
 	d.register(cmd, "")

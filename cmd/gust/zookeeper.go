@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -30,22 +31,20 @@ func newZookeeper() *cobra.Command {
 		Example: "  gust zookeeper --dir /var/lib/gust/zookeeper",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conf, sources, log, err := d.start()
-			if err != nil {
-				return err
-			}
-			if dir == "" {
-				dir = filepath.Join(config.LocalDir(conf, sources.StormHome), "zookeeper")
-			}
-			files, err := openfiles.OfProcess()
-			if err != nil {
-				return err
-			}
-			zk, err := newZookeeperServer(conf, d.bind, dir, files, log)
-			if err != nil {
-				return err
-			}
-			return runZookeeper(cmd.Context(), zk, dir, log)
+			return d.run(cmd.Context(), config.GustMetricsZookeeperPort, func(ctx context.Context, p process) error {
+				dir := cmp.Or(dir, filepath.Join(p.local(), "zookeeper"))
+				zk, err := newZookeeperServer(p.conf, d.bind, dir, p.files, p.log)
+				if err != nil {
+					return err
+				}
+				addr, err := listenZookeeper(zk)
+				if err != nil {
+					return err
+				}
+				p.log.Info("cluster state listens", zap.Stringer("address", addr), zap.String("dir", dir))
+				p.monitor.Zookeeper(zk, dir)
+				return p.serve(ctx, zk.Run)
+			})
 		},
 	}
 	d.register(cmd, "")
@@ -64,13 +63,4 @@ func listenZookeeper(zk *server.Server) (net.Addr, error) {
 		return nil, fmt.Errorf("open %s: %w", config.StormZookeeperPort, err)
 	}
 	return addr, nil
-}
-
-func runZookeeper(ctx context.Context, zk *server.Server, dir string, log *zap.Logger) error {
-	addr, err := listenZookeeper(zk)
-	if err != nil {
-		return err
-	}
-	log.Info("cluster state listens", zap.Stringer("address", addr), zap.String("dir", dir))
-	return settled(ctx, log, func(ctx context.Context) error { return quiet(zk.Run(ctx)) })
 }

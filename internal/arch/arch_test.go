@@ -241,6 +241,19 @@ func prefix(s source) string {
 	return fmt.Sprintf("Package %s ", s.file.Name.Name)
 }
 
+// TestOnlyMonitorLinksPrometheus keeps its initializers out of topologies' own binaries, which import the worker and the SDK.
+func TestOnlyMonitorLinksPrometheus(t *testing.T) {
+	t.Parallel()
+	for _, s := range sources(t) {
+		for _, imported := range s.file.Imports {
+			library, own := strings.Contains(imported.Path.Value, "github.com/prometheus/"), strings.HasSuffix(imported.Path.Value, `/gust/monitor"`)
+			if s.pkg() != "monitor" && (library || own && s.pkg() != "cmd/gust") {
+				t.Errorf("%s imports %s: give package monitor a snapshot instead", s.path, imported.Path.Value)
+			}
+		}
+	}
+}
+
 // TestNoLibraryOfTests keeps go-cmp out of the binary. It looks methods up by reflection, so that the linker has to keep every exported
 // method of every type: megabytes, which idle daemons map.
 func TestNoLibraryOfTests(t *testing.T) {

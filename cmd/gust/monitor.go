@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file gives each daemon its port for metrics and health.
+
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"syscall"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/run"
+	"github.com/gust-stream/gust/monitor"
+)
+
+// monitored is a process's monitor with its open port, if it has one.
+type monitored struct {
+	*monitor.Server
+	listeners httpd.Listeners
+}
+
+// openMonitor opens the port that a key names. Where nobody chose it and it is taken any other will do: metrics are no reason not to run.
+func openMonitor(ctx context.Context, conf config.Conf, sources config.Sources, key, bind string, log *zap.Logger) (monitored, error) {
+	cfg, host := monitor.ConfigFrom(conf, key), cmp.Or(bind, conf.String(config.GustMetricsHost, "127.0.0.1"))
+	listeners, err := cfg.HTTP.Listen(ctx, host)
+	if errors.Is(err, syscall.EADDRINUSE) && ofHome(sources, key) {
+		log.Info("the port of metrics is taken, a free one is used", zap.String("key", key), zap.Int("port", cfg.HTTP.Port))
+		cfg.HTTP.Port = 0
+		listeners, err = cfg.HTTP.Listen(ctx, host)
+	}
+	return monitored{monitor.New(cfg, log), listeners}, err
+}
+
+// openMonitor gives a "gust dev" one port for all of its daemons.
+func (s *devSite) openMonitor(ctx context.Context) (err error) {
+	s.monitor, err = openMonitor(ctx, s.conf, s.sources, config.GustMetricsDevPort, s.bind, s.log)
+	return err
+}
+
+// start serves as a part of a stack.
+func (m monitored) start(stack *run.Stack, files *openfiles.Pool) {
+	if m.listeners.Plain != nil {
+		share := files.Share()
+		stack.Start("metrics", func(ctx context.Context) error { return m.Run(ctx, m.listeners, share) })
+	}
+}
+
+// process is what a daemon that runs alone is given.
+type process struct {
+	conf    config.Conf
+	sources config.Sources
+	log     *zap.Logger
+	files   *openfiles.Pool
+	monitor *monitor.Server
+}
+
+// local is storm.local.dir.
+func (p process) local() string { return config.LocalDir(p.conf, p.sources.StormHome) }
+
+// run reads the conf and runs a daemon. Its port for metrics, which key names, answers from before it waits for the cluster state until it has ended.
+func (d *daemonSettings) run(ctx context.Context, key string, daemon func(context.Context, process) error) error {
+	conf, sources, log, err := d.start()
+	if err != nil {
+		return err
+	}
+	files, err := openfiles.OfProcess()
+	if err != nil {
+		return err
+	}
+	m, err := openMonitor(ctx, conf, sources, key, d.bind, log)
+	if err != nil {
+		return err
+	}
+	stack := run.New(ctx)
+	m.start(stack, files)
+	err = daemon(ctx, process{conf: conf, sources: sources, log: log, files: files, monitor: m.Server})
+	return errors.Join(err, stack.Stop())
+}
+
+// serve runs the daemon that was added to the monitor.
+func (p process) serve(ctx context.Context, daemon func(context.Context) error) error {
+	p.monitor.Started()
+	return quiet(settled(ctx, p.log, daemon))
+}

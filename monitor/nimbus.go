@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file makes checks and series of what Nimbus knows: the site, its topologies, the copies of their states.
+
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/stateview"
+	"github.com/gust-stream/gust/nimbus"
+	"github.com/gust-stream/gust/nimbus/stats"
+)
+
+const (
+	// readingAtOnce is how many topologies' statistics are read at a time.
+	readingAtOnce = 4
+	// silentAfter is the age of statistics from which their executors count as silent. Storm's workers write once a minute, unless gust starts them.
+	silentAfter = 2 * time.Minute
+)
+
+// Nimbus adds a Nimbus; local is storm.local.dir.
+func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
+	var counted tallies
+	s.add(daemon{
+		name: "nimbus", folders: map[string]string{"local": local},
+		checks: func(context.Context) []check {
+			return []check{connected(state), holds("leading", n.Ready(), "not leading: another Nimbus does, or this one has not read the cluster state yet")}
+		},
+		collect: func(ctx context.Context, out *scrape) {
+			leads := n.Ready()
+			if out.add("gust_nimbus_leader", one(leads)); !leads {
+				return
+			}
+			f := n.Facts()
+			addCluster(out, f)
+			out.dropped += max(len(f.Topologies)-mostTopologies, 0)
+			topologies := f.Topologies[:min(len(f.Topologies), mostTopologies)]
+			counted = addTopologies(ctx, out, topologies, counted)
+			for _, err := range []error{addStragglers(ctx, out, state, topologies), addRoutes(ctx, out, state, topologies), addCopies(ctx, out, state)} {
+				if err != nil {
+					out.errors++
+				}
+			}
+		},
+	})
+}
+
+func addCluster(out *scrape, f nimbus.Facts) {
+	var blacklisted, slots, used float64
+	for _, s := range f.Supervisors {
+		blacklisted, slots, used = blacklisted+one(s.GetBlacklisted()), slots+float64(s.NumWorkers), used+float64(s.NumUsedWorkers)
+	}
+	out.add("gust_cluster_supervisors", float64(len(f.Supervisors)))
+	out.add("gust_cluster_blacklisted_supervisors", blacklisted)
+	out.add("gust_cluster_slots", slots)
+	out.add("gust_cluster_used_slots", used)
+	out.add("gust_cluster_topologies", float64(len(f.Topologies)))
+}
+
+// tallies are by topology id.
+type tallies map[string]*tally
+
+// addTopologies goes on from the tallies of the scrape before, and returns those for the next.
+func addTopologies(ctx context.Context, out *scrape, topologies []nimbus.TopologyFacts, before tallies) tallies {
+	read := make([]*stats.Topology, len(topologies))
+	var reading errgroup.Group
+	reading.SetLimit(readingAtOnce)
+	for i, t := range topologies {
+		reading.Go(func() error {
+			current, err := t.Stats(ctx)
+			if err == nil {
+				read[i] = current
+			}
+			return err
+		})
+	}
+	_ = reading.Wait() // each that failed is counted below
+	next, room := tallies{}, roomOfEach(read)
+	for i, t := range topologies {
+		out.add("gust_topology_info", 1, t.Name, t.ID, t.Status.String())
+		out.add("gust_topology_start_time_seconds", float64(t.Launched.Unix()), t.Name)
+		out.add("gust_topology_workers", float64(t.Workers), t.Name)
+		out.add("gust_topology_executors", float64(t.Executors), t.Name)
+		out.add("gust_topology_unplaced_executors", float64(t.Unplaced), t.Name)
+		if next[t.ID] = cmp.Or(before[t.ID], &tally{}); read[i] == nil {
+			out.errors++
+			continue
+		}
+		silent := 0.0
+		for _, e := range read[i].Executors {
+			silent += one(e.Counts == nil || time.Since(time.Unix(int64(e.Worker.Time), 0)) > silentAfter)
+		}
+		out.add("gust_topology_silent_executors", silent, t.Name)
+		for label, c := range next[t.ID].take(read[i], room) {
+			addComponent(out, c, t.Name, label)
+		}
+	}
+	return next
+}
+
+// roomOfEach is how many series of a metric a topology may have, so that all fit. What small ones do not need is left to large ones.
+func roomOfEach(read []*stats.Topology) int {
+	var needs []int
+	for _, t := range read {
+		if t != nil {
+			needs = append(needs, min(len(componentsOf(t)), mostComponents))
+		}
+	}
+	slices.Sort(needs)
+	left := mostSeries
+	for i, need := range needs {
+		if share := left / (len(needs) - i); need > share {
+			return share
+		}
+		left -= need
+	}
+	return mostComponents
+}
+
+func addComponent(out *scrape, c *component, labels ...string) {
+	out.add("gust_component_executors", float64(c.executors), labels...)
+	if !c.spout && !c.bolt {
+		return // none has told what it is
+	}
+	out.add("gust_component_emitted_tuples_total", float64(c.ofSpouts.Emitted)+float64(c.ofBolts.Emitted), labels...)
+	out.add("gust_component_transferred_tuples_total", float64(c.ofSpouts.Transferred)+float64(c.ofBolts.Transferred), labels...)
+	if s := c.ofSpouts; c.spout {
+		out.add("gust_spout_acked_tuples_total", float64(s.Acked), labels...)
+		out.add("gust_spout_failed_tuples_total", float64(s.Failed), labels...)
+		out.add("gust_spout_complete_seconds_total", s.CompleteMillis/1000, labels...)
+	}
+	if s := c.ofBolts; c.bolt {
+		out.add("gust_bolt_executed_tuples_total", float64(s.Executed), labels...)
+		out.add("gust_bolt_acked_tuples_total", float64(s.Acked), labels...)
+		out.add("gust_bolt_failed_tuples_total", float64(s.Failed), labels...)
+		out.add("gust_bolt_execute_seconds_total", s.ExecuteMillis/1000, labels...)
+		out.add("gust_bolt_process_seconds_total", s.ProcessMillis/1000, labels...)
+		out.add("gust_bolt_capacity_ratio", c.capacity, labels...)
+	}
+}
+
+func addStragglers(ctx context.Context, out *scrape, state *cluster.State, topologies []nimbus.TopologyFacts) error {
+	events, err := state.Stragglers(ctx)
+	if err != nil {
+		return err
+	}
+	count := map[string]float64{}
+	for _, e := range events {
+		count[e.Topology]++
+	}
+	for _, t := range topologies {
+		out.add("gust_topology_stragglers", count[t.ID], t.Name)
+	}
+	return nil
+}
+
+func addRoutes(ctx context.Context, out *scrape, state *cluster.State, topologies []nimbus.TopologyFacts) error {
+	routed, err := state.Routed(ctx)
+	if err != nil {
+		return err
+	}
+	for _, t := range topologies {
+		copies := 0
+		if slices.Contains(routed, t.ID) {
+			routes, err := state.Routes(ctx, t.ID)
+			if err != nil {
+				return err
+			}
+			for route := range maps.Values(routes) {
+				copies += route.Copies
+			}
+		}
+		out.add("gust_topology_bolt_copies", float64(copies), t.Name)
+	}
+	return nil
+}
+
+// addCopies tells of the copies of keyed states, also of those whose topology has ended.
+func addCopies(ctx context.Context, out *scrape, state *cluster.State) error {
+	words, _, err := state.StateWords(ctx)
+	if err != nil {
+		return err
+	}
+	slices.SortFunc(words, func(a, b cluster.StateWord) int { return cmp.Compare(a.Def.Component, b.Def.Component) })
+	names, wanted := componentNames{}, map[[2]string]int{}
+	for i := range words {
+		w := &words[i].Word
+		if w.Config.Epoch == 0 || w.Config.Owner == "" {
+			continue
+		}
+		labels, copies := [2]string{w.Def.Topology, names.of(w.Def.Topology, w.Def.Component)}, stateview.CopiesOf(w)
+		out.add("gust_state_wanted_copies", float64(max(copies.Wanted-wanted[labels], 0)), labels[:]...) // the most of any task
+		wanted[labels] = max(wanted[labels], copies.Wanted)
+		out.add("gust_state_incomplete_tasks", one(!copies.Complete), labels[:]...)
+		out.add("gust_state_waiting_tasks", one(len(copies.Missing) > 0), labels[:]...)
+	}
+	return nil
+}
