@@ -6,6 +6,7 @@ require (
 	github.com/apache/thrift v0.25.0
 	github.com/go-zookeeper/zk v1.0.4
 	github.com/google/go-cmp v0.7.0
+	github.com/grafana/grafana-foundation-sdk/go v0.0.22
 	github.com/gust-stream/gust v0.0.0
 	go.uber.org/goleak v1.3.0
 	go.uber.org/zap v1.28.0
