@@ -31,7 +31,7 @@ import (
 func TestEveryCommandThatPrintsTakesJSON(t *testing.T) {
 	t.Parallel()
 	without := []string{
-		"dev", "nimbus", "supervisor", "zookeeper", "gateway", "ui", "logviewer", "worker", "state serve", // daemons, which log
+		"dev", "nimbus", "supervisor", "zookeeper", "gateway", "ui", "logviewer", "worker", "state serve", "storm logviewer", "storm ui", // daemons, which log
 		"demo",                        // a show
 		"stream spout", "stream bolt", // they speak the multilang protocol
 		"storm jar", // what is printed is the main class's
