@@ -6,6 +6,7 @@ package localstate
 
 import (
 	"fmt"
+	"net/url"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -45,8 +46,20 @@ func (l Layout) Tmp() string { return filepath.Join(l.Supervisor(), "tmp") }
 // Topologies is the folder that holds one folder for each localized topology.
 func (l Layout) Topologies() string { return filepath.Join(l.Supervisor(), "stormdist") }
 
-// Topology is the folder of one topology's blobs.
-func (l Layout) Topology(topologyID string) string { return filepath.Join(l.Topologies(), topologyID) }
+// Topology is the folder of one topology's blobs. A stock worker looks for it under the id as Java's URLEncoder writes it.
+func (l Layout) Topology(topologyID string) string {
+	name := strings.ReplaceAll(strings.ReplaceAll(url.QueryEscape(topologyID), "~", "%7E"), "%2A", "*")
+	return filepath.Join(l.Topologies(), name)
+}
+
+// TopologyOf is the id that the name of a folder in [Layout.Topologies] stands for.
+func TopologyOf(folder string) string {
+	id, err := url.QueryUnescape(folder)
+	if err != nil {
+		return folder
+	}
+	return id
+}
 
 // TopologyResources is the folder of the files that came in the topology's jar below resources/.
 func (l Layout) TopologyResources(topologyID string) string {

@@ -133,7 +133,7 @@ func (l *Localizer) unusedTopologies() (found []unused, total int64) {
 		l.log.Warn("cleaning topologies failed", zap.Error(err))
 	}
 	for _, entry := range entries {
-		id, path := entry.Name(), filepath.Join(dir, entry.Name())
+		id, path := localstate.TopologyOf(entry.Name()), filepath.Join(dir, entry.Name())
 		size, used := measure(path)
 		total += size
 		l.mu.Lock()
