@@ -161,7 +161,7 @@ func (c cleaner) remove(f stored) error {
 	}
 	defer dir.close()
 	if info, err := dir.look(f.Name(), 0); err != nil || !os.SameFile(info, f.FileInfo) {
-		return nil //nolint:nilerr // it was rolled meanwhile, and the name is that of a newer one
+		return nil // it was rolled meanwhile, and the name is that of a newer one
 	}
 	if err := dir.root.Remove(f.Name()); err != nil {
 		return err

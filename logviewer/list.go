@@ -46,9 +46,13 @@ func (s *Server) workerFiles(ctx context.Context, topology, port string) ([]entr
 		return nil, err
 	}
 	err = s.eachAllowed(ctx, topology, port, func(one slot) error {
+		if err := s.reading.take(ctx); err != nil { // a folder may have very many
+			return err
+		}
+		defer s.reading.give()
 		more, err := one.entries(one.topology + "/" + one.port + "/")
 		list = append(list, more...)
-		return errors.Join(err, ctx.Err())
+		return err
 	})
 	return list, err
 }

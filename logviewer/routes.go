@@ -34,9 +34,9 @@ func (s *Server) handler() http.Handler {
 		"/api/v1/dumps/{id}/{worker}/{file}": s.inHTML(s.downloadDump),
 		"/api/v1/listLogs":                   s.answer(s.listLogs, true),
 		"/api/v1/searchLogs":                 s.answer(s.listLogs, true),
-		"/api/v1/search":                     s.answer(s.search, true),
-		"/api/v1/deepSearch/{id}":            s.answer(s.deepSearch, true),
-		searchPath:                           s.inHTML(s.searchPage),
+		"/api/v1/search":                     s.fewAtOnce(s.answer(s.search, true)),
+		"/api/v1/deepSearch/{id}":            s.fewAtOnce(s.answer(s.deepSearch, true)),
+		searchPath:                           s.fewAtOnce(s.inHTML(s.searchPage)),
 		// gust's.
 		"/{$}":          s.inHTML(s.frontPage),
 		"/api/v1/files": s.answer(s.files, false),

@@ -20,7 +20,7 @@ import (
 )
 
 // mostMatches bounds those of one file or port in one answer; nextByteOffset leads on. mostOfAll bounds a search of all ports.
-const mostMatches, mostOfAll = 1000, 10 * mostMatches
+const fewMatches, mostMatches, mostOfAll = 100, 1000, 10_000
 
 // found is what a search of one file gives. The keys here and below are Storm's.
 type found struct {
@@ -70,6 +70,19 @@ func wantedOf(query url.Values, most int64) (w wanted, err error) {
 	}
 	w.most = min(w.most, mostMatches)
 	return w, err
+}
+
+// fewAtOnce has a search for many matches wait for a turn, which it keeps until its answer is read.
+func (s *Server) fewAtOnce(next http.Handler) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if most, _ := number(r.URL.Query(), "num-matches", 0); most > fewMatches { // next refuses what is no number
+			if s.many.take(r.Context()) != nil {
+				return
+			}
+			defer s.many.give()
+		}
+		next.ServeHTTP(w, r)
+	}
 }
 
 func (s *Server) searchFile(ctx context.Context, f *logFile, w wanted) (found, error) {
@@ -146,7 +159,11 @@ func (s *Server) deepSearch(r *http.Request) (any, error) {
 	}
 	left := int64(mostOfAll)
 	err = s.eachAllowed(ctx, r.PathValue("id"), port, func(one slot) error {
+		if err := s.reading.take(ctx); err != nil {
+			return err
+		}
 		logs, err := one.logs(archived)
+		s.reading.give()
 		if err != nil || len(logs) == 0 {
 			return err
 		}

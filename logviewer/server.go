@@ -19,7 +19,8 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// mostReading is how many requests read or unpack at one moment, and mostLarge how many hold a large page. Workers need the machine too.
+// mostReading is how many requests read or unpack at one moment, and mostLarge how many hold a large page, and how many more
+// hold many matches. Workers need the machine too.
 const mostReading, mostLarge = 2, 2
 
 // Config is what a conf says about the logviewer.
@@ -61,14 +62,14 @@ type Deps struct {
 
 // Server is the logviewer of a machine.
 type Server struct {
-	cfg            Config
-	deps           Deps
-	reading, large turns
+	cfg                  Config
+	deps                 Deps
+	reading, large, many turns
 }
 
 // New makes a Server; it starts nothing.
 func New(cfg Config, deps Deps) *Server {
-	return &Server{cfg: cfg, deps: deps, reading: make(turns, mostReading), large: make(turns, mostLarge)}
+	return &Server{cfg: cfg, deps: deps, reading: make(turns, mostReading), large: make(turns, mostLarge), many: make(turns, mostLarge)}
 }
 
 // Run answers until ctx ends, and cleans where logviewer.cleanup.interval.secs is set. Requests that are under way then are cut off.

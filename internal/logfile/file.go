@@ -92,7 +92,7 @@ func (l *File) cut() error {
 		return errors.Join(err, os.Rename(raw, l.path))
 	}
 	l.packing.Go(func() {
-		_ = old.Close()          // it was only written to
+		_ = old.Close()                  // it was only written to
 		_ = pack(raw, raw+".gz", l.mode) // if it goes wrong, the plain file stays
 	})
 	return nil
