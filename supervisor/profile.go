@@ -117,6 +117,10 @@ func (p *port) profile(state ClusterState, topologyID string, request *storm.Pro
 			})
 		})
 	}
+	if w != nil && w.topologyID == topologyID && p.machine.State() == slot.WaitingForWorkerStart && request.Action != storm.ProfileAction_JVM_RESTART {
+		do.busy = false // it is served once the worker is up
+		return nil
+	}
 	if do.dropped || w == nil || w.topologyID != topologyID || p.machine.State() != slot.Running {
 		strike(nil)
 		return nil
@@ -149,6 +153,7 @@ func (p *port) runProfile(do *profile, w *running, request *storm.ProfileRequest
 				logger.Info("profile request served")
 				done()
 			case err == nil:
+				logger.Info("profiler started")
 				do.begun = true
 			default:
 				do.tries++
@@ -195,24 +200,28 @@ func (r profiler) run(ctx context.Context, action storm.ProfileAction) error {
 	if r.java != "" {
 		jcmd = filepath.Join(r.java, "bin", jcmd)
 	}
-	name := pid + "-" + time.Now().Format("20060102-150405")
-	recording := filepath.Join(r.dir, "recording-"+name+".jfr")
+	name := pid + "-" + time.Now().Format("20060102-150405.000")
+	recording := filepath.Join(r.dir, "recording-"+name+".jfr") // what the JVM shall write
 	var args []string
 	switch action {
 	case storm.ProfileAction_JPROFILE_START:
-		args = []string{"JFR.start", "name=gust", "settings=profile"}
+		args, recording = []string{"JFR.start", "name=gust", "settings=profile"}, ""
 	case storm.ProfileAction_JPROFILE_STOP:
 		args = []string{"JFR.stop", "name=gust", "filename=" + recording}
 	case storm.ProfileAction_JPROFILE_DUMP:
 		args = []string{"JFR.dump", "name=gust", "filename=" + recording}
 	case storm.ProfileAction_JMAP_DUMP:
-		args = []string{"GC.heap_dump", filepath.Join(r.dir, "recording-"+name+".bin")}
+		recording = filepath.Join(r.dir, "recording-"+name+".bin")
+		args = []string{"GC.heap_dump", recording}
 	case storm.ProfileAction_JSTACK_DUMP:
-		args = []string{"Thread.print"}
+		args, recording = []string{"Thread.print"}, ""
 	default:
 		return fmt.Errorf("action %s is not known", action)
 	}
 	text, err := r.output(ctx, jcmd, append([]string{pid}, args...)...)
+	if _, missing := os.Lstat(recording); err == nil && recording != "" && missing != nil { // jcmd succeeds whatever the JVM answers
+		return fmt.Errorf("jcmd %s wrote no file: %.500s", args[0], text)
+	}
 	if err != nil || action != storm.ProfileAction_JSTACK_DUMP {
 		return err
 	}

@@ -221,7 +221,7 @@ func TestProfilerWithoutStormsScript(t *testing.T) {
 		t.Fatal(err)
 	}
 	said := filepath.Join(dir, "said")
-	script := "#!/bin/sh\necho \"$@\" >> " + said + "\necho a thread\n[ \"$1\" != 13 ]\n"
+	script := "#!/bin/sh\necho \"$@\" >> " + said + "\necho a thread\nfor last; do :; done\ncase $1$last in 7*/*) touch \"${last#filename=}\";; esac\n[ \"$1\" != 13 ]\n"
 	if err := testbed.WriteProgram(filepath.Join(dir, "bin/jcmd"), []byte(script)); err != nil {
 		t.Fatal(err)
 	}
@@ -250,6 +250,10 @@ func TestProfilerWithoutStormsScript(t *testing.T) {
 	}
 	if text, err := os.ReadFile(dumps[0]); err != nil || string(text) != "a thread\n" {
 		t.Errorf("thread dump is %q, %v", text, err)
+	}
+	r.pid = 8
+	if err := r.run(t.Context(), storm.ProfileAction_JPROFILE_DUMP); err == nil || !strings.Contains(err.Error(), "a thread") {
+		t.Errorf("a command that writes nothing gives %v", err)
 	}
 	r.pid = 13
 	if err := r.run(t.Context(), storm.ProfileAction_JSTACK_DUMP); err == nil || !strings.Contains(err.Error(), "a thread") {
