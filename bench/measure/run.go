@@ -28,7 +28,7 @@ type Group struct {
 func Groups() []Group {
 	return []Group{
 		control(), workers(), failover(), calls(), passes(), goWorkers(), stateTable(), stateBolts(), recovery(), outage(), moves(), betweenSites(),
-		monitoring(),
+		withLogSearch(monitoring()),
 	}
 }
 
