@@ -16,7 +16,8 @@ import (
 // PeerConfs are, by name, what makes clusters sites that let each other run topologies.
 func (s *Site) PeerConfs(names ...string) (map[string][]string, error) {
 	ports, err := testbed.Ports(len(names))
-	if err != nil {
+	inner, err2 := testbed.PortRanges(len(names), 10)
+	if err := errors.Join(err, err2); err != nil {
 		return nil, err
 	}
 	confs := map[string][]string{}
@@ -27,7 +28,7 @@ func (s *Site) PeerConfs(names ...string) (map[string][]string, error) {
 		own, key := sites.Files(s.identities(), name)
 		confs[name] = []string{
 			"gust.site.name: " + name, fmt.Sprintf("gust.site.certificate: %q", own), fmt.Sprintf("gust.site.key: %q", key),
-			fmt.Sprint("gust.federation.port: ", ports[i]), fmt.Sprintf("gust.gateway.ports: [%d, %d]", 6950+10*i, 6959+10*i), "gust.federation.peers:",
+			fmt.Sprint("gust.federation.port: ", ports[i]), fmt.Sprintf("gust.gateway.ports: [%d, %d]", inner[i], inner[i]+9), "gust.federation.peers:",
 		}
 		for j, peer := range names {
 			if other, _ := sites.Files(s.identities(), peer); j != i {

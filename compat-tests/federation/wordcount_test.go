@@ -44,7 +44,8 @@ func startWith(t *testing.T, supervisors map[string]string, conf string, names .
 	t.Helper()
 	dir := t.TempDir()
 	ports, err := testbed.Ports(len(names))
-	must(t, err)
+	inner, err2 := testbed.PortRanges(len(names), 10)
+	must(t, err, err2)
 	for _, name := range names {
 		must(t, sites.NewIdentity(dir, name))
 	}
@@ -52,7 +53,7 @@ func startWith(t *testing.T, supervisors map[string]string, conf string, names .
 		certificate, key := sites.Files(dir, name)
 		lines := []string{
 			conf, "gust.site.name: " + name, "gust.site.certificate: " + certificate, "gust.site.key: " + key, "gust.gateway.buffer.mb: 1",
-			fmt.Sprintf("gust.gateway.ports: [%d, %d]", 6910+10*i, 6919+10*i), fmt.Sprint("gust.federation.port: ", ports[i]), "gust.federation.peers:",
+			fmt.Sprintf("gust.gateway.ports: [%d, %d]", inner[i], inner[i]+9), fmt.Sprint("gust.federation.port: ", ports[i]), "gust.federation.peers:",
 		}
 		for j, peer := range names {
 			if certificate, _ := sites.Files(dir, peer); j != i {

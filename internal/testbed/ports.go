@@ -15,15 +15,22 @@ import (
 
 // Ports picks n ports that are free now and below those that the kernel hands out, which others would get while a daemon restarts.
 // Until this process ends, no other call picks them, in whatever process.
-func Ports(n int) ([]int, error) {
+func Ports(n int) ([]int, error) { return PortRanges(n, 1) }
+
+// PortRanges is [Ports] for n ranges of so many ports in a row; it gives the first of each.
+func PortRanges(n, length int) ([]int, error) {
 	const low, high, tries = 12_000, 32_000, 10_000
-	var ports []int
+	var firsts []int
 	for range tries {
-		if len(ports) == n {
-			return ports, nil
+		if len(firsts) == n {
+			return firsts, nil
 		}
-		if port := low + rand.IntN(high-low); claim(port) && free(port) {
-			ports = append(ports, port)
+		first, taken := low+rand.IntN(high-low-length), 0
+		for taken < length && claim(first+taken) && free(first+taken) {
+			taken++
+		}
+		if taken == length {
+			firsts = append(firsts, first)
 		}
 	}
 	return nil, errors.New("pick ports: none is free")
