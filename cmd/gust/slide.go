@@ -139,9 +139,9 @@ func awaitStates(ctx context.Context, conf config.Conf, slid span.Slid) (span.Pl
 		case !held:
 			return next, fmt.Errorf("topology %s has ended", slid.ID)
 		case own.Brought == announced.Version():
-			next.Number++
+			next.Number += 2 // the last step, and its end
 			return next, nil
-		case own.Placement != announced.Version() && announced.ReachedBy(own.Placement):
+		case own.Placement != announced.Version() && own.Copied != announced.Version() && announced.ReachedBy(own.Placement):
 			return next, fmt.Errorf("the slide did not come to pass: %s", own.Why)
 		}
 		if err := clock.Wait(ctx, time.Second/2); err != nil {

@@ -65,6 +65,7 @@ type site struct {
 	stopDepot func()
 	changed   chan struct{}
 	parts     *sync.WaitGroup
+	ends      func() (near, far net.Conn) // of a new stream to the other site
 
 	mu         sync.Mutex
 	span       span.Span
@@ -77,7 +78,7 @@ func pair(t *testing.T, s span.Span) (eu, us *site) {
 	t.Helper()
 	parts := new(sync.WaitGroup)
 	newSite := func(name string) *site {
-		return &site{name: name, dir: t.TempDir(), span: s, changed: make(chan struct{}, 1), words: map[stateapi.Name]replica.Word{}, parts: parts}
+		return &site{name: name, dir: t.TempDir(), span: s, changed: make(chan struct{}, 1), words: map[stateapi.Name]replica.Word{}, parts: parts, ends: net.Pipe}
 	}
 	eu, us = newSite("eu"), newSite("us")
 	eu.other, us.other = us, eu
@@ -125,7 +126,7 @@ func (s *site) startDepot(t *testing.T, most uint64) {
 
 // call is a stream to the other site.
 func (s *site) call(ctx context.Context, _ string, hello Hello) (net.Conn, error) {
-	near, far := net.Pipe()
+	near, far := s.ends()
 	answer := make(chan error, 2)
 	s.parts.Go(func() {
 		defer func() { _ = far.Close() }()

@@ -27,13 +27,29 @@ import (
 )
 
 // bring announces a slide in both sites, and gives the placement that ends it.
-func bring(t *testing.T, from, to *site) (next span.Placement) {
+func bring(t *testing.T, from, to *site) span.Placement {
+	t.Helper()
+	next := announce(t, from, to)
+	if next.Bringing != nil {
+		next = step(t, from, to, next)
+	}
+	return next
+}
+
+// announce goes through the first step of a slide.
+func announce(t *testing.T, from, to *site) span.Placement {
 	t.Helper()
 	announced, err := from.now().Slide("eu", span.Slide{Component: "count", To: to.name})
 	must(t, err)
+	return step(t, from, to, announced)
+}
+
+// step gives both sites a placement, and waits for the next.
+func step(t *testing.T, from, to *site, announced span.Placement) (next span.Placement) {
+	t.Helper()
 	from.place(announced)
 	to.place(announced)
-	until(t, "the end of the announcement", func() (due bool) {
+	until(t, "the end of the step", func() (due bool) {
 		next, due = from.now().Next(map[string]span.View{from.name: from.view(), to.name: to.view()}, 0)
 		return due
 	})
@@ -112,6 +128,29 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 	back := eu.open(t, "count")
 	if eu.get(t, back, "1") != "" || eu.get(t, back, "2") != "new" || eu.get(t, back, "long29") != long {
 		t.Error("the slide back has not brought the new state")
+	}
+}
+
+func TestCommitsWaitForALostHomeOnlyInTheLastStep(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, counts())
+	session := eu.open(t, "count")
+	last := announce(t, eu, us)
+	us.stopDepot() // and nobody gives the slide up
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	must(t, eu.write(ctx, session, put("a", "1")))
+
+	us.startDepot(t, 1<<28)
+	next := step(t, eu, us, last)
+	us.stopDepot()
+	if eu.write(briefly(t), session, put("b", "1")) == nil {
+		t.Error("a commit is answered that the target lacks")
+	}
+	us.place(next)
+	us.startDepot(t, 1<<28)
+	if us.get(t, us.open(t, "count"), "a") != "1" {
+		t.Error("what was committed while the copy lagged is lost")
 	}
 }
 

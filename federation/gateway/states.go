@@ -80,6 +80,9 @@ func (g *Gateway) keeping(s span.Span) span.Keeping {
 func (g *Gateway) addCopies(s span.Span, part *span.Part) {
 	if at := s.Plan.Placement; part.Site == g.cfg.Site.Name {
 		part.Copies, part.Bringing, part.Brought, part.Why = g.keeping(s).Copies, at.Bringing != nil, at.Brought, at.Why
+		if part.Bringing {
+			part.Copied = at.Bringing.Copied
+		}
 		return
 	}
 	copies, size := map[int32]span.Copy{}, 0

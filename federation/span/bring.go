@@ -10,8 +10,11 @@ import (
 	"time"
 )
 
-// BringWithin is how long a slide may be announced.
-const BringWithin = 30 * time.Minute
+// copyWithin is how long the first step of an announced slide may take, endWithin the last, during which commits can be held up.
+const (
+	copyWithin = 30 * time.Minute
+	endWithin  = 2 * time.Minute
+)
 
 // Next is the placement that a home makes of the views of the sites that are up, its own too. waited is the age of the present one.
 func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool) {
@@ -25,8 +28,7 @@ func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool
 	if why := s.obstacle(views, waited); why != "" {
 		return s.GiveUp(why), true
 	}
-	// A deputy that knows of the announcement takes nothing over, so there are never two successors of one tenure.
-	if theirs, held := views[at.Deputy].Placements[s.ID]; held && theirs.Version() != at.Version() {
+	if at.InLastStep() && !s.deputyKeepsStill(views[at.Deputy]) {
 		return at, false
 	}
 	target := views[at.Bringing.To]
@@ -37,9 +39,26 @@ func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool
 		}
 		s.Plan.arrive(&next, m.task, kept.States)
 	}
-	next.Sites, next.Why, next.Brought = final.Sites, at.Bringing.Why, at.Version()
+	due := target.Placements[s.ID].Version() == at.Version()
+	if !at.InLastStep() {
+		last := *at.Bringing
+		last.Copied = at.Version()
+		next.Came, next.Bringing, next.Why = at.Came, &last, "the copies have caught up, commits wait for them before "+last.Why
+		return s.Plan.quietly(next), due
+	}
+	next.Sites, next.Why, next.Brought = final.Sites, at.Bringing.Why, at.Bringing.Copied
 	next.Had = s.Plan.hadWith(next)
-	return next, target.Placements[s.ID].Version() == at.Version()
+	return next, due
+}
+
+// deputyKeepsStill says whether the deputy will take nothing over, so that there are never two successors of one tenure: it knows of the last step,
+// or has said that it has no share.
+func (s Span) deputyKeepsStill(theirs View) bool {
+	at := s.Plan.Placement
+	if p, held := theirs.Placements[s.ID]; held {
+		return p.Version() == at.Version()
+	}
+	return at.Deputy == "" || theirs.Refused[s.ID] != "" || theirs.Held[s.ID].Kill != nil
 }
 
 // GiveUp is the placement that ends an announced slide without a change.
@@ -79,8 +98,8 @@ func (s Span) obstacle(views map[string]View, waited time.Duration) string {
 	if _, up := views[at.Deputy]; !up && at.Deputy != "" {
 		return "site " + at.Deputy + ", the home's standby, is away"
 	}
-	if waited > BringWithin {
-		return fmt.Sprintf("the states are not copied after %v", BringWithin)
+	if waited > copyWithin || at.InLastStep() && waited > endWithin {
+		return fmt.Sprintf("the states are not copied after %v", waited.Round(time.Minute))
 	}
 	return ""
 }

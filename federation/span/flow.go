@@ -43,8 +43,9 @@ type Part struct {
 	Refused string `json:"refused,omitempty"`
 	// Copies are those that it keeps of other sites' keyed states, by task.
 	Copies map[int32]Copy `json:"copies,omitempty"`
-	// Bringing, Brought and Why are those of the placement, in this site's own part.
+	// Bringing, its Copied, Brought and Why are those of the placement, in this site's own part.
 	Bringing bool   `json:"bringing,omitempty"`
+	Copied   string `json:"copied,omitempty"`
 	Brought  string `json:"brought,omitempty"`
 	Why      string `json:"why,omitempty"`
 }

@@ -80,18 +80,31 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 
 // apply gives a component's sites afterwards, and how many tasks change theirs.
 func (r Slide) apply(old Placement, c Component) (sites []string, moved int) {
-	sites = make([]string, c.Tasks())
+	sites = old.byTask(c)
 	for i := range slices.Backward(sites) {
-		sites[i] = old.SiteOf(c, c.First+int32(i))
 		if sites[i] != r.To && (r.From == "" || sites[i] == r.From) && (r.Tasks == 0 || moved < r.Tasks) {
 			sites[i] = r.To
 			moved++
 		}
 	}
-	if len(joined(sites)) == 1 {
-		sites = sites[:1]
+	return shortest(sites), moved
+}
+
+// byTask is a new list with the site of each of a component's tasks.
+func (p Placement) byTask(c Component) []string {
+	sites := make([]string, c.Tasks())
+	for i := range sites {
+		sites[i] = p.SiteOf(c, c.First+int32(i))
 	}
-	return sites, moved
+	return sites
+}
+
+// shortest makes an entry of Placement.Sites of such a list.
+func shortest(sites []string) []string {
+	if len(joined(sites)) == 1 {
+		return sites[:1]
+	}
+	return sites
 }
 
 // Follow is the placement that the site here takes on when a peer tells of its own, if it does.
@@ -104,12 +117,15 @@ func (s Span) Follow(here, peer string, theirs Placement) (Placement, bool) {
 		return ours, false
 	}
 	if here != s.Home {
+		if peer != s.Home && s.Plan.fearsForStates(here, theirs) {
+			return ours, false
+		}
 		return theirs, true
 	}
 	// Only the home makes members. It may have made one, or given one a task, that the deputy had not heard of, and which holds tuples by now.
-	next := theirs
+	next, changed := s.Plan.keepStates(theirs)
 	next.Members = ours.Members
-	if next.Had = s.Plan.hadWith(next); !slices.Equal(next.Members, theirs.Members) || !maps.EqualFunc(next.Had, theirs.Had, bytes.Equal) {
+	if next.Had = s.Plan.hadWith(next); changed || !slices.Equal(next.Members, theirs.Members) || !maps.EqualFunc(next.Had, theirs.Had, bytes.Equal) {
 		next.Number++
 	}
 	return next, true
@@ -122,5 +138,5 @@ const mostAhead = 1 << 10
 func (p Plan) deputyMay(theirs Placement) bool {
 	ours := p.Placement
 	return theirs.Term > ours.Term && theirs.Term-ours.Term < mostAhead && theirs.Number < ours.Number+mostAhead &&
-		p.deputyKeepsStates(theirs)
+		theirs.Bringing == nil && theirs.Routes() == theirs.Version()
 }

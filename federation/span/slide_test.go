@@ -54,7 +54,7 @@ func TestSlide(t *testing.T) {
 		t.Error("a mere member has placed tasks")
 	}
 	forged.Sites["count"] = []string{"us"}
-	if _, follows := s.Follow("eu", "us", forged); follows {
+	if next, _ := s.Follow("eu", "us", forged); next.Sites["count"][0] != "asia" {
 		t.Error("the deputy has moved a stateful bolt")
 	}
 }

@@ -47,11 +47,14 @@ type Arrival struct {
 	States []string `json:"states,omitempty"`
 }
 
-// Bringing is an announced slide: Sites and Why as they are to be.
+// Bringing is an announced slide: Sites and Why as they are to be. It has two steps, so that little depends on the home. During the first, the
+// long one, copies may lag and the deputy may take over. During the last, commits wait for the copies, and only the home knows how it ends.
 type Bringing struct {
 	To    string              `json:"to"`
 	Sites map[string][]string `json:"sites"`
 	Why   string              `json:"why"`
+	// Copied is set in the last step, to the version of the first.
+	Copied string `json:"copied,omitempty"`
 }
 
 // Copy is what a site keeps of the states of a task in its present tenure.
@@ -61,7 +64,7 @@ type Copy struct {
 	States   []string `json:"states"`
 	Whole    bool     `json:"whole"`
 	BehindMs int64    `json:"behind_ms"`
-	// Promised is the version of an announcement during which no change is answered that the copy lacks.
+	// Promised is the version of an announcement during which it was in step. In the last step, no change is answered any more that it lacks.
 	Promised string `json:"promised,omitempty"`
 	// Why says why one cannot be kept.
 	Why string `json:"why,omitempty"`
@@ -95,6 +98,9 @@ func (p Placement) Final() Placement {
 	return p
 }
 
+// InLastStep says whether the home may end an announced slide at any moment.
+func (p Placement) InLastStep() bool { return p.Bringing != nil && p.Bringing.Copied != "" }
+
 // MovesStates says whether any state has or had a copy in another site.
 func (p Placement) MovesStates() bool { return p.Bringing != nil || len(p.Came)+len(p.Standbys) > 0 }
 
@@ -124,10 +130,11 @@ func (s Span) Stamp(task int32) string {
 func (s Span) Wants(c Component, task int32) (wants []Want) {
 	at := s.Plan.Placement
 	site, next := at.SiteOf(c, task), at.Final().SiteOf(c, task)
+	standby := at.Standbys[site]
 	if next != site {
-		wants = append(wants, Want{Site: next, Wait: true, Promise: at.Version()})
+		wants = append(wants, Want{Site: next, Wait: at.InLastStep() || standby == next && s.Copy == Wait, Promise: at.Version()})
 	}
-	if standby := at.Standbys[site]; standby != "" && standby != next {
+	if standby != "" && standby != next {
 		wants = append(wants, Want{Site: standby, Wait: s.Copy == Wait})
 	}
 	return wants
@@ -177,7 +184,7 @@ func (p Plan) quietly(next Placement) Placement {
 // withStates completes the placement of a slide, or makes an announcement of it. It ends an earlier announcement.
 func (s Span) withStates(here string, next Placement, r Slide) (Placement, error) {
 	at := s.Plan.Placement
-	if here != s.Home && at.Bringing != nil {
+	if here != s.Home && at.InLastStep() {
 		return next, fmt.Errorf("site %s was about to slide keyed state, and only it knows whether it has", s.Home)
 	}
 	next = next.successor()
@@ -194,7 +201,7 @@ func (s Span) withStates(here string, next Placement, r Slide) (Placement, error
 			announce = true
 		case !lost || r.From != m.from:
 			return next, fmt.Errorf("%s has keyed state in site %s, whose copies count only if it is away and named by --from", m.ID, m.from)
-		case !kept.Whole || kept.Tenure != came.Version || !hasAll(kept.States, came.States):
+		case at.Standbys[m.from] != r.To || !kept.Whole || kept.Tenure != came.Version || !hasAll(kept.States, came.States):
 			return next, fmt.Errorf("%s has keyed state in site %s, and site %s has no whole copy of task %d; see %s", m.ID, m.from, r.To, m.task, config.GustStateStandby)
 		default:
 			s.Plan.arrive(&next, m.task, kept.States)
@@ -217,20 +224,54 @@ func hasAll(have, needed []string) bool {
 	return !slices.ContainsFunc(needed, func(state string) bool { return !slices.Contains(have, state) })
 }
 
-// deputyKeepsStates says whether a takeover leaves each task that is known to have state where it is, or takes it from the home with its copy.
-func (p Plan) deputyKeepsStates(theirs Placement) bool {
+// slighted are the tasks, known to have state, that a takeover neither leaves where they are nor takes with their copies. from is their site here.
+func (p Plan) slighted(theirs Placement) (all []move) {
 	ours := p.Placement
 	for _, c := range p.Components {
 		for task := c.First; task <= c.Last; task++ {
-			old, next := ours.Came[task], theirs.Came[task]
-			stays := ours.SiteOf(c, task) == theirs.SiteOf(c, task) && old.Version == next.Version
-			taken := theirs.SiteOf(c, task) == ours.Deputy && ours.Standbys[ours.SiteOf(c, task)] == ours.Deputy && next.Version != "" && next.Of == old.Version
+			old, next, site := ours.Came[task], theirs.Came[task], ours.SiteOf(c, task)
+			stays := site == theirs.SiteOf(c, task) && old.Version == next.Version
+			taken := theirs.SiteOf(c, task) == ours.Deputy && ours.Standbys[site] == ours.Deputy && next.Version != "" && next.Of == old.Version
 			if (c.Stateful || len(old.States) > 0) && !stays && !taken {
-				return false
+				all = append(all, move{c, task, site})
 			}
 		}
 	}
-	return theirs.Bringing == nil && theirs.Routes() == theirs.Version()
+	return all
+}
+
+// fearsForStates says whether a member refuses a takeover. If that rests on changes of the home that it has missed, it can only speak for its own
+// tasks, of which none leaves with its state but after the last step of a slide.
+func (p Plan) fearsForStates(here string, theirs Placement) bool {
+	ours := p.Placement
+	return slices.ContainsFunc(p.slighted(theirs), func(m move) bool {
+		leaving := ours.InLastStep() && ours.Final().SiteOf(m.Component, m.task) != here
+		return theirs.Number <= ours.Number || m.from == here && !leaving
+	})
+}
+
+// keepStates is a takeover with those tasks put back whose newest states it does not know of: the home may have given them to a standby meanwhile.
+func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
+	slighted := p.slighted(theirs)
+	if slighted == nil {
+		return theirs, false
+	}
+	next = theirs.successor()
+	next.Sites, next.Why = map[string][]string{}, fmt.Sprintf("%d tasks stay with their keyed states, else %.400s", len(slighted), theirs.Why)
+	maps.Copy(next.Sites, theirs.Sites)
+	for i, m := range slighted {
+		if i == 0 || slighted[i-1].ID != m.ID {
+			next.Sites[m.ID] = theirs.byTask(m.Component)
+		}
+		next.Sites[m.ID][m.task-m.First] = m.from
+		if next.Came[m.task] = p.Placement.Came[m.task]; next.Came[m.task].Version == "" {
+			delete(next.Came, m.task)
+		}
+	}
+	for id, sites := range next.Sites {
+		next.Sites[id] = shortest(sites)
+	}
+	return next, true
 }
 
 // checkStates is the part of Check for what this file adds to a placement.

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has states share a slow connection with tuples.
+
+package depot
+
+import (
+	"crypto/rand"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/federation/sites/mux"
+)
+
+// watched tells of each write before it is made.
+type watched struct {
+	net.Conn
+	writes func(bytes int)
+}
+
+func (w watched) Write(b []byte) (int, error) {
+	w.writes(len(b))
+	return w.Conn.Write(b)
+}
+
+// runUp bytes pass a slowLine at once. They earn a stream so much credit that it does not depend on when its reader gets a core.
+const runUp = 8 << 20
+
+// slowLine gives the ends of streams on one connection of 10 Mbit/s, and counts its bytes.
+func slowLine(t *testing.T, parts *sync.WaitGroup, bytes *atomic.Int64) func() (near, far net.Conn) {
+	t.Helper()
+	a, b := net.Pipe()
+	accepted := make(chan net.Conn, 1)
+	caller := mux.New(watched{a, func(n int) {
+		if bytes.Add(int64(n)) > runUp {
+			<-time.After(time.Duration(n) * 800)
+		}
+	}}, mux.Config{Caller: true})
+	parts.Go(func() { caller.Run(nil, func(error) {}) })
+	parts.Go(func() {
+		mux.New(b, mux.Config{}).Run(func(stream net.Conn) {
+			accepted <- stream
+			<-t.Context().Done()
+		}, func(error) {})
+	})
+	t.Cleanup(func() { caller.Close(io.EOF) })
+	var opening sync.Mutex
+	return func() (near, far net.Conn) {
+		opening.Lock()
+		defer opening.Unlock()
+		if near, err := caller.Open(); err == nil {
+			select {
+			case far = <-accepted:
+				return near, far
+			case <-t.Context().Done():
+			}
+		}
+		return net.Pipe() // the test is over
+	}
+}
+
+// Shares are counted in bytes, so the machine's speed does not matter. Heartbeats among busy streams are tested in package sites.
+func TestStatesTakeTurnsWithTuplesOnASlowLine(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, counts())
+	const states, each = 6, 200 << 10
+	for i := range states {
+		value := make([]byte, each)
+		_, _ = rand.Read(value)
+		must(t, eu.write(t.Context(), eu.open(t, fmt.Sprint("count/", i)), put("a", string(value))))
+	}
+	var line, sent, first, last atomic.Int64
+	ends := slowLine(t, eu.parts, &line)
+	tuples, sink := ends()
+	eu.parts.Go(func() { _, _ = io.Copy(io.Discard, sink) })
+	eu.parts.Go(func() { _, _ = tuples.Write(make([]byte, 1<<26)) })
+	until(t, "tuples", func() bool { return line.Load() > runUp })
+	eu.ends = func() (near, far net.Conn) {
+		near, far = ends()
+		return watched{near, func(n int) {
+			first.CompareAndSwap(0, line.Load())
+			if sent.Add(int64(n))-int64(n) < states*each {
+				last.Store(line.Load())
+			}
+		}}, far
+	}
+	if next := announce(t, eu, us); !next.InLastStep() {
+		t.Fatalf("the states have not come through: %s", next.Why)
+	}
+	if all := last.Load() - first.Load(); all < states*each*7/5 {
+		t.Errorf("the line carried %d bytes while %d of states were sent", all, states*each)
+	}
+}
