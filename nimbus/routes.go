@@ -172,7 +172,12 @@ func (n *Nimbus) keepRoutes(ctx context.Context) error {
 func (n *Nimbus) steerRoutes(ctx context.Context, t *topologyState, known trends) error {
 	room := map[string]int{}
 	for _, id := range t.copied() {
-		if declared, _ := topology.CopiesOf(t.code.user, id); declared.Auto && n.mayCopy(t, id, declared) == nil {
+		declared, _ := topology.CopiesOf(t.code.user, id)
+		if why := n.mayCopy(t, id, declared); why != nil {
+			if err := n.withdrawRoutes(ctx, t, id, why); err != nil {
+				return err
+			}
+		} else if declared.Auto {
 			room[id] = declared.Most
 		}
 	}
@@ -194,6 +199,18 @@ func (n *Nimbus) steerRoutes(ctx context.Context, t *topologyState, known trends
 					changes = append(changes, change)
 				}
 				known[t.id][m.Task] = trend
+			}
+		}
+		return changes
+	})
+}
+
+// withdrawRoutes ends the use of a bolt's copies, an operator's too: a slide or a first state can come after the route.
+func (n *Nimbus) withdrawRoutes(ctx context.Context, t *topologyState, id string, why error) error {
+	return n.reroute(ctx, t, func(routes balance.Routes) (changes []balance.Change) {
+		for i, component := range t.code.tasks {
+			if task := int32(i + 1); component == id && routes[task].Copies > 0 {
+				changes = append(changes, balance.Change{Task: task, Why: fmt.Sprintf("task %d gives up its copies: %v", task, why)})
 			}
 		}
 		return changes
