@@ -269,6 +269,10 @@ keys:
     checks: [{is: IsString}]
     default: refuse
     doc: "What becomes of keyed states of a component that is submitted with another number of tasks: refuse refuses the topology, drop begins anew."
+  - key: gust.state.take.stale
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether a topology may begin from the keyed states that an earlier one of its name left behind when its tasks went to another site.
   - key: gust.state.provider.override
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false

@@ -46,6 +46,7 @@ func (n *Nimbus) keepStates(ctx context.Context) error {
 		every := time.NewTicker(max(n.cfg.Detection/ticksPerDetection, time.Millisecond))
 		defer every.Stop()
 		s := newStates()
+		s.left = n.leftFor
 		for due := true; ; {
 			select {
 			case <-ctx.Done():

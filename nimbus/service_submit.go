@@ -128,9 +128,6 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if err := topology.CheckSize(saved, n.cfg.Conf, c.user); err != nil {
 		return nil, err
 	}
-	if err := n.checkStates(ctx, c); err != nil {
-		return nil, err
-	}
 	t, err := n.newTopology(ctx, sub, n.cfg.Site.Name, c, status)
 	if err != nil {
 		return nil, err
@@ -147,6 +144,9 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 
 // newTopology is a topology as it begins. home is the site that it was submitted to.
 func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c *code, status storm.TopologyStatus) (t *topologyState, err error) {
+	if err := n.checkStates(ctx, c); err != nil {
+		return nil, err
+	}
 	t = &topologyState{id: sub.id}
 	t.base = &storm.StormBase{
 		Name: sub.name, Status: status, NumWorkers: int32(c.conf.Int(config.TopologyWorkers, 0)),
@@ -169,7 +169,7 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 		t.base.NumWorkers = span.Workers(c.conf, t.span.here)
 	}
 	t.setCode(c)
-	return t, nil
+	return t, n.checkStale(t)
 }
 
 // reserve takes the name, waiting for another submit of the same name to end: if that one fails, this one may still win.

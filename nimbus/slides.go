@@ -155,6 +155,7 @@ func (n *Nimbus) place(ctx context.Context, id string, p span.Placement) error {
 	})
 	n.events.note(cluster.Event{Kind: cluster.TasksSlid, Topology: id, Why: p.Why})
 	n.schedule()
+	n.stirStates() // see leftFor
 	return nil
 }
 

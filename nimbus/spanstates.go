@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
 )
 
 // keyedEvery is how often spans are compared with the states, both in memory.
@@ -69,6 +70,49 @@ func (n *Nimbus) noteKeyed(ctx context.Context, id, site string, components []st
 // nameStates tells gateway and supervisors which states are a span's, and what its conf wants for them.
 func nameStates(s *span.Span, conf config.Conf) {
 	s.Name, s.Owner, s.Copy = conf.String(config.TopologyName, ""), conf.String(config.TopologySubmitterUser, ""), span.CopyModeOf(conf)
+}
+
+// tenureOf says where a topology runs the task of a state: abroad is "" for this site, stamp a span.Span.Stamp. False: the state is of none of its tasks.
+func (t *topologyState) tenureOf(d stateapi.Definition) (abroad, stamp string, ok bool) {
+	if t == nil || !t.readable() || t.name() != d.Topology || t.code.conf.String(config.TopologySubmitterUser, "") != d.Owner {
+		return "", "", false
+	}
+	if t.span == nil {
+		_, ok = t.executorWith(d.Name)
+		return "", "", ok
+	}
+	c, task, ok := t.span.TaskOf(d)
+	if !ok {
+		return "", "", false
+	}
+	if site := t.span.Plan.Placement.SiteOf(c, task); site != t.span.here {
+		abroad = site
+	}
+	return abroad, t.span.Stamp(task), true
+}
+
+// leftFor is the site that has a newer state than a word's, or "". It outlasts the topology, whose successor is to be told.
+func (n *Nimbus) leftFor(w replica.Word) string {
+	switch abroad, stamp, ok := n.model.byName(w.Def.Topology).tenureOf(w.Def); {
+	case ok && abroad != "" && stamp != "":
+		return abroad
+	case ok && abroad == "" && (stamp == "" || stamp == w.Came):
+		return ""
+	}
+	return w.Left
+}
+
+// checkStale refuses a new topology whose task would begin from a state that its predecessor has left behind here.
+func (n *Nimbus) checkStale(t *topologyState) error {
+	for _, w := range n.placesNow().stale {
+		abroad, stamp, ok := t.tenureOf(w.Def)
+		if ok && abroad == "" && stamp == "" && !t.code.conf.Bool(config.GustStateTakeStale, false) && !w.Def.Dropped(t.code.conf.Strings(config.GustStateDrop)) {
+			return invalid("The keyed state of %s, task %d, has gone to site %s with an earlier topology %s, and site %s has an older one. Run the task there with %s; "+
+				"or set %s to go on from the older one; or remove that with gust state rm to begin anew",
+				w.Def.Component, w.Def.Task, w.Left, t.name(), n.cfg.Site.Name, config.GustTopologySites, config.GustStateTakeStale)
+		}
+	}
+	return nil
 }
 
 // addCopies completes a slide with what the gateway knows.

@@ -39,7 +39,6 @@ func completeState(nimbus, saved config.Conf, topo *storm.StormTopology) error {
 	if _, err := redundancyOf(saved); err != nil {
 		return invalid("%s: %v", config.GustStateErasure, err)
 	}
-	delete(saved, config.GustStateDrop)
 	if !checkpoints(topo) {
 		return nil
 	}
@@ -78,6 +77,7 @@ const (
 // checkStates refuses a topology whose components had another number of tasks when their keyed states came into being: a task would find
 // another one's keys. Where the conf says so, it orders the states to be dropped instead. It changes c, which nobody else has yet.
 func (n *Nimbus) checkStates(ctx context.Context, c *code) error {
+	delete(c.conf, config.GustStateDrop) // a submitter's, or another site's
 	reports, err := n.cluster.StateReports(ctx)
 	if err != nil {
 		return err

@@ -29,12 +29,15 @@ type statePlaces struct {
 
 	components map[stateapi.Name]bool // those that have states, by componentOf
 	unwell     map[stateapi.Name][]problems.State
+	stale      []replica.Word // those with Left
 }
 
 func (s *states) places() *statePlaces {
 	p := &statePlaces{topologies: map[string]bool{}, components: map[stateapi.Name]bool{}, unwell: s.unwell()}
-	for name := range s.words {
-		p.topologies[name.Topology], p.components[componentOf(name)] = true, true
+	for name, k := range s.words {
+		if p.topologies[name.Topology], p.components[componentOf(name)] = true, true; k.Left != "" {
+			p.stale = append(p.stale, k.Word)
+		}
 	}
 	nodes, layouts := map[string]int{}, map[int]bool{}
 	for id, peer := range s.last {

@@ -27,6 +27,7 @@ type states struct {
 
 	last map[string]cluster.StatePeer // what each of them registered last; it counts for a while after its entry went
 	move *handover                    // that is announced, or nil
+	left func(replica.Word) string    // what the Left of a word is to be
 }
 
 // knownState is a state with what was seen when its word was decided upon.
@@ -37,7 +38,10 @@ type knownState struct {
 }
 
 func newStates() *states {
-	return &states{words: map[stateapi.Name]*knownState{}, until: map[string]time.Time{}, last: map[string]cluster.StatePeer{}, site: replica.Redundancy{Copies: defaultCopies}}
+	return &states{
+		words: map[stateapi.Name]*knownState{}, until: map[string]time.Time{}, last: map[string]cluster.StatePeer{}, site: replica.Redundancy{Copies: defaultCopies},
+		left: func(w replica.Word) string { return w.Left },
+	}
 }
 
 // load replaces all words. Supervisors that they name count as alive until patience ends, or they could not come back after a start of all.
@@ -122,7 +126,7 @@ func (s *states) decide(reports []cluster.CopyReport, home func(*stateapi.Defini
 			v.Copies, v.Data = k.Copies, k.Data
 		}
 		news := told[name]
-		if len(news) == 0 && !anew && v.Equal(k.view) {
+		if len(news) == 0 && !anew && v.Equal(k.view) && s.left(k.Word) == k.Left {
 			continue
 		}
 		step := cluster.StateStep{Old: k.StateWord, Answers: news}
@@ -133,7 +137,9 @@ func (s *states) decide(reports []cluster.CopyReport, home func(*stateapi.Defini
 		if anew && k.Config.Epoch > 0 {
 			heeded = []replica.Report{{Def: k.Def, Gone: true}} // who wants the state asks again
 		}
-		step.New = k.Decide(v, heeded)
+		if step.New = k.Decide(v, heeded); step.New.Config.Owner != "" {
+			step.New.Left = s.left(step.New)
+		}
 		if !step.New.Same(k.Word) {
 			step.Tell = step.New.Concerns(k.Word)
 		} else if len(news) == 0 {

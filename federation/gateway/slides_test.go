@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
@@ -70,6 +71,57 @@ func TestAComponentStaysWhileItsStateIsNotCopied(t *testing.T) {
 	eu.start(t, nil)
 	eu.refuses(t, span.Slide{From: "us", To: "eu"}, "site eu has no whole copy")
 	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // it has none in us
+}
+
+func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, "run")
+	ctx, home := t.Context(), eu.Client(t)
+	id := eu.submit(t, 1)
+	us.openState(t, id, "count")
+	slid := us.admitted(t, id).Plan.Placement
+	c, _ := us.admitted(t, id).Plan.Component("count")
+	slid.Number, slid.Sites["count"], slid.Came = 1, []string{"eu"}, map[int32]span.Arrival{c.First: {Version: "0.1"}}
+	must(t, us.follow(t, id, slid))
+	left := func(site string) {
+		nimbustest.Until(t, "a state that has left for "+site, func() bool {
+			words, _, err := us.State.StateWords(ctx)
+			return err == nil && len(words) == 1 && words[0].Left == site
+		})
+	}
+	left("eu")
+	kill := func(id string) {
+		must(t, home.KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
+		for _, c := range []*storm.NimbusClient{home, us.Client(t)} {
+			nimbustest.Until(t, "the end of "+id, func() bool {
+				free, err := c.IsTopologyNameAllowed(ctx, "words")
+				return err == nil && free
+			})
+		}
+	}
+	kill(id)
+	const why = "has gone to site eu"
+	if err := us.Client(t).SubmitTopology(ctx, "words", nimbustest.Upload(t, us.Client(t)), "{}", nimbustest.WordCount(1, 2, 4)); !strings.Contains(fmt.Sprint(err), why) {
+		t.Fatalf("a topology of that site alone: %v", err)
+	}
+	id = eu.submit(t, 1)
+	eu.hears(t, why)
+	kill(id)
+	nimbustest.Submit(t, us.Client(t), "words", config.Conf{config.GustStateTakeStale: true}, nimbustest.WordCount(1, 2, 4))
+	us.Supervisor(t, "n", 6700)
+	left("")
+}
+
+func TestAMemberHoldsAShareAgainstItsOwnStates(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, "run")
+	own, err := us.State.Storm(t.Context(), nimbustest.Submit(t, us.Client(t), "own", nil, nimbustest.WordCount(1, 1, 1)))
+	must(t, err)
+	must(t, us.State.SetStateReport(t.Context(), "m", cluster.StateReport{Components: []cluster.StateComponent{
+		{Topology: "other", Owner: own.GetOwner(), Component: "count", Tasks: 9, Here: []int32{0}, Opened: time.Now().UnixMilli()},
+	}}))
+	nimbustest.Submit(t, eu.Client(t), "other", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
+	eu.hears(t, "has keyed state of 9 tasks")
 }
 
 // admitted waits until Nimbus has a share, and gives its record.

@@ -20,12 +20,14 @@ type Word struct {
 	Missing []Peer `json:"missing,omitempty"`
 	// Came names the last arrival from another site whose keys are all in the state.
 	Came string `json:"came,omitempty"`
+	// Left names the site to which the task has gone with its state, so that this one is stale.
+	Left string `json:"left,omitempty"`
 }
 
 // Same says whether two words on one task say the same. An epoch has one Config, but for what HasState changes.
 func (w Word) Same(o Word) bool {
 	return w.Def == o.Def && w.Copies == o.Copies && w.Data == o.Data && w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened &&
-		w.Came == o.Came && slices.Equal(w.Missing, o.Missing)
+		w.Came == o.Came && w.Left == o.Left && slices.Equal(w.Missing, o.Missing)
 }
 
 // Report is what an owner, or one that would be, tells Nimbus.
