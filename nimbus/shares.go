@@ -177,14 +177,8 @@ func (n *Nimbus) unpack(d *delivery) error {
 	if d.bytes, err = d.share.Bytes(); err != nil {
 		return err
 	}
-	all, most := d.bytes, n.cfg.Site.Peers[d.Peer].MB // no other share of that peer comes meanwhile
-	for _, other := range n.model.all() {
-		if other.span != nil && other.span.Home == d.Peer && other.id != d.ID {
-			all += other.span.Bytes
-		}
-	}
-	if mb := (all + 1<<20 - 1) >> 20; most > 0 && mb > most {
-		return fmt.Errorf("site %s would have %d MB of JARs and blobs in site %s, which grants it %d", d.Peer, mb, n.cfg.Site.Name, most)
+	if err := n.checkBytes(d); err != nil {
+		return err
 	}
 	for i, location := range d.Files {
 		if d.Files[i], err = n.inbox.jar(location); err != nil {
@@ -193,6 +187,20 @@ func (n *Nimbus) unpack(d *delivery) error {
 		if info, err := os.Stat(d.Files[i]); err != nil || i < 0 || i >= len(d.share.Files) || info.Size() != d.share.Files[i].Size {
 			return cmp.Or(err, fmt.Errorf("file %d is not as announced", i))
 		}
+	}
+	return nil
+}
+
+// checkBytes holds a delivery against its home's quota.
+func (n *Nimbus) checkBytes(d *delivery) error {
+	all, most := d.bytes, n.cfg.Site.Peers[d.Peer].MB // no other share of that peer comes meanwhile
+	for _, other := range n.model.all() {
+		if other.span != nil && other.span.Home == d.Peer && other.id != d.ID {
+			all += other.span.Bytes
+		}
+	}
+	if mb := (all + 1<<20 - 1) >> 20; most > 0 && mb > most {
+		return fmt.Errorf("site %s would have %d MB of JARs and blobs in site %s, which grants it %d", d.Peer, mb, n.cfg.Site.Name, most)
 	}
 	return nil
 }
@@ -304,19 +312,21 @@ func (n *Nimbus) renew(ctx context.Context, t *topologyState, d *delivery) (want
 	if len(keys) != len(d.share.Files) {
 		return nil, invalid("Topology %s has %d files, and its share %d", t.name(), len(keys), len(d.share.Files))
 	}
-	var bytes int64
+	conf, err := span.Shipped(t.code.conf, n.cfg.Conf).JSON()
+	if err != nil {
+		return nil, err
+	}
+	d.bytes = int64(len(conf)) // what stays counts as it is here, whatever the home says of it now
 	changed := map[int]bool{}
 	for i, key := range keys {
 		size, version, err := n.blobs.Stat(key)
 		if changed[i] = i >= span.FirstBlob && (err != nil || d.share.Files[i] != span.File{Size: size, Version: version}); changed[i] {
 			size = d.share.Files[i].Size
 		}
-		if i != span.CodeFile { // it is encoded anew here
-			bytes += size
-		}
+		d.bytes += size
 	}
-	if bytes > d.bytes {
-		return nil, invalid("The JAR of topology %s is not as announced", t.name())
+	if err := n.checkBytes(d); err != nil {
+		return nil, invalid("The share of topology %s is not taken: %v", d.ID, err)
 	}
 	if wanted = d.lacks(func(i int) bool { return changed[i] }); len(wanted) > 0 {
 		return wanted, nil

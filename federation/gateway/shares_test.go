@@ -144,7 +144,10 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 	honest := download(ctx, t, eu.Client(t), parcel.Session)
 	upload := func(content []byte) string {
 		location, err := member.BeginFileUpload(ctx)
-		must(t, err, member.UploadChunk(ctx, location, content), member.FinishFileUpload(ctx, location))
+		for chunk := range slices.Chunk(content, fileChunk) {
+			must(t, err, member.UploadChunk(ctx, location, chunk))
+		}
+		must(t, member.FinishFileUpload(ctx, location))
 		return location
 	}
 	code := upload([]byte(get(t, eu.Client(t), parcel.Keys[span.CodeFile])))
@@ -162,6 +165,7 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 		"names 1 blobs, and its share has 0": names(`{"secret": {}}`, 0),
 		"is not a plain file name":           names(`{"a": {"localname": "../../x"}}`, 1),
 		"Key not found":                      names(`{"../a": {"localname": "x"}}`, 1),
+		"5 MB of JARs":                       names(`{"a": {"ballast": "`+strings.Repeat("x", 4<<20)+`"}}`, 1),
 		"at most 500":                        names(`{}`, span.MostBlobs+1),
 		"file of -1 bytes":                   func(s *span.Share) { s.Files[span.JarFile].Size = -1 },
 		"which grants it 3":                  func(s *span.Share) { s.Files[span.JarFile].Size = 1 << 30 },

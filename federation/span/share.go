@@ -47,7 +47,7 @@ type File struct {
 	Version int64 `json:"version"`
 }
 
-// Bytes is the size of all files. It refuses a share beyond the bounds.
+// Bytes is the size of the conf and all files. It refuses a share beyond the bounds.
 func (s *Share) Bytes() (all int64, err error) {
 	if len(s.Files) < FirstBlob || len(s.Files) > FirstBlob+MostBlobs {
 		return 0, fmt.Errorf("it has %d blobs, at most %d are shipped", len(s.Files)-FirstBlob, MostBlobs)
@@ -58,7 +58,7 @@ func (s *Share) Bytes() (all int64, err error) {
 		}
 		all += f.Size
 	}
-	return all, nil
+	return all + int64(len(s.Conf)), nil
 }
 
 // ShareCall has a home's Nimbus pack a share.
