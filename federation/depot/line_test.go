@@ -17,16 +17,13 @@ import (
 	"github.com/gust-stream/gust/federation/sites/mux"
 )
 
-// watched tells of each write before it is made.
+// watched has each write made by a function.
 type watched struct {
 	net.Conn
-	writes func(bytes int)
+	write func(conn net.Conn, b []byte) (int, error)
 }
 
-func (w watched) Write(b []byte) (int, error) {
-	w.writes(len(b))
-	return w.Conn.Write(b)
-}
+func (w watched) Write(b []byte) (int, error) { return w.write(w.Conn, b) }
 
 // runUp bytes pass a slowLine at once. They earn a stream so much credit that it does not depend on when its reader gets a core.
 const runUp = 8 << 20
@@ -36,10 +33,11 @@ func slowLine(t *testing.T, parts *sync.WaitGroup, bytes *atomic.Int64) func() (
 	t.Helper()
 	a, b := net.Pipe()
 	accepted := make(chan net.Conn, 1)
-	caller := mux.New(watched{a, func(n int) {
-		if bytes.Add(int64(n)) > runUp {
-			<-time.After(time.Duration(n) * 800)
+	caller := mux.New(watched{a, func(conn net.Conn, b []byte) (int, error) {
+		if bytes.Add(int64(len(b))) > runUp {
+			<-time.After(time.Duration(len(b)) * 800)
 		}
+		return conn.Write(b)
 	}}, mux.Config{Caller: true})
 	parts.Go(func() { caller.Run(nil, func(error) {}) })
 	parts.Go(func() {
@@ -74,7 +72,8 @@ func TestStatesTakeTurnsWithTuplesOnASlowLine(t *testing.T) {
 		_, _ = rand.Read(value)
 		must(t, eu.write(t.Context(), eu.open(t, fmt.Sprint("count/", i)), put("a", string(value))))
 	}
-	var line, sent, first, last atomic.Int64
+	var line, first, last, sending atomic.Int64
+	var crowded atomic.Bool
 	ends := slowLine(t, eu.parts, &line)
 	tuples, sink := ends()
 	eu.parts.Go(func() { _, _ = io.Copy(io.Discard, sink) })
@@ -82,17 +81,25 @@ func TestStatesTakeTurnsWithTuplesOnASlowLine(t *testing.T) {
 	until(t, "tuples", func() bool { return line.Load() > runUp })
 	eu.ends = func() (near, far net.Conn) {
 		near, far = ends()
-		return watched{near, func(n int) {
-			first.CompareAndSwap(0, line.Load())
-			if sent.Add(int64(n))-int64(n) < states*each {
-				last.Store(line.Load())
+		return watched{near, func(conn net.Conn, b []byte) (int, error) {
+			if len(b) < 1<<10 { // no keys
+				return conn.Write(b)
 			}
+			first.CompareAndSwap(0, line.Load())
+			if sending.Add(1) > 1 {
+				crowded.Store(true)
+			}
+			defer func() {
+				sending.Add(-1)
+				last.Store(line.Load())
+			}()
+			return conn.Write(b)
 		}}, far
 	}
 	if next := announce(t, eu, us); !next.InLastStep() {
 		t.Fatalf("the states have not come through: %s", next.Why)
 	}
-	if all := last.Load() - first.Load(); all < states*each*7/5 {
-		t.Errorf("the line carried %d bytes while %d of states were sent", all, states*each)
+	if all := last.Load() - first.Load(); all < states*each*3/2 || crowded.Load() {
+		t.Errorf("the line carried %d bytes while %d of states were sent; several at once: %t", all, states*each, crowded.Load())
 	}
 }

@@ -30,6 +30,8 @@ const (
 	// A copy has caught up when a round has no more changes than one checkpoint makes, or no more bytes than these.
 	shortRound      = 2
 	shortRoundBytes = 256 << 10
+	// smallState is up to how many bytes a state is not worth a round trip before the next one is sent.
+	smallState = 16 << 10
 	// firstPause and lastPause frame the growing wait between two streams.
 	firstPause = 100 * time.Millisecond
 	lastPause  = 2 * time.Second
@@ -215,7 +217,11 @@ func (s *sender) sendKeys(ctx context.Context, l line, p *progress) (*shard.Feed
 	if err != nil {
 		return nil, err
 	}
-	return feed, l.sendBase(ctx, s.store, s.name, base)
+	bytes, err := l.sendBase(ctx, s.store, s.name, base)
+	if err == nil && bytes > smallState { // megabytes fit into the sockets on the way to the gateway, so the turn lasts until they have arrived
+		err = l.ask(head{Kind: kindSync})
+	}
+	return feed, err
 }
 
 // round sends what has changed, and returns when there may be more.

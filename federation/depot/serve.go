@@ -106,7 +106,8 @@ func (d *Depot) handOut(ctx context.Context, l line, hello Hello) error {
 	if e.Whole.Topology == "" {
 		return l.say(head{Kind: kindBase}, nil)
 	}
-	return l.sendBase(ctx, d.store, e.Whole.Name, shard.Finish{})
+	_, err := l.sendBase(ctx, d.store, e.Whole.Name, shard.Finish{})
+	return err
 }
 
 // seal returns when nothing changes the copies of a task that has come, and all are of the same checkpoint. No stream is taken for them any more.

@@ -121,25 +121,26 @@ func (l line) refuse(err error) error {
 	return err
 }
 
-// sendBase sends a state as it is. Keys may be newer than base; the changes since put them right.
-func (l line) sendBase(ctx context.Context, store *shard.Store, name stateapi.Name, base shard.Finish) error {
+// sendBase sends a state as it is, and says how many bytes that was. Keys may be newer than base; the changes since put them right.
+func (l line) sendBase(ctx context.Context, store *shard.Store, name stateapi.Name, base shard.Finish) (bytes int, _ error) {
 	var p pool
 	for cursor, more := uint64(0), true; more; {
 		page, next, err := store.Entries(ctx, name, cursor, pageBytes)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		p.add(page)
 		if cursor, more = next, next != 0; more && len(p.bytes) < poolBytes {
 			continue
 		}
+		bytes += len(p.bytes)
 		if err := p.drain(func(batch []byte) error { return l.put(head{Kind: kindKeys}, batch) }); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	pending := base.Pending
 	base.Pending, base.Mark = nil, nil
-	return l.say(head{Kind: kindBase, Base: base}, pending)
+	return bytes + len(pending), l.say(head{Kind: kindBase, Base: base}, pending)
 }
 
 // hearBase gives each batch of keys to take, and returns what ends them. first limits the wait for the first frame.
