@@ -315,6 +315,7 @@ func TestRedact(t *testing.T) {
 		TopologyEnvironment: map[string]any{"AWS_SECRET_ACCESS_KEY": "x", "PATH": "/bin"},
 		WorkerChildopts:     `-Xmx1g -Djavax.net.ssl.keyStorePassword=abc -Da.b="c d"`, "jdbc": "jdbc:x://u:pw@host/db?token=abc&a=1",
 		TaskCredentialsPollSecs: int64(30), TopologyAutoCredentials: []any{"a.B"}, NimbusSeeds: []any{"localhost"},
+		TopologyWorkerChildopts: "-Dmaps.apiKey=abc -Ds3.access-key=abc -Dsort.key=a", "jaas": `Plain required username = "u" password = "a b";`,
 	}
 	want := Conf{
 		StormZookeeperAuthPayload: "*****", StormZookeeperTopologyAuthPayload: "*****", StormZookeeperTopologyAuthScheme: "*****",
@@ -324,6 +325,7 @@ func TestRedact(t *testing.T) {
 		TopologyEnvironment: map[string]any{"AWS_SECRET_ACCESS_KEY": "*****", "PATH": "/bin"},
 		WorkerChildopts:     `-Xmx1g -Djavax.net.ssl.keyStorePassword=***** -Da.b="c d"`, "jdbc": "jdbc:x://u:*****@host/db?token=*****&a=1",
 		TaskCredentialsPollSecs: int64(30), TopologyAutoCredentials: []any{"a.B"}, NimbusSeeds: []any{"localhost"},
+		TopologyWorkerChildopts: "-Dmaps.apiKey=***** -Ds3.access-key=***** -Dsort.key=a", "jaas": `Plain required username = "u" password = *****;`,
 	}
 	before := in.Clone()
 	if d := cmp.Diff(want, Redact(in)); d != "" {

@@ -34,9 +34,10 @@ func IsSecret(key string) bool {
 }
 
 // secretWords are the words that make a key, or the name of a variable or property, one of a secret.
-var secretWords = regexp.MustCompile(
-	`passw|passphrase|secret|token|credential|auth\.payload|(api|access|private|signing|encryption)[._-]?key`,
-)
+var secretWords = regexp.MustCompile(optionWords + `|credential|auth\.payload`)
+
+// optionWords are those of them that count inside a text too.
+const optionWords = `passw|passphrase|secret|token|(?:api|access|private|signing|encryption)[._-]?key`
 
 // Redact returns a copy of conf in which every secret value that is set has become [Redacted], in nested maps and lists as well.
 // A missing, null or empty secret stays as it is, so that one still sees whether it was set.
@@ -93,7 +94,7 @@ func redactValue(v any) any {
 
 // Secrets inside a text: a property or variable on a command line such as worker.childopts, and the password of a URL.
 var (
-	secretOption = regexp.MustCompile(`(?i)([\w.-]*(?:passw|passphrase|secret|token)[\w.-]*=)("[^"]*"|'[^']*'|[^\s"',;&]+)`)
+	secretOption = regexp.MustCompile(`(?i)([\w.-]*(?:` + optionWords + `)[\w.-]*(?:=| += *))("[^"]*"|'[^']*'|[^\s"',;&]+)`)
 	urlPassword  = regexp.MustCompile(`(://[^\s/:@]*:)[^\s/@]+@`)
 )
 
