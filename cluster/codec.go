@@ -15,10 +15,14 @@ import (
 	"github.com/klauspost/compress/gzip"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // maxPayload bounds a decoded payload in bytes, so that a small node cannot expand without end.
 const maxPayload = 64 << 20
+
+// maxError is that for an error of a component. Workers write them, and Nimbus reads those of all topologies unasked.
+const maxError = 1 << 20
 
 // Pack compresses the content of a znode or a blob.
 func Pack(plain []byte) ([]byte, error) {
@@ -35,17 +39,21 @@ func Pack(plain []byte) ([]byte, error) {
 }
 
 // Unpack undoes Pack. Bytes that are not gzip, are cut short or expand beyond 64 MiB are an error.
-func Unpack(packed []byte) ([]byte, error) {
+func Unpack(packed []byte) ([]byte, error) { return unpack(packed, maxPayload) }
+
+var errExpands = errors.New("more than")
+
+func unpack(packed []byte, most int) ([]byte, error) {
 	zipped, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
 		return nil, fmt.Errorf("unpack: %w", err)
 	}
-	plain, err := io.ReadAll(io.LimitReader(zipped, maxPayload+1))
+	plain, err := io.ReadAll(io.LimitReader(zipped, int64(most)+1))
 	if err != nil {
 		return nil, fmt.Errorf("unpack: %w", err)
 	}
-	if len(plain) > maxPayload {
-		return nil, fmt.Errorf("unpack: more than %d bytes", maxPayload)
+	if len(plain) > most {
+		return nil, fmt.Errorf("unpack: %w %d bytes", errExpands, most)
 	}
 	return plain, nil
 }
@@ -78,7 +86,16 @@ func Encode(ctx context.Context, value thrift.TStruct) ([]byte, error) {
 
 // Decode fills a struct from the bytes of a znode or a blob. Bytes that Unpack refuses or that hold another struct are an error.
 func Decode(ctx context.Context, data []byte, value thrift.TStruct) error {
-	plain, err := Unpack(data)
+	most := maxPayload
+	fault, isFault := value.(*storm.ErrorInfo)
+	if isFault {
+		most = maxError
+	}
+	plain, err := unpack(data, most)
+	if isFault && errors.Is(err, errExpands) { // its time and place come after its text
+		*fault = storm.ErrorInfo{Error: "an error of more than 1 MiB was reported; the worker.log has it"}
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("decode %T: %w", value, err)
 	}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 
@@ -135,5 +136,20 @@ func TestWorkerBeat(t *testing.T) {
 	}
 	if got := must(s.WorkerBeat(t.Context(), "t", "node", 6700))(t); got != nil {
 		t.Errorf("statistics are %v", got)
+	}
+}
+
+// A few packed bytes of a worker's must not become gigabytes in Nimbus, which reads the last errors of all topologies by itself.
+func TestHugeErrors(t *testing.T) {
+	t.Parallel()
+	s := startZK(t).connect()
+	for i, text := range []string{"small", strings.Repeat("x", 2<<20)} {
+		if err := s.AddError(t.Context(), "t", "c", &storm.ErrorInfo{Error: text, ErrorTimeSecs: int32(i + 1)}, 10); err != nil {
+			t.Fatal(err)
+		}
+	}
+	all := append(must(s.Errors(t.Context(), "t", "c"))(t), must(s.LastError(t.Context(), "t", "c"))(t))
+	if len(all) != 3 || all[0].Error != "small" || !strings.Contains(all[1].Error, "worker.log") || all[2].Error != all[1].Error {
+		t.Errorf("the errors are %.100v", all)
 	}
 }
