@@ -5,6 +5,7 @@
 package httpd
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
@@ -24,7 +25,17 @@ type conns struct {
 	served sync.WaitGroup // the goroutines of net/http, one a connection
 
 	mu   sync.Mutex
-	open []net.Conn // by their last change, the oldest first; guarded by mu
+	open []net.Conn                      // by their last change, the oldest first; guarded by mu
+	ends map[net.Conn]context.CancelFunc // guarded by mu
+}
+
+// begin is http.Server's ConnContext. net/http does not notice that a connection is closed while a body is unread, so a request that waits for
+// something would outlive its place among the open ones.
+func (c *conns) begin(ctx context.Context, conn net.Conn) context.Context {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ctx, c.ends[conn] = context.WithCancel(ctx) //nolint:gosec // changed calls it
+	return ctx
 }
 
 // changed is http.Server's ConnState.
@@ -42,6 +53,7 @@ func (c *conns) changed(conn net.Conn, state http.ConnState) {
 		c.open = append(c.open, conn)
 		if len(c.open) > mostConns || !c.files.Take() {
 			cut(c.open[0]) // its file is the new one's now
+			c.ends[c.open[0]]()
 			c.open = slices.Delete(c.open, 0, 1)
 		}
 	case http.StateActive, http.StateIdle:
@@ -53,6 +65,8 @@ func (c *conns) changed(conn net.Conn, state http.ConnState) {
 			c.open = slices.Delete(c.open, at, at+1)
 			c.files.Give()
 		}
+		c.ends[conn]()
+		delete(c.ends, conn)
 		c.served.Done()
 	}
 }

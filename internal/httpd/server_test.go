@@ -180,3 +180,24 @@ func TestStreamsOutliveTheTimeout(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// net/http does not look at a connection while a body is unread. Who waits for a turn then, as a password does, would pile up without bound.
+func TestRequestsEndWithTheirConnection(t *testing.T) {
+	t.Parallel()
+	began, ended := make(chan struct{}), make(chan struct{})
+	b := serve(t, Config{Timeout: time.Hour}, openfiles.New(16).Share(), func(_ http.ResponseWriter, r *http.Request) {
+		close(began)
+		<-r.Context().Done()
+		close(ended)
+	})
+	b.send(head + "Content-Length: 1\r\n\r\n")
+	<-began
+	for range 16 {
+		b.send(line)
+	}
+	select {
+	case <-ended:
+	case <-time.After(limit):
+		t.Error("a request goes on whose connection had to make room")
+	}
+}
