@@ -29,7 +29,8 @@ const (
 func guarded(tb testing.TB) *bed {
 	tb.Helper()
 	b := start(tb, config.Conf{
-		config.UiFilter: "gust.ProxyHeader", config.GustLogviewerSecret: secret, config.StormGroupMappingService: "a.FixedGroupsMapping",
+		config.UiFilterParams: map[string]any{"proxies": "127.0.0.1"},
+		config.UiFilter:       "gust.ProxyHeader", config.GustLogviewerSecret: secret, config.StormGroupMappingService: "a.FixedGroupsMapping",
 		config.StormGroupMappingServiceParams: map[string]any{"storm.fixed.group.mapping": map[string]any{
 			"op": []any{"admins"}, "reader": []any{"readers"}, "mate": []any{"team"},
 		}},

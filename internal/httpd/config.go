@@ -49,6 +49,8 @@ type keys struct {
 	port, tlsPort, noPlain, filter, params           string
 	store, storePassword, keyPassword, trust, opener string
 	need, want                                       string
+	// proxies is what counts where the parameter of that name is not set.
+	proxies string
 }
 
 // ForUI reads the ui.* keys. An error names the key.
@@ -57,11 +59,12 @@ func ForUI(conf config.Conf) (Config, error) {
 		port: config.UiPort, tlsPort: config.UiHttpsPort, noPlain: config.UiDisableHttpBinding, filter: config.UiFilter, params: config.UiFilterParams,
 		store: config.UiHttpsKeystorePath, storePassword: config.UiHttpsKeystorePassword, keyPassword: config.UiHttpsKeyPassword,
 		trust: config.UiHttpsTruststorePath, opener: config.UiHttpsTruststorePassword,
-		need: config.UiHttpsNeedClientAuth, want: config.UiHttpsWantClientAuth,
+		need: config.UiHttpsNeedClientAuth, want: config.UiHttpsWantClientAuth, proxies: "127.0.0.1, ::1",
 	})
 }
 
-// ForLogviewer reads the logviewer.* keys. Without a filter of its own it has that of the UI, as in Storm.
+// ForLogviewer reads the logviewer.* keys. Without a filter of its own it has that of the UI, as in Storm. It believes no proxy
+// that is not listed: on its loopback are everybody's workers.
 func ForLogviewer(conf config.Conf) (Config, error) {
 	k := keys{
 		port: config.LogviewerPort, tlsPort: config.LogviewerHttpsPort, noPlain: config.LogviewerDisableHttpBinding,

@@ -83,7 +83,7 @@ func readLogin(conf config.Conf, k keys) (l *Login, err error) {
 	switch filter := conf.String(k.filter, ""); filter {
 	case proxyFilter:
 		known = []string{"groups.header", "proxies", "user.header"}
-		l.identify, err = byProxy(params, strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".KerberosPrincipalToLocal"))
+		l.identify, err = byProxy(params, k.proxies, strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".KerberosPrincipalToLocal"))
 	case passwordFilter:
 		known, l.challenge = []string{"file"}, `Basic realm="gust", charset="UTF-8"`
 		l.identify, err = byPassword(params.String("file", ""))
@@ -105,10 +105,10 @@ func readLogin(conf config.Conf, k keys) (l *Login, err error) {
 }
 
 // byProxy believes the headers of requests that come from the addresses of proxies.
-func byProxy(params config.Conf, kerberos bool) (func(*http.Request) (Caller, error), error) {
+func byProxy(params config.Conf, otherwise string, kerberos bool) (func(*http.Request) (Caller, error), error) {
 	userHeader, groupsHeader := params.String("user.header", "X-Forwarded-User"), params.String("groups.header", "")
 	var proxies []netip.Prefix
-	for _, text := range commaList(params.String("proxies", "127.0.0.1, ::1")) {
+	for _, text := range commaList(params.String("proxies", otherwise)) {
 		prefix, err := netip.ParsePrefix(text)
 		if addr, single := netip.ParseAddr(text); single == nil {
 			prefix, err = addr.Prefix(addr.BitLen())

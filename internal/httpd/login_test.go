@@ -49,12 +49,14 @@ func (b *bed) expect(want string, lines ...string) {
 func TestProxyHeader(t *testing.T) {
 	t.Parallel()
 	b := serveConf(t, config.Conf{
-		config.UiFilter: proxyFilter, config.UiFilterParams: map[string]any{"groups.header": "X-Groups"},
+		config.UiFilter: proxyFilter, config.UiFilterParams: map[string]any{"groups.header": "X-Groups", "proxies": "127.0.0.1"},
 		config.StormPrincipalTolocal: security + "KerberosPrincipalToLocal",
 	})
 	b.expect("{ann ann@A.ORG [x y]}", "X-Forwarded-User: ann@A.ORG", "X-Groups: x, y")
 	b.expect("401 Unauthorized")
 	b.expect("401 Unauthorized", "X-Forwarded-User: root", "X-Forwarded-User: ann")
+	// A logviewer shares its machine, and so its loopback, with everybody's workers.
+	serveConf(t, config.Conf{config.UiFilter: proxyFilter}).expect("127.0.0.1 is none", "X-Forwarded-User: root")
 	far := serveConf(t, config.Conf{config.LogviewerFilter: proxyFilter, config.LogviewerFilterParams: map[string]any{"proxies": "10.0.0.0/8, 127.0.0.2"}})
 	far.expect("127.0.0.1 is none", "X-Forwarded-User: ann", "X-Forwarded-For: 10.0.0.1")
 }
