@@ -9,11 +9,14 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 const tokenHeader = "X-Csrf-Token" //nolint:gosec // the name of a header
@@ -53,6 +56,8 @@ func (s *Server) may(ctx context.Context, right httpd.Right, id string) (bool, e
 	if ok := s.cfg.Authorizer.Permits(caller, right, nil); ok || id == "" {
 		return ok, nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout) // that of a stream is long
+	defer cancel()
 	text, err := s.nimbus().GetTopologyConf(ctx, id)
 	if err != nil {
 		return false, err
@@ -62,13 +67,18 @@ func (s *Server) may(ctx context.Context, right httpd.Right, id string) (bool, e
 }
 
 // seen gives a function that says whether the caller may see a topology, for one request that lists many. In doubt he may not.
+// A doubt is not remembered, but Nimbus is left alone for a moment after it.
 func (s *Server) seen(ctx context.Context) func(id string) bool {
-	known := map[string]bool{}
+	known, doubted := map[string]bool{}, time.Time{}
 	return func(id string) bool {
-		ok, asked := known[id]
-		if !asked {
-			ok, _ = s.may(ctx, httpd.SeeTopology, id)
+		if ok, asked := known[id]; asked || time.Since(doubted) < pollEvery {
+			return ok
+		}
+		ok, err := s.may(ctx, httpd.SeeTopology, id)
+		if _, ended := errors.AsType[*storm.NotAliveException](err); err == nil || ended {
 			known[id] = ok
+		} else {
+			doubted = time.Now()
 		}
 		return ok
 	}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
@@ -96,6 +98,14 @@ func TestRights(t *testing.T) {
 	b.expect(http.StatusOK, `"componentNumTasks":{`, "GET supervisor?id=s1", as, "reader")
 	for user, want := range map[string]int{"colleague": 0, "reader": 1, "admin": 2} {
 		if _, body, _ := b.do("GET events", as, user); strings.Count(body, `"of `) != want {
+			t.Errorf("%s sees %s", user, body)
+		}
+	}
+	must(t, site.State.SetSiteReport(t.Context(), cluster.SiteReport{
+		Site: "eu", Flows: []span.Flow{{Topology: id}}, Parts: []span.Part{{Topology: id}}, Advice: &balance.Advice{Slide: &span.Slide{}, Why: id},
+	}))
+	for user, want := range map[string]int{"colleague": 0, "reader": 2, "admin": 3} {
+		if status, body, _ := b.do("GET sites", as, user); status != http.StatusOK || strings.Count(body, id) != want {
 			t.Errorf("%s sees %s", user, body)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strconv"
 	"strings"
 	"sync"
@@ -145,4 +146,34 @@ func TestNimbusOfStormOrOlder(t *testing.T) {
 	}
 	older := serveOthers(t, nimbustest.Limit, startOther(t, `{"`+config.GustNimbusDetectionTimeoutSecs+`": 5}`))
 	older.expect(http.StatusNotImplemented, "older gust", "GET sites")
+}
+
+// GetTopologyConf lets ann see every topology.
+func (o *other) GetTopologyConf(ctx context.Context, _ string) (string, error) {
+	return `{"topology.users": ["ann"]}`, o.hang(ctx)
+}
+
+// A stream asks for rights with a context of ten minutes, and keeps what it has learnt as long.
+func TestRightsOfAStreamOutlastAHangingNimbus(t *testing.T) {
+	t.Parallel()
+	o := startOther(t, "{}")
+	conf := config.Conf{config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: acl}
+	b := serveSite(t, &nimbustest.Site{Conf: conf, Log: zap.NewNop()}, nil, func(cfg *Config, deps *Deps) {
+		cfg.HTTP.Timeout, deps.Nimbus.Seeds = time.Second, []string{net.JoinHostPort(nimbustest.Host, strconv.Itoa(o.port))}
+		deps.Cluster = &cluster.State{} // it is not read
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), 2*nimbustest.Limit)
+	defer cancel()
+	r := httptest.NewRequestWithContext(ctx, http.MethodGet, "/", http.NoBody)
+	r.RemoteAddr = "127.0.0.1:1"
+	r.Header.Set(as, "ann")
+	var seen func(string) bool
+	b.cfg.HTTP.Login.Guard(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { seen = b.seen(r.Context()) })).ServeHTTP(httptest.NewRecorder(), r)
+	nimbustest.Until(t, "there is a connection", func() bool { return seen("a-1-1") })
+	o.hangs.Store(true)
+	if seen("b-1-1") || ctx.Err() != nil {
+		t.Fatal("it is seen, or the call has held one of the few connections for as long as a stream lasts")
+	}
+	o.hangs.Store(false)
+	nimbustest.Until(t, "the doubt is forgotten", func() bool { return seen("b-1-1") })
 }
