@@ -67,7 +67,7 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *topologyState, options *st
 // errorsOf reads the errors of all components that have tasks, in all sites.
 func (n *Nimbus) errorsOf(ctx context.Context, t *topologyState, now *wholeStats, choice storm.NumErrorsChoice) (map[string][]*storm.ErrorInfo, error) {
 	faulty, err := n.cluster.Faulty(ctx, t.id)
-	if err != nil {
+	if err != nil && !n.damaged(ctx, err) {
 		return nil, err
 	}
 	out := map[string][]*storm.ErrorInfo{}

@@ -133,15 +133,20 @@ func (t *topologyState) places() map[storm.ExecutorID]*storm.NodeInfo {
 // readBeats brings the slots of a board up to date, and drops what was made of them if one has changed.
 func (n *Nimbus) readBeats(ctx context.Context, b *board) error {
 	var group errgroup.Group
-	var changed sync.Once
+	var unpacking sync.Mutex // a beat of 64 KB may be 64 MiB, so one at a time; it guards b.own too
 	group.SetLimit(beatsAtOnce)
 	for slot, known := range b.slots {
 		group.Go(func() error {
 			packed, version, err := n.cluster.WorkerBeatSince(ctx, b.of.id, slot.node, slot.port, known.version)
-			if err != nil || version == known.version {
+			if err != nil && !n.damaged(ctx, err) { // a node that its worker has locked counts as none
 				return err
 			}
-			changed.Do(func() { b.own = nil })
+			if version == known.version {
+				return nil
+			}
+			unpacking.Lock()
+			defer unpacking.Unlock()
+			b.own = nil
 			if *known = (slotBeat{version: version}); version == 0 {
 				return nil
 			}

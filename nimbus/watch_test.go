@@ -9,7 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-zookeeper/zk"
+
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus"
@@ -77,4 +80,31 @@ func TestProblemsComeAndGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("border-blocked site-away skew supervisor-lost")
+}
+
+// TestLockedNodesHideNoOtherTopology has a worker that takes Nimbus's right to read what it writes.
+func TestLockedNodesHideNoOtherTopology(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Tune: quick})
+	c, sup := site.Client(t), site.Supervisor(t, "s1", 6700)
+	id := nimbustest.Submit(t, c, "rude", nil, nimbustest.WordCount(1, 1, 1))
+	nimbustest.Until(t, "it is assigned", func() bool { return sup.Executors(id) > 0 })
+	conn, _, err := zk.Connect([]string{site.ZooKeeper()}, nimbustest.Limit, zk.WithLogInfo(false))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	root, locked := site.Conf.String(config.StormZookeeperRoot, ""), zk.WorldACL(zk.PermAll&^zk.PermRead)
+	_, beat := conn.Create(root+"/workerbeats/"+id+"/s1-6700", nil, 0, locked)
+	_, faults := conn.SetACL(root+"/errors/"+id, locked, -1)
+	if err := errors.Join(beat, faults); err != nil {
+		t.Fatal(err)
+	}
+	nimbustest.Submit(t, c, "polite", nil, nimbustest.WordCount(1, 1, 1))
+	if o, err := monitor.GetOverview.Ask(t.Context(), c, monitor.Query{}); err != nil || len(o.Topologies) != 2 {
+		t.Errorf("the overview has %v, %v", o.Topologies, err)
+	}
+	if _, err := c.GetTopologyPageInfo(t.Context(), id, "600", false); err != nil {
+		t.Errorf("its own page: %v", err)
+	}
 }
