@@ -61,7 +61,7 @@ type watched struct {
 	history rates.History
 	mark    monitor.Mark
 	// faults are the last errors by component, read at faultsRead.
-	faults     map[string][]*storm.ErrorInfo
+	faults     map[string]*monitor.Fault
 	faultsRead time.Time
 }
 

@@ -3,6 +3,7 @@
 package nimbus_test
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -106,5 +107,20 @@ func TestLockedNodesHideNoOtherTopology(t *testing.T) {
 	}
 	if _, err := c.GetTopologyPageInfo(t.Context(), id, "600", false); err != nil {
 		t.Errorf("its own page: %v", err)
+	}
+}
+
+// The site's list of problems quotes errors, and has to fit into one answer whatever a worker calls its host.
+func TestErrorsAreQuotedShort(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Quiet: true})
+	c, long := site.Client(t), strings.Repeat("x", 100_000)
+	id := nimbustest.Submit(t, c, "words", nil, nimbustest.WordCount(1, 1, 1))
+	if err := site.State.AddError(t.Context(), id, "count", &storm.ErrorInfo{Error: long, Host: &long, ErrorTimeSecs: int32(time.Now().Unix())}, 1); err != nil {
+		t.Fatal(err)
+	}
+	flow, err := monitor.GetFlow.Ask(t.Context(), c, monitor.Query{ID: id})
+	if text, _ := json.Marshal(flow); err != nil || len(text) > 10_000 || !strings.Contains(string(text), "reported an error") {
+		t.Errorf("%d bytes, %v: %.300s", len(text), err, text)
 	}
 }

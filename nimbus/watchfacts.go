@@ -7,7 +7,6 @@ package nimbus
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,8 +26,8 @@ import (
 const (
 	// faultsAge is how long errors are not read again while there are no new statistics.
 	faultsAge = 5 * time.Second
-	// longestFault bounds the text of an error in a flow, in characters.
-	longestFault = 1000
+	// longestFault and longestHost bound the text and the host of an error in a flow, in characters.
+	longestFault, longestHost = 1000, 255
 	// lostKept is how long a supervisor that has no work left is missed.
 	lostKept = time.Hour
 )
@@ -143,14 +142,10 @@ func (n *Nimbus) factsOf(ctx context.Context, t *topologyState, k *watched, arou
 		if err != nil {
 			return facts, err
 		}
-		maps.DeleteFunc(faults, func(_ string, list []*storm.ErrorInfo) bool { return len(list) == 0 })
-		k.faults, k.faultsRead = faults, around.Now
+		k.faults, k.faultsRead = quoted(faults), around.Now
 	}
 	for i := range facts.Flow.Components {
-		if c := &facts.Flow.Components[i]; k.faults[c.ID] != nil {
-			e := k.faults[c.ID][0]
-			c.Error = &monitor.Fault{Time: int64(e.ErrorTimeSecs) * 1000, Host: e.GetHost(), Port: e.GetPort(), Text: fmt.Sprintf("%.*s", longestFault, e.Error)}
-		}
+		facts.Flow.Components[i].Error = k.faults[facts.Flow.Components[i].ID]
 	}
 	known := rates.Facts{Now: around.Now, Blocked: map[string]bool{}}
 	if t.span != nil {
@@ -163,6 +158,21 @@ func (n *Nimbus) factsOf(ctx context.Context, t *topologyState, k *watched, arou
 	facts.Cramped = strings.Contains(t.verdict, "no free slot")
 	k.meter.Fill(facts.Flow, known)
 	return facts, nil
+}
+
+// quoted has the beginning of each component's first error. Workers write them, host and all.
+func quoted(all map[string][]*storm.ErrorInfo) map[string]*monitor.Fault {
+	faults := map[string]*monitor.Fault{}
+	for component, list := range all {
+		if len(list) > 0 {
+			e := list[0]
+			faults[component] = &monitor.Fault{
+				Time: int64(e.ErrorTimeSecs) * 1000, Port: e.GetPort(),
+				Host: fmt.Sprintf("%.*s", longestHost, e.GetHost()), Text: fmt.Sprintf("%.*s", longestFault, e.Error),
+			}
+		}
+	}
+	return faults
 }
 
 // graphOf is a flow without anything that workers tell.
