@@ -11,11 +11,9 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 
-	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
 )
 
@@ -90,9 +88,9 @@ func statusOf(w http.ResponseWriter, err error, storm bool) (status int, message
 // answer serves a value in JSON. storm marks a route of Storm's.
 func (s *Server) answer(value func(*http.Request) (any, error), storm bool) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		callback := ""
-		if asked := r.URL.Query().Get("callback"); asked != "" && storm && s.cfg.conf.Bool(config.GustUiJsonp, false) {
-			callback = regexp.MustCompile(`^[A-Za-z_$][\w$.]{0,127}$`).FindString(asked)
+		var callback httpd.Callback
+		if storm {
+			callback = httpd.CallbackOf(r, s.cfg.conf)
 		}
 		if v, err := value(r); err != nil {
 			s.failJSON(w, err, storm, callback)
@@ -102,7 +100,7 @@ func (s *Server) answer(value func(*http.Request) (any, error), storm bool) http
 	}
 }
 
-func (s *Server) failJSON(w http.ResponseWriter, err error, storm bool, callback string) {
+func (s *Server) failJSON(w http.ResponseWriter, err error, storm bool, callback httpd.Callback) {
 	status, message := statusOf(w, err, storm)
 	fault := httpd.Fault(status, message)
 	if words := map[int]string{http.StatusNotFound: "Not Found", http.StatusForbidden: "No Authorization"}[status]; storm && words != "" {
@@ -111,12 +109,9 @@ func (s *Server) failJSON(w http.ResponseWriter, err error, storm bool, callback
 	s.sendJSON(w, status, fault, callback)
 }
 
-func (s *Server) sendJSON(w http.ResponseWriter, status int, value any, callback string) {
+func (s *Server) sendJSON(w http.ResponseWriter, status int, value any, callback httpd.Callback) {
 	body, _ := json.Marshal(value) //nolint:errchkjson // strings and whole numbers
-	kind := "application/json;charset=utf-8"
-	if callback != "" {
-		kind, body = "application/javascript;charset=utf-8", fmt.Appendf(nil, "%s(%s);", callback, body)
-	}
+	kind, body := callback.Pad(body)
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.WriteHeader(status)

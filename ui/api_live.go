@@ -14,7 +14,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/gust-stream/gust/internal/clock"
@@ -71,24 +70,20 @@ func (s *Server) poll(ctx context.Context) (p poll, ok bool) {
 }
 
 func (s *Server) live(w http.ResponseWriter, r *http.Request) {
-	fail := func(status int, message string) {
-		w.Header().Set(statusHeader, strconv.Itoa(status))
-		httpd.Fail(w, status, message)
-	}
 	select {
 	case s.poller.streams <- struct{}{}:
 		defer func() { <-s.poller.streams }()
 	default:
 		w.Header().Set("Retry-After", "10")
-		fail(http.StatusServiceUnavailable, fmt.Sprintf("%d streams are open already; ask the other routes from time to time", mostStreams))
+		fail(w, r, refuse(http.StatusServiceUnavailable, "%d streams are open already; ask the other routes from time to time", mostStreams))
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), streamAge)
 	defer cancel()
 	now, ok := s.poll(ctx)
 	if now.err != nil {
-		if status, message := faultOf(now.err, ""); status == http.StatusNotImplemented {
-			fail(status, message)
+		if status, _ := faultOf(now.err, ""); status == http.StatusNotImplemented {
+			fail(w, r, now.err)
 			return
 		}
 	}

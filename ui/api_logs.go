@@ -166,12 +166,6 @@ func logviewerTLS(conf config.Conf) (_ *tls.Config, err error) {
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, GetClientCertificate: own}, nil
 }
 
-func failLogs(w http.ResponseWriter, r *http.Request, err error) {
-	status, message := faultOf(err, r.PathValue("id"))
-	w.Header().Set(statusHeader, strconv.Itoa(status))
-	httpd.Fail(w, status, message)
-}
-
 // passOn serves a route by the logviewer's of that name. Its answer never says what type it is of: a machine that calls itself a
 // supervisor must not get a page into the UI's origin.
 func (s *Server) passOn(name string) http.HandlerFunc {
@@ -181,13 +175,13 @@ func (s *Server) passOn(name string) http.HandlerFunc {
 			route += "/" + encoded(id)
 		}
 		if err := s.ofCluster(ctx, host); err != nil {
-			failLogs(w, r, err)
+			fail(w, r, err)
 			return
 		}
 		answer, err := s.askLogviewer(ctx, r, host, route, r.URL.Query())
 		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(s.cfg.HTTP.Timeout)) // a search takes long; a lost peer shows below
 		if err != nil {
-			failLogs(w, r, err)
+			fail(w, r, err)
 			return
 		}
 		defer answer.Body.Close() //nolint:errcheck // only read from
@@ -216,7 +210,7 @@ type hostFound struct {
 func (s *Server) searchTopology(w http.ResponseWriter, r *http.Request) {
 	hosts, err := s.hostsToSearch(r)
 	if err != nil {
-		failLogs(w, r, err)
+		fail(w, r, err)
 		return
 	}
 	found := make([]hostFound, len(hosts))

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -83,7 +82,11 @@ func (s *Server) serve(route route) http.Handler {
 			}
 			value = httpd.Fault(status, message)
 		}
-		if err := reply(w, status, value, s.callback(route, r)); err != nil {
+		var callback httpd.Callback
+		if route.storm {
+			callback = httpd.CallbackOf(r, s.cfg.conf)
+		}
+		if err := reply(w, status, value, callback); err != nil {
 			s.log.Debug("answer not sent", zap.String("peer", r.RemoteAddr), zap.Error(err))
 		}
 	})
@@ -162,26 +165,20 @@ func faultOf(err error, id string) (status int, message string) {
 	return http.StatusServiceUnavailable, err.Error()
 }
 
-var callbackName = regexp.MustCompile(`^[A-Za-z_$][\w$.]{0,127}$`)
-
-// callback is the function that a JSONP request names; "" is plain JSON.
-func (s *Server) callback(route route, r *http.Request) string {
-	if !route.storm || !s.cfg.conf.Bool(config.GustUiJsonp, false) {
-		return ""
-	}
-	return callbackName.FindString(r.URL.Query().Get("callback"))
+// fail answers with a fault on a route that has a handler.
+func fail(w http.ResponseWriter, r *http.Request, err error) {
+	status, message := faultOf(err, r.PathValue("id"))
+	w.Header().Set(statusHeader, strconv.Itoa(status))
+	httpd.Fail(w, status, message)
 }
 
-func reply(w http.ResponseWriter, status int, value any, callback string) error {
+func reply(w http.ResponseWriter, status int, value any, callback httpd.Callback) error {
 	body, err := json.Marshal(value)
 	if err != nil {
 		httpd.Fail(w, http.StatusInternalServerError, err.Error())
 		return err
 	}
-	kind := "application/json;charset=utf-8"
-	if callback != "" {
-		kind, body = "application/javascript;charset=utf-8", fmt.Appendf(nil, "%s(%s);", callback, body)
-	}
+	kind, body := callback.Pad(body)
 	body = append(body, '\n')
 	w.Header().Set("Content-Type", kind)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))

@@ -71,9 +71,14 @@ func (l *Login) Guard(next http.Handler) http.Handler {
 			Fail(w, http.StatusUnauthorized, err.Error())
 			return
 		}
-		caller.Groups = append(caller.Groups, l.groups.of(r.Context(), caller.Name)...)
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, caller)))
+		next.ServeHTTP(w, l.as(caller, r))
 	})
+}
+
+// as gives the request with its caller and all his groups.
+func (l *Login) as(caller Caller, r *http.Request) *http.Request {
+	caller.Groups = append(caller.Groups, l.groups.of(r.Context(), caller.Name)...)
+	return r.WithContext(context.WithValue(r.Context(), callerKey{}, caller))
 }
 
 func readLogin(conf config.Conf, k keys) (l *Login, err error) {

@@ -6,7 +6,6 @@
 package httpd
 
 import (
-	"context"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
@@ -72,8 +71,7 @@ func (s Secret) Guard(login *Login, host string, next http.Handler) http.Handler
 			Fail(w, http.StatusUnauthorized, err.Error())
 			return
 		}
-		caller.Groups = append(caller.Groups, login.groups.of(r.Context(), caller.Name)...)
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, caller)))
+		next.ServeHTTP(w, login.as(caller, r))
 	})
 }
 
