@@ -108,9 +108,9 @@ func TestLogIsCut(t *testing.T) {
 	for i := range 100 {
 		log.Info(fmt.Sprintf("line %03d of a log that is cut often enough to lose some", i))
 	}
-	l.file.mu.Lock()
-	l.file.packing.Wait()
-	l.file.mu.Unlock()
+	if err := l.file.Sync(); err != nil {
+		t.Fatal(err)
+	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)

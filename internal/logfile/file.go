@@ -71,8 +71,13 @@ func (l *File) Write(line []byte) (int, error) {
 	return n, err
 }
 
-// Sync does nothing: a log is not worth a wait for the disk.
-func (l *File) Sync() error { return nil }
+// Sync waits until the part that was cut last is packed. A log is not worth a wait for the disk.
+func (l *File) Sync() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.packing.Wait()
+	return nil
+}
 
 // cut moves the file away and begins a new one. Callers hold mu.
 func (l *File) cut() error {
