@@ -35,6 +35,8 @@ type StateComponent struct {
 	Entries   uint64  `json:"entries"`
 	Bytes     uint64  `json:"bytes"`  // of memory
 	Opened    int64   `json:"opened"` // when a task last opened one, milliseconds since 1970
+	// Committed is when a task last committed, in milliseconds since 1970. As the sizes, it is up to a minute behind; 0 is not known.
+	Committed int64 `json:"committed,omitempty"`
 }
 
 // SetStateReport writes a supervisor's report, which stays when the supervisor goes.

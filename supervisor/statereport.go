@@ -32,8 +32,11 @@ func (k *states) tell(ctx context.Context, node string, store *shard.Store) {
 	trouble := newTrouble(k.log, "keyed states cannot be reported", "keyed states are reported again")
 	var last cluster.StateReport
 	var at time.Time
+	var seen commits
 	for {
-		report := cluster.StateReport{Host: k.host, Components: summarize(store.Namespaces())}
+		all := store.Namespaces()
+		seen = seen.look(all, time.Now())
+		report := cluster.StateReport{Host: k.host, Components: summarize(all, seen)}
 		if at.IsZero() || !sameStates(last, report) || time.Since(at) > tellSizes && !reflect.DeepEqual(last, report) {
 			calling, cancel := context.WithTimeout(ctx, tellTime)
 			err := k.cluster.SetStateReport(calling, node, report)
@@ -53,8 +56,29 @@ func (k *states) tell(ctx context.Context, node string, store *shard.Store) {
 	}
 }
 
+// commits is the last commit of each namespace, by its id. The store keeps no time for one, so it is that of the look that found it.
+type commits map[uint64]commit
+
+type commit struct {
+	number uint64
+	found  int64 // milliseconds since 1970; 0 for one that was there at the first look
+}
+
+func (old commits) look(all []shard.Info, now time.Time) commits {
+	next := make(commits, len(all))
+	for i := range all {
+		c, known := old[all[i].NamespaceID]
+		if known && c.number != all[i].Commit {
+			c.found = now.UnixMilli()
+		}
+		c.number = all[i].Commit
+		next[all[i].NamespaceID] = c
+	}
+	return next
+}
+
 // summarize makes a line for each component.
-func summarize(all []shard.Info) []cluster.StateComponent {
+func summarize(all []shard.Info, seen commits) []cluster.StateComponent {
 	type key struct {
 		topology, owner, component string
 		tasks                      int32
@@ -72,6 +96,7 @@ func summarize(all []shard.Info) []cluster.StateComponent {
 		c.Entries += n.Entries
 		c.Bytes += n.Bytes
 		c.Opened = max(c.Opened, n.Opened.UnixMilli())
+		c.Committed = max(c.Committed, seen[n.NamespaceID].found)
 	}
 	lines := make([]cluster.StateComponent, 0, len(byKey))
 	for _, c := range byKey {
@@ -85,11 +110,11 @@ func summarize(all []shard.Info) []cluster.StateComponent {
 	return lines
 }
 
-// sameStates says whether two reports differ in sizes at most.
+// sameStates says whether two reports differ at most in sizes and in the time of the last commit.
 func sameStates(a, b cluster.StateReport) bool {
 	return slices.EqualFunc(a.Components, b.Components, func(x, y cluster.StateComponent) bool {
 		return x.Topology == y.Topology && x.Owner == y.Owner && x.Component == y.Component && x.Tasks == y.Tasks && x.Opened == y.Opened &&
-			slices.Equal(x.Here, y.Here)
+			slices.Equal(x.Here, y.Here) && (x.Committed == 0) == (y.Committed == 0)
 	})
 }
 
