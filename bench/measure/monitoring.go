@@ -50,9 +50,9 @@ func monitoring() Group {
 				Gust: "topology-page-new gust", Unit: report.Seconds,
 			},
 			historyRow(),
-		}, restRows()...),
+		}, append(restRows(), paintRows()...)...),
 		Measure: func(ctx context.Context, r *Run) error {
-			return errors.Join(measureMonitoring(ctx, r), measureREST(ctx, r))
+			return errors.Join(measureMonitoring(ctx, r), measureREST(ctx, r), r.measurePaint(ctx))
 		},
 	}
 }
