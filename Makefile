@@ -14,12 +14,12 @@ export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build state-jar storm-home storm-older storm-stock storm-redis topologies multilang-children jres demo test unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build state-jar storm-home storm-older storm-stock storm-redis topologies multilang-children jres ui ui-modules ui-test demo test unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-setup: ## install what this machine lacks (JDK, Maven, Python 3, Node), saying what
+setup: ## install what this machine lacks (JDK, Maven, Python 3, Node, Chromium), saying what
 	@scripts/setup
 
 build: ## build bin/gust and its link bin/storm
@@ -51,10 +51,19 @@ multilang-children: setup ## install what tests drive as children: storm.py, sto
 jres: setup ## lay out Java 21 and 25 runtimes for tests, since the system has none
 	@for release in 21 25; do scripts/jre $$release build/jre-$$release || exit; done
 
+ui-modules: setup ## install what builds and tests the web page
+	@cd ui/web && { [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci; }
+
+ui: ui-modules ## rebuild the web page's files in ui/web/dist, which are committed
+	@cd ui/web && npm run -s format && npm run -s build
+
+ui-test: build storm-home ui-modules ## test the web page in Chromium; screenshots stay in build/ui
+	@npm -s --prefix ui/web test
+
 demo: build storm-home topologies ## run a word count and watch it (Ctrl-C ends it)
 	@scripts/demo
 
-test: build storm-home storm-older storm-stock storm-redis topologies multilang-children jres ## everything that CI runs
+test: build storm-home storm-older storm-stock storm-redis topologies multilang-children jres ui-modules ## everything that CI runs
 	@scripts/test
 
 unit: ## the Go tests alone, without set-up
@@ -75,7 +84,7 @@ compat: build storm-home storm-older storm-stock storm-redis topologies jres mul
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers
 	@scripts/compat record
 
-bench: build storm-home storm-stock storm-redis topologies multilang-children ## stock Storm and gust side by side, ratios printed
+bench: build storm-home storm-stock storm-redis topologies multilang-children ui-modules ## stock Storm and gust side by side, ratios printed
 	@scripts/bench
 
 soak: build storm-home topologies ## long runs under faults

@@ -4,10 +4,11 @@
 // Contents are compared unpacked, since each zlib packs in its own way.
 
 import fs from "node:fs";
+import { fileURLToPath } from "node:url";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { build } from "vite";
 
-process.chdir(import.meta.dirname);
+process.chdir(fileURLToPath(new URL(".", import.meta.url)));
 const { output } = await build({
   base: "./", // a proxy may put the page under any path
   logLevel: "warn",
@@ -17,11 +18,12 @@ const { output } = await build({
     target: "es2022",
     assetsInlineLimit: 0, // the Content-Security-Policy allows no data: addresses
     modulePreload: { polyfill: false },
-    license: { fileName: "assets/licenses.txt" },
   },
 });
 
 const wanted = new Map(output.map((file) => [`dist/${file.fileName}.gz`, Buffer.from(file.code ?? file.source)]));
+const libraries = Object.keys(JSON.parse(fs.readFileSync("package.json")).dependencies);
+wanted.set("dist/assets/licenses.txt.gz", Buffer.from(libraries.map((name) => `${name}\n\n${fs.readFileSync(`node_modules/${name}/LICENSE`)}`).join("\n\n")));
 fs.mkdirSync("dist/assets", { recursive: true });
 const there = fs.readdirSync("dist", { recursive: true }).map((name) => `dist/${name}`);
 const old = there.filter((path) => path.endsWith(".gz") && !wanted.has(path));

@@ -10,16 +10,17 @@ import os from "node:os";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 
 const run = promisify(execFile);
-const root = path.resolve(import.meta.dirname, "../../..");
+const root = fileURLToPath(new URL("../../..", import.meta.url));
 const binary = process.env.GUST_BINARY ?? path.join(root, "bin/gust");
 
 /** kept is where screenshots and the daemons' output stay after a run. */
 export const kept = path.join(root, "build/ui");
 /** limit is how long anything is waited for, in milliseconds. */
-export const limit = 60_000;
+export const limit = Number(process.env.GUST_UI_LIMIT_MS ?? 60_000);
 /** hostile is also in testdata/topology. */
 export const hostile = `<img src=x onerror="pwned=1"> a/b %2F 50% ü&x=#?`;
 
@@ -71,7 +72,7 @@ export class Cluster {
       "gust.federation.port": first + 3,
       "ui.port": first + 4,
       "logviewer.port": first + 5,
-      "supervisor.slots.ports": range(8, 6),
+      "supervisor.slots.ports": range(8, 5),
       "gust.gateway.ports": [first + 14, first + 19],
       "worker.profiler.enabled": true,
     };
@@ -111,6 +112,19 @@ export class Cluster {
 
   async idOf(name) {
     return (await this.get("topology/summary")).topologies.find((t) => t.name === name)?.id;
+  }
+
+  /** pidsOfWorkers are those of the first site, as its supervisor notes them. */
+  pidsOfWorkers() {
+    const workers = path.join(this.dir, "eu/local/workers");
+    const pids = (id) => {
+      try {
+        return fs.readdirSync(path.join(workers, id, "pids"));
+      } catch {
+        return []; // it is being made or removed
+      }
+    };
+    return fs.readdirSync(workers).flatMap(pids);
   }
 
   async end(daemon) {

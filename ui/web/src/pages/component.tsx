@@ -10,7 +10,7 @@ import { Card, Facts, Head, Loaded, Note, Pill, Tiles } from "../parts/basics";
 import { Charts } from "../parts/heavy";
 import { States } from "../parts/lists";
 import { Problems } from "../parts/problems";
-import { errorPlace, measures, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
+import { ErrorAt, measures, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
 import { link, to } from "../route";
 import type { ComponentError, ComponentPage, Executor as ExecutorLine, Flow, StateLine, Stats } from "../types";
@@ -151,7 +151,11 @@ function Errors({ topology, rows }: { topology: string; rows: ComponentError[] }
     <Table<ComponentError>
       title="Errors"
       rows={rows.toReversed()}
-      columns={[...errorPlace<ComponentError>(topology), text("Error", (e) => e.error, { kind: "prose", show })]}
+      columns={[
+        text("Time", (e) => e.errorTime, { show: (e) => f.moment(e.errorTime * 1000) }),
+        text("Log", (e) => `${e.errorHost}:${e.errorPort}`, { show: (e) => <ErrorAt topology={topology} e={e} /> }),
+        text("Error", (e) => e.error, { kind: "prose", show }),
+      ]}
     />
   );
 }

@@ -10,7 +10,7 @@ import { Card, Choice, Facts, Head, Loaded, Pill, Status, Tiles } from "../parts
 import { Charts, Dataflow } from "../parts/heavy";
 import { Configuration, Events, States, useResources, Workers } from "../parts/lists";
 import { Problems } from "../parts/problems";
-import { errorPlace, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
+import { ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
 import { here, link, route, to } from "../route";
 import { idOf, type ComponentLine, type Flow, type Graph, type Sites, type StateLine, type TopologyPage, type Worker } from "../types";
@@ -159,7 +159,13 @@ function StormDataflow({ t }: { t: TopologyPage }) {
 function Components({ title, topology, rows }: { title: string; topology: string; rows: ComponentLine[] }) {
   const resources = useResources();
   const { window, sys } = route.value.query;
-  const error = (c: ComponentLine) => <span class={c.errorLapsedSecs < 1800 ? "bad" : ""}>{f.clip(c.lastError, 90)}</span>;
+  const error = (c: ComponentLine) =>
+    c.lastError && (
+      <>
+        <div class={c.errorLapsedSecs < 1800 ? "bad" : ""}>{f.clip(c.lastError, 90)}</div>
+        <ErrorAt topology={topology} e={c} />
+      </>
+    );
   return (
     <Table<ComponentLine>
       title={title}
@@ -174,7 +180,6 @@ function Components({ title, topology, rows }: { title: string; topology: string
         resources && number("Req CPU (%)", (c) => c.requestedCpu),
         resources && text("Req generic", (c) => c.requestedGenericResourcesComp, { optional: true }),
         text("Last error", (c) => c.lastError, { kind: "prose", optional: true, show: error }),
-        ...errorPlace<ComponentLine>(topology),
       ]}
     />
   );

@@ -8,7 +8,7 @@ import * as f from "../format";
 import { to } from "../route";
 import type { FlowEdge, FlowNode, Graph } from "../types";
 
-const box = { width: 172, height: 80 };
+const box = { width: 164, height: 80 };
 /** An error marks its component for so many milliseconds. */
 const errorShown = 5 * 60_000;
 
@@ -20,11 +20,11 @@ interface Point {
 /** place names nodes by their index: dagre keeps them in objects, where a component called "constructor" would do harm. */
 function place({ components, edges }: Graph, down: boolean) {
   const g = new dagre.graphlib.Graph({ multigraph: true });
-  g.setGraph({ rankdir: down ? "TB" : "LR", nodesep: 34, ranksep: down ? 40 : 28, edgesep: 14, marginx: 16, marginy: 20 });
+  g.setGraph({ rankdir: down ? "TB" : "LR", nodesep: 34, ranksep: 44, edgesep: 14, marginx: 16, marginy: 20 });
   const keys = new Map(components.map((c, i) => [c.id, `n${i}`]));
   keys.forEach((key) => g.setNode(key, { ...box }));
   const ends = edges.map((e, i) => ({ v: keys.get(e.from)!, w: keys.get(e.to)!, name: `e${i}` }));
-  ends.forEach((end) => g.setEdge(end, { width: 64, height: 30, labelpos: "c" }));
+  ends.forEach((end) => g.setEdge(end, { width: 58, height: 32, labelpos: "c" }));
   dagre.layout(g);
   const nodes = [...keys.values()].map((key) => g.node(key) as Point);
   const size = g.graph() as { width: number; height: number };
@@ -76,10 +76,10 @@ export function Dataflow({ topology, graph }: { topology: string; graph: Graph }
           {edges.map((e, i) => (
             <g class="label" transform={`translate(${layout.edges[i].x},${layout.edges[i].y})`}>
               <title>{describeEdge(e)}</title>
-              <rect x={-31} y={-9} width={62} height={18} rx={9} />
-              <text y={4}>{f.rate(e.rate)}</text>
-              <text y={24} class="minor">
-                {f.clip(e.stream === "default" ? e.grouping.replace("_or_shuffle", "") : e.stream, 13)}
+              <rect x={-29} y={-16} width={58} height={32} rx={7} />
+              <text y={-2}>{f.rate(e.rate)}</text>
+              <text y={10} class="minor">
+                {f.clip(e.stream === "default" ? e.grouping.replace("_or_shuffle", "") : e.stream, 9)}
               </text>
             </g>
           ))}
@@ -136,7 +136,7 @@ function Node({ c, at, href }: { c: FlowNode; at: Point; href: string }) {
       <g transform={`translate(${at.x - box.width / 2},${at.y - box.height / 2})`}>
         <rect class="box" {...box} rx={10} />
         <text x={12} y={24} class="name">
-          {f.clip(c.id, 15)}
+          {f.clip(c.id, 14)}
         </text>
         <text x={box.width - 12} y={24} class="minor right">
           ×{c.executors}
@@ -165,7 +165,7 @@ function Node({ c, at, href }: { c: FlowNode; at: Point; href: string }) {
         {flag && (
           <g class={`flag ${c.back_pressure && !c.silent ? "warn" : "bad"}`}>
             <rect x={8} y={-10} width={flag.length * 5.6 + 16} height={18} rx={9} />
-            <text x={16} y={3} textLength={flag.length * 5.6} lengthAdjust="spacingAndGlyphs">
+            <text x={16 + flag.length * 2.8} y={3} class="middle">
               {flag}
             </text>
           </g>

@@ -289,7 +289,7 @@ export function States({ rows, running }: { rows: StateLine[]; running: (name: s
         number("Size", (s) => s.bytes, f.bytes),
         text("Copies", (s) => copiesOf(s)[1], { show: (s) => <Pill tone={copiesOf(s)[0]}>{copiesOf(s)[1]}</Pill> }),
         number("Keepers", (s) => Object.keys(s.copies?.nodes ?? {}).length, f.count, { hint: "The supervisors that keep copies." }),
-        number("Last commit", (s) => s.committed, f.ago, { optional: true }),
+        number("Last commit", (s) => s.committed, f.ago, { hint: "Up to a minute behind, as the sizes are." }),
         number("Opened", (s) => s.opened, f.ago),
       ]}
     />

@@ -7,7 +7,7 @@ import * as f from "../format";
 import { go, here, route, search, to } from "../route";
 import type { ErrorPlace, Rates, Stats, WindowStats } from "../types";
 import { Choice, Meter, Tile, useSteady } from "./basics";
-import { linked, number, Table, text, type Column } from "./table";
+import { linked, number, Table, type Column } from "./table";
 
 const windows: Record<string, string> = { 600: "10 min", 10800: "3 h", 86400: "1 day", ":all-time": "All time" };
 
@@ -65,18 +65,13 @@ export function WindowTable({ title, rows }: { title: string; rows: WindowStats[
   return <Table title={title} rows={rows} columns={[name, ...columns]} empty="No worker has reported yet." />;
 }
 
-/** errorPlace are the columns that say where and when an error was. */
-export function errorPlace<Row extends ErrorPlace>(topology: string): Column<Row>[] {
-  const show = (e: Row) => e.errorTime && <span title={f.moment(e.errorTime * 1000)}>{f.duration(e.errorLapsedSecs)} ago</span>;
-  return [
-    text("Error time", (e) => e.errorTime, { optional: true, show }),
-    linked(
-      "Error host",
-      (e) => e.errorHost && `${e.errorHost}:${e.errorPort}`,
-      (e) => to.workerLog(topology, e.errorHost, e.errorPort),
-      { optional: true },
-    ),
-  ];
+/** ErrorAt says when an error was, and leads to the log of its worker. */
+export function ErrorAt({ topology, e }: { topology: string; e: ErrorPlace }) {
+  return (
+    <a class="at" href={to.workerLog(topology, e.errorHost, e.errorPort)} title={f.moment(e.errorTime * 1000)}>
+      {f.duration(e.errorLapsedSecs)} ago on {e.errorHost}:{e.errorPort}
+    </a>
+  );
 }
 
 export function RateTiles({ now, bolt, spout }: { now: Rates; bolt?: boolean; spout?: boolean }) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/program"
+	"github.com/gust-stream/gust/stateapi/client"
 )
 
 // hostile is also in test/cluster.js.
@@ -36,7 +37,8 @@ func main() {
 		t.Set("topology.executor.receive.buffer.size", 64)
 	default:
 		t.Spout("views", spout(100)).Output("n")
-		t.Bolt("count", bolt(0, 0, "")).Parallelism(2).From("views").Fields("n").Output("n")
+		t.Bolt("relay", bolt(0, 0, "")).From("views").Shuffle().Output("n")
+		t.Bolt("count", func() component.Bolt { return &keeper{} }).Ticks(1).Parallelism(2).From("relay").Fields("n")
 	}
 	program.Main(t)
 }
@@ -81,4 +83,24 @@ func bolt(takes time.Duration, nth int, why string) func() component.Bolt {
 			return out.Emit(n)
 		})
 	}
+}
+
+// keeper has keyed state.
+type keeper struct{ *client.Task }
+
+func (k *keeper) Prepare(ctx *component.Context, out *component.Output) (err error) {
+	k.Task, err = client.ForTask(ctx, out)
+	return err
+}
+
+func (k *keeper) Execute(t *component.Tuple, _ *component.Output) error {
+	if t.IsTick() {
+		return k.CommitAndAck()
+	}
+	n, err := component.Int(t, "n")
+	if err == nil {
+		k.Hold(t)
+		err = k.Put([]byte{byte(n)}, []byte("seen"))
+	}
+	return err
 }

@@ -1,0 +1,360 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Each page and each action in Chromium, against one running cluster. The tests run in order and leave it changed. Screenshots stay in build/ui.
+
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import net from "node:net";
+import path from "node:path";
+import { after, afterEach, before, test } from "node:test";
+import { launch } from "./browser.js";
+import { Cluster, hostile, kept, limit, listen, until } from "./cluster.js";
+
+const cluster = new Cluster();
+const odd = "grüße 世界"; // a topology's name may have no other marks
+const ids = {};
+let browser, page, worker;
+/** complaints are the exceptions and breaches of the Content-Security-Policy since the last test. */
+const complaints = [];
+
+const axeSource = fs.readFileSync(new URL("../node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
+const q = encodeURIComponent;
+const see = (text, within = page) => within.getByText(text).filter({ visible: true }).first().waitFor();
+const card = (title) => page.locator("section").filter({ has: page.getByRole("heading", { name: title, exact: true }) });
+const title = (name) => page.getByRole("heading", { level: 1, name, exact: true }).waitFor();
+const click = (name, within = page, role = "link") => within.getByRole(role, { name, exact: true }).first().click();
+const load = (address, base = cluster.url) => page.goto(base + address);
+/** open goes to an address as the browser's history does, which is much cheaper than loading. */
+const open = (address) => page.evaluate((href) => (history.pushState(null, "", href), dispatchEvent(new PopStateEvent("popstate"))), `./${address}`);
+const live = () => page.locator(".contact", { hasText: "Live" }).waitFor();
+const orders = (route = "") => cluster.get(`topology/${ids.orders}${route}`);
+const shoot = (name) => page.screenshot({ path: path.join(kept, `${name}.png`), fullPage: true, caret: "initial" });
+
+/** audit has axe look at the page as it is, in light and in dark, and keeps pictures. */
+async function audit(name) {
+  await page.waitForFunction(() => !document.querySelector("[aria-busy]"));
+  if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(axeSource);
+  for (const colorScheme of ["dark", "light"]) {
+    await page.emulateMedia({ colorScheme });
+    await see(colorScheme === "dark" ? "Light mode" : "Dark mode");
+    const found = await page.evaluate(
+      async (runOnly) => {
+        const { violations } = await axe.run({ preload: false, resultTypes: ["violations"], ...runOnly });
+        return violations.flatMap((v) => v.nodes.slice(0, 3).map((node) => `${v.id}: ${node.html.slice(0, 200)}: ${node.failureSummary}`));
+      },
+      colorScheme === "dark" ? { runOnly: ["cat.color"] } : {},
+    );
+    complaints.push(...found.map((one) => `${name}, ${colorScheme}: ${one}`));
+    await shoot(`${name}-${colorScheme}`);
+  }
+}
+
+/** confirm does an action through its dialog. */
+async function confirm(label, fields = {}) {
+  await click(label, page, "button");
+  const dialog = page.getByRole("dialog");
+  for (const [name, value] of Object.entries(fields)) await dialog.getByLabel(new RegExp(`^${name}`)).fill(String(value));
+  await click(label, dialog, "button");
+  await dialog.waitFor({ state: "detached" });
+}
+
+before(async () => {
+  [browser] = await Promise.all([launch(), cluster.start()]);
+  await cluster.submit("orders", "orders");
+  await cluster.submit("views", "views", { "gust.topology.sites": { relay: "us" } });
+  await cluster.submit("hostile", odd);
+  for (const name of ["orders", "views", odd]) ids[name] = await cluster.idOf(name);
+  page = await (await browser.newContext({ viewport: { width: 1360, height: 900 } })).newPage();
+  page.setDefaultTimeout(limit);
+  page.on("pageerror", (error) => complaints.push(error.stack));
+  page.on("console", (m) => m.type() === "error" && !m.text().startsWith("Failed to load resource") && complaints.push(m.text()));
+  await load("");
+  worker = await until("orders has workers", async () => (await orders()).workers[0]);
+});
+
+afterEach(() => assert.deepEqual(complaints.splice(0), []));
+
+after(async () => {
+  await browser?.close();
+  await cluster.stop();
+});
+
+test("Storm's addresses lead to the right place", async () => {
+  for (const [address, name] of [
+    ["index.html", "Cluster"],
+    [`topology.html?id=${ids.orders}&window=600`, "orders"],
+    [`visualize.html?id=${ids.orders}`, "orders"],
+    [`component.html?id=score&topology_id=${ids.orders}`, "score"],
+    [`supervisor.html?id=${worker.supervisorId}`, worker.host],
+    ["owner.html?id=ann", "ann"],
+    [`search_result.html?id=${ids.orders}`, "Search"],
+    [`deep_search_result.html?id=${ids.orders}`, "Search"],
+    ["logviewer_search.html?file=nimbus.log&is-daemon=yes", "Search"],
+    ["logviewer.html?file=nimbus.log&is-daemon=yes", "nimbus.log"],
+    ["flux.html", "Flux"],
+  ]) {
+    await load(address);
+    await title(name);
+  }
+});
+
+test("the front page learns by itself what is wrong, and leads there", async () => {
+  await open("");
+  await live();
+  await see("bolt enrich is overloaded", card("What is wrong"));
+  await audit("cluster");
+  await click("bolt enrich is overloaded");
+  await title("enrich");
+  await page.goBack();
+  await title("Cluster");
+});
+
+test("the dataflow shows capacity, back-pressure and failures", async () => {
+  await open(`topology?id=${ids.orders}`);
+  const node = (name) => card("Dataflow").getByRole("link", { name });
+  await node(/^bolt enrich.*back-pressure/)
+    .and(page.locator(".bad"))
+    .waitFor();
+  await node(/^bolt score.*fail, errors/).waitFor();
+  await page.locator(".edge.warn", { hasText: "parse to enrich" }).waitFor({ state: "attached" });
+  await card("Throughput").locator("canvas").waitFor();
+  await audit("topology");
+  await node(/^bolt score/).click();
+  await see("did not answer within 200 ms", card("Errors"));
+  await audit("component");
+  await card("Executors").getByRole("link").first().click();
+  await see("Process latency", card("Beside its siblings"));
+  await audit("executor");
+});
+
+test("every other page shows its facts", async () => {
+  const topology = `topology?id=${ids.orders}&tab=`;
+  for (const [name, address, where, text] of [
+    ["topologies", "topologies", "Topology summary", odd],
+    ["workers", `${topology}workers`, "Worker resources", `:${worker.port}`],
+    ["topology-logs", `${topology}logs`, "Log levels", "No level"],
+    ["topology-configuration", `${topology}configuration`, "Topology configuration", "topology.max.spout.pending"],
+    ["topology-state", `topology?id=${ids.views}&tab=state`, "Keyed state", "count"],
+    ["worker", `worker?topology_id=${ids.orders}&host=${worker.host}&port=${worker.port}`, "Logs and dumps", "worker.log"],
+    ["supervisors", "supervisors", "Supervisor summary", worker.supervisorId],
+    ["supervisor", `supervisor?host=${worker.host}`, "Worker resources", "enrich"],
+    ["nimbus", "nimbus", "Nimbus summary", "leader"],
+    ["owners", "owners", "Owner summary", worker.owner],
+    ["owner", `owner?id=${worker.owner}`, "Topology summary", "orders"],
+    ["sites", "sites", "Map", "asia"],
+    ["site", "site?id=us", "Tuples across borders", "views"],
+    ["state", "state", "Keyed state", /views.*ago.*ago/],
+    ["logs", "logs", `Workers' files on ${worker.host}`, "worker.log"],
+    ["configuration", "configuration", "Nimbus configuration", "blacklist.scheduler"],
+  ]) {
+    await open(address);
+    if (name === "topology-configuration") await page.getByPlaceholder("Filter").fill("pending");
+    await see(text, card(where));
+    await audit(name);
+  }
+});
+
+test("a search leads into the log, whose end is followed", async () => {
+  const file = path.join(cluster.dir, "eu/logs/workers-artifacts", ids.orders, String(worker.port), "worker.log");
+  const filler = `${"of no interest ".repeat(40)}\n`.repeat(200);
+  fs.appendFileSync(file, `${filler}ERROR needle ${hostile}\n${filler}`);
+  await open(`topology?id=${ids.orders}&tab=logs`);
+  await page.getByLabel("Text to find").fill(`needle ${hostile}`);
+  await page.keyboard.press("Enter");
+  await see(hostile, card("Matches"));
+  await audit("search");
+  await card("Matches").getByRole("link").click();
+  await see(`needle ${hostile}`, page.locator("pre"));
+  await click("Follow the end");
+  fs.appendFileSync(file, "WARN the newest line\n");
+  await see("the newest line");
+  await audit("log");
+  const [download] = await Promise.all([page.waitForEvent("download"), click("Download")]);
+  assert.match(fs.readFileSync(await download.path(), "utf8"), /ERROR needle/);
+});
+
+test("hostile names are text, and their links are right", async () => {
+  await open("");
+  await click(odd, card("Topology summary"));
+  await card("Dataflow").getByRole("link", { name: hostile }).click();
+  await title(hostile);
+  await card("Errors").locator("summary").first().click();
+  await see("<script>pwned=1</script>", card("Errors"));
+  await click("constructor", card("Input stats"));
+  await title("constructor");
+  await page.goBack();
+  await page.reload();
+  await confirm("Debug", { Sample: 7 });
+  assert.equal((await cluster.get(`topology/${q(ids[odd])}/component/${q(hostile)}`)).samplingPct, 7);
+  // No machine can have such a name and still be reached, so it is put into the answer.
+  const renamed = await cluster.get("supervisor/summary");
+  renamed.supervisors[0].host = hostile;
+  await page.route("**/supervisor/summary", (route) => route.fulfill({ json: renamed }), { times: 1 });
+  await click("Supervisors");
+  await click(hostile, card("Supervisor summary"));
+  await title(hostile);
+  assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
+});
+
+test("the keyboard reaches everything, and a phone needs no scrolling sideways", async () => {
+  await open("");
+  await title("Cluster");
+  await page.keyboard.press("/");
+  await page.getByLabel("Name").pressSequentially("orde");
+  await see("orders", page.getByRole("dialog"));
+  await audit("goto");
+  await page.keyboard.press("Enter");
+  await page.getByRole("button", { name: "Kill" }).press("Enter");
+  await see("Kill orders?");
+  await page.keyboard.press("Escape");
+  await page.locator("button:focus", { hasText: "Kill" }).waitFor();
+  assert.equal((await orders()).status, "ACTIVE");
+
+  await page.setViewportSize({ width: 375, height: 740 });
+  await page.reload();
+  await see("enrich", card("Bolts"));
+  await audit("phone");
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 375);
+  await page.setViewportSize({ width: 1360, height: 900 });
+});
+
+test("actions on a worker reach it", async () => {
+  await open(`worker?topology_id=${ids.orders}&host=${worker.host}&port=${worker.port}`);
+  const files = async () => (await cluster.get(`logs/${worker.host}/dumps?topoId=${ids.orders}&port=${worker.port}`)).files.map((one) => one.file);
+  const leavesFile = async (label) => {
+    const had = await files();
+    await confirm(label);
+    await until(`${label} leaves a file`, async () => (await files()).some((file) => !had.includes(file)));
+  };
+  await leavesFile("JStack");
+  await leavesFile("Heap dump");
+  await confirm("Start profiler");
+  await see("profiling for");
+  await leavesFile("Dump profile");
+  await confirm("Stop profiler");
+  await page.getByRole("button", { name: "Start profiler" }).waitFor();
+  const pids = cluster.pidsOfWorkers();
+  await confirm("Restart worker");
+  await until("the worker is another process", () => cluster.pidsOfWorkers().some((pid) => !pids.includes(pid)));
+});
+
+test("actions on a topology have their effects", async () => {
+  await open(`topology?id=${ids.orders}&tab=logs`);
+  await confirm("Change log level", { Logger: "com.example", Timeout: 600 });
+  await see("com.example", card("Log levels"));
+  assert.equal((await orders("/logconfig")).namedLoggerLevels["com.example"].target_level, "DEBUG");
+  await confirm("Clear");
+  await see("No level has been changed");
+  await confirm("Debug", { Sample: 3 });
+  assert.equal((await orders()).samplingPct, 3);
+  await confirm("Stop debug");
+  assert.equal((await orders()).debug, false);
+  await confirm("Deactivate");
+  assert.equal((await orders()).status, "INACTIVE");
+  await confirm("Activate");
+  assert.equal((await orders()).status, "ACTIVE");
+
+  await click("Rebalance", page, "button");
+  await page.getByLabel("enrich 8 tasks").fill("9");
+  await click("Rebalance", page.getByRole("dialog"), "button");
+  await page.locator("dialog[open] input:invalid").waitFor();
+  await audit("rebalance");
+  await click("Cancel", page, "button");
+  await confirm("Rebalance", { Wait: 0, enrich: 4 });
+  await until("enrich has 4 executors", async () => (await orders()).bolts.find((b) => b.boltId === "enrich").executors === 4);
+});
+
+test("a Nimbus that is slow, dead or Storm's is told, and the page comes back", async (t) => {
+  const sockets = new Set();
+  let flowing = true;
+  const line = net.createServer((near) => {
+    const far = net.connect(cluster.nimbusPort, "127.0.0.1");
+    for (const one of [near, far]) {
+      sockets.add(one);
+      one.on("error", () => {}).on("close", () => (near.destroy(), far.destroy()));
+    }
+    near.on("data", (bytes) => flowing && far.write(bytes));
+    far.pipe(near);
+  });
+  const cut = () => (line.close(), sockets.forEach((one) => one.destroy()));
+  t.after(cut);
+  const port = await listen(line);
+  const ui = await cluster.ui(port);
+  await load(`topology?id=${ids.views}`, ui.url);
+  await see("count", card("Bolts"));
+  flowing = false;
+  await see("Nimbus is slow");
+  cut();
+  await see("Nimbus does not answer.");
+  await see("count", card("Bolts"));
+  await click("Deactivate", page, "button");
+  await click("Deactivate", page.getByRole("dialog"), "button");
+  await page.getByRole("dialog").getByRole("alert").waitFor();
+  await click("Cancel", page, "button");
+  await audit("nimbus-dead");
+  flowing = true;
+  await listen(line, port);
+  await live();
+  await ui.stop();
+  await see("The server of this page does not answer.");
+  await cluster.ui(port);
+  await live();
+  await confirm("Debug"); // with the new server's token
+
+  // Package ui tests that it answers so for Storm's Nimbus and for an older gust's.
+  await page.route(/\/(overview|flow|history|live)$/, (route) => route.fulfill({ status: 501, json: { errorMessage: "too old" } }));
+  await load(`topology?id=${ids.orders}`);
+  await see("This Nimbus is Apache Storm's or an older gust's");
+  await page.locator(".edge", { hasText: "parse to enrich" }).waitFor({ state: "attached" });
+  await shoot("nimbus-of-storm");
+  await page.unrouteAll();
+});
+
+test("2,000 executors and 300 topologies leave the document small", async (t) => {
+  await page.goto("about:blank");
+  await cluster.submit("wide", "wide");
+  const wide = await cluster.idOf("wide");
+  await until("all slots are taken", async () => (await cluster.get("cluster/summary")).slotsFree === 0);
+  const file = path.join(cluster.dir, "idle.yaml");
+  fs.writeFileSync(file, "spouts: [{id: s, command: cat, fields: [n]}]\n");
+  const names = Array.from({ length: 296 }, (_, i) => `idle-${i}`);
+  await Promise.all(
+    [1, 2, 3].map(async () => {
+      while (names.length) await cluster.submit("", names.pop(), {}, file);
+    }),
+  );
+  const sortBy = async (column, table) => {
+    const header = card(table).getByRole("button", { name: column, exact: true });
+    const ms = await header.evaluate(async (button) => {
+      const began = performance.now();
+      button.click();
+      await new Promise((drawn) => requestAnimationFrame(() => setTimeout(drawn)));
+      return performance.now() - began;
+    });
+    t.diagnostic(`${table}: sorted and drawn in ${Math.round(ms)} ms`);
+    assert.ok((await page.locator("*").count()) < 2000);
+  };
+
+  await load(`component?topology_id=${wide}&id=many`);
+  await see("1–50 of 2,000");
+  await sortBy("Id", "Executors");
+  await sortBy("Id", "Executors");
+  await see("[2001-2001]", card("Executors"));
+  await open("");
+  await see("1–50 of 300");
+  await see("critical", card("What is wrong"));
+  await sortBy("Name", "Topology summary");
+  await shoot("many");
+  await click("Events");
+  await see("no room", card("Recoveries, moves and stragglers"));
+  await audit("events");
+});
+
+test("a topology is killed, and its page says that it has ended", async () => {
+  await open("topologies");
+  await page.getByPlaceholder("Filter").fill("idle-295");
+  await click("idle-295");
+  await confirm("Kill", { Wait: 0 });
+  await see("No topology with the id");
+  assert.equal(await cluster.idOf("idle-295"), undefined);
+});
