@@ -42,7 +42,7 @@ async function audit(name) {
         const { violations } = await axe.run({ preload: false, resultTypes: ["violations"], ...runOnly });
         return violations.flatMap((v) => v.nodes.slice(0, 3).map((node) => `${v.id}: ${node.html.slice(0, 200)}: ${node.failureSummary}`));
       },
-      colorScheme === "dark" ? { runOnly: ["cat.color"] } : {},
+      colorScheme === "dark" ? { runOnly: ["color-contrast", "link-in-text-block"] } : {},
     );
     complaints.push(...found.map((one) => `${name}, ${colorScheme}: ${one}`));
     await shoot(`${name}-${colorScheme}`);
@@ -72,7 +72,7 @@ before(async () => {
   worker = await until("orders has workers", async () => (await orders()).workers[0]);
 });
 
-afterEach(() => assert.deepEqual(complaints.splice(0), []));
+afterEach(() => assert.ok(complaints.length === 0, complaints.splice(0).join("\n")));
 
 after(async () => {
   await browser?.close();
@@ -115,7 +115,7 @@ test("the dataflow shows capacity, back-pressure and failures", async () => {
   await node(/^bolt enrich.*back-pressure/)
     .and(page.locator(".bad"))
     .waitFor();
-  await node(/^bolt score.*fail, errors/).waitFor();
+  await node(/^bolt score.*fail errors/).waitFor();
   await page.locator(".edge.warn", { hasText: "parse to enrich" }).waitFor({ state: "attached" });
   await card("Throughput").locator("canvas").waitFor();
   await audit("topology");

@@ -100,7 +100,7 @@ function SiteMap({ s }: { s: Sites }) {
   const [width, height] = [Math.max(...xs) + 90 - left, Math.max(...ys) + 50 - top];
   const line = (a = middle, b = middle) => `M${a.x},${a.y}L${b.x},${b.y}`;
   const node = (name: string, tone: string, words: string, { x, y } = middle) => (
-    <a href={to.site(name)} class={`node ${tone}`} aria-label={`${name}, ${words}`}>
+    <a href={to.site(name)} class={`node ${tone}`}>
       <rect class="box" x={x - 68} y={y - 28} width={136} height={56} rx={10} />
       <text x={x} y={y - 4} class="name middle">
         {f.clip(name, 14)}

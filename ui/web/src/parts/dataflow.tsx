@@ -131,7 +131,7 @@ function Node({ c, at, href }: { c: FlowNode; at: Point; href: string }) {
   const words = [`${c.kind} ${c.id}`, f.plural(c.executors, "executor"), numbers, bolt && `capacity ${f.percent(c.capacity)}`, ...flags].filter(Boolean);
   const bar = box.width - 64;
   return (
-    <a href={href} class={`node ${tone}`} aria-label={words.join(", ")}>
+    <a href={href} class={`node ${tone}`}>
       <title>{[...words, erred && f.clip(c.error!.text, 200)].filter(Boolean).join("\n")}</title>
       <g transform={`translate(${at.x - box.width / 2},${at.y - box.height / 2})`}>
         <rect class="box" {...box} rx={10} />
