@@ -19,8 +19,12 @@ import (
 func TestCopiesEndWhereTheyWouldDoHarm(t *testing.T) {
 	t.Parallel()
 	for why, spoil := range map[string]func(t *testing.T, eu *site, id string){
-		"it has keyed state": func(t *testing.T, eu *site, id string) { eu.openState(t, id, "count") },
+		"it has keyed state": func(t *testing.T, eu *site, id string) {
+			t.Helper()
+			eu.openState(t, id, "count")
+		},
 		"behind the tuples of split": func(t *testing.T, eu *site, id string) {
+			t.Helper()
 			r := span.Slide{Topology: id, Component: "split", To: "us", DryRun: true}
 			nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.slide(t.Context(), r) == nil })
 			r.DryRun = false
