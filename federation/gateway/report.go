@@ -21,6 +21,11 @@ import (
 const killedThere = "killed there"
 
 func (g *Gateway) keepReporting(ctx context.Context) {
+	for g.known.Load() == nil { // a report without the spans would say that all topologies have ended
+		if clock.Wait(ctx, statesEvery) != nil {
+			return
+		}
+	}
 	for again := true; again; again = clock.Wait(ctx, cluster.SiteReportEvery) == nil {
 		if err := g.Cluster.SetSiteReport(ctx, g.report()); err != nil {
 			g.Log.Debug("report not written", zap.Error(err))
