@@ -28,6 +28,7 @@ const load = (address, base = cluster.url) => page.goto(base + address);
 const open = (address) => page.evaluate((href) => (history.pushState(null, "", href), dispatchEvent(new PopStateEvent("popstate"))), `./${address}`);
 const live = () => page.locator(".contact", { hasText: "Live" }).waitFor();
 const orders = (route = "") => cluster.get(`topology/${ids.orders}${route}`);
+const slotsFree = (n) => until(`${n} slots are free`, async () => (await cluster.get("cluster/summary")).slotsFree === n);
 const shoot = (name) => page.screenshot({ path: path.join(kept, `${name}.png`), fullPage: true, caret: "initial" });
 
 /** audit has axe look at the page as it is, in light and in dark, and keeps pictures. */
@@ -101,6 +102,7 @@ test("Storm's addresses lead to the right place", async () => {
 test("the front page learns by itself what is wrong, and leads there", async () => {
   await open("");
   await live();
+  await card("What is wrong").getByRole("button", { name: "Show all" }).click(); // which four stand first is a matter of chance
   await see("bolt enrich is overloaded", card("What is wrong"));
   await audit("cluster");
   await click("bolt enrich is overloaded");
@@ -142,7 +144,7 @@ test("every other page shows its facts", async () => {
     ["owners", "owners", "Owner summary", worker.owner],
     ["owner", `owner?id=${worker.owner}`, "Topology summary", "orders"],
     ["sites", "sites", "Map", "asia"],
-    ["site", "site?id=us", "Tuples across borders", "views"],
+    ["site", "site?id=us", "Tuples across borders", /^views$/],
     ["state", "state", "Keyed state", /views.*ago.*ago/],
     ["logs", "logs", `Workers' files on ${worker.host}`, "worker.log"],
     ["configuration", "configuration", "Nimbus configuration", "blacklist.scheduler"],
@@ -189,10 +191,11 @@ test("hostile names are text, and their links are right", async () => {
   // No machine can have such a name and still be reached, so it is put into the answer.
   const renamed = await cluster.get("supervisor/summary");
   renamed.supervisors[0].host = hostile;
-  await page.route("**/supervisor/summary", (route) => route.fulfill({ json: renamed }), { times: 1 });
+  await page.route("**/supervisor/summary", (route) => route.fulfill({ json: renamed }));
   await click("Supervisors");
   await click(hostile, card("Supervisor summary"));
   await title(hostile);
+  await page.unroute("**/supervisor/summary");
   assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
 });
 
@@ -267,14 +270,21 @@ test("actions on a topology have their effects", async () => {
 test("a Nimbus that is slow, dead or Storm's is told, and the page comes back", async (t) => {
   const sockets = new Set();
   let flowing = true;
+  const portField = (port) => Buffer.from([8, 0, 2, 0, 0, port >> 8, port & 255]); // of NimbusSummary, in Thrift's binary protocol
   const line = net.createServer((near) => {
     const far = net.connect(cluster.nimbusPort, "127.0.0.1");
     for (const one of [near, far]) {
       sockets.add(one);
       one.on("error", () => {}).on("close", () => (near.destroy(), far.destroy()));
     }
-    near.on("data", (bytes) => flowing && far.write(bytes));
-    far.pipe(near);
+    // A seed only names the leader, so the line has to name itself, or it is gone around. Who cannot even do that is dead, not slow.
+    let naming = false;
+    near.on("data", (bytes) => ((naming = bytes.includes("getLeader")) || flowing) && far.write(bytes));
+    far.on("data", (bytes) => {
+      const at = naming ? bytes.indexOf(portField(cluster.nimbusPort)) : -1;
+      if (at >= 0) portField(port).copy(bytes, at);
+      near.write(bytes);
+    });
   });
   const cut = () => (line.close(), sockets.forEach((one) => one.destroy()));
   t.after(cut);
@@ -310,17 +320,33 @@ test("a Nimbus that is slow, dead or Storm's is told, and the page comes back", 
   await page.unrouteAll();
 });
 
-test("2,000 executors and 300 topologies leave the document small", async (t) => {
+test("a topology without a slot is among the events; it is killed, and its page says that it has ended", async () => {
+  await cluster.submitIdle("first");
+  await slotsFree(0);
+  await cluster.submitIdle("second");
+  await load("");
+  await click("Events");
+  await see("no room", card("Recoveries, moves and stragglers").getByRole("row", { name: "second" }));
+  await audit("events");
+  for (const name of ["second", "first"]) {
+    await click("Topologies");
+    await click(name, card("Topology summary"));
+    await confirm("Kill", { Wait: 0 });
+    await see("No topology with the id");
+    assert.equal(await cluster.idOf(name), undefined);
+  }
+  await slotsFree(1);
+});
+
+test("2,000 executors and 300 topologies leave the document small", { skip: process.env.GUST_UI_SHORT && "left to make ui-test" }, async (t) => {
   await page.goto("about:blank");
   await cluster.submit("wide", "wide");
   const wide = await cluster.idOf("wide");
-  await until("all slots are taken", async () => (await cluster.get("cluster/summary")).slotsFree === 0);
-  const file = path.join(cluster.dir, "idle.yaml");
-  fs.writeFileSync(file, "spouts: [{id: s, command: cat, fields: [n]}]\n");
+  await slotsFree(0);
   const names = Array.from({ length: 296 }, (_, i) => `idle-${i}`);
   await Promise.all(
     [1, 2, 3].map(async () => {
-      while (names.length) await cluster.submit("", names.pop(), {}, file);
+      while (names.length) await cluster.submitIdle(names.pop());
     }),
   );
   const sortBy = async (column, table) => {
@@ -347,14 +373,9 @@ test("2,000 executors and 300 topologies leave the document small", async (t) =>
   await shoot("many");
   await click("Events");
   await see("no room", card("Recoveries, moves and stragglers"));
-  await audit("events");
-});
-
-test("a topology is killed, and its page says that it has ended", async () => {
-  await open("topologies");
-  await page.getByPlaceholder("Filter").fill("idle-295");
+  await audit("many-events");
+  await click("Topologies");
+  await page.getByLabel("Filter Topology summary").fill("idle-295");
   await click("idle-295");
-  await confirm("Kill", { Wait: 0 });
-  await see("No topology with the id");
-  assert.equal(await cluster.idOf("idle-295"), undefined);
+  await title("idle-295");
 });

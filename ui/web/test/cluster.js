@@ -106,6 +106,13 @@ export class Cluster {
     await run(binary, ["submit", file, "--name", name, ...flags(conf)], { env: { ...this.env, SHAPE: shape } });
   }
 
+  /** submitIdle submits a topology that does nothing, and is cheap to submit. */
+  async submitIdle(name) {
+    const file = path.join(this.dir, "idle.yaml");
+    if (!fs.existsSync(file)) fs.writeFileSync(file, "spouts: [{id: s, command: cat, fields: [n]}]\n");
+    await this.submit("", name, {}, file);
+  }
+
   async get(route) {
     return (await fetch(`${this.url}api/v1/${route}`)).json();
   }

@@ -5,6 +5,7 @@
 import type { PageProps } from ".";
 import { api, useApi } from "../api";
 import * as f from "../format";
+import { useNameOf } from "../names";
 import { Debug } from "../parts/actions";
 import { Card, Facts, Head, Loaded, Note, Pill, Tiles } from "../parts/basics";
 import { Charts } from "../parts/heavy";
@@ -15,9 +16,9 @@ import { linked, number, Table, text } from "../parts/table";
 import { link, to } from "../route";
 import type { ComponentError, ComponentPage, Executor as ExecutorLine, Flow, StateLine, Stats } from "../types";
 
-export const above = (topology: string): [string, string][] => [
+export const useAbove = (topology: string): [string, string][] => [
   ["Topologies", "./topologies"],
-  [f.nameOf(topology) || "Topology", to.topology(topology)],
+  [useNameOf()(topology) || "Topology", to.topology(topology)],
 ];
 
 const gone = "There is no such component, or its topology has ended.";
@@ -40,7 +41,7 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
   );
   return (
     <>
-      <Head title={id || "Component"} above={above(topology)} beside={beside}>
+      <Head title={id || "Component"} above={useAbove(topology)} beside={beside}>
         {c?.eventLogLink && (
           <a class="button" href={eventLog(c.eventLogLink)}>
             Event log
@@ -218,7 +219,7 @@ export function Executor({ query: { topology_id: topology = "", component = "", 
   };
   return (
     <>
-      <Head title={`Executor ${id}`} above={[...above(topology), [component || "Component", to.component(topology, component)]]} />
+      <Head title={`Executor ${id}`} above={[...useAbove(topology), [component || "Component", to.component(topology, component)]]} />
       <Loaded answer={answer} gone={gone}>
         {draw}
       </Loaded>

@@ -6,6 +6,7 @@ import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { PageProps } from ".";
 import { api, apiHref, reask, useApi } from "../api";
 import * as f from "../format";
+import { useNameOf } from "../names";
 import { Card, Choice, Head, Loaded, useSteady } from "../parts/basics";
 import { number, Table, text } from "../parts/table";
 import { go, here, link, search, to, type Query } from "../route";
@@ -96,8 +97,9 @@ export function Log({ query }: PageProps) {
     return () => clearInterval(timer);
   }, [path]);
 
+  const nameOf = useNameOf();
   const trail: [string, string][] = [[`Logs of ${host}`, link("logs", { host })]];
-  if (port) trail.push([f.nameOf(topology), to.topology(topology)], [`${host}:${port}`, to.worker(topology, host, Number(port))]);
+  if (port) trail.push([nameOf(topology), to.topology(topology)], [`${host}:${port}`, to.worker(topology, host, Number(port))]);
   const from = (start?: number) => here({ start, at: undefined });
   return (
     <>

@@ -5,11 +5,10 @@
 import { useEffect, useState } from "preact/hooks";
 import type { PageProps } from ".";
 import { api, get, type Answer, type Fault } from "../api";
-import * as f from "../format";
+import { useNameOf, useTopologies } from "../names";
 import { Card, Head, Loaded } from "../parts/basics";
 import { linked, Table, text } from "../parts/table";
 import { go, here, link, search } from "../route";
-import { useTopologies } from "./cluster";
 import { around, isDaemon, logPath } from "./logs";
 
 interface Found {
@@ -36,12 +35,13 @@ const archived = (query: PageProps["query"]) => ["on", "true"].includes(query["s
 export function SearchForm({ query }: PageProps) {
   const { id, host, file } = query;
   const topologies = useTopologies().data?.topologies ?? [];
+  const nameOf = useNameOf();
   const start = submitted((field) => {
     const where = file ? { host, file, daemon: isDaemon(query) } : { id: id ?? field("id"), "search-archived": field("archived") };
     go(link("search", { ...where, search: field("search"), count: field("count") }));
   });
   return (
-    <Card title={file ? `Search ${file}` : id ? `Search the logs of ${f.nameOf(id)}` : "Search the logs of a topology"}>
+    <Card title={file ? `Search ${file}` : id ? `Search the logs of ${nameOf(id)}` : "Search the logs of a topology"}>
       <form class="row" onSubmit={start}>
         {!file && !id && (
           <select name="id" aria-label="Topology" required>

@@ -5,6 +5,7 @@
 import type { PageProps } from ".";
 import { useApi } from "../api";
 import * as f from "../format";
+import { useNameOf } from "../names";
 import { Card, Facts, Head, Loaded, Note, Pill } from "../parts/basics";
 import { Counted } from "../parts/lists";
 import { Problems } from "../parts/problems";
@@ -166,11 +167,15 @@ function Peers({ s, rows }: { s: Sites; rows: Peer[] }) {
   );
 }
 
-const topologyColumn = linked<{ topology: string }>(
-  "Topology",
-  (row) => f.nameOf(row.topology),
-  (row) => to.topology(row.topology),
-);
+function useTopologyColumn() {
+  const nameOf = useNameOf();
+  return linked<{ topology: string }>(
+    "Topology",
+    (row) => nameOf(row.topology),
+    (row) => to.topology(row.topology),
+  );
+}
+
 const siteColumn = linked<{ site: string }>(
   "Site",
   (row) => row.site,
@@ -184,7 +189,7 @@ export function Borders({ rows }: { rows: BorderFlow[] }) {
       title="Tuples across borders"
       rows={rows}
       columns={[
-        topologyColumn,
+        useTopologyColumn(),
         siteColumn,
         text("Flow", (b) => (b.blocked ? "blocked" : "open"), { show: (b) => (b.blocked ? <Pill tone="warn">blocked</Pill> : <Pill tone="good">open</Pill>) }),
         number("Sent", (b) => b.sent),
@@ -215,7 +220,7 @@ export function Parts({ rows, empty }: { rows: Part[]; empty?: string }) {
       rows={rows}
       empty={empty ?? "No topology spans sites."}
       columns={[
-        topologyColumn,
+        useTopologyColumn(),
         siteColumn,
         text("Home", (p) => p.home),
         text("Tasks", (p) => Object.keys(p.tasks ?? {}).join(" "), {

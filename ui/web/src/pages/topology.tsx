@@ -59,7 +59,9 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
 /** Ended is what is left of a topology: its events, its logs, and perhaps a successor. */
 function Ended({ id }: { id: string }) {
   const name = f.nameOf(id);
-  const next = useApi<{ topologies: TopologyPage[] }>("topology/summary").data?.topologies.find((t) => t.name === name && t.id !== id);
+  const next = useApi<{ topologies: TopologyPage[] }>("topology/summary").data?.topologies.find(
+    (t) => (t.name === name || f.nameOf(t.id) === name) && t.id !== id,
+  );
   return (
     <>
       <Head title={name || "Topology"} above={[["Topologies", "./topologies"]]} />

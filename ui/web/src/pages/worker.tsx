@@ -11,7 +11,7 @@ import { Problems } from "../parts/problems";
 import { linked, number, Table } from "../parts/table";
 import { link, to } from "../route";
 import type { ComponentPage, Flow, TopologyPage } from "../types";
-import { above } from "./component";
+import { useAbove } from "./component";
 import { Files } from "./logs";
 
 export function Worker({ query: { topology_id: topology = "", host = "", ...query } }: PageProps) {
@@ -25,7 +25,7 @@ export function Worker({ query: { topology_id: topology = "", host = "", ...quer
     <>
       <Head
         title={`Worker ${host}:${port}`}
-        above={above(topology)}
+        above={useAbove(topology)}
         beside={profiler && <Pill tone="warn">profiling for {f.duration(-profiler.timestamp / 1000)} more</Pill>}
       >
         {w && <WorkerActions topology={topology} host={host} port={port} page={page} />}

@@ -4,6 +4,7 @@
 
 import { probe, useApi } from "../api";
 import * as f from "../format";
+import { useNameOf } from "../names";
 import { link, to } from "../route";
 import type { Conf, Nimbus, Overview, SiteEvent, StateLine, Supervisor, TopologySummary, Worker } from "../types";
 import { Loaded, Meter, Pill, Status } from "./basics";
@@ -226,6 +227,7 @@ function eventDetails({ straggler: s, moves = [] }: SiteEvent): string {
 }
 
 export function Events({ path }: { path: string }) {
+  const nameOf = useNameOf();
   return (
     <Loaded answer={useApi<{ events: SiteEvent[] }>(path)}>
       {({ events }) => (
@@ -238,7 +240,7 @@ export function Events({ path }: { path: string }) {
             text("Event", (e) => e.kind, { show: (e) => <Pill tone={eventTone(e.kind)}>{e.kind}</Pill> }),
             linked(
               "Topology",
-              (e) => e.topology && f.nameOf(e.topology),
+              (e) => e.topology && nameOf(e.topology),
               (e) => to.topology(e.topology!, "events"),
               { optional: true },
             ),
