@@ -4,6 +4,7 @@ package monitor
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -237,7 +238,11 @@ func TestHostilePeersKeepNoScrapeOut(t *testing.T) {
 	must(t, err)
 	ended := make(chan error)
 	go func() { ended <- New(cfg, zap.NewNop()).Run(t.Context(), l, nil) }()
-	t.Cleanup(func() { <-ended })
+	t.Cleanup(func() {
+		if err := <-ended; err != nil && !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	})
 	send := func(text string) net.Conn {
 		conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", l.Plain.Addr().String())
 		must(t, err)
