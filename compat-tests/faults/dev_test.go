@@ -83,7 +83,7 @@ func (r *rig) listensOnLoopbackOnly(t *testing.T) {
 		ports = append(ports, l.port)
 	}
 	slices.Sort(ports)
-	want := []int{r.NimbusPort, r.ZooKeeperPort, r.UIPort, r.MetricsPort, r.SupervisorPort(site.Dev), r.PeersPort(site.Dev)}
+	want := []int{r.NimbusPort, r.ZooKeeperPort, r.UIPort, r.MetricsPort, r.LogviewerPort, r.SupervisorPort(site.Dev), r.PeersPort(site.Dev)}
 	slices.Sort(want)
 	same(t, "ports that are listened on", want, slices.Compact(ports))
 }

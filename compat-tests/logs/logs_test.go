@@ -67,7 +67,7 @@ func start(t *testing.T) *site.Site {
 	s, err := site.New(site.Options{
 		Dir: dir, Supervisors: map[string]string{supervisor: "localhost"}, Slots: 2,
 		Under: map[string][]string{supervisor: {"sh", "-c", `exec "$@" --logviewer`, "sh"}},
-		More:  []string{fmt.Sprint("logviewer.port: ", testbed.Port(t)), "gust.worker.cds.enabled: false"},
+		More:  []string{"gust.worker.cds.enabled: false"},
 	})
 	b.must(err)
 	t.Cleanup(func() { b.must(s.Stop()) })

@@ -63,8 +63,8 @@ type Site struct {
 	Options
 	// NimbusPort, ZooKeeperPort and UIPort are where clients connect.
 	NimbusPort, ZooKeeperPort, UIPort int
-	// MetricsPort is that of a gust dev.
-	MetricsPort int
+	// MetricsPort and LogviewerPort are those of a gust dev.
+	MetricsPort, LogviewerPort int
 
 	home, binary string
 	ports        map[string][]int // of each supervisor: Thrift, then slots
@@ -87,15 +87,16 @@ func New(o Options) (*Site, error) {
 	if o.Dev {
 		o.Supervisors = map[string]string{Dev: "localhost"}
 	}
-	ports, err := testbed.Ports(4 + len(o.Supervisors)*(2+o.Slots))
+	ports, err := testbed.Ports(5 + len(o.Supervisors)*(2+o.Slots))
 	if err != nil {
 		return nil, err
 	}
 	s := &Site{
-		Options: o, NimbusPort: ports[0], ZooKeeperPort: ports[1], UIPort: ports[2], MetricsPort: ports[3], home: home, binary: binary,
+		Options: o, NimbusPort: ports[0], ZooKeeperPort: ports[1], UIPort: ports[2], MetricsPort: ports[3], LogviewerPort: ports[4],
+		home: home, binary: binary,
 		ports: map[string][]int{}, daemons: map[string]*Daemon{},
 	}
-	ports = ports[4:]
+	ports = ports[5:]
 	for _, name := range slices.Sorted(maps.Keys(o.Supervisors)) {
 		s.ports[name], ports = ports[:2+o.Slots], ports[2+o.Slots:]
 	}
@@ -176,6 +177,7 @@ func (s *Site) lines(daemon string) []string {
 		`storm.zookeeper.servers: ["` + center + `"]`,
 		fmt.Sprintf("storm.zookeeper.port: %d", s.ZooKeeperPort),
 		fmt.Sprintf("ui.port: %d", s.UIPort),
+		fmt.Sprintf("logviewer.port: %d", s.LogviewerPort),
 		fmt.Sprintf("gust.metrics.dev.port: %d", s.MetricsPort),
 		`worker.childopts: "-Xmx96m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"`,
 	}
