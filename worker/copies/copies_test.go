@@ -77,3 +77,12 @@ func TestTotals(t *testing.T) {
 		}
 	}
 }
+
+func TestASingleTupleMakesNoHotKey(t *testing.T) {
+	t.Parallel()
+	var r Router
+	r.Pick(&balance.Route{}, []any{"cold"}, []int{0})
+	if n, keys := r.Take(); n != 1 || len(keys) != 0 {
+		t.Errorf("%d tuples, keys %v", n, keys)
+	}
+}

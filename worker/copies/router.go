@@ -84,10 +84,13 @@ func (r *Router) count(h uint32, values []any, key []int) {
 	r.hashes, r.counts = r.hashes[:kept], r.counts[:kept]
 }
 
+// leastSeen is how often a key must have come to count. Else the only tuple of a quiet moment would be a key with 100 %.
+const leastSeen = 4
+
 // Take gives how many tuples came since the last call, and the keys that had a fiftieth of them or more.
 func (r *Router) Take() (tuples int, keys []balance.Key) {
 	for i, c := range r.counts {
-		if 50*c.n < r.total {
+		if 50*c.n < r.total || c.n < leastSeen {
 			continue
 		}
 		var parts []string
