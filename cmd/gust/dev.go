@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/internal/run"
 	"github.com/gust-stream/gust/logviewer"
@@ -208,12 +209,12 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 	stack.Start("supervisor", s.Run)
 	watched.Supervisor(s, state, local)
 	if site.ui != nil {
-		site.ui.Cluster, site.ui.Files, site.ui.Log = state, files.Share(), site.logOf("ui").Named("ui")
+		site.ui.Cluster, site.ui.Files, site.ui.Log = state, files.ShareUpTo(httpd.MostConns), site.logOf("ui").Named("ui")
 		site.uiConfig.HTTP.Load = watched.UI(site.ui.Nimbus)
 		stack.Start("ui", ui.New(site.uiConfig, *site.ui).Run)
 	}
 	if site.logviewer != nil {
-		site.logviewer.Files, site.logviewer.Log = files.Share(), site.logOf("logviewer").Named("logviewer")
+		site.logviewer.Files, site.logviewer.Log = files.ShareUpTo(httpd.MostConns), site.logOf("logviewer").Named("logviewer")
 		site.logviewerConfig.HTTP.Load = watched.Logviewer(config.LogDir(site.conf, site.sources.StormHome))
 		stack.Start("logviewer", logviewer.New(site.logviewerConfig, *site.logviewer).Run)
 	}

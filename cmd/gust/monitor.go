@@ -46,7 +46,7 @@ func (s *devSite) openMonitor(ctx context.Context) (err error) {
 // start serves as a part of a stack.
 func (m monitored) start(stack *run.Stack, files *openfiles.Pool) {
 	if m.listeners.Plain != nil {
-		share := files.Share()
+		share := files.ShareUpTo(httpd.MostConns)
 		stack.Start("metrics", func(ctx context.Context) error { return m.Run(ctx, m.listeners, share) })
 	}
 }

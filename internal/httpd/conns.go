@@ -15,7 +15,8 @@ import (
 	"github.com/gust-stream/gust/internal/openfiles"
 )
 
-const mostConns = 256
+// MostConns is how many connections a server has open at once.
+const MostConns = 256
 
 // conns are the open connections. At the bound a new one takes the place of the one on which nothing has happened for longest, so those who
 // send or read nothing keep nobody out.
@@ -51,7 +52,7 @@ func (c *conns) changed(conn net.Conn, state http.ConnState) {
 	case http.StateNew:
 		c.served.Add(1)
 		c.open = append(c.open, conn)
-		if len(c.open) > mostConns || !c.files.Take() {
+		if len(c.open) > MostConns || !c.files.Take() {
 			cut(c.open[0]) // its file is the new one's now
 			c.ends[c.open[0]]()
 			c.open = slices.Delete(c.open, 0, 1)

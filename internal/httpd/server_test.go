@@ -124,8 +124,8 @@ func TestHalfRequestsAreGivenUp(t *testing.T) {
 
 func TestIdlePeersKeepNobodyOut(t *testing.T) {
 	t.Parallel()
-	for peers, files := range map[int]*openfiles.Share{10_000: nil, 2 * mostConns: openfiles.New(16).Share()} {
-		b, most := start(t, time.Hour, files), mostConns
+	for peers, files := range map[int]*openfiles.Share{10_000: nil, 2 * MostConns: openfiles.New(16).Share()} {
+		b, most := start(t, time.Hour, files), MostConns
 		if files != nil {
 			most = 12 // a quarter is never shared out
 		}

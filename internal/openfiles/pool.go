@@ -41,10 +41,13 @@ func New(limit int) *Pool {
 }
 
 // Share gives a part of the process its share.
-func (p *Pool) Share() *Share {
+func (p *Pool) Share() *Share { return p.ShareUpTo(mostOwn) }
+
+// ShareUpTo is Share for a part that needs no more than so many files, and leaves the rest of a share to the pool.
+func (p *Pool) ShareUpTo(most int) *Share {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	own := min(p.limit/ownPart, mostOwn, p.free)
+	own := min(p.limit/ownPart, mostOwn, most, p.free)
 	p.free -= own
 	return &Share{pool: p, own: own}
 }
