@@ -6,6 +6,7 @@ package report
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"time"
 )
@@ -115,6 +116,8 @@ func (r Result) ratio() string {
 // amount is a number of a unit for people.
 func amount(unit Unit, v float64) string {
 	switch {
+	case unit == Bytes && math.Abs(v) < 1e6:
+		return fmt.Sprintf("%.0f kB", v/1e3)
 	case unit == Bytes:
 		return fmt.Sprintf("%.1f MB", v/1e6)
 	case unit == PerEntry:
