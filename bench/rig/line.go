@@ -35,7 +35,7 @@ func veth(name, outside, inside string) error {
 // NewLine lays one that tbf limits to a rate such as "200mbit", or with "" an emulated one with a round trip.
 func NewLine(ctx context.Context, rate string, trip time.Duration) (*Line, error) {
 	l := &Line{}
-	err := errors.Join(removeSpaces(), commands("ip netns add "+lineSpace), veth("beside", besideOutside, besideInside),
+	err := errors.Join(removeSpaces(), commands("ip netns add "+lineSpace, "ip -n "+lineSpace+" link set lo up"), veth("beside", besideOutside, besideInside),
 		// Linux's default of 4 MB would be what is measured at 50 ms.
 		inLineSpace(ctx, "echo 4096 16384 33554432 > /proc/sys/net/ipv4/tcp_wmem").Run())
 	if err == nil && rate != "" {
