@@ -7,10 +7,12 @@ package nimbus
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 )
@@ -20,6 +22,9 @@ const (
 	invitePatience = 2 * time.Minute
 	// fullPatience outlasts a count of slots that is on its way here.
 	fullPatience = 3 * cluster.SiteReportEvery
+	// keyedPatience outlasts the news that a state was opened, which takes a second or two to come here.
+	keyedPatience = 15 * time.Second
+	gustProvider  = "io.github.guststream.state.KeyValueStateProvider"
 )
 
 // slideWhenReady is slideAsked once the target can run the tasks. Each round rehearses the slide, which tells of a refusal.
@@ -29,6 +34,7 @@ func (n *Nimbus) slideWhenReady(ctx context.Context, r span.Slide) (none span.Sl
 			r.From, r.Component = site, id
 		}
 	}
+	n.awaitKeyed(ctx, r)
 	rehearsal, asked, roomy := r, time.Now(), time.Now()
 	for rehearsal.DryRun = true; ; {
 		slid, err := n.slideAsked(ctx, rehearsal)
@@ -51,6 +57,19 @@ func (n *Nimbus) slideWhenReady(ctx context.Context, r span.Slide) (none span.Sl
 		}
 		if err := clock.Wait(ctx, retryPause); err != nil {
 			return none, err
+		}
+	}
+}
+
+// awaitKeyed keeps the slide of a component that has just begun to work from being refused for having no state. A fail-over names none, and waits for nothing.
+func (n *Nimbus) awaitKeyed(ctx context.Context, r span.Slide) {
+	for asked := time.Now(); r.Component != "" && time.Since(asked) < keyedPatience; {
+		t := cmp.Or(n.model.byID(r.Topology), n.bySiteName(r.Topology))
+		if t == nil || !t.readable() || t.span == nil || t.code.conf.String(config.TopologyStateProvider, gustProvider) != gustProvider {
+			return
+		}
+		if _, err := t.span.Slide(t.span.here, r); !errors.Is(err, span.ErrNoState) || clock.Wait(ctx, keyedEvery) != nil {
+			return
 		}
 	}
 }

@@ -73,6 +73,19 @@ func TestAComponentStaysWhileItsStateIsNotCopied(t *testing.T) {
 	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // it has none in us
 }
 
+func TestASlideWaitsForTheNewsOfAState(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, "run")
+	words := nimbustest.WordCount(1, 1, 1)
+	words.Bolts["count"].BoltObject = &storm.ComponentObject{SerializedJava: []byte("org.apache.storm.topology.StatefulBoltExecutor")}
+	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, words)
+	us.openState(t, id, "count")
+	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "count", To: "eu"}))
+	if at := eu.admitted(t, id).Plan.Placement; at.Bringing == nil {
+		t.Errorf("its state is not copied: %+v", at)
+	}
+}
+
 func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	t.Parallel()
 	eu, us := pair(t, "run")

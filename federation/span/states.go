@@ -6,6 +6,7 @@
 package span
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,6 +22,9 @@ const (
 	MostStates    = 16
 	MostStateName = 250
 )
+
+// ErrNoState is in the refusal to slide a stateful bolt of whose state its site has not told.
+var ErrNoState = errors.New("no keyed state")
 
 // CopyMode says whether a site's states have a copy in its standby.
 type CopyMode string
@@ -194,8 +198,8 @@ func (s Span) withStates(here string, next Placement, r Slide) (Placement, error
 		keyed := len(came.States)+len(kept.States) > 0 || slices.Contains(s.Keyed[m.from], m.ID)
 		switch lost := slices.Contains(r.Away, m.from); {
 		case !keyed && m.Stateful:
-			return next, fmt.Errorf("%s is a stateful bolt, and site %s has no keyed state of it: it has not opened one yet, or %s is not gust's",
-				m.ID, m.from, config.TopologyStateProvider)
+			return next, fmt.Errorf("%s is a stateful bolt, and site %s has %w of it: it has not opened one yet, or %s is not gust's",
+				m.ID, m.from, ErrNoState, config.TopologyStateProvider)
 		case !keyed:
 		case !lost && here == s.Home:
 			announce = true
