@@ -14,7 +14,7 @@ export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build state-jar storm-home storm-older storm-stock storm-redis topologies multilang-children jres ui ui-modules ui-test demo test unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build state-jar storm-home storm-older storm-stock storm-redis kafka topologies multilang-children jres ui ui-modules ui-test demo test unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -41,6 +41,9 @@ storm-stock: setup ## lay out stock Storm's own daemons too, for comparison
 
 storm-redis: setup ## lay out Storm's Redis state from Maven, for comparison
 	@scripts/storm-redis $(STORM_VERSION) $(STORM_REDIS_DIR)
+
+kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for the test of lag
+	@scripts/kafka $(STORM_VERSION) build/kafka
 
 topologies: setup ## build the JAR of test and demo topologies
 	@scripts/topologies $(TOPOLOGIES_JAR)
@@ -78,7 +81,7 @@ gen: setup ## regenerate thrift/storm.thrift, its Go code and the tables
 gen-check: gen ## prove that the generated code is current
 	@git diff --exit-code -- thrift config docs/config.md
 
-compat: build storm-home storm-older storm-stock storm-redis topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
+compat: build storm-home storm-older storm-stock storm-redis kafka topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
 	@scripts/compat all
 
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers

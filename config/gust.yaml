@@ -29,6 +29,9 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
     doc: Whether Storm's routes of the REST API heed the parameter callback. Any web page that a user opens can then read what he may, see rest.md.
+  - key: gust.ui.lag.stores
+    checks: [{is: IsListEntryType, type: java.lang.String}]
+    doc: "The key stores and trust stores on this machine that a Kafka spout may name, for asking its lag. Every topology may use them, see rest.md."
   - key: gust.logviewer.secret
     checks: [{is: IsString}]
     doc: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see logs.md.
@@ -379,7 +382,7 @@ docs:
   topology.users: "Who may see and change this topology in the UI, where that has an authorizer."
   ui.actions.enabled: "Whether the UI may kill, rebalance and otherwise change topologies."
   ui.disable.http.binding: "Whether ui.port stays closed where there is a ui.https.port."
-  ui.disable.spout.lag.monitoring: "Unless true, the route lag lists Kafka spouts; gust does not ask Kafka."
+  ui.disable.spout.lag.monitoring: "If false, the route lag asks the brokers that Kafka spouts name, see rest.md."
   ui.filter: "How the UI finds out who calls: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate, see rest.md."
   ui.filter.params: "Settings of ui.filter."
   ui.header.buffer.bytes: "Most bytes in the head of a request to the UI."

@@ -171,21 +171,16 @@ func (s *Server) topologyWorkers(ctx context.Context, r *http.Request) (any, err
 	return s.cfg.logviewer.named(object{"hostPortList": places}), err
 }
 
-// lag names the Kafka spouts and says how to find their lag. Storm's UI runs a Java program for it, with settings that the topology gives.
+// lag asks the brokers of a topology's Kafka spouts, once for all who want it at that moment. They get half the time of an answer.
 func (s *Server) lag(ctx context.Context, r *http.Request) (any, error) {
-	t, err := s.nimbus().GetUserTopology(ctx, r.PathValue("id"))
-	lags := object{}
-	if err != nil || s.cfg.conf.Bool(config.UiDisableSpoutLagMonitoring, true) {
-		return lags, err
-	}
-	for id, spout := range t.Spouts {
-		own, _ := config.ParseJSON([]byte(orEmpty(spout.Common).GetJSONConf())) // a spout without a conf is not Kafka's
-		own = config.Redact(own)
-		if group, servers := own.String("config.groupid", ""), own.String("config.bootstrap.servers", ""); group != "" && servers != "" {
-			lags[id] = object{"spoutId": id, "spoutType": "KAFKA", "errorInfo": fmt.Sprintf(
-				"gust does not ask Kafka; kafka-consumer-groups.sh --describe shows the lag of the group %q at %s", group, servers,
-			)}
+	id := r.PathValue("id")
+	return s.shared(ctx, "lag of "+id, func() (any, error) {
+		t, err := s.nimbus().GetUserTopology(ctx, id)
+		if err != nil || s.cfg.conf.Bool(config.UiDisableSpoutLagMonitoring, true) {
+			return object{}, err
 		}
-	}
-	return lags, nil
+		asking, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout/2)
+		defer cancel()
+		return s.kafka.Lags(asking, t), ctx.Err()
+	})
 }

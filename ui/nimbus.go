@@ -138,13 +138,19 @@ func (p *pool) drop() {
 
 // clusterInfo makes one call for all who want it at that moment; so none of them may change it.
 func (s *Server) clusterInfo(ctx context.Context) (*storm.ClusterSummary, error) {
+	value, err := s.shared(ctx, clusterFlight, func() (any, error) { return s.nimbus().GetClusterInfo(ctx) })
+	info, _ := value.(*storm.ClusterSummary)
+	return info, err
+}
+
+// shared gives what ask gives, or what another request's gives that is under way with the same key.
+func (s *Server) shared(ctx context.Context, key string, ask func() (any, error)) (any, error) {
 	for {
-		value, err, _ := s.flights.Do(clusterFlight, func() (any, error) { return s.nimbus().GetClusterInfo(ctx) })
+		value, err, _ := s.flights.Do(key, ask)
 		if errors.Is(err, context.Canceled) && ctx.Err() == nil {
 			continue // who made the call has hung up
 		}
-		info, _ := value.(*storm.ClusterSummary)
-		return info, err
+		return value, err
 	}
 }
 

@@ -79,7 +79,7 @@ func (o *other) GetTopologyPageInfo(_ context.Context, id, _ string, _ bool) (*s
 func (o *other) GetUserTopology(context.Context, string) (*storm.StormTopology, error) {
 	t := nimbustest.WordCount(1, 1, 1)
 	for _, spout := range t.Spouts {
-		spout.Common.JSONConf = new(`{"config.groupid": "readers", "config.topics": "t", "config.bootstrap.servers": "k:9092"}`)
+		spout.Common.JSONConf = new(`{"config.groupid": "readers", "config.topics": "t", "config.bootstrap.servers": "127.0.0.1:1"}`)
 	}
 	return t, nil
 }
@@ -138,7 +138,7 @@ func TestNimbusOfStormOrOlder(t *testing.T) {
 	stock := serveOthers(t, nimbustest.Limit, startOther(t, `{"db.password": "hunter2", "share": 1.0}`))
 	stock.expect(http.StatusOK, `{"db.password":"*****","share":1.0}`, "GET cluster/configuration")
 	stock.expect(http.StatusOK, `"configuration":{"db.password":"*****"`, "GET topology/t-1-1")
-	stock.expect(http.StatusOK, `the group \"readers\" at k:9092`, "GET topology/t-1-1/lag")
+	stock.expect(http.StatusOK, `"spoutType":"KAFKA","errorInfo":"Unable to get offset lags for kafka. Reason: broker 127.0.0.1:1: `, "GET topology/t-1-1/lag")
 	for pattern, route := range stock.routes() {
 		if route.since != "" {
 			stock.expect(http.StatusNotImplemented, "Nimbus is Apache Storm's", strings.NewReplacer("/api/v1/", "", "{", "", "}", "").Replace(pattern))

@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/ui/kafka"
 )
 
 // mostReading is how many requests read the cluster state at once. In "gust dev" they share their session with Nimbus.
@@ -74,6 +75,7 @@ type Server struct {
 	kind    nimbusKind
 	poller  poller
 	hosts   knownHosts
+	kafka   *kafka.Monitor
 	secret  []byte // of CSRF tokens
 
 	cluster   *cluster.State // may be read once connected is closed
@@ -85,7 +87,7 @@ type Server struct {
 func New(cfg Config, deps Deps) *Server {
 	s := &Server{
 		cfg: cfg, deps: deps, log: deps.Log, pool: newPool(deps.Nimbus), secret: []byte(rand.Text()), poller: newPoller(),
-		cluster: deps.Cluster, connected: make(chan struct{}), reading: make(chan struct{}, mostReading),
+		cluster: deps.Cluster, connected: make(chan struct{}), reading: make(chan struct{}, mostReading), kafka: kafka.New(cfg.conf),
 	}
 	if s.cluster != nil {
 		close(s.connected)

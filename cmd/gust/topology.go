@@ -5,31 +5,41 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/ui/kafka"
 )
 
 func newTopology() *cobra.Command {
 	var s settings
+	var lag bool
 	cmd := &cobra.Command{
 		Use:   "topology NAME",
 		Short: "Show what a topology does now, and what is wrong with it",
 		Long: "Prints problems, components, streams, workers and last errors. Rates are tuples a second between the last two heartbeats of each\n" +
-			"worker; CAPACITY is the part of its time that a bolt's busiest executor works. NAME may also be SITE/NAME or an id.",
-		Example: "  gust topology words\n  gust topology eu/words --json | jq '.components[] | select(.capacity > 0.8) | .id'",
+			"worker; CAPACITY is the part of its time that a bolt's busiest executor works. NAME may also be SITE/NAME or an id.\n" +
+			"With --lag it prints how far its Kafka spouts are behind; for that this machine connects to the brokers that the topology names.",
+		Example: "  gust topology words\n  gust topology words --lag\n  gust topology eu/words --json | jq '.components[] | select(.capacity > 0.8) | .id'",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return s.ask(cmd.Context(), func(n *leader.Nimbus) error {
 				f, err := monitor.GetFlow.Ask(cmd.Context(), n.NimbusClient, monitor.Query{Name: args[0]})
 				if err != nil {
 					return err
+				}
+				if lag {
+					return s.printLags(cmd, n, f.ID)
 				}
 				if s.json {
 					return printJSON(cmd.OutOrStdout(), f)
@@ -42,7 +52,50 @@ func newTopology() *cobra.Command {
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
+	cmd.Flags().BoolVar(&lag, "lag", false, "ask Kafka for the lag of the topology's spouts, and print only that")
 	return cmd
+}
+
+// lagPatience is how long Kafka's brokers are waited for.
+const lagPatience = 15 * time.Second
+
+// printLags prints what the REST API's route lag answers. It fails after that if a spout's brokers gave no answer.
+func (s *settings) printLags(cmd *cobra.Command, n *leader.Nimbus, id string) error {
+	conf, _, err := s.load()
+	if err != nil {
+		return err
+	}
+	t, err := n.GetUserTopology(cmd.Context(), id)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(cmd.Context(), lagPatience)
+	defer cancel()
+	lags := kafka.New(conf).Lags(ctx, t)
+	var rows [][]string
+	var faults []error
+	for _, spout := range slices.Sorted(maps.Keys(lags)) {
+		lag := lags[spout]
+		if lag.Error != "" {
+			faults = append(faults, errors.New(linef("spout %s: %s", spout, lag.Error)))
+		}
+		for _, topic := range slices.Sorted(maps.Keys(lag.Result)) {
+			for _, number := range slices.Sorted(maps.Keys(lag.Result[topic])) {
+				o := lag.Result[topic][number]
+				rows = append(rows, append([]string{spout, topic}, strings.Fields(fmt.Sprint(number, o.Head, o.Committed, o.Lag))...))
+			}
+		}
+	}
+	lines := tableOf("SPOUT\tTOPIC\tPARTITION\tLATEST\tCOMMITTED\tLAG", rows, func(row *[]string) []string { return *row })
+	switch {
+	case s.json:
+		err = printJSON(cmd.OutOrStdout(), lags)
+	case len(lines) > 0:
+		err = printLines(cmd.OutOrStdout(), lines)
+	case len(faults) == 0:
+		err = printLines(cmd.OutOrStdout(), []string{"It has no Kafka spout whose topics exist."})
+	}
+	return errors.Join(append(faults, err)...)
 }
 
 // paragraphs puts an empty line between those that have lines.

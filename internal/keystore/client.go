@@ -18,11 +18,8 @@ func Client(key, trust File) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg := &tls.Config{
-		MinVersion:         tls.VersionTLS12,
-		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does it, without the name
-		VerifyConnection:   func(state tls.ConnectionState) error { return verify(state.PeerCertificates, pool) },
-	}
+	cfg := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool}
+	AnyName(cfg)
 	if key.Path != "" {
 		pair, err := key.Key()
 		if err != nil {
@@ -31,6 +28,12 @@ func Client(key, trust File) (*tls.Config, error) {
 		cfg.Certificates = []tls.Certificate{pair}
 	}
 	return cfg, nil
+}
+
+// AnyName has a client believe a server that its RootCAs vouch for, whatever name the certificate has.
+func AnyName(cfg *tls.Config) {
+	cfg.InsecureSkipVerify = true // VerifyConnection does it, without the name
+	cfg.VerifyConnection = func(state tls.ConnectionState) error { return verify(state.PeerCertificates, cfg.RootCAs) }
 }
 
 func verify(chain []*x509.Certificate, roots *x509.CertPool) error {

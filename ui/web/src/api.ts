@@ -117,6 +117,9 @@ class Resource {
 
 const passing = (fault?: Fault) => fault?.status === 0 || fault?.status === 503;
 
+/** Lag is asked by the clock alone: each answer costs connections to Kafka, and no event tells of it. */
+const isLag = (path: string) => /^topology\/[^/]*\/lag$/.test(path);
+
 const watched = new Map<string, Resource>();
 const nothing = signal<Answer<unknown>>({});
 
@@ -154,8 +157,8 @@ export const contact = signal<Contact>({ state: "polling" });
 let stream: EventSource | undefined;
 
 function judge() {
-  // A logviewer's silence, or the cluster state's, is told where its answer would be.
-  const all = [...watched.values()].filter((r) => r.users && !r.path.startsWith("logs/"));
+  // A logviewer's silence, Kafka's or the cluster state's, is told where its answer would be.
+  const all = [...watched.values()].filter((r) => r.users && !r.path.startsWith("logs/") && !isLag(r.path));
   const failed = (status: number) => all.find((r) => r.answer.value.fault?.status === status && (!status || r.path === probe))?.answer.value;
   const down = failed(0) ?? failed(503);
   let next: Contact = { state: all.some((r) => r.slow) ? "slow" : stream?.readyState === EventSource.OPEN ? "live" : "polling" };
@@ -192,7 +195,7 @@ export function listen() {
     for (const name of ["stats", "problems"]) {
       source.addEventListener(name, (event) => {
         const concerned = about(event);
-        refresh((path) => concerned(path) || path === "overview");
+        refresh((path) => (concerned(path) && !isLag(path)) || path === "overview");
       });
     }
   };

@@ -107,6 +107,14 @@ export interface TopologyPage extends TopologySummary, Numbers<"msgTimeout" | "s
   bolts: ComponentLine[];
 }
 
+export interface SpoutLag {
+  spoutId: string;
+  spoutType: string;
+  /** spoutLagResult is by topic and partition. */
+  spoutLagResult?: Record<string, Record<string, Numbers<"consumerCommittedOffset" | "logHeadOffset" | "lag">>>;
+  errorInfo?: string;
+}
+
 export interface Executor extends Stats {
   id: string;
   host: string;

@@ -111,8 +111,14 @@ test("the front page learns by itself what is wrong, and leads there", async () 
   await title("Cluster");
 });
 
-test("the dataflow shows capacity, back-pressure and failures", async () => {
+test("the dataflow shows capacity, back-pressure and failures; Kafka's lag is below it", async () => {
+  // There is no broker here; compat-tests/kafka shows that a real one gives this form.
+  const offsets = { consumerCommittedOffset: 4, logHeadOffset: 1234, lag: 1230 };
+  const lags = { a: { spoutId: "a", spoutLagResult: { payments: { 7: offsets } } }, b: { spoutId: "b", spoutType: "KAFKA", errorInfo: hostile } };
+  await page.route("**/lag", (route) => route.fulfill({ json: lags }));
   await open(`topology?id=${ids.orders}`);
+  await card("Kafka spouts lag").getByRole("row", { name: "a payments 7 1,234 4 1,230" }).waitFor();
+  await see(hostile, card("Spouts lag errors"));
   const node = (name) => card("Dataflow").getByRole("link", { name });
   await node(/^bolt enrich.*back-pressure/)
     .and(page.locator(".bad"))
@@ -121,6 +127,7 @@ test("the dataflow shows capacity, back-pressure and failures", async () => {
   await page.locator(".edge.warn", { hasText: "parse to enrich" }).waitFor({ state: "attached" });
   await card("Throughput").locator("canvas").waitFor();
   await audit("topology");
+  await page.unroute("**/lag");
   await node(/^bolt score/).click();
   await see("did not answer within 200 ms", card("Errors"));
   await audit("component");

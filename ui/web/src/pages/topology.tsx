@@ -8,6 +8,7 @@ import * as f from "../format";
 import { LogLevels, TopologyActions } from "../parts/actions";
 import { Card, Choice, Facts, Head, Loaded, Pill, Status, Tiles } from "../parts/basics";
 import { Charts, Dataflow } from "../parts/heavy";
+import { Lags } from "../parts/lags";
 import { Configuration, Events, States, useResources, Workers } from "../parts/lists";
 import { Problems } from "../parts/problems";
 import { ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
@@ -75,7 +76,6 @@ function Ended({ id }: { id: string }) {
 }
 
 function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
-  const lags = useApi<Record<string, { spoutId: string; spoutType: string; errorInfo: string }>>(api`topology/${t.id}/lag`).data ?? {};
   return (
     <>
       <Problems inside answer={flow} />
@@ -90,15 +90,9 @@ function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
       {flow.data && <Charts topology={t.id} />}
       <WindowBar />
       <Components title="Spouts" topology={t.id} rows={t.spouts} />
+      <Lags topology={t.id} />
       <Components title="Bolts" topology={t.id} rows={t.bolts} />
       <WindowTable title="Topology stats" rows={t.topologyStats} />
-      {Object.keys(lags).length > 0 && (
-        <Table<(typeof lags)[string]>
-          title="Spout lag"
-          rows={Object.values(lags)}
-          columns={[text("Id", (l) => l.spoutId), text("Type", (l) => l.spoutType), text("Message", (l) => l.errorInfo, { kind: "prose" })]}
-        />
-      )}
       <Card title="Topology summary">
         <Facts
           of={{
