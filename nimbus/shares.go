@@ -24,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -263,7 +264,9 @@ func (n *Nimbus) shared(ctx context.Context, d *delivery) (*topologyState, error
 		return nil, invalid("'%s' cannot be the id of topology %s of site %s", sub.id, sub.name, d.Peer)
 	}
 	rekey(sub.id, shipped, user)
-	c, err := newCode(withSite(n.cfg.Conf, shipped, sub), user)
+	conf := withSite(n.cfg.Conf, shipped, sub)
+	conf[config.TopologySubmitterUser] = stateapi.SiteOwner(d.Peer, sub.owner) // workers name their states by it, which outlive the id
+	c, err := newCode(conf, user)
 	if err != nil {
 		return nil, asInvalid(err)
 	}

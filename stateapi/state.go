@@ -24,6 +24,12 @@ type Name struct {
 	Task      int32 // which of the component's tasks, from 0 on; Storm's task ids shift when other components get more or fewer tasks
 }
 
+// SiteOwner is the Name.Owner of the states of another site's topology, whose workers run as user here. No user has a slash in his name.
+func SiteOwner(home, user string) string { return home + "/" + user }
+
+// UserOf is the user of this site to whom the states of a Name.Owner belong.
+func UserOf(owner string) string { return owner[strings.IndexByte(owner, '/')+1:] }
+
 // Key is the name in one string, which no other name has and which can be a file's or a znode's name.
 func (n Name) Key() string {
 	return url.QueryEscape(n.Topology) + "&" + url.QueryEscape(n.Owner) + "&" + url.QueryEscape(n.Component) + "&" + strconv.Itoa(int(n.Task))

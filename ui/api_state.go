@@ -24,7 +24,15 @@ func (s *Server) topologyStates(ctx context.Context, r *http.Request) (any, erro
 	if err != nil {
 		return nil, err
 	}
+	shared, err := s.cluster.Span(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	owner := base.GetOwner()
+	if shared != nil {
+		owner = shared.Owner
+	}
 	lines, err := stateview.Read(ctx, s.cluster)
-	lines = slices.DeleteFunc(lines, func(l stateview.Line) bool { return l.Topology != base.Name || l.Owner != base.GetOwner() })
+	lines = slices.DeleteFunc(lines, func(l stateview.Line) bool { return l.Topology != base.Name || l.Owner != owner })
 	return map[string]any{"id": id, "name": base.Name, "states": lines}, err
 }

@@ -120,7 +120,7 @@ type stateFilter struct {
 }
 
 func (f *stateFilter) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.owner, "owner", "", "user who submitted the topology (default any)")
+	cmd.Flags().StringVar(&f.owner, "owner", "", "user who submitted the topology, SITE/USER for one of another site (default any)")
 	cmd.Flags().StringVar(&f.component, "component", "", "one component (default all)")
 	cmd.Flags().Int32Var(&f.task, "task", -1, "one task (default all)")
 }

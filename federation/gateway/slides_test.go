@@ -113,28 +113,40 @@ func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 		}
 	}
 	kill(id)
-	const why = "has gone to site eu"
-	if err := us.Client(t).SubmitTopology(ctx, "words", nimbustest.Upload(t, us.Client(t)), "{}", nimbustest.WordCount(1, 2, 4)); !strings.Contains(fmt.Sprint(err), why) {
-		t.Fatalf("a topology of that site alone: %v", err)
-	}
 	id = eu.submit(t, 1)
-	eu.hears(t, why)
+	eu.hears(t, "has gone to site eu")
 	kill(id)
-	nimbustest.Submit(t, us.Client(t), "words", config.Conf{config.GustStateTakeStale: true}, nimbustest.WordCount(1, 2, 4))
+	nimbustest.Submit(t, home, "words", config.Conf{
+		config.GustTopologySites: map[string]any{"count": "us"}, config.GustStateTakeStale: true,
+	}, nimbustest.WordCount(1, 2, 4))
 	us.Supervisor(t, "n", 6700)
 	left("")
 }
 
-func TestAMemberHoldsAShareAgainstItsOwnStates(t *testing.T) {
+func TestAShareMeetsOnlyTheStatesOfItsHome(t *testing.T) {
 	t.Parallel()
 	eu, us := pair(t, "run")
 	own, err := us.State.Storm(t.Context(), nimbustest.Submit(t, us.Client(t), "own", nil, nimbustest.WordCount(1, 1, 1)))
 	must(t, err)
-	must(t, us.State.SetStateReport(t.Context(), "m", cluster.StateReport{Components: []cluster.StateComponent{
-		{Topology: "other", Owner: own.GetOwner(), Component: "count", Tasks: 9, Here: []int32{0}, Opened: time.Now().UnixMilli()},
-	}}))
-	nimbustest.Submit(t, eu.Client(t), "other", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
+	user := own.GetOwner()
+	var report cluster.StateReport
+	for owner, name := range map[string]string{user: "words", "asia/" + user: "words", "eu/" + user: "other"} {
+		report.Components = append(report.Components,
+			cluster.StateComponent{Topology: name, Owner: owner, Component: "count", Tasks: 9, Here: []int32{0}, Opened: time.Now().UnixMilli()})
+	}
+	must(t, us.State.SetStateReport(t.Context(), "m", report))
+	id := nimbustest.Submit(t, eu.Client(t), "other", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
 	eu.hears(t, "has keyed state of 9 tasks")
+	must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "other", &storm.KillOptions{WaitSecs: new(int32)}))
+	eu.await(t, id, 0) // it has the gateway's one port
+
+	id = nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
+		config.GustTopologySites: map[string]any{"count": "us"}, config.TopologySubmitterUser: "asia/" + user,
+	}, nimbustest.WordCount(1, 1, 1))
+	owner := us.admitted(t, id).Owner
+	if base, err := us.State.Storm(t.Context(), id); err != nil || owner != "eu/"+user || base.GetOwner() != user {
+		t.Errorf("its states are of %s, its workers of %v: %v", owner, base, err)
+	}
 }
 
 // admitted waits until Nimbus has a share, and gives its record.

@@ -59,7 +59,7 @@ func (s *Server) mayOpen(p peer, owner string) error {
 	if err != nil {
 		return fmt.Errorf("%s wants a state of %q: %w: %w", p, owner, stateapi.ErrDenied, err)
 	}
-	if who.Username != owner {
+	if who.Username != stateapi.UserOf(owner) {
 		return fmt.Errorf("%s (%s) wants a state of %q: %w", p, who.Username, owner, stateapi.ErrDenied)
 	}
 	return nil

@@ -457,6 +457,8 @@ func beStranger(t *testing.T, socket string) {
 		want  error
 	}{
 		{wire.Open, "nobody", nil},
+		{wire.Open, "eu/nobody", nil},
+		{wire.Open, "nobody/root", stateapi.ErrDenied},
 		{wire.Open, "root", stateapi.ErrDenied},
 		{wire.Open, "", stateapi.ErrDenied},
 		{wire.List, "", stateapi.ErrDenied},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/stateapi"
 )
 
 // readable is added to the modes of blobs. Where workers run as other users it is the folder of a topology, or of an owner, that keeps others out.
@@ -27,7 +28,7 @@ func (c Config) readable() fs.FileMode {
 func (c Config) admit(user *account.Account, t *Topology) error {
 	if user != nil {
 		// Anybody can send an assignment; the conf is from Nimbus.
-		if submitter := t.Conf.String(config.TopologySubmitterUser, ""); submitter != user.Name {
+		if submitter := t.Conf.String(config.TopologySubmitterUser, ""); stateapi.UserOf(submitter) != user.Name {
 			return fmt.Errorf("its assignment names the owner %q, its conf %q", user.Name, submitter)
 		}
 		blobs, files, archives := filepath.Join(c.Layout.Users(), user.Name), c.Layout.UserFiles(user.Name), c.Layout.UserArchives(user.Name)
