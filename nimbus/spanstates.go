@@ -143,5 +143,8 @@ func (n *Nimbus) placeNext(ctx context.Context, step span.Step) error {
 	if now := t.span.Plan.Placement; next.Term != now.Term || next.Number != now.Number+1 {
 		return nil
 	}
+	if err := n.checkGrowth(t, next.Final()); err != nil { // while the slide can still be given up
+		return err
+	}
 	return n.place(ctx, t.id, next)
 }

@@ -139,8 +139,8 @@ func awaitStates(ctx context.Context, conf config.Conf, slid span.Slid) (span.Pl
 		case !held:
 			return next, fmt.Errorf("topology %s has ended", slid.ID)
 		case own.Brought == announced.Version():
-			next.Number += 2 // the last step, and its end
-			return next, nil
+			_, err := fmt.Sscanf(own.Placement, "%d.%d", &next.Term, &next.Number)
+			return next, err
 		case own.Placement != announced.Version() && own.Copied != announced.Version() && announced.ReachedBy(own.Placement):
 			return next, fmt.Errorf("the slide did not come to pass: %s", own.Why)
 		}

@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/site"
@@ -73,6 +75,38 @@ func TestStateOutlivesItsHome(t *testing.T) {
 	awaitText(t, eu, "events", "both miss site eu")
 	awaitWorkers(t, eu, 0)
 	t.Log(command(t, eu, "slide sums sum --to eu"))
+	out.whole(t)
+}
+
+// The home has the state and no copy in its standby, so the counters go on only if that finishes the slide.
+func TestTheStandbyEndsTheSlideOfALostHome(t *testing.T) {
+	all := start(t, gustProvider+"gust.topology.sites: {words: asia, seen: asia}", "eu", "us", "asia", "mars")
+	eu, us, mars, ctx := all[0], all[1], all[3], t.Context()
+	configure(t, eu, "gust.site.standby: us")
+	out := submitSums(t, eu)
+	t.Log(command(t, eu, "slide sums seen --to mars"))
+	out.whole(t)
+
+	mars.Daemon(site.Nimbus).Signal(syscall.SIGSTOP) // the home gives a member that is late some seconds to hear of a decision
+	state, err := us.State(ctx)
+	must(t, err)
+	defer state.Close()
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	asking.Go(func() { _, _ = try(t, eu, "slide sums sum --to asia") }) // it fails with its site
+	until(t, "the standby to hear of the decision", func() (bool, error) {
+		spans, err := state.Spans(ctx)
+		return len(spans) == 1 && spans[0].Plan.Placement.Decided(), err
+	})
+	must(t, eu.Crash())
+	mars.Daemon(site.Nimbus).Signal(syscall.SIGCONT)
+	awaitText(t, us, "events", "site us finishes a slide of site eu")
+	out.whole(t)
+
+	t.Log("the home returns, and leaves the state where it is")
+	must(t, eu.Start(ctx), eu.StartDaemon(ctx, site.Gateway))
+	awaitText(t, eu, "events", "site us finishes a slide of site eu")
+	awaitWorkers(t, eu, 0)
 	out.whole(t)
 }
 

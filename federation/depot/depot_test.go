@@ -30,7 +30,7 @@ import (
 func bring(t *testing.T, from, to *site) span.Placement {
 	t.Helper()
 	next := announce(t, from, to)
-	if next.Bringing != nil {
+	for next.Bringing != nil {
 		next = step(t, from, to, next)
 	}
 	return next
@@ -131,7 +131,7 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 	}
 }
 
-func TestCommitsWaitForALostHomeOnlyInTheLastStep(t *testing.T) {
+func TestCommitsWaitForALostTargetOnlyInTheLastStep(t *testing.T) {
 	t.Parallel()
 	eu, us := pair(t, counts())
 	session := eu.open(t, "count")
@@ -142,7 +142,7 @@ func TestCommitsWaitForALostHomeOnlyInTheLastStep(t *testing.T) {
 	must(t, eu.write(ctx, session, put("a", "1")))
 
 	us.startDepot(t, 1<<28)
-	next := step(t, eu, us, last)
+	next := step(t, eu, us, step(t, eu, us, last))
 	us.stopDepot()
 	if eu.write(briefly(t), session, put("b", "1")) == nil {
 		t.Error("a commit is answered that the target lacks")

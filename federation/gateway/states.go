@@ -121,7 +121,7 @@ func (g *Gateway) mindStates(ctx context.Context) {
 			}
 			err := g.askNimbus(ctx, func(nimbus ownNimbus) error {
 				err := nimbus.take(ctx, span.Step{Do: span.Place, ID: s.ID, Placement: next})
-				if err != nil && s.Plan.Placement.Bringing != nil {
+				if at := s.Plan.Placement; err != nil && at.Bringing != nil && !at.Decided() {
 					return nimbus.take(ctx, span.Step{Do: span.Place, ID: s.ID, Placement: s.GiveUp(err.Error())})
 				}
 				return err

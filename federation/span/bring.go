@@ -24,6 +24,9 @@ func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool
 	if at.Bringing == nil {
 		return s.withStandby(next, views)
 	}
+	if at.Decided() {
+		return s.Plan.concluded(), s.allKnow(views, waited)
+	}
 	final := at.Final()
 	if why := s.obstacle(views, waited); why != "" {
 		return s.GiveUp(why), true
@@ -31,27 +34,29 @@ func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool
 	if at.InLastStep() && !s.deputyKeepsStill(views[at.Deputy]) {
 		return at, false
 	}
-	target := views[at.Bringing.To]
+	target, came := views[at.Bringing.To], map[int32]Arrival{}
 	for _, m := range s.Plan.moves(final) {
 		source, kept := views[m.from].Keeping[s.ID], target.Keeping[s.ID].Copies[m.task]
 		if source.Listed != at.Version() || !hasAll(kept.States, source.Leaving[m.task]) || len(kept.States) > 0 && kept.Promised != at.Version() {
 			return at, false
 		}
-		s.Plan.arrive(&next, m.task, kept.States)
+		came[m.task] = Arrival{Version: next.Version(), Of: at.Came[m.task].Version, States: kept.States}
 	}
 	due := target.Placements[s.ID].Version() == at.Version()
-	if !at.InLastStep() {
-		last := *at.Bringing
-		last.Copied = at.Version()
-		next.Came, next.Bringing, next.Why = at.Came, &last, "the copies have caught up, commits wait for them before "+last.Why
-		return s.Plan.quietly(next), due
+	slide := *at.Bringing
+	switch next.Came, next.Bringing = at.Came, &slide; {
+	case !at.InLastStep():
+		slide.Copied, next.Why = at.Version(), "the copies have caught up, commits wait for them before "+slide.Why
+	case at.Deputy == "" && slide.To == s.Home: // nobody could end it in the home's place
+		slide.Came, s.Plan.Placement.Bringing = came, &slide
+		return s.Plan.concluded(), due
+	default:
+		slide.Came, next.Why = came, "it is decided that "+slide.Why
 	}
-	next.Sites, next.Why, next.Brought = final.Sites, at.Bringing.Why, at.Bringing.Copied
-	next.Had = s.Plan.hadWith(next)
-	return next, due
+	return s.Plan.quietly(next), due
 }
 
-// deputyKeepsStill says whether the deputy will take nothing over, so that there are never two successors of one tenure: it knows of the last step,
+// deputyKeepsStill says whether the deputy would act on the present placement, so that there are never two successors of one tenure: it has that,
 // or has said that it has no share.
 func (s Span) deputyKeepsStill(theirs View) bool {
 	at := s.Plan.Placement
@@ -61,7 +66,7 @@ func (s Span) deputyKeepsStill(theirs View) bool {
 	return at.Deputy == "" || theirs.Refused[s.ID] != "" || theirs.Held[s.ID].Kill != nil
 }
 
-// GiveUp is the placement that ends an announced slide without a change.
+// GiveUp is the placement that ends an announced slide, which is not Decided, without a change.
 func (s Span) GiveUp(why string) Placement {
 	next := s.Plan.Placement.successor()
 	next.Number++

@@ -50,6 +50,9 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 	case here == s.Home:
 		next.Number++
 	case here == next.Deputy && r.From == s.Home && r.To == here:
+		if next.InLastStep() {
+			return s.settle(r), nil
+		}
 		next.Term++
 	default:
 		return next, fmt.Errorf("site %s, its home, decides where its tasks run", s.Home)
@@ -75,7 +78,11 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 		return next, fmt.Errorf("no such task runs outside of site %s", r.To)
 	}
 	next.Why = fmt.Sprintf("%.200s go to site %s: %.250s", strings.Join(what, ", "), r.To, cmp.Or(r.Why, "an operator asked for it"))
-	return s.withStates(here, next, r)
+	next, err := s.withStates(here, next, r)
+	if err == nil && s.Plan.Placement.Decided() {
+		return s.Plan.besideDecided(next)
+	}
+	return next, err
 }
 
 // apply gives a component's sites afterwards, and how many tasks change theirs.
@@ -109,12 +116,18 @@ func shortest(sites []string) []string {
 
 // Follow is the placement that the site here takes on when a peer tells of its own, if it does.
 func (s Span) Follow(here, peer string, theirs Placement) (Placement, bool) {
+	if next, ok := s.overheard(here, peer, theirs); ok {
+		return next, true
+	}
 	ours := s.Plan.Placement
 	if s.Ended || !theirs.After(ours) || peer != s.Home && peer != ours.Deputy || !theirs.Has(here) || theirs.Deputy != ours.Deputy {
 		return ours, false
 	}
 	if peer != s.Home && !s.Plan.deputyMay(theirs) {
 		return ours, false
+	}
+	if ours.concludes(theirs) {
+		s.Plan.Placement = s.Plan.concluded()
 	}
 	if here != s.Home {
 		if peer != s.Home && s.Plan.fearsForStates(here, theirs) {

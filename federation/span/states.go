@@ -52,13 +52,15 @@ type Arrival struct {
 }
 
 // Bringing is an announced slide: Sites and Why as they are to be. It has two steps, so that little depends on the home. During the first, the
-// long one, copies may lag and the deputy may take over. During the last, commits wait for the copies, and only the home knows how it ends.
+// long one, copies may lag. During the last, commits wait for the copies; decided.go says how it ends.
 type Bringing struct {
 	To    string              `json:"to"`
 	Sites map[string][]string `json:"sites"`
 	Why   string              `json:"why"`
 	// Copied is set in the last step, to the version of the first.
 	Copied string `json:"copied,omitempty"`
+	// Came is set when the slide is decided, to how its tasks come.
+	Came map[int32]Arrival `json:"came,omitempty"`
 }
 
 // Copy is what a site keeps of the states of a task in its present tenure.
@@ -102,7 +104,7 @@ func (p Placement) Final() Placement {
 	return p
 }
 
-// InLastStep says whether the home may end an announced slide at any moment.
+// InLastStep says whether commits wait for the copies of an announced slide.
 func (p Placement) InLastStep() bool { return p.Bringing != nil && p.Bringing.Copied != "" }
 
 // MovesStates says whether any state has or had a copy in another site.
@@ -188,9 +190,6 @@ func (p Plan) quietly(next Placement) Placement {
 // withStates completes the placement of a slide, or makes an announcement of it. It ends an earlier announcement.
 func (s Span) withStates(here string, next Placement, r Slide) (Placement, error) {
 	at := s.Plan.Placement
-	if here != s.Home && at.InLastStep() {
-		return next, fmt.Errorf("site %s was about to slide keyed state, and only it knows whether it has", s.Home)
-	}
 	next = next.successor()
 	announce, behind := false, int64(-1)
 	for _, m := range s.Plan.moves(next) {
@@ -298,6 +297,7 @@ func (p Plan) checkStates(checkName func(string) error) error {
 		return nil
 	}
 	p.Placement = at.Final()
+	p.Placement.Came = at.Bringing.Came
 	p.Placement.Why = at.Bringing.Why
 	return p.Check(checkName)
 }

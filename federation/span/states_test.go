@@ -61,13 +61,17 @@ func TestAnAnnouncedSlide(t *testing.T) {
 		}
 		announced, _ = s.Next(copied(s), 0)
 		s.Plan.Placement = announced
-		if _, err := s.Slide("us", Slide{From: "eu", To: "us"}); err == nil || announced.Routes() != "0.0" {
-			t.Fatalf("the deputy takes over during the last step, or borders start anew: %+v", announced)
+		if announced.Routes() != "0.0" {
+			t.Fatalf("borders start anew for the last step: %+v", announced)
 		}
 		views := copied(s)
 		c.spoil(views)
 		next, due := s.Next(views, time.Second)
-		if got := fmt.Sprintf("%t %v %v %s", due, next.Sites["count"], next.Came, next.Why); !strings.HasPrefix(got, c.want) || due && (next.Routes() == "0.3") != (len(next.Came) > 0) {
+		if decided := s; next.Decided() {
+			decided.Plan.Placement = next
+			next = decided.Plan.concluded()
+		}
+		if got := fmt.Sprintf("%t %v %v %s", due, next.Sites["count"], next.Came, next.Why); !strings.HasPrefix(got, c.want) || due && (next.Routes() == "0.4") != (len(next.Came) > 0) {
 			t.Errorf("%s: %s", name, got)
 		}
 		if late, due := s.Next(views, time.Hour); !due || late.Bringing != nil || len(late.Came) > 0 {
@@ -121,6 +125,7 @@ func TestASiteThatMissedTheEndOfASlideFollowsATakeover(t *testing.T) {
 	s.Plan.Placement, _ = s.Slide("eu", Slide{Component: "count", To: "eu", Tasks: 1})
 	s.Plan.Placement, _ = s.Next(copied(s), 0)
 	source := s
+	s.Plan.Placement, _ = s.Next(copied(s), 0)
 	s.Plan.Placement, _ = s.Next(copied(s), 0)
 	s.Plan.Placement.Standbys = map[string]string{"eu": "us"}
 	came := s.Plan.Placement.Came[5]
