@@ -87,7 +87,7 @@ func (n *Nimbus) readCode(ctx context.Context, id string) (*code, error) {
 // setCode gives a topology its code, and the executors that follow from code and base.
 func (t *topologyState) setCode(c *code) {
 	t.code, t.broken = c, nil
-	executors := topology.Executors(c.tasks, t.base.ComponentExecutors)
+	executors := t.allExecutors()
 	t.first = map[string]int64{}
 	for _, e := range slices.Backward(executors) {
 		t.first[e.Component] = int64(e.Start)

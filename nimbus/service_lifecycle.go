@@ -68,6 +68,9 @@ func (n *Nimbus) Rebalance(ctx context.Context, name string, options *storm.Reba
 	if err != nil {
 		return err
 	}
+	if options, err = t.withSiteCounts(options); err != nil {
+		return err
+	}
 	checked, err := n.checkRebalance(ctx, t, options)
 	if err != nil {
 		return err
@@ -82,7 +85,12 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *topologyState, options *
 		checked = *options
 	}
 	checked.Principal = nil // callers do not say who they are
-	if err := topology.CheckRebalance(t.name(), t.code.user, &checked); err != nil {
+	plain := storm.RebalanceOptions{NumExecutors: maps.Clone(checked.NumExecutors)}
+	maps.DeleteFunc(plain.NumExecutors, func(key string, _ int32) bool {
+		site, _ := t.siteAndComponent(key)
+		return site != ""
+	})
+	if err := topology.CheckRebalance(t.name(), t.code.user, &plain); err != nil {
 		return nil, err
 	}
 	if checked.NumWorkers != nil && *checked.NumWorkers < 0 {

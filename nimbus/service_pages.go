@@ -96,8 +96,8 @@ func sizesOf(t *topologyState) map[string]*size {
 		}
 		sizes[component].tasks++
 	}
-	for component, s := range sizes {
-		s.executors = min(s.tasks, t.base.ComponentExecutors[component])
+	for _, e := range t.allExecutors() {
+		sizes[e.Component].executors++
 	}
 	delete(sizes, topology.BorderID)
 	return sizes

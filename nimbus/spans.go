@@ -162,7 +162,7 @@ func (t *topologyState) withOtherSites(own *storm.Assignment) *storm.Assignment 
 		return own
 	}
 	whole := placesApart(own)
-	by := t.span.Plan.Divide(t.span.here, topology.Executors(t.code.tasks, t.base.ComponentExecutors))
+	by := t.span.Plan.Divide(t.span.here, t.allExecutors())
 	for site, port := range t.span.Ports {
 		at := slotKey{node: span.NodePrefix + site, port: int64(port)}.info()
 		whole.NodeHost[at.Node] = t.span.Host
@@ -211,11 +211,42 @@ func (n *Nimbus) bySiteName(name string) *topologyState {
 	return t
 }
 
-// siteAndComponent takes apart a member, a slash and a component. site is "" for any other text, and for a component that is called just so.
+// siteAndComponent is span.Plan.SiteAndComponent for any topology.
 func (t *topologyState) siteAndComponent(text string) (site, id string) {
-	site, id, ok := strings.Cut(text, "/")
-	if !ok || id == "" || t.span == nil || !t.span.Plan.Placement.Has(site) || slices.Contains(t.code.tasks, text) {
+	if t.span == nil {
 		return "", text
 	}
-	return site, id
+	return t.span.Plan.SiteAndComponent(text)
+}
+
+// allExecutors are those of all sites, before they are cut where tasks change sites.
+func (t *topologyState) allExecutors() []topology.Executor {
+	if t.span == nil {
+		return topology.Executors(t.code.tasks, t.base.ComponentExecutors)
+	}
+	return t.span.Plan.Executors(t.code.tasks, t.base.ComponentExecutors)
+}
+
+// withSiteCounts checks an operator's numbers of executors that are for one site, and takes back the earlier ones of components that get a number for all.
+func (t *topologyState) withSiteCounts(options *storm.RebalanceOptions) (*storm.RebalanceOptions, error) {
+	if t.span == nil || options == nil {
+		return options, nil
+	}
+	next := *options
+	next.NumExecutors = maps.Clone(options.NumExecutors)
+	for key, count := range options.NumExecutors {
+		switch site, id := t.siteAndComponent(key); {
+		case site == "":
+		case t.span.Plan.TasksIn(site)[id] == 0:
+			return nil, invalid("Site %s runs no task of a component %s of topology %s; see gust site ls", site, id, t.name())
+		case count <= 0:
+			return nil, invalid("Number of executors must be greater than 0")
+		}
+	}
+	for key := range cmp.Or(t.span.Order.Rebalance, &storm.RebalanceOptions{}).NumExecutors {
+		if site, id := t.siteAndComponent(key); site != "" && options.NumExecutors[id] > 0 {
+			next.NumExecutors[key] = options.NumExecutors[key]
+		}
+	}
+	return &next, nil
 }

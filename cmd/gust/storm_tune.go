@@ -53,7 +53,7 @@ func newRebalance() *cobra.Command {
 	flags := cmd.Flags()
 	flags.Int32VarP(&wait, "wait", "w", 0, "seconds for which the topology pauses first (default its message timeout)")
 	flags.Int32VarP(&workers, "num-workers", "n", 0, "new number of workers")
-	flags.StringArrayVarP(&executors, "executor", "e", nil, "component=executors; may be repeated")
+	flags.StringArrayVarP(&executors, "executor", "e", nil, "component=executors, or site/component=executors for its tasks in one site; may be repeated")
 	flags.StringVarP(&resources, "resources", "r", "", "JSON: component to resource to amount")
 	flags.StringVarP(&overrides, "topology-conf", "t", "", "JSON: conf values to change")
 	return cmd

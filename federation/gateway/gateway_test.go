@@ -137,6 +137,30 @@ func TestASiteThatWasAwayCatchesUp(t *testing.T) {
 	})
 }
 
+func TestARebalanceNamesTheComponentOfOneSite(t *testing.T) {
+	t.Parallel()
+	eu, us := pair(t, "run")
+	home, inEU, inUS := eu.Client(t), eu.Supervisor(t, "e", 6700), us.Supervisor(t, "u", 6700)
+	id := nimbustest.Submit(t, home, "words", config.Conf{config.GustTopologySites: map[string]any{"count": []any{"eu", "us"}}}, nimbustest.WordCount(1, 1, 6))
+	rebalance := func(key string, count int32) error {
+		return home.Rebalance(t.Context(), "eu/words", &storm.RebalanceOptions{WaitSecs: new(int32), NumExecutors: map[string]int32{key: count}})
+	}
+	counters := func(ofEU, ofUS int) {
+		nimbustest.Until(t, fmt.Sprint("counters: ", ofEU, ofUS), func() bool { return inEU.Executors(id) == 3+ofEU && inUS.Executors(id) == 1+ofUS })
+		eu.await(t, id, storm.TopologyStatus_ACTIVE)
+	}
+	counters(3, 3)
+	for key, want := range map[string]string{"us/split": "runs no task", "us/cuont": "runs no task", "mars/count": "Invalid component", "us/count": "greater than 0"} {
+		if err := rebalance(key, 0); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", key, err)
+		}
+	}
+	must(t, rebalance("us/count", 2))
+	counters(3, 2)
+	must(t, rebalance("count", 2))
+	counters(1, 1)
+}
+
 func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 	eu, us := pair(t, "run")
 	ctx, now := t.Context(), &storm.KillOptions{WaitSecs: new(int32)}
