@@ -154,6 +154,7 @@ func (p *port) launch(order slot.Launch) {
 	}
 	topology := f.topology
 	p.jobs.run(func(ctx context.Context) {
+		p.awaitEnding(ctx, a.TopologyID)
 		if err := errors.Join(p.states.begin(ctx, topology), awaitGateway(ctx, p.gateway(a.TopologyID))); err != nil {
 			p.endTwin(twin)
 			p.post(p.refuse(seq, err))

@@ -43,6 +43,12 @@ func (b *board) setCurrent(port int, a *storm.LocalAssignment) {
 	b.current[port] = a
 }
 
+func (b *board) currentOf(port int) *storm.LocalAssignment {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.current[port]
+}
+
 // heartbeats gives the newest of each worker, by port; never nil, because an empty list tells Nimbus something too.
 func (b *board) heartbeats() []*storm.SupervisorWorkerHeartbeat {
 	b.mu.Lock()

@@ -36,6 +36,8 @@ type port struct {
 	states  *states
 	log     *zap.Logger
 
+	othersEnd func(topologyID string, own int) bool
+
 	mu    sync.Mutex
 	inbox []report      // guarded by mu
 	wake  chan struct{} // holds one mark while inbox is not empty
@@ -79,16 +81,17 @@ type files struct {
 func newPort(number int, s *Supervisor) *port {
 	p := &port{
 		number: number, cfg: s.cfg, store: s.store, blobs: s.blobs, workers: s.workers, command: s.command, board: s.board, states: s.states,
-		gateway:  s.gatewayOf,
-		log:      s.log.With(zap.Int("port", number)),
-		wake:     make(chan struct{}, 1),
-		machine:  slot.New(s.cfg.Slot),
-		origin:   s.origin,
-		alive:    map[int]*running{},
-		twins:    map[int]*twin{},
-		files:    map[string]*files{},
-		profiles: map[string]*profile{},
-		last:     map[string]chan struct{}{},
+		othersEnd: s.othersEnd,
+		gateway:   s.gatewayOf,
+		log:       s.log.With(zap.Int("port", number)),
+		wake:      make(chan struct{}, 1),
+		machine:   slot.New(s.cfg.Slot),
+		origin:    s.origin,
+		alive:     map[int]*running{},
+		twins:     map[int]*twin{},
+		files:     map[string]*files{},
+		profiles:  map[string]*profile{},
+		last:      map[string]chan struct{}{},
 	}
 	p.killOnStop.Store(s.cfg.KillWorkersOnStop)
 	return p
