@@ -7,12 +7,15 @@
 package federation
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/compat-tests/ledger"
 	"github.com/gust-stream/gust/compat-tests/netns"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sites"
@@ -50,7 +53,7 @@ func startApart(t *testing.T, terms string) apart {
 		host, under := network.Hosts[name], network.Under()[name]
 		s, err := site.New(site.Options{
 			Dir: filepath.Join(dir, name), Center: host, Supervisors: map[string]string{"one": host}, Slots: 1,
-			Under: map[string][]string{site.ZooKeeper: under, site.Nimbus: under, site.Gateway: under, "one": under},
+			Under: map[string][]string{site.ZooKeeper: under, site.Nimbus: under, site.Gateway: under, site.UI: under, "one": under},
 			More: append([]string{
 				`gust.topology.sites: {"*": [eu, us], count: asia}`,
 				"gust.site.name: " + name, "gust.site.certificate: " + certificate, "gust.site.key: " + key, "gust.federation.peers:",
@@ -99,6 +102,51 @@ func (a apart) countedOnce(t *testing.T) {
 	}
 }
 
+// shown waits until eu's REST API has the spouts and workers of all sites, says of just one that it is stale, or of none, and has asia's counters above a number.
+func (a apart) shown(t *testing.T, stale string, above int64) (counted int64) {
+	t.Helper()
+	eu := a.sites["eu"]
+	id, err := eu.TopologyID(t.Context(), "words")
+	must(t, err)
+	until(t, fmt.Sprintf("more than %d counts, with %q stale", above, stale), func() (bool, error) {
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://%s:%d/api/v1/topology/%s", eu.Center, eu.UIPort, id), http.NoBody)
+		must(t, err)
+		answer, err := http.DefaultClient.Do(r)
+		must(t, err)
+		var page struct {
+			WorkersTotal int
+			Spouts       []struct{ Executors, Acked int64 }
+			Bolts        []struct {
+				BoltID   string
+				Executed int64
+			}
+			Sites []struct {
+				Name  string
+				Stale bool
+			}
+		}
+		must(t, json.NewDecoder(answer.Body).Decode(&page), answer.Body.Close())
+		marked := ""
+		for _, s := range page.Sites {
+			if s.Stale {
+				marked += s.Name
+			}
+		}
+		for _, b := range page.Bolts {
+			if b.BoltID == "count" {
+				counted = b.Executed
+			}
+		}
+		whole := len(page.Sites) == 3 && page.WorkersTotal == 3 && len(page.Spouts) == 1 && page.Spouts[0].Executors == 2 && page.Spouts[0].Acked > 0
+		return whole && marked == stale && counted > above, nil
+	})
+	book, err := ledger.Read(string(a.books))
+	if must(t, err); counted > int64(len(book["count"]))+100 { // a sample stands for 20 tuples
+		t.Errorf("%d counts are shown, %d were made", counted, len(book["count"]))
+	}
+	return counted
+}
+
 var goodLine, cutLine = link.Conditions{}, link.Conditions{Loss: 1}
 
 func seenAway(s sites.Status) bool     { return !s.Up }
@@ -106,15 +154,19 @@ func seenDirectly(s sites.Status) bool { return s.Up && len(s.Via) == 0 }
 
 func TestWordCountOverBadLines(t *testing.T) {
 	a := startApart(t, "may: [run]")
+	must(t, a.sites["eu"].StartDaemon(t.Context(), site.UI))
+	shown := a.shown(t, "", 0)
 	for _, c := range [][2]link.Conditions{{cutLine, goodLine}, {goodLine, cutLine}, {cutLine, cutLine}} {
 		t.Logf("cut to asia: %t, from asia: %t", c[0] == cutLine, c[1] == cutLine)
 		a.set(c[0], c[1])
 		a.asiaIs(t, "away", seenAway)
+		shown = a.shown(t, "asia", shown-1) // its old numbers stay
 		a.acked(t)
 		a.set(goodLine, goodLine)
 		a.asiaIs(t, "up", seenDirectly)
 		a.countedOnce(t)
 	}
+	a.shown(t, "", shown)
 
 	t.Log("the lines flap")
 	for range 4 {

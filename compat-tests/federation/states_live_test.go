@@ -8,6 +8,7 @@ package federation
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -110,28 +111,16 @@ func TestTheStandbyEndsTheSlideOfALostHome(t *testing.T) {
 	out.whole(t)
 }
 
-func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
-	program, out := filepath.Join(t.TempDir(), "counting"), t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../goworker/counting")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if text, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
-	all := startWith(t, map[string]string{"one": "localhost", "two": "127.0.0.1"},
-		"gust.topology.sites: {linked: us}\ntopology.tick.tuple.freq.secs: 1\ntopology.message.timeout.secs: 10\ngust.state.standby: wait", "eu", "us", "asia")
-	eu, us, asia := all[0], all[1], all[2]
-	configure(t, us, "gust.site.standby: eu")
-	command(t, eu, "submit "+program+" -c test.out="+out)
-	// counts waits until the bolt, in another worker than before, has counted all that is acked by now. It must begin where that one has committed.
+// counter gives a function that waits until a bolt, in another worker than before, has counted all that is acked by now. It must begin where that one
+// has committed. The bolt notes its worker and its count before each commit; acked is called at each look.
+func counter(t *testing.T, path string, acked func() int) func() {
 	worker := 0
-	counts := func() {
+	return func() {
 		t.Helper()
 		old, acks := worker, 0
 		until(t, "the bolt to count all", func() (bool, error) {
-			if notes, _ := os.ReadFile(filepath.Join(out, "spout.notes")); acks == 0 {
-				acks = bytes.Count(notes, []byte("ack"))
-			}
-			notes, _ := os.ReadFile(filepath.Join(out, "linked"))
+			acks = cmp.Or(acks, acked())
+			notes, _ := os.ReadFile(path)
 			committed, last := 0, 0
 			worker = 0
 			for line := range strings.Lines(string(notes)) {
@@ -149,6 +138,24 @@ func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 			return worker != old && committed > max(acks, 1000), nil
 		})
 	}
+}
+
+func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
+	program, out := filepath.Join(t.TempDir(), "counting"), t.TempDir()
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../goworker/counting")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if text, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	all := startWith(t, map[string]string{"one": "localhost", "two": "127.0.0.1"},
+		"gust.topology.sites: {linked: us}\ntopology.tick.tuple.freq.secs: 1\ntopology.message.timeout.secs: 10\ngust.state.standby: wait", "eu", "us", "asia")
+	eu, us, asia := all[0], all[1], all[2]
+	configure(t, us, "gust.site.standby: eu")
+	command(t, eu, "submit "+program+" -c test.out="+out)
+	counts := counter(t, filepath.Join(out, "linked"), func() int {
+		notes, _ := os.ReadFile(filepath.Join(out, "spout.notes"))
+		return bytes.Count(notes, []byte("ack"))
+	})
 	counts()
 	for _, to := range []string{"asia", "us"} {
 		t.Log(command(t, eu, "slide counting linked --to "+to))
