@@ -7,6 +7,7 @@ import fs from "node:fs";
 import net from "node:net";
 import path from "node:path";
 import { after, afterEach, before, test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { launch } from "./browser.js";
 import { Cluster, hostile, kept, limit, listen, until } from "./cluster.js";
 
@@ -18,6 +19,7 @@ let browser, page, worker;
 const complaints = [];
 
 const axeSource = fs.readFileSync(new URL("../node_modules/axe-core/axe.min.js", import.meta.url), "utf8");
+const long = { skip: process.env.GUST_UI_SHORT && "left to make ui-test" };
 const q = encodeURIComponent;
 const see = (text, within = page) => within.getByText(text).filter({ visible: true }).first().waitFor();
 const card = (title) => page.locator("section").filter({ has: page.getByRole("heading", { name: title, exact: true }) });
@@ -92,7 +94,7 @@ test("Storm's addresses lead to the right place", async () => {
     [`deep_search_result.html?id=${ids.orders}`, "Search"],
     ["logviewer_search.html?file=nimbus.log&is-daemon=yes", "Search"],
     ["logviewer.html?file=nimbus.log&is-daemon=yes", "nimbus.log"],
-    ["flux.html", "Flux"],
+    ["flux.html", "Flux viewer"],
   ]) {
     await load(address);
     await title(name);
@@ -206,6 +208,95 @@ test("hostile names are text, and their links are right", async () => {
   assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
 });
 
+test("a Flux file is drawn, and a bad one is told", async () => {
+  const draw = async (yaml) => {
+    await page.getByLabel("YAML of the topology").fill(yaml);
+    await click("Draw", page, "button");
+  };
+  await click("Flux viewer");
+  await page.getByLabel("Choose a file").setInputFiles(fileURLToPath(new URL("../../../compat-tests/engine/flux/testdata/groupings.yaml", import.meta.url)));
+  await see("groupings · 8 components · 9 streams");
+  const frame = card("Dataflow").getByRole("group");
+  const overflows = () => frame.evaluate((e) => e.scrollHeight > e.clientHeight);
+  await frame.press("0");
+  assert.equal(await overflows(), false);
+  await frame.press("+");
+  assert.equal(await overflows(), true);
+  await page.getByLabel("Streams to draw").selectOption("more");
+  await until("one stream is drawn", async () => (await page.locator(".edge").count()) === 1);
+  const bomb = Array.from({ length: 40 }, (_, i) => `a${i + 1}: &a${i + 1} {<<: [*a${i}, *a${i}]}`).join("\n");
+  for (const [yaml, fault] of [
+    ["name: a\nspouts: [{id: s}\nbolts: []", "Line 3 is not valid YAML"],
+    ["spouts:\n  - id: s\n  - className: A", "Line 3: an entry of spouts has no id."],
+    [`a0: &a0 {b: c}\n${bomb}`, "Excessive alias count"],
+  ]) {
+    await draw(yaml);
+    await see(fault, page.locator(".told"));
+  }
+  await draw(`
+    spouts: [{id: '${hostile}', className: !!js/function 'window.pwned = 1', parallelism: \${n[0]}}]
+    bolts: [{id: __proto__, command: [cat, -u], inputs: [{from: '${hostile}', fields: [a, b]}, {from: elsewhere}]}]`);
+  await see("this file does not have: elsewhere");
+  await card("Components")
+    .getByRole("row", { name: `${hostile} spout \${n[0]} window.pwned = 1` })
+    .waitFor();
+  await card("Streams").getByRole("row", { name: "__proto__ default fields a, b" }).waitFor();
+  assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
+  await audit("flux");
+});
+
+test("a dataflow of 300 components zooms and pans, by keys and by the mouse", long, async (t) => {
+  const components = Array.from({ length: 300 }, (_, i) => ({
+    id: `c${i}`,
+    kind: i < 20 ? "spout" : "bolt",
+    executors: 1,
+    silent: 0,
+    capacity: (i % 50) / 50,
+  }));
+  const edge = (from, to) => ({ from: `c${from}`, to: `c${to}`, stream: "default", grouping: "shuffle", rate: to });
+  const edges = [...components.slice(20).flatMap((_, i) => [edge(i, i + 20), edge(i - (i % 4), i + 20)]), edge(299, 40), edge(0, 299)];
+  const flow = { ...(await orders("/flow")), components, edges, problems: [] };
+  await page.route("**/flow", (route) => route.fulfill({ json: flow }));
+  const began = Date.now();
+  await open(`topology?id=${ids.orders}`);
+  const frame = card("Dataflow").getByRole("group");
+  const node = (n) => frame.locator(`a[href$="=c${n}"]`);
+  await node(299).waitFor();
+  t.diagnostic(`drawn in ${Date.now() - began} ms`);
+  const hidden = () => frame.evaluate((e) => e.scrollWidth - e.clientWidth + e.scrollHeight - e.clientHeight);
+  const near = (a, b) => assert.ok(Math.abs(a - b) < 3, `${a} is not near ${b}`);
+  assert.ok((await hidden()) > 1000);
+  await audit("dataflow-300");
+
+  await frame.press("0");
+  assert.equal(await hidden(), 0);
+  await shoot("dataflow-300-fit");
+  const whole = await frame.locator("svg").boundingBox();
+  await click("Zoom in", page, "button");
+  for (const key of "++++++-") await frame.press(key);
+  near((await frame.locator("svg").boundingBox()).width / 1.4 ** 6, whole.width);
+
+  await node(150).evaluate((e) => e.scrollIntoView({ block: "center", inline: "center" }));
+  await node(150).hover();
+  const before = await node(150).boundingBox();
+  const [x, y] = [before.x + before.width / 2, before.y + before.height / 2];
+  await page.mouse.down();
+  await page.mouse.move(x + 60, y + 30, { steps: 3 });
+  await page.mouse.up();
+  await page.keyboard.down("Control");
+  await page.mouse.wheel(0, -100);
+  await page.keyboard.up("Control");
+  await until("the wheel zooms", async () => (await node(150).boundingBox()).width > before.width * 1.3);
+  const after = await node(150).boundingBox();
+  near(after.x + after.width / 2, x + 60);
+  near(after.y + after.height / 2, y + 30);
+  await frame.press("ArrowRight");
+  await until("an arrow pans", async () => (await node(150).boundingBox()).x < after.x - 10);
+  await node(150).click(); // the drag was none
+  await title("c150");
+  await page.unroute("**/flow");
+});
+
 test("the keyboard reaches everything, and a phone needs no scrolling sideways", async () => {
   await open("");
   await title("Cluster");
@@ -236,7 +327,14 @@ test("actions on a worker reach it", async () => {
     await confirm(label);
     await until(`${label} leaves a file`, async () => (await files()).some((file) => !had.includes(file)));
   };
+  await click(
+    Object.keys(worker.componentNumTasks).find((id) => !id.startsWith("__")),
+    card("Components"),
+  );
+  await card("Profiling and debugging").getByLabel(`${worker.host}:${worker.port}`).check();
   await leavesFile("JStack");
+  await page.goBack();
+  await title(`Worker ${worker.host}:${worker.port}`);
   await leavesFile("Heap dump");
   await confirm("Start profiler");
   await see("profiling for");
@@ -253,6 +351,8 @@ test("actions on a topology have their effects", async () => {
   await confirm("Change log level", { Logger: "com.example", Timeout: 600 });
   await see("com.example", card("Log levels"));
   assert.equal((await orders("/logconfig")).namedLoggerLevels["com.example"].target_level, "DEBUG");
+  await confirm("Change", { Timeout: 0 });
+  await card("Log levels").getByRole("row", { name: "com.example DEBUG never" }).waitFor();
   await confirm("Clear");
   await see("No level has been changed");
   await confirm("Debug", { Sample: 3 });
@@ -343,9 +443,11 @@ test("a topology without a slot is among the events; it is killed, and its page 
     assert.equal(await cluster.idOf(name), undefined);
   }
   await slotsFree(1);
+  await click("Logs");
+  await page.locator("optgroup[label=Ended] option", { hasText: /^first-/ }).waitFor({ state: "attached" });
 });
 
-test("2,000 executors and 300 topologies leave the document small", { skip: process.env.GUST_UI_SHORT && "left to make ui-test" }, async (t) => {
+test("2,000 executors and 300 topologies leave the document small", long, async (t) => {
   await page.goto("about:blank");
   await cluster.submit("wide", "wide");
   const wide = await cluster.idOf("wide");

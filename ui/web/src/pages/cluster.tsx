@@ -231,14 +231,3 @@ export function EventsPage() {
     </>
   );
 }
-
-export function FluxPage() {
-  return (
-    <>
-      <Head title="Flux" />
-      <p class="note alone">
-        gust has no viewer of Flux files. “gust submit --dry-run FILE” checks one and lists its components; a running topology is drawn on its page.
-      </p>
-    </>
-  );
-}

@@ -2,11 +2,12 @@
 
 // The pages of a spout or bolt, and of one of its executors.
 
+import { useState } from "preact/hooks";
 import type { PageProps } from ".";
 import { api, useApi } from "../api";
 import * as f from "../format";
 import { useNameOf } from "../names";
-import { Debug } from "../parts/actions";
+import { Debug, profilerOf, slotName, WorkerActions, type Slot } from "../parts/actions";
 import { Card, Facts, Head, Loaded, Note, Pill, Tiles } from "../parts/basics";
 import { Charts } from "../parts/heavy";
 import { States } from "../parts/lists";
@@ -87,7 +88,6 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
               title="Executors"
               rows={c.executorStats}
               filter={filter}
-              tools={<small>Profiling and debugging are on a worker's page</small>}
               columns={[
                 linked(
                   "Id",
@@ -109,6 +109,7 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
               ]}
             />
             <Errors topology={topology} rows={c.componentErrors} />
+            <Profiling topology={topology} c={c} />
             {states.length > 0 && <States rows={states} running={() => topology} />}
             {c.requestedCpu != null && (
               <Card title="Requested for each executor">
@@ -126,6 +127,45 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
         )}
       </Loaded>
     </>
+  );
+}
+
+/** Profiling has the actions for those of a component's workers that are ticked. */
+function Profiling({ topology, c }: { topology: string; c: ComponentPage }) {
+  const [ticked, setTicked] = useState<string[]>([]);
+  const slots = [...new Map<string, Slot>(c.executorStats.map((e) => [slotName(e), e])).values()].sort((a, b) => slotName(a).localeCompare(slotName(b)));
+  const chosen = slots.filter((slot) => ticked.includes(slotName(slot)));
+  const tick = (name: string) => (
+    <label class="check">
+      <input
+        type="checkbox"
+        checked={ticked.includes(name)}
+        onChange={(e) => setTicked(e.currentTarget.checked ? [...ticked, name] : ticked.filter((other) => other !== name))}
+      />
+      {name}
+    </label>
+  );
+  const until = (slot: Slot) => {
+    const profiler = profilerOf(c, slot);
+    return profiler && `active for ${f.duration(-profiler.timestamp / 1000)} more`;
+  };
+  return (
+    <Table<Slot>
+      title="Profiling and debugging"
+      rows={slots}
+      tools={
+        chosen.length ? <WorkerActions topology={topology} slots={chosen} page={c} /> : <small>Tick workers for JStack, heap dump, profiler or restart</small>
+      }
+      columns={[
+        text("Worker", slotName, { show: (slot) => tick(slotName(slot)) }),
+        text("Profiler", until, { optional: true }),
+        linked(
+          "Files",
+          () => "logs and dump files",
+          (slot) => to.worker(topology, slot.host, slot.port),
+        ),
+      ]}
+    />
   );
 }
 

@@ -3,6 +3,7 @@
 // Which address shows which page. isPage in web.go has the same names.
 
 import type { Children } from "../parts/basics";
+import { Flux } from "../parts/heavy";
 import * as cluster from "./cluster";
 import { Component, Executor } from "./component";
 import { Log, Logs } from "./logs";
@@ -33,6 +34,7 @@ export const sections = [
   ["Events", "events"],
   ["Logs", "logs"],
   ["Configuration", "configuration"],
+  ["Flux viewer", "flux"],
 ];
 
 const pages: Record<string, [Page["draw"], section: string]> = {
@@ -54,13 +56,13 @@ const pages: Record<string, [Page["draw"], section: string]> = {
   log: [Log, "logs"],
   search: [Search, "logs"],
   configuration: [cluster.ConfigurationPage, "configuration"],
+  flux: [Flux, "flux"],
   // Storm's names for them
   visualize: [Topology, "topologies"],
   logviewer: [Log, "logs"],
   search_result: [Search, "logs"],
   deep_search_result: [Search, "logs"],
   logviewer_search: [Search, "logs"],
-  flux: [cluster.FluxPage, "topologies"],
 };
 
 export function pageOf(name: string): Page {

@@ -4,7 +4,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { PageProps } from ".";
-import { api, get, type Answer, type Fault } from "../api";
+import { api, get, useApi, type Answer, type Fault } from "../api";
 import { useNameOf, useTopologies } from "../names";
 import { Card, Head, Loaded } from "../parts/basics";
 import { linked, Table, text } from "../parts/table";
@@ -35,6 +35,8 @@ const archived = (query: PageProps["query"]) => ["on", "true"].includes(query["s
 export function SearchForm({ query }: PageProps) {
   const { id, host, file } = query;
   const topologies = useTopologies().data?.topologies ?? [];
+  const history = useApi<{ "topo-history": string[] }>(file || id ? null : "history/summary").data?.["topo-history"] ?? [];
+  const ended = history.filter((one) => !topologies.some((t) => t.id === one));
   const nameOf = useNameOf();
   const start = submitted((field) => {
     const where = file ? { host, file, daemon: isDaemon(query) } : { id: id ?? field("id"), "search-archived": field("archived") };
@@ -48,6 +50,13 @@ export function SearchForm({ query }: PageProps) {
             {topologies.map((t) => (
               <option value={t.id}>{t.name}</option>
             ))}
+            {ended.length > 0 && (
+              <optgroup label="Ended">
+                {ended.map((one) => (
+                  <option value={one}>{one}</option>
+                ))}
+              </optgroup>
+            )}
           </select>
         )}
         <input

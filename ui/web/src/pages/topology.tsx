@@ -76,6 +76,7 @@ function Ended({ id }: { id: string }) {
 }
 
 function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
+  const resources = useResources();
   return (
     <>
       <Problems inside answer={flow} />
@@ -103,6 +104,8 @@ function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
             Tasks: f.count(t.tasksTotal),
             "Replication count": t.replicationCount,
             "Assigned memory": `${f.count(t.assignedTotalMem)} MB`,
+            "Assigned CPU": resources && `${f.count(t.assignedCpu)}%`,
+            "Assigned generic resources": resources && t.assignedGenericResources,
             "Topology version": t.topologyVersion,
             "Storm version": t.stormVersion,
             "Scheduler info": t.schedulerInfo,

@@ -5,7 +5,7 @@
 import type { PageProps } from ".";
 import { api, useApi } from "../api";
 import * as f from "../format";
-import { WorkerActions } from "../parts/actions";
+import { profilerOf, WorkerActions } from "../parts/actions";
 import { Card, Facts, Head, Loaded, Note, Pill } from "../parts/basics";
 import { Problems } from "../parts/problems";
 import { linked, number, Table } from "../parts/table";
@@ -20,7 +20,7 @@ export function Worker({ query: { topology_id: topology = "", host = "", ...quer
   const w = answer.data?.workers.find((w) => w.host === host && w.port === port);
   const components = Object.entries(w?.componentNumTasks ?? {}).filter(([id]) => id !== "__system");
   const page = useApi<ComponentPage>(components.length ? api`topology/${topology}/component/${components[0][0]}` : null).data;
-  const profiler = page?.profilerActive.find((p) => p.host === host && Number(p.port) === port);
+  const profiler = profilerOf(page, { host, port });
   return (
     <>
       <Head
@@ -28,7 +28,7 @@ export function Worker({ query: { topology_id: topology = "", host = "", ...quer
         above={useAbove(topology)}
         beside={profiler && <Pill tone="warn">profiling for {f.duration(-profiler.timestamp / 1000)} more</Pill>}
       >
-        {w && <WorkerActions topology={topology} host={host} port={port} page={page} />}
+        {w && <WorkerActions topology={topology} slots={[{ host, port }]} page={page} />}
       </Head>
       <Problems inside answer={useApi<Flow>(api`topology/${topology}/flow`)} only={(p) => p.host === host && p.port === port} />
       <Loaded answer={answer} gone="Its topology has ended.">

@@ -91,19 +91,14 @@ type Levels = Record<string, { target_level: string; timeout_epoch: number }>;
 export function LogLevels({ id }: { id: string }) {
   const path = api`topology/${id}/logconfig`;
   const set = (logger: string, level: string | null, timeout: number) => act(path, { namedLoggerLevels: { [logger]: { target_level: level, timeout } } });
-  const change = (
-    <Action
-      label="Change log level"
-      question="Change a log level?"
-      done="The log level is set."
-      run={(f) => set(f("logger"), f("level"), Number(f("timeout")))}
-    >
+  const change = (label: string, logger = "ROOT", current = "DEBUG") => (
+    <Action label={label} question="Change a log level?" done="The log level is set." run={(f) => set(f("logger"), f("level"), Number(f("timeout")))}>
       <Field label="Logger" hint="ROOT, or one such as com.example">
-        <input name="logger" required defaultValue="ROOT" />
+        <input name="logger" required defaultValue={logger} />
       </Field>
       <Field label="Level">
         <select name="level">
-          {["DEBUG", "ALL", "TRACE", "INFO", "WARN", "ERROR", "FATAL", "OFF"].map((level) => (
+          {[...new Set([current, "ALL", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF"])].map((level) => (
             <option>{level}</option>
           ))}
         </select>
@@ -121,14 +116,21 @@ export function LogLevels({ id }: { id: string }) {
       {({ namedLoggerLevels }) => (
         <Table<[string, Levels[string]]>
           title="Log levels"
-          tools={change}
+          tools={change("Change log level")}
           empty="No level has been changed."
           rows={Object.entries(namedLoggerLevels)}
           columns={[
             text("Logger", ([name]) => name),
             text("Level", ([, l]) => l.target_level),
             text("Expires at", ([, l]) => (l.timeout_epoch ? moment(l.timeout_epoch) : "never")),
-            text("Action", () => "", { show: ([name]) => clear(name) }),
+            text("Actions", () => "", {
+              show: ([name, l]) => (
+                <div class="row">
+                  {change("Change", name, l.target_level)}
+                  {clear(name)}
+                </div>
+              ),
+            }),
           ]}
         />
       )}
@@ -136,13 +138,29 @@ export function LogLevels({ id }: { id: string }) {
   );
 }
 
-/** WorkerActions needs the page of any of the worker's components, which knows about the profiler. */
-export function WorkerActions({ topology, host, port, page }: { topology: string; host: string; port: number; page?: ComponentPage }) {
-  const worker = `${host}:${port}`;
-  const address = host.includes(":") ? `[${host}]:${port}` : worker;
-  const ask = (what: string, more = "") => act(api`topology/${topology}/profiling/${what}/${address}` + more, undefined, "GET");
+export interface Slot {
+  host: string;
+  port: number;
+}
+
+export const slotName = ({ host, port }: Slot) => `${host}:${port}`;
+
+export const profilerOf = (page: ComponentPage | undefined, { host, port }: Slot) =>
+  page?.profilerActive.find((p) => p.host === host && Number(p.port) === port);
+
+/** WorkerActions go to each of some workers. They need the page of a component that runs there, which knows about the profiler. */
+export function WorkerActions({ topology, slots, page }: { topology: string; slots: Slot[]; page?: ComponentPage }) {
+  const worker = slots.length === 1 ? slotName(slots[0]) : plural(slots.length, "worker");
+  const ask = async (what: string, more = "") => {
+    for (const [done, { host, port }] of slots.entries()) {
+      const address = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+      await act(api`topology/${topology}/profiling/${what}/${address}` + more, undefined, "GET").catch((fault: Error) => {
+        throw done ? new Error(`Only those before ${address} were asked: ${fault.message}`) : fault;
+      });
+    }
+  };
   const soon = "The supervisor is asked; the file will be among the worker's files.";
-  const profiling = page?.profilerActive.some((p) => p.host === host && Number(p.port) === port);
+  const profiling = slots.every((slot) => profilerOf(page, slot));
   return (
     <>
       <Action label="JStack" question={`Dump the stacks of ${worker}?`} done={soon} run={() => ask("dumpjstack")}>
@@ -172,7 +190,7 @@ export function WorkerActions({ topology, host, port, page }: { topology: string
           </Action>
         )
       )}
-      <Action label="Restart worker" danger question={`Restart ${worker}?`} done="The supervisor is asked to restart it." run={() => ask("restartworker")}>
+      <Action label="Restart worker" danger question={`Restart ${worker}?`} done="The restart is asked for." run={() => ask("restartworker")}>
         <p>The process is ended and started again. Tuples that are in it fail, and what its bolts keep in memory is lost.</p>
       </Action>
     </>

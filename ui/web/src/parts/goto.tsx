@@ -13,7 +13,7 @@ export function GoTo() {
   const [open, setOpen] = useState(false);
   useEffect(() => {
     const onKey = (e: KeyboardEvent) => {
-      const typing = (e.target as Element).closest("input, select, dialog");
+      const typing = (e.target as Element).closest("input, select, textarea, dialog");
       if (e.ctrlKey || e.metaKey ? e.key !== "k" : e.key !== "/" || typing) return;
       e.preventDefault();
       setOpen(true);

@@ -6,3 +6,4 @@ import { lazy } from "./basics";
 
 export const Charts = lazy(async () => (await import("./charts")).Charts);
 export const Dataflow = lazy(async () => (await import("./dataflow")).Dataflow);
+export const Flux = lazy(async () => (await import("../pages/flux")).Flux);

@@ -63,7 +63,7 @@ export function Topologies({ rows, brief }: { rows: TopologySummary[]; brief?: b
         !brief && number("Replication count", (t) => t.replicationCount),
         !brief && number("Assigned mem (MB)", (t) => t.assignedTotalMem),
         resources && number("Assigned CPU (%)", (t) => t.assignedCpu),
-        resources && text("Generic resources", (t) => t.assignedGenericResources, { optional: true }),
+        !brief && text("Generic resources", (t) => t.assignedGenericResources, { optional: true }),
         !brief && text("Topology version", (t) => t.topologyVersion, { optional: true }),
         !brief && text("Storm version", (t) => t.stormVersion, { optional: true }),
         !brief && text("Scheduler info", (t) => t.schedulerInfo, { optional: true, kind: "prose" }),
@@ -187,6 +187,13 @@ export function Workers({ rows, of }: { rows: Worker[]; of: "topology" | "superv
             "Topology",
             (w) => w.topologyName,
             (w) => to.topology(w.topologyId),
+          ),
+        of === "supervisor" &&
+          linked(
+            "Owner",
+            (w) => w.owner,
+            (w) => to.owner(w.owner!),
+            { optional: true },
           ),
         number("Uptime", (w) => w.uptimeSeconds, f.duration),
         number("Executors", (w) => w.executorsTotal),
