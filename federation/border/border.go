@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/accept"
+	"github.com/gust-stream/gust/internal/brisk"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 )
@@ -142,7 +143,7 @@ func (b *Border) open(ctx context.Context) error {
 			return fmt.Errorf("open the port for site %s: %w", site, err)
 		}
 		b.parts.Go(func() {
-			accept.Serve(ctx, ln, mostSilent, func(conn net.Conn, known func()) { b.serveWorker(ctx, conn, site, known) })
+			accept.Serve(ctx, ln, mostSilent, func(conn net.Conn, known func()) { b.serveWorker(ctx, brisk.Wrap(conn), site, known) })
 		})
 	}
 	return b.handStranded(ctx)

@@ -208,7 +208,7 @@ func TestBufferKeepsWhatIsNotReleased(t *testing.T) {
 	dir, ctx := t.TempDir(), t.Context()
 	b, err := openBuffer(ctx, dir, zap.NewNop())
 	must(t, err)
-	must(t, b.add([]byte("a")), b.release(b.journal.End()), b.add([]byte("b")), b.close(ctx))
+	must(t, b.add([]byte("a")), b.sync(ctx), b.release(b.journal.End()), b.add([]byte("b")), b.close(ctx))
 	for _, want := range []string{"b", "ab"} {
 		b, err = openBuffer(ctx, dir, zap.NewNop())
 		must(t, err)

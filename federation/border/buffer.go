@@ -44,6 +44,8 @@ type buffer struct {
 
 	mu       sync.Mutex // guards all below, and keeps recent in the journal's order
 	recent   []journal.Record
+	late     journal.Record // the newest batch, if it is not in the journal yet
+	end      uint64         // of that batch or else of the journal
 	released uint64
 }
 
@@ -56,26 +58,47 @@ func openBuffer(ctx context.Context, dir string, log *zap.Logger) (*buffer, erro
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open upstream buffer: %w", err), j.Close(ctx))
 	}
-	b := &buffer{journal: j, mark: mark, log: log, incarnation: rand.Uint64() | 1, released: j.Start()}
+	b := &buffer{journal: j, mark: mark, log: log, incarnation: rand.Uint64() | 1, end: j.End(), released: j.Start()}
 	var raw [16]byte
 	if _, err := mark.ReadAt(raw[:], 0); err == nil && xxhash.Sum64(raw[:8]) == binary.LittleEndian.Uint64(raw[8:]) {
 		if b.marked = binary.LittleEndian.Uint64(raw[:]); b.marked <= j.End() {
 			b.released = max(b.released, b.marked)
 		}
+	} else if err := b.setMark(b.released); err != nil { // now, so that it needs no room on a disk that has become full
+		return nil, errors.Join(fmt.Errorf("open upstream buffer: %w", err), mark.Close(), j.Close(ctx))
 	}
 	return b, nil
 }
 
-// add appends a copy of a batch. It is durable after the next sync.
+// add appends a copy of a batch. It is durable after the next sync. If the disk is known to have room, only that or the next batch writes it, so that
+// a tuple that comes alone is sent first.
 func (b *buffer) add(batch []byte) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	start, end, err := b.journal.Append(batchVersion, batch)
-	if err != nil {
+	if err := b.catchUp(); err != nil {
 		return err
 	}
-	b.recent = append(b.recent, journal.Record{Position: start, End: end, Body: slices.Clone(batch)})
-	b.forget(end - min(end, mostRecent))
+	r := journal.Record{Position: b.end, Body: slices.Clone(batch)}
+	var fits bool
+	if r.End, fits = b.journal.Fits(len(batch)); fits {
+		b.late = r
+	} else if _, _, err := b.journal.Append(batchVersion, batch); err != nil {
+		return err
+	}
+	b.recent, b.end = append(b.recent, r), r.End
+	b.forget(b.end - min(b.end, mostRecent))
+	return nil
+}
+
+// catchUp writes the late batch. The caller holds mu.
+func (b *buffer) catchUp() error {
+	if b.late.End == 0 {
+		return nil
+	}
+	if _, _, err := b.journal.Append(batchVersion, b.late.Body); err != nil {
+		return err
+	}
+	b.late = journal.Record{}
 	return nil
 }
 
@@ -90,13 +113,18 @@ func (b *buffer) after(position uint64) int {
 	return sort.Search(len(b.recent), func(i int) bool { return b.recent[i].End > position })
 }
 
-func (b *buffer) sync(ctx context.Context) error { return b.journal.Sync(ctx, b.journal.End()) }
+func (b *buffer) sync(ctx context.Context) error {
+	b.mu.Lock()
+	err := b.catchUp()
+	b.mu.Unlock()
+	return errors.Join(err, b.journal.Sync(ctx, b.journal.End()))
+}
 
 // extent is what has not been released.
 func (b *buffer) extent() (start, end uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.released, b.journal.End()
+	return b.released, b.end
 }
 
 // read fills batches, which is empty, with those that begin from one position on and before another, at least one. What the disk has lost comes as an empty batch.
@@ -133,8 +161,8 @@ func (b *buffer) read(batches []journal.Record, from, before uint64) ([]journal.
 func (b *buffer) release(position uint64) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if end := b.journal.End(); position > end {
-		return fmt.Errorf("it released up to %d of %d bytes", position, end)
+	if position > b.end {
+		return fmt.Errorf("it released up to %d of %d bytes", position, b.end)
 	}
 	b.released = max(b.released, position)
 	b.forget(position)
@@ -151,6 +179,10 @@ func (b *buffer) tidy() error {
 	if err := b.journal.Truncate(position); err != nil {
 		return err
 	}
+	return b.setMark(position)
+}
+
+func (b *buffer) setMark(position uint64) error {
 	raw := binary.LittleEndian.AppendUint64(nil, position)
 	if _, err := b.mark.WriteAt(binary.LittleEndian.AppendUint64(raw, xxhash.Sum64(raw)), 0); err != nil && !noRoom(err) {
 		return err

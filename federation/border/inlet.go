@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/federation/sites/mux"
 	"github.com/gust-stream/gust/messaging/frame"
 )
 
@@ -104,12 +105,24 @@ func (b *Border) takeBatches(in *inlet, conn net.Conn) error {
 	input := frame.NewInput(conn, b.budgets[in.site], stall)
 	defer input.Close()
 	var tuples []held
-	for {
+	take := func(whole []byte) (err error) {
+		if tuples, err = b.tasks.index(tuples[:0], whole[batchHead:], in.way, b.cfg.Site); err != nil {
+			return err
+		}
+		return b.admit(conn, &batch{from: in, end: binary.BigEndian.Uint64(whole), body: slices.Clone(whole[batchHead:]), tuples: slices.Clone(tuples)})
+	}
+	alone := func(piece []byte) bool { // an error comes again below
+		return len(piece) >= batchHead && int64(binary.BigEndian.Uint32(piece[8:])) == int64(len(piece)-batchHead) && take(piece) == nil
+	}
+	for stream, _ := conn.(mux.Stream); ; {
+		if stream != nil && len(input.Buffered()) == 0 {
+			stream.Await(alone)
+		}
 		head, err := input.Peek(batchHead)
 		if err != nil {
 			return err
 		}
-		end, length := binary.BigEndian.Uint64(head), binary.BigEndian.Uint32(head[8:])
+		length := binary.BigEndian.Uint32(head[8:])
 		if length > maxBatch {
 			return fmt.Errorf("%w: batch of %d bytes", frame.ErrMalformed, length)
 		}
@@ -117,10 +130,7 @@ func (b *Border) takeBatches(in *inlet, conn net.Conn) error {
 		if err != nil {
 			return err
 		}
-		if tuples, err = b.tasks.index(tuples[:0], whole[batchHead:], in.way, b.cfg.Site); err != nil {
-			return err
-		}
-		if err := b.admit(conn, &batch{from: in, end: end, body: slices.Clone(whole[batchHead:]), tuples: slices.Clone(tuples)}); err != nil {
+		if err := take(whole); err != nil {
 			return err
 		}
 		input.Discard(len(whole))

@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/brisk"
 	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/stateapi/journal"
 )
 
 const (
@@ -29,6 +29,8 @@ const (
 	mostAnchors = 4 << 20
 	// diskRest is how long workers are held back after the disk has refused a batch.
 	diskRest = 5 * time.Second
+	// headStart is how long a lone tuple is on its way before its fsync takes a core. Those that come meanwhile share that fsync.
+	headStart = 250 * time.Microsecond
 	// batchHead is in front of each batch between gateways: u64 its end in the buffer, u32 its length, big-endian.
 	batchHead = 12
 )
@@ -50,6 +52,8 @@ type outlet struct {
 	way            way
 	buffer         *buffer
 	toSync, toSend signal
+	syncSoon       *brisk.Alarm           // raises toSync
+	sender         atomic.Pointer[sender] // nil without a stream
 
 	mu      sync.Mutex // guards all below
 	anchors []anchor   // of batches that are in the buffer, not yet acked
@@ -81,8 +85,12 @@ func (o *outlet) take(h *heap) {
 	} else {
 		o.flow.Sent, o.flow.SentBytes = o.flow.Sent+int64(h.tuples), o.flow.SentBytes+int64(len(h.batch))
 		o.anchors = append(o.anchors, h.anchors...)
-		o.toSync.raise()
-		o.toSend.raise()
+		if o.sender.Load().sendNow() {
+			o.syncSoon.Set(headStart)
+		} else {
+			o.toSync.raise()
+			o.toSend.raise()
+		}
 	}
 	h.reset()
 	o.weigh()
@@ -167,8 +175,10 @@ func (o *outlet) stream(ctx context.Context, base uint64) error {
 		return fmt.Errorf("it asks for position %d of a buffer from %d to %d", from, base, end)
 	}
 	o.explain("")
-	var credit atomic.Uint64 // the position before which batches may begin
-	group.Go(func() error { return o.send(ctx, conn, from, &credit) })
+	s := &sender{buffer: o.buffer, conn: conn, from: from}
+	o.sender.Store(s)
+	defer o.sender.Store(nil)
+	group.Go(func() error { return s.send(ctx, o.toSend) })
 	group.Go(func() error {
 		var raw [8]byte
 		for {
@@ -179,7 +189,7 @@ func (o *outlet) stream(ctx context.Context, base uint64) error {
 			if err := o.buffer.release(released); err != nil {
 				return err
 			}
-			credit.Store(released + window)
+			s.credit.Store(released + window)
 			o.toSend.raise()
 		}
 	})
@@ -200,32 +210,4 @@ func (b *Border) openHere(ctx context.Context, from string, hello Hello) (net.Co
 	case err := <-ended:
 		return nil, 0, err
 	}
-}
-
-func (o *outlet) send(ctx context.Context, conn net.Conn, from uint64, credit *atomic.Uint64) (err error) {
-	var batches []journal.Record
-	var out []byte
-	for ctx.Err() == nil {
-		start, end := o.buffer.extent()
-		before := min(end, credit.Load(), from+mostRead)
-		if from >= before {
-			o.toSend.wait(ctx)
-			continue
-		}
-		if from < start { // an empty batch stands for what was shed
-			batches = append(batches[:0], journal.Record{End: start})
-		} else if batches, err = o.buffer.read(batches[:0], from, before); err != nil {
-			return err
-		}
-		for _, b := range batches {
-			out = append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(out, b.End), uint32(len(b.Body))), b.Body...)
-			from = b.End
-		}
-		if _, err := conn.Write(out); err != nil {
-			return fmt.Errorf("stream ended: %w", err)
-		}
-		clear(batches)
-		out = emptied(out)
-	}
-	return ctx.Err()
 }

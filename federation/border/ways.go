@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/brisk"
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
@@ -60,9 +61,13 @@ func (b *Border) outlet(ctx context.Context, w way) (*outlet, error) {
 		return nil, err
 	}
 	o := &outlet{Border: b, way: w, buffer: buffer, toSync: newSignal(), toSend: newSignal()}
+	if o.syncSoon, err = brisk.NewAlarm(); err != nil {
+		return nil, errors.Join(err, buffer.close(ctx))
+	}
 	o.weigh() // it may be full from the start
 	b.outlets[w] = o
 	b.parts.Go(func() { b.stop(o.settle(ctx)) })
+	b.parts.Go(func() { o.syncSoon.Run(ctx, o.toSync.raise) })
 	b.parts.Go(func() { o.keepSending(ctx) })
 	return o, nil
 }

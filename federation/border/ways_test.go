@@ -220,7 +220,7 @@ func TestWindowsAreShedWhole(t *testing.T) {
 		if kept = append(kept, h.tuples); half == 0 {
 			must(t, buffer.add(h.batch))
 		} else if half == 2 {
-			must(t, buffer.release(buffer.journal.End()))
+			must(t, buffer.release(buffer.end))
 		}
 	}
 	if must(t, buffer.close(t.Context())); !slices.Equal(kept, []int{1, 1, 0, 0, 1, 1}) {

@@ -14,6 +14,8 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/federation/sites/mux"
+	"github.com/gust-stream/gust/internal/brisk"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
@@ -25,7 +27,9 @@ const mostUnwritten = 512 << 10
 
 // worker is a connection to one. Border.mu guards it.
 type worker struct {
+	conn    net.Conn
 	status  kryo.Status // the last that it sent
+	busy    bool        // out is left to writeFrames
 	out     []byte
 	toWrite signal
 }
@@ -93,11 +97,12 @@ func (b *Border) keepCalling(ctx context.Context, address string) {
 		if err != nil {
 			continue // it is starting; its supervisor tells if it is not
 		}
-		w := &worker{toWrite: newSignal()}
+		conn = brisk.Wrap(conn)
+		w := &worker{conn: conn, toWrite: newSignal()}
 		group, open := errgroup.WithContext(ctx)
 		context.AfterFunc(open, func() { _ = conn.Close() })
 		group.Go(func() error { return b.readStatus(conn, address, w) })
-		group.Go(func() error { return b.writeFrames(open, conn, w) })
+		group.Go(func() error { return b.writeFrames(open, w) })
 		if err := group.Wait(); ctx.Err() == nil {
 			b.complain("connection to a worker ended", zap.String("address", address), zap.Error(err))
 		}
@@ -136,26 +141,36 @@ func (b *Border) readStatus(conn net.Conn, address string, w *worker) error {
 	}
 }
 
-func (b *Border) writeFrames(ctx context.Context, conn net.Conn, w *worker) error {
+func (b *Border) writeFrames(ctx context.Context, w *worker) error {
 	var out []byte
 	for w.toWrite.wait(ctx) {
 		b.mu.Lock()
-		if out, w.out = w.out, emptied(out); len(out) >= mostUnwritten {
+		if out, w.out, w.busy = w.out, emptied(out), true; len(out) >= mostUnwritten {
 			b.deliver()
 		}
 		b.mu.Unlock()
 		out = frame.AppendControl(out, frame.EndOfBatch)
-		if err := write(conn, out); err != nil {
+		if err := write(w.conn, out); err != nil {
 			return err
 		}
+		b.mu.Lock()
+		w.busy = len(w.out) > 0
+		b.mu.Unlock()
 	}
 	return ctx.Err()
 }
 
-// flush has written what waits. The caller holds mu.
+// flush has written what waits. What a lone tuple makes, for its bolt and its acker, it writes itself, which wakes no thread. The caller holds mu.
 func (b *Border) flush() {
+	tries := 2
 	for _, w := range b.workers {
+		if len(w.out) > 0 && len(w.out) <= mux.Small && !w.busy && tries > 0 {
+			tries--
+			w.out = frame.AppendControl(w.out, frame.EndOfBatch)
+			w.out = slices.Delete(w.out, 0, brisk.TryWrite(w.conn, w.out))
+		}
 		if len(w.out) > 0 {
+			w.busy = true
 			w.toWrite.raise()
 		}
 	}

@@ -41,7 +41,7 @@ func slowLine(t *testing.T, parts *sync.WaitGroup, bytes *atomic.Int64) func() (
 	}}, mux.Config{Caller: true})
 	parts.Go(func() { caller.Run(nil, func(error) {}) })
 	parts.Go(func() {
-		mux.New(b, mux.Config{}).Run(func(stream net.Conn) {
+		mux.New(b, mux.Config{}).Run(func(stream mux.Stream) {
 			accepted <- stream
 			<-t.Context().Done()
 		}, func(error) {})

@@ -10,9 +10,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/brisk"
 )
 
 // mostUnsent is what the kernel may hold back. Streams take turns in front of it, so a heartbeat waits for this and one turn.
@@ -41,6 +44,7 @@ func secure(ctx context.Context, raw net.Conn, as func(net.Conn, *tls.Config) *t
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
 	boundUnsent(raw)
+	raw = brisk.Wrap(raw)
 	c := &secured{below: &gathering{Conn: raw}}
 	c.Conn = as(c.below, cfg)
 	if err := c.HandshakeContext(ctx); err != nil {
@@ -62,6 +66,14 @@ func (c *secured) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	c.link.sent.Add(int64(n))
 	return n, errors.Join(err, c.below.flush())
+}
+
+// WriteNow makes it a mux.Hasty.
+func (c *secured) WriteNow(b []byte) (sent bool) {
+	c.below.hold()
+	n, err := c.Conn.Write(b)
+	c.link.sent.Add(int64(n))
+	return c.below.tryFlush() && err == nil // TLS keeps its error
 }
 
 // Close leaves out TLS's last word, which would wait for a peer that reads nothing.
@@ -106,4 +118,13 @@ func (g *gathering) flush() error {
 	_, err := g.Conn.Write(g.held)
 	g.holding, g.held = false, g.held[:0]
 	return err
+}
+
+// tryFlush goes on holding what the connection does not take at once.
+func (g *gathering) tryFlush() (all bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.held = slices.Delete(g.held, 0, brisk.TryWrite(g.Conn, g.held))
+	g.holding = len(g.held) > 0
+	return !g.holding
 }

@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -126,7 +125,7 @@ func (m *Mesh) converse(ctx context.Context, l *link, conn *secured, caller stri
 	open, stop := context.WithCancel(ctx)
 	defer stop()
 	beating.Go(func() { s.Close(m.beat(open, l, s)) })
-	s.Run(func(stream net.Conn) { m.serve(open, &Call{Conn: stream, From: l.peer, leg: l.isLeg(s)}) }, func(why error) {
+	s.Run(func(stream mux.Stream) { m.serve(open, &Call{Stream: stream, From: l.peer, leg: l.isLeg(s)}) }, func(why error) {
 		if stop(); l.leave(s, why) && ctx.Err() == nil {
 			m.log.Warn("site is away", zap.String("site", l.peer.Name), zap.Error(why))
 		}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/federation/sites/mux"
 )
 
 // Bounds of a stream's first messages, in bytes. A peer decides how many questions come at once, so they are small.
@@ -28,14 +30,14 @@ var ErrAway = errors.New("the site is away")
 
 // Stream is a stream that this site opened.
 type Stream struct {
-	net.Conn
+	mux.Stream
 	stop func() bool
 }
 
 // Close closes the stream, and never fails.
 func (s *Stream) Close() error {
 	s.stop()
-	return s.Conn.Close()
+	return s.Stream.Close()
 }
 
 // End is Close without a result.
@@ -46,7 +48,7 @@ type Handler func(ctx context.Context, c *Call) error
 
 // Call is a stream that a peer opened.
 type Call struct {
-	net.Conn
+	mux.Stream
 	From Peer
 
 	question json.RawMessage
@@ -88,7 +90,7 @@ func open(ctx context.Context, session *session, kind string, question, answer a
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrAway, err)
 	}
-	s := &Stream{Conn: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() })}
+	s := &Stream{Stream: conn, stop: context.AfterFunc(ctx, func() { _ = conn.Close() })}
 	if err := ask(s, kind, question, answer); err != nil {
 		s.End()
 		return nil, err

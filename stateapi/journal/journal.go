@@ -88,6 +88,15 @@ func (j *Journal) Append(tag uint64, parts ...[]byte) (start, end uint64, err er
 	return h.position, j.end, nil
 }
 
+// Fits says where a record of so many bytes would end if it were the next, and whether the disk has set aside the room for it.
+func (j *Journal) Fits(length int) (end uint64, fits bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	current := j.files[len(j.files)-1]
+	end = head{position: j.end, length: uint64(length)}.end()
+	return end, j.broken == nil && int64(j.end-current.start) < j.fileSize && int64(end-current.start)+headerSize <= current.allocated
+}
+
 // turn goes over to the next file if it is time and there is one.
 func (j *Journal) turn() error {
 	current := j.files[len(j.files)-1]

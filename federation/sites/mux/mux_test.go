@@ -23,7 +23,7 @@ import (
 )
 
 // pair gives a way to open streams to serve.
-func pair(t *testing.T, serve func(net.Conn)) (open func() net.Conn) {
+func pair(t *testing.T, serve func(Stream)) (open func() Stream) {
 	t.Helper()
 	a, b := net.Pipe()
 	near, far := New(a, Config{Caller: true, Compress: true}), New(b, Config{})
@@ -36,7 +36,7 @@ func pair(t *testing.T, serve func(net.Conn)) (open func() net.Conn) {
 			t.Errorf("%d bytes and %d streams are left", far.held, len(far.streams))
 		}
 	})
-	return func() net.Conn {
+	return func() Stream {
 		conn, err := near.Open()
 		if err != nil {
 			t.Fatal(err)
@@ -48,7 +48,7 @@ func pair(t *testing.T, serve func(net.Conn)) (open func() net.Conn) {
 func TestStreamsArriveWholeBesideBlockedOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const size = 1 << 20
-		open := pair(t, func(c net.Conn) { _, _ = io.CopyN(c, c, size) })
+		open := pair(t, func(c Stream) { _, _ = io.CopyN(c, c, size) })
 		for range 20 {
 			blocked := open()
 			_ = blocked.SetDeadline(time.Now().Add(time.Second))
@@ -77,7 +77,7 @@ func TestStreamsArriveWholeBesideBlockedOnes(t *testing.T) {
 
 func TestWhoWaitsIsWoken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		open := pair(t, func(net.Conn) { <-time.After(time.Hour) })
+		open := pair(t, func(Stream) { <-time.After(time.Hour) })
 		conn := open()
 		time.AfterFunc(time.Second, func() { _ = conn.SetReadDeadline(time.Now()) })
 		if _, err := conn.Read([]byte{0}); !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -120,7 +120,7 @@ func play(held int, sent []byte) (why error) {
 	}()
 	s, ended := New(b, Config{}), make(chan struct{})
 	s.held = held
-	s.Run(func(net.Conn) { <-ended }, func(err error) { why = err; close(ended) })
+	s.Run(func(Stream) { <-ended }, func(err error) { why = err; close(ended) })
 	return why
 }
 

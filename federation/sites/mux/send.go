@@ -22,6 +22,8 @@ type sending struct {
 	urgent, bulk []*stream
 	next         []byte // frames for the next write
 	busy         bool   // with a write
+	direct       []byte // the frame of TryWrite
+	unsent       bool   // the connection holds a rest of that
 	toSend       sync.Cond
 }
 
@@ -92,9 +94,9 @@ func (s *Session) await(written []byte) (frames []byte, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.busy = false
-	for s.fill(); len(s.next) == 0 && s.ended == nil; {
+	for s.fill(); (s.busy || len(s.next) == 0 && !s.unsent) && s.ended == nil; {
 		s.toSend.Wait()
 	}
-	frames, s.next, s.busy = s.next, written[:0], true
+	frames, s.next, s.busy, s.unsent = s.next, written[:0], true, false
 	return frames, s.ended
 }

@@ -48,7 +48,7 @@ type Session struct {
 // New makes a Session that owns conn, and starts nothing.
 func New(conn net.Conn, cfg Config) *Session {
 	s := &Session{cfg: cfg, conn: conn, streams: map[uint32]*stream{}}
-	s.toSend.L = &s.mu
+	s.toSend.L, s.busy = &s.mu, true // until send has begun
 	if cfg.Caller {
 		s.lastID = 1
 	}
@@ -57,7 +57,7 @@ func New(conn net.Conn, cfg Config) *Session {
 
 // Run calls serve, on a goroutine of its own, for each stream that the other end opens, and closes the stream afterwards. When the connection fails
 // or after Close it calls ending with the reason, and returns after the last serve.
-func (s *Session) Run(serve func(net.Conn), ending func(error)) {
+func (s *Session) Run(serve func(Stream), ending func(error)) {
 	s.running.Go(func() { s.Close(s.send()) })
 	s.Close(s.receive(serve))
 	ending(s.ended) // set once
@@ -79,7 +79,7 @@ func (s *Session) Close(why error) {
 }
 
 // Open opens a stream without waiting. After the end of the session, or its own Close, a stream's error is io.ErrClosedPipe.
-func (s *Session) Open() (net.Conn, error) {
+func (s *Session) Open() (Stream, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended != nil {
@@ -92,7 +92,7 @@ func (s *Session) Open() (net.Conn, error) {
 	return s.add(s.lastID), nil
 }
 
-func (s *Session) receive(serve func(net.Conn)) (err error) {
+func (s *Session) receive(serve func(Stream)) (err error) {
 	var u unpacker
 	for space := make([]byte, piece); err == nil; {
 		if _, err = io.ReadFull(s.conn, space[:headSize]); err != nil {
@@ -116,7 +116,7 @@ func (s *Session) receive(serve func(net.Conn)) (err error) {
 	return fmt.Errorf("connection ended: %w", err)
 }
 
-func (s *Session) take(h head, body []byte, serve func(net.Conn)) error {
+func (s *Session) take(h head, body []byte, serve func(Stream)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch st := s.streams[h.stream]; {
@@ -146,7 +146,7 @@ func (s *Session) take(h head, body []byte, serve func(net.Conn)) error {
 }
 
 // accept serves a stream of the other end. The caller holds mu.
-func (s *Session) accept(id uint32, serve func(net.Conn)) {
+func (s *Session) accept(id uint32, serve func(Stream)) {
 	if s.served == mostServed {
 		s.tell(head{closeFrame, id, 0})
 		return

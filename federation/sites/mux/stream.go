@@ -34,6 +34,9 @@ type stream struct {
 	granted time.Time // when that was
 	lately  float64   // bytes that were read until then, each fading within about a second
 
+	awaits  func([]byte) bool // of Await
+	offered bool              // it runs
+
 	writing   bool
 	unwritten []byte // the rest of the Write that waits
 	credit    int
@@ -86,6 +89,9 @@ func (st *stream) wake() {
 func (st *stream) take(body []byte) error {
 	if st.allowed -= len(body); st.allowed < 0 {
 		return fmt.Errorf("stream %d goes beyond its credit", st.id)
+	}
+	if st.handOver(body) {
+		return nil
 	}
 	before := st.unread.Cap()
 	st.unread.Write(body)

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has streams over TLS and a real socket that fills up.
+
+package sites
+
+import (
+	"bytes"
+	"crypto/rand"
+	"crypto/tls"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/federation/sites/mux"
+	"github.com/gust-stream/gust/internal/clock"
+)
+
+func securedPair(t *testing.T) (near, far *secured) {
+	t.Helper()
+	dir := t.TempDir()
+	must(t, NewIdentity(dir, "eu"))
+	cfg := Config{Name: "eu"}
+	cfg.Certificate, cfg.Key = Files(dir, "eu")
+	cfg.Peers = map[string]Peer{"eu": {Name: "eu", Certificate: cfg.Certificate}}
+	identity, err := LoadIdentity(cfg)
+	ln, err2 := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err, err2)
+	a, err := net.Dial("tcp", ln.Addr().String())
+	b, err2 := ln.Accept()
+	must(t, err, err2, ln.Close())
+	var called sync.WaitGroup
+	called.Go(func() { far, err2 = secure(t.Context(), b, tls.Server, identity.called(new(string))) })
+	near, err = secure(t.Context(), a, tls.Client, identity.calling("eu"))
+	called.Wait()
+	must(t, err, err2)
+	near.link, far.link = &link{}, &link{}
+	return near, far
+}
+
+func TestWritesThatDoNotWaitKeepTheirOrderWhenTheSocketFills(t *testing.T) {
+	const streams, size, part = 40, 300_000, 1000
+	a, b := securedPair(t)
+	near, far := mux.New(a, mux.Config{Caller: true}), mux.New(b, mux.Config{})
+	sent, whole := make([]byte, size), make(chan bool, streams)
+	_, _ = rand.Read(sent)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer near.Close(io.EOF)
+	running.Go(func() { near.Run(nil, func(error) {}) })
+	var all [streams]mux.Stream
+	for i := range all {
+		all[i], _ = near.Open()
+	}
+	// Nobody reads yet. When the socket has taken only a part of a write, no other is taken.
+	var at [streams]int
+	for i, refused, began := 0, 0, time.Now(); refused < 100 || at[0] == 0; i = (i + 1) % streams {
+		if n := all[i].TryWrite(sent[at[i]:][:part]); n > 0 {
+			at[i], refused = at[i]+n, 0
+		} else if refused++; clock.Wait(t.Context(), time.Millisecond) != nil || time.Since(began) > time.Minute {
+			t.Fatal("nothing is written")
+		}
+	}
+	running.Go(func() {
+		far.Run(func(s mux.Stream) {
+			var got []byte
+			for space := make([]byte, part); len(got) < size; {
+				s.Await(func(p []byte) bool {
+					if len(got)/part%7 == 0 || len(got)+len(p) == size {
+						return false
+					}
+					got = append(got, p...)
+					return true
+				})
+				n, err := s.Read(space)
+				if got = append(got, space[:n]...); err != nil {
+					break
+				}
+			}
+			whole <- bytes.Equal(got, sent)
+		}, func(error) {})
+	})
+	for i, s := range all {
+		running.Go(func() {
+			for p := range slices.Chunk(sent[at[i]:], part) {
+				if s.TryWrite(p) == 0 {
+					_, _ = s.Write(p) // the reader tells
+				}
+			}
+		})
+	}
+	for range streams {
+		if !<-whole {
+			t.Error("a stream is not what was written")
+		}
+	}
+}
