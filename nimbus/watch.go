@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// viewAge is how long a view is given out, or ten times as long as it took to make if that is more: watching takes a tenth of a core at most.
-	viewAge = time.Second
+	// viewAge and oldestView are how long a view is given out at least and at most; see viewLife.
+	viewAge, oldestView = time.Second, 2 * time.Second
 	// viewPatience bounds the wait for a view.
 	viewPatience = 8 * time.Second
 	// mostProblems bounds the list of a site.
@@ -155,8 +155,14 @@ func (n *Nimbus) makeView(ctx context.Context, point bool) (*view, error) {
 	slices.SortFunc(v.overview.Topologies, func(a, b monitor.Topology) int { return cmp.Compare(a.Name, b.Name) })
 	v.marks[""] = monitor.Mark{Status: crc32.ChecksumIEEE(fmt.Append(nil, v.overview.Slots, slices.Sorted(maps.Keys(n.model.supervisorsNow()))))}
 	v.takeProblems(w.problems.Look(&around.Site))
-	v.until = time.Now().Add(max(viewAge, 10*time.Since(began)))
+	v.until = began.Add(viewLife(time.Since(began)))
 	return v, nil
+}
+
+// viewLife is how long after its beginning a view is given out that took so long to make. Watching takes a tenth of a core as long as that keeps
+// numbers fresh within 10 s (docs/monitoring/README.md has the sum), and never more than half of one.
+func viewLife(making time.Duration) time.Duration {
+	return max(viewAge, min(10*making, oldestView), 2*making)
 }
 
 func (n *Nimbus) emptyOverview(topologies []*topologyState, now time.Time) monitor.Overview {

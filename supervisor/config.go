@@ -174,9 +174,9 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 }
 
 // intervals are what workers do more often than Storm's do: look for their peers' new places, and tell their statistics, which pages
-// show and by which Nimbus finds stragglers.
+// show and by which Nimbus finds stragglers. Those get half of the 10 s within which a number is to be on the screen.
 func intervals() map[string]int {
-	return map[string]int{config.TaskRefreshPollSecs: 1, config.ExecutorMetricsFrequencySecs: 10}
+	return map[string]int{config.TaskRefreshPollSecs: 1, config.ExecutorMetricsFrequencySecs: 5}
 }
 
 // check gathers everything that cannot work.

@@ -44,7 +44,7 @@ func TestFromConf(t *testing.T) {
 		t.Errorf("overrides that workers get (-want +got):\n%s", diff)
 	}
 	cfg, err = FromConf(conf, config.Sources{Of: map[string]string{config.TaskRefreshPollSecs: "/etc/storm/storm.yaml"}})
-	if diff := cmp.Diff(map[string]int{config.ExecutorMetricsFrequencySecs: 10}, cfg.Intervals); err != nil || diff != "" {
+	if diff := cmp.Diff(map[string]int{config.ExecutorMetricsFrequencySecs: 5}, cfg.Intervals); err != nil || diff != "" {
 		t.Errorf("with a user's own task.refresh.poll.secs: %v %s", err, diff)
 	}
 }
