@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 const (
@@ -69,7 +70,7 @@ func (s *Server) visualization(ctx context.Context, r *http.Request) (any, error
 			":stats": each(n.executors, sentObject),
 			":inputs": each(slices.SortedFunc(maps.Keys(n.common.Inputs), bySource), func(from *storm.GlobalStreamId) object {
 				return object{
-					":component": from.ComponentId, ":stream": from.StreamId, ":sani-stream": sanitized(from.StreamId), ":grouping": groupingName(n.common.Inputs[from]),
+					":component": from.ComponentId, ":stream": from.StreamId, ":sani-stream": sanitized(from.StreamId), ":grouping": topology.GroupingName(n.common.Inputs[from]),
 				}
 			}),
 		})
@@ -179,24 +180,4 @@ func sanitized(stream string) string {
 		return "_s" + plain
 	}
 	return plain
-}
-
-func groupingName(g *storm.Grouping) string {
-	switch {
-	case g.Shuffle != nil:
-		return "shuffle"
-	case g.All != nil:
-		return "all"
-	case g.None != nil:
-		return "none"
-	case g.Direct != nil:
-		return "direct"
-	case g.CustomObject != nil:
-		return "custom_object"
-	case g.CustomSerialized != nil:
-		return "custom_serialized"
-	case g.LocalOrShuffle != nil:
-		return "local_or_shuffle"
-	}
-	return "fields"
 }

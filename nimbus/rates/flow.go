@@ -61,24 +61,12 @@ func Graph(t *storm.StormTopology) monitor.Flow {
 	return f
 }
 
+// grouping is the name by which a grouping is declared.
 func grouping(g *storm.Grouping) string {
-	switch {
-	case len(g.Fields) > 0:
-		return "fields"
-	case g.Fields != nil:
+	if g.Fields != nil && len(g.Fields) == 0 {
 		return "global"
-	case g.Shuffle != nil:
-		return "shuffle"
-	case g.All != nil:
-		return "all"
-	case g.None != nil:
-		return "none"
-	case g.Direct != nil:
-		return "direct"
-	case g.LocalOrShuffle != nil:
-		return "local_or_shuffle"
 	}
-	return "custom"
+	return strings.TrimSuffix(strings.TrimSuffix(topology.GroupingName(g), "_object"), "_serialized")
 }
 
 // Facts is what Nimbus knows beside the statistics.
