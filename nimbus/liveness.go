@@ -27,6 +27,8 @@ type liveness struct {
 	mu sync.Mutex
 	// guarded by mu
 	beats map[string]map[storm.ExecutorID]beat
+	// deaths are by topology id; guarded by mu.
+	deaths map[string]map[slotKey]deaths
 	// supervisors holds when each supervisor was last heard since this Nimbus began to lead; guarded by mu.
 	supervisors map[string]time.Time
 	// reached holds when another supervisor last reached each one; guarded by mu.
@@ -40,6 +42,7 @@ type liveness struct {
 func newLiveness(now time.Time) *liveness {
 	return &liveness{
 		beats:       map[string]map[storm.ExecutorID]beat{},
+		deaths:      map[string]map[slotKey]deaths{},
 		supervisors: map[string]time.Time{},
 		reached:     map[string]time.Time{},
 		started:     now,
@@ -52,6 +55,7 @@ func (l *liveness) lead(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	clear(l.beats)
+	clear(l.deaths)
 	clear(l.supervisors)
 	clear(l.reached)
 	l.started, l.since = now, now
@@ -121,6 +125,7 @@ func (l *liveness) forgetTopology(id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.beats, id)
+	delete(l.deaths, id)
 }
 
 // forgetSupervisors drops the supervisors that keep does not want.

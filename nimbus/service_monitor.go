@@ -20,6 +20,7 @@ func (n *Nimbus) serveMonitor(p thrift.TProcessor) {
 	monitor.GetFlow.Serve(p, n.flowAsked)
 	monitor.GetHistory.Serve(p, n.historyAsked)
 	monitor.GetMarks.Serve(p, n.marksAsked)
+	monitor.ServeDeaths(p, n.deathsTold)
 }
 
 func (n *Nimbus) overviewAsked(ctx context.Context, _ monitor.Query) (monitor.Overview, error) {

@@ -124,3 +124,37 @@ func TestErrorsAreQuotedShort(t *testing.T) {
 		t.Errorf("%d bytes, %v: %.300s", len(text), err, text)
 	}
 }
+
+// A worker that dies before its first heartbeat is known to its supervisor alone.
+func TestDeathsAreToldOfOwnSlotsOnly(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) { c.Detection, c.TaskTimeout = time.Hour, time.Hour }})
+	c, sup := site.Client(t), site.Supervisor(t, "s1", 6700)
+	id := nimbustest.Submit(t, c, "words", nil, nimbustest.WordCount(1, 1, 1))
+	nimbustest.Until(t, "it is assigned", func() bool { return sup.Executors(id) > 0 })
+	var f monitor.Flow
+	nimbustest.Until(t, "a problem", func() bool {
+		ago := []time.Duration{time.Second, -time.Hour, time.Minute, time.Hour, 0}
+		for _, d := range []monitor.Deaths{
+			{Topology: id, Supervisor: "s1", Port: 6700, Ago: ago, Why: "signal 9" + strings.Repeat("!", 5000)},
+			{Topology: id, Supervisor: "s2", Port: 6700, Ago: ago},
+			{Topology: id, Supervisor: "s1", Port: 6701, Ago: ago},
+			{Topology: "none", Supervisor: "s1", Port: 6700, Ago: ago},
+		} {
+			if err := d.Tell(t.Context(), c); err != nil {
+				t.Fatal(err)
+			}
+		}
+		var err error
+		if f, err = monitor.GetFlow.Ask(t.Context(), c, monitor.Query{ID: id}); err != nil {
+			t.Fatal(err)
+		}
+		return len(f.Problems) > 0
+	})
+	if p := f.Problems[0]; len(f.Problems) > 1 || p.Severity != monitor.Critical || !strings.HasPrefix(p.Why, "3 restarts") || !strings.Contains(p.Why, "signal 9") || len(p.Why) > 400 {
+		t.Errorf("%+v", f.Problems)
+	}
+	if err := (monitor.Deaths{Topology: id, Ago: make([]time.Duration, 10_000)}).Tell(t.Context(), c); err == nil {
+		t.Error("a report of any length is taken")
+	}
+}

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 const (
@@ -147,7 +148,7 @@ func (n *Nimbus) factsOf(ctx context.Context, t *topologyState, k *watched, arou
 	for i := range facts.Flow.Components {
 		facts.Flow.Components[i].Error = k.faults[facts.Flow.Components[i].ID]
 	}
-	known := rates.Facts{Now: around.Now, Blocked: map[string]bool{}}
+	known := rates.Facts{Now: around.Now, Blocked: map[string]bool{}, Limits: t.code.limits}
 	if t.span != nil {
 		known.Site = t.span.here
 	}
@@ -158,6 +159,13 @@ func (n *Nimbus) factsOf(ctx context.Context, t *topologyState, k *watched, arou
 	facts.Cramped = strings.Contains(t.verdict, "no free slot")
 	k.meter.Fill(facts.Flow, known)
 	return facts, nil
+}
+
+// limits are those of a component's conf. The saved conf has Nimbus's own below it.
+func (c *code) limits(component string) rates.Limits {
+	own := topology.ComponentConf(c.user, component)
+	limit := func(key string) int64 { return own.Int(key, c.conf.Int(key, 0)) }
+	return rates.Limits{Pending: limit(config.TopologyMaxSpoutPending), Queue: limit(config.TopologyExecutorReceiveBufferSize)}
 }
 
 // quoted has the beginning of each component's first error. Workers write them, host and all.
@@ -202,6 +210,10 @@ func (n *Nimbus) workersOf(t *topologyState, own *stats.Topology, meter *rates.M
 		p := problems.Worker{
 			Supervisor: w.Supervisor, Host: w.Host, Port: w.Port, Placed: placed, Silence: silence, Dead: silence >= n.deadAfter(),
 			Started: n.live.heardSince(t.id, id, placed), Lost: around.lost[w.Supervisor], Restarts: meter.Restarts(w, placed, around.Now),
+		}
+		// Uptimes miss a worker that dies before it has told, but they are all there is under Storm's supervisor, or one that has just started.
+		if told := n.live.deathsOf(t.id, slotKey{node: w.Supervisor, port: int64(w.Port)}, around.Now); len(told.times) >= len(p.Restarts) {
+			p.Restarts, p.LastDeath = told.times, told.why
 		}
 		if seen, current := meter.Told(w, around.Now); !current {
 			p.Mute = latest(seen, placed)

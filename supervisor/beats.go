@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file tells Nimbus each second which workers live.
+// This file tells Nimbus each second which workers live, and which have died.
 
 import (
 	"context"
@@ -68,6 +68,11 @@ func (s *Supervisor) tellBeatsOnce(ctx context.Context) error {
 		})
 		if err != nil {
 			return err
+		}
+	}
+	for _, deaths := range s.board.deaths(s.id, time.Since(s.origin)) {
+		if s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return deaths.Tell(ctx, c.NimbusClient) }) != nil {
+			break // Storm's Nimbus does not know the call, and any other fault shows in the next report
 		}
 	}
 	return nil

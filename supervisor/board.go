@@ -5,22 +5,33 @@ package supervisor
 // This file is where the ports write what the rest of the supervisor tells Nimbus.
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
+	"github.com/gust-stream/gust/supervisor/slot"
+	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// board holds the newest heartbeat and the current assignment of each port.
+// board holds the newest heartbeat, the current assignment and the dead workers of each port.
 type board struct {
 	mu      sync.Mutex
 	beats   map[int]*storm.LSWorkerHeartbeat
 	current map[int]*storm.LocalAssignment
+	dead    map[int]dead
+}
+
+// dead are the workers that a port has lost of a topology.
+type dead struct {
+	topologyID string
+	deaths     []slot.Death
 }
 
 func newBoard() *board {
-	return &board{beats: map[int]*storm.LSWorkerHeartbeat{}, current: map[int]*storm.LocalAssignment{}}
+	return &board{beats: map[int]*storm.LSWorkerHeartbeat{}, current: map[int]*storm.LocalAssignment{}, dead: map[int]dead{}}
 }
 
 func (b *board) setBeat(port int, beat *storm.LSWorkerHeartbeat) {
@@ -47,6 +58,35 @@ func (b *board) currentOf(port int) *storm.LocalAssignment {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.current[port]
+}
+
+func (b *board) setDeaths(port int, of *storm.LocalAssignment, deaths []slot.Death) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if of == nil || len(deaths) == 0 {
+		delete(b.dead, port)
+		return
+	}
+	b.dead[port] = dead{of.TopologyID, deaths}
+}
+
+// deaths gives the recent ones of each port that has any; now is by the clock of the slots.
+func (b *board) deaths(supervisor string, now time.Duration) (list []monitor.Deaths) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for port, d := range b.dead {
+		told := monitor.Deaths{Topology: d.topologyID, Supervisor: supervisor, Port: int64(port)}
+		for _, death := range d.deaths {
+			if ago := now - death.At; ago < monitor.DeathsKept {
+				told.Ago, told.Why = append(told.Ago, ago), death.Why
+			}
+		}
+		if len(told.Ago) > 0 {
+			told.Why = fmt.Sprintf("%.*s", monitor.LongestWhy, told.Why)
+			list = append(list, told)
+		}
+	}
+	return list
 }
 
 // heartbeats gives the newest of each worker, by port; never nil, because an empty list tells Nimbus something too.

@@ -163,6 +163,7 @@ func (p *port) step(ev slot.Event) {
 	for _, a := range p.machine.Step(time.Since(p.origin), ev) {
 		p.carryOut(a)
 	}
+	p.board.setDeaths(p.number, p.machine.Wanted(), p.machine.Deaths())
 	now := int64(p.machine.State())
 	if p.shown.state.Swap(now) != now && now == int64(slot.KillAndRelaunch) {
 		p.shown.relaunches.Add(1)

@@ -51,6 +51,21 @@ func (c component) conf() (config.Conf, error) {
 	return conf, nil
 }
 
+// ComponentConf is the own conf of a spout or bolt; nil for an unknown one, or one whose conf System would refuse.
+func ComponentConf(t *storm.StormTopology, id string) config.Conf {
+	c := component{id: id}
+	if spout := t.Spouts[id]; spout != nil {
+		c.common = spout.Common
+	} else if bolt := t.Bolts[id]; bolt != nil {
+		c.common = bolt.Common
+	}
+	if c.common == nil {
+		return nil
+	}
+	conf, _ := c.conf()
+	return conf
+}
+
 // executors is the component's parallelism hint; none means 1.
 func (c component) executors() int32 {
 	if c.common.ParallelismHint == nil {

@@ -66,8 +66,9 @@ type Worker struct {
 	Lost bool
 	// Mute is since when it has no current statistics, else zero.
 	Mute time.Time
-	// Restarts are those of the last ten minutes.
-	Restarts []time.Time
+	// Restarts are those of the last ten minutes. LastDeath is the reason for the last, if its supervisor tells it.
+	Restarts  []time.Time
+	LastDeath string
 }
 
 // Straggler is an executor that holds its component up. Where needs no topology.

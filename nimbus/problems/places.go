@@ -102,7 +102,10 @@ func (l look) worker(t *Topology, w *Worker) {
 	if n := len(w.Restarts); n > 0 {
 		p.Kind, p.Severity, p.Since, p.What = "worker-restarting", monitor.Warning, w.Restarts[0].UnixMilli(), name+" was restarted"
 		p.Why = fmt.Sprintf("%s within ten minutes, the last %v ago", count(n, "restart"), l.Now.Sub(w.Restarts[n-1]).Round(time.Second))
-		p.Advice = "read the end of its worker.log: an exception, a lack of memory or a missed heartbeat ends a worker"
+		if w.LastDeath != "" {
+			p.Why += ": " + w.LastDeath
+		}
+		p.Advice = "read the end of its worker.log and worker.err: an exception, a lack of memory or a missed heartbeat ends a worker"
 		if n >= crashLoop {
 			p.Severity, p.What = monitor.Critical, name+" keeps restarting"
 		}

@@ -18,9 +18,6 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// full is the capacity from which a bolt is taken to hold up those who send to it. Heartbeats say nothing of queues.
-const full = 0.9
-
 // fewTuples is below how many between two heartbeats are too few to tell a capacity.
 const fewTuples = 100
 
@@ -77,6 +74,8 @@ type Facts struct {
 	// Down has the workers that are known to be dead, Blocked the sites to which the border takes no more.
 	Down    map[*stats.Worker]bool
 	Blocked map[string]bool
+	// Limits gives those of a component. It is called only where a bolt is busy.
+	Limits func(component string) Limits
 }
 
 // Fill puts the slots and the rates of the last reading into a Graph whose components have their sizes.
@@ -112,6 +111,7 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 		}
 	}
 	total(f)
+	findBackPressure(f, facts.Limits)
 	for i := range f.Edges {
 		if e := &f.Edges[i]; components[e.From] != nil {
 			finishEdge(e, components[e.From], components[e.To], facts)
@@ -156,7 +156,6 @@ func total(f *monitor.Flow) {
 			tuples, f.Acked, f.Failed, f.Latency = c.Acked, f.Acked+c.Acked, f.Failed+c.Failed, f.Latency+c.Latency
 		}
 		c.Rates, c.Executed = finished(c.Rates, tuples), round(c.Executed)
-		c.BackPressure = c.Capacity >= full
 	}
 	f.Rates = finished(f.Rates, f.Acked)
 }

@@ -45,6 +45,12 @@ func read(m *rates.Meter, facts rates.Facts, executors ...stats.Executor) monito
 		now.Workers = append(now.Workers, e.Worker)
 		f.Components[map[string]int{"split": 1, "count": 2}[e.Component]].Executors++
 	}
+	for i := range f.Components {
+		f.Components[i].Tasks = f.Components[i].Executors
+	}
+	if facts.Limits == nil {
+		facts.Limits = func(string) rates.Limits { return rates.Limits{} }
+	}
 	m.Read(now, facts.Now)
 	m.Fill(&f, facts)
 	return f
@@ -105,6 +111,30 @@ func TestFlowOverSites(t *testing.T) {
 		{From: "spout", To: "split", Stream: "default", Grouping: "shuffle", Rate: 400, BackPressure: true, CrossesSites: true},
 	}, f.Edges); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestABusyBoltThatKeepsUpHasNoBackPressure(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		what     string
+		complete float64 // milliseconds, at 100 tuples a second
+		limits   rates.Limits
+		want     bool
+	}{
+		{"tuples come back at once", 12, rates.Limits{Pending: 50, Queue: 1024}, false},
+		{"a few wait", 200, rates.Limits{Queue: 1024}, false},
+		{"the spout is at its limit", 480, rates.Limits{Pending: 50, Queue: 1024}, true},
+		{"the queue is full", 480, rates.Limits{Queue: 32}, true},
+		{"the line is long", 3000, rates.Limits{Queue: 32768}, true},
+		{"there are no ackers", 0, rates.Limits{Queue: 1024}, true},
+	} {
+		worker := func(port int32) stats.Worker { return stats.Worker{Port: port, Time: 100, Uptime: 10} }
+		f := read(&rates.Meter{}, rates.Facts{Now: time.Unix(100, 0), Limits: func(string) rates.Limits { return c.limits }},
+			told(t, "spout", worker(1), 1000, c.complete), told(t, "split", worker(2), 1000, 1), told(t, "count", worker(3), 1000, 9.5))
+		if f.Components[1].BackPressure || f.Components[2].BackPressure != c.want || f.Edges[0].BackPressure != c.want {
+			t.Errorf("%s: %+v", c.what, f.Components)
+		}
 	}
 }
 

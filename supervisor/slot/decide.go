@@ -49,15 +49,18 @@ func (m *Machine) decideAlive() bool {
 		return m.stopWorker(Kill, m.cfg.KillGrace, "assignment changed")
 	case w.exited != "":
 		m.diedEarly()
+		m.died(w.exited)
 		m.warn("worker died, launching another", w.exited)
 		// The process is gone; what may be left are its children, and nothing is to be waited for.
 		return m.stopWorker(KillAndRelaunch, 0, w.exited)
 	case w.restart != "":
+		m.died(w.restart)
 		return m.stopWorker(KillAndRelaunch, 0, w.restart)
 	case m.held[m.cur.TopologyID].stale:
 		return m.stopWorker(KillBlobUpdate, m.cfg.KillGrace, "blobs changed")
 	case w.started && m.now >= m.hungAt():
 		m.warn("worker hangs, launching another", m.silence())
+		m.died(m.silence())
 		if !w.beating {
 			m.mute++
 		}

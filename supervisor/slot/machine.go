@@ -7,6 +7,7 @@ package slot
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/thrift/storm"
@@ -34,6 +35,8 @@ type Machine struct {
 	launchAt time.Duration
 	// mute counts the workers of cur's topology in a row that sent no heartbeat in time.
 	mute int
+	// deaths are the last of the workers for want.
+	deaths []Death
 
 	// twin stands by for worker, twinAt is when the next one may be prepared, twinFaults counts those in a row that came to
 	// nothing.
@@ -85,6 +88,9 @@ func (m *Machine) State() State { return m.state }
 // Current returns the assignment that the slot's worker serves, or nil.
 func (m *Machine) Current() *storm.LocalAssignment { return m.cur }
 
+// Wanted returns the assignment that Nimbus gave last, or nil.
+func (m *Machine) Wanted() *storm.LocalAssignment { return m.want }
+
 // Worker returns the Seq of the slot's worker, or 0 when there is none.
 func (m *Machine) Worker() int {
 	if m.worker == nil {
@@ -99,6 +105,22 @@ func (m *Machine) Twin() int {
 		return 0
 	}
 	return m.twin.seq
+}
+
+// Death is a worker that ended, hung, could not be launched or was restarted on request, although its assignment stayed.
+type Death struct {
+	At  time.Duration // as Step's now
+	Why string
+}
+
+// mostDeaths is how many are remembered.
+const mostDeaths = 100
+
+// Deaths returns the last ones since the assignment changed, the oldest first. The list is never changed.
+func (m *Machine) Deaths() []Death { return m.deaths }
+
+func (m *Machine) died(why string) {
+	m.deaths = append(slices.Clone(m.deaths[max(0, len(m.deaths)-mostDeaths+1):]), Death{m.now, why})
 }
 
 // Step takes one event at the time now and returns what to do about it. Time is counted from any fixed moment by a clock
@@ -233,6 +255,9 @@ func (m *Machine) assigned(ev Assigned) {
 		m.streak, m.launchAt, m.mute = 0, 0, 0
 		m.twinFaults, m.twinAt = 0, 0
 	}
+	if !Equivalent(a, m.want) {
+		m.deaths = nil
+	}
 	m.want = a
 	// A rebalance writes a new conf before it moves executors. Looked for now, it does not cost a second restart when it is
 	// found later.
@@ -288,6 +313,7 @@ func (m *Machine) launchFailed(ev LaunchFailed) {
 		return
 	}
 	m.warn("worker could not be launched", ev.Reason)
+	m.died("it could not be launched: " + ev.Reason)
 	m.quickDeath()
 	m.worker = nil
 	m.do(Remove{Seq: ev.Seq})

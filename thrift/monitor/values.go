@@ -69,7 +69,7 @@ type Component struct {
 	Sites    []string `json:"sites,omitempty"`
 	Executed float64  `json:"executed"`
 	Rates
-	// BackPressure is inferred: an executor is so busy that those who send to it have to wait.
+	// BackPressure is inferred: an executor is busy nearly all the time, and the spouts' latencies do not show that it keeps up.
 	BackPressure bool   `json:"back_pressure"`
 	Error        *Fault `json:"error,omitempty"`
 }

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Which bolts hold up those who send to them. Heartbeats say nothing of queues, but a spout's say how long its tuples are under way, and
+// a rate times that is how many are.
+
+package rates
+
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+const (
+	// full is the capacity from which a bolt is busy.
+	full = 0.9
+	// longWait is the complete latency, in milliseconds, from which tuples are taken to stand in line, unless that is less than
+	// longLine times what the bolt needs for one.
+	longWait, longLine = 1000, 10
+)
+
+// Limits say how many tuples may wait before their senders have to.
+type Limits struct {
+	// Pending is topology.max.spout.pending, 0 for none; Queue is topology.executor.receive.buffer.size.
+	Pending, Queue int64
+}
+
+// findBackPressure marks each busy bolt, unless all spouts that feed it show that it keeps up.
+func findBackPressure(f *monitor.Flow, limits func(component string) Limits) {
+	var senders map[string][]string
+	for i := range f.Components {
+		bolt := &f.Components[i]
+		if bolt.Capacity < full {
+			continue
+		}
+		if senders == nil {
+			senders = map[string][]string{}
+			for _, e := range f.Edges {
+				senders[e.To] = append(senders[e.To], e.From)
+			}
+		}
+		feeders, queue := upstream(senders, bolt.ID), limits(bolt.ID).Queue
+		spouts := slices.DeleteFunc(slices.Clone(f.Components), func(c monitor.Component) bool {
+			return c.Kind != monitor.Spout || !feeders[c.ID] || c.Silent == 0 && c.Emitted == 0 && c.Acked+c.Failed == 0
+		})
+		bolt.BackPressure = len(spouts) == 0 || slices.ContainsFunc(spouts, func(spout monitor.Component) bool {
+			return !unhindered(&spout, limits(spout.ID).Pending, bolt, queue)
+		})
+	}
+}
+
+// upstream has all components from which tuples come to one.
+func upstream(senders map[string][]string, id string) map[string]bool {
+	found := map[string]bool{}
+	for next := []string{id}; len(next) > 0; next = next[1:] {
+		for _, from := range senders[next[0]] {
+			if !found[from] {
+				found[from], next = true, append(next, from)
+			}
+		}
+	}
+	return found
+}
+
+// unhindered says whether a spout's tuples come back so soon that neither it nor the bolt's queue is half way to its limit. Without
+// ackers a spout's tuples are acked at once, with a latency of 0, which shows nothing.
+func unhindered(spout *monitor.Component, pending int64, bolt *monitor.Component, queue int64) bool {
+	secs := spout.Latency / 1000
+	return spout.Silent == 0 && spout.Latency > 0 && spout.Latency < max(longWait, longLine*bolt.Latency) &&
+		(pending == 0 || (spout.Acked+spout.Failed)*secs < float64(pending)*float64(spout.Tasks)/2) && bolt.Executed*secs < float64(queue)/2
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is the call by which a supervisor tells of workers that it had to replace. Storm's heartbeats say only who lives.
+
+package monitor
+
+import (
+	"context"
+	"time"
+
+	"github.com/apache/thrift/lib/go/thrift"
+
+	"github.com/gust-stream/gust/thrift/jsoncall"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// DeathsKept is how long a worker's end is told of; LongestWhy bounds its reason, in characters.
+const DeathsKept, LongestWhy = 10 * time.Minute, 300
+
+// Deaths are those of one slot under its present assignment. A supervisor repeats them with each report of heartbeats.
+type Deaths struct {
+	Topology   string `json:"topology"`
+	Supervisor string `json:"supervisor"`
+	Port       int64  `json:"port"`
+	// Ago says in nanoseconds how long ago each was, the oldest first: two machines' clocks may differ. Why is the reason of the last.
+	Ago []time.Duration `json:"ago"`
+	Why string          `json:"why"`
+}
+
+func tellDeaths() jsoncall.Method[Deaths, struct{}] {
+	return jsoncall.Method[Deaths, struct{}]{Name: "sendGustDeaths1", MaxRequest: 8 << 10}
+}
+
+// Tell makes the call.
+func (d Deaths) Tell(ctx context.Context, nimbus *storm.NimbusClient) error {
+	_, err := tellDeaths().Ask(ctx, nimbus, d)
+	return err
+}
+
+// ServeDeaths has a processor hand them to take.
+func ServeDeaths(p thrift.TProcessor, take func(Deaths)) {
+	tellDeaths().Serve(p, func(_ context.Context, d Deaths) (struct{}, error) {
+		take(d)
+		return struct{}{}, nil
+	})
+}
