@@ -25,7 +25,7 @@ type monitored struct {
 	listeners httpd.Listeners
 }
 
-// openMonitor opens the port that a key names. Where nobody chose it and it is taken any other will do: metrics are no reason not to run.
+// openMonitor opens the port that a key names. Where nobody chose it any other will do, or none: metrics are no reason not to run.
 func openMonitor(ctx context.Context, conf config.Conf, sources config.Sources, key, bind string, log *zap.Logger) (monitored, error) {
 	cfg, host := monitor.ConfigFrom(conf, key), cmp.Or(bind, conf.String(config.GustMetricsHost, "127.0.0.1"))
 	listeners, err := cfg.HTTP.Listen(ctx, host)
@@ -33,6 +33,10 @@ func openMonitor(ctx context.Context, conf config.Conf, sources config.Sources, 
 		log.Info("the port of metrics is taken, a free one is used", zap.String("key", key), zap.Int("port", cfg.HTTP.Port))
 		cfg.HTTP.Port = 0
 		listeners, err = cfg.HTTP.Listen(ctx, host)
+	}
+	if err != nil && ofHome(sources, key) && ofHome(sources, config.GustMetricsHost) {
+		log.Warn("metrics and health are not served", zap.Error(err))
+		err = nil
 	}
 	return monitored{monitor.New(cfg, log), listeners}, err
 }

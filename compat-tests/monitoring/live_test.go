@@ -247,3 +247,23 @@ func TestEachDaemonSaysWhatItLacks(t *testing.T) {
 	zookeeper.Kill()
 	says("no cluster state", "nimbus", "supervisor", "gateway")
 }
+
+func TestADaemonRunsWithoutItsDefaultPortOfMetrics(t *testing.T) {
+	t.Parallel()
+	gust, err := harness.Binary()
+	must(t, err)
+	// A new network namespace lacks 127.0.0.1. It gets another address, since a kernel without any lets everything be bound.
+	for want, more := range map[string][]string{"logs are served": nil, "gust: open gust.metrics.logviewer.port": {"-c", "gust.metrics.logviewer.port=9000"}} {
+		dir := t.TempDir()
+		p, err := testbed.Start(testbed.Command{Name: "logviewer", Log: filepath.Join(dir, "log"), Dir: dir, Argv: append([]string{
+			"unshare", "--net", "sh", "-c", `ip address add 192.0.2.1/32 dev lo && exec "$@"`, "sh",
+			gust, "logviewer", "-c", "storm.log.dir=" + dir, "-c", "storm.local.dir=" + dir, "-c", "storm.local.hostname=localhost",
+		}, more...)})
+		must(t, err)
+		t.Cleanup(p.Stop)
+		until(t, want, func() bool { return p.Ended() != nil || strings.Contains(p.Output(), want) })
+		if out := p.Output(); !strings.Contains(out, want) || strings.Contains(out, "metrics and health are not served") != (more == nil) {
+			t.Error(out)
+		}
+	}
+}
