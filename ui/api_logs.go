@@ -32,6 +32,8 @@ import (
 const (
 	// mostSearching is how many hosts one search asks at once; mostFound bounds the bytes of all their answers.
 	mostSearching, mostFound = 16, 32 << 20
+	// mostSearches is how many searches of topologies run at once, each until its answer is read.
+	mostSearches = 4
 	// searchPatience is how long one host may keep the answers of all others back.
 	searchPatience = 2 * time.Minute
 	// hostsAge is how long a host counts as the cluster's without Nimbus being asked again.
@@ -208,6 +210,14 @@ type hostFound struct {
 }
 
 func (s *Server) searchTopology(w http.ResponseWriter, r *http.Request) {
+	select {
+	case s.searches <- struct{}{}:
+		defer func() { <-s.searches }()
+	default:
+		w.Header().Set("Retry-After", "10")
+		fail(w, r, refuse(http.StatusServiceUnavailable, "%d searches of topologies are under way; try again, or search one host", mostSearches))
+		return
+	}
 	hosts, err := s.hostsToSearch(r)
 	if err != nil {
 		fail(w, r, err)

@@ -6,6 +6,7 @@ package ui
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"encoding/pem"
 	"fmt"
@@ -17,6 +18,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -144,4 +147,35 @@ func TestHostileLogviewer(t *testing.T) {
 			t.Errorf("%s: %s", route, got)
 		}
 	}
+}
+
+func TestSearchesOfTopologiesAreBoundedTogether(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	site.Supervisor(t, "s1", 6700)
+	var asked atomic.Int32
+	held, release := context.WithCancel(t.Context())
+	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Get("search-string") == "slow" {
+			asked.Add(1)
+			<-held.Done()
+		}
+		_, _ = io.WriteString(w, "[]")
+	}))
+	defer slow.Close()
+	defer release()
+	b := serveSite(t, site, config.Conf{config.LogviewerPort: portOf(slow.Listener)}, nil)
+	const search = "topology/t/logs/search?all-hosts=true&search-string="
+	nimbustest.Until(t, "a host is searched", func() bool { return strings.Contains(b.as("", search+"x"), `"host"`) && len(b.searches) == 0 })
+	var searches sync.WaitGroup
+	for range mostSearches {
+		searches.Go(func() { b.as("", search+"slow") })
+	}
+	nimbustest.Until(t, "all are under way", func() bool { return asked.Load() == mostSearches })
+	if got := b.as("", search+"x"); !strings.HasPrefix(got, "503") {
+		t.Errorf("one more gets %s", got)
+	}
+	release()
+	searches.Wait()
+	nimbustest.Until(t, "there is room again", func() bool { return strings.HasPrefix(b.as("", search+"x"), "200") })
 }

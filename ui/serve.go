@@ -158,7 +158,7 @@ func faultOf(err error, id string) (status int, message string) {
 	}
 	if e, ok := errors.AsType[thrift.TApplicationException](err); ok {
 		if e.TypeId() == thrift.UNKNOWN_METHOD {
-			return http.StatusNotImplemented, "this Nimbus is too old: " + err.Error()
+			return http.StatusNotImplemented, "this Nimbus is Apache Storm's or an older gust's: " + err.Error()
 		}
 		return http.StatusInternalServerError, "Nimbus refused: " + err.Error()
 	}

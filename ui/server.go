@@ -81,6 +81,7 @@ type Server struct {
 	cluster   *cluster.State // may be read once connected is closed
 	connected chan struct{}
 	reading   chan struct{} // has a mark for each request that reads the cluster state
+	searches  chan struct{} // has a mark for each search of a topology's logs
 }
 
 // New makes a Server; it starts nothing.
@@ -88,6 +89,7 @@ func New(cfg Config, deps Deps) *Server {
 	s := &Server{
 		cfg: cfg, deps: deps, log: deps.Log, pool: newPool(deps.Nimbus), secret: []byte(rand.Text()), poller: newPoller(),
 		cluster: deps.Cluster, connected: make(chan struct{}), reading: make(chan struct{}, mostReading), kafka: kafka.New(cfg.conf),
+		searches: make(chan struct{}, mostSearches),
 	}
 	if s.cluster != nil {
 		close(s.connected)
