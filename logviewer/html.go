@@ -60,10 +60,14 @@ func (s *Server) inHTML(h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if err := h(w, r); err != nil {
 			status, message := statusOf(w, err, true)
-			if status == http.StatusNotFound {
-				message = "Page not found"
+			switch status {
+			case http.StatusBadRequest:
+				http.Error(w, message, status) // as Storm, for scripts
+			case http.StatusNotFound:
+				s.sendHTML(w, r, status, "Page not found", func(document) {})
+			default:
+				s.sendHTML(w, r, status, message, func(document) {})
 			}
-			s.sendHTML(w, r, status, message, func(document) {})
 		}
 	}
 }
