@@ -12,46 +12,67 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/internal/brisk"
 )
 
-// mostUnsent is what the kernel may hold back. Streams take turns in front of it, so a heartbeat waits for this and one turn.
-const mostUnsent = 64 << 10
+// What the kernel may hold back is what the line carries in unsentTime, within these bounds. Streams take turns in front of it, so a heartbeat waits
+// for this and one turn. With less a fast line's queue runs empty between writes; BBR then never learns the line's rate, and sends half of all twice.
+const (
+	leastUnsent = 64 << 10
+	mostUnsent  = 1 << 20
+	unsentTime  = 20 * time.Millisecond
+)
 
-// boundUnsent sets mostUnsent where the system knows how; elsewhere heartbeats wait longer.
-func boundUnsent(conn net.Conn) {
+// unsent keeps that bound on a socket; on other connections it does nothing.
+type unsent struct {
+	socket syscall.RawConn
+	since  time.Time
+	bytes  int // written since
+}
+
+func boundUnsent(conn net.Conn) (u unsent) {
 	if tcp, ok := conn.(*net.TCPConn); ok {
-		if raw, err := tcp.SyscallConn(); err == nil {
-			_ = raw.Control(func(fd uintptr) {
-				_ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, mostUnsent)
-			})
-		}
+		u.socket, _ = tcp.SyscallConn() // else heartbeats wait longer
 	}
+	u.wrote(0)
+	return u
+}
+
+func (u *unsent) wrote(n int) {
+	u.bytes += n
+	took := time.Since(u.since)
+	if u.socket == nil || took < 5*unsentTime {
+		return
+	}
+	most := min(max(int(float64(u.bytes)*unsentTime.Seconds()/took.Seconds()), leastUnsent), mostUnsent)
+	_ = u.socket.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, most) })
+	u.since, u.bytes = time.Now(), 0
 }
 
 // secured is a connection after its handshake, which counts its bytes for a link.
 type secured struct {
 	*tls.Conn
-	below *gathering
-	link  *link
+	below  *gathering
+	link   *link
+	unsent unsent
 }
 
 // secure shakes hands as tls.Client or tls.Server, and closes raw if that goes wrong.
 func secure(ctx context.Context, raw net.Conn, as func(net.Conn, *tls.Config) *tls.Conn, cfg *tls.Config) (*secured, error) {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
-	boundUnsent(raw)
-	raw = brisk.Wrap(raw)
-	c := &secured{below: &gathering{Conn: raw}}
+	c := &secured{below: &gathering{Conn: brisk.Wrap(raw)}, unsent: boundUnsent(raw)}
 	c.Conn = as(c.below, cfg)
 	if err := c.HandshakeContext(ctx); err != nil {
 		_ = raw.Close() // never used
 		return nil, err
 	}
-	c.below.in = bufio.NewReaderSize(raw, 128<<10) // not for strangers
+	c.below.in = bufio.NewReaderSize(c.below.Conn, 128<<10) // not for strangers
 	return c, nil
 }
 
@@ -65,6 +86,7 @@ func (c *secured) Write(b []byte) (int, error) {
 	c.below.hold()
 	n, err := c.Conn.Write(b)
 	c.link.sent.Add(int64(n))
+	c.unsent.wrote(n)
 	return n, errors.Join(err, c.below.flush())
 }
 
