@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file has the keyed states of a bolt in Python and of a persistent window slide and fail over.
+// This file has the keyed states of a bolt in Python and of a persistent window slide and fail over, and a sink count exactly once.
 
 package federation
 
@@ -13,6 +13,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -34,37 +35,110 @@ bolts:
   - {id: keep, command: python3 keep.py, inputs: [{from: rows}], config: {topology.tick.tuple.freq.secs: 1}}
 `
 
-func TestStateOfAPythonBoltSlidesAndFailsOver(t *testing.T) {
-	all := start(t, "", "eu", "us", "asia")
-	eu, asia, r := all[0], all[2], &rows{T: t, dir: t.TempDir()}
-	configure(t, asia, "gust.site.standby: us")
+// submitKeeper runs a script as the bolt keep in us. Its spout emits what allow allows.
+func submitKeeper(t *testing.T, eu *site.Site, script string) *rows {
+	t.Helper()
+	r := &rows{T: t, dir: t.TempDir()}
 	resources := filepath.Join(r.dir, "resources")
 	must(t, os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS("../../stateapi/python/gust_state")))
-	for _, path := range []string{"../../build/multilang/storm.py", "../goworker/testdata/keep.py", "testdata/copies/rows.py"} {
+	for name, path := range map[string]string{"storm.py": "../../build/multilang/storm.py", "keep.py": script, "rows.py": "testdata/copies/rows.py"} {
 		text, err := os.ReadFile(path)
-		must(t, err, os.WriteFile(filepath.Join(resources, filepath.Base(path)), text, 0o600))
+		must(t, err, os.WriteFile(filepath.Join(resources, name), text, 0o600))
 	}
 	for name, content := range map[string]string{"rows.yaml": fmt.Sprintf(keptInPython, r.dir), "limit": "", "acked": ""} {
 		must(t, os.WriteFile(filepath.Join(r.dir, name), []byte(content), 0o600))
 	}
 	command(t, eu, "submit "+filepath.Join(r.dir, "rows.yaml"))
-	allow := func(more int64) int {
-		acked := r.acked()
-		r.limit = max(r.limit, acked+more)
-		must(t, os.Truncate(filepath.Join(r.dir, "limit"), r.limit))
-		return int(acked)
-	}
-	counts := counter(t, filepath.Join(r.dir, "shell"), func() int { return allow(30) })
+	return r
+}
+
+// allow lets the spout get so far ahead of its acks, and says how many those are.
+func (r *rows) allow(more int64) int {
+	acked := r.acked()
+	r.limit = max(r.limit, acked+more)
+	must(r.T, os.Truncate(filepath.Join(r.dir, "limit"), r.limit))
+	return int(acked)
+}
+
+func TestStateOfAPythonBoltSlidesAndFailsOver(t *testing.T) {
+	all := start(t, "", "eu", "us", "asia")
+	eu, asia := all[0], all[2]
+	configure(t, asia, "gust.site.standby: us")
+	r := submitKeeper(t, eu, "../goworker/testdata/keep.py")
+	counts := counter(t, filepath.Join(r.dir, "shell"), func() int { return r.allow(30) })
 	counts()
 
-	allow(2000) // the bolt takes 256 for each commit, so it is busy during the slide
+	r.allow(2000) // the bolt takes 256 for each commit, so it is busy during the slide
 	t.Log(command(t, eu, "slide rows keep --to asia"))
 	counts()
 
 	awaitText(t, eu, "site ls", "whole copies of the states of 1 of 1 tasks")
-	allow(2000)
+	r.allow(2000)
 	must(t, asia.Crash())
 	counts()
+}
+
+func TestEachHomeFindsItsOwnStates(t *testing.T) {
+	all := start(t, "", "eu", "us", "asia")
+	eu, us, asia := all[0], all[1], all[2]
+	for _, c := range []struct {
+		home  *site.Site
+		rows  int64
+		first string
+	}{{eu, 20, "0"}, {asia, 7, "0"}, {us, 3, "0"}, {eu, 21, "20"}} {
+		r, notes := submitKeeper(t, c.home, "testdata/once.py"), ""
+		noted := func(prefix string) {
+			until(t, "a count of "+prefix, func() (bool, error) {
+				text, _ := os.ReadFile(filepath.Join(r.dir, "once"))
+				notes = "\n" + string(text)
+				return len(text) > 0 && strings.Contains(notes, "\n"+prefix), nil
+			})
+		}
+		if noted(""); strings.Fields(notes)[0] != c.first {
+			t.Fatalf("the topology of %s begins with %q", filepath.Base(c.home.Dir), notes)
+		}
+		r.allow(c.rows)
+		noted(fmt.Sprint(c.rows, " "))
+		must(t, c.home.KillTopology(t.Context(), "rows"))
+		awaitWorkers(t, us, 0)
+	}
+}
+
+func TestASinkThatStoresIdsCountsExactlyOnce(t *testing.T) {
+	all := start(t, "", "eu", "us")
+	eu, us, ctx := all[0], all[1], t.Context()
+	r := submitKeeper(t, eu, "testdata/once.py")
+	var count, again int64
+	await := func(least int64) {
+		until(t, fmt.Sprint(least, " rows to be counted"), func() (bool, error) {
+			notes, _ := os.ReadFile(filepath.Join(r.dir, "once"))
+			for line := range strings.Lines(string(notes)) {
+				_, _ = fmt.Sscanf(line, "%d %d\n", &count, &again) // the last may be half written
+			}
+			return count >= least, nil
+		})
+	}
+	killGateway := func(s *site.Site) {
+		s.Daemon(site.Gateway).Kill()
+		must(t, s.StartDaemon(ctx, site.Gateway))
+	}
+	for _, fault := range []func(){
+		func() { killGateway(us) },
+		func() { killGateway(eu) },
+		func() { must(t, another(t, us, site.Worker{}).Kill()) },
+		func() { must(t, us.Crash(), us.Start(ctx), us.StartDaemon(ctx, site.Gateway)) },
+		func() { command(t, eu, "slide rows keep --to eu") },
+	} {
+		r.allow(1500) // the bolt takes 256 for each commit
+		await(count + 300)
+		fault()
+		await(r.limit)
+	}
+	r.allow(10) // what still comes again is before these
+	if await(r.limit); count != r.limit || again == 0 {
+		t.Errorf("%d rows are counted as %d, and %d came again", r.limit, count, again)
+	}
+	t.Logf("%d rows, %d came again", count, again)
 }
 
 // The spout has 105 numbers for windows of 10, so five wait in the state of the window whenever the bolt changes sites.

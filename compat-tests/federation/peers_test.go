@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+// This file has the word count go on among peers that are not what they should be.
+
+package federation
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/federation/sites"
+)
+
+// reconfigure starts a site's gateway again with texts of its conf replaced, in pairs of old and new.
+func reconfigure(t *testing.T, s *site.Site, pairs ...string) {
+	t.Helper()
+	path := filepath.Join(s.Dir, "confs", site.Gateway, "storm.yaml")
+	text, err := os.ReadFile(path)
+	s.Daemon(site.Gateway).Stop()
+	must(t, err, os.WriteFile(path, []byte(strings.NewReplacer(pairs...).Replace(string(text))), 0o600), s.StartDaemon(t.Context(), site.Gateway))
+}
+
+// callAsMars shakes hands with a site's gateway, and offers all versions of the protocol up to one.
+func callAsMars(t *testing.T, s *site.Site, newest int) (net.Conn, error) {
+	t.Helper()
+	var protocols []string
+	for version := range newest + 1 {
+		protocols = append(protocols, fmt.Sprint("gust-sites/", version))
+	}
+	const key = "gust.federation.port: "
+	port := s.More[slices.IndexFunc(s.More, func(line string) bool { return strings.HasPrefix(line, key) })][len(key):]
+	pair, err := tls.LoadX509KeyPair(sites.Files(filepath.Dir(s.Dir), "mars"))
+	must(t, err)
+	dialer := tls.Dialer{Config: &tls.Config{Certificates: []tls.Certificate{pair}, NextProtos: protocols, InsecureSkipVerify: true}} //nolint:gosec // it is the villain
+	conn, err := dialer.DialContext(t.Context(), "tcp", "localhost:"+port)
+	if err == nil {
+		context.AfterFunc(t.Context(), func() { _ = conn.Close() })
+		err = conn.SetDeadline(time.Now().Add(2 * time.Minute))
+	}
+	return conn, err
+}
+
+func TestWordCountAmongBadPeers(t *testing.T) {
+	all := start(t, `gust.topology.sites: {"*": [eu, us], count: asia}`, "eu", "us", "asia", "mars")
+	eu, us, asia, ctx := all[0], all[1], all[2], t.Context()
+	must(t, all[3].Stop())
+	out := submitWords(t, eu)
+	goesOn := func() {
+		t.Helper()
+		out.acked(t)
+		out.counted(t)
+	}
+
+	t.Log("a peer speaks an older protocol, sends garbage, or never reads")
+	if _, err := callAsMars(t, asia, 1); err == nil {
+		t.Error("an older protocol is taken")
+	}
+	garbling, err := callAsMars(t, asia, 99)
+	deaf, err2 := callAsMars(t, eu, 99)
+	must(t, err, err2)
+	_, _ = garbling.Write(bytes.Repeat([]byte{0xff}, 1<<16)) // it may be dropped before the end
+	goesOn()
+	for _, conn := range []net.Conn{garbling, deaf} {
+		if _, err := io.Copy(io.Discard, conn); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Error("the peer is not dropped")
+		}
+	}
+
+	t.Log("asia shows a wrong certificate")
+	forged := t.TempDir()
+	must(t, sites.NewIdentity(forged, "asia"))
+	certificate, key := sites.Files(filepath.Dir(asia.Dir), "asia")
+	wrong, wrongKey := sites.Files(forged, "asia")
+	reconfigure(t, asia, certificate, wrong, key, wrongKey)
+	awaitText(t, eu, "site ls", "(stale)")
+	out.acked(t)
+	if text := command(t, eu, "site ls"); !strings.Contains(text, "(stale)") {
+		t.Errorf("it got in: %s", text)
+	}
+	reconfigure(t, asia, wrong, certificate, wrongKey, key)
+	goesOn()
+
+	t.Log("asia revokes its grant, and gives it again")
+	reconfigure(t, asia, "may: [run]", "may: []")
+	awaitText(t, eu, "site ls", "may not run")
+	awaitWorkers(t, asia, 0)
+	out.acked(t)
+	reconfigure(t, asia, "may: []", "may: [run]")
+	goesOn()
+
+	t.Log("asia comes back with a topology that has been submitted anew meanwhile")
+	must(t, asia.Crash(), eu.KillTopology(ctx, "words"))
+	awaitWorkers(t, eu, 0)
+	awaitWorkers(t, us, 0)
+	out = submitWords(t, eu)
+	must(t, asia.Start(ctx), asia.StartDaemon(ctx, site.Gateway))
+	goesOn()
+}
