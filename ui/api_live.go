@@ -49,6 +49,15 @@ type poll struct {
 	time time.Time
 }
 
+// unknown says that Nimbus has no such call.
+func (p poll) unknown() bool {
+	if p.err == nil {
+		return false
+	}
+	status, _ := faultOf(p.err, "")
+	return status == http.StatusNotImplemented
+}
+
 // poll asks Nimbus unless another stream just has. It is not ok once ctx has ended.
 func (s *Server) poll(ctx context.Context) (p poll, ok bool) {
 	select {
@@ -81,11 +90,9 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), streamAge)
 	defer cancel()
 	now, ok := s.poll(ctx)
-	if now.err != nil {
-		if status, _ := faultOf(now.err, ""); status == http.StatusNotImplemented {
-			fail(w, r, now.err)
-			return
-		}
+	if now.unknown() {
+		fail(w, r, now.err)
+		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-cache, no-store")
@@ -104,7 +111,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 		}
 		_ = clock.Wait(ctx, time.Until(now.time.Add(pollEvery))) // poll sees the end of ctx
 		now, ok = s.poll(ctx)
-		ok = ok && ctx.Err() == nil
+		ok = ok && ctx.Err() == nil && !now.unknown() // an open stream would pass for one without news
 	}
 }
 

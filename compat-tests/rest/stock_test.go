@@ -8,6 +8,7 @@ package rest
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"path/filepath"
@@ -64,7 +65,20 @@ func TestWithStormsNimbus(t *testing.T) {
 	if status, answer := b.status("cluster/summary"); status != "503" {
 		t.Errorf("without Nimbus: %s %v", status, answer)
 	}
+	// A page opens its stream while nobody knows what Nimbus will come. Left open, it would say "Live".
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/api/v1/live", b.site.UIPort), http.NoBody)
+	b.must(err)
+	var stream *http.Response
+	b.await("a stream", func() bool {
+		stream, err = (&http.Client{Timeout: 2 * limit}).Do(r) //nolint:bodyclose // below
+		if b.must(err); stream.StatusCode != http.StatusOK {   // the last poll counts for a second
+			b.must(stream.Body.Close())
+		}
+		return stream.StatusCode == http.StatusOK
+	})
 	b.must(stock.Restart(ctx, harness.Nimbus))
+	_, err = io.Copy(io.Discard, stream.Body)
+	b.must(err, stream.Body.Close())
 	b.await("the same UI to show acks again", acks)
 	b.ok(http.MethodPost, b.path+"/kill/0", "")
 	b.await("the topology's end", func() bool { return len(list(b.get("topology/summary"), "topologies")) == 0 })
