@@ -14,8 +14,12 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// DeathsKept is how long a worker's end is told of; LongestWhy bounds its reason, in characters.
-const DeathsKept, LongestWhy = 10 * time.Minute, 300
+const (
+	// DeathsKept is how long a worker's end is told of.
+	DeathsKept = 10 * time.Minute
+	// LongestWhy bounds its reason, in characters.
+	LongestWhy = 300
+)
 
 // Deaths are those of one slot under its present assignment. A supervisor repeats them with each report of heartbeats.
 type Deaths struct {
