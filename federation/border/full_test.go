@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
@@ -53,6 +54,39 @@ func TestAFullDiskAcksNothingThatItDoesNotHave(t *testing.T) {
 	if last := arrived(t, us, 1); len(got) > 10 || !slices.Equal(last, []int{60}) {
 		t.Errorf("these came: %v, then %v", got, last)
 	}
+}
+
+// So it is where fallocate is missing or sets nothing aside, as on ZFS.
+func TestADiskThatLacksTheRoomItPromisedEndsNoBorder(t *testing.T) {
+	t.Parallel()
+	disk := t.TempDir()
+	testbed.SmallDisk(t, disk, "8m")
+	eu, acker := runEU(t, filepath.Join(disk, "words"), words()), &worker{}
+	eu.mu.Lock()
+	eu.routes[2].worker, eu.unproved = acker, nil
+	eu.mu.Unlock()
+	acked := func() int64 {
+		eu.mu.Lock()
+		defer eu.mu.Unlock()
+		return int64(len(acker.out) / len(eu.tasks.appendAck(nil, 2, anchor{1, 1, 3})))
+	}
+	eu.emit(t, 3, 1, 2)
+	until(t, "the first ack", func() bool { return acked() == 1 })
+	files, err := filepath.Glob(filepath.Join(disk, "words", "0.0", "3.0.us", "*-0*"))
+	must(t, err)
+	file, err := os.OpenFile(files[0], os.O_RDWR, 0)
+	must(t, err)
+	must(t, unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 2<<10, 8<<20), file.Close())
+	filler := testbed.Fill(t, disk)
+	must(t, write(eu.conn, (&crossing{3, 4, 2, make([]byte, 8<<10)}).appendFrame(nil, 2, 1)))
+	until(t, "the second to be taken", func() bool { return eu.Flow("us").Sent == 2 })
+	eu.emit(t, 3, 3, 4)
+	until(t, "the third to be dropped", func() bool { return eu.Flow("us").Dropped == 1 })
+	if acked() != 1 {
+		t.Error("a tuple is acked that the disk does not have")
+	}
+	must(t, os.Remove(filler))
+	until(t, "the second ack", func() bool { return acked() == 2 })
 }
 
 func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {

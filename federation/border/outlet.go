@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/brisk"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/stateapi"
 )
 
 const (
@@ -132,7 +133,9 @@ func (o *outlet) settle(ctx context.Context) error {
 		}
 		o.weigh()
 		o.mu.Unlock()
-		if err := o.buffer.sync(ctx); err != nil {
+		if err := o.buffer.sync(ctx); errors.Is(err, stateapi.ErrNoRoom) { // for the late batch: take drops the next ones, and each tick tries again
+			continue
+		} else if err != nil {
 			return fmt.Errorf("upstream buffer for site %s: %w", o.way.site, err)
 		}
 		durable = o.ack(durable)
