@@ -61,7 +61,7 @@ func (st *stream) Await(take func([]byte) bool) {
 // handOver offers what has come to the caller of Await. The caller holds mu, which is let go meanwhile.
 func (st *stream) handOver(body []byte) bool {
 	s, take := st.session, st.awaits
-	if take == nil || st.unread.Len() > 0 || len(body) > Small {
+	if take == nil || st.left || st.unread.Len() > 0 || len(body) > Small {
 		return false
 	}
 	st.offered = true

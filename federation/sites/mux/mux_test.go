@@ -75,6 +75,21 @@ func TestStreamsArriveWholeBesideBlockedOnes(t *testing.T) {
 	})
 }
 
+func TestAwaitEndsWhenDataFollowsTheClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := New(nil, Config{})
+		st := s.add(1)
+		go st.Await(func([]byte) bool { synctest.Wait(); return true }) // the bubble fails if it stays
+		synctest.Wait()
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		st.left = true
+		if st.wake(); st.take([]byte("late")) != nil {
+			t.Error("refused")
+		}
+	})
+}
+
 func TestWhoWaitsIsWoken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		open := pair(t, func(Stream) { <-time.After(time.Hour) })
