@@ -5,8 +5,10 @@
 package kafka
 
 import (
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"net"
@@ -31,6 +33,8 @@ const (
 	mostName = 255
 	// mostLogin is the length of a JAAS line or of a private key; a key of any size would take any time to sign with.
 	mostLogin = 8 << 10
+	// mostKeyBits is what crypto/tls allows a broker's own RSA keys.
+	mostKeyBits = 8192
 )
 
 // properties are the keys "config.*" of a component's conf, without that beginning.
@@ -182,6 +186,26 @@ func (p properties) store(kind string, stores []string) (keystore.File, error) {
 	return file, nil
 }
 
+// trusted reads certificates in PEM. One of 500 KB would take a core for minutes in each handshake, and no deadline ends that.
+func trusted(text []byte) (*x509.CertPool, error) {
+	pool, found := x509.NewCertPool(), false
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			continue
+		}
+		if key, ok := cert.PublicKey.(*rsa.PublicKey); ok && key.N.BitLen() > mostKeyBits {
+			return nil, fmt.Errorf("config.ssl.truststore.certificates has a key of more than %d bits", mostKeyBits)
+		}
+		pool.AddCert(cert)
+		found = true
+	}
+	if !found {
+		return nil, errors.New("config.ssl.truststore.certificates has no certificate in PEM")
+	}
+	return pool, nil
+}
+
 func (p properties) tls(stores []string) (*tls.Config, error) {
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12}
 	trust, err := p.store("truststore", stores)
@@ -189,8 +213,8 @@ func (p properties) tls(stores []string) (*tls.Config, error) {
 		return nil, err
 	}
 	if text := p["ssl.truststore.certificates"]; text != "" {
-		if cfg.RootCAs = x509.NewCertPool(); !cfg.RootCAs.AppendCertsFromPEM([]byte(text)) {
-			return nil, errors.New("config.ssl.truststore.certificates has no certificate in PEM")
+		if cfg.RootCAs, err = trusted([]byte(text)); err != nil {
+			return nil, err
 		}
 	} else if trust.Path != "" {
 		if cfg.RootCAs, err = trust.Trusted(); err != nil {

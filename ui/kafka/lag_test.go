@@ -6,10 +6,16 @@ package kafka
 
 import (
 	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
 	"encoding/binary"
 	"encoding/json"
+	"encoding/pem"
 	"io"
 	"maps"
+	"math/big"
 	"net"
 	"strconv"
 	"strings"
@@ -155,6 +161,11 @@ func TestAnswerIsStormsWhenOneSeedOfThreeWorks(t *testing.T) {
 func TestConfsThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
 	seed := listen(t, func(net.Conn) { t.Error("a broker was asked") })
+	huge := &rsa.PublicKey{N: new(big.Int).SetBit(big.NewInt(1), mostKeyBits, 1), E: 3}
+	root, err := x509.CreateCertificate(rand.Reader, &x509.Certificate{}, &x509.Certificate{}, huge, ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	if err != nil {
+		t.Fatal(err)
+	}
 	for want, conf := range map[string]properties{
 		"by a pattern":             {"topics": ""},
 		"names of topics":          {"topics": "a/" + secret},
@@ -168,6 +179,7 @@ func TestConfsThatCannotBeUsed(t *testing.T) {
 		"keystore.location is not": {"security.protocol": "SSL", "ssl.keystore.location": "/no/../no/store"},
 		"no such file":             {"security.protocol": "SSL", "ssl.keystore.location": "/no/store", "ssl.keystore.password": secret},
 		"no certificate in PEM":    {"security.protocol": "SSL", "ssl.truststore.certificates": secret},
+		"more than 8192 bits":      {"security.protocol": "SSL", "ssl.truststore.certificates": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root}))},
 		"no pair in PEM":           {"security.protocol": "SSL", "ssl.keystore.key": "-----BEGIN " + secret + "-----\n-----END " + secret + "-----\n"},
 	} {
 		if got := ask(t, seed, conf); !strings.Contains(got, `"errorInfo":"`+unable) || !strings.Contains(got, want) {
