@@ -165,7 +165,7 @@ keys:
   - key: gust.site.failover.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 5
-    doc: Seconds for which another site must be away before this one gives its tasks to its standby.
+    doc: Seconds for which another site must be away or silent before this one gives its tasks to its standby.
   - key: gust.balance.cores
     checks: [{is: IsPositiveNumber}]
     doc: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See slides.md.

@@ -135,7 +135,7 @@ const (
 	GustShed = "gust.shed"
 	// GustSiteCertificate: PEM file with the site's certificate, which has its name as a DNS name, and then the chain. gust site init makes one.
 	GustSiteCertificate = "gust.site.certificate"
-	// GustSiteFailoverSecs: Seconds for which another site must be away before this one gives its tasks to its standby.
+	// GustSiteFailoverSecs: Seconds for which another site must be away or silent before this one gives its tasks to its standby.
 	GustSiteFailoverSecs = "gust.site.failover.secs"
 	// GustSiteKey: PEM file with the key of that certificate. Only the gateway reads it.
 	GustSiteKey = "gust.site.key"

@@ -56,7 +56,7 @@ func betweenSites() Group {
 			row("sites-cut-kill", "kill -9 of a worker until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
 			row("sites-cut-rebalance", "rebalance until acked, the other site cut off", s, 1.1, "the same, within 10 %", "no site"),
 			spanning("submit"), spanning("kill"), spanning("rebalance"),
-			lostSiteRow(),
+			lostSiteRow(lostSiteID, "killed"), lostSiteRow(silentSiteID, "silent"),
 			manySitesRow("sites-many-calls", "calls handled", "calls", report.Calls),
 			manySitesRow("sites-many-bytes", "memory held", "nimbus bytes", report.Bytes),
 			manySitesRow("sites-many-cpu", "processor time", "nimbus cpu", s),

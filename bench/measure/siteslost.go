@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/gust-stream/gust/internal/testbed"
@@ -18,28 +19,28 @@ import (
 	"github.com/gust-stream/gust/bench/rig"
 )
 
-const lostSiteID = "sites-lost"
+// The rows: a site whose processes are killed, so that their connections end, and one that only stops answering.
+const lostSiteID, silentSiteID = "sites-lost", "sites-silent"
 
-func lostSiteRow() report.Row {
+func lostSiteRow(id, how string) report.Row {
 	return report.Row{
-		ID: lostSiteID, Title: "site lost until its bolt counts in the standby, on 1 million keys from the copy there, less a JVM's start", Gust: lostSiteID,
+		ID: id, Title: "site " + how + " until its bolt counts in the standby, on 1 million keys from the copy there, less a JVM's start", Gust: id,
 		Unit: report.Seconds, Factor: 10, Target: "under 10 s",
 	}
 }
 
 func measureLostSite(ctx context.Context, r *Run) error {
-	if !r.wantsAny(lostSiteID) {
-		return nil
-	}
-	for range min(r.Reps, sitesReps) {
-		if err := r.Lock.Hold(ctx, func() error { return r.loseSite(ctx) }); err != nil {
-			return err
+	for _, id := range []string{lostSiteID, silentSiteID} {
+		for i := 0; i < min(r.Reps, sitesReps) && r.wantsAny(id); i++ {
+			if err := r.Lock.Hold(ctx, func() error { return r.loseSite(ctx, id) }); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-func (r *Run) loseSite(ctx context.Context) (err error) {
+func (r *Run) loseSite(ctx context.Context, id string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepLimit)
 	defer cancel()
 	confs, err := r.Site.PeerConfs("home", "lost", "spare")
@@ -48,7 +49,7 @@ func (r *Run) loseSite(ctx context.Context) (err error) {
 	}
 	confs["lost"] = append(confs["lost"], "gust.site.standby: spare")
 	confs["home"] = append(confs["home"], "gust.topology.sites: {"+countID+": lost}")
-	all := map[string]*rig.Cluster{}
+	all, gateways := map[string]*rig.Cluster{}, map[string]int{}
 	defer func() {
 		for _, c := range all {
 			err = errors.Join(err, c.Stop(), c.DropStateMemory())
@@ -64,14 +65,18 @@ func (r *Run) loseSite(ctx context.Context) (err error) {
 		if _, err := c.Start(ctx); err != nil {
 			return err
 		}
-		if _, err := c.StartGateway(ctx); err != nil {
+		if gateways[name], err = c.StartGateway(ctx); err != nil {
 			return err
 		}
 	}
-	return r.timeTakeover(ctx, all["home"], all["lost"])
+	if id == lostSiteID {
+		return r.timeTakeover(ctx, id, all["home"], all["lost"].Crash)
+	}
+	err = r.timeTakeover(ctx, id, all["home"], func() error { return syscall.Kill(gateways["lost"], syscall.SIGSTOP) })
+	return errors.Join(err, all["lost"].Crash())
 }
 
-func (r *Run) timeTakeover(ctx context.Context, home, lost *rig.Cluster) error {
+func (r *Run) timeTakeover(ctx context.Context, id string, home *rig.Cluster, lose func() error) error {
 	const name = "lost"
 	filled := filepath.Join(home.Out(), "filled") // once it is there, a bolt that finds no words fails
 	err := home.SubmitByJar(ctx, rig.StateMain, name, "compat.out="+filepath.Join(home.Out(), name), fmt.Sprint("bench.words=", keyedWords), "bench.rate=200",
@@ -94,7 +99,7 @@ func (r *Run) timeTakeover(ctx context.Context, home, lost *rig.Cluster) error {
 		return err
 	}
 	began := time.Now()
-	if err := lost.Crash(); err != nil {
+	if err := lose(); err != nil {
 		return err
 	}
 	bolt, err := home.AwaitAck(ctx, name+"/"+countID, began)
@@ -103,9 +108,9 @@ func (r *Run) timeTakeover(ctx context.Context, home, lost *rig.Cluster) error {
 	}
 	launched, err := rig.StartedAt(bolt.PID)
 	took, jvm := bolt.First.Sub(began), spout.Opened.Sub(started)
-	r.Samples.AddTime(lostSiteID, took-jvm)
-	r.Say("%s: %.1f s in all, the worker is launched after %.1f s; a JVM's start is %.1f s", lostSiteID, took.Seconds(), launched.Sub(began).Seconds(), jvm.Seconds())
-	r.note(lostSiteID, "a run took %.1f s with the JVM's start, taken as the %.1f s from the exec of the spout's worker to its open", took.Seconds(), jvm.Seconds())
+	r.Samples.AddTime(id, took-jvm)
+	r.Say("%s: %.1f s in all, the worker is launched after %.1f s; a JVM's start is %.1f s", id, took.Seconds(), launched.Sub(began).Seconds(), jvm.Seconds())
+	r.note(id, "a run took %.1f s with the JVM's start, taken as the %.1f s from the exec of the spout's worker to its open", took.Seconds(), jvm.Seconds())
 	return err
 }
 

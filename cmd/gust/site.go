@@ -123,6 +123,9 @@ func printSites(out io.Writer, r cluster.SiteReport) error {
 		if p.Up {
 			status, trip = "up", p.RoundTrip.Round(10*time.Microsecond).String()
 		}
+		if p.Silent {
+			status = "silent"
+		}
 		if len(p.Via) > 0 {
 			status += " via " + strings.Join(p.Via, ", ")
 		}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 )
@@ -28,6 +29,8 @@ func (g *Gateway) surroundings() ([]span.Span, map[string]span.Seen) {
 		seen := span.Seen{Sees: s.Sees, Terms: g.heard[s.Name].Terms}
 		if !s.Up {
 			seen.Away = max(time.Since(time.UnixMilli(s.Since)), 1)
+		} else if s.Silent {
+			seen.Away, seen.Silent = sites.Silence, true
 		}
 		peers[s.Name] = seen
 	}

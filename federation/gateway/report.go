@@ -41,7 +41,7 @@ func (g *Gateway) report() cluster.SiteReport {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, peer := range r.Peers {
-		if peer.Up {
+		if peer.Heard() {
 			r.Terms[peer.Name] = g.heard[peer.Name].Terms
 		}
 	}

@@ -40,6 +40,8 @@ type session struct {
 type link struct {
 	peer                    Peer
 	sent, received, relayed atomic.Int64
+	began                   time.Time
+	lastRead                atomic.Int64 // nanoseconds after began
 
 	mu      sync.Mutex // guards all below
 	session *session
@@ -156,7 +158,7 @@ func (m *Mesh) beat(ctx context.Context, l *link, s *session) error {
 func (m *Mesh) answerBeat(_ context.Context, c *Call) error {
 	var told news
 	for _, s := range m.Status() {
-		if s.Up {
+		if s.Heard() {
 			told.Sees = append(told.Sees, s.Name)
 		}
 	}

@@ -42,6 +42,20 @@ func TestHeartbeatsPassAHundredBusyStreamsAtTenMegabits(t *testing.T) {
 	}
 }
 
+func TestASilentPeerIsMissedBeforeItsConnectionEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, "ab bc", func(_ string, p *Peer) { p.Grants = nil })
+		if !w.status("b", "c").Heard() || !slices.Contains(w.status("a", "b").Sees, "c") {
+			t.Fatalf("at first: %+v", w.status("b", "c"))
+		}
+		w.lines["bc"].cut.Store(true)
+		<-time.After(Silence + 2*beatEvery)
+		if c, b := w.status("b", "c"), w.status("a", "b"); !c.Up || !c.Silent || b.Silent || slices.Contains(b.Sees, "c") {
+			t.Errorf("b sees %+v, and a sees %+v", c, b)
+		}
+	})
+}
+
 func TestOnlyWhoIsToldToCompresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "ab", func(site string, p *Peer) { p.Compress = site == "a" })

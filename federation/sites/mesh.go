@@ -24,6 +24,8 @@ import (
 const (
 	// Patience is how long a peer may take for a handshake or an answer. One that leaves a heartbeat unanswered so long is away.
 	Patience = 10 * time.Second
+	// Silence is how long no byte must come of a peer that is up, until it is silent. Each end sends a heartbeat a second.
+	Silence = 2500 * time.Millisecond
 	// redialPause lies between two calls to a peer that is away.
 	redialPause = 500 * time.Millisecond
 	// mostStrangers bounds the connections that have not finished their handshake.
@@ -47,7 +49,7 @@ func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *z
 	m.handlers[beatKind], m.handlers[relayKind] = m.answerBeat, m.relay
 	m.dial = (&net.Dialer{Timeout: Patience}).DialContext
 	for name, p := range cfg.Peers {
-		m.links[name] = &link{peer: p, status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "not heard yet"}}
+		m.links[name] = &link{began: time.Now(), peer: p, status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "not heard yet"}}
 	}
 	return m
 }
@@ -105,6 +107,8 @@ type Status struct {
 	Up    bool   `json:"up"`
 	Since int64  `json:"since"`
 	Why   string `json:"why,omitempty"`
+	// Silent says that it is still up, but may be lost: it counts as missed, and its connection stays until Patience is over.
+	Silent bool `json:"silent,omitempty"`
 	// Via are the sites that relay the connection, the nearest first.
 	Via []string `json:"via,omitempty"`
 	// RoundTrip is that of the last heartbeat, behind whatever the link carried.
@@ -125,7 +129,11 @@ func (m *Mesh) Status() []Status {
 		s := l.status
 		l.mu.Unlock()
 		s.Sent, s.Received = l.sent.Load(), l.received.Load()
+		s.Silent = s.Up && time.Since(l.began)-time.Duration(l.lastRead.Load()) > Silence
 		all = append(all, s)
 	}
 	return all
 }
+
+// Heard says that it is up and not silent.
+func (s Status) Heard() bool { return s.Up && !s.Silent }

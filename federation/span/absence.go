@@ -15,6 +15,8 @@ import (
 type Seen struct {
 	// Away is for how long it has answered no heartbeat, 0 while it does.
 	Away time.Duration
+	// Silent says that its connection is still there. Away is then the silence that it took to tell, which counts towards a fail-over.
+	Silent bool
 	// Sees are the sites whose heartbeats it gets.
 	Sees []string
 	// Terms are the last that it told.
@@ -44,8 +46,11 @@ func (w *Watch) Failovers(here string, spans []Span, peers map[string]Seen, now 
 			if !missed {
 				continue
 			}
-			key := [2]string{s.ID, site}
-			if first := cmp.Or(w.since[key], now); now.Sub(first) < patience {
+			key, first := [2]string{s.ID, site}, now
+			if peers[site].Silent {
+				first = now.Add(-min(peers[site].Away, patience/2))
+			}
+			if first = cmp.Or(w.since[key], first); now.Sub(first) < patience {
 				since[key] = first
 			} else {
 				due = append(due, r)

@@ -97,6 +97,16 @@ func TestFailoverNeedsTwoWhoMissASite(t *testing.T) {
 	}
 }
 
+func TestSilenceCountsTowardsAFailover(t *testing.T) {
+	peers := map[string]Seen{"asia": {Away: 2 * time.Second, Silent: true, Terms: Terms{Standby: "us"}}, "us": {Terms: Terms{Run: true}}}
+	var w Watch
+	for second, want := range []int{0, 0, 0, 1} {
+		if due := w.Failovers("eu", []Span{words()}, peers, time.Unix(int64(second), 0), 5*time.Second); len(due) != want {
+			t.Errorf("%d s after it was found silent: %+v", second, due)
+		}
+	}
+}
+
 // Whatever the home and its deputy decide while they hear little of each other, one version means one placement, and all end with the same.
 func TestSitesAgreeAfterPartitions(t *testing.T) {
 	names := []string{"asia", "eu", "us", "mars", "moon"}
