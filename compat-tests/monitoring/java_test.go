@@ -12,13 +12,15 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/monitor"
+
+	"github.com/gust-stream/gust/compat-tests/site"
 )
 
 // flow is a topology as the REST API has it.
@@ -93,7 +95,7 @@ func TestJavaWorkersThatAil(t *testing.T) {
 	must(t, workers[0].Kill())
 	await("a restart with its reason, and all executors back", func(f *flow) bool {
 		young := slices.ContainsFunc(f.Slots, func(s monitor.Slot) bool { return s.Uptime > 5 && s.Uptime < 60 })
-		return f.has("worker-restarting", "", "warning", fmt.Sprint(workers[0].Port), "1 restart ", "signal killed") && young && !f.has("worker-dead", "") &&
+		return f.has("worker-restarting", "", "warning", strconv.Itoa(workers[0].Port), "1 restart ", "signal killed") && young && !f.has("worker-dead", "") &&
 			!slices.ContainsFunc(f.Components, func(c monitor.Component) bool { return c.Silent > 0 })
 	})
 

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -89,7 +90,7 @@ func (b *bed) status(path string) (status string, value any) {
 	b.Helper()
 	answer, value := b.call(http.MethodGet, path, "") //nolint:bodyclose // call has
 	if status = answer.Header.Get("Gust-Status"); status == "" {
-		status = fmt.Sprint(answer.StatusCode)
+		status = strconv.Itoa(answer.StatusCode)
 	}
 	return status, value
 }
