@@ -116,6 +116,18 @@ func (c Conf) JSON() ([]byte, error) {
 	return b, nil
 }
 
+// Decode fills a struct, or a list or map of structs, with a value of a conf, by their JSON tags. A field that they lack is an error:
+// a misspelt bound must not be no bound. What the value does not name keeps its content.
+func Decode(value, into any) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	return decoder.Decode(into)
+}
+
 // valueJSON writes the value of one key.
 func valueJSON(key string, v any) ([]byte, error) {
 	b, err := appendValue(nil, v)

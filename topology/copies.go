@@ -5,9 +5,7 @@
 package topology
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -82,13 +80,7 @@ func CopiesOf(t *storm.StormTopology, id string) (Copies, bool) {
 
 func readCopies(entry any) (Copies, error) {
 	c := Copies{Most: 3}
-	text, err := json.Marshal(entry)
-	if err != nil {
-		return c, err
-	}
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.DisallowUnknownFields()
-	switch err := decoder.Decode(&c); {
+	switch err := config.Decode(entry, &c); {
 	case err != nil:
 		return c, fmt.Errorf("it takes a map with merge, value, key, most and auto: %w", err)
 	case !c.Merge.Folds() && c.Merge != Concat && c.Merge != Ordered:

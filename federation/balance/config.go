@@ -5,8 +5,6 @@
 package balance
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 
 	"github.com/gust-stream/gust/config"
@@ -34,13 +32,7 @@ type Config struct {
 // ConfigFrom reads it.
 func ConfigFrom(conf config.Conf) (Config, error) {
 	cfg := Config{Cores: conf.Float(config.GustBalanceCores, 0), Moves: conf.Bool(config.GustBalanceAuto, false)}
-	text, err := json.Marshal(conf[config.GustBalanceContracts])
-	if err == nil {
-		decoder := json.NewDecoder(bytes.NewReader(text))
-		decoder.DisallowUnknownFields() // a misspelt bound must not be no bound
-		err = decoder.Decode(&cfg.Contracts)
-	}
-	if err != nil {
+	if err := config.Decode(conf[config.GustBalanceContracts], &cfg.Contracts); err != nil {
 		return cfg, fmt.Errorf("%s takes {cores, price, pay, mbits} by site: %w", config.GustBalanceContracts, err)
 	}
 	for site, c := range cfg.Contracts {

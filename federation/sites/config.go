@@ -5,8 +5,6 @@
 package sites
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -71,13 +69,7 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 		Certificate: conf.String(config.GustSiteCertificate, ""), Key: conf.String(config.GustSiteKey, ""),
 	}
 	var peers []Peer
-	text, err := json.Marshal(conf[config.GustFederationPeers])
-	if err == nil {
-		decoder := json.NewDecoder(bytes.NewReader(text))
-		decoder.DisallowUnknownFields() // a misspelt bound must not be no bound
-		err = decoder.Decode(&peers)
-	}
-	if err != nil {
+	if err := config.Decode(conf[config.GustFederationPeers], &peers); err != nil {
 		return cfg, fmt.Errorf("%s takes a list of {name, address, certificate, may, workers, mb, compress}: %w", config.GustFederationPeers, err)
 	}
 	var faults []error
