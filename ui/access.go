@@ -23,7 +23,7 @@ const tokenHeader = "X-Csrf-Token" //nolint:gosec // the name of a header
 
 // admit refuses what the caller may not ask, and turns a site/name in the path into an id.
 func (s *Server) admit(ctx context.Context, route route, r *http.Request) error {
-	if route.public || route.anyUser {
+	if route.anyUser {
 		return nil
 	}
 	caller := httpd.CallerOf(ctx)

@@ -69,7 +69,7 @@ func TestRights(t *testing.T) {
 	weakest := []string{"stranger", "colleague", "reader", "member", "admin"}
 	first := map[httpd.Right]int{httpd.SeeCluster: 1, httpd.SeeTopology: 2, httpd.ChangeTopology: 3, httpd.Administer: 4}
 	for pattern, route := range b.routes() {
-		if route.public || !strings.Contains(pattern, "/api/v1/") {
+		if !strings.Contains(pattern, "/api/v1/") {
 			continue
 		}
 		names := []string{id}

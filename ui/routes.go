@@ -26,8 +26,8 @@ type route struct {
 	// right is what the caller needs. With SeeTopology and ChangeTopology the pattern has {id}, which is a plain id by then (but see since).
 	// ChangeTopology makes the route an action: it is logged, and a browser has to show the CSRF token.
 	right httpd.Right
-	// anyUser asks for no right, only for the login. public does not even ask for that.
-	anyUser, public bool
+	// anyUser asks for no right, only for the login.
+	anyUser bool
 	// storm marks a route of Storm's: it answers 500 for every fault but those of access, and may be asked by JSONP.
 	storm bool
 	// since is a key that came into gust's conf together with what the route reads in the cluster state. A Nimbus without it does not

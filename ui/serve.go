@@ -90,9 +90,6 @@ func (s *Server) serve(route route) http.Handler {
 			s.log.Debug("answer not sent", zap.String("peer", r.RemoteAddr), zap.Error(err))
 		}
 	})
-	if route.public {
-		return h
-	}
 	return s.cfg.HTTP.Login.Guard(h)
 }
 
