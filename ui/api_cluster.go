@@ -46,7 +46,7 @@ func (s *Server) clusterSummary(ctx context.Context, _ *http.Request) (any, erro
 	var mem, cpu, usedMem, usedCPU, brokenMem, brokenCPU float64
 	total, free := map[string]float64{}, map[string]float64{}
 	for _, v := range info.Supervisors {
-		m, c := capacity(v)
+		m, c := resourcesOf(v)
 		slots, used, mem, cpu = slots+v.NumWorkers, used+v.NumUsedWorkers, mem+m, cpu+c
 		usedMem, usedCPU = usedMem+v.GetUsedMem(), usedCPU+v.GetUsedCPU()
 		brokenMem, brokenCPU = brokenMem+v.GetFragmentedMem(), brokenCPU+v.GetFragmentedCPU()

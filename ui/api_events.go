@@ -40,5 +40,5 @@ func (s *Server) events(ctx context.Context, r *http.Request) (any, error) {
 			list = append(list, all[i])
 		}
 	}
-	return map[string]any{"events": list}, nil
+	return object{"events": list}, nil
 }

@@ -15,7 +15,7 @@ import (
 // states lists all of the site, those of topologies that have ended too.
 func (s *Server) states(ctx context.Context, _ *http.Request) (any, error) {
 	lines, err := stateview.Read(ctx, s.cluster)
-	return map[string]any{"states": lines}, err
+	return object{"states": lines}, err
 }
 
 // topologyStates lists those that belong to a topology's name and owner.
@@ -34,5 +34,5 @@ func (s *Server) topologyStates(ctx context.Context, r *http.Request) (any, erro
 	}
 	lines, err := stateview.Read(ctx, s.cluster)
 	lines = slices.DeleteFunc(lines, func(l stateview.Line) bool { return l.Topology != base.Name || l.Owner != owner })
-	return map[string]any{"id": id, "name": base.Name, "states": lines}, err
+	return object{"id": id, "name": base.Name, "states": lines}, err
 }

@@ -22,7 +22,7 @@ func (s *Server) lastStreams(ctx context.Context) (streams []query.Status, stale
 
 func (s *Server) streams(ctx context.Context, _ *http.Request) (any, error) {
 	streams, stale, err := s.lastStreams(ctx)
-	return map[string]any{"stale": stale, "streams": streams}, err
+	return object{"stale": stale, "streams": streams}, err
 }
 
 func (s *Server) stream(ctx context.Context, r *http.Request) (any, error) {
@@ -32,7 +32,7 @@ func (s *Server) stream(ctx context.Context, r *http.Request) (any, error) {
 	}
 	for _, one := range streams {
 		if one.Name == r.PathValue("site")+"/"+r.PathValue("name") {
-			return map[string]any{"stale": stale, "stream": one}, nil
+			return object{"stale": stale, "stream": one}, nil
 		}
 	}
 	return nil, refuse(http.StatusNotFound, "this site has no such stream")

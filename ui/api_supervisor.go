@@ -45,14 +45,14 @@ func (s *Server) supervisors(list []*storm.SupervisorSummary) object {
 	return s.displayed(s.cfg.logviewer.named(object{"supervisors": each(list, s.supervisorObject)}))
 }
 
-// capacity is a supervisor's memory in MB and its CPU, of which 100 is a core. Old ones name them by their conf keys.
-func capacity(v *storm.SupervisorSummary) (mem, cpu float64) {
+// resourcesOf is a supervisor's memory in MB and its CPU, of which 100 is a core. Old ones name them by their conf keys.
+func resourcesOf(v *storm.SupervisorSummary) (mem, cpu float64) {
 	has := v.TotalResources
 	return cmp.Or(has[resourceMemory], has[config.SupervisorMemoryCapacityMb]), cmp.Or(has[resourceCPU], has[config.SupervisorCpuCapacity])
 }
 
 func (s *Server) supervisorObject(v *storm.SupervisorSummary) object {
-	mem, cpu := capacity(v)
+	mem, cpu := resourcesOf(v)
 	total, free := map[string]float64{}, map[string]float64{}
 	addResources(total, v.TotalResources, 1)
 	if v.UsedGenericResources != nil {

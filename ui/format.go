@@ -163,43 +163,43 @@ func viewOf(r *http.Request) (view, error) {
 	return v, nil
 }
 
-// logviewer makes links to the logviewer of a machine.
-type logviewer struct {
+// logLinks makes links to the logviewer of a machine.
+type logLinks struct {
 	scheme string
 	port   int64
 }
 
-func logviewerOf(conf config.Conf) logviewer {
+func logLinksOf(conf config.Conf) logLinks {
 	if port := conf.Int(config.LogviewerHttpsPort, 0); port > 0 {
-		return logviewer{"https", port}
+		return logLinks{"https", port}
 	}
-	return logviewer{"http", conf.Int(config.LogviewerPort, 8000)}
+	return logLinks{"http", conf.Int(config.LogviewerPort, 8000)}
 }
 
-func (l logviewer) link(host, route string) string {
+func (l logLinks) link(host, route string) string {
 	if !strings.Contains(host, ":") || net.ParseIP(host) == nil {
 		host = encoded(host)
 	}
 	return l.scheme + "://" + net.JoinHostPort(host, strconv.FormatInt(l.port, 10)) + "/api/v1/" + route
 }
 
-func (l logviewer) daemonLog(host, daemon string) string {
+func (l logLinks) daemonLog(host, daemon string) string {
 	return l.link(host, "daemonlog?file="+daemon+".log")
 }
 
-func (l logviewer) workerFile(host string, port int32, id, file string) string {
+func (l logLinks) workerFile(host string, port int32, id, file string) string {
 	return l.link(host, "log?file="+encoded(id)+"%2F"+strconv.Itoa(int(port))+"%2F"+file)
 }
 
-func (l logviewer) workerLog(host string, port int32, id string) string {
+func (l logLinks) workerLog(host string, port int32, id string) string {
 	return l.workerFile(host, port, id, "worker.log")
 }
 
-func (l logviewer) dumps(host string, port int64, id string) string {
+func (l logLinks) dumps(host string, port int64, id string) string {
 	return l.link(host, "dumps/"+encoded(id)+"/"+encoded(host+":"+strconv.FormatInt(port, 10)))
 }
 
 // named adds where the logviewers are.
-func (l logviewer) named(o object) object {
+func (l logLinks) named(o object) object {
 	return with(o, object{"logviewerScheme": l.scheme, "logviewerPort": l.port})
 }

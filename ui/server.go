@@ -31,13 +31,13 @@ type Config struct {
 	Authorizer *httpd.Authorizer
 
 	conf      config.Conf // for the keys that answers repeat
-	logviewer logviewer
+	logviewer logLinks
 	logSecret httpd.Secret
 }
 
 // ConfigFrom reads a conf. It refuses one that asks for a protection that it cannot give, or everybody could do what is meant for some.
 func ConfigFrom(conf config.Conf) (cfg Config, err error) {
-	cfg = Config{conf: conf, logviewer: logviewerOf(conf)}
+	cfg = Config{conf: conf, logviewer: logLinksOf(conf)}
 	if cfg.HTTP, err = httpd.ForUI(conf); err != nil {
 		return Config{}, err
 	}
