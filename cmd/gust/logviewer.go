@@ -7,9 +7,7 @@ package main
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"net"
-	"syscall"
 
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
@@ -66,11 +64,7 @@ func (s *devSite) openLogviewer(ctx context.Context) error {
 		s.log.Warn("no logviewer", zap.Error(err))
 		return nil
 	}
-	listeners, err := cfg.HTTP.Listen(ctx, s.bind)
-	if errors.Is(err, syscall.EADDRINUSE) && cfg.HTTP.Port > 0 && ofHome(s.sources, config.LogviewerPort) {
-		cfg.HTTP.Port = 0
-		listeners, err = cfg.HTTP.Listen(ctx, s.bind)
-	}
+	listeners, err := s.listenHTTP(ctx, &cfg.HTTP, config.LogviewerPort)
 	if err != nil {
 		return err
 	}

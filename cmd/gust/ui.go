@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/ui"
 )
 
@@ -55,19 +56,24 @@ func prepareUI(conf config.Conf, log *zap.Logger) (ui.Config, ui.Deps, error) {
 	return cfg, ui.Deps{Nimbus: way, Log: log.Named("ui")}, errors.Join(err, lost)
 }
 
-// openUI gives a "gust dev" the port of its REST API. Many programs want 8080, so where nobody chose that port any other will do. A conf
-// that the REST API refuses is no reason not to run topologies.
+// openUI gives a "gust dev" the port of its REST API. A conf that the REST API refuses is no reason not to run topologies.
 func (s *devSite) openUI(ctx context.Context) error {
 	cfg, deps, err := prepareUI(s.conf, s.log)
 	if err != nil {
 		s.log.Warn("no REST API", zap.Error(err))
 		return nil
 	}
-	deps.Listeners, err = cfg.HTTP.Listen(ctx, s.bind)
-	if errors.Is(err, syscall.EADDRINUSE) && cfg.HTTP.Port > 0 && ofHome(s.sources, config.UiPort) {
-		cfg.HTTP.Port = 0
-		deps.Listeners, err = cfg.HTTP.Listen(ctx, s.bind)
-	}
+	deps.Listeners, err = s.listenHTTP(ctx, &cfg.HTTP, config.UiPort)
 	s.ui, s.uiConfig = &deps, cfg
 	return err
+}
+
+// listenHTTP opens the ports of a server of "gust dev". Many programs want 8080 and 8000, so where nobody chose the port of key any other will do.
+func (s *devSite) listenHTTP(ctx context.Context, cfg *httpd.Config, key string) (httpd.Listeners, error) {
+	listeners, err := cfg.Listen(ctx, s.bind)
+	if errors.Is(err, syscall.EADDRINUSE) && cfg.Port > 0 && ofHome(s.sources, key) {
+		cfg.Port = 0
+		return cfg.Listen(ctx, s.bind)
+	}
+	return listeners, err
 }
