@@ -126,8 +126,7 @@ func (b *Border) handBatches(ctx context.Context, batches []journal.Record) (don
 			parts[w] = c.appendToBatch(parts[w])
 		}
 		for w, body := range parts { // a batch's position is its end on the wire
-			wire := binary.BigEndian.AppendUint64(wires[w], uint64(len(wires[w])+batchHead+len(body)))
-			wires[w] = append(binary.BigEndian.AppendUint32(wire, uint32(len(body))), body...)
+			wires[w] = appendBatch(wires[w], uint64(len(wires[w])+batchHead+len(body)), body)
 		}
 	}
 	for w, wire := range wires {
@@ -149,11 +148,7 @@ func (b *Border) handBatches(ctx context.Context, batches []journal.Record) (don
 func (b *Border) hand(ctx context.Context, hello Hello, wire []byte) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	open := b.cfg.Open
-	if hello.site == b.cfg.Site {
-		open = b.openHere
-	}
-	conn, from, err := open(ctx, hello.site, hello)
+	conn, from, err := b.openStream(ctx, hello)
 	if err != nil {
 		return err
 	}

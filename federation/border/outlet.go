@@ -32,8 +32,6 @@ const (
 	diskRest = 5 * time.Second
 	// headStart is how long a lone tuple is on its way before its fsync takes a core. Those that come meanwhile share that fsync.
 	headStart = 250 * time.Microsecond
-	// batchHead is in front of each batch between gateways: u64 its end in the buffer, u32 its length, big-endian.
-	batchHead = 12
 )
 
 // Hello opens a stream of batches. Its answer is the position from which to send.
@@ -166,11 +164,7 @@ func (o *outlet) stream(ctx context.Context, base uint64) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	group, ctx := errgroup.WithContext(ctx)
-	open := o.cfg.Open
-	if o.way.site == o.cfg.Site {
-		open = o.openHere
-	}
-	conn, from, err := open(ctx, o.way.site, Hello{way: o.way, Topology: o.cfg.Span.ID, Placement: o.version, Incarnation: o.buffer.incarnation, Base: base})
+	conn, from, err := o.openStream(ctx, Hello{way: o.way, Topology: o.cfg.Span.ID, Placement: o.version, Incarnation: o.buffer.incarnation, Base: base})
 	if err != nil {
 		return err
 	}
@@ -197,6 +191,14 @@ func (o *outlet) stream(ctx context.Context, base uint64) error {
 		}
 	})
 	return group.Wait()
+}
+
+// openStream opens one to the end of a way, in whichever site that is.
+func (b *Border) openStream(ctx context.Context, hello Hello) (net.Conn, uint64, error) {
+	if hello.site == b.cfg.Site {
+		return b.openHere(ctx, hello.site, hello)
+	}
+	return b.cfg.Open(ctx, hello.site, hello)
 }
 
 // openHere is Config.Open to this Border, for tuples whose task has come to this site while they waited.

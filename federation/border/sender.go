@@ -6,7 +6,6 @@ package border
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"net"
 	"sync"
@@ -85,7 +84,7 @@ func (s *sender) gather() (to uint64, err error) {
 		return to, err
 	}
 	for _, b := range s.batches {
-		s.out = append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(s.out, b.End), uint32(len(b.Body))), b.Body...)
+		s.out = appendBatch(s.out, b.End, b.Body)
 		to = b.End
 	}
 	clear(s.batches)

@@ -28,6 +28,7 @@ const (
 
 	anchorSize = 16 // root and edge
 	frameHead  = 6  // i16 task, i32 length
+	batchHead  = 12 // between gateways: u64 its end in the buffer, u32 its length, big-endian
 )
 
 // task is what a border knows of a task.
@@ -156,6 +157,11 @@ func (c *crossing) appendToBatch(b []byte) []byte {
 		b = binary.AppendUvarint(b, n)
 	}
 	return append(b, c.values...)
+}
+
+// appendBatch appends a batch as it goes to another gateway; end is its position.
+func appendBatch(b []byte, end uint64, body []byte) []byte {
+	return append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(b, end), uint32(len(body))), body...)
 }
 
 // appendFrame appends the tuple for a worker, with one anchor, or none where edge is 0.
