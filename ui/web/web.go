@@ -22,7 +22,7 @@ var dist embed.FS
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; " +
 	"frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
-// Serve answers a GET or HEAD. Every path of one part, such as /topology or Storm's /topology.html, gets the page, which finds out by itself what to
+// Serve answers a GET or HEAD. The name of a page, such as /topology or Storm's /topology.html, gets the one document, which finds out by itself what to
 // show; /assets/NAME gets a file. For any other request it writes nothing and returns false.
 func Serve(w http.ResponseWriter, r *http.Request) bool {
 	name, cache := "index.html", "no-cache"

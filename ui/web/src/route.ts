@@ -33,7 +33,7 @@ export const to = {
   host: (host: string) => link("supervisor", { host }),
   owner: (id: string) => link("owner", { id }),
   site: (id: string) => link("site", { id }),
-  workerLog: (topology: string, host: string, port: number, file = "worker.log") => link("log", { host, file: `${topology}/${port}/${file}` }),
+  workerLog: (topology: string, host: string, port: number) => link("log", { host, file: `${topology}/${port}/worker.log` }),
   daemonLog: (host: string, daemon: string) => link("log", { host, file: `${daemon}.log`, daemon: true }),
 };
 

@@ -5,15 +5,13 @@
 import type { PageProps } from ".";
 import { api, probe, useApi } from "../api";
 import * as f from "../format";
-import { useTopologies } from "../names";
+import { useSupervisors, useTopologies } from "../names";
 import { Card, Facts, Head, Loaded, Meter, Note, Tile, Tiles } from "../parts/basics";
 import { Configuration, Events, Nimbuses, States, Supervisors, Topologies, useResources, Workers } from "../parts/lists";
 import { Problems } from "../parts/problems";
 import { linked, number, Table } from "../parts/table";
 import { link, search, to } from "../route";
 import type { ClusterSummary, Conf, Overview, Owner, StateLine, Supervisor, Worker } from "../types";
-
-export const useSupervisors = () => useApi<{ supervisors: Supervisor[] }>("supervisor/summary");
 
 export function Cluster() {
   const overview = useApi<Overview>("overview");

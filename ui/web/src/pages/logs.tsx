@@ -6,12 +6,11 @@ import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { PageProps } from ".";
 import { api, apiHref, reask, useApi } from "../api";
 import * as f from "../format";
-import { useNameOf } from "../names";
+import { useNameOf, useSupervisors } from "../names";
 import { Card, Choice, Head, Loaded, useSteady } from "../parts/basics";
 import { number, Table, text } from "../parts/table";
 import { go, here, link, search, to, type Query } from "../route";
 import type { Nimbus } from "../types";
-import { useSupervisors } from "./cluster";
 import { SearchForm, submitted } from "./search";
 
 const pageBytes = 51_200;

@@ -5,6 +5,7 @@
 import type { PageProps } from ".";
 import { api, useApi, type Answer } from "../api";
 import * as f from "../format";
+import { useTopologies } from "../names";
 import { LogLevels, TopologyActions } from "../parts/actions";
 import { Card, Choice, Facts, Head, Loaded, Pill, Status, Tiles } from "../parts/basics";
 import { Charts, Dataflow } from "../parts/heavy";
@@ -60,9 +61,7 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
 /** Ended is what is left of a topology: its events, its logs, and perhaps a successor. */
 function Ended({ id }: { id: string }) {
   const name = f.nameOf(id);
-  const next = useApi<{ topologies: TopologyPage[] }>("topology/summary").data?.topologies.find(
-    (t) => (t.name === name || f.nameOf(t.id) === name) && t.id !== id,
-  );
+  const next = useTopologies().data?.topologies.find((t) => (t.name === name || f.nameOf(t.id) === name) && t.id !== id);
   return (
     <>
       <Head title={name || "Topology"} above={[["Topologies", "./topologies"]]} />

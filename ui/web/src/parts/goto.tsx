@@ -4,9 +4,10 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { api, useApi } from "../api";
+import { useSupervisors, useTopologies } from "../names";
 import { sections } from "../pages";
 import { link, route, to } from "../route";
-import { idOf, type Supervisor, type TopologyPage, type TopologySummary } from "../types";
+import { idOf, type TopologyPage } from "../types";
 import { closeDialog, Dialog } from "./dialog";
 
 export function GoTo() {
@@ -40,8 +41,8 @@ function Finder() {
   const { page, query } = route.value;
   const inside = page === "topology" ? query.id : query.topology_id;
   const topology = useApi<TopologyPage>(inside ? api`topology/${inside}` : null).data;
-  const topologies = useApi<{ topologies: TopologySummary[] }>("topology/summary").data?.topologies ?? [];
-  const supervisors = useApi<{ supervisors: Supervisor[] }>("supervisor/summary").data?.supervisors ?? [];
+  const topologies = useTopologies().data?.topologies ?? [];
+  const supervisors = useSupervisors().data?.supervisors ?? [];
   const found = [
     ...(topology ? [...topology.spouts, ...topology.bolts].map((c) => [idOf(c), "component", to.component(topology.id, idOf(c))]) : []),
     ...topologies.map((t) => [t.name, "topology", to.topology(t.id)]),
