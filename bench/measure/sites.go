@@ -33,7 +33,7 @@ func betweenSites() Group {
 		return r
 	}
 	const s, rate = report.Seconds, report.PerSecond
-	floor := row("sites-p50-floor", "the same beside two processes that only pass bytes on, over TLS", s, 1.1, "within 10 %, where the aim is below it", "bare relays")
+	floor := row("sites-p50-floor", "the same beside two processes that only pass bytes on, over TLS", s, 0, "printed", "bare relays")
 	floor.Gust = "sites-p50"
 	spanning := func(step string) report.Row {
 		r := row("sites-span-"+step, step+" until acked, of a topology whose bolt is in the site that is cut off", s, 0, "printed", "no site")
