@@ -2,10 +2,10 @@
 
 // Reads the shape of a topology out of a Flux file, or out of gust's lighter form of one. It builds no object that the file names and follows no include.
 
-import { LineCounter, parseDocument } from "yaml";
+import { isAlias, LineCounter, parseDocument, visit } from "yaml";
 
 export const mostBytes = 1 << 20;
-const most = { components: 2000, streams: 5000, aliases: 10_000 };
+const most = { components: 2000, streams: 5000, aliases: 10_000, characters: 500 };
 
 export interface Planned {
   id: string;
@@ -87,6 +87,9 @@ function parse(source: string) {
     const why = first.code === "MULTIPLE_DOCS" ? "a Flux file has one document, and here a second begins" : shown(first.message);
     throw new Error(`Line ${lineCounter.linePos(first.pos[0]).line} is not valid YAML: ${why}.`);
   }
+  let marks = 0; // each alias is looked for among all of them
+  visit(doc, { Node: (_, node) => void (marks += Number(isAlias(node) || !!node.anchor)) });
+  if (marks > most.aliases) throw new Error(`More than ${most.aliases} anchors and aliases are not read.`);
   let root: unknown;
   try {
     root = doc.toJS({ mapAsMap: true, maxAliasCount: most.aliases });
@@ -105,7 +108,7 @@ function parse(source: string) {
     const value = get(path);
     if (!empty(value) && typeof value !== "string")
       throw fault(path, `${path.findLast((key) => typeof key === "string")} needs a text here, not a list or a map.`);
-    return empty(value) ? "" : shown(value as string);
+    return empty(value) ? "" : shown((value as string).slice(0, most.characters)); // aliases can repeat a long one
   };
   const items = (...path: Path) => {
     const value = get(path);

@@ -229,6 +229,7 @@ test("a Flux file is drawn, and a bad one is told", async () => {
     ["name: a\nspouts: [{id: s}\nbolts: []", "Line 3 is not valid YAML"],
     ["spouts:\n  - id: s\n  - className: A", "Line 3: an entry of spouts has no id."],
     [`a0: &a0 {b: c}\n${bomb}`, "Excessive alias count"],
+    [`a: [${"&a x, *a, ".repeat(5001)}]`, "anchors and aliases are not read"],
   ]) {
     await draw(yaml);
     await see(fault, page.locator(".told"));
