@@ -78,7 +78,7 @@ func statusOf(w http.ResponseWriter, err error, storm bool) (status int, message
 	if errors.Is(err, fs.ErrNotExist) {
 		e = refusalError{errors.New("The file was not found on this node."), http.StatusNotFound, http.StatusNotFound} //nolint:revive,staticcheck // Storm's answer
 	}
-	w.Header().Set("Gust-Status", strconv.Itoa(e.status))
+	w.Header().Set(httpd.StatusHeader, strconv.Itoa(e.status))
 	if storm {
 		return e.storm, e.Error()
 	}

@@ -133,7 +133,7 @@ func refusalOf(answer *http.Response, address string) error {
 	if json.NewDecoder(io.LimitReader(answer.Body, 64<<10)).Decode(&fault) != nil || fault.Message == "" {
 		fault.Message = "the logviewer answers " + answer.Status
 	}
-	status, err := strconv.Atoi(answer.Header.Get(statusHeader))
+	status, err := strconv.Atoi(answer.Header.Get(httpd.StatusHeader))
 	if err != nil {
 		status = answer.StatusCode
 	}

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
 
@@ -71,7 +72,7 @@ func FuzzAction(f *testing.F) {
 			method, path, _ := strings.Cut(request, " ")
 			w := httptest.NewRecorder()
 			handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, "/api/v1/topology/t-1-1/"+path+url.PathEscape(part), strings.NewReader(body)))
-			if status := w.Header().Get(statusHeader); status != "400" && status != "404" || !json.Valid(w.Body.Bytes()) || strings.Contains(w.Body.String(), "<") {
+			if status := w.Header().Get(httpd.StatusHeader); status != "400" && status != "404" || !json.Valid(w.Body.Bytes()) || strings.Contains(w.Body.String(), "<") {
 				t.Errorf("%s: %s %s", request, status, w.Body)
 			}
 		}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -35,7 +36,7 @@ func TestNimbusDiesAndReturns(t *testing.T) {
 	b.expect(http.StatusOK, "success", "POST topology/"+id+"/deactivate") // the connection that was kept is dead
 	site.StopNimbus()
 	for _, request := range []string{"GET cluster/summary", "GET topology/" + id, "POST topology/" + id + "/activate"} {
-		if status, body, header := b.do(request); status != http.StatusInternalServerError || header.Get(statusHeader) != "503" ||
+		if status, body, header := b.do(request); status != http.StatusInternalServerError || header.Get(httpd.StatusHeader) != "503" ||
 			!strings.Contains(body, "no answer from Nimbus") || !strings.Contains(body, site.Addr()) {
 			t.Errorf("%s: %d %s %v", request, status, body, header)
 		}

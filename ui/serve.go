@@ -22,9 +22,6 @@ import (
 	"github.com/gust-stream/gust/ui/web"
 )
 
-// statusHeader has the status that fits a fault, also where Storm's is 500.
-const statusHeader = "Gust-Status"
-
 // refusalError is a fault with a status of its own.
 type refusalError struct {
 	error
@@ -76,7 +73,7 @@ func (s *Server) serve(route route) http.Handler {
 		if err != nil {
 			var message string
 			status, message = faultOf(err, r.PathValue("id"))
-			w.Header().Set(statusHeader, strconv.Itoa(status))
+			w.Header().Set(httpd.StatusHeader, strconv.Itoa(status))
 			if route.storm && status != http.StatusUnauthorized && status != http.StatusForbidden {
 				status = http.StatusInternalServerError
 			}
@@ -165,7 +162,7 @@ func faultOf(err error, id string) (status int, message string) {
 // fail answers with a fault on a route that has a handler.
 func fail(w http.ResponseWriter, r *http.Request, err error) {
 	status, message := faultOf(err, r.PathValue("id"))
-	w.Header().Set(statusHeader, strconv.Itoa(status))
+	w.Header().Set(httpd.StatusHeader, strconv.Itoa(status))
 	httpd.Fail(w, status, message)
 }
 

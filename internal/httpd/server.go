@@ -26,6 +26,9 @@ import (
 
 const idleTimeout = time.Minute
 
+// StatusHeader has the status that fits a fault, also where Storm's is 500. The UI reads it of logviewers, the web page of the UI.
+const StatusHeader = "Gust-Status"
+
 // Listeners are the open ports of a server; one of the two may be nil.
 type Listeners struct {
 	Plain, TLS net.Listener
