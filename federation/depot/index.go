@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -65,22 +66,7 @@ func (d *Depot) writeIndex() error {
 	if err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(d.cfg.Dir, indexFile+".*")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(slices.Concat(text, []byte("\n"), checksum(text)))
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(d.cfg.Dir, indexFile))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	dir, err := os.Open(d.cfg.Dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return localstate.WriteFile(filepath.Join(d.cfg.Dir, indexFile), slices.Concat(text, []byte("\n"), checksum(text)), 0o600)
 }
 
 // sweep removes what an earlier process has left half done, and forgets copies that the store has lost.
@@ -97,7 +83,7 @@ func (d *Depot) sweep(ctx context.Context) error {
 		}
 		delete(unnamed, e.Whole.Name)
 	}
-	halves, err := filepath.Glob(filepath.Join(d.cfg.Dir, indexFile+".*"))
+	halves, err := filepath.Glob(filepath.Join(d.cfg.Dir, localstate.TempPrefix+indexFile+".*"))
 	for _, path := range halves {
 		err = errors.Join(err, os.Remove(path))
 	}
