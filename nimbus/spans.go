@@ -140,8 +140,8 @@ func (n *Nimbus) readSpanning(ctx context.Context, t *topologyState) error {
 	t.span = &spanning{Span: *s, here: n.cfg.Site.Name}
 	if t.whole = t.assignment; t.whole != nil {
 		t.assignment = placesApart(t.whole)
-		maps.DeleteFunc(t.assignment.NodeHost, func(node, _ string) bool { return strings.HasPrefix(node, span.NodePrefix) })
-		maps.DeleteFunc(t.assignment.ExecutorNodePort, func(_ storm.ExecutorID, at *storm.NodeInfo) bool { return strings.HasPrefix(at.Node, span.NodePrefix) })
+		maps.DeleteFunc(t.assignment.NodeHost, func(node, _ string) bool { return span.IsSiteNode(node) })
+		maps.DeleteFunc(t.assignment.ExecutorNodePort, func(_ storm.ExecutorID, at *storm.NodeInfo) bool { return span.IsSiteNode(at.Node) })
 	}
 	if !slices.Equal(s.Plan.Placement.Neighbours(t.span.here), slices.Sorted(maps.Keys(s.Ports))) {
 		return errors.New("it spans sites, and " + config.GustSiteName + " is not what it was")

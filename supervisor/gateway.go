@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/federation/span"
@@ -25,7 +24,7 @@ func (s *Supervisor) gatewayOf(topologyID string) string {
 	defer s.mu.Unlock()
 	if a := s.assignments[topologyID]; a != nil {
 		for _, at := range a.ExecutorNodePort {
-			if at != nil && len(at.Port) > 0 && strings.HasPrefix(at.Node, span.NodePrefix) {
+			if at != nil && len(at.Port) > 0 && span.IsSiteNode(at.Node) {
 				return net.JoinHostPort(a.NodeHost[at.Node], strconv.FormatInt(at.Port[0], 10))
 			}
 		}

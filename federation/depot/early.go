@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"strings"
 
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
@@ -63,7 +62,7 @@ func nodeOf(a *storm.Assignment, task int32) string {
 		return ""
 	}
 	for e, at := range a.ExecutorNodePort {
-		if at != nil && e[0] <= int64(task) && int64(task) <= e[1] && !strings.HasPrefix(at.Node, span.NodePrefix) {
+		if at != nil && e[0] <= int64(task) && int64(task) <= e[1] && !span.IsSiteNode(at.Node) {
 			return at.Node
 		}
 	}

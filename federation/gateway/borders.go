@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -166,7 +165,7 @@ func addressesOf(a *storm.Assignment) map[int32]string {
 	}
 	addresses := map[int32]string{}
 	for e, at := range a.ExecutorNodePort {
-		if at == nil || len(at.Port) == 0 || strings.HasPrefix(at.Node, span.NodePrefix) {
+		if at == nil || len(at.Port) == 0 || span.IsSiteNode(at.Node) {
 			continue
 		}
 		address := net.JoinHostPort(a.NodeHost[at.Node], strconv.FormatInt(at.Port[0], 10))

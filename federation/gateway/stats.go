@@ -14,7 +14,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -117,7 +116,7 @@ func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker,
 	slotOf := func(at *storm.NodeInfo) slot { return slot{at.Node, append(slices.Clip(at.Port), 0)[0]} }
 	executors, given := map[slot][][2]int32{}, map[slot]storm.WorkerResources{}
 	for e, at := range a.ExecutorNodePort {
-		if !strings.HasPrefix(at.Node, span.NodePrefix) {
+		if !span.IsSiteNode(at.Node) {
 			executors[slotOf(at)] = append(executors[slotOf(at)], [2]int32{int32(e[0]), int32(e[1])}) //nolint:gosec // task ids
 		}
 	}

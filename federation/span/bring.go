@@ -19,8 +19,7 @@ const (
 // Next is the placement that a home makes of the views of the sites that are up, its own too. waited is the age of the present one.
 func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool) {
 	at := s.Plan.Placement
-	next := at.successor()
-	next.Number++
+	next := at.nextOfHome()
 	if at.Bringing == nil {
 		return s.withStandby(next, views)
 	}
@@ -68,8 +67,7 @@ func (s Span) deputyKeepsStill(theirs View) bool {
 
 // GiveUp is the placement that ends an announced slide, which is not Decided, without a change.
 func (s Span) GiveUp(why string) Placement {
-	next := s.Plan.Placement.successor()
-	next.Number++
+	next := s.Plan.Placement.nextOfHome()
 	next.Why = fmt.Sprintf("all stays where it is, since %.300s. Given up: %.300s", why, s.Plan.Placement.Bringing.Why)
 	return s.Plan.quietly(next)
 }

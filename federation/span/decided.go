@@ -20,8 +20,7 @@ func (p Placement) Decided() bool { return p.Bringing != nil && len(p.Bringing.C
 
 // concluded is the placement that follows from a decided one. It comes out the same in every site.
 func (p Plan) concluded() Placement {
-	slide, next := p.Placement.Bringing, p.Placement.successor()
-	next.Number++
+	slide, next := p.Placement.Bringing, p.Placement.nextOfHome()
 	maps.Copy(next.Came, slide.Came)
 	next.Sites, next.Why, next.Brought = slide.Sites, slide.Why, slide.Copied
 	next.Had = p.hadWith(next)

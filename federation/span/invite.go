@@ -6,8 +6,7 @@ package span
 
 // Invite is the placement by which the home has a site fetch its share, with no task yet. Like a slide, it ends an announced one that is not Decided.
 func (s Span) Invite(site string) Placement {
-	next := s.Plan.Placement.successor()
-	next.Number++
+	next := s.Plan.Placement.nextOfHome()
 	if s.Plan.Placement.Decided() {
 		next.Bringing = s.Plan.Placement.Bringing
 	}

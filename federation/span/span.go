@@ -17,6 +17,9 @@ import (
 // NodePrefix and a site's name make the node at which an assignment has that site's tasks.
 const NodePrefix = "site:"
 
+// IsSiteNode says whether a node of an assignment stands for another site, and is no supervisor.
+func IsSiteNode(node string) bool { return strings.HasPrefix(node, NodePrefix) }
+
 // Span is one site's record of a topology that spans sites.
 type Span struct {
 	ID    string `json:"id"`

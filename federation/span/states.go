@@ -169,12 +169,18 @@ func (p Plan) arrive(next *Placement, task int32, states []string) {
 	next.Came[task] = Arrival{Version: next.Version(), Of: p.Placement.Came[task].Version, States: states}
 }
 
-// successor is a placement whose Came may be changed.
+// successor is a placement of the same version whose Came may be changed, and that announces no slide.
 func (p Placement) successor() Placement {
 	came := map[int32]Arrival{}
 	maps.Copy(came, p.Came)
 	p.Came, p.Bringing = came, nil
 	return p
+}
+
+// nextOfHome is the successor that counts as the home's next change.
+func (p Placement) nextOfHome() Placement {
+	p.Number++
+	return p.successor()
 }
 
 // quietly completes a placement that moves no task.
