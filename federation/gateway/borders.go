@@ -38,6 +38,14 @@ type post struct {
 	fault  string         // why it has ended, guarded by Gateway.mu
 }
 
+// spansNow is nil until the spans are read.
+func (g *Gateway) spansNow() []span.Span {
+	if spans := g.spans.Load(); spans != nil {
+		return *spans
+	}
+	return nil
+}
+
 // followSpans reads the spans, and stops and starts borders to match.
 func (g *Gateway) followSpans(ctx context.Context, parts *sync.WaitGroup) {
 	spans, err := g.Cluster.Spans(ctx)
@@ -48,9 +56,8 @@ func (g *Gateway) followSpans(ctx context.Context, parts *sync.WaitGroup) {
 		g.Log.Error("topologies that span sites are not readable, tried again", zap.Error(err))
 	}
 	g.mu.Lock()
-	before := g.spans
-	g.spans = spans
-	g.known.Store(&spans)
+	before := g.spansNow()
+	g.spans.Store(&spans)
 	over := maps.Clone(g.posts)
 	for _, s := range spans {
 		if s.Ended {

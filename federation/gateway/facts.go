@@ -19,14 +19,14 @@ type Facts struct {
 }
 
 // Started says that the gateway listens and has read which topologies span sites.
-func (g *Gateway) Started() bool { return g.known.Load() != nil }
+func (g *Gateway) Started() bool { return g.spans.Load() != nil }
 
 // Facts may be called at any time.
 func (g *Gateway) Facts() Facts {
 	f := Facts{Peers: g.mesh.Status()}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, s := range g.spans {
+	for _, s := range g.spansNow() {
 		if s.Ended {
 			continue
 		}

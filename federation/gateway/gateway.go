@@ -98,12 +98,13 @@ type Gateway struct {
 	stats exchange
 	// shipping has room for one share that is being fetched, by peer.
 	shipping map[string]chan struct{}
-	// depot is nil until a topology needs one. known is spans for it, which must not take mu.
+	// depot is nil until a topology needs one.
 	depot atomic.Pointer[depot.Depot]
-	known atomic.Pointer[[]span.Span]
+	// spans are nil until they are read, and never changed in place. They are replaced under mu, so who holds that has the posts that go with them.
+	// The depot reads them without.
+	spans atomic.Pointer[[]span.Span]
 
 	mu      sync.Mutex                   // guards all below
-	spans   []span.Span                  // nil until they are read; never changed in place
 	posts   map[string]*post             // by topology id
 	load    *balance.Site                // as last measured, or nil; never changed in place
 	slots   *int                         // the free ones, or nil; never changed in place

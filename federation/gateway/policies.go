@@ -34,7 +34,7 @@ func (g *Gateway) surroundings() ([]span.Span, map[string]span.Seen) {
 		}
 		peers[s.Name] = seen
 	}
-	return g.spans, peers
+	return g.spansNow(), peers
 }
 
 func (g *Gateway) slide(ctx context.Context, r span.Slide) error {

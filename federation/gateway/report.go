@@ -21,7 +21,7 @@ import (
 const killedThere = "killed there"
 
 func (g *Gateway) keepReporting(ctx context.Context) {
-	for g.known.Load() == nil { // a report without the spans would say that all topologies have ended
+	for !g.Started() { // a report without the spans would say that all topologies have ended
 		if clock.Wait(ctx, statesEvery) != nil {
 			return
 		}
@@ -48,7 +48,7 @@ func (g *Gateway) report() cluster.SiteReport {
 	if g.load != nil {
 		r.Advice = new(g.load.Advise())
 	}
-	for _, s := range g.spans {
+	for _, s := range g.spansNow() {
 		if s.Ended {
 			continue
 		}

@@ -17,9 +17,7 @@ import (
 func (g *Gateway) mindSlots(ctx context.Context) {
 	here := g.cfg.Site.Name
 	for pause := time.Duration(0); clock.Wait(ctx, pause) == nil; {
-		g.mu.Lock()
-		idle := slices.ContainsFunc(g.spans, func(s span.Span) bool { return s.Home != here && !s.Ended && !s.Plan.Placement.Runs(here) })
-		g.mu.Unlock()
+		idle := slices.ContainsFunc(g.spansNow(), func(s span.Span) bool { return s.Home != here && !s.Ended && !s.Plan.Placement.Runs(here) })
 		var slots *int
 		if pause = viewEvery; idle {
 			pause, slots = cluster.SiteReportEvery, g.freeSlots(ctx)

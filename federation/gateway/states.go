@@ -31,13 +31,6 @@ const (
 	mostQuoted = 128 << 10
 )
 
-func (g *Gateway) spansNow() []span.Span {
-	if spans := g.known.Load(); spans != nil {
-		return *spans
-	}
-	return nil
-}
-
 // keepDepot runs one from when a topology first needs it, and another when its port or its disk has failed.
 func (g *Gateway) keepDepot(ctx context.Context) {
 	cfg := depot.Config{
@@ -49,7 +42,7 @@ func (g *Gateway) keepDepot(ctx context.Context) {
 	}
 	_, unused := os.Stat(cfg.Dir)
 	for pause := statesEvery; clock.Wait(ctx, pause) == nil; {
-		if g.known.Load() == nil || unused != nil && !slices.ContainsFunc(g.spansNow(), func(s span.Span) bool { return s.Plan.Placement.MovesStates() }) {
+		if !g.Started() || unused != nil && !slices.ContainsFunc(g.spansNow(), func(s span.Span) bool { return s.Plan.Placement.MovesStates() }) {
 			continue
 		}
 		d := depot.New(cfg, g.Cluster, g.Log)
@@ -87,7 +80,7 @@ func (g *Gateway) addCopies(s span.Span, part *span.Part) {
 	}
 	copies, size := map[int32]span.Copy{}, 0
 	for task, c := range g.heard[part.Site].Keeping[s.ID].Copies {
-		if size += len(fmt.Sprintf("%+q", []any{c.Tenure, c.States, c.Promised, c.Why})) + 80; size > mostQuoted/len(g.spans) {
+		if size += len(fmt.Sprintf("%+q", []any{c.Tenure, c.States, c.Promised, c.Why})) + 80; size > mostQuoted/len(g.spansNow()) {
 			break
 		}
 		if len(c.States) > 0 && s.Plan.CanHave(task, c.States) {

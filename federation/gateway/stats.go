@@ -50,9 +50,7 @@ func (x *exchange) heardOf(peer, id string) span.Heard {
 
 // sharedWith are the running topologies of which a peer is a member.
 func (g *Gateway) sharedWith(peer string) []span.Span {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(g.spans), func(s span.Span) bool { return s.Ended || !s.Plan.Placement.Has(peer) })
+	return slices.DeleteFunc(slices.Clone(g.spansNow()), func(s span.Span) bool { return s.Ended || !s.Plan.Placement.Has(peer) })
 }
 
 func (g *Gateway) tellStats(ctx context.Context, c *sites.Call) error {

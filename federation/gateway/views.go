@@ -25,13 +25,14 @@ const viewEvery = 500 * time.Millisecond
 func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.spans == nil {
+	spans := g.spansNow()
+	if spans == nil {
 		return span.View{}, nil, errors.New("the gateway has not read its cluster state yet")
 	}
-	view := span.ViewFor(g.cfg.Site.Name, peer, g.spans)
+	view := span.ViewFor(g.cfg.Site.Name, peer, spans)
 	view.Refused, view.Flows = g.refused[peer], map[string][]span.Flow{}
 	view.Keeping = map[string]span.Keeping{}
-	for _, s := range g.spans {
+	for _, s := range spans {
 		if _, shared := view.Placements[s.ID]; shared {
 			view.Flows[s.ID], view.Keeping[s.ID] = g.flows(s), g.keeping(s)
 		}
@@ -44,7 +45,7 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	if g.load != nil {
 		view.Terms.Spare = g.load.Spare(peer)
 	}
-	return view, g.spans, nil
+	return view, spans, nil
 }
 
 func (g *Gateway) tellView(_ context.Context, c *sites.Call) error {
