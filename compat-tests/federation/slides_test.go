@@ -126,3 +126,28 @@ func TestEachSiteMakesItsOwnCheckpoints(t *testing.T) {
 		}
 	}
 }
+
+// Nothing is replayed within this test's time, so twenty tuples that a slide loses on their way to the gateway stop the spout.
+func TestASpoutGoesOnWhileItsBoltSlides(t *testing.T) {
+	all := start(t, "gust.topology.sites: {count: asia}", "eu", "us", "asia")
+	eu, out := all[0], books(t.TempDir())
+	must(t, eu.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "words", string(out), "compat.rows=2000000", "topology.message.timeout.secs=3600",
+		"topology.max.spout.pending=20"))
+	goesOn := func() {
+		first := -1
+		until(t, "more acks", func() (bool, error) {
+			book, err := ledger.Read(string(out))
+			acked := book.Verb("sentences", "acked")
+			if first < 0 {
+				first = len(acked)
+			}
+			return len(acked) > first+1000, err
+		})
+	}
+	goesOn()
+	for _, to := range []string{"us", "asia"} {
+		t.Log(command(t, eu, "slide words count --to "+to))
+		goesOn()
+	}
+	out.counted(t)
+}

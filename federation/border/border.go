@@ -20,7 +20,6 @@ import (
 
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/brisk"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 )
@@ -65,6 +64,7 @@ type Border struct {
 	ended      chan struct{}
 	parts      sync.WaitGroup          // all that Run waits for
 	stop       context.CancelCauseFunc // ends Run
+	inherited  []*workerConn           // from Retire, until Run serves them
 
 	opening  sync.Mutex // guards the next three
 	outlets  map[way]*outlet
@@ -74,6 +74,7 @@ type Border struct {
 	mu        sync.Mutex // guards all below; taken once a batch, never with an outlet's, and nothing waits under it
 	inlets    map[way]*inlet
 	trees     *trees
+	senders   map[*workerConn]bool // that have brought a tuple
 	addresses map[int32]string
 	workers   map[string]*worker // by address, from their first status on
 	routes    []route            // by task
@@ -91,6 +92,7 @@ func New(cfg Config, log *zap.Logger) *Border {
 		budget: frame.NewBudget(8 * maxTuple), budgets: map[string]*frame.Budget{}, assigned: newSignal(), ended: make(chan struct{}),
 		pressure: pressure{full: map[way]int{}, changed: make(chan struct{})},
 		outlets:  map[way]*outlet{}, homeless: map[way]homeless{}, inlets: map[way]*inlet{}, workers: map[string]*worker{},
+		senders: map[*workerConn]bool{},
 	}
 	b.routes = make([]route, len(b.tasks.all))
 	b.trees = newTrees(len(b.tasks.all), time.Duration(plan.TimeoutSecs)*time.Second, plan.Pending)
@@ -120,6 +122,9 @@ func (b *Border) Run(ctx context.Context) error {
 		b.pressure.pause(stateful && ticks%pauseEvery == 0)
 	}
 	b.parts.Wait()
+	for _, c := range b.inherited { // it never came to serve them
+		_ = c.Close()
+	}
 	err := context.Cause(ctx)
 	for _, o := range b.allOutlets() {
 		err = errors.Join(err, o.buffer.close(context.WithoutCancel(ctx)))
@@ -132,18 +137,19 @@ func (b *Border) open(ctx context.Context) error {
 	if err := b.resume(ctx); err != nil {
 		return err
 	}
+	b.serveInherited(ctx)
 	opened := map[int]bool{}
-	for site, port := range b.cfg.Span.Ports {
-		if opened[port] {
+	for site, number := range b.cfg.Span.Ports {
+		if opened[number] {
 			continue
 		}
-		opened[port] = true
-		ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(b.cfg.Bind, strconv.Itoa(port)))
+		opened[number] = true
+		ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(b.cfg.Bind, strconv.Itoa(number)))
 		if err != nil {
 			return fmt.Errorf("open the port for site %s: %w", site, err)
 		}
 		b.parts.Go(func() {
-			accept.Serve(ctx, ln, mostSilent, func(conn net.Conn, known func()) { b.serveWorker(ctx, brisk.Wrap(conn), site, known) })
+			accept.Serve(ctx, port{ln, site}, mostSilent, func(conn net.Conn, known func()) { b.serveWorker(ctx, conn.(*workerConn), known) })
 		})
 	}
 	return b.handStranded(ctx)

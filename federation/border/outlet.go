@@ -53,6 +53,7 @@ type outlet struct {
 	toSync, toSend signal
 	syncSoon       *brisk.Alarm           // raises toSync
 	sender         atomic.Pointer[sender] // nil without a stream
+	unacked        atomic.Int64           // anchors
 
 	mu      sync.Mutex // guards all below
 	anchors []anchor   // of batches that are in the buffer, not yet acked
@@ -84,6 +85,7 @@ func (o *outlet) take(h *heap) {
 	} else {
 		o.flow.Sent, o.flow.SentBytes = o.flow.Sent+int64(h.tuples), o.flow.SentBytes+int64(len(h.batch))
 		o.anchors = append(o.anchors, h.anchors...)
+		o.unacked.Add(int64(len(h.anchors)))
 		if o.sender.Load().sendNow() {
 			o.syncSoon.Set(headStart)
 		} else {
@@ -136,7 +138,9 @@ func (o *outlet) settle(ctx context.Context) error {
 		} else if err != nil {
 			return fmt.Errorf("upstream buffer for site %s: %w", o.way.site, err)
 		}
+		before := len(durable)
 		durable = o.ack(durable)
+		o.unacked.Add(int64(len(durable) - before))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -21,19 +22,24 @@ import (
 )
 
 // serveWorker takes what a worker sends, and tells it of back-pressure.
-func (b *Border) serveWorker(ctx context.Context, conn net.Conn, site string, known func()) {
+func (b *Border) serveWorker(ctx context.Context, conn *workerConn, known func()) {
+	defer close(conn.served)
+	defer b.noteSender(conn, false)
 	telling, cancel := context.WithCancel(ctx)
 	var teller sync.WaitGroup
-	teller.Go(func() { b.tell(telling, conn, site) })
+	teller.Go(func() { b.tell(telling, conn, conn.site) })
 	r := reading{sorter: sorter{Border: b}}
-	err := r.all(ctx, conn, known)
+	err := r.all(ctx, conn, sync.OnceFunc(func() {
+		b.noteSender(conn, true)
+		known()
+	}))
 	cancel()
 	_ = conn.Close() // ends a write that waits
 	teller.Wait()
 	if r.answered {
 		b.doubt() // a worker drops what it has for a connection that is down
 	}
-	if ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
+	if ctx.Err() == nil && !conn.hasLeft() && !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
 		b.complain("connection of a worker ended", zap.Stringer("address", conn.RemoteAddr()), zap.Error(err))
 	}
 }
@@ -54,7 +60,7 @@ type reading struct {
 	decoder  kryo.Decoder
 }
 
-func (r *reading) all(ctx context.Context, conn net.Conn, known func()) error {
+func (r *reading) all(ctx context.Context, conn *workerConn, known func()) error {
 	in := frame.NewInput(conn, r.budget, stall)
 	defer in.Close()
 	defer r.flush()
@@ -62,6 +68,7 @@ func (r *reading) all(ctx context.Context, conn net.Conn, known func()) error {
 	for {
 		f, err := frames.Next()
 		if err != nil {
+			conn.unread = slices.Concat(in.Buffered(), conn.unread)
 			return err
 		}
 		if f.Kind == frame.Task {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"net"
 	"sync"
+	"time"
 
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/messaging/frame"
@@ -17,6 +18,9 @@ import (
 // pauseEvery is how many ticks have one without back-pressure, in a site with stateful bolts. Its checkpoints go to all bolts, also to those behind
 // a full buffer, and without them nothing is acked here: two such sites would wait for each other.
 const pauseEvery = 20
+
+// retellEvery is how often a status is repeated. What Retire has said over another connection may reach the worker later than this one's first.
+const retellEvery = 2 * time.Second
 
 // pressure knows the ways that are full.
 type pressure struct {
@@ -73,15 +77,23 @@ func (b *Border) tell(ctx context.Context, conn net.Conn, site string) {
 	defer func() { _ = conn.Close() }() // who is not told must not go on sending
 	for id := int64(1); ; id++ {
 		status, changed := b.pressure.status(b.tasks, b.cfg.Span.Ports, site)
-		status.ID, status.Worker = id, span.NodePrefix+site
-		payload, err := kryo.AppendObject(nil, status)
-		if err != nil || write(conn, frame.Append(nil, frame.Status, payload)) != nil {
+		if status.ID = id; writeStatus(conn, site, status) != nil {
 			return
 		}
 		select {
 		case <-changed:
+		case <-time.After(retellEvery):
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+func writeStatus(conn net.Conn, site string, status kryo.Status) error {
+	status.Worker = span.NodePrefix + site
+	payload, err := kryo.AppendObject(nil, status)
+	if err != nil {
+		return err
+	}
+	return write(conn, frame.Append(nil, frame.Status, payload))
 }

@@ -228,6 +228,31 @@ func TestWindowsAreShedWhole(t *testing.T) {
 	}
 }
 
+func TestAWorkerKeepsItsConnectionOverASlide(t *testing.T) {
+	dir, s := t.TempDir(), words()
+	eu := runEU(t, dir, s)
+	c := crossing{3, 4, 2, binary.BigEndian.AppendUint32(make([]byte, 1000), 1)}
+	second := c.appendFrame(nil, 0, 0)
+	c.values = make([]byte, 1004)
+	must(t, write(eu.conn, append(c.appendFrame(nil, 0, 0), second[:500]...)))
+	until(t, "the first tuple", func() bool { return eu.Flow("us").Sent == 1 })
+
+	slid, err := s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
+	must(t, err)
+	cfg := eu.cfg
+	cfg.Span.Plan.Placement = slid
+	next := New(cfg, zap.NewNop())
+	eu.Retire(t.Context(), next)
+	eu.end()
+	must(t, write(eu.conn, second[500:]))
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { _ = next.Run(t.Context()) })
+	if got := arrived(t, next, 2); !slices.Equal(got, []int{0, 1}) {
+		t.Errorf("these came: %v", got)
+	}
+}
+
 func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 	dir, s := t.TempDir(), words()
 	eu := runEU(t, dir, s)

@@ -72,6 +72,10 @@ func (g *Gateway) followSpans(ctx context.Context, parts *sync.WaitGroup) {
 		g.posts[s.ID] = p
 		parts.Go(func() {
 			if old != nil { // it has the ports and the buffers
+				g.mu.Lock()
+				before := old.border
+				g.mu.Unlock()
+				before.Retire(ctx, p.border)
 				old.stop()
 				<-old.ended
 			}
