@@ -54,6 +54,9 @@ func newEvents() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if len(events) == 0 && !s.json {
+				fmt.Fprintln(cmd.ErrOrStderr(), "no events yet")
+			}
 			return p.list(events)
 		},
 	}
