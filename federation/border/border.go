@@ -149,7 +149,11 @@ func (b *Border) open(ctx context.Context) error {
 			return fmt.Errorf("open the port for site %s: %w", site, err)
 		}
 		b.parts.Go(func() {
-			accept.Serve(ctx, port{ln, site}, mostSilent, func(conn net.Conn, known func()) { b.serveWorker(ctx, conn.(*workerConn), known) })
+			accept.Serve(ctx, port{ln, site}, mostSilent, func(conn net.Conn, known func()) {
+				if c, ours := conn.(*workerConn); ours {
+					b.serveWorker(ctx, c, known)
+				}
+			})
 		})
 	}
 	return b.handStranded(ctx)

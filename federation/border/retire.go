@@ -81,10 +81,10 @@ func (c *workerConn) Close() error {
 func (c *workerConn) leave() *workerConn {
 	c.mu.Lock()
 	c.left = true
-	_ = c.Conn.SetDeadline(time.Now()) // of one that is closed, the next read tells
+	_ = c.SetDeadline(time.Now()) // of one that is closed, the next read tells
 	c.mu.Unlock()
 	<-c.served
-	_ = c.Conn.SetDeadline(time.Time{})
+	_ = c.SetDeadline(time.Time{})
 	return &workerConn{Conn: c.Conn, site: c.site, unread: c.unread, served: make(chan struct{})}
 }
 
