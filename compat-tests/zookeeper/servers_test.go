@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -61,8 +62,10 @@ type contender struct {
 	name  string
 	addr  string
 	start func() *exec.Cmd
-	cmd   *exec.Cmd
-	out   *bytes.Buffer
+	// serves is in its answer to "srvr" once it takes sessions; "" if it does as soon as it listens.
+	serves string
+	cmd    *exec.Cmd
+	out    *bytes.Buffer
 }
 
 // ours is gust's server.
@@ -94,14 +97,14 @@ func theirs(t *testing.T, classPath string) *contender {
 	if err := os.WriteFile(file, []byte(conf), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return &contender{name: "theirs", addr: addr, start: func() *exec.Cmd {
+	return &contender{name: "theirs", addr: addr, serves: "Mode:", start: func() *exec.Cmd {
 		return exec.Command("java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
 			fmt.Sprintf("-Dznode.container.checkIntervalMs=%d", containerCheck.Milliseconds()),
 			"-cp", classPath, "org.apache.zookeeper.server.ZooKeeperServerMain", file)
 	}}
 }
 
-// up starts the server and waits until it takes connections.
+// up starts the server and waits until it takes sessions.
 func (c *contender) up(t *testing.T) {
 	t.Helper()
 	c.cmd, c.out = c.start(), &bytes.Buffer{}
@@ -114,9 +117,8 @@ func (c *contender) up(t *testing.T) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
 	for {
-		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", c.addr)
+		err := c.ready(ctx)
 		if err == nil {
-			_ = conn.Close()
 			return
 		}
 		select {
@@ -125,6 +127,23 @@ func (c *contender) up(t *testing.T) {
 			t.Fatalf("%s does not listen: %v\n%s", c.name, err, c.out)
 		}
 	}
+}
+
+func (c *contender) ready(ctx context.Context) error {
+	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", c.addr)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	if c.serves == "" {
+		return nil
+	}
+	_ = conn.SetDeadline(time.Now().Add(time.Second))
+	_, _ = io.WriteString(conn, "srvr") // the answer tells
+	if said, _ := io.ReadAll(conn); !strings.Contains(string(said), c.serves) {
+		return fmt.Errorf("it says %q", said)
+	}
+	return nil
 }
 
 // kill ends the server as a crash does.

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -83,8 +84,11 @@ func ask(t *testing.T, c *contender, classPath string, sections ...string) []str
 	var lines []string
 	for in := bufio.NewScanner(stdout); in.Scan(); {
 		if in.Text() == "@restart" {
+			// The real server listens before it serves, and a client that calls just then may lose its session over the wait.
+			_ = cmd.Process.Signal(syscall.SIGSTOP)
 			c.kill()
 			c.up(t)
+			_ = cmd.Process.Signal(syscall.SIGCONT)
 			if _, err := stdin.Write([]byte("done\n")); err != nil {
 				t.Fatal(err)
 			}
