@@ -89,6 +89,9 @@ final class Client implements Watcher, AutoCloseable {
         for (WatchedEvent e = heard.poll(); e != null; e = heard.poll()) {
             out.add(show(e));
         }
+        // The client makes these up itself, and takes those of one removal out of a HashMap whose keys hash by identity.
+        int removals = (int) out.stream().takeWhile(e -> e.contains("WatchRemoved ")).count();
+        out.subList(0, removals).sort(null);
         return out;
     }
 

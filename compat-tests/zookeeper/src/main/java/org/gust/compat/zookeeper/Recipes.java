@@ -45,7 +45,7 @@ final class Recipes {
     }
 
     /** Waits for something that another thread brings about. */
-    private static void until(Callable<Boolean> c) throws Exception {
+    static void until(Callable<Boolean> c) throws Exception {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (!c.call()) {
             if (System.nanoTime() > end) {

@@ -30,9 +30,14 @@ final class Relay implements AutoCloseable {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
+    /** Lets no new connection through. */
+    synchronized void refuse() {
+        cut = true;
+    }
+
     /** Closes all connections and lets no new one through. */
     synchronized void cut() throws IOException {
-        cut = true;
+        refuse();
         for (Socket s : open) {
             s.close();
         }

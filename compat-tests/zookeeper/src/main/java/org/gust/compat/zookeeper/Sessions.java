@@ -7,6 +7,7 @@ import static org.gust.compat.zookeeper.Basics.bytes;
 import java.util.List;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
@@ -17,21 +18,22 @@ final class Sessions {
     }
 
     static void sessions(String server, Transcript t) throws Exception {
+        // Not through a client, which would give the server no more than the time that it asks for to answer.
         for (int asked : new int[] {300, 1000, 4321, 10000, 1000000}) {
-            try (Client c = new Client("c", server, asked)) {
-                t.line("asked " + asked + " got " + c.zk().getSessionTimeout());
-            }
+            t.line("asked " + asked + " got " + Wire.grantedTimeout(server, asked));
         }
         String r = "/sessions";
-        try (Client w = new Client("w", server)) {
-            Client a = new Client("a", server);
+        try (Relay relay = new Relay(server); Client w = new Client("w", server)) {
+            Client a = new Client("a", relay.address());
             w.zk().create(r, null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             a.zk().create(r + "/e", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
             t.ask("owner", () -> w.zk().exists(r + "/e", true).getEphemeralOwner() == a.zk().getSessionId());
             t.ask("password", () -> a.zk().getSessionPasswd().length);
 
+            relay.refuse(); // or the two would take the session from each other, in the middle of any request
             Client twin = new Client("twin", server, 30000, a.zk().getSessionId(), a.zk().getSessionPasswd());
             twin.await(KeeperState.SyncConnected);
+            a.await(KeeperState.Disconnected);
             t.ask("same session", () -> twin.zk().getSessionId() == a.zk().getSessionId());
             t.ask("its ephemerals", () -> twin.zk().getEphemerals());
 
@@ -43,22 +45,29 @@ final class Sessions {
             t.line("unknown session: " + ghost.next(KeeperState.Disconnected));
             t.ask("still there", () -> w.zk().exists(r + "/e", true) != null);
 
-            // Both now hold the same session; the one that closes ends it for both.
-            twin.await(KeeperState.SyncConnected);
+            // Both now hold the same session; the one that closes ends it for both. The thief may have cost it its connection.
+            Recipes.until(() -> answers(twin));
             twin.close();
             t.line("closed: " + w.event());
             t.ask("ephemeral", () -> w.zk().exists(r + "/e", false));
+            relay.mend();
             a.await(KeeperState.Expired);
             t.ask("the other", () -> a.zk().exists("/", false));
-        } catch (IllegalStateException e) {
-            t.line(e.getMessage());
+        }
+    }
+
+    private static boolean answers(Client c) throws Exception {
+        try {
+            return c.zk().exists("/", false) != null;
+        } catch (KeeperException.ConnectionLossException e) {
+            return false;
         }
     }
 
     static void expiry(String server, Transcript t) throws Exception {
         String r = "/expiry";
         try (Relay relay = new Relay(server); Client w = new Client("w", server);
-             Client a = new Client("a", relay.address(), 1000)) {
+             Client a = new Client("a", relay.address(), 6000)) {
             w.zk().create(r, null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
             w.zk().addWatch(r, AddWatchMode.PERSISTENT);
             a.zk().create(r + "/e", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
@@ -67,7 +76,7 @@ final class Sessions {
             relay.cut();
             t.line("expired: " + w.event());
             long took = (System.nanoTime() - start) / 1_000_000;
-            t.line(took > 300 && took < 20000 ? "in time" : "after " + took + " ms");
+            t.line(took > 1000 && took < 30000 ? "in time" : "after " + took + " ms");
             relay.mend();
             a.await(KeeperState.Expired);
             t.ask("request", () -> a.zk().exists(r, false));

@@ -58,11 +58,22 @@ final class Wire implements AutoCloseable {
         }
     }
 
+    /** The session timeout that the server grants for one that is asked for, both in ms. */
+    static int grantedTimeout(String server, int asked) throws IOException {
+        try (Wire w = new Wire(server)) {
+            return ByteBuffer.wrap(w.connect(true, asked)).getInt(4);
+        }
+    }
+
     private String connect(boolean readOnly) throws IOException {
+        return "answer of " + connect(readOnly, 10000).length;
+    }
+
+    private byte[] connect(boolean readOnly, int timeout) throws IOException {
         send(frame(d -> {
             d.writeInt(0);
             d.writeLong(0);
-            d.writeInt(5000);
+            d.writeInt(timeout);
             d.writeLong(0);
             d.writeInt(16);
             d.write(new byte[16]);
@@ -70,9 +81,9 @@ final class Wire implements AutoCloseable {
                 d.writeByte(0);
             }
         }));
-        int n = in.readInt();
-        in.readFully(new byte[n]);
-        return "answer of " + n;
+        byte[] answer = new byte[in.readInt()];
+        in.readFully(answer);
+        return answer;
     }
 
     static void string(DataOutputStream d, String s) throws IOException {
