@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/compat-tests/site"
 )
@@ -66,6 +67,8 @@ func (b *bed) profiling() {
 	b.get(b.path + "/profiling/restartworker/" + second)
 	made("jstack-*")
 	made("heap-*")
+	// A stop takes the place of a start that the supervisor has not seen yet.
+	b.await("the profiler", func() bool { return strings.Contains(b.site.Daemon(site.Dev).Output(), "profiler started") })
 	b.get(b.path + "/profiling/dumpprofile/" + first)
 	b.get(b.path + "/profiling/stop/" + first)
 	made("recording-*")
