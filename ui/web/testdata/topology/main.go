@@ -43,7 +43,7 @@ func main() {
 	program.Main(t)
 }
 
-// paced emits about rate tuples a second, in slow waves.
+// paced emits about rate tuples a second, in slow waves. Their troughs stay above the 500 that enrich can take, or its overload would come and go with the clock.
 type paced struct {
 	rate float64
 	due  time.Time
@@ -62,7 +62,7 @@ func (s *paced) Next(out *component.SpoutOutput) error {
 	if now.Sub(s.due) > time.Second {
 		s.due = now
 	}
-	s.due = s.due.Add(time.Duration(float64(time.Second) / s.rate / (1 + 0.3*math.Sin(float64(now.Unix())/40))))
+	s.due = s.due.Add(time.Duration(float64(time.Second) / s.rate / (1 + 0.1*math.Sin(float64(now.Unix())/40))))
 	s.n++
 	return out.Emit(s.n, s.n)
 }
