@@ -96,11 +96,11 @@ func TestTwoSites(t *testing.T) {
 	}
 	ports := map[string]int{}
 	for _, key := range []string{"nimbus.thrift.port", "storm.zookeeper.port", "supervisor.thrift.port", "gust.federation.port"} {
-		ports[key] = testbed.Port(t)
+		ports[key] = testbed.SitesPort(t, 2)
 	}
-	border := testbed.Port(t)
+	slot, border := testbed.SitesPort(t, 2), testbed.SitesPort(t, 2)
 	dev := start(t, dir, ports, "dev", "--dir", dir, "--sites", "2", "-c", "executor.metrics.frequency.secs=1",
-		"-c", fmt.Sprintf("supervisor.slots.ports=[%d]", testbed.Port(t)), "-c", fmt.Sprintf("gust.gateway.ports=[%d, %d]", border, border))
+		"-c", fmt.Sprintf("supervisor.slots.ports=[%d]", slot), "-c", fmt.Sprintf("gust.gateway.ports=[%d, %d]", border, border))
 	urls := served(t, dev, "gust ready.* metrics ", 2)
 	var text string
 	scraped := func(what string, holds func() bool) {

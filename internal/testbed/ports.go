@@ -18,15 +18,18 @@ import (
 func Ports(n int) ([]int, error) { return PortRanges(n, 1) }
 
 // PortRanges is [Ports] for n ranges of so many ports in a row; it gives the first of each.
-func PortRanges(n, length int) ([]int, error) {
+func PortRanges(n, length int) ([]int, error) { return pick(n, length, 1) }
+
+// pick gives the first ports of n sets, each of so many that lie step apart.
+func pick(n, length, step int) ([]int, error) {
 	const low, high, tries = 12_000, 32_000, 10_000
 	var firsts []int
 	for range tries {
 		if len(firsts) == n {
 			return firsts, nil
 		}
-		first, taken := low+rand.IntN(high-low-length), 0
-		for taken < length && claim(first+taken) && free(first+taken) {
+		first, taken := low+rand.IntN(high-low-length*step), 0
+		for taken < length && claim(first+taken*step) && free(first+taken*step) {
 			taken++
 		}
 		if taken == length {
@@ -39,7 +42,13 @@ func PortRanges(n, length int) ([]int, error) {
 // Port is one of [Ports].
 func Port(tb testing.TB) int {
 	tb.Helper()
-	ports, err := Ports(1)
+	return SitesPort(tb, 1)
+}
+
+// SitesPort is a [Port] for "gust dev --sites": those that the other sites make of it, each 1000 higher, are picked with it.
+func SitesPort(tb testing.TB, sites int) int {
+	tb.Helper()
+	ports, err := pick(1, sites, 1000)
 	if err != nil {
 		tb.Fatal(err)
 	}
