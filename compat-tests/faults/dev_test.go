@@ -149,6 +149,9 @@ func (r *rig) secretFilesAreTheOwners(t *testing.T) {
 			kind = "storm.yaml"
 		default:
 			text, err := os.ReadFile(path)
+			if errors.Is(err, fs.ErrNotExist) {
+				return nil // the worker removes an old heartbeat each second
+			}
 			if err != nil {
 				return err
 			}

@@ -86,7 +86,7 @@ func TestClientCompat(t *testing.T) {
 	d := stockjava.Start(t, "java", "NettyDriver")
 	port := d.Ask(t, "bind 0")
 	d.Ask(t, "status 3 1,2")
-	c := link.NewClient(link.ClientConfig{Address: "127.0.0.1:" + port, Sources: sources, Log: zaptest.NewLogger(t)})
+	c := link.NewClient(link.ClientConfig{Address: "127.0.0.1:" + port, Sources: sources, Log: zaptest.NewLogger(t), Greet: limit})
 	stop := start(t, c.Run)
 	await(t, d, "a connection", c.Ready)
 	if !c.Blocked(3) || c.Blocked(2) {
