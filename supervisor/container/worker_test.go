@@ -374,7 +374,10 @@ func TestHeartbeat(t *testing.T) {
 
 func TestOutputIsBounded(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, `i=0; while [ $i -lt 3000 ]; do i=$((i+1)); echo "line $i of what a worker prints"; [ $((i % 300)) = 0 ] && sleep 0.05; done; echo $$ > pid; exec sleep 1000`,
+	// It waits for the cut after every 300 lines, so that there are more parts than are kept, however slow the launcher is.
+	s := newSite(t, `i=0; while [ $i -lt 3000 ]; do i=$((i+1)); echo "line $i of what a worker prints"
+  while [ $((i % 300)) = 0 ] && [ "$(wc -c < artifacts/worker.log.out)" -ge 4096 ]; do sleep 0.01; done
+done; echo $$ > pid; exec sleep 1000`,
 		func(c *Config) { c.OutputBytes, c.OutputKeep = 4096, 3 })
 	s.run(t)
 	w := s.launch(t, s.command())
