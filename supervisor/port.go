@@ -51,7 +51,8 @@ type port struct {
 	files    map[string]*files
 	last     map[string]chan struct{} // closed when the last job on a topology's files has ended
 	profiles map[string]*profile
-	unsaved  bool // the last Save did not reach the disk
+	struck   time.Time // when a profile request was last struck off
+	unsaved  bool      // the last Save did not reach the disk
 	saved    *storm.LocalAssignment
 
 	killOnStop atomic.Bool

@@ -55,21 +55,22 @@ func (s *Supervisor) followProfiles(ctx context.Context) error {
 func (s *Supervisor) lookForProfiles(ctx context.Context) error {
 	var faults []error
 	for _, topologyID := range s.board.topologies() {
+		read := time.Now()
 		requests, err := s.state.ProfileRequests(ctx, topologyID)
 		if err != nil {
 			faults = append(faults, err)
 			continue
 		}
 		for _, request := range requests {
-			s.passProfile(topologyID, request)
+			s.passProfile(topologyID, request, read)
 		}
 	}
 	return errors.Join(faults...)
 }
 
 // passProfile hands a request to its port, if that is one of ours. Requests name the host, and a host may have several
-// supervisors.
-func (s *Supervisor) passProfile(topologyID string, request *storm.ProfileRequest) {
+// supervisors. read is when the reading of it began.
+func (s *Supervisor) passProfile(topologyID string, request *storm.ProfileRequest, read time.Time) {
 	if request.NodeInfo == nil || request.NodeInfo.Node != s.cfg.Hostname {
 		return
 	}
@@ -77,21 +78,24 @@ func (s *Supervisor) passProfile(topologyID string, request *storm.ProfileReques
 	defer s.mu.Unlock()
 	for _, number := range request.NodeInfo.Port {
 		if p := s.ports[int(number)]; p != nil {
-			p.post(func() slot.Event { return p.profile(s.state, topologyID, request) })
+			p.post(func() slot.Event { return p.profile(s.state, topologyID, request, read) })
 		}
 	}
 }
 
 // profile is one request on its way through a port. It belongs to the port's goroutine.
 type profile struct {
-	busy    bool // a command runs
+	busy    bool // a command runs, or the request is being struck off
 	begun   bool // the recording that it will stop was started
 	tries   int
 	dropped bool // it only has to be struck off
 }
 
 // profile serves a request as far as it can be now; it comes again until it is struck off.
-func (p *port) profile(state ClusterState, topologyID string, request *storm.ProfileRequest) slot.Event {
+func (p *port) profile(state ClusterState, topologyID string, request *storm.ProfileRequest, read time.Time) slot.Event {
+	if read.Before(p.struck) {
+		return nil // it may be the one that was struck off since, and must not be served twice
+	}
 	key := fmt.Sprint(topologyID, request.Action, request.GetTimeStamp())
 	do := p.profiles[key]
 	if do == nil {
@@ -113,6 +117,7 @@ func (p *port) profile(state ClusterState, topologyID string, request *storm.Pro
 					return nil
 				}
 				delete(p.profiles, key)
+				p.struck = time.Now()
 				return event
 			})
 		})
@@ -147,7 +152,7 @@ func (p *port) runProfile(do *profile, w *running, request *storm.ProfileRequest
 		err := p.profiler(w)(ctx, action)
 		p.post(func() slot.Event {
 			logger := p.log.With(zap.String("worker_id", w.id), zap.String("topology_id", w.topologyID), zap.Stringer("action", request.Action))
-			do.busy = false
+			do.busy = err == nil && last // until it is struck off
 			switch {
 			case err == nil && last:
 				logger.Info("profile request served")

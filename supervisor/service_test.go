@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/thrift/witness"
 )
@@ -84,9 +85,9 @@ func TestHostileAssignmentsTouchNothing(t *testing.T) {
 	for _, id := range []string{"../../etc", "a/b", "", strings.Repeat("x", 300)} {
 		site.assign(sup.ID(), id, site.plan.Ports[0])
 	}
-	site.assign(sup.ID(), "bad-owner-1-1", site.plan.Ports[0])
-	owner := "../root"
-	site.Nimbus.assignments["bad-owner-1-1"].Owner = &owner
+	badOwner := assignmentOn(sup.ID(), site.plan.Ports[0])
+	badOwner.Owner = new("../root")
+	site.Nimbus.set("bad-owner-1-1", badOwner)
 	site.assign(sup.ID(), "bad-port-1-1", 0, -5, 70000)
 	site.Nimbus.submit(topology, nil)
 	site.assign(sup.ID(), topology, site.plan.Ports[0])
@@ -150,22 +151,45 @@ func TestProfileRequests(t *testing.T) {
 	}
 	ask("elsewhere", site.plan.Ports[0], storm.ProfileAction_JMAP_DUMP, 0)
 	ask("127.0.0.1", site.plan.Ports[0], storm.ProfileAction_JSTACK_DUMP, 0)
+	dir := site.layout().WorkerArtifacts(topology, site.plan.Ports[0])
+	command := func(what string) string { return strings.Join([]string{pidText(pid), what, dir}, " ") + "\n" }
+	commands := func() string {
+		text, _ := os.ReadFile(said) // there may be none yet
+		return string(text)
+	}
+	ask("127.0.0.1", site.plan.Ports[0], storm.ProfileAction_JPROFILE_STOP, time.Now().Add(time.Hour).UnixMilli())
+	site.until("threads are dumped and a recording is started", func() bool {
+		return commands() == command("jstack")+command("start") || commands() == command("start")+command("jstack")
+	})
+	before := commands()
+	// A second may be over before the request is seen; then there is nothing to start for this one.
 	ask("127.0.0.1", site.plan.Ports[0], storm.ProfileAction_JPROFILE_STOP, time.Now().Add(time.Second).UnixMilli())
 	site.until("served requests are struck off", func() bool { return slices.Equal(left(), []storm.ProfileAction{storm.ProfileAction_JMAP_DUMP}) })
-	text, err := os.ReadFile(said)
-	site.ok(err)
-	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	dir := site.layout().WorkerArtifacts(topology, site.plan.Ports[0])
-	command := func(what string) string { return strings.Join([]string{pidText(pid), what, dir}, " ") }
-	if len(lines) != 3 || lines[2] != command("stop") || !slices.Contains(lines, command("jstack")) || !slices.Contains(lines, command("start")) {
-		t.Errorf("commands were %q", lines)
+	if got := commands(); got != before+command("start")+command("stop") && got != before+command("stop") {
+		t.Errorf("commands were %q", got)
 	}
 
+	read := time.Now()
 	ask("127.0.0.1", site.plan.Ports[0], storm.ProfileAction_JVM_RESTART, 0)
 	_, next := site.oneWorker(true, pid)
 	site.until("the restart is struck off", func() bool { return len(left()) == 1 })
 	if _, still := site.oneWorker(true); still != next {
 		t.Errorf("worker was restarted twice")
+	}
+
+	// A look that has read the request just before it was struck off hands it on afterwards.
+	sup.mu.Lock()
+	p := sup.ports[site.plan.Ports[0]]
+	sup.mu.Unlock()
+	taken := make(chan bool, 1)
+	p.post(func() slot.Event {
+		clear(p.profiles)
+		p.profile(site.State, topology, &storm.ProfileRequest{NodeInfo: &storm.NodeInfo{}, Action: storm.ProfileAction_JVM_RESTART}, read)
+		taken <- len(p.profiles) > 0
+		return nil
+	})
+	if <-taken {
+		t.Error("a request that was struck off is served again")
 	}
 }
 

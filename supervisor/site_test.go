@@ -306,6 +306,10 @@ func (s *site) endWorkers() {
 
 // assign makes Nimbus assign a topology of one executor to ports of a node, and pushes if the supervisor is there.
 func (s *site) assign(node, topologyID string, ports ...int) {
+	s.Nimbus.set(topologyID, assignmentOn(node, ports...))
+}
+
+func assignmentOn(node string, ports ...int) *storm.Assignment {
 	a := storm.NewAssignment()
 	a.MasterCodeDir = "/nowhere"
 	a.NodeHost = map[string]string{node: "127.0.0.1"}
@@ -317,7 +321,7 @@ func (s *site) assign(node, topologyID string, ports ...int) {
 		heap := 64.0
 		a.WorkerResources[at] = &storm.WorkerResources{MemOnHeap: &heap}
 	}
-	s.Nimbus.set(topologyID, a)
+	return a
 }
 
 func (s *site) push(sup *Supervisor) {
