@@ -18,35 +18,43 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
+// hanging starts a server whose calls last as long as the test.
+func hanging(t *testing.T) (s *running, entered chan struct{}) {
+	t.Helper()
+	nimbus, entered := blocking(func(context.Context) { <-t.Context().Done() })
+	return start(t, Config{}, nimbus), entered
+}
+
+// dueSoon has a deadline that cannot pass before a call has begun: that one would leave the connection whole.
+type dueSoon struct{ context.Context }
+
+func (dueSoon) Deadline() (time.Time, bool) { return time.Now().Add(20 * time.Millisecond), true }
+
 func TestClientEndsWithItsContext(t *testing.T) {
 	t.Parallel()
-	nimbus, entered := blocking(func(ctx context.Context) { <-ctx.Done() })
-	s := start(t, Config{ShutdownGrace: 20 * time.Millisecond}, nimbus)
-
 	for name, test := range map[string]struct {
 		cfg  ClientConfig
 		want error
-		ctx  func() (context.Context, context.CancelFunc)
+		ctx  func(entered <-chan struct{}) context.Context
 	}{
-		"Cancel": {want: context.Canceled, ctx: func() (context.Context, context.CancelFunc) {
+		"Cancel": {want: context.Canceled, ctx: func(entered <-chan struct{}) context.Context {
 			ctx, cancel := context.WithCancel(t.Context())
 			go func() {
 				<-entered
 				cancel()
 			}()
-			return ctx, cancel
+			return ctx
 		}},
-		"Deadline": {want: context.DeadlineExceeded, ctx: func() (context.Context, context.CancelFunc) {
-			return context.WithTimeout(t.Context(), 20*time.Millisecond)
+		"Deadline": {want: context.DeadlineExceeded, ctx: func(<-chan struct{}) context.Context {
+			return dueSoon{t.Context()}
 		}},
-		"CallTimeout": {cfg: ClientConfig{CallTimeout: 20 * time.Millisecond}, want: context.DeadlineExceeded, ctx: func() (context.Context, context.CancelFunc) {
-			return context.WithCancel(t.Context())
+		"CallTimeout": {cfg: ClientConfig{CallTimeout: 20 * time.Millisecond}, want: context.DeadlineExceeded, ctx: func(<-chan struct{}) context.Context {
+			return t.Context()
 		}},
 	} {
+		s, entered := hanging(t) // its own, so that no other call is taken for this one
 		c, client := dialTest(t, s.addr, test.cfg)
-		ctx, cancel := test.ctx()
-		_, err := client.GetTopologyConf(ctx, "x")
-		cancel()
+		_, err := client.GetTopologyConf(test.ctx(entered), "x")
 		if !errors.Is(err, test.want) || !strings.Contains(err.Error(), s.addr) || !strings.Contains(err.Error(), "getTopologyConf") {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -57,7 +65,7 @@ func TestClientEndsWithItsContext(t *testing.T) {
 			t.Errorf("peer is %s, want %s", c.Peer(), s.addr)
 		}
 	}
-	_, client := dialTest(t, s.addr, ClientConfig{})
+	_, client := dialTest(t, start(t, Config{}, echo()).addr, ClientConfig{})
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := client.GetTopologyConf(ended, "x"); !errors.Is(err, context.Canceled) || errors.Is(err, ErrBroken) {
@@ -112,8 +120,7 @@ func TestClientIsSequential(t *testing.T) {
 
 func TestClientCloseEndsTheCall(t *testing.T) {
 	t.Parallel()
-	nimbus, entered := blocking(func(ctx context.Context) { <-ctx.Done() })
-	s := start(t, Config{ShutdownGrace: 20 * time.Millisecond}, nimbus)
+	s, entered := hanging(t)
 	c, client := dialTest(t, s.addr, ClientConfig{})
 	ended := make(chan error, 1)
 	go func() {

@@ -248,7 +248,7 @@ func TestSlowReaderLeavesItsPlace(t *testing.T) {
 	}
 	for name, cfg := range map[string]Config{
 		// The replies fit into the budget: nobody waits for the reader.
-		"WithinBudget": {Workers: 1, WriteTimeout: time.Hour, ShutdownGrace: 50 * time.Millisecond},
+		"WithinBudget": {Workers: 1, WriteTimeout: time.Hour},
 		// They do not: the place is free again when the reader is given up.
 		"BeyondBudget": {Workers: 1, WriteTimeout: 100 * time.Millisecond, MaxBuffered: 1},
 	} {

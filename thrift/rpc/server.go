@@ -38,6 +38,9 @@ type Server struct {
 	methods map[string]thrift.TProcessorFunction
 	log     *zap.Logger
 
+	// lastGrace is how long calls have to return once their context has ended.
+	lastGrace time.Duration
+
 	conns    *conns
 	buffers  *bufferPool
 	budget   *semaphore.Weighted
@@ -58,7 +61,7 @@ func New(cfg Config, processor thrift.TProcessor, logger *zap.Logger) *Server {
 	logger = logger.WithOptions(zap.WrapCore(func(core zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(core, time.Second, sameLogs, 0)
 	}))
-	s := &Server{cfg: cfg, fault: cfg.check(), methods: processor.ProcessorMap(), log: logger}
+	s := &Server{cfg: cfg, fault: cfg.check(), methods: processor.ProcessorMap(), log: logger, lastGrace: cfg.ShutdownGrace}
 	if s.fault != nil {
 		return s // good for nothing but telling why
 	}
@@ -189,10 +192,10 @@ func (s *Server) finish(cutOff context.CancelFunc) error {
 	s.log.Warn("calls cut off", zap.Int("connections", s.conns.len()), zap.Duration("grace", s.cfg.ShutdownGrace))
 	cutOff()
 	s.conns.closeAll()
-	if endsWithin(ended, s.cfg.ShutdownGrace) {
+	if endsWithin(ended, s.lastGrace) {
 		return nil
 	}
-	return fmt.Errorf("stop server: %d calls have not returned %s after their context ended", len(s.places), s.cfg.ShutdownGrace)
+	return fmt.Errorf("stop server: %d calls have not returned %s after their context ended", len(s.places), s.lastGrace)
 }
 
 func endsWithin(ended <-chan struct{}, limit time.Duration) bool {

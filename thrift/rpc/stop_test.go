@@ -65,6 +65,7 @@ func TestStopEndsContextsAfterTheGrace(t *testing.T) {
 	t.Parallel()
 	nimbus, entered := blocking(func(ctx context.Context) { <-ctx.Done() })
 	s := startProcessor(t, Config{ShutdownGrace: 50 * time.Millisecond, Workers: 1}, storm.NewNimbusProcessor(nimbus))
+	s.lastGrace = patience
 	first := callIn(t, s.addr)
 	within(t, entered)
 	second := callIn(t, s.addr)
