@@ -5,8 +5,9 @@ package multilang
 // This file tests when a reader watches its pipe.
 
 import (
+	"sync"
+	"syscall"
 	"testing"
-	"time"
 )
 
 func TestVigilsAreBounded(t *testing.T) {
@@ -50,6 +51,22 @@ func TestVigilGivesUpOnASlowChild(t *testing.T) {
 	}
 }
 
+// drowsy tells when a reader is about to sleep.
+type drowsy struct {
+	syscall.RawConn
+	sleeps func()
+}
+
+func (d drowsy) Read(try func(uintptr) bool) error {
+	return d.RawConn.Read(func(fd uintptr) bool {
+		done := try(fd)
+		if !done {
+			d.sleeps()
+		}
+		return done
+	})
+}
+
 func TestReaderWatchesAndSleeps(t *testing.T) {
 	t.Parallel()
 	r, out, err := openOutput()
@@ -59,17 +76,18 @@ func TestReaderWatchesAndSleeps(t *testing.T) {
 	v := vigil{all: NewVigils(1)}
 	r.vigil = &v
 	b := make([]byte, 8)
-	for _, late := range []time.Duration{0, 20 * vigilTime} {
-		v.expect = true
-		timer := time.AfterFunc(late, func() { _, _ = out.WriteString("x") })
+	write := func() { _, _ = out.WriteString("x") }
+	read := func() {
+		v.expect, v.skip = true, 0
 		if n, err := r.Read(b); n != 1 || err != nil {
 			t.Errorf("read %d bytes, %v", n, err)
 		}
-		timer.Stop()
-		v.skip = 0
 	}
-	if v.missed == 0 {
-		t.Error("a byte that came far too late was taken for one in time")
+	go write()
+	read()
+	r.ring, v.missed = drowsy{r.ring, sync.OnceFunc(write)}, 0
+	if read(); v.missed == 0 {
+		t.Error("a byte that came after the watch was taken for one in time")
 	}
 	v.expect, v.skip = true, 0
 	if err := out.Close(); err != nil {
