@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -179,8 +180,17 @@ func TestClientRights(t *testing.T) {
 // TestClientExpires cuts a client off for longer than its session lasts.
 func TestClientExpires(t *testing.T) {
 	t.Parallel()
-	s := start(t, t.TempDir(), func(c *Config) { c.TickTime = 50 * time.Millisecond })
-	w, _ := connect(t, s.addr, time.Second)
+	var watched atomic.Bool // no time passes before: the session is shorter than a write may take
+	s := start(t, t.TempDir(), func(c *Config) { c.TickTime, c.MaxSessionTimeout = 50*time.Millisecond, wait }, func(s *Server) {
+		mono := s.mono
+		s.mono = func() time.Duration {
+			if !watched.Load() {
+				return 0
+			}
+			return mono()
+		}
+	})
+	w, _ := connect(t, s.addr, 20*time.Second)
 	raw := dialRaw(t, s.addr)
 	raw.hello(100)
 	raw.create("/e")
@@ -188,6 +198,7 @@ func TestClientExpires(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	watched.Store(true)
 	if e := nextEvent(t, gone); e.Type != zk.EventNodeDeleted {
 		t.Errorf("event %+v", e)
 	}
@@ -207,8 +218,10 @@ func TestClientExpires(t *testing.T) {
 // TestContainersGo deletes empty containers, and only those that had a child.
 func TestContainersGo(t *testing.T) {
 	t.Parallel()
-	s := start(t, t.TempDir(), func(c *Config) { c.TickTime = 20 * time.Millisecond; c.ContainerCheck = 20 * time.Millisecond })
-	c, _ := connect(t, s.addr, time.Second)
+	s := start(t, t.TempDir(), func(c *Config) {
+		c.TickTime, c.ContainerCheck, c.MaxSessionTimeout = 20*time.Millisecond, 20*time.Millisecond, wait
+	})
+	c, _ := connect(t, s.addr, 20*time.Second)
 	for _, p := range []string{"/young", "/old"} {
 		if _, err := c.CreateContainer(p, nil, zk.FlagContainer, open); err != nil {
 			t.Fatal(err)

@@ -280,7 +280,7 @@ func TestClockSetBack(t *testing.T) {
 		s.mono = func() time.Duration { return time.Duration(passed.Load()) }
 	})
 	raw := dialRaw(t, s.addr)
-	raw.hello(30000)
+	raw.hello(3000)
 	offset.Store(int64(-5 * time.Hour))
 	raw.create("/e")
 	offset.Store(int64(5 * time.Hour)) // and ahead
@@ -293,7 +293,7 @@ func TestClockSetBack(t *testing.T) {
 		ok, _, err := watcher.Exists("/e")
 		return err == nil && !ok
 	})
-	if gone := time.Duration(passed.Load()); gone < 30*time.Second {
+	if gone := time.Duration(passed.Load()); gone < 3*time.Second {
 		t.Errorf("expired after %v", gone)
 	}
 }
