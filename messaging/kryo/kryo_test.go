@@ -296,8 +296,7 @@ func TestUnknownClass(t *testing.T) {
 }
 
 // Lengths that nothing stands behind must not take memory.
-func TestBounds(t *testing.T) {
-	t.Parallel()
+func TestBounds(t *testing.T) { //nolint:paralleltest // it measures memory
 	nested := strings.Repeat("c2ffff3f0d00", 90) + strings.Repeat("00", 1<<20)
 	for name, text := range map[string]string{
 		"List":         "7fffffff0f",

@@ -369,7 +369,7 @@ func TestFlushAtTheEnd(t *testing.T) {
 		_, address, _ := serve(t, link.ServerConfig{
 			Deliver: s.deliver, StormOnly: stormOnly, LoadEvery: time.Millisecond, Load: func() map[int32]float64 { return map[int32]float64{1: 1} },
 		})
-		c, stop := dial(t, link.ClientConfig{Address: address})
+		c, stop := dial(t, link.ClientConfig{Address: address, Flush: limit})
 		await(t, "a connection", c.Ready)
 		c.Send(words(0, 5000))
 		stop()

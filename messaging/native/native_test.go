@@ -169,8 +169,7 @@ func TestRefusedTuples(t *testing.T) {
 	}
 }
 
-func TestMalformedTuples(t *testing.T) {
-	t.Parallel()
+func TestMalformedTuples(t *testing.T) { //nolint:paralleltest // it measures memory
 	for name, c := range map[string]struct{ hex, text string }{
 		"SameAsNothing":  {"0c", "names no task or source"},
 		"TaskTooLarge":   {"00808002", "a tuple for task 32768"},
