@@ -417,16 +417,9 @@ func TestMuteServerKeepsNobody(t *testing.T) {
 
 func TestConnectSaysWhereNobodyListens(t *testing.T) {
 	t.Parallel()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := listener.Addr().String()
-	if err := listener.Close(); err != nil {
-		t.Fatal(err)
-	}
+	addr := testbed.Addr(t)
 	core, logs := observer.New(zapcore.WarnLevel)
-	_, err = cluster.Connect(t.Context(), cluster.Config{Servers: []string{addr}, ConnectTimeout: 4 * time.Second}, zap.New(core))
+	_, err := cluster.Connect(t.Context(), cluster.Config{Servers: []string{addr}, ConnectTimeout: 4 * time.Second}, zap.New(core))
 	if err == nil || !strings.Contains(err.Error(), addr) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("Connect = %v", err)
 	}
