@@ -3,6 +3,7 @@
 package nimbus_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -84,14 +85,17 @@ func TestLostSupervisor(t *testing.T) {
 	var told []cluster.Event
 	nimbustest.Until(t, "all of it is told", func() bool {
 		told, err = site.State.Events(t.Context())
-		return err == nil && len(told) > 0 && told[len(told)-1].Kind == cluster.ExecutorsMoved && told[len(told)-1].Moves[0].To.Supervisor == "sup-3"
+		return err == nil && slices.ContainsFunc(told, func(e cluster.Event) bool {
+			return e.Kind == cluster.ExecutorsMoved && e.Moves[0].To.Supervisor == "sup-3"
+		})
 	})
 	var kinds []string
 	for i, e := range told {
 		if e.Number != uint64(i+1) {
 			t.Errorf("event %d has number %d", i+1, e.Number)
 		}
-		if e.Kind != cluster.ExecutorsWaiting { // whether nobody had room for a moment is up to chance
+		// Whether nobody had room for a moment is up to chance, and so is a second between two heartbeats.
+		if e.Kind != cluster.ExecutorsWaiting && e.Kind != cluster.SupervisorBack {
 			kinds = append(kinds, string(e.Kind)+" "+e.Supervisor)
 		}
 		if e.Kind == cluster.ExecutorsMoved && (e.Topology != id || e.Executors != 4 || e.Why != "their supervisor is lost") {

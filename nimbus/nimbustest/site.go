@@ -122,7 +122,9 @@ func (s *Site) connect(tb testing.TB) *cluster.State {
 	tb.Helper()
 	ctx, cancel := context.WithTimeout(tb.Context(), Limit)
 	defer cancel()
-	state, err := cluster.Connect(ctx, cluster.Config{Servers: []string{s.zookeeper}, Root: s.Conf.String(config.StormZookeeperRoot, "")}, s.Log)
+	state, err := cluster.Connect(ctx, cluster.Config{
+		Servers: []string{s.zookeeper}, Root: s.Conf.String(config.StormZookeeperRoot, ""), ConnectTimeout: Limit,
+	}, s.Log)
 	if err != nil {
 		tb.Fatalf("connect to the cluster state: %v", err)
 	}

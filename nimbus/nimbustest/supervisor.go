@@ -191,7 +191,8 @@ func (v *Supervisor) beat(ctx context.Context) error {
 		if cut {
 			continue
 		}
-		client, err := rpc.Dial(ctx, v.site.Addr(), rpc.ClientConfig{ConnectTimeout: time.Second, CallTimeout: time.Second})
+		// A call that is given up still runs in Nimbus: large ones would pile up there on a busy machine.
+		client, err := rpc.Dial(ctx, v.site.Addr(), rpc.ClientConfig{ConnectTimeout: time.Second, CallTimeout: Limit})
 		if err != nil {
 			continue // Nimbus may be down just now
 		}
