@@ -10,12 +10,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -38,6 +40,8 @@ type target struct {
 	hello, request []byte
 	answer         string // a part of what comes back
 	greets         bool   // it speaks first, and takes no request without the site's key
+	// patience, if not 0, is after how long it sends away a peer that has said nothing.
+	patience time.Duration
 }
 
 func (r *rig) targets() []target {
@@ -45,7 +49,7 @@ func (r *rig) targets() []target {
 		{port: r.NimbusPort, request: thriftCall("getNimbusConf"), answer: "nimbus.seeds"},
 		// The answer repeats the id, and so fills the connection soon. Above 4 KiB it would wait for the memory that half frames hold.
 		{port: r.SupervisorPort(site.Dev), request: thriftCall("getLocalAssignmentForStorm", strings.Repeat("x", 3<<10)), answer: "No local assignment"},
-		{port: r.ZooKeeperPort, hello: stateHello(), request: stateRequest(), answer: "storm"},
+		{port: r.ZooKeeperPort, hello: stateHello(), request: stateRequest(), answer: "storm", patience: 10 * time.Second},
 		// A slow reader who has the key is TestAPeerThatDoesNotRead in stateapi/peer.
 		{port: r.PeersPort(site.Dev), answer: "GUSTPEER", greets: true},
 	}
@@ -65,14 +69,15 @@ func (r *rig) hostilePeers(t *testing.T) {
 			peers.slowReaders(20)
 			check(t, r.steady.Flow(t.Context(), 20, jvmLimit)) // with all of them open
 			peers.close()
-			peers.idle(idlers)
+			outstayed := peers.idle(idlers)
 			await(t, jvmLimit, "all idle peers to be let in", func(context.Context) (bool, error) {
 				if each.greets { // it keeps only the newest strangers, and lets them in by their order
 					peers.hear(peers.conns[idlers-1])
 					return true, nil
 				}
+				gone := int(outstayed.Load()) // first, so that none counts twice
 				fds, err := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", r.Daemon(site.Dev).PID()))
-				return len(fds) > idlers, err
+				return len(fds)+gone > idlers, err
 			})
 			check(t, r.steady.Flow(t.Context(), 50, jvmLimit))
 			peers.close()
@@ -227,11 +232,22 @@ func (p *peers) slowReaders(n int) {
 	}
 }
 
-// idle connect and say nothing. All must be let in, as far as a client can tell.
-func (p *peers) idle(n int) {
+// idle connect and say nothing. All must be let in, as far as a client can tell. On a slow machine the listener's patience with the first
+// ends before the last has come; outstayed counts those who were kept that long.
+func (p *peers) idle(n int) (outstayed *atomic.Int64) {
+	outstayed = new(atomic.Int64)
 	for range n {
-		p.dial()
+		came, conn := time.Now(), p.dial()
+		if p.patience == 0 {
+			continue
+		}
+		go func() { // it ends with the connection
+			if _, err := conn.Read(make([]byte, 1)); errors.Is(err, io.EOF) && time.Since(came) >= p.patience {
+				outstayed.Add(1)
+			}
+		}()
 	}
+	return outstayed
 }
 
 // stateHello opens a session, stateRequest asks for the children of "/".
