@@ -79,7 +79,7 @@ func secure(ctx context.Context, raw net.Conn, as func(net.Conn, *tls.Config) *t
 func (c *secured) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.link.received.Add(int64(n))
-	c.link.lastRead.Store(int64(time.Since(c.link.began)))
+	c.link.quiet.Store(0)
 	return n, err
 }
 

@@ -40,8 +40,7 @@ type session struct {
 type link struct {
 	peer                    Peer
 	sent, received, relayed atomic.Int64
-	began                   time.Time
-	lastRead                atomic.Int64 // nanoseconds after began
+	quiet                   atomic.Int64 // nanoseconds since the last byte; see Mesh.countSilence
 
 	mu      sync.Mutex // guards all below
 	session *session

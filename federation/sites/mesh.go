@@ -26,6 +26,8 @@ const (
 	Patience = 10 * time.Second
 	// Silence is how long no byte must come of a peer that is up, until it is silent. Each end sends a heartbeat a second.
 	Silence = 2500 * time.Millisecond
+	// silenceStep is how finely silence is counted.
+	silenceStep = Silence / 20
 	// redialPause lies between two calls to a peer that is away.
 	redialPause = 500 * time.Millisecond
 	// mostStrangers bounds the connections that have not finished their handshake.
@@ -49,7 +51,7 @@ func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *z
 	m.handlers[beatKind], m.handlers[relayKind] = m.answerBeat, m.relay
 	m.dial = (&net.Dialer{Timeout: Patience}).DialContext
 	for name, p := range cfg.Peers {
-		m.links[name] = &link{began: time.Now(), peer: p, status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "not heard yet"}}
+		m.links[name] = &link{peer: p, status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "not heard yet"}}
 	}
 	return m
 }
@@ -57,6 +59,7 @@ func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *z
 // Run calls the peers and takes their calls until ctx ends, and closes the listener.
 func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 	var callers sync.WaitGroup
+	callers.Go(func() { m.countSilence(ctx) })
 	relays := slices.ContainsFunc(slices.Collect(maps.Values(m.links)), func(l *link) bool { return l.peer.May(Relay) })
 	for _, l := range m.links {
 		if relays {
@@ -79,6 +82,22 @@ func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 		m.converse(ctx, m.links[peer], conn, peer, nil)
 	})
 	callers.Wait()
+}
+
+// countSilence counts ticks and reads no clock: a gateway that has stood still has read nothing, and must not blame its peers for that.
+func (m *Mesh) countSilence(ctx context.Context) {
+	tick := time.NewTicker(silenceStep)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		for _, l := range m.links {
+			l.quiet.Add(int64(silenceStep))
+		}
+	}
 }
 
 func (m *Mesh) keepCalling(ctx context.Context, l *link) {
@@ -129,7 +148,7 @@ func (m *Mesh) Status() []Status {
 		s := l.status
 		l.mu.Unlock()
 		s.Sent, s.Received = l.sent.Load(), l.received.Load()
-		s.Silent = s.Up && time.Since(l.began)-time.Duration(l.lastRead.Load()) > Silence
+		s.Silent = s.Up && time.Duration(l.quiet.Load()) > Silence
 		all = append(all, s)
 	}
 	return all
