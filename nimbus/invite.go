@@ -35,7 +35,8 @@ func (n *Nimbus) slideWhenReady(ctx context.Context, r span.Slide) (none span.Sl
 		}
 	}
 	n.awaitKeyed(ctx, r)
-	rehearsal, asked, roomy := r, time.Now(), time.Now()
+	rehearsal, asked := r, time.Now()
+	var fullFor time.Duration // in pauses, not by the clock: while the machine stands still, no count comes nearer
 	for rehearsal.DryRun = true; ; {
 		slid, err := n.slideAsked(ctx, rehearsal)
 		if err != nil || r.DryRun {
@@ -48,9 +49,11 @@ func (n *Nimbus) slideWhenReady(ctx context.Context, r span.Slide) (none span.Sl
 		case ready:
 			return n.slideAsked(ctx, r)
 		case !full:
-			roomy = time.Now()
-		case time.Since(roomy) > fullPatience:
+			fullFor = 0
+		case fullFor >= fullPatience:
 			return none, invalid("Site %s has no free slot; no task of topology %s has moved", r.To, r.Topology)
+		default:
+			fullFor += retryPause
 		}
 		if time.Since(asked) > invitePatience {
 			return none, invalid("Site %s is not ready for topology %s yet, and no task has moved; see gust site ls, and try again", r.To, r.Topology)
