@@ -198,7 +198,11 @@ func TestCommitsWaitForAStandbyOrLeaveItBehind(t *testing.T) {
 		}
 		back := time.Now()
 		us.startDepot(t, 1<<28)
-		until(t, "the copy to catch up", func() bool { return us.copy().BehindMs < time.Since(back).Milliseconds()-1 && us.copy().Whole })
+		until(t, "the copy to catch up", func() bool {
+			since := time.Since(back) // first, or a pause between the two would make an old copy seem new
+			c := us.copy()
+			return c.BehindMs < since.Milliseconds()-1 && c.Whole
+		})
 		if !goesOn {
 			must(t, eu.write(t.Context(), session, put("a", "1")))
 		}

@@ -59,6 +59,8 @@ func pairWithQuota(t *testing.T, workers int64, grants ...any) (eu, us *site) {
 		}})}
 		both[i].start(t, nil)
 	}
+	// Else a report could be written, and count for 2 s, in which a topology's member is away.
+	nimbustest.Until(t, "the sites to meet", func() bool { return both[0].gateway.mesh.Status()[0].Up && both[1].gateway.mesh.Status()[0].Up })
 	return both[0], both[1]
 }
 

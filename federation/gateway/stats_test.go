@@ -158,6 +158,7 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 // restPage is a part of what /api/v1/topology/ID answers.
 type restPage struct {
 	ExecutorsTotal int
+	SitesError     string
 	TopologyStats  []struct{ Emitted int64 }
 	Sites          []struct {
 		Name               string
@@ -185,7 +186,11 @@ func (s *site) rest(t *testing.T, id string) func(what string, wanted func(restP
 			answer, err := http.DefaultClient.Do(r)
 			must(t, err)
 			page = restPage{}
-			if must(t, json.NewDecoder(answer.Body).Decode(&page), answer.Body.Close()); len(page.Sites) != 2 {
+			if must(t, json.NewDecoder(answer.Body).Decode(&page), answer.Body.Close()); page.SitesError != "" {
+				t.Log(page.SitesError) // a page does not wait long for the cluster state
+				return false
+			}
+			if len(page.Sites) != 2 {
 				t.Fatalf("%s with %+v", answer.Status, page)
 			}
 			return wanted(page)
