@@ -145,30 +145,23 @@ func TestADiskWithoutRoomForCopies(t *testing.T) {
 	b.commit(1, values(1, 100))
 	s.whole(b.def)
 	value := strings.Repeat("x", 100_000)
-	for i := 0; ; i++ {
+	crowded, written := s.machines["m1"].keeper.Crowded(), 0
+	s.until("a write waits for a keeper that says that it has no room", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), patience/30)
+		defer cancel()
 		large := map[string]string{}
 		for _, key := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
-			large[key+strings.Repeat("y", i)] = value
+			large[key+strings.Repeat("y", written)] = value
 		}
 		_, err := b.m.store.Write(ctx, b.session, batchOf(large))
-		cancel()
 		maps.Copy(b.truth, large) // it is on the owner's disk whatever the copies say
-		if err != nil {
-			if !errors.Is(err, stateapi.ErrNotReady) {
-				t.Fatalf("a change that finds no room at a copy: %v", err)
-			}
-			break
+		if err == nil {
+			written++
+		} else if !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("a change that finds no room at a copy: %v", err)
 		}
-	}
-	s.mu.Lock()
-	crowded := s.machines["m1"].keeper.Crowded()
-	s.mu.Unlock()
-	select {
-	case <-crowded:
-	default:
-		t.Fatal("the keeper does not say that it has no room")
-	}
+		return errors.Is(err, stateapi.ErrNotReady) && len(crowded) > 0 // one that was only slow is made again
+	})
 	// Nimbus takes a machine without room for one that is away, and names another one.
 	s.start("m2")
 	s.mu.Lock()

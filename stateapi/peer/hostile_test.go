@@ -150,8 +150,8 @@ func TestIdleStrangersKeepNoPeerOut(t *testing.T) {
 	works(t, addr)
 }
 
+// It runs alone, for it looks at the heap.
 func TestPeersWithNonsense(t *testing.T) {
-	t.Parallel()
 	k, addr := listening(t)
 	announce := func(headSize, size uint32) []byte {
 		return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, headSize), size)

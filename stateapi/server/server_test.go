@@ -202,7 +202,7 @@ func TestHostileFramesTakeNothing(t *testing.T) {
 	socket := start(t, newFake(), func(cfg *server.Config, s *server.Server) {
 		cfg.MaxPending = 200<<20 - 1
 		if s != nil {
-			s.SetLimits(200*time.Millisecond, 200*time.Millisecond)
+			s.SetLimits(time.Hour, 200*time.Millisecond) // this runs from a frame's first byte, so a test may be late
 		}
 	})
 	for name, bytes := range map[string][]byte{
@@ -210,7 +210,6 @@ func TestHostileFramesTakeNothing(t *testing.T) {
 		"Zero":          head(0, wire.Write),
 		"BeforeHello":   head(wire.MaxFrame, wire.Hello),
 		"HalfAHello":    head(11, wire.Hello),
-		"NothingAtAll":  nil,
 		"RandomNothing": []byte("GET / HTTP/1.1\r\n\r\n"),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -222,6 +221,14 @@ func TestHostileFramesTakeNothing(t *testing.T) {
 			ends(t, k)
 		})
 	}
+	t.Run("NothingAtAll", func(t *testing.T) {
+		t.Parallel()
+		ends(t, connect(t, start(t, newFake(), func(_ *server.Config, s *server.Server) {
+			if s != nil {
+				s.SetLimits(200*time.Millisecond, time.Hour)
+			}
+		})))
+	})
 	t.Run("SlowBody", func(t *testing.T) {
 		t.Parallel()
 		k := connect(t, socket).hello()
@@ -268,19 +275,15 @@ func ends(t *testing.T, k *talk) {
 
 func TestASlowReaderIsCutOff(t *testing.T) {
 	t.Parallel()
-	socket := start(t, newFake(), func(_ *server.Config, s *server.Server) {
+	store := newFake()
+	store.values[definition("ann", 1).Name] = map[string]string{"k": strings.Repeat("v", 900<<10)} // over the socket it could come too slowly
+	socket := start(t, store, func(_ *server.Config, s *server.Server) {
 		if s != nil {
-			s.SetLimits(time.Minute, 2*time.Second) // the value has to come in within it too
+			s.SetLimits(time.Minute, 2*time.Second)
 		}
 	})
 	k := connect(t, socket).hello()
 	session := k.open(definition("ann", 1))
-	var batch stateapi.Batch
-	batch.Put([]byte("k"), make([]byte, 900<<10))
-	k.must(wire.Write, func(b *wire.Builder) {
-		b.U64(session)
-		b.Bytes(batch.Bytes())
-	})
 	k.out.Begin(wire.Get, 9)
 	k.out.U64(session)
 	k.out.Bytes([]byte("k"))
