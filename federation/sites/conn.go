@@ -84,7 +84,6 @@ func (c *secured) Read(b []byte) (int, error) {
 }
 
 func (c *secured) Write(b []byte) (int, error) {
-	c.below.hold()
 	n, err := c.Conn.Write(b)
 	c.link.sent.Add(int64(n))
 	c.unsent.wrote(n)
@@ -93,7 +92,6 @@ func (c *secured) Write(b []byte) (int, error) {
 
 // WriteNow makes it a mux.Hasty.
 func (c *secured) WriteNow(b []byte) (sent bool) {
-	c.below.hold()
 	n, err := c.Conn.Write(b)
 	c.link.sent.Add(int64(n))
 	return c.below.tryFlush() && err == nil // TLS keeps its error
@@ -102,14 +100,14 @@ func (c *secured) WriteNow(b []byte) (sent bool) {
 // Close leaves out TLS's last word, which would wait for a peer that reads nothing.
 func (c *secured) Close() error { return c.below.Close() }
 
-// gathering is the connection under TLS, which would read and write each 16 KiB apart.
+// gathering is the connection under TLS, which would read and write each 16 KiB apart. After the handshake only a flush writes to the socket. So what
+// TLS writes while it reads, such as answers to key updates, goes with the next heartbeat at the latest, and never makes WriteNow wait for a peer.
 type gathering struct {
 	net.Conn
-	in *bufio.Reader
+	in *bufio.Reader // nil during the handshake
 
-	mu      sync.Mutex // guards all below: TLS also writes while it reads
-	holding bool
-	held    []byte
+	mu   sync.Mutex // guards held
+	held []byte
 }
 
 func (g *gathering) Read(b []byte) (int, error) {
@@ -120,26 +118,20 @@ func (g *gathering) Read(b []byte) (int, error) {
 }
 
 func (g *gathering) Write(b []byte) (int, error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if !g.holding {
+	if g.in == nil {
 		return g.Conn.Write(b)
 	}
-	g.held = append(g.held, b...)
-	return len(b), nil
-}
-
-func (g *gathering) hold() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.holding = true
+	g.held = append(g.held, b...)
+	return len(b), nil
 }
 
 func (g *gathering) flush() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	_, err := g.Conn.Write(g.held)
-	g.holding, g.held = false, g.held[:0]
+	g.held = g.held[:0]
 	return err
 }
 
@@ -148,6 +140,5 @@ func (g *gathering) tryFlush() (all bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.held = slices.Delete(g.held, 0, brisk.TryWrite(g.Conn, g.held))
-	g.holding = len(g.held) > 0
-	return !g.holding
+	return len(g.held) == 0
 }

@@ -41,6 +41,17 @@ func securedPair(t *testing.T) (near, far *secured) {
 	return near, far
 }
 
+func TestWhatTLSWritesByItselfWaitsForNoPeer(t *testing.T) {
+	near, far := securedPair(t)
+	defer func() { must(t, near.Close(), far.Close()) }()
+	must(t, near.SetWriteDeadline(time.Now().Add(time.Minute)))
+	// Go's TLS cannot be made to ask for key updates. This stands for more answers to them than the sockets take.
+	_, err := near.below.Write(make([]byte, 32<<20))
+	if must(t, err); near.WriteNow([]byte("tuple")) {
+		t.Error("all is sent, though nobody reads")
+	}
+}
+
 func TestWritesThatDoNotWaitKeepTheirOrderWhenTheSocketFills(t *testing.T) {
 	const streams, size, part = 40, 300_000, 1000
 	a, b := securedPair(t)
