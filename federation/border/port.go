@@ -24,13 +24,13 @@ import (
 // serveWorker takes what a worker sends, and tells it of back-pressure.
 func (b *Border) serveWorker(ctx context.Context, conn *workerConn, known func()) {
 	defer close(conn.served)
-	defer b.noteSender(conn, false)
+	defer b.forgetSender(conn)
 	telling, cancel := context.WithCancel(ctx)
 	var teller sync.WaitGroup
 	teller.Go(func() { b.tell(telling, conn, conn.site) })
 	r := reading{sorter: sorter{Border: b}}
 	err := r.all(ctx, conn, sync.OnceFunc(func() {
-		b.noteSender(conn, true)
+		b.noteSender(conn)
 		known()
 	}))
 	cancel()

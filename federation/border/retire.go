@@ -131,7 +131,7 @@ func (b *Border) owesAcks() bool {
 // serveInherited goes on where the Border before has stopped.
 func (b *Border) serveInherited(ctx context.Context) {
 	for _, c := range b.inherited {
-		b.noteSender(c, true)
+		b.noteSender(c)
 		b.parts.Go(func() {
 			defer context.AfterFunc(ctx, func() { _ = c.Close() })()
 			b.serveWorker(ctx, c, func() {})
@@ -140,10 +140,14 @@ func (b *Border) serveInherited(ctx context.Context) {
 	b.inherited = nil
 }
 
-func (b *Border) noteSender(c *workerConn, open bool) {
+func (b *Border) noteSender(c *workerConn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.senders[c] = true; !open {
-		delete(b.senders, c)
-	}
+	b.senders[c] = true
+}
+
+func (b *Border) forgetSender(c *workerConn) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.senders, c)
 }
