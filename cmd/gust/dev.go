@@ -78,7 +78,7 @@ func newDev() *cobra.Command {
 func announce(out io.Writer, site devSite) error {
 	conf, rest := site.conf, ""
 	if site.ui != nil {
-		rest = fmt.Sprintf(" REST %s/api/v1,", site.ui.Listeners.URL())
+		rest = fmt.Sprintf(" page %s, REST %[1]s/api/v1,", site.ui.Listeners.URL())
 	}
 	if site.logviewer != nil {
 		rest += " logs " + site.logviewer.Listeners.URL() + ","

@@ -67,7 +67,7 @@ func newSiteList() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "ls",
 		Short:   "List the other sites, and what flows to and from them",
-		Long:    "Shows the last report of this site's gateway. WAITING is what another site has not processed yet; counts begin with the gateway's start\nor the last slide.",
+		Long:    "Shows the last report of this site's gateway. WAITING is what another site has not processed yet; counts begin with the gateway's start\nor the last slide. PLACEMENT is the version of a topology's division over sites that a site follows: each slide makes a new one,\nand \"-\" means that the site has no share yet.",
 		Example: "  gust site ls\n  gust site ls --json | jq '.peers[] | select(.up | not)'",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
