@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -15,7 +17,7 @@ import (
 // large is a Nimbus that knows 1,000 supervisors and 300 topologies with 12,000 executors together, none assigned.
 func large() *Nimbus {
 	n := &Nimbus{
-		model: newModel(), live: newLiveness(time.Now()), now: time.Now, started: time.Now(),
+		model: newModel(), live: newLiveness(time.Now()), now: time.Now, started: time.Now(), log: zap.NewNop(), owner: ownerState{lastTick: time.Now()},
 		cfg: Config{Conf: config.Conf{}, Blacklist: scheduler.DefaultBlacklistLimits(), Detection: 5 * time.Second, TaskTimeout: 30 * time.Second, LaunchTimeout: 120 * time.Second},
 	}
 	supervisors := map[string]*storm.SupervisorInfo{}
@@ -81,6 +83,25 @@ func TestSecondPassChangesNothing(t *testing.T) {
 	n.keep(first)
 	if second := n.decide(t); len(second) != 0 {
 		t.Errorf("the second pass changes %d topologies", len(second))
+	}
+}
+
+func TestAPassBlamesNobodyForTheTimeThatNimbusStoodStill(t *testing.T) {
+	t.Parallel()
+	n, now := large(), time.Now()
+	n.now = func() time.Time { return now }
+	n.keep(n.decide(t))
+	for node := range n.model.supervisorsNow() {
+		n.live.supervisorBeat(&storm.SupervisorWorkerHeartbeats{SupervisorID: node}, now)
+	}
+	now = now.Add(time.Minute)
+	if j := n.judgeNow(now); len(j.lost)+len(j.dead) > 0 {
+		t.Errorf("before any look %d supervisors are lost, and executors of %d topologies dead", len(j.lost), len(j.dead))
+	}
+	now = now.Add(n.cfg.Detection)
+	n.owner.lastTick = now // it has looked all the while
+	if len(n.judgeNow(now).lost) == 0 {
+		t.Error("silence while Nimbus runs does not count either")
 	}
 }
 

@@ -22,8 +22,7 @@ const (
 
 // own is the loop of the owner goroutine. Everything that moves executors happens here.
 func (n *Nimbus) own(ctx context.Context) error {
-	every := max(n.cfg.Detection/ticksPerDetection, time.Millisecond)
-	look := time.NewTicker(every)
+	look := time.NewTicker(n.lookEvery())
 	defer look.Stop()
 	monitor := time.NewTicker(max(n.cfg.MonitorEvery, time.Second))
 	defer monitor.Stop()
@@ -40,7 +39,7 @@ func (n *Nimbus) own(ctx context.Context) error {
 		case <-n.wake:
 		case <-delay.C:
 		case <-look.C:
-			n.look(every)
+			n.look()
 		case <-monitor.C:
 			n.monitor(ctx)
 		}
@@ -84,14 +83,23 @@ func (n *Nimbus) monitor(ctx context.Context) {
 	n.needPass.Store(true)
 }
 
-// look finds out whether somebody fell silent. A round that comes late means that this process was held up and may have missed
-// heartbeats, so all silences start anew.
-func (n *Nimbus) look(every time.Duration) {
-	now := n.now()
-	if late := now.Sub(n.owner.lastTick); late > every+n.cfg.Detection/2 {
+func (n *Nimbus) lookEvery() time.Duration {
+	return max(n.cfg.Detection/ticksPerDetection, time.Millisecond)
+}
+
+// forgiveHoldUp starts all silences anew if a look is overdue: then this process was held up and may have missed heartbeats.
+func (n *Nimbus) forgiveHoldUp(now time.Time) {
+	if late := now.Sub(n.owner.lastTick); late > n.lookEvery()+n.cfg.Detection/2 {
 		n.log.Warn("this process was held up, silence is not held against supervisors", zap.Duration("for", late))
 		n.live.forgive(now)
+		n.owner.lastTick = now
 	}
+}
+
+// look finds out whether somebody fell silent.
+func (n *Nimbus) look() {
+	now := n.now()
+	n.forgiveHoldUp(now)
 	n.owner.lastTick = now
 	if !n.Ready() {
 		return
@@ -104,6 +112,7 @@ func (n *Nimbus) look(every time.Duration) {
 }
 
 func (n *Nimbus) judgeNow(now time.Time) judgement {
+	n.forgiveHoldUp(now) // after one, a pass may be due before the next look
 	supervisors := n.model.supervisorsNow()
 	present := func(node string) bool { return supervisors[node] != nil }
 	l := limits{detection: n.cfg.Detection, task: n.cfg.TaskTimeout, launch: n.cfg.LaunchTimeout, recovery: n.cfg.RecoveryTimeout}
