@@ -73,7 +73,7 @@ func TestKilledTopologyWaits(t *testing.T) {
 	sup := site.Supervisor(t, "sup-1", 6700)
 	id := nimbustest.Submit(t, c, "wc", nil, nimbustest.WordCount(1, 1, 1))
 	nimbustest.Until(t, "it is assigned", func() bool { return sup.Executors(id) > 0 })
-	if err := c.KillTopologyWithOpts(t.Context(), "wc", &storm.KillOptions{WaitSecs: new(int32(1))}); err != nil {
+	if err := c.KillTopologyWithOpts(t.Context(), "wc", &storm.KillOptions{WaitSecs: new(int32(5))}); err != nil {
 		t.Fatal(err)
 	}
 	if s := status(t, c); s != "KILLED" {
