@@ -30,22 +30,24 @@ type apart struct {
 	lines map[[2]string]*link.Link
 }
 
-// startApart returns when words are counted. terms are those of every peer.
+// startApart returns when words are counted. terms are those of every peer. All know a fourth site, mars, which never runs.
 func startApart(t *testing.T, terms string) apart {
 	t.Helper()
 	names, dir := []string{"eu", "us", "asia"}, t.TempDir()
 	a, network := apart{books(t.TempDir()), map[string]*site.Site{}, map[[2]string]*link.Link{}}, netns.New(t, names...)
 	peers := map[string][]string{}
-	peer := func(name, host string) string {
+	peer := func(name, address string) string {
 		certificate, _ := sites.Files(dir, name)
-		return fmt.Sprintf(`  - {name: %s, address: "%s:6629", certificate: %q, %s}`, name, host, certificate, terms)
+		return fmt.Sprintf(`  - {name: %s, address: %q, certificate: %q, %s}`, name, address, certificate, terms)
 	}
+	must(t, sites.NewIdentity(dir, "mars"))
 	for i, from := range names {
 		must(t, sites.NewIdentity(dir, from))
+		peers[from] = append(peers[from], peer("mars", "localhost:1"))
 		for _, to := range names[i+1:] {
 			line, ofFrom, ofTo := network.Link(from, to, uint64(len(a.lines)))
 			a.lines[[2]string{from, to}] = line
-			peers[from], peers[to] = append(peers[from], peer(to, ofTo)), append(peers[to], peer(from, ofFrom))
+			peers[from], peers[to] = append(peers[from], peer(to, ofTo+":6629")), append(peers[to], peer(from, ofFrom+":6629"))
 		}
 	}
 	for _, name := range names {
@@ -186,7 +188,7 @@ func TestWordCountOverBadLines(t *testing.T) {
 	}
 }
 
-func TestWordCountThroughARelayAndOverTheLossOfASite(t *testing.T) {
+func TestWordCountThroughARelayAndOverTheLossOfDaemonsAndOfASite(t *testing.T) {
 	a := startApart(t, "may: [run, relay], compress: true")
 	line := a.lines[[2]string{"eu", "asia"}]
 	line.Set(cutLine, cutLine)
@@ -195,6 +197,17 @@ func TestWordCountThroughARelayAndOverTheLossOfASite(t *testing.T) {
 	line.Set(goodLine, goodLine)
 	a.asiaIs(t, "reached directly", seenDirectly)
 	a.countedOnce(t)
+
+	for _, name := range []string{"us", "asia"} {
+		t.Log(name, "loses its Nimbus and its gateway, and gets the gateway back first")
+		s := a.sites[name]
+		s.Daemon(site.Nimbus).Kill()
+		s.Daemon(site.Gateway).Kill()
+		must(t, s.StartDaemon(t.Context(), site.Gateway))
+		a.acked(t)
+		a.counted(t)
+		must(t, s.StartDaemon(t.Context(), site.Nimbus))
+	}
 
 	t.Log("asia loses its power: not even the ends of its connections get out")
 	asia := a.sites["asia"]

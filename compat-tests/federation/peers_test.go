@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file has the word count go on among peers that are not what they should be.
+// This file has the word count go on, in network namespaces, among peers that are not what they should be.
 
 package federation
 
@@ -16,7 +16,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -41,12 +40,10 @@ func callAsMars(t *testing.T, s *site.Site, newest int) (net.Conn, error) {
 	for version := range newest + 1 {
 		protocols = append(protocols, fmt.Sprint("gust-sites/", version))
 	}
-	const key = "gust.federation.port: "
-	port := s.More[slices.IndexFunc(s.More, func(line string) bool { return strings.HasPrefix(line, key) })][len(key):]
 	pair, err := tls.LoadX509KeyPair(sites.Files(filepath.Dir(s.Dir), "mars"))
 	must(t, err)
 	dialer := tls.Dialer{Config: &tls.Config{Certificates: []tls.Certificate{pair}, NextProtos: protocols, InsecureSkipVerify: true}} //nolint:gosec // it is the villain
-	conn, err := dialer.DialContext(t.Context(), "tcp", "localhost:"+port)
+	conn, err := dialer.DialContext(t.Context(), "tcp", s.Center+":6629")
 	if err == nil {
 		context.AfterFunc(t.Context(), func() { _ = conn.Close() })
 		err = conn.SetDeadline(time.Now().Add(2 * time.Minute))
@@ -55,10 +52,8 @@ func callAsMars(t *testing.T, s *site.Site, newest int) (net.Conn, error) {
 }
 
 func TestWordCountAmongBadPeers(t *testing.T) {
-	all := start(t, `gust.topology.sites: {"*": [eu, us], count: asia}`, "eu", "us", "asia", "mars")
-	eu, us, asia, ctx := all[0], all[1], all[2], t.Context()
-	must(t, all[3].Stop())
-	out := submitWords(t, eu)
+	a := startApart(t, "may: [run]")
+	eu, us, asia, ctx, out := a.sites["eu"], a.sites["us"], a.sites["asia"], t.Context(), a.books
 	goesOn := func() {
 		t.Helper()
 		out.acked(t)
