@@ -142,7 +142,7 @@ func TestIdlePeersAreClosed(t *testing.T) {
 
 func TestRandomBytes(t *testing.T) {
 	t.Parallel()
-	s := start(t, Config{FrameTimeout: time.Second, ReadIdleTimeout: time.Second}, echo())
+	s := start(t, Config{}, echo())
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
 		c := plain(t, s.addr)

@@ -198,7 +198,7 @@ func TestAnnouncedStringsTakeNoMemory(t *testing.T) {
 
 func TestRandomBytesWithoutFrames(t *testing.T) {
 	t.Parallel()
-	s := start(t, Config{Unframed: true, FrameTimeout: time.Second, ReadIdleTimeout: time.Second}, echo())
+	s := start(t, Config{Unframed: true}, echo())
 	rnd := rand.New(rand.NewPCG(5, 6))
 	messages := calls(t)
 	for range 300 {

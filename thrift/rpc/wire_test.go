@@ -226,7 +226,6 @@ func TestTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := start(t, Config{
-		FrameTimeout: time.Second,
 		TLS: &tls.Config{
 			Certificates: []tls.Certificate{certificate(t, "nimbus", &ca)},
 			ClientCAs:    pool,
@@ -247,7 +246,8 @@ func TestTLS(t *testing.T) {
 		t.Errorf("encoded: %q, %v", got, err)
 	}
 
-	closedBy(t, plain(t, s.addr)) // says nothing
+	hasty := start(t, Config{FrameTimeout: 50 * time.Millisecond, TLS: s.cfg.TLS}, handler) // good clients would not always be in time for it
+	closedBy(t, plain(t, hasty.addr))                                                       // says nothing
 	c := plain(t, s.addr)
 	if _, err := c.Write(request(t, "getTopologyConf", thrift.CALL, 1, &storm.NimbusGetTopologyConfArgs{ID: "x"})); err != nil {
 		t.Fatal(err)
@@ -263,7 +263,9 @@ func TestTLS(t *testing.T) {
 	if _, err := Dial(t.Context(), s.addr, ClientConfig{TLS: &tls.Config{}}); err == nil { //nolint:gosec // versions do not matter here
 		t.Error("the client trusts anybody")
 	}
-	eventually(t, "refusals are logged", func() bool { return s.logs.FilterMessage("TLS handshake refused").Len() >= 4 })
+	eventually(t, "refusals are logged", func() bool {
+		return s.logs.FilterMessage("TLS handshake refused").Len() >= 3 && hasty.logs.FilterMessage("TLS handshake refused").Len() == 1
+	})
 }
 
 func TestPeer(t *testing.T) {
