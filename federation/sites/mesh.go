@@ -84,16 +84,9 @@ func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 	callers.Wait()
 }
 
-// countSilence counts ticks and reads no clock: a gateway that has stood still has read nothing, and must not blame its peers for that.
+// countSilence counts its own pauses and reads no clock: a gateway that has stood still has read nothing, and must not blame its peers for that.
 func (m *Mesh) countSilence(ctx context.Context) {
-	tick := time.NewTicker(silenceStep)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for clock.Wait(ctx, silenceStep) == nil {
 		for _, l := range m.links {
 			l.quiet.Add(int64(silenceStep))
 		}
