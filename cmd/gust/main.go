@@ -18,7 +18,12 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func main() { os.Exit(execute(os.Args)) }
+func main() {
+	if os.Getpid() == 1 {
+		os.Exit(runAsInit(os.Args))
+	}
+	os.Exit(execute(os.Args))
+}
 
 // execute runs a command line and returns the exit status: 0 done, 1 it went wrong, 2 wrong usage; "storm jar" returns
 // the status of the topology's main class.
@@ -38,6 +43,7 @@ func execute(args []string) int {
 	if filepath.Base(args[0]) == "storm" {
 		root = newStorm()
 	}
+	root.Version = thisBuild().String()
 	root.SetArgs(args[1:])
 	err := root.ExecuteContext(ctx)
 	var exit *exec.ExitError

@@ -237,6 +237,7 @@ func (m *Machine) folders() error {
 	if err := unix.Statfs(m.cfg.Memory, &system); err == nil && system.Type != unix.TMPFS_MAGIC {
 		m.log.Warn("the folder for states in memory is on no tmpfs: changes go to a disk and are slow", zap.String("dir", m.cfg.Memory))
 	}
+	m.warnOfLittleRoom()
 	if filepath.Dir(m.cfg.Memory) == sharedMemory {
 		m.sweep()
 		return os.WriteFile(filepath.Join(m.cfg.Memory, ownerFile), []byte(m.cfg.Dir), 0o600)

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file finds the version and the commit that this binary was built from.
+
+package main
+
+import (
+	"cmp"
+	"runtime/debug"
+	"strings"
+)
+
+// version and commit are set by the linker in the binaries of "make dist".
+var version, commit string //nolint:gochecknoglobals // the linker can set nothing else
+
+// build identifies the source of a binary. commit is empty if it is not known.
+type build struct{ version, commit string }
+
+// thisBuild returns what the linker was told, or else what the go command has recorded.
+func thisBuild() build {
+	if version != "" {
+		return build{version, commit}
+	}
+	info, _ := debug.ReadBuildInfo()
+	return recordedBuild(info)
+}
+
+// recordedBuild reads the build information, which may be nil. A build in a checkout records the commit. After "go install" of a commit
+// without a tag, the commit is the end of the module's pseudo-version.
+func recordedBuild(info *debug.BuildInfo) build {
+	if info == nil {
+		return build{version: "(devel)"}
+	}
+	b := build{version: cmp.Or(strings.TrimPrefix(info.Main.Version, "v"), "(devel)")}
+	for _, setting := range info.Settings {
+		if setting.Key == "vcs.revision" {
+			b.commit = setting.Value[:min(len(setting.Value), 12)]
+			return b
+		}
+	}
+	parts := strings.Split(b.version, "-")
+	if last := parts[len(parts)-1]; len(parts) >= 3 && len(last) == 12 && strings.Trim(last, "0123456789abcdef") == "" {
+		b.commit = last
+	}
+	return b
+}
+
+func (b build) String() string {
+	if b.commit == "" {
+		return b.version
+	}
+	return b.version + " (commit " + b.commit + ")"
+}
