@@ -81,7 +81,7 @@ func warn(log *zap.Logger, sources config.Sources) {
 func (d *daemonSettings) daemons() config.Daemon {
 	daemons := map[string]config.Daemon{
 		"nimbus": config.DaemonNimbus, "supervisor": config.DaemonSupervisor, "zookeeper": config.DaemonZookeeper,
-		"gateway": config.DaemonGateway, "ui": config.DaemonUI, "logviewer": config.DaemonLogviewer,
+		"gateway": config.DaemonGateway, "ui": config.DaemonUI, "logviewer": config.DaemonLogviewer, "dev-zookeeper": config.DaemonZookeeper,
 	}[d.name]
 	if d.viewLogs() {
 		daemons |= config.DaemonLogviewer

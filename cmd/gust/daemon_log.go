@@ -45,7 +45,11 @@ func withFile(log *zap.Logger, daemon string, conf config.Conf, sources config.S
 	}
 	dir := config.LogDir(conf, sources.StormHome)
 	made := os.MkdirAll(dir, 0o755) //nolint:gosec // as above
-	file, err := logfile.Open(filepath.Join(dir, daemon+".log"), 0o600, daemonLogBytes, daemonLogParts)
+	name := daemon + ".log"
+	if daemon == "supervisor" {
+		name = cmp.Or(os.Getenv("STORM_SUPERVISOR_LOG_FILE"), name)
+	}
+	file, err := logfile.Open(filepath.Join(dir, name), 0o600, daemonLogBytes, daemonLogParts)
 	if err != nil {
 		log.Warn("log goes to standard error only, because "+config.StormLogDir+" cannot be written", zap.Error(cmp.Or(made, err)))
 		return log

@@ -4,19 +4,48 @@
 
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+)
 
 // newStorm is the command tree of "storm".
 func newStorm() *cobra.Command {
 	root := &cobra.Command{
-		Use:           "storm",
-		Short:         "Submit and steer topologies on gust or on Apache Storm",
+		Use:   "storm",
+		Short: "Apache Storm's command line, for gust and for Apache Storm",
+		Long: "Runs the daemons of a cluster, and submits and manages topologies on gust or on Apache Storm.\n\n" +
+			"Daemons read storm.yaml in $STORM_CONF_DIR, or in conf of the Storm home. Other commands read ~/.storm/storm.yaml instead if it\n" +
+			"exists. --config FILE replaces that file, and -c key=value overrides a single value.",
 		SilenceErrors: true, SilenceUsage: true,
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.Args = usage(cobra.NoArgs)
-	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	root.AddCommand(newJar(), newList(), newKill(), newActivate(), newDeactivate(), newRebalance(), newGetErrors(),
-		newSetLogLevel(), newUploadCredentials(), newVersion(), newClasspath(), newConfValue(), newLogviewer())
+	root.RunE = needSubcommand
+	addGroup(root, "Topologies:", userConf, newList(), newKill(), newActivate(), newDeactivate(), newRebalance(), newGetErrors(),
+		newSetLogLevel(), newUploadCredentials())
+	addGroup(root, "Daemons:", daemonConf, newNimbus(), newSupervisor(), newUI(), newLogviewer(), newDevZookeeper())
+	addGroup(root, "Configuration:", userConf, newConfValue())
+	addGroup(root, "Configuration:", clusterConf, newVersion(), newClasspath())
+	root.AddCommand(newJar())
 	return root
+}
+
+// addGroup lists commands under a heading of the help, and lets them read their command line as Storm's script does.
+func addGroup(root *cobra.Command, title string, kind commandKind, commands ...*cobra.Command) {
+	if !root.ContainsGroup(title) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title})
+	}
+	for _, cmd := range commands {
+		cmd.GroupID = title
+		parseAsStorm(cmd, kind)
+		root.AddCommand(cmd)
+	}
+}
+
+// needSubcommand runs when a command that has subcommands is called without one. Storm exits with status 1 then.
+func needSubcommand(cmd *cobra.Command, _ []string) error {
+	fmt.Fprint(cmd.ErrOrStderr(), cmd.UsageString())
+	return exitError(1)
 }

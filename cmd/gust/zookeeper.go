@@ -32,24 +32,28 @@ func newZookeeper() *cobra.Command {
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return d.run(cmd.Context(), config.GustMetricsZookeeperPort, func(ctx context.Context, p process) error {
-				dir := cmp.Or(dir, filepath.Join(p.local(), "zookeeper"))
-				zk, err := newZookeeperServer(p.conf, d.bind, dir, p.files, p.log)
-				if err != nil {
-					return err
-				}
-				addr, err := listenZookeeper(zk)
-				if err != nil {
-					return err
-				}
-				p.log.Info("cluster state listens", zap.Stringer("address", addr), zap.String("dir", dir))
-				p.monitor.Zookeeper(zk, dir)
-				return p.serve(ctx, zk.Run)
+				return serveZookeeper(ctx, p, d.bind, cmp.Or(dir, filepath.Join(p.local(), "zookeeper")))
 			})
 		},
 	}
 	d.register(cmd, "")
 	cmd.Flags().StringVar(&dir, "dir", "", "folder of log and snapshots (default zookeeper in storm.local.dir)")
 	return cmd
+}
+
+// serveZookeeper runs the server with its files in dir until ctx ends.
+func serveZookeeper(ctx context.Context, p process, bind, dir string) error {
+	zk, err := newZookeeperServer(p.conf, bind, dir, p.files, p.log)
+	if err != nil {
+		return err
+	}
+	addr, err := listenZookeeper(zk)
+	if err != nil {
+		return err
+	}
+	p.log.Info("cluster state listens", zap.Stringer("address", addr), zap.String("dir", dir))
+	p.monitor.Zookeeper(zk, dir)
+	return p.serve(ctx, zk.Run)
 }
 
 func newZookeeperServer(conf config.Conf, bind, dir string, files *openfiles.Pool, log *zap.Logger) (*server.Server, error) {

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file makes the subcommands of "storm" read their command line and find their conf as Storm's script does.
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/gust-stream/gust/internal/stormcli"
+)
+
+// commandKind says which conf directory a command reads, and how strict it is about its arguments.
+type commandKind int
+
+const (
+	// userConf commands prefer ~/.storm to the cluster's conf directory.
+	userConf commandKind = iota
+	// clusterConf commands read the cluster's conf directory.
+	clusterConf
+	// daemonConf commands do so too, and start in spite of arguments that they do not know, as Storm's daemons do.
+	daemonConf
+)
+
+// parseAsStorm takes the parsing of a command's line, or of its subcommands' lines, over from cobra. A command that has disabled
+// cobra's parsing itself passes all unknown arguments on to a program.
+func parseAsStorm(cmd *cobra.Command, kind commandKind) {
+	if cmd.HasSubCommands() {
+		for _, sub := range cmd.Commands() {
+			parseAsStorm(sub, kind)
+		}
+		return
+	}
+	check, run, passesOn := cmd.Args, cmd.RunE, cmd.DisableFlagParsing
+	cmd.Args, cmd.DisableFlagParsing = cobra.ArbitraryArgs, true
+	cmd.RunE = func(cmd *cobra.Command, line []string) error {
+		args, err := parseLine(cmd, line, kind, passesOn)
+		if errors.Is(err, pflag.ErrHelp) {
+			return cmd.Help()
+		}
+		if err != nil {
+			return usagef("%w; see %s --help", err, cmd.CommandPath())
+		}
+		if err := check(cmd, args); err != nil {
+			return err
+		}
+		if err := chooseConf(cmd, kind); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
+}
+
+// parseLine sets the flags of a command and returns its arguments.
+func parseLine(cmd *cobra.Command, line []string, kind commandKind, passesOn bool) ([]string, error) {
+	flags := cmd.Flags()
+	if passesOn {
+		return stormcli.Extract(line, flags)
+	}
+	line, unknown := stormcli.Normalize(line, flags)
+	if err := flags.Parse(line); err != nil {
+		return nil, err
+	}
+	if flags.Changed("help") {
+		return nil, pflag.ErrHelp
+	}
+	if kind == daemonConf {
+		for _, arg := range append(unknown, flags.Args()...) {
+			name, _, _ := strings.Cut(arg, "=") // the value may be a secret
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: the argument %q is ignored, as in Storm; each conf value needs its own -c key=value\n", name)
+		}
+		return nil, nil
+	}
+	if len(unknown) > 0 {
+		name, _, _ := strings.Cut(unknown[0], "=")
+		return nil, fmt.Errorf("unknown flag: %s", name)
+	}
+	return flags.Args(), nil
+}
+
+// chooseConf resolves a directory that --config names, and points STORM_CONF_DIR to ~/.storm if the command has to read that.
+func chooseConf(cmd *cobra.Command, kind commandKind) error {
+	file := cmd.Flag("config")
+	if err := file.Value.Set(stormcli.ConfFile(file.Value.String())); err != nil {
+		return err
+	}
+	if kind != userConf {
+		return nil
+	}
+	dir := stormcli.UserConfDir()
+	if dir == "" {
+		return nil
+	}
+	// Whoever sets the variable may expect another cluster. Running storm-env.sh sets it too, to conf in STORM_BASE_DIR by default.
+	named := filepath.Clean(os.Getenv("STORM_CONF_DIR"))
+	if !file.Changed && named != "." && named != dir && named != filepath.Join(os.Getenv("STORM_BASE_DIR"), "conf") {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is read instead of STORM_CONF_DIR, as in Storm; --config %s overrides it\n",
+			filepath.Join(dir, "storm.yaml"), named)
+	}
+	return os.Setenv("STORM_CONF_DIR", dir)
+}
