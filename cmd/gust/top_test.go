@@ -32,6 +32,7 @@ func TestEveryCommandThatPrintsTakesJSON(t *testing.T) {
 	t.Parallel()
 	without := []string{
 		"dev", "nimbus", "supervisor", "zookeeper", "gateway", "ui", "logviewer", "worker", "state serve", "storm logviewer", "storm ui", // daemons, which log
+		"storm nimbus", "storm supervisor", "storm dev-zookeeper",
 		"demo",                        // a show
 		"stream spout", "stream bolt", // they speak the multilang protocol
 		"storm jar", // what is printed is the main class's
