@@ -25,6 +25,7 @@ func prepareDev(d *daemonSettings, dir string) (config.Conf, config.Sources, err
 	if err != nil {
 		return nil, config.Sources{}, err
 	}
+	d.ownDirs = true
 	conf, sources, err := d.load()
 	if err != nil {
 		return nil, sources, err

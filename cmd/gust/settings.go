@@ -6,6 +6,7 @@
 package main
 
 import (
+	"archive/zip"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -13,13 +14,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormhome"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -33,11 +33,13 @@ type settings struct {
 	confFile  string
 	options   []string
 	json      bool
+	readDir   string // the conf directory to read, "" for the usual one
+	ownDirs   bool // the command chooses the data directories itself
 }
 
 func (s *settings) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&s.stormHome, "storm-home", "", "folder of a Storm home (default $STORM_HOME, else the one beside this binary)")
+	flags.StringVar(&s.stormHome, "storm-home", "", "directory of a Storm home (default $STORM_HOME, else one that is found on this machine)")
 	flags.StringVar(&s.confFile, "config", "", "file to read in place of storm.yaml")
 	flags.StringArrayVarP(&s.options, "conf", "c", nil, "a key=value over what the files say; may be repeated")
 }
@@ -52,78 +54,21 @@ func (s *settings) load() (config.Conf, config.Sources, error) {
 	if err != nil {
 		return nil, config.Sources{}, usageError{err}
 	}
-	home, err := s.home(overrides)
+	home, err := s.findHome(overrides)
 	if err != nil {
 		return nil, config.Sources{}, err
 	}
-	conf, sources, err := config.Load(config.Options{StormHome: home, ConfFile: s.confFile, Overrides: overrides, Env: os.Getenv})
+	conf, sources, err := config.Load(config.Options{StormHome: home.Dir, ConfDir: s.readDir, ConfFile: s.confFile, Overrides: overrides, Env: os.Getenv})
 	if err != nil {
+		if errors.Is(err, zip.ErrFormat) { // Storm's defaults are read from its client JAR
+			return nil, sources, cmp.Or(stormhome.CheckFully(home.Dir), err)
+		}
 		return nil, sources, fmt.Errorf("read the conf: %w", err)
 	}
+	if !s.ownDirs {
+		placeData(conf, sources, home)
+	}
 	return conf, sources, nil
-}
-
-// home finds the Storm home: the flag, storm.home on the command line, the environment, storm.home in the conf's file, or the
-// folder that make lays out beside the binary. None is no error here, since not every command needs one.
-func (s *settings) home(overrides config.Conf) (string, error) {
-	named := cmp.Or(s.stormHome, overrides.String(config.StormHome, ""), os.Getenv("STORM_HOME"))
-	if named == "" {
-		// A file outside of any home: the one that is named, or the one in the folder that is named.
-		conf, _, err := config.Load(config.Options{ConfFile: s.confFile, Env: os.Getenv})
-		if err != nil {
-			return "", fmt.Errorf("read the conf: %w", err)
-		}
-		named = conf.String(config.StormHome, "")
-	}
-	if named != "" {
-		if info, err := os.Stat(named); err != nil || !info.IsDir() {
-			return "", fmt.Errorf("storm home %s is no folder", named)
-		}
-		return filepath.Abs(named)
-	}
-	binary, err := os.Executable()
-	if err != nil {
-		return "", fmt.Errorf("find the Storm home beside the binary: %w", err)
-	}
-	if resolved, err := filepath.EvalSymlinks(binary); err == nil {
-		binary = resolved
-	}
-	base := filepath.Dir(filepath.Dir(binary))
-	for _, dir := range []string{filepath.Join(base, "storm-home"), filepath.Join(base, "build", "storm-home", referenceStorm)} {
-		if info, err := os.Stat(filepath.Join(dir, "lib-worker")); err == nil && info.IsDir() {
-			return dir, nil
-		}
-	}
-	return "", nil
-}
-
-// needHome refuses to go on without a Storm home that has Storm in it, and says how to get one.
-func needHome(sources config.Sources) error {
-	if sources.StormHome != "" {
-		if _, err := config.ClientJar(sources.StormHome); err != nil {
-			return fmt.Errorf("%s is no Storm home: %w", sources.StormHome, err)
-		}
-		return nil
-	}
-	return fmt.Errorf("no Storm home: name one by --storm-home or STORM_HOME; it is the directory of an unpacked Apache Storm release, such as %s", referenceStorm)
-}
-
-// lookForJava says what keeps Java workers from starting here, "" if nothing does; Go workers need none of it. A Storm home that is
-// named has to be one.
-func lookForJava(sources config.Sources) (obstacle string, err error) {
-	err = needHome(sources)
-	switch {
-	case err != nil && sources.StormHome != "":
-		return "", err
-	case err == nil:
-		if _, err = exec.LookPath(javaCommand()); err != nil {
-			err = fmt.Errorf("no Java, a JDK or JRE of version 11 or newer (JAVA_HOME or PATH): %w", err)
-		}
-	}
-	if err != nil {
-		return "only components that run on Go workers can run here: " + err.Error(), nil //nolint:nilerr // a warning is made of it
-	}
-	return "", nil
 }
 
 // nimbus connects to the leading Nimbus.

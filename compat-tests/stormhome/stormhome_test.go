@@ -215,7 +215,7 @@ func TestStormHomeRefusals(t *testing.T) {
 		},
 		"NotAFolder": {
 			prepare: func(homes string) error { return os.WriteFile(filepath.Join(homes, "h"), nil, 0o644) },
-			args:    []string{"2.8.3", "h"}, status: 1, says: "h is not a folder", leaves: []string{"h"},
+			args:    []string{"2.8.3", "h"}, status: 1, says: "h is not a directory", leaves: []string{"h"},
 		},
 		"OthersFolder": {
 			prepare: func(homes string) error {
@@ -224,7 +224,7 @@ func TestStormHomeRefusals(t *testing.T) {
 				}
 				return os.WriteFile(filepath.Join(homes, "h", "mine"), nil, 0o644)
 			},
-			args: []string{"2.8.3", "h"}, status: 1, says: "is not a home that this script made", leaves: []string{"h/", "h/mine"},
+			args: []string{"2.8.3", "h"}, status: 1, says: "is not a home that gust laid out", leaves: []string{"h/", "h/mine"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -274,7 +274,7 @@ func TestStormHomeWithoutMaven(t *testing.T) {
 	if err := os.Mkdir(tools, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for _, tool := range []string{"bash", "cat", "chmod", "dirname", "env", "find", "grep", "head", "ls", "mkdir", "mktemp", "mv", "rm", "rmdir"} {
+	for _, tool := range []string{"bash", "dirname", "env", "go", "java", "mktemp", "rm"} {
 		path, err := exec.LookPath(tool)
 		if err != nil {
 			t.Fatal(err)
@@ -285,7 +285,7 @@ func TestStormHomeWithoutMaven(t *testing.T) {
 	}
 	b.env = append(b.env, "PATH="+tools)
 	status, out := b.run(t, "2.8.3", "h")
-	if status != 1 || !strings.Contains(out, "Maven is needed") {
+	if status != 1 || !strings.Contains(out, "no Maven") {
 		t.Errorf("status %d: %s", status, out)
 	}
 	if left := b.tree(t); len(left) > 0 {

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormhome"
+)
+
+// TestFoundHomeDoesNotMoveData covers the daemon that ran without a home, or with another version, before one was found.
+func TestFoundHomeDoesNotMoveData(t *testing.T) {
+	for name, test := range map[string]struct {
+		origin     stormhome.Origin
+		used, want string
+	}{
+		"NamedHomeAsInStorm":        {stormhome.Named, "work", "home"},
+		"ApacheInstallation":        {stormhome.Usual, "", "home"},
+		"RanWithoutAHome":           {stormhome.Usual, "work", "work"},
+		"RanWithoutTheUsersHome":    {stormhome.UserData, "work", "work"},
+		"SameForAllVersions":        {stormhome.UserData, "", "data/gust"},
+		"RanWithThisHomeWhenNamed":  {stormhome.UserData, "home", "home"},
+		"PackageIsNeverWrittenInto": {stormhome.Package, "", "data/gust"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := t.TempDir()
+			home := filepath.Join(root, "home")
+			noFault(t, os.Mkdir(home, 0o700), os.Mkdir(filepath.Join(root, "work"), 0o700), os.MkdirAll(filepath.Join(root, test.used, "storm-local", "blobs"), 0o700))
+			t.Chdir(filepath.Join(root, "work"))
+			t.Setenv("XDG_DATA_HOME", filepath.Join(root, "data"))
+			conf, sources, err := config.Load(config.Options{})
+			noFault(t, err)
+			placeData(conf, sources, stormhome.Home{Dir: home, Origin: test.origin})
+			base := filepath.Join(root, test.want)
+			if local, logs := config.LocalDir(conf, home), config.LogDir(conf, home); local != base+"/storm-local" || logs != base+"/logs" {
+				t.Errorf("data in %s and logs in %s, want both in %s", local, logs, base)
+			}
+		})
+	}
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file finds Java and compares its version with what a Storm release needs.
+
+package stormhome
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Java is a Java runtime.
+type Java struct {
+	Path  string
+	Major int // 8, 11, 17 and so on; 0 if the runtime does not say
+}
+
+// MinJava is the oldest Java that can load the classes of a Storm release.
+func MinJava(stormVersion string) int {
+	switch version := numbers(stormVersion); {
+	case slices.Compare(version, []int{2, 8}) >= 0:
+		return 17
+	case slices.Compare(version, []int{2, 6}) >= 0:
+		return 11
+	}
+	return 8
+}
+
+// FindJava returns the Java of $JAVA_HOME, or else of the PATH, as Storm chooses it. The error says why that one cannot
+// run a Storm release, and what to do.
+func FindJava(ctx context.Context, stormVersion string) (Java, error) {
+	return findJava(ctx, "Storm "+stormVersion, MinJava(stormVersion))
+}
+
+func findJava(ctx context.Context, user string, least int) (Java, error) {
+	advice := fmt.Sprintf("install Java %d or newer (on Debian: apt-get install default-jre-headless), or set JAVA_HOME to one", least)
+	command, home := "java", os.Getenv("JAVA_HOME")
+	if home != "" {
+		command = filepath.Join(home, "bin", "java")
+	}
+	path, err := exec.LookPath(command)
+	switch {
+	case err != nil && home != "":
+		return Java{}, fmt.Errorf("no Java: JAVA_HOME is %s, which has no bin/java; set it to Java %d or newer, or unset it to use the PATH", home, least)
+	case err != nil:
+		return Java{}, fmt.Errorf("no Java: java is not on the PATH and JAVA_HOME is not set; %s", advice)
+	}
+	java := Java{Path: path}
+	if java.Major, err = javaMajor(ctx, path); err != nil {
+		return java, fmt.Errorf("%s does not start (%w); %s", path, err, advice)
+	}
+	if java.Major != 0 && java.Major < least {
+		return java, fmt.Errorf("%s is Java %d, which is too old for %s; %s", path, java.Major, user, advice)
+	}
+	return java, nil
+}
+
+// javaMajor reads the version from the runtime's file "release". Only a wrapper, which has none, is started and asked.
+func javaMajor(ctx context.Context, java string) (int, error) {
+	if binary, err := filepath.EvalSymlinks(java); err == nil {
+		text, _ := os.ReadFile(filepath.Join(filepath.Dir(filepath.Dir(binary)), "release"))
+		if major := majorAfter("\n"+string(text), "\nJAVA_VERSION=\""); major != 0 {
+			return major, nil
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, java, "-version")
+	cmd.WaitDelay = time.Second
+	said, err := cmd.CombinedOutput()
+	if err != nil && ctx.Err() == nil {
+		first, _, _ := strings.Cut(strings.TrimSpace(string(said)), "\n")
+		return 0, fmt.Errorf("%w: %.200s", err, first)
+	}
+	return majorAfter(string(said), ` version "`), nil
+}
+
+// majorAfter reads the major version that follows a prefix; Java 8 calls itself 1.8.
+func majorAfter(text, prefix string) int {
+	_, rest, _ := strings.Cut(text, prefix)
+	version, _, _ := strings.Cut(rest, `"`)
+	switch n := numbers(version); {
+	case len(n) > 1 && n[0] == 1:
+		return n[1]
+	case len(n) > 0:
+		return n[0]
+	}
+	return 0
+}
