@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- Keyed state for stock Storm workers: one JAR for a Storm home's extlib. README.md says how it is used. -->
+<!-- Keyed state for stock Storm workers. The gust binary carries the JAR; README.md says how it is used. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.github.guststream</groupId>

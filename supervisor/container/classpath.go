@@ -30,6 +30,14 @@ func (c Command) classPath(version stormVersion, options []string) (path string,
 	if err != nil {
 		return "", nil, err
 	}
+	if c.StateJar != "" {
+		// Before extlib, which may hold the provider of an older gust, but after lib-worker, with which an archive must begin.
+		at := 0
+		if own {
+			at = 1
+		}
+		framework = slices.Insert(framework, at, c.StateJar)
+	}
 	if c.Archive != nil && own && len(beginning) == 0 && !sharesClassData(options) {
 		framework = append(append([]string{}, c.Archive.Jars...), framework[1:]...)
 		archive = []string{"-XX:SharedArchiveFile=" + c.Archive.File}

@@ -28,6 +28,8 @@ type Command struct {
 	NoArchive bool
 	// Program is what a Go worker is run from, "" for a Java worker.
 	Program string
+	// StateJar is the JAR of the keyed state provider, or "" for none. A launcher sets it for every Java worker.
+	StateJar string
 	// TwinJar is the jar of the class that a twin begins with, "" for the command line of a worker.
 	TwinJar string
 	// Awaited says that a move waits for the twin, so that it loads with a worker's priority.

@@ -147,6 +147,10 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 		if err := useConfDirCopy(l.cfg.Layout, &cmd.Host, l.cfg.Users != nil); err != nil {
 			return nil, err
 		}
+		var err error
+		if cmd.StateJar, err = stateJar(l.cfg.Layout); err != nil {
+			return nil, err
+		}
 	}
 	invocation, err := cmd.Build()
 	if err != nil {

@@ -92,6 +92,9 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	if cmd.TwinJar, err = twinJar(l.cfg.Layout); err != nil {
 		return nil, err
 	}
+	if cmd.StateJar, err = stateJar(l.cfg.Layout); err != nil {
+		return nil, err
+	}
 	invocation, err := cmd.Build()
 	if err != nil {
 		return nil, err

@@ -7,9 +7,7 @@ package container
 import (
 	"archive/zip"
 	"bytes"
-	"crypto/sha256"
 	"embed"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,7 +16,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -92,23 +89,13 @@ func (w *Worker) removeTwinArtifacts() error {
 	return errors.Join(above.RemoveAll(filepath.Base(target)), above.Close())
 }
 
-// twinJar writes the jar of the twin's class, unless it is there, and gives its path. The name tells the content, so that
-// another gust does not change the jar under a JVM that has it open.
+// twinJar writes the jar of the twin's class, unless it is there, and gives its path.
 func twinJar(layout localstate.Layout) (string, error) {
 	jar, err := packTwin()
 	if err != nil {
 		return "", fmt.Errorf("pack the twin's classes: %w", err)
 	}
-	sum := sha256.Sum256(jar)
-	dir := filepath.Join(layout.Supervisor(), "launcher")
-	path := filepath.Join(dir, "gust-twin-"+hex.EncodeToString(sum[:8])+".jar")
-	if found, err := regular.ReadFile(path); err == nil && bytes.Equal(found, jar) {
-		return path, nil
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	return path, localstate.WriteFile(path, jar, 0o644)
+	return placeJar(layout, "gust-twin", jar)
 }
 
 // packTwin makes the same bytes every time.

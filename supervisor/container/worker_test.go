@@ -78,6 +78,9 @@ func TestLaunchLayout(t *testing.T) {
 	if cwd := content(t, dir, "cwd"); cwd != dir+"\n" {
 		t.Errorf("working directory is %s", cwd)
 	}
+	var err error
+	cmd.StateJar, err = stateJar(s.layout)
+	must(t, err)
 	invocation, err := cmd.Build()
 	must(t, err)
 	if diff := cmp.Diff(strings.Join(invocation.Args, "\n")+"\n", content(t, dir, "args")); diff != "" {

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file embeds the JARs. As strings they stay in the binary's file, and use no memory until they are read.
+
+package jars
+
+import _ "embed"
+
+// DemoClass is the main class of [Demo]. Its arguments are the topology's name and a directory for the results.
+const DemoClass = "io.github.guststream.demo.WordCount"
+
+//go:embed gust-state.jar
+var state string
+
+//go:embed gust-demo.jar
+var demo string
+
+// State returns the JAR of the keyed state provider.
+func State() []byte { return []byte(state) }
+
+// Demo returns the JAR of the demo topology.
+func Demo() []byte { return []byte(demo) }

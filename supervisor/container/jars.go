@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package container
+
+// This file puts the JARs that the binary carries on the disk, for the class path of Java workers.
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/gust-stream/gust/internal/jars"
+	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/localstate"
+)
+
+// stateJar writes the JAR of the keyed state provider, unless it is there, and returns its path.
+func stateJar(layout localstate.Layout) (string, error) {
+	path, err := placeJar(layout, "gust-state", jars.State())
+	if err != nil {
+		return "", fmt.Errorf("write the JAR of the state provider: %w", err)
+	}
+	return path, nil
+}
+
+// placeJar writes a JAR that the workers of all users can read. Its name depends on its content, so that an upgraded gust
+// does not change the file under a JVM that has it open.
+func placeJar(layout localstate.Layout, name string, jar []byte) (string, error) {
+	sum := sha256.Sum256(jar)
+	dir := filepath.Join(layout.Supervisor(), "launcher")
+	path := filepath.Join(dir, name+"-"+hex.EncodeToString(sum[:8])+".jar")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	if found, err := regular.ReadFile(path); err != nil || !bytes.Equal(found, jar) {
+		if err := localstate.WriteFile(path, jar, 0o644); err != nil {
+			return "", err
+		}
+	}
+	// They may date from a run under a stricter umask, before workers ran as other users.
+	if err := os.Chmod(dir, 0o755); err != nil { //nolint:gosec // it holds no secret
+		return "", err
+	}
+	return path, os.Chmod(path, 0o644) //nolint:gosec // likewise
+}
