@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/jars"
+	"github.com/gust-stream/gust/internal/stormhome"
 )
 
 // demoName is the name under which the demo's topology is submitted.
@@ -26,22 +29,39 @@ func newDemo() *cobra.Command {
 	var jar, class string
 	var seconds int
 	cmd := &cobra.Command{
-		Use:   "demo --jar JAR --main CLASS",
+		Use:   "demo [--jar JAR --main CLASS]",
 		Short: "Watch a word count run",
-		Long: "Starts a gust dev in a temporary folder, submits a topology with Storm's own Java client and shows its words, tasks and\n" +
-			"workers until Ctrl-C or until the time is up. The main class gets the topology's name and a folder, into which its tasks\n" +
-			"write lines of word, tab, count. Ports that are taken are replaced by free ones.",
-		Example: "  gust demo --jar build/topologies.jar --main org.gust.compat.Demo",
+		Long: "Starts a gust dev in a temporary directory, submits a word count with Storm's own Java client, and shows its words, tasks\n" +
+			"and workers until Ctrl-C or until the time is up. It needs Java. If it finds no Storm home, it first downloads one with Maven,\n" +
+			"as \"gust storm-home\" does. Ports that are taken are replaced by free ones.\n\n" +
+			"With --jar and --main it runs your topology instead. The main class gets the topology's name and a directory, in which\n" +
+			"its tasks write files COMPONENT/TASK.now with a word, a tab and a count on each line.",
+		Example: "  gust demo\n  gust demo --seconds 30",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if jar == "" || class == "" {
-				return usagef("gust demo needs --jar and --main")
+			if (jar == "") != (class == "") {
+				return usagef("--jar and --main go together; without both, gust demo runs its own word count")
+			}
+			if seconds <= 0 {
+				return usagef("--seconds must be above 0")
 			}
 			dir, err := os.MkdirTemp("", "gust-demo-")
 			if err != nil {
-				return fmt.Errorf("make a folder for the demo: %w", err)
+				return fmt.Errorf("make a directory for the demo: %w; set TMPDIR to a writable one", err)
 			}
 			defer func() { _ = os.RemoveAll(dir) }() // a folder in the system's own place for temporary files
+			if d.confFile == "" { // the storm.yaml of an installation describes a real cluster, whose settings must not reach the demo
+				d.readDir = dir
+			}
+			if err := provideHome(cmd, &d, jar == ""); err != nil {
+				return err
+			}
+			if jar == "" {
+				jar, class = filepath.Join(dir, "gust-demo.jar"), jars.DemoClass
+				if err := os.WriteFile(jar, jars.Demo(), 0o600); err != nil {
+					return fmt.Errorf("write the demo's JAR: %w; set TMPDIR to a directory with free space", err)
+				}
+			}
 			if d.options, err = demoPorts(cmd.Context(), d.options); err != nil {
 				return err
 			}
@@ -52,12 +72,34 @@ func newDemo() *cobra.Command {
 	}
 	d.register(cmd, "127.0.0.1")
 	flags := cmd.Flags()
-	flags.StringVar(&jar, "jar", "", "topology JAR")
+	flags.StringVar(&jar, "jar", "", "a topology JAR to run instead of the built-in word count")
 	flags.StringVar(&class, "main", "", "its main class")
 	flags.IntVar(&seconds, "seconds", 120, "seconds after which the demo ends by itself")
 	flags.Lookup("log-level").DefValue = "error"
 	d.level = "error"
 	return cmd
+}
+
+// provideHome lays out the user's Storm home if there is none, and checks it and Java before anything is started.
+func provideHome(cmd *cobra.Command, d *daemonSettings, builtIn bool) error {
+	_, sources, err := d.load()
+	if err != nil {
+		return err
+	}
+	if sources.StormHome != "" {
+		java, err := stormhome.FindJava(cmd.Context(), sources.StormVersion)
+		if err == nil && builtIn && java.Major != 0 && java.Major < 11 {
+			err = fmt.Errorf("%s is Java %d, which is too old for the demo; install Java 11 or newer, or set JAVA_HOME to one", java.Path, java.Major)
+		}
+		return cmp.Or(stormhome.CheckFully(sources.StormHome), err)
+	}
+	home, err := installHome(cmd, stormhome.Request{})
+	if err != nil {
+		return err
+	}
+	d.stormHome = home.Dir
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Laid out Storm %s in %s, where it stays for your own topologies.\n", home.Version, home.Dir)
+	return err
 }
 
 // demo is one run of the demo.
@@ -70,6 +112,7 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run dem
 	if err != nil {
 		return err
 	}
+	began := time.Now()
 	conf, sources, err := prepareDev(d, run.dir)
 	if err != nil {
 		return err
@@ -77,12 +120,12 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run dem
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Starting the cluster state, Nimbus and a supervisor in one process ...\n")
 	err = runDev(ctx, devSite{conf: conf, sources: sources, bind: d.bind, log: log, confDir: sources.ConfDir}, func(ctx context.Context) error {
-		fmt.Fprintf(out, "Ready. Submitting %s from %s with Storm's Java client ...\n", run.class, run.jar)
+		fmt.Fprintf(out, "Ready. Submitting %s from %s with Storm's Java client ...\n", run.class, filepath.Base(run.jar))
 		if err := run.submit(ctx, d, sources); err != nil {
 			return err
 		}
 		view := newDemoView(out, conf, filepath.Join(run.dir, "out"))
-		return view.run(ctx)
+		return view.run(ctx, began)
 	})
 	if ctx.Err() != nil {
 		err = quiet(err)
@@ -93,7 +136,7 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run dem
 
 // submit runs "storm jar" against the demo's own conf.
 func (r demo) submit(ctx context.Context, d *daemonSettings, sources config.Sources) error {
-	line := jarLine{settings: settings{stormHome: sources.StormHome}, jar: r.jar, class: r.class, args: []string{demoName, filepath.Join(r.dir, "out")}, confDir: sources.ConfDir, quiet: d.level != "debug"}
+	line := jarLine{settings: settings{stormHome: sources.StormHome, readDir: sources.ConfDir}, jar: r.jar, class: r.class, args: []string{demoName, filepath.Join(r.dir, "out")}, confDir: sources.ConfDir, quiet: d.level != "debug"}
 	if err := line.run(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("submit the demo's topology: %w", err)
 	}

@@ -35,6 +35,8 @@ type demoView struct {
 	screen  bool // a terminal is drawn over, anything else gets one picture after the other
 	before  map[string]int64
 	at      time.Time
+	// firstAck is the time from the start of the daemons to the first acked tuple, 0 until then.
+	firstAck time.Duration
 }
 
 func newDemoView(out io.Writer, conf config.Conf, counts string) *demoView {
@@ -47,23 +49,30 @@ func newDemoView(out io.Writer, conf config.Conf, counts string) *demoView {
 	return &demoView{out: out, conf: conf, counts: counts, started: time.Now(), screen: screen}
 }
 
-// run draws until ctx ends: each second on a terminal, each five seconds elsewhere.
-func (v *demoView) run(ctx context.Context) error {
+// run draws until ctx ends: each second on a terminal, each five seconds elsewhere, and at once when the first tuple is acked.
+func (v *demoView) run(ctx context.Context, began time.Time) error {
 	pause := 5 * time.Second
 	if v.screen {
 		pause = time.Second
 	}
-	ticker := time.NewTicker(pause)
+	ticker, poll := time.NewTicker(pause), time.NewTicker(20*time.Millisecond)
 	defer ticker.Stop()
-	for {
-		if err := v.draw(ctx); err != nil {
-			if ctx.Err() != nil {
-				return nil
+	defer poll.Stop()
+	for due := true; ; {
+		if due {
+			if err := v.draw(ctx); err != nil {
+				return told(ctx, err)
 			}
-			return err
 		}
 		select {
 		case <-ticker.C:
+			due = true
+		case <-poll.C:
+			_, err := os.Stat(filepath.Join(v.counts, "acked")) // the built-in spout creates it
+			if due = err == nil; due {
+				v.firstAck = time.Since(began)
+				poll.Stop()
+			}
 		case <-ctx.Done():
 			return nil
 		}
@@ -85,9 +94,12 @@ func (v *demoView) draw(ctx context.Context) error {
 	}
 	now := time.Now()
 	fmt.Fprintf(&page, "gust demo, %s since submit (Ctrl-C ends it)\n\n", now.Sub(v.started).Round(time.Second))
+	if v.firstAck > 0 {
+		fmt.Fprintf(&page, "The first tuple was acked %.1f s after the start of the daemons.\n", v.firstAck.Seconds())
+	}
 	writeTopology(&page, info)
 	v.writeWords(&page, counts, now)
-	fmt.Fprintf(&page, "\nFrom another terminal: bin/storm list -c nimbus.thrift.port=%d\n\n", v.conf.Int(config.NimbusThriftPort, 0))
+	fmt.Fprintf(&page, "\nFrom another terminal: gust storm list -c nimbus.thrift.port=%d\n\n", v.conf.Int(config.NimbusThriftPort, 0))
 	v.before, v.at = counts, now
 	_, err = io.WriteString(v.out, page.String())
 	return err
@@ -125,7 +137,7 @@ func writeTopology(page *strings.Builder, info *storm.TopologyInfo) {
 
 func (v *demoView) writeWords(page *strings.Builder, counts map[string]int64, now time.Time) {
 	if len(counts) == 0 {
-		page.WriteString("\nno words yet: the Java worker is starting\n")
+		page.WriteString("\nno counts yet: the Java worker is starting\n")
 		return
 	}
 	words := slices.SortedFunc(maps.Keys(counts), func(a, b string) int {

@@ -63,8 +63,8 @@ func newDev() *cobra.Command {
 			if sites > 0 {
 				return runDevSites(cmd.Context(), cmd.OutOrStdout(), site, sites)
 			}
-			if err := errors.Join(site.openLogviewer(cmd.Context()), site.openUI(cmd.Context()), site.openMonitor(cmd.Context())); err != nil {
-				return err
+			if err := cmp.Or(site.openLogviewer(cmd.Context()), site.openUI(cmd.Context()), site.openMonitor(cmd.Context())); err != nil {
+				return explainPort(err, conf)
 			}
 			return runDev(cmd.Context(), site, func(context.Context) error { return announce(cmd.OutOrStdout(), site) })
 		},
@@ -140,13 +140,13 @@ func runDev(ctx context.Context, site devSite, ready func(context.Context) error
 		if ctx.Err() != nil {
 			err = nil // told to stop while starting
 		}
-		return errors.Join(err, stack.Stop())
+		return errors.Join(explainPort(err, site.conf), stack.Stop())
 	}
 	stack.Start("settle", func(ctx context.Context) error {
 		settle(ctx, site.log)
 		return nil
 	})
-	return stack.Wait(ctx)
+	return explainPort(stack.Wait(ctx), site.conf)
 }
 
 // startDev starts the parts.

@@ -79,12 +79,12 @@ func (d *daemonSettings) run(ctx context.Context, key string, daemon func(contex
 	}
 	m, err := openMonitor(ctx, conf, sources, key, d.bind, log)
 	if err != nil {
-		return err
+		return explainPort(err, conf)
 	}
 	stack := run.New(ctx)
 	m.start(stack, files)
 	err = daemon(ctx, process{conf: conf, sources: sources, log: log, files: files, monitor: m.Server})
-	return errors.Join(err, stack.Stop())
+	return errors.Join(explainPort(err, conf), stack.Stop())
 }
 
 // serve runs the daemon that was added to the monitor.
