@@ -53,13 +53,24 @@ type setting struct{ key, value string }
 // CheckDaemon decides whether the given daemons may start with a conf. The error joins the faults of [Validate] and of
 // [Unsupported]. The warnings add to those of [Load].
 func CheckDaemon(conf Conf, daemons Daemon) (warnings []string, err error) {
-	// Storm checks a plug-in by loading its class. Here the rules decide, so that a class stops only the daemon that would run it.
-	invalid := validateAll(conf, func(s *keySpec) bool {
-		_, isString := conf[s.key].(string)
-		return !isString || !s.is("IsImplementationOfClass") && !s.is("IsDerivedFrom")
-	})
+	invalid := validateAll(conf, func(s *keySpec) bool { return checkedAtStart(conf, s) })
 	warnings, unsupported := applyRules(conf, daemons)
 	return warnings, errors.Join(invalid, unsupported)
+}
+
+// checkedAtStart leaves out the checks for which Storm loads a plug-in's class. The rules decide those, so that a class stops only
+// the daemon that would run it.
+func checkedAtStart(conf Conf, s *keySpec) bool {
+	_, isString := conf[s.key].(string)
+	return !isString || !s.is("IsImplementationOfClass") && !s.is("IsDerivedFrom")
+}
+
+// keyIn is the key whose value the rule judges in a conf.
+func (r rule) keyIn(conf Conf) string {
+	if r.fallback != "" && nothing(conf[r.key]) {
+		return r.fallback
+	}
+	return r.key
 }
 
 // Unsupported reports the values in a conf that the given daemons refuse, each with its key and the reason.
@@ -72,10 +83,7 @@ func applyRules(conf Conf, daemons Daemon) (warnings []string, err error) {
 	var errs []error
 	unenforced := conf.Strings(GustUnenforcedKeys)
 	for _, r := range rules {
-		key := r.key
-		if r.fallback != "" && nothing(conf[key]) {
-			key = r.fallback
-		}
+		key := r.keyIn(conf)
 		if r.by&daemons == 0 {
 			continue
 		}

@@ -104,6 +104,6 @@ func newGust() *cobra.Command {
 	root.AddCommand(newDev(), newDemo(), newSubmit(), newRun(), newExplain(), newNimbus(), newSupervisor(), newWorker(), newZookeeper(), newGateway(), newSite(), newUI(), newLogviewer(), newState(), newEvents(), newMove(), newVersion(), storm)
 	root.AddCommand(newSlide(), newCopy(), newStream())
 	root.AddCommand(newTop(), newTopology())
-	root.AddCommand(newStormHome())
+	root.AddCommand(newStormHome(), newDoctor())
 	return root
 }

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust doctor".
+
+package main
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/doctor"
+	"github.com/gust-stream/gust/logviewer"
+	"github.com/gust-stream/gust/nimbus"
+	"github.com/gust-stream/gust/supervisor"
+	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/ui"
+)
+
+// doctorFlags are the flags of "gust doctor".
+type doctorFlags struct {
+	daemonSettings
+	roles           []string
+	timeout         time.Duration
+	offline, strict bool
+}
+
+func newDoctor() *cobra.Command {
+	var d doctorFlags
+	cmd := &cobra.Command{
+		Use:   "doctor [STORM.YAML]",
+		Short: "Check a storm.yaml, this machine and a running cluster for use with gust",
+		Long: "Reads a storm.yaml and, if its Nimbus answers, a running Storm or gust cluster. For each key, topology and machine it says\n" +
+			"whether it works with gust, how it differs, or what blocks it and what to do. It also checks this machine's Storm home, Java,\n" +
+			"ports, directories, limits and shared memory, so run it as the daemons' user. It changes nothing.\n\n" +
+			"The exit status is 0 if nothing blocks, 1 if something does, 2 for wrong usage, and with --strict 3 if something differs.",
+		Example: "  gust doctor /opt/storm/conf/storm.yaml\n  gust doctor --daemons supervisor,logviewer --json\n  gust doctor storm.yaml --offline --strict",
+		Args:    usage(cobra.MaximumNArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				if d.confFile != "" {
+					return usagef("name the file once, as an argument or with --config")
+				}
+				file, err := filepath.Abs(args[0]) // never a file of that name in the conf directory
+				if err != nil {
+					return err
+				}
+				d.confFile = file
+			}
+			report, err := d.examine(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if d.json {
+				err = printJSON(cmd.OutOrStdout(), report)
+			} else {
+				err = report.Print(cmd.OutOrStdout())
+			}
+			switch {
+			case err == nil && report.Verdict == doctor.Blocks:
+				return exitError(1)
+			case err == nil && report.Verdict == doctor.Differs && d.strict:
+				return exitError(3)
+			}
+			return err
+		},
+	}
+	d.settings.register(cmd)
+	d.registerJSON(cmd)
+	flags := cmd.Flags()
+	flags.StringSliceVar(&d.roles, "daemons", []string{"nimbus", "supervisor", "ui", "logviewer"}, "the daemons that are to run on this machine; also zookeeper and gateway")
+	flags.DurationVar(&d.timeout, "timeout", 10*time.Second, "how long to wait for each connection and answer")
+	flags.BoolVar(&d.offline, "offline", false, "do not contact Nimbus or ZooKeeper")
+	flags.BoolVar(&d.strict, "strict", false, "exit with status 3 if something differs")
+	return cmd
+}
+
+func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
+	in := doctor.Input{Timeout: d.timeout}
+	for _, name := range d.roles {
+		if doctor.DaemonNamed(name) == 0 {
+			return doctor.Report{}, usagef("--daemons takes %s, not %q", strings.Join(doctor.DaemonNames(), ", "), name)
+		}
+		in.Daemons |= doctor.DaemonNamed(name)
+	}
+	if in.Daemons == 0 || d.timeout <= 0 {
+		return doctor.Report{}, usagef("--daemons needs at least one daemon, and --timeout must be above 0")
+	}
+	var err error
+	if in.Conf, in.Sources, err = d.load(); err != nil {
+		if _, wrong := errors.AsType[usageError](err); wrong {
+			return doctor.Report{}, err
+		}
+		return doctor.Unreadable(err), nil
+	}
+	in.Prepare = func(daemon config.Daemon, conf config.Conf) error { return prepareDaemon(daemon, conf, in.Sources) }
+	if !d.offline {
+		in.Dial = func(ctx context.Context) (*leader.Nimbus, error) {
+			way, err := wayToNimbus(in.Conf, d.timeout)
+			if err != nil {
+				return nil, err
+			}
+			way.RPC.ConnectTimeout = d.timeout
+			return leader.Dial(ctx, way)
+		}
+	}
+	report := doctor.Examine(ctx, in)
+	return report, ctx.Err() // an interrupted examination must not pass for a good one
+}
+
+// prepareDaemon reads a daemon's settings from a conf as its start does, and opens nothing.
+func prepareDaemon(daemon config.Daemon, conf config.Conf, sources config.Sources) (err error) {
+	switch daemon { //nolint:exhaustive // the others have no settings that can be wrong together
+	case config.DaemonNimbus:
+		_, err = nimbus.ConfigFrom(conf, sources.StormHome, sources.StormVersion, "")
+	case config.DaemonSupervisor:
+		_, err = supervisor.FromConf(conf, sources)
+	case config.DaemonUI:
+		_, err = ui.ConfigFrom(conf)
+	case config.DaemonLogviewer:
+		_, err = logviewer.ConfigFrom(conf, sources.StormHome)
+	case config.DaemonGateway:
+		_, err = prepareGateway(conf, sources, "", zap.NewNop())
+	}
+	return err
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package doctor
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/doctor"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// start runs a cluster with topologies; each is a main class, a name and entries of its conf.
+func start(t *testing.T, cluster harness.Cluster, topologies ...[]string) {
+	t.Helper()
+	t.Cleanup(func() { must(t, cluster.Stop()) })
+	must(t, cluster.Start(t.Context()))
+	for _, args := range topologies {
+		_, err := harness.Submit(t.Context(), cluster, harness.Submission{
+			Main: "org.gust.compat." + args[0], Args: append([]string{args[1], filepath.Join(cluster.Settings().Dir, "out")}, args[2:]...),
+		})
+		must(t, err)
+	}
+}
+
+type report struct {
+	doctor.Report
+	status int
+}
+
+func examine(t *testing.T, cluster harness.Cluster) (r report) {
+	t.Helper()
+	binary, noBinary := harness.Binary()
+	home, noHome := harness.Home()
+	must(t, noBinary, noHome)
+	cmd := exec.CommandContext(t.Context(), binary, "doctor", filepath.Join(cluster.Settings().Conf(), "storm.yaml"),
+		"--daemons", "nimbus,supervisor", "--timeout", "1m", "--json")
+	cmd.Env, cmd.Stderr = append(os.Environ(), "STORM_HOME="+home), t.Output()
+	out, _ := cmd.Output() // the status is part of the result
+	must(t, json.Unmarshal(out, &r.Report))
+	r.status = cmd.ProcessState.ExitCode()
+	return r
+}
+
+func (r report) has(verdict doctor.Verdict, subject, detail string) bool {
+	return slices.ContainsFunc(r.Findings, func(f doctor.Finding) bool {
+		return f.Verdict == verdict && strings.HasPrefix(f.Subject, subject) && strings.Contains(f.Detail, detail)
+	})
+}
+
+func (r report) want(t *testing.T, verdict doctor.Verdict, subject, detail string) {
+	t.Helper()
+	if !r.has(verdict, subject, detail) {
+		t.Errorf("no finding %s %q with %q", verdict, subject, detail)
+	}
+}
+
+// examineRunning waits until the worker of the topology "plain" listens, and prints the report if the test fails.
+func examineRunning(t *testing.T, cluster harness.Cluster) (r report) {
+	t.Helper()
+	t.Cleanup(func() {
+		if t.Failed() {
+			must(t, r.Print(t.Output()))
+		}
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	must(t, harness.Await(ctx, "a worker on its port", func() (bool, error) {
+		r = examine(t, cluster)
+		return r.has(doctor.Works, "port", "in use by a worker") && !r.has(doctor.Differs, "", "it has no workers"), nil
+	}))
+	return r
+}
+
+func TestGustCluster(t *testing.T) {
+	cluster, err := harness.NewGust(t.TempDir(), "gust.worker.cds.enabled: false")
+	must(t, err)
+	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"})
+	r := examineRunning(t, cluster)
+	r.want(t, doctor.Works, "Nimbus", "gust at ")
+	r.want(t, doctor.Works, "Nimbus on localhost", "the leader")
+	r.want(t, doctor.Works, "supervisor on localhost", "1 of 4 slots in use")
+	r.want(t, doctor.Works, "plain", "ACTIVE")
+	r.want(t, doctor.Works, "ZooKeeper", "1 of 1")
+	r.want(t, doctor.Works, "Java", "Java ")
+	r.want(t, doctor.Works, fmt.Sprint("port ", cluster.Settings().Nimbus), "in use by gust")
+	r.want(t, doctor.Differs, "supervisor.monitor.frequency.secs", "no effect")
+	if r.status != 0 {
+		t.Errorf("exit status %d", r.status)
+	}
+}

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file runs the checks in order.
+
+package doctor
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+// Input is what is examined.
+type Input struct {
+	Conf    config.Conf
+	Sources config.Sources
+	// Daemons are those that are to run on this machine.
+	Daemons config.Daemon
+	// Prepare returns the error with which a daemon would refuse a conf, beyond the rules for single keys. It may be nil.
+	Prepare func(config.Daemon, config.Conf) error
+	// Dial connects to Nimbus. With nil, nothing is sent over the network.
+	Dial func(context.Context) (*leader.Nimbus, error)
+	// Timeout bounds each look-up of a name and each connection.
+	Timeout time.Duration
+}
+
+// Examine runs all checks. A check that cannot be made is a finding, so there is no error.
+func Examine(ctx context.Context, in Input) Report {
+	java, noJava := stormhome.FindJava(ctx, in.Sources.StormVersion)
+	found := survey(ctx, in)
+	ofCluster, needsJava := found.judge(in, java.Major)
+	return NewReport(slices.Concat(
+		judgeKeys(in),
+		checkRuntime(in, java, noJava, needsJava),
+		checkDirectories(in),
+		checkSharedMemory(in),
+		checkLimits(),
+		checkPorts(in, found.includes(in.Conf)),
+		checkNetwork(ctx, in),
+		ofCluster,
+	))
+}
+
+// Unreadable is the report about a configuration that cannot be read at all.
+func Unreadable(err error) Report {
+	return NewReport([]Finding{{
+		Area: Keys, Subject: "configuration", Verdict: Blocks, Detail: err.Error(), Action: "Correct this and run gust doctor again; nothing else was checked.",
+	}})
+}
+
+// DaemonNames lists the daemons that can be examined.
+func DaemonNames() []string {
+	return []string{"nimbus", "supervisor", "ui", "logviewer", "zookeeper", "gateway"}
+}
+
+// DaemonNamed returns one of [DaemonNames], or 0.
+func DaemonNamed(name string) config.Daemon {
+	return map[string]config.Daemon{
+		"nimbus": config.DaemonNimbus, "supervisor": config.DaemonSupervisor, "ui": config.DaemonUI, "logviewer": config.DaemonLogviewer,
+		"zookeeper": config.DaemonZookeeper, "gateway": config.DaemonGateway,
+	}[name]
+}
+
+func (in Input) runs(daemons config.Daemon) bool { return in.Daemons&daemons != 0 }
+
+// isSet reports whether a file or the command line sets a key.
+func (in Input) isSet(key string) bool {
+	from := in.Sources.Of[key]
+	return from != "" && from != "defaults"
+}

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file judges the keys of a configuration.
+
+package doctor
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+)
+
+// judgeKeys has a finding for each file and for each key that is set, and one for each other reason why a daemon would not start.
+func judgeKeys(in Input) []Finding {
+	findings := judgeFiles(in.Sources)
+	builtin, _ := config.Builtin() // Load has read the same table
+	// The daemons get the conf without its refused values, so that they go on to their other checks.
+	accepted, byKey := maps.Clone(in.Conf), map[string]*Finding{}
+	for _, key := range in.Conf.Keys() {
+		f := judgeKey(key, config.ExplainKey(in.Conf, key, in.Daemons))
+		if f.Verdict == Blocks {
+			accepted[key] = builtin[key]
+		}
+		if in.isSet(key) || f.Verdict == Blocks {
+			byKey[key] = &f
+		}
+	}
+	for _, name := range DaemonNames() {
+		if in.Prepare == nil || !in.runs(DaemonNamed(name)) {
+			continue
+		}
+		err := in.Prepare(DaemonNamed(name), accepted)
+		if err == nil {
+			continue
+		}
+		for fault := range strings.SplitSeq(err.Error(), "\n") {
+			detail, action := fmt.Sprintf("gust %s does not start: %s", name, fault), "Correct this in storm.yaml."
+			if f := byKey[firstKey(fault, byKey)]; f != nil {
+				f.note(Blocks, detail, action)
+			} else {
+				findings = append(findings, Finding{Keys, name, Blocks, detail, action})
+			}
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(byKey)) {
+		findings = append(findings, *byKey[key])
+	}
+	return findings
+}
+
+func judgeFiles(sources config.Sources) []Finding {
+	if len(sources.Files) == 0 {
+		return []Finding{{Keys, "storm.yaml", Unchecked, "none was found, so the defaults were examined", "Name your file: gust doctor FILE."}}
+	}
+	var findings []Finding
+	for _, file := range sources.Files {
+		f := Finding{Area: Keys, Subject: file, Verdict: Works, Detail: "the file was read"}
+		for _, warning := range sources.Warnings {
+			if text, ok := strings.CutPrefix(warning, file+": "); ok {
+				f.note(Differs, text, "Correct the file.")
+			}
+		}
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+// firstKey is the first word of a text that is one of the keys, or "".
+func firstKey(text string, keys map[string]*Finding) string {
+	for word := range strings.FieldsSeq(text) {
+		if word = strings.Trim(word, ":,;.()"); keys[word] != nil {
+			return word
+		}
+	}
+	return ""
+}
+
+func judgeKey(key string, e config.Explanation) Finding {
+	f := Finding{Area: Keys, Subject: key, Verdict: Differs, Detail: e.Reason}
+	remove := "Remove the key"
+	if len(e.Supported) > 0 {
+		remove += ", or set it to " + strings.Join(e.Supported, " or ")
+	}
+	switch e.Effect {
+	case config.EffectHonoured:
+		f.Verdict = Works
+	case config.EffectForeign:
+		f.Verdict, f.Detail = Works, "not a key of Storm or gust; topologies can read it"
+	case config.EffectMisspelt:
+		f.Action = "Correct the name, unless a plug-in or topology reads it."
+	case config.EffectNone:
+		f.Detail = "it has no effect: " + cmp.Or(e.Reason, "gust's daemons do not have the mechanism that it configures")
+	case config.EffectLimited:
+	case config.EffectUnenforced:
+		f.Detail = fmt.Sprintf("it is not enforced, as %s allows: %s", config.GustUnenforcedKeys, e.Reason)
+	case config.EffectProtection:
+		f.Verdict, f.Action = Blocks, fmt.Sprintf("%s. To keep it and run without this protection, add %s to the list %s.", remove, key, config.GustUnenforcedKeys)
+	case config.EffectRefused:
+		f.Verdict, f.Action = Blocks, remove+"."
+	case config.EffectInvalid:
+		f.Verdict, f.Action = Blocks, "Correct the value."
+	}
+	return f
+}
