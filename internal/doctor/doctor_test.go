@@ -122,7 +122,7 @@ func TestTopologies(t *testing.T) {
 		"older 2.8.3":          {func(r *running) { r.summary.StormVersion = new("2.9.0") }, Differs},
 		"with Java 21":         {func(r *running) { r.system.JdkVersion = new("21") }, Differs},
 		"topology.priority":    {func(r *running) { r.conf[config.TopologyPriority] = int64(1) }, Differs},
-		"refuse its conf":      {func(r *running) { r.conf[config.TopologyDebug] = "yes" }, Blocks},
+		"refuse its conf":      {func(r *running) { r.conf[config.GustStateCopies] = "many" }, Blocks},
 		"strategy com.example": {func(r *running) { r.conf[config.TopologySchedulerStrategy] = "com.example.Own" }, Blocks},
 		"upload-credentials":   {func(r *running) { r.conf[config.TopologyAutoCredentials] = []any{"a.AutoTGT"} }, Differs},
 		"no DRPC server": {func(r *running) {

@@ -6,7 +6,6 @@ package doctor
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -55,7 +54,8 @@ func (s snapshot) noteConf(f *Finding, conf config.Conf) {
 	maps.DeleteFunc(own, func(key string, value any) bool {
 		return reflect.DeepEqual(value, s.conf[key]) || value == config.Redacted
 	})
-	if err := cmp.Or(config.ValidateTopology(own), config.ValidateOwn(own)); err != nil {
+	// Storm's keys have passed the same checks at the submit, and Nimbus has rewritten some of them since.
+	if err := config.ValidateOwn(own); err != nil {
 		f.note(Blocks, "gust would refuse its conf: "+err.Error(), "Correct the value before you submit it again.")
 	}
 	strategy := own.String(config.TopologySchedulerStrategy, "")
