@@ -48,7 +48,7 @@ func newStormHome() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&request.Dir, "dir", "", "lay out the home in this directory instead of your data directory")
-	cmd.Flags().BoolVar(&request.WorkersOnly, "workers-only", false, "leave out storm-server and the tools (150 MB), which storm local and Java plug-ins need")
+	cmd.Flags().BoolVar(&request.WorkersOnly, "workers-only", false, "leave out storm-server (150 MB), which storm local and Java plug-ins need")
 	s.registerJSON(cmd)
 	return cmd
 }
@@ -64,7 +64,6 @@ type installedHome struct {
 // installHome lays out a home and prints its progress. Without a directory it makes the user's default home.
 func installHome(cmd *cobra.Command, request stormhome.Request) (installedHome, error) {
 	request.Progress = stormhome.PrintProgress(cmd.ErrOrStderr(), 2*time.Second)
-	request.SubmitTools = !request.WorkersOnly
 	var data string
 	if request.Dir == "" {
 		var err error

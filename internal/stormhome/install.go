@@ -28,8 +28,6 @@ type Request struct {
 	Dir     string
 	// WorkersOnly leaves out storm-server, which only "storm local", Java plug-ins and Storm's own daemons need.
 	WorkersOnly bool
-	// SubmitTools adds the resolver behind "storm jar --artifacts", which then works without Maven.
-	SubmitTools bool
 	// AnyJava accepts a Java that can run Maven but not this version of Storm.
 	AnyJava bool
 	// Progress is called at each step and download, never concurrently. It may be nil.
@@ -139,14 +137,11 @@ func (r Request) install(ctx context.Context) (Outcome, error) {
 
 // libraries lists the workers' library last, because a directory counts as a home once it has that one.
 func (r Request) libraries() []library {
-	var list []library
-	if !r.WorkersOnly {
-		list = append(list, library{serverLib, []string{"storm-server", "storm-core"}})
+	worker := library{workerLib, []string{"storm-client"}}
+	if r.WorkersOnly {
+		return []library{worker}
 	}
-	if r.SubmitTools {
-		list = append(list, library{"lib-tools/submit-tools", []string{"storm-submit-tools"}})
-	}
-	return append(list, library{workerLib, []string{"storm-client"}})
+	return []library{{serverLib, []string{"storm-server", "storm-core"}}, worker}
 }
 
 // texts lists the small files of a home.
@@ -229,9 +224,6 @@ func (r Request) place(work string, libraries []library, jars []jarEntry) error 
 // files that an operator has added stay, and so do the JARs that were upgraded.
 func replaceLibrary(fresh, dir string) error {
 	if !exists(dir) {
-		if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-			return err
-		}
 		return os.Rename(fresh, dir)
 	}
 	present, wanted := jarsIn(dir), jarsIn(fresh)

@@ -34,7 +34,7 @@ echo "[INFO] Downloaded from central: https://user:secret@mirror/kryo-5.jar (374
 while [[ -e $HOLD ]]; do sleep 0.02; done
 mkdir -p "$out"
 cp "$JAR" "$out/kryo-5.jar"
-for artifact in storm-client storm-server storm-core storm-submit-tools; do
+for artifact in storm-client storm-server storm-core; do
   if grep -q "<artifactId>$artifact<" "$pom"; then cp "$JAR" "$out/$artifact-2.8.3.jar"; fi
 done
 `
@@ -64,7 +64,7 @@ func withMaven(t *testing.T) Request {
 	t.Setenv("JAR", filepath.Join(tools, "a.jar"))
 	t.Setenv("CALLS", filepath.Join(tools, "calls"))
 	t.Setenv("HOLD", filepath.Join(tools, "hold"))
-	return Request{Version: "2.8.3", Dir: filepath.Join(t.TempDir(), "share", "home"), SubmitTools: true}
+	return Request{Version: "2.8.3", Dir: filepath.Join(t.TempDir(), "share", "home")}
 }
 
 func calls() int {
@@ -93,7 +93,7 @@ func wantNothingLeft(t *testing.T, r Request) {
 func TestInstallShowsProgressAndIsIdempotent(t *testing.T) {
 	r := withMaven(t)
 	var shown strings.Builder
-	r.Progress, r.WorkersOnly, r.SubmitTools = PrintProgress(&shown, 0), true, false
+	r.Progress, r.WorkersOnly = PrintProgress(&shown, 0), true
 	install(t, r, Created)
 	want := "Fetching storm-client 2.8.3 and its dependencies with Maven ...\n  1 files downloaded, the last one kryo-5.jar\n"
 	if diff := cmp.Diff(want, shown.String()); diff != "" {
@@ -102,12 +102,12 @@ func TestInstallShowsProgressAndIsIdempotent(t *testing.T) {
 	if err := CheckServer(r.Dir); err == nil || !strings.Contains(err.Error(), "no storm-server JAR in lib; complete it with \"gust storm-home 2.8.3 --dir") {
 		t.Errorf("CheckServer: %v", err)
 	}
-	r.WorkersOnly, r.SubmitTools = false, true
+	r.WorkersOnly = false
 	install(t, r, Completed)
 	must(t, CheckServer(r.Dir))
 	install(t, r, Unchanged)
-	if calls() != 3 || !exists(filepath.Join(r.Dir, "lib-tools/submit-tools/storm-submit-tools-2.8.3.jar")) {
-		t.Errorf("%d calls of Maven, want one for each of three libraries", calls())
+	if calls() != 2 {
+		t.Errorf("%d calls of Maven, want one for each of two libraries", calls())
 	}
 }
 
@@ -163,7 +163,7 @@ func TestHomeOfTheFirstReleaseStays(t *testing.T) {
 func TestFailureAfterTheFirstDownloadLeavesNothing(t *testing.T) {
 	r := withMaven(t)
 	t.Setenv("FAIL_FOR", "storm-client")
-	if _, err := Install(t.Context(), r); err == nil || !strings.Contains(err.Error(), "something else") || calls() != 3 {
+	if _, err := Install(t.Context(), r); err == nil || !strings.Contains(err.Error(), "something else") || calls() != 2 {
 		t.Errorf("after %d calls: %v", calls(), err)
 	}
 	wantNothingLeft(t, r)
