@@ -1392,7 +1392,6 @@ var idleGroups = []idleGroup{
 		BlobstoreCleanupEnable,
 		BlobstoreHdfsKeytab,
 		BlobstoreHdfsPrincipal,
-		DevZookeeperPath,
 		LogviewerAppenderName,
 		NimbusAssignmentsServiceThreadQueueSize,
 		NimbusAssignmentsServiceThreads,

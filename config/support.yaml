@@ -136,6 +136,7 @@ honoured:
   - blacklist.scheduler.tolerance.count
   - blacklist.scheduler.tolerance.time.secs
   - blobstore.dir
+  - dev.zookeeper.path
   - executor.metrics.frequency.secs
   - java.library.path
   - logs.groups
@@ -458,7 +459,6 @@ without_effect:
       - blobstore.cleanup.enable
       - blobstore.hdfs.keytab
       - blobstore.hdfs.principal
-      - dev.zookeeper.path
       - logviewer.appender.name
       - nimbus.assignments.service.thread.queue.size
       - nimbus.assignments.service.threads
