@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/platform"
 )
 
 const (
@@ -134,6 +135,6 @@ func roomIn(dir string) (room, error) {
 	}
 	return room{
 		available: float64(stat.Bavail) * float64(stat.Bsize), size: float64(stat.Blocks) * float64(stat.Bsize),
-		noInodes: stat.Files > 0 && stat.Ffree == 0, readOnly: stat.Flags&unix.ST_RDONLY != 0,
+		noInodes: stat.Files > 0 && stat.Ffree == 0, readOnly: platform.ReadOnly(&stat),
 	}, err
 }

@@ -186,8 +186,7 @@ func launch(file string, args, env []string, dir, mark string) (*process, error)
 		return nil, err
 	}
 	cmd := &exec.Cmd{Path: file, Args: args, Env: env, Dir: dir, Stdin: p.theirs[0], Stdout: p.theirs[1], Stderr: p.theirs[2]}
-	// A worker that is killed takes its children along, also those that do not read their stdin.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = childAttributes()
 	if err := cmd.Start(); err != nil {
 		p.close()
 		return nil, err

@@ -15,8 +15,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -24,34 +22,6 @@ const (
 	killLimit = 2 * time.Second
 	killLook  = 2 * time.Millisecond
 )
-
-// await waits for the end and leaves the child unreaped: as long as it is there, nobody else can have its process group's number.
-func (p *process) await() {
-	defer close(p.exited)
-	if p.awaitPolled() != nil {
-		for errors.Is(unix.Waitid(unix.P_PID, p.pid, nil, unix.WEXITED|unix.WNOWAIT, nil), unix.EINTR) { // takes a thread
-		}
-	}
-}
-
-// awaitPolled waits among all else that the runtime waits for.
-func (p *process) awaitPolled() error {
-	fd, err := unix.PidfdOpen(p.pid, unix.PIDFD_NONBLOCK)
-	if err != nil {
-		return err
-	}
-	file := os.NewFile(uintptr(fd), "child")
-	defer func() { _ = file.Close() }()
-	conn, err := file.SyscallConn()
-	if err != nil {
-		return err
-	}
-	return conn.Read(func(uintptr) bool {
-		var info unix.Siginfo
-		err := unix.Waitid(unix.P_PID, p.pid, &info, unix.WEXITED|unix.WNOWAIT|unix.WNOHANG, nil)
-		return err != nil || info.Signo != 0
-	})
-}
 
 // end asks the child to end, waits, kills what is left of it and of what it started, and reaps it. It gives how the child ended.
 func (p *process) end(wait time.Duration) string {
@@ -162,14 +132,6 @@ func readStat(pid int) (stat, bool) {
 	group, err2 := strconv.Atoi(fields[2])
 	session, err3 := strconv.Atoi(fields[3])
 	return stat{fields[0][0], parent, group, session}, err1 == nil && err2 == nil && err3 == nil
-}
-
-// adoptOrphans makes this process the parent of what its children leave behind, so that those leave no zombie.
-func adoptOrphans() error {
-	if err := unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0); err != nil {
-		return fmt.Errorf("become the parent of children's orphans: %w", err)
-	}
-	return nil
 }
 
 // reap buries the group and others that were killed. Orphans are ours, since we adopt them.

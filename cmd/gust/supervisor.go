@@ -6,6 +6,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"runtime"
 
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
@@ -65,6 +67,9 @@ func newSupervisor() *cobra.Command {
 // buildSupervisor makes a supervisor from the conf; it does not start it.
 func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps supervisor.Deps, dev bool,
 ) (*supervisor.Supervisor, error) {
+	if runtime.GOOS != "linux" {
+		return nil, errors.New("a supervisor runs only on Linux; on this machine use gust run or storm local, or submit to a cluster")
+	}
 	cfg, err := supervisor.FromConf(conf, sources)
 	if err != nil {
 		return nil, err

@@ -10,7 +10,6 @@ import (
 	"net"
 	"os"
 	"syscall"
-	"unsafe"
 )
 
 // most bounds one call, which nothing can preempt, not even the collector.
@@ -31,25 +30,13 @@ func Wrap(c net.Conn) net.Conn {
 	return c
 }
 
-// call reads or writes once; b is not empty.
-func call(number, fd uintptr, b []byte) (int, syscall.Errno) {
-	for {
-		n, _, errno := syscall.RawSyscall(number, fd, uintptr(unsafe.Pointer(&b[0])), uintptr(min(len(b), most)))
-		if errno == 0 {
-			return int(n), 0
-		} else if errno != syscall.EINTR {
-			return 0, errno
-		}
-	}
-}
-
 func (c *conn) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
 	var errno syscall.Errno
 	err = c.raw.Read(func(fd uintptr) bool {
-		n, errno = call(syscall.SYS_READ, fd, b)
+		n, errno = read(fd, b)
 		return errno != syscall.EAGAIN
 	})
 	if err = c.explain("read", err, errno); err == nil && n == 0 {
@@ -63,7 +50,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 	err = c.raw.Write(func(fd uintptr) bool {
 		for errno = 0; n < len(b) && errno == 0; {
 			var more int
-			more, errno = call(syscall.SYS_WRITE, fd, b[n:])
+			more, errno = write(fd, b[n:])
 			n += more
 		}
 		return errno != syscall.EAGAIN
@@ -86,7 +73,7 @@ func TryWrite(c net.Conn, b []byte) int {
 }
 
 func (c *conn) TryWrite(b []byte) (n int) {
-	_ = c.raw.Control(func(fd uintptr) { n, _ = call(syscall.SYS_WRITE, fd, b) })
+	_ = c.raw.Control(func(fd uintptr) { n, _ = write(fd, b) })
 	return n
 }
 

@@ -56,10 +56,10 @@ func claim() (in, out *os.File, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := unix.Dup3(int(null.Fd()), unix.Stdin, 0); err != nil {
+	if err := unix.Dup2(int(null.Fd()), unix.Stdin); err != nil {
 		return nil, nil, os.NewSyscallError("dup", err)
 	}
-	if err := unix.Dup3(unix.Stderr, unix.Stdout, 0); err != nil {
+	if err := unix.Dup2(unix.Stderr, unix.Stdout); err != nil {
 		return nil, nil, os.NewSyscallError("dup", err)
 	}
 	return in, out, null.Close()

@@ -21,8 +21,8 @@ import (
 	"sync"
 
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 )
 
@@ -92,7 +92,7 @@ func (j *journal) append(record []byte) error {
 	if _, err := j.file.WriteAt(record, j.size); err != nil {
 		return errors.Join(err, j.cut(j.size))
 	}
-	if err := unix.Fdatasync(int(j.file.Fd())); err != nil {
+	if err := platform.SyncData(j.file); err != nil {
 		return errors.Join(err, j.cut(j.size))
 	}
 	j.size += int64(len(record))
@@ -110,7 +110,7 @@ func (j *journal) cut(size int64) error {
 
 // renew makes all files durable and begins the journal anew. The caller holds mu.
 func (j *journal) renew() error {
-	if err := unix.Syncfs(int(j.file.Fd())); err != nil {
+	if err := platform.SyncFileSystem(j.file); err != nil {
 		return fmt.Errorf("sync the file system of %s: %w", j.file.Name(), err)
 	}
 	if err := j.cut(int64(len(journalHead))); err != nil {
@@ -129,7 +129,7 @@ func (s *Store) Trim() error {
 	if size < longJournal {
 		return nil
 	}
-	if err := unix.Syncfs(int(file.Fd())); err != nil { // leaves little for the one under the lock
+	if err := platform.SyncFileSystem(file); err != nil { // leaves little for the one under the lock
 		return fmt.Errorf("sync the file system of %s: %w", file.Name(), err)
 	}
 	j.mu.Lock()

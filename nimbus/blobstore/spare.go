@@ -23,6 +23,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 )
 
@@ -53,11 +54,11 @@ type spareHead struct {
 }
 
 func identify(file *os.File) (identity, error) {
-	var stat unix.Statx_t
-	if err := unix.Statx(int(file.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_INO|unix.STATX_BTIME, &stat); err != nil {
+	inode, born, err := platform.Birth(file)
+	if err != nil {
 		return identity{}, fmt.Errorf("look at %s: %w", file.Name(), err)
 	}
-	return identity{Inode: stat.Ino, Born: stat.Btime.Sec*1e9 + int64(stat.Btime.Nsec)}, nil
+	return identity{Inode: inode, Born: born.UnixNano()}, nil
 }
 
 // from reads a file from an offset on, without moving its position.

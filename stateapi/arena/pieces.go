@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -50,8 +51,7 @@ func (a *Arena) alloc(length uint64, populate bool) (uint64, error) {
 		return 0, fmt.Errorf("%s: %d bytes: %w", a.path, length, err)
 	}
 	if populate && fresh >= populateFrom*Page {
-		// A failure shows when the pages are touched, or never.
-		_ = unix.Madvise(a.Bytes(offset+length-fresh, fresh), unix.MADV_POPULATE_WRITE)
+		platform.Populate(a.Bytes(offset+length-fresh, fresh))
 	}
 	return offset, nil
 }
@@ -214,14 +214,12 @@ func (a *Arena) commit(index, first, last int) error {
 	}
 	from, to := bits.TrailingZeros64(missing), bits.Len64(missing)
 	for {
-		err := unix.Fallocate(int(a.memory.file.Fd()), unix.FALLOC_FL_KEEP_SIZE,
-			int64(index)*Slot+int64(from)*Page, int64(to-from)*Page)
+		err := platform.FillHole(a.memory.file, int64(index)*Slot+int64(from)*Page, int64(to-from)*Page)
 		switch {
 		case err == nil:
 			a.inUse += bytes
 			s.pages |= missing
 			return nil
-		case errors.Is(err, unix.EINTR):
 		case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.ENOMEM), errors.Is(err, unix.EDQUOT):
 			if len(a.warm) == 0 {
 				return fmt.Errorf("%w: %w", stateapi.ErrNoRoom, err)
@@ -243,14 +241,8 @@ func (a *Arena) cool() {
 
 // punch gives memory back.
 func (a *Arena) punch(offset, length uint64) error {
-	for {
-		err := unix.Fallocate(int(a.memory.file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, int64(offset), int64(length))
-		if errors.Is(err, unix.EINTR) {
-			continue
-		}
-		if err != nil {
-			return fmt.Errorf("give memory back: %w", err)
-		}
-		return nil
+	if err := platform.PunchHole(a.memory.file, int64(offset), int64(length)); err != nil {
+		return fmt.Errorf("give memory back: %w", err)
 	}
+	return nil
 }

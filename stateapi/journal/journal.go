@@ -11,11 +11,11 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"syscall"
 
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -130,12 +130,9 @@ func (j *Journal) write(h head, parts [][]byte) error {
 
 // writeAll writes pieces one behind the other, and changes the list.
 func writeAll(f *os.File, pieces [][]byte, at int64) error {
-	const mostPieces = 1024 // the kernel's IOV_MAX
 	for len(pieces) > 0 {
-		n, err := unix.Pwritev(int(f.Fd()), pieces[:min(len(pieces), mostPieces)], at)
-		if errors.Is(err, unix.EINTR) {
-			continue
-		} else if err != nil {
+		n, err := platform.WritePieces(f, pieces, at)
+		if err != nil {
 			return err
 		}
 		for at += int64(n); len(pieces) > 0 && n >= len(pieces[0]); pieces = pieces[1:] {
@@ -168,16 +165,11 @@ func (f *file) reserve(size int64) error {
 }
 
 func allocate(f *os.File, size int64) error {
-	for {
-		err := unix.Fallocate(int(f.Fd()), 0, 0, size)
-		switch {
-		case errors.Is(err, unix.EINTR):
-		case errors.Is(err, unix.EOPNOTSUPP), errors.Is(err, unix.ENOSYS):
-			return nil // this file system cannot; then writes tell
-		default:
-			return err
-		}
+	err := platform.Allocate(f, size)
+	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
+		return nil // this file system cannot; then writes tell
 	}
+	return err
 }
 
 // full says of a disk without room that there is none.
@@ -286,16 +278,6 @@ func (j *Journal) sync(f *file) error {
 		return fmt.Errorf("sync %s: %w", f.path, err)
 	}
 	return nil
-}
-
-// fdatasync flushes data and size, no more metadata than that takes.
-func fdatasync(f *os.File) error {
-	for {
-		err := unix.Fdatasync(int(f.Fd()))
-		if !errors.Is(err, syscall.EINTR) {
-			return err
-		}
-	}
 }
 
 // prepare has the next file made before it is needed, beside all else.

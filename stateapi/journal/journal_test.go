@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 	"pgregory.net/rapid"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -151,7 +152,7 @@ func TestSyncEndsWithItsContext(t *testing.T) {
 	if err := j.Sync(ctx, end); !errors.Is(err, context.Canceled) {
 		t.Fatal(err)
 	}
-	j.fdatasync = fdatasync
+	j.fdatasync = platform.SyncData
 	close(leave)
 	group.Wait()
 }
@@ -165,7 +166,7 @@ func TestFailedSyncStays(t *testing.T) {
 		if err := j.Sync(context.Background(), j.End()); !errors.Is(err, unix.EIO) {
 			t.Fatal(err)
 		}
-		j.fdatasync = fdatasync
+		j.fdatasync = platform.SyncData
 	}
 	if _, _, err := j.Append(1, []byte("y")); !errors.Is(err, unix.EIO) || !strings.Contains(err.Error(), fileName(1)) {
 		t.Fatal(err)

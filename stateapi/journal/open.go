@@ -16,6 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -26,7 +27,7 @@ func Open(dir string, o Options, log *zap.Logger) (*Journal, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open journal: %w", err)
 	}
-	j := &Journal{dir: dir, fileSize: o.FileSize, log: log, fdatasync: fdatasync}
+	j := &Journal{dir: dir, fileSize: o.FileSize, log: log, fdatasync: platform.SyncData}
 	if j.fileSize == 0 {
 		j.fileSize = DefaultFileSize
 	}
@@ -73,6 +74,9 @@ func (j *Journal) open(start uint64) error {
 	_, _ = j.mark.WriteAt(newMark(end), 0) // an older one would do
 	return nil
 }
+
+// MarkPath is the path of a file that is there as long as the journal is open.
+func (j *Journal) MarkPath() string { return filepath.Join(j.dir, markName) }
 
 func (j *Journal) readMark() (uint64, error) {
 	f, err := regular.OpenFile(filepath.Join(j.dir, markName), os.O_RDWR|os.O_CREATE, 0o600)

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -105,7 +106,7 @@ const (
 // reserve fills the reserve up. Where there is no room for that, the next call tries again.
 func (k *Keeper) reserve() {
 	if f, err := os.OpenFile(filepath.Join(k.dir, reserveFile), os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
-		_ = unix.Fallocate(int(f.Fd()), 0, 0, reserveBytes)
+		_ = platform.Allocate(f, reserveBytes)
 		_ = f.Close()
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
@@ -221,9 +222,9 @@ func hungUp(conn *net.UnixConn) bool {
 	}
 	gone := false
 	err = raw.Control(func(fd uintptr) {
-		poll := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}
+		poll := []unix.PollFd{{Fd: int32(fd), Events: platform.PollHangUp}}
 		n, err := unix.Poll(poll, 0)
-		gone = err == nil && n > 0 && poll[0].Revents&(unix.POLLRDHUP|unix.POLLHUP|unix.POLLERR) != 0
+		gone = err == nil && n > 0 && poll[0].Revents&(platform.PollHangUp|unix.POLLHUP|unix.POLLERR) != 0
 	})
 	return gone || err != nil
 }

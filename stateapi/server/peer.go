@@ -14,8 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -38,13 +37,13 @@ func credentials(conn *net.UnixConn) (peer, error) {
 	if err != nil {
 		return peer{}, fmt.Errorf("find out who connects: %w", err)
 	}
-	var cred *unix.Ucred
+	var p peer
 	var fault error
-	err = raw.Control(func(fd uintptr) { cred, fault = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED) })
+	err = raw.Control(func(fd uintptr) { p.uid, p.pid, fault = platform.Peer(fd) })
 	if err := errors.Join(err, fault); err != nil {
 		return peer{}, fmt.Errorf("find out who connects: %w", err)
 	}
-	return peer{uid: int(cred.Uid), pid: int(cred.Pid)}, nil
+	return p, nil
 }
 
 // trusted says whether a client may do everything: it is the user of this process, or root.

@@ -21,6 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
@@ -50,8 +51,6 @@ const (
 	// DefaultMaxPending bounds the bytes of large requests on their way in, all clients together.
 	DefaultMaxPending = 1 << 30
 
-	// longestSocket is what fits into a socket's address.
-	longestSocket = 107
 	// stopTime is what requests that run have when the server stops.
 	stopTime = 2 * time.Second
 	// watchEvery is how often clients whose request takes long are looked after.
@@ -146,8 +145,8 @@ func (s *Server) Run(ctx context.Context) error {
 // listen makes the socket beside its final place, so that nobody meets it with other rights than it shall have, and puts it in the
 // place of one that an earlier process left. That no such process lives is for the caller to know.
 func (s *Server) listen() (*net.UnixListener, error) {
-	if len(s.cfg.Socket) > longestSocket {
-		return nil, fmt.Errorf("%s is %d bytes long, a socket's path has at most %d", s.cfg.Socket, len(s.cfg.Socket), longestSocket)
+	if len(s.cfg.Socket) > platform.MaxSocketPath {
+		return nil, fmt.Errorf("%s is %d bytes long, a socket's path has at most %d", s.cfg.Socket, len(s.cfg.Socket), platform.MaxSocketPath)
 	}
 	folder, err := os.MkdirTemp(filepath.Dir(s.cfg.Socket), ".s")
 	if err != nil {
@@ -160,7 +159,7 @@ func (s *Server) listen() (*net.UnixListener, error) {
 		return nil, err
 	}
 	defer held.Close() //nolint:errcheck // only looked through
-	fresh := fmt.Sprintf("/proc/self/fd/%d/s", held.Fd())
+	fresh := filepath.Join(platform.ShortPath(held), "s")
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: fresh, Net: "unix"})
 	if err != nil {
 		return nil, err

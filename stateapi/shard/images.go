@@ -18,8 +18,8 @@ import (
 	"strings"
 
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
@@ -72,7 +72,7 @@ func (f *imagesFile) add(of part, bytes []byte) (image, error) {
 	_, err := f.out.Write(bytes)
 	f.size += one.Length
 	if err == nil && f.size/flushBytes > one.Offset/flushBytes {
-		err = errors.Join(f.out.Flush(), unix.Fdatasync(int(f.f.Fd())))
+		err = errors.Join(f.out.Flush(), platform.SyncData(f.f))
 	}
 	return one, err
 }

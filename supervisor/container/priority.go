@@ -62,14 +62,3 @@ func niceness(tid int) (int, error) {
 	return 20 - raw, err
 }
 
-// mayRaise says whether this process may set another's niceness to n again.
-func mayRaise(n int) bool {
-	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	var sets [2]unix.CapUserData
-	if err := unix.Capget(&header, &sets[0]); err == nil && sets[0].Effective&(1<<unix.CAP_SYS_NICE) != 0 {
-		return true
-	}
-	var limit unix.Rlimit
-	err := unix.Getrlimit(unix.RLIMIT_NICE, &limit)
-	return err == nil && limit.Cur >= uint64(20-n) //nolint:gosec // between 0 and 40
-}

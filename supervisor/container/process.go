@@ -83,7 +83,7 @@ type handle struct {
 
 // openProcess holds the process; ok is false if it has ended.
 func openProcess(i identity) (h *handle, ok bool) {
-	fd, err := unix.PidfdOpen(i.pid, 0)
+	fd, err := pidfdOpen(i.pid)
 	if err != nil {
 		fd = -1
 	}
@@ -122,7 +122,7 @@ func (h *handle) signal(sig syscall.Signal) error {
 	var err error
 	switch {
 	case h.fd >= 0:
-		err = unix.PidfdSendSignal(h.fd, sig, nil, 0)
+		err = pidfdSignal(h.fd, sig)
 	case h.alive():
 		err = unix.Kill(h.pid, sig)
 	}

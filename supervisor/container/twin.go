@@ -16,7 +16,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/platform"
 )
 
 // Words on the socket between a twin and its supervisor; launcher/Twin.java speaks them too.
@@ -139,7 +140,7 @@ func (t *Twin) start(path string, invocation *Invocation) error {
 
 // socketPair makes two ends of which no other process inherits one.
 func socketPair() (net.Conn, *os.File, error) {
-	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+	fds, err := platform.SocketPair()
 	if err != nil {
 		return nil, nil, fmt.Errorf("make a socket pair: %w", err)
 	}

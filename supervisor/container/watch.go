@@ -23,7 +23,7 @@ type watch struct {
 }
 
 func newWatch() (*watch, error) {
-	event, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
+	event, err := eventfd()
 	if err != nil {
 		return nil, err
 	}

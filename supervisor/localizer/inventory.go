@@ -18,7 +18,8 @@ import (
 	"syscall"
 
 	"golang.org/x/sync/errgroup"
-	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/platform"
 )
 
 // item describes an unpacked file, or a symbolic link.
@@ -133,7 +134,7 @@ func syncTree(dir string) error {
 		return err
 	}
 	if len(paths) > maxSingleSyncs {
-		return syncPath(dir, func(f *os.File) error { return unix.Syncfs(int(f.Fd())) })
+		return syncPath(dir, platform.SyncFileSystem)
 	}
 	var group errgroup.Group
 	group.SetLimit(8) // concurrent syncs share the commits of the file system's journal

@@ -17,6 +17,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 )
 
@@ -37,24 +38,10 @@ type logFile interface {
 type osFile struct{ *os.File }
 
 // Allocate extends the file by zeros that take up space.
-func (f osFile) Allocate(size int64) error {
-	for {
-		err := syscall.Fallocate(int(f.Fd()), 0, 0, size)
-		if !errors.Is(err, syscall.EINTR) {
-			return err
-		}
-	}
-}
+func (f osFile) Allocate(size int64) error { return platform.Allocate(f.File, size) }
 
 // Sync flushes data and size, no more metadata than that takes.
-func (f osFile) Sync() error {
-	for {
-		err := syscall.Fdatasync(int(f.Fd()))
-		if !errors.Is(err, syscall.EINTR) {
-			return err
-		}
-	}
-}
+func (f osFile) Sync() error { return platform.SyncData(f.File) }
 
 func openOSFile(path string, flag int) (logFile, error) {
 	f, err := regular.OpenFile(path, flag, 0o600)

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package platform
+
+// This file asks Linux about Unix sockets.
+
+import (
+	"fmt"
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+// MaxSocketPath is the length of the longest path that fits into the address of a Unix socket.
+const MaxSocketPath = 107
+
+// PollHangUp is the poll event of a socket whose peer has closed it.
+const PollHangUp = unix.POLLRDHUP
+
+// Peer returns the user and the process at the other end of a Unix socket.
+func Peer(fd uintptr) (uid, pid int, err error) {
+	cred, err := unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+	if err != nil {
+		return 0, 0, err
+	}
+	return int(cred.Uid), int(cred.Pid), nil
+}
+
+// ShortPath returns a path to an open directory that is short enough for the address of a socket in it.
+func ShortPath(dir *os.File) string { return fmt.Sprintf("/proc/self/fd/%d", dir.Fd()) }
+
+// SocketPair returns two connected sockets that no child process inherits.
+func SocketPair() ([2]int, error) {
+	return unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
+}
