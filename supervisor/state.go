@@ -153,6 +153,11 @@ func (k *states) keep(ctx context.Context, node string, key []byte, keys <-chan 
 			key = newer
 			continue
 		}
+		if errors.Is(err, server.ErrVanished) {
+			k.log.Warn("rebuilding the files of keyed state; if a logout removed them, set RemoveIPC=no in logind.conf", zap.Error(err))
+			pause = firstStatePause
+			continue
+		}
 		if time.Since(began) > lastStatePause {
 			pause = firstStatePause
 		}

@@ -6,11 +6,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
+	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/internal/openfiles"
@@ -62,22 +64,12 @@ func newStateServe() *cobra.Command {
 				cfg.Socket = filepath.Join(cfg.Dir, server.SocketName)
 			}
 			cfg.MemoryMax, cfg.Retain, cfg.Files = uint64(memory)<<20, retain, files.Share()
-			m, err := server.NewMachine(cfg, log.Named("state"))
-			if err != nil {
-				return err
-			}
-			group, ctx := errgroup.WithContext(cmd.Context())
-			group.Go(func() error { return m.Run(ctx) })
-			group.Go(func() error {
-				select {
-				case <-m.Ready():
-				case <-ctx.Done():
-					return context.Cause(ctx)
+			for {
+				if err := serveState(cmd, cfg, log); !errors.Is(err, server.ErrVanished) {
+					return err
 				}
-				_, err := fmt.Fprintf(cmd.OutOrStdout(), "gust state ready: socket %s, memory %s\n", m.Socket(), m.Memory())
-				return err
-			})
-			return quiet(group.Wait())
+				log.Warn("files of keyed state were removed; rebuilding them")
+			}
 		},
 	}
 	flags := cmd.Flags()
@@ -89,4 +81,24 @@ func newStateServe() *cobra.Command {
 	flags.DurationVar(&retain, "retain", 0, "time after which a state that nobody opened is removed (default never)")
 	flags.StringVar(&level, "log-level", "info", "debug, info, warn or error")
 	return cmd
+}
+
+// serveState runs a state server, and prints a line when it is ready.
+func serveState(cmd *cobra.Command, cfg server.MachineConfig, log *zap.Logger) error {
+	m, err := server.NewMachine(cfg, log.Named("state"))
+	if err != nil {
+		return err
+	}
+	group, ctx := errgroup.WithContext(cmd.Context())
+	group.Go(func() error { return m.Run(ctx) })
+	group.Go(func() error {
+		select {
+		case <-m.Ready():
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		_, err := fmt.Fprintf(cmd.OutOrStdout(), "gust state ready: socket %s, memory %s\n", m.Socket(), m.Memory())
+		return err
+	})
+	return quiet(group.Wait())
 }

@@ -24,6 +24,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/stateapi/table"
@@ -35,7 +36,6 @@ const (
 	// SocketVariable tells workers and their children the path of the socket.
 	SocketVariable = "GUST_STATE_SOCKET"
 
-	sharedMemory = "/dev/shm"
 	// ownerFile in a folder on tmpfs names the folder on the disk that it belongs to.
 	ownerFile = "owner"
 )
@@ -115,7 +115,7 @@ func NewMachine(cfg MachineConfig, log *zap.Logger) (*Machine, error) {
 // MemoryFolder is the folder on tmpfs that belongs to a folder on the disk where nothing else is said.
 func MemoryFolder(dir string) string {
 	sum := sha256.Sum256([]byte(dir))
-	return filepath.Join(sharedMemory, memoryPrefix()+hex.EncodeToString(sum[:8]))
+	return filepath.Join(platform.SharedMemory(), memoryPrefix()+hex.EncodeToString(sum[:8]))
 }
 
 func memoryPrefix() string { return "gust-" + strconv.Itoa(os.Geteuid()) + "-" }
@@ -176,6 +176,11 @@ func (m *Machine) Run(ctx context.Context) (err error) {
 		group.Go(func() error { // a fault of the copies has to end the server first
 			defer stopStore()
 			<-served
+			if errors.Is(context.Cause(above), ErrVanished) {
+				if err := m.store.SaveIfRemoved(below); err != nil {
+					m.log.Error("keyed state that was only in memory is lost on this machine", zap.Error(err))
+				}
+			}
 			return nil
 		})
 		return err
@@ -190,8 +195,10 @@ func (m *Machine) Run(ctx context.Context) (err error) {
 		case <-m.server.Ready():
 			close(m.ready)
 		case <-above.Done():
+			return nil
 		}
-		return nil
+		memory, disk := m.store.Files()
+		return watchFiles(above, disk, memory, m.cfg.Socket)
 	})
 	return group.Wait()
 }
@@ -233,12 +240,11 @@ func (m *Machine) folders() error {
 	if err := os.Chmod(m.cfg.Memory, mode); err != nil {
 		return err
 	}
-	var system unix.Statfs_t
-	if err := unix.Statfs(m.cfg.Memory, &system); err == nil && system.Type != unix.TMPFS_MAGIC {
+	if platform.AvoidableDisk(m.cfg.Memory) {
 		m.log.Warn("the folder for states in memory is on no tmpfs: changes go to a disk and are slow", zap.String("dir", m.cfg.Memory))
 	}
 	m.warnOfLittleRoom()
-	if filepath.Dir(m.cfg.Memory) == sharedMemory {
+	if filepath.Dir(m.cfg.Memory) == platform.SharedMemory() {
 		m.sweep()
 		return os.WriteFile(filepath.Join(m.cfg.Memory, ownerFile), []byte(m.cfg.Dir), 0o600)
 	}
@@ -264,7 +270,7 @@ func (m *Machine) free() error {
 
 // sweep removes memory of folders that were deleted, or it would stay taken until the machine starts anew.
 func (m *Machine) sweep() {
-	all, err := filepath.Glob(filepath.Join(sharedMemory, memoryPrefix()+"*"))
+	all, err := filepath.Glob(filepath.Join(platform.SharedMemory(), memoryPrefix()+"*"))
 	if err != nil {
 		return
 	}

@@ -35,7 +35,7 @@ func (s *Store) Run(ctx context.Context) (err error) {
 	s.group, s.ctx = group, ctx
 	defer func() {
 		if s.arena != nil {
-			err = errors.Join(err, s.arena.Close())
+			err = errors.Join(err, s.closeArena())
 		}
 	}()
 	if err := s.start(ctx); err != nil {

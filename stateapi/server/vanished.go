@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file notices when somebody removes the files of a running server.
+
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/gust-stream/gust/internal/clock"
+)
+
+// ErrVanished ends a Machine's Run when its socket, its memory or its directory on the disk was removed; systemd's RemoveIPC removes the
+// first two at a logout. The next Run rebuilds the memory from the disk. A removed directory is written again from memory before Run returns.
+var ErrVanished = errors.New("removed while the server ran")
+
+// watchFiles returns ErrVanished when one of the paths is gone, and nil when ctx ends.
+func watchFiles(ctx context.Context, paths ...string) error {
+	for clock.Wait(ctx, watchEvery) == nil {
+		for _, path := range paths {
+			if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+				return fmt.Errorf("%s was %w", path, ErrVanished)
+			}
+		}
+	}
+	return nil
+}
