@@ -21,6 +21,7 @@ const usage = `%[1]s is the topology %[2]s. It does one of these:
 
   gust submit %[1]s        send it to a cluster
   %[1]s --run --for 30s    run it in this process, without --for until Ctrl-C; status 3: components had errors
+  %[1]s --run --state-dir DIR    the same, keeping its keyed state in DIR for the next run
   %[1]s --describe         print the topology for whoever submits it
   %[1]s --component        be one of its components, as the child of a worker that speaks multilang
   %[1]s worker ARGS...     be a worker of it, as a supervisor starts them
@@ -51,6 +52,7 @@ var errUsage = errors.New("bad arguments")
 type mode struct {
 	describe, component, run bool
 	length                   time.Duration
+	stateDir                 string
 }
 
 func run(t *component.Topology, args []string, out, errs io.Writer) error {
@@ -66,6 +68,7 @@ func run(t *component.Topology, args []string, out, errs io.Writer) error {
 	flags.BoolVar(&m.component, "component", false, "")
 	flags.BoolVar(&m.run, "run", false, "")
 	flags.DurationVar(&m.length, "for", 0, "")
+	flags.StringVar(&m.stateDir, "state-dir", "", "")
 	switch err := flags.Parse(args); {
 	case errors.Is(err, flag.ErrHelp):
 		help(out)
@@ -79,12 +82,14 @@ func run(t *component.Topology, args []string, out, errs io.Writer) error {
 		fmt.Fprintf(errs, "not understood: %q\n", flags.Args())
 	case m.length < 0 || m.length > 0 && !m.run:
 		fmt.Fprintln(errs, "--for says how long --run takes")
+	case m.stateDir != "" && !m.run:
+		fmt.Fprintln(errs, "--state-dir says where --run keeps keyed state")
 	case m.describe:
 		return describe(t, out)
 	case m.component:
 		return component.Main(func(ctx context.Context, p component.Pipes) error { return component.ServeAny(ctx, t, p) })
 	case m.run:
-		return runHere(t, m.length, out, errs)
+		return runHere(t, m, out, errs)
 	}
 	help(errs)
 	return errUsage

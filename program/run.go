@@ -33,24 +33,29 @@ func untilTold() (context.Context, context.CancelFunc) {
 }
 
 // Run runs all of a topology in this process, for a while or, with a length of 0, until ctx ends, and tells what it did. log may be nil.
+// Keyed state begins empty and ends with the run.
 func Run(ctx context.Context, t *component.Topology, length time.Duration, log *zap.Logger) (local.Summary, error) {
+	return runWith(ctx, t, local.Options{For: length, Registry: t, Log: log})
+}
+
+func runWith(ctx context.Context, t *component.Topology, o local.Options) (local.Summary, error) {
 	code, err := t.Storm()
 	if err != nil {
 		return local.Summary{}, err
 	}
-	return local.Run(ctx, t.Name(), code, config.Conf(t.Conf()), local.Options{For: length, Registry: t, Log: log})
+	return local.Run(ctx, t.Name(), code, config.Conf(t.Conf()), o)
 }
 
 // componentErrors is the exit status of a topology that ran, but not without errors, as of "gust run".
 const componentErrors = 3
 
 // runHere runs all of a topology for a while, or until the process is told to end, and prints what it did.
-func runHere(t *component.Topology, length time.Duration, out, errs io.Writer) error {
+func runHere(t *component.Topology, m mode, out, errs io.Writer) error {
 	ctx, stop := untilTold()
 	defer stop()
 	cfg := zap.NewDevelopmentEncoderConfig()
 	log := zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(cfg), zapcore.Lock(zapcore.AddSync(errs)), zap.InfoLevel))
-	sum, err := Run(ctx, t, length, log)
+	sum, err := runWith(ctx, t, local.Options{For: m.length, StateDir: m.stateDir, Registry: t, Log: log})
 	if sum.Components != nil {
 		if err := summarize(sum, out); err != nil {
 			return err

@@ -21,6 +21,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/worker/local"
 )
 
@@ -32,6 +33,7 @@ type runLine struct {
 	length  time.Duration
 	level   string
 	json    bool
+	state   string
 }
 
 func newRun() *cobra.Command {
@@ -41,10 +43,11 @@ func newRun() *cobra.Command {
 		Short: "Run a topology of a YAML file or of a Go program in one process, without a cluster",
 		Long: "Runs what gust submit would submit, with the same semantics: groupings, acks, timeouts, ticks, spout max pending. Components that\n" +
 			"are child processes run in the folder of resources itself. Ends after the time, or with Ctrl-C, and prints what the\n" +
-			"components did. The status is 0, 1 if the topology could not run, 3 if it ran but components had errors.",
+			"components did. The status is 0, 1 if the topology could not run, 3 if it ran but components had errors.\n\n" +
+			"Keyed state begins empty and ends with the run, unless --state-dir keeps it.",
 		Example: "  gust run words.yaml --for 30s\n" +
 			"  gust run words.yaml --for 5s --json --log-level error\n" +
-			"  gust run ./wordcount --for 10s",
+			"  gust run ./wordcount --for 10s --state-dir counts",
 		Args: usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.file = args[0]
@@ -62,6 +65,7 @@ func newRun() *cobra.Command {
 	flags.StringArrayVarP(&r.options, "conf", "c", nil, "a key=value over what the file says; may be repeated")
 	flags.DurationVar(&r.length, "for", 0, "how long the topology runs once all its spouts are open (default until Ctrl-C)")
 	flags.StringVar(&r.level, "log-level", "info", "least level of the log lines on stderr, those of components included: debug, info, warn, error")
+	flags.StringVar(&r.state, "state-dir", "", "directory that keeps keyed state for the next run (default a temporary one)")
 	flags.BoolVar(&r.json, "json", false, "print JSON")
 	return cmd
 }
@@ -89,7 +93,7 @@ func (r *runLine) run(cmd *cobra.Command) error {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return fmt.Errorf("resources: %w", err)
 	}
-	sum, err := local.Run(cmd.Context(), d.name, d.topology, d.conf, local.Options{For: r.length, Resources: dir, Log: log})
+	sum, err := local.Run(cmd.Context(), d.name, d.topology, d.conf, local.Options{For: r.length, Resources: dir, StateDir: r.state, Log: log})
 	if sum.Components != nil {
 		if err := r.summarize(cmd.OutOrStdout(), sum); err != nil {
 			return err
@@ -115,7 +119,13 @@ func (r *runLine) program(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	if system := platform.SystemOf(path); system != "" && system != platform.ThisSystem() {
+		return fmt.Errorf("%s was built for %s and cannot run on this machine, which is %s; build it without GOOS and GOARCH", r.file, system, platform.ThisSystem())
+	}
 	child := exec.CommandContext(cmd.Context(), path, "--run", "--for", r.length.String())
+	if r.state != "" {
+		child.Args = append(child.Args, "--state-dir", r.state)
+	}
 	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
 	child.Cancel = func() error { return child.Process.Signal(syscall.SIGTERM) }
 	err = child.Run()

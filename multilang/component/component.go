@@ -74,4 +74,6 @@ type Context struct {
 	Tasks map[int32]string
 	// Dir is the folder with the topology's resources.
 	Dir string
+	// StateSocket is the socket of the server of keyed state, "" if the environment names it.
+	StateSocket string
 }

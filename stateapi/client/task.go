@@ -34,7 +34,7 @@ type Task struct {
 // would ack it, and calls CommitAndAck at each tick. A tuple that is replayed after a crash changes the state again: counts are at least what they
 // should be, and exact where a change sets what it would set the second time.
 func ForTask(ctx *component.Context, out *component.Output) (*Task, error) {
-	socket := os.Getenv(SocketVariable)
+	socket := cmp.Or(ctx.StateSocket, os.Getenv(SocketVariable))
 	if socket == "" {
 		return nil, fmt.Errorf("state of task %d of %s: %s is not set: this worker's supervisor keeps no state", ctx.Task, ctx.Component, SocketVariable)
 	}

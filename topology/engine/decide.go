@@ -131,6 +131,9 @@ func (d *decision) kindOf(c *component) Choice {
 	if c.state {
 		return Choice{Engine: Java, Kind: Class, Reason: "a state spout"}
 	}
+	if !c.spout && IsLogInfo(c.object) {
+		return Choice{Engine: Go, Kind: BuiltIn, Reason: "Flux's LogInfoBolt is built into Go workers"}
+	}
 	child, known, err := readChild(c.object)
 	if err != nil {
 		reason := strings.TrimPrefix(err.Error(), ErrNoChild.Error()+": ")
@@ -256,6 +259,9 @@ func (d *decision) refuse() error {
 		if id := topology.Original(d.in.Topology, c.id); id != c.id && d.byID[id] != nil && (c.choice.Engine == Java || d.byID[id].choice.Engine == Java) {
 			return invalid("%s, %s: it runs on Java workers, which have no router and no merge: %s", config.GustTopologyCopies, id, d.byID[id].choice.Reason)
 		}
+	}
+	if stranded := d.faults(func(c *component) bool { return c.choice.Kind == BuiltIn }); len(stranded) > 0 {
+		return invalid("LogInfoBolt has to run on a Go worker unless the topology is submitted with storm jar and Flux's JAR, but %s", stranded[0])
 	}
 	faults := d.faults(func(c *component) bool { return !system(c.id) && c.setting == setting(Go) })
 	if len(faults) == 0 {

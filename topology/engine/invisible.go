@@ -50,7 +50,7 @@ func (d *decision) pinned(c *component, kind Kind) string {
 	switch {
 	case c.setting == setting(Go):
 		return config.GustTopologyWorkerEngine + " is go"
-	case kind == Linked:
+	case kind == Linked, kind == BuiltIn:
 		return "it is written in Go"
 	case d.in.Running[c.id] == Go:
 		return "it already runs there"

@@ -31,6 +31,8 @@ const (
 	Linked Kind = "linked" // Go code of the topology's own binary
 	Class  Kind = "java"   // a Java object that needs Java
 	System Kind = "system" // one of the components that every topology has
+
+	BuiltIn Kind = "built-in" // a bolt that is part of every Go worker, and that Java workers lack
 )
 
 // Input is what a decision depends on.

@@ -43,7 +43,7 @@ func (l *loader) build() (*storm.StormTopology, error) {
 
 // build makes what Thrift holds of a component.
 func (v *vertex) build(spout bool) (*storm.ComponentObject, *storm.ComponentCommon, error) {
-	object, err := v.child.Object(spout)
+	object, err := v.object(spout)
 	if err != nil {
 		return nil, nil, v.at.errorf("component %s: %w", v.id, err)
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/engine"
 )
 
@@ -24,6 +25,7 @@ type vertex struct {
 	at          at
 	id          string
 	child       engine.Child
+	logs        bool // it is a LogInfoBolt, and has no child
 	streams     map[string]output
 	conf        config.Conf
 	parallelism int32
@@ -210,6 +212,9 @@ func (l *loader) readClass(v *vertex, fields map[string]at, spout bool) error {
 	if err != nil {
 		return v.at.errorf("component %s has neither a command nor a className", v.id)
 	}
+	if class == engine.LogInfoBolt && !spout {
+		return v.readLogInfo(fields)
+	}
 	want := fluxBolt
 	if spout {
 		want = fluxSpout
@@ -257,6 +262,27 @@ func (l *loader) readClass(v *vertex, fields map[string]at, spout bool) error {
 		}
 	}
 	return nil
+}
+
+// readLogInfo reads a LogInfoBolt, which has nothing to configure.
+func (v *vertex) readLogInfo(fields map[string]at) error {
+	for _, name := range []string{"constructorArgs", "configMethods", "properties", "factory", "factoryArgs"} {
+		if f, ok := fields[name]; ok && !f.empty() {
+			if list, err := f.list(); err != nil || len(list) > 0 {
+				return f.errorf("component %s: LogInfoBolt takes no %s", v.id, name)
+			}
+		}
+	}
+	v.logs = true
+	return nil
+}
+
+// object makes what a worker runs.
+func (v *vertex) object(spout bool) (*storm.ComponentObject, error) {
+	if v.logs {
+		return engine.LogInfoObject(), nil
+	}
+	return v.child.Object(spout)
 }
 
 // construct reads the command line and, if they are there, the fields of the default stream.

@@ -36,6 +36,8 @@ type Config struct {
 	Credentials map[string]string
 	// Resources is the folder that children work in, Pids the one in which they note their process ids, "" for a temporary one.
 	Resources, Pids string
+	// StateSocket is the socket of the server of keyed state, "" if the environment names it.
+	StateSocket string
 	// Remote takes what goes to other workers, nil if there are none.
 	Remote transfer.Remote
 	// Sources gives the source of a task's stream, nil for a table of the engine's own.

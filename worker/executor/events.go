@@ -51,6 +51,16 @@ func (l eventLogger) Execute(t *component.Tuple, out *component.Output) error {
 	return nil
 }
 
+// tupleLogger is Flux's LogInfoBolt.
+type tupleLogger struct{ write func(line string) }
+
+// Execute writes one line.
+func (l tupleLogger) Execute(t *component.Tuple, out *component.Output) error {
+	l.write(fmt.Sprintf("source: %s:%d, stream: %s, %s", t.Component, t.Task, t.Stream, list(t.Values)))
+	out.Ack(t)
+	return nil
+}
+
 // list is how Java writes a list.
 func list(v any) string {
 	values, ok := v.([]any)

@@ -8,11 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/multilang"
 	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/stateapi/client"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/engine"
@@ -61,7 +63,7 @@ func (b *builder) linkedBolt(c *core, create func() component.Bolt, made compone
 	}
 }
 
-// systemBolt gives what makes a bolt of the system's, nil if the component is none.
+// systemBolt gives what makes a bolt that is built into the worker, nil if the component is none.
 func (b *builder) systemBolt(c *core) (func() component.Bolt, error) {
 	line := func() func(string) {
 		log := b.config.ComponentLog(c.component, c.first)
@@ -73,6 +75,9 @@ func (b *builder) systemBolt(c *core) (func() component.Bolt, error) {
 			write = line()
 		}
 		return func() component.Bolt { return eventLogger{write} }, nil
+	}
+	if bolt := b.config.Topology.Bolts[c.component]; bolt != nil && engine.IsLogInfo(bolt.BoltObject) {
+		return func() component.Bolt { return tupleLogger{line()} }, nil
 	}
 	if entry, ok := metrics.LoggingEntry(b.config.Conf, c.component); ok {
 		write := b.config.Metrics
@@ -125,6 +130,9 @@ func (b *builder) nurse(r runner) error {
 			Conf: maps.Clone(map[string]any(n.core.conf)), Context: multilang.Context(b.config.Topology, b.names, t.id), Settings: settings,
 			Vigils: b.vigils,
 		}}
+		if socket := b.config.StateSocket; socket != "" {
+			c.config.Environ = append(os.Environ(), client.SocketVariable+"="+socket)
+		}
 		if t.spout == nil {
 			c.config.Usage = &multilang.Usage{}
 		}

@@ -19,6 +19,7 @@ func (t *task) context() *component.Context {
 	tasks[t.id] = topology.Original(cfg.Topology, t.component)
 	return &component.Context{
 		Topology: cfg.TopologyID, Component: tasks[t.id], Task: t.id, Conf: maps.Clone(map[string]any(t.conf)), Tasks: tasks, Dir: cfg.Resources,
+		StateSocket: cfg.StateSocket,
 	}
 }
 

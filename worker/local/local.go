@@ -33,7 +33,11 @@ type Options struct {
 	// Resources is the folder that child processes work in.
 	Resources string
 	// Drain is how long tuples under way are waited for at the end; 0 is the engine's default.
-	Drain   time.Duration
+	Drain time.Duration
+	// StateDir keeps the keyed state between runs. With "" the state ends with the run, unless GUST_STATE_SOCKET names a server.
+	StateDir    string
+	stateSocket string
+
 	Log     *zap.Logger
 	started func(*executor.Engine) // of tests
 
@@ -97,13 +101,23 @@ func Engine(name string, user *storm.StormTopology, conf config.Conf, o Options,
 	}
 	return executor.New(executor.Config{
 		TopologyID: id, Host: "localhost", Conf: whole, Topology: system, Tasks: tasks, Executors: executors, Registry: o.Registry,
-		Resources: o.Resources, Report: report, Log: o.Log, Drain: o.Drain,
+		Resources: o.Resources, StateSocket: o.stateSocket, Report: report, Log: o.Log, Drain: o.Drain,
 		Events: o.Events, Metrics: o.Metrics,
 	})
 }
 
 // Run runs a topology until ctx ends or its time is over, and tells what it did.
-func Run(ctx context.Context, name string, user *storm.StormTopology, conf config.Conf, o Options) (Summary, error) {
+func Run(ctx context.Context, name string, user *storm.StormTopology, conf config.Conf, o Options) (sum Summary, err error) {
+	state, err := startState(ctx, o.StateDir, cmp.Or(o.Log, zap.NewNop()))
+	if err != nil {
+		return Summary{}, fmt.Errorf("run topology %s: %w", name, err)
+	}
+	defer func() { err = errors.Join(err, state.stop()) }()
+	o.stateSocket = state.socket
+	return run(ctx, name, user, conf, o)
+}
+
+func run(ctx context.Context, name string, user *storm.StormTopology, conf config.Conf, o Options) (Summary, error) {
 	errs := &errorList{}
 	engine, err := Engine(name, user, conf, o, errs.add)
 	if err != nil {

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package program
+
+import (
+	"bytes"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/stateapi/client"
+)
+
+// runCounter counts in keyed state how often it was prepared.
+type runCounter struct {
+	*client.Task
+
+	runs chan int
+}
+
+func (b *runCounter) Prepare(ctx *component.Context, out *component.Output) (err error) {
+	if b.Task, err = client.ForTask(ctx, out); err != nil {
+		return err
+	}
+	value, _, err := b.Get(nil, []byte("runs"))
+	if err != nil {
+		return err
+	}
+	n, _ := strconv.Atoi(string(value))
+	b.runs <- n + 1
+	return b.Put([]byte("runs"), []byte(strconv.Itoa(n+1))) // Close commits it
+}
+
+func (*runCounter) Execute(*component.Tuple, *component.Output) error { return nil }
+
+// waiter is a spout that opens once the bolt is prepared, so that the run's time counts from then.
+type waiter struct {
+	runs chan int
+	got  *int
+}
+
+func (s waiter) Open(*component.Context, *component.SpoutOutput) error {
+	select {
+	case *s.got = <-s.runs:
+	case <-time.After(30 * time.Second):
+	}
+	return nil
+}
+
+func (waiter) Next(*component.SpoutOutput) error { return nil }
+
+func TestRunHasKeyedState(t *testing.T) {
+	t.Setenv(client.SocketVariable, "")
+	runs, got := make(chan int, 1), 0
+	top := component.NewTopology("runs")
+	top.Spout("waiter", func() component.Spout { return waiter{runs, &got} }).Output("x")
+	top.Bolt("count", func() component.Bolt { return &runCounter{runs: runs} }).From("waiter").Shuffle()
+	kept := []string{"--state-dir", t.TempDir()}
+	for i, c := range []struct {
+		args []string
+		want int
+	}{{nil, 1}, {nil, 1}, {kept, 1}, {kept, 2}, {nil, 1}, {kept, 3}} {
+		var out, errs bytes.Buffer
+		if err := run(top, append([]string{"--run", "--for", "1ms"}, c.args...), &out, &errs); err != nil || got != c.want {
+			t.Fatalf("run %d counts %d, want %d: %v\n%s%s", i, got, c.want, err, &out, &errs)
+		}
+	}
+}
