@@ -7,6 +7,7 @@ package supervisor
 import (
 	"context"
 	"errors"
+	"syscall"
 	"time"
 
 	"github.com/google/uuid"
@@ -199,6 +200,9 @@ func (p *port) start(topology *localizer.Topology, order slot.Launch) (*running,
 		return nil, err
 	}
 	process, err := p.workers.Launch(cmd)
+	if errors.Is(err, syscall.ENOEXEC) {
+		err = wrongSystem(cmd.Program, err)
+	}
 	if err != nil {
 		return nil, errors.Join(err, p.abandon(id))
 	}

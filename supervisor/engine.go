@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -66,6 +67,16 @@ func (c Config) goProgram(t *localizer.Topology) (string, error) {
 		return "", fmt.Errorf("%s of topology %s: %w", config.GustTopologyGoBinary, t.ID, err)
 	}
 	return filepath.Join(dir, name), nil
+}
+
+// wrongSystem explains why the kernel has refused to run a topology's program, if it was built for another system.
+func wrongSystem(program string, refusal error) error {
+	system := platform.SystemOf(program)
+	if system == "" || system == platform.ThisSystem() {
+		return refusal
+	}
+	return fmt.Errorf("the topology's program was built for %s, but this machine is %s; set GOOS and GOARCH and submit it again: %w",
+		system, platform.ThisSystem(), refusal)
 }
 
 // makeExecutable makes a file below a folder a program: not every tool that packs a JAR keeps that bit. A link that leads out of the folder is an

@@ -3,9 +3,11 @@
 package supervisor
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
@@ -141,5 +143,17 @@ func check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestAProgramForAnotherSystemIsNamed(t *testing.T) {
+	t.Parallel()
+	program := filepath.Join(t.TempDir(), "topology")
+	if err := os.WriteFile(program, []byte("\xcf\xfa\xed\xfe\x0c\x00\x00\x01............"), 0o700); err != nil { //nolint:gosec // a program
+		t.Fatal(err)
+	}
+	_, refusal := os.StartProcess(program, nil, &os.ProcAttr{})
+	if err := wrongSystem(program, refusal); !errors.Is(err, syscall.ENOEXEC) || !strings.Contains(err.Error(), "built for darwin/arm64") {
+		t.Error(err)
 	}
 }

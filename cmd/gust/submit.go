@@ -40,7 +40,8 @@ func newSubmit() *cobra.Command {
 		Example: "  gust submit words.yaml\n" +
 			"  gust submit words.yaml --name words2 --resources scripts -c topology.workers=2\n" +
 			"  gust submit words.yaml --filter dev.properties --env-filter --dry-run\n" +
-			"  gust submit ./wordcount",
+			"  gust submit ./wordcount\n" +
+			"  gust submit ./wordcount-linux --describe-with ./wordcount    # from a Mac",
 		Args: usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			from.file = args[0]
@@ -64,6 +65,7 @@ func newSubmit() *cobra.Command {
 	s.register(cmd)
 	s.registerJSON(cmd)
 	from.register(cmd)
+	cmd.Flags().StringVar(&from.describer, "describe-with", "", "a build of the same Go program that runs on this machine, if FILE does not")
 	cmd.Flags().BoolVarP(&inactive, "inactive", "i", false, "let the spouts wait until the topology is activated")
 	cmd.Flags().BoolVarP(&dryRun, "dry-run", "d", false, "check the topology and show where its components would run, but submit nothing")
 	return cmd

@@ -6,6 +6,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -22,6 +23,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/flux"
 )
@@ -36,6 +38,8 @@ type source struct {
 	resources string
 	filter    string
 	envFilter bool
+	// describer is a build of the program in file that runs on this machine, "" if file does.
+	describer string
 }
 
 func (s *source) register(cmd *cobra.Command) {
@@ -75,10 +79,12 @@ func (s *source) read(ctx context.Context, conf config.Conf) (*described, error)
 	}
 	var d *described
 	switch {
+	case isYAML(s.file) && s.describer != "":
+		return nil, usagef("--describe-with is for Go programs, and %s is a YAML file", s.file)
 	case isYAML(s.file):
 		d, err = s.readYAML()
-	case info.Mode()&0o111 != 0:
-		d, err = readBinary(ctx, s.file)
+	case info.Mode()&0o111 != 0, platform.SystemOf(s.file) != "":
+		d, err = s.readProgram(ctx)
 	default:
 		return nil, fmt.Errorf("topology: %s is neither a .yaml file nor a program; \"storm jar\" submits a JAR", s.file)
 	}
@@ -145,6 +151,25 @@ func (s *source) include(name string, resource bool) ([]byte, error) {
 		return data, err
 	}
 	return os.ReadFile(filepath.Join(dir, name))
+}
+
+// readProgram reads a Go program that workers can run. Only the program can say what its topology is, so some build of it has to run here.
+func (s *source) readProgram(ctx context.Context) (*described, error) {
+	describer, here := cmp.Or(s.describer, s.file), platform.ThisSystem()
+	if system := platform.SystemOf(s.file); system != "" && !strings.HasPrefix(system, "linux/") {
+		return nil, fmt.Errorf("%s was built for %s, but workers run on Linux; build it with GOOS=linux and the GOARCH of the cluster, "+
+			"and if this machine cannot run that build, name one that it can run with --describe-with", s.file, system)
+	}
+	d, err := readBinary(ctx, describer) // an emulator may run another architecture's program
+	if system := platform.SystemOf(describer); err != nil && system != "" && system != here {
+		return nil, fmt.Errorf("%s was built for %s and cannot run on this machine, which is %s; "+
+			"build it for this machine too, and name that build with --describe-with", describer, system, here)
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.binary, err = filepath.Abs(s.file)
+	return d, err
 }
 
 // readBinary lets a topology's own binary describe it.
