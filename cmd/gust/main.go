@@ -101,9 +101,21 @@ func newGust() *cobra.Command {
 	storm.Short = "Storm's client commands: jar, list, kill, ..."
 	root.Args = usage(cobra.NoArgs)
 	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	root.AddCommand(newDev(), newDemo(), newSubmit(), newRun(), newExplain(), newNimbus(), newSupervisor(), newWorker(), newZookeeper(), newGateway(), newSite(), newUI(), newLogviewer(), newState(), newEvents(), newMove(), newVersion(), storm)
-	root.AddCommand(newSlide(), newCopy(), newStream())
-	root.AddCommand(newTop(), newTopology())
-	root.AddCommand(newStormHome(), newDoctor())
+	addTitled(root, "Get started", newDemo(), newDev(), newStormHome(), newDoctor())
+	addTitled(root, "Run topologies", newSubmit(), newRun(), newExplain(), storm)
+	addTitled(root, "Watch a cluster", newTop(), newTopology(), newLogs(), newEvents())
+	addTitled(root, "Move work and manage keyed state", newMove(), newCopy(), newState())
+	addTitled(root, "Connect sites", newSite(), newSlide(), newStream())
+	addTitled(root, "Run daemons", newNimbus(), newSupervisor(), newZookeeper(), newUI(), newLogviewer(), newGateway(), newWorker())
+	root.AddCommand(newVersion())
 	return root
+}
+
+// addTitled adds commands that the help lists under one title.
+func addTitled(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+	}
+	root.AddCommand(commands...)
 }

@@ -77,6 +77,7 @@ func setupScript(env *testscript.Env) error {
 	env.Setenv("STORM_HOME", home)
 	env.Setenv("JAR", jar)
 	env.Setenv("MULTILANG", filepath.Join(root, "build", "multilang"))
+	env.Setenv("STATE_PYTHON", filepath.Join(root, "stateapi", "python"))
 	env.Setenv("HOME", env.WorkDir)
 	if cache, err := os.UserCacheDir(); err == nil {
 		env.Setenv("XDG_CACHE_HOME", cache) // or each script would make a class-data archive of its own

@@ -20,12 +20,12 @@ func TestSystemOf(t *testing.T) {
 	}
 	zeros := strings.Repeat("\x00", 14)
 	for head, want := range map[string]string{
-		"\x7fELF" + zeros + "\xb7\x00":            "linux/arm64",
+		"\x7fELF" + zeros + "\xb7\x00":             "linux/arm64",
 		"\xcf\xfa\xed\xfe\x0c\x00\x00\x01" + zeros: "darwin/arm64",
 		"\xcf\xfa\xed\xfe\x07\x00\x00\x01" + zeros: "darwin/amd64",
-		"MZ" + zeros + zeros:                     "windows",
-		"#!/bin/sh\nexec python3 topology.py\n":   "",
-		"\x7fELF":                                "",
+		"MZ" + zeros + zeros:                       "windows",
+		"#!/bin/sh\nexec python3 topology.py\n":    "",
+		"\x7fELF":                                  "",
 	} {
 		path := filepath.Join(t.TempDir(), "program")
 		if err := os.WriteFile(path, []byte(head), 0o600); err != nil {

@@ -61,4 +61,3 @@ func niceness(tid int) (int, error) {
 	raw, err := unix.Getpriority(unix.PRIO_PROCESS, tid)
 	return 20 - raw, err
 }
-

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust logs": what the workers of a topology have logged.
+
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/logtail"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+// passwordVariable holds the password of the user that --ui names, which would be visible to others on a command line.
+const passwordVariable = "GUST_PASSWORD"
+
+// logsLine is the command line of "gust logs".
+type logsLine struct {
+	settings
+
+	follow bool
+	lines  int
+	file   string
+	ui     string
+}
+
+func newLogs() *cobra.Command {
+	var l logsLine
+	cmd := &cobra.Command{
+		Use:   "logs TOPOLOGY",
+		Short: "Print or follow the logs of a topology's workers",
+		Long: "Prints the last lines of each worker's log, each behind the worker's host and port. With --follow it continues, also with workers\n" +
+			"that start later, until Ctrl-C or until the topology is gone. With --json it prints one object for each line.\n\n" +
+			"The logs come from the logviewer of each worker's machine (logviewer.port). If those want a login or cannot be reached from here,\n" +
+			"name the UI with --ui; the password of a user in its URL is taken from " + passwordVariable + ".",
+		Example: "  gust logs words\n  gust logs words -f | grep ERROR\n  gust logs words --file worker.log.err -n 100\n" +
+			"  gust logs words --ui https://ann@nimbus.example.com:8443",
+		Args: usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd, args[0]) },
+	}
+	l.register(cmd)
+	l.registerJSON(cmd)
+	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "continue with new lines")
+	cmd.Flags().IntVarP(&l.lines, "lines", "n", 20, "how many earlier lines to print for each worker, out of its last MiB")
+	cmd.Flags().StringVar(&l.file, "file", "worker.log", "which file of each worker: worker.log.out and worker.log.err have what it printed")
+	cmd.Flags().StringVar(&l.ui, "ui", "", "URL of the UI, to read the logs through it")
+	return cmd
+}
+
+func (l *logsLine) run(cmd *cobra.Command, name string) error {
+	if l.lines < 0 {
+		return usagef("--lines must not be below 0")
+	}
+	conf, _, err := l.load()
+	if err != nil {
+		return err
+	}
+	route, err := l.routes(conf)
+	if err != nil {
+		return err
+	}
+	client := &http.Client{Timeout: 30 * time.Second}
+	defer client.CloseIdleConnections()
+	reader := logtail.Topology{
+		Workers: func(ctx context.Context) ([]logtail.Worker, error) { return l.workers(ctx, name) },
+		Open: func(w logtail.Worker) *logtail.Tail {
+			return logtail.New(client, route(w.Host), w.Topology+"/"+strconv.Itoa(w.Port)+"/"+l.file, l.lines)
+		},
+		Print: func(w logtail.Worker, line string) error { return l.print(cmd.OutOrStdout(), w, line) },
+		Warn:  func(err error) { fmt.Fprintln(cmd.ErrOrStderr(), harmless(l.advise(err).Error())) },
+	}
+	if l.follow {
+		return quiet(reader.Follow(cmd.Context()))
+	}
+	err = reader.Once(cmd.Context())
+	if errors.Is(err, logtail.ErrIncomplete) {
+		return exitError(1)
+	}
+	return err
+}
+
+// routes returns a function that gives the URL of the pages of a host's logs.
+func (l *logsLine) routes(conf config.Conf) (func(host string) string, error) {
+	if l.ui == "" {
+		scheme, port := "http", conf.Int(config.LogviewerPort, 0)
+		if secure := conf.Int(config.LogviewerHttpsPort, 0); secure > 0 {
+			scheme, port = "https", secure
+		}
+		return func(host string) string {
+			return (&url.URL{Scheme: scheme, Host: net.JoinHostPort(host, strconv.FormatInt(port, 10)), Path: "/api/v1/page"}).String()
+		}, nil
+	}
+	ui, err := url.Parse(l.ui)
+	if err != nil || ui.Host == "" || ui.Scheme != "http" && ui.Scheme != "https" {
+		return nil, usagef("--ui takes a URL such as http://nimbus.example.com:8080")
+	}
+	if password := os.Getenv(passwordVariable); password != "" && ui.User != nil {
+		ui.User = url.UserPassword(ui.User.Username(), password)
+	}
+	return func(host string) string { return ui.JoinPath("api/v1/logs", url.PathEscape(host), "page").String() }, nil
+}
+
+// workers asks Nimbus where a topology runs. It connects each time, so that following outlasts a restart of Nimbus.
+func (l *logsLine) workers(ctx context.Context, name string) (workers []logtail.Worker, err error) {
+	var alive bool
+	err = l.ask(ctx, func(nimbus *leader.Nimbus) error {
+		site, err := nimbus.GetTopologySummaries(ctx)
+		if err != nil {
+			return err
+		}
+		for _, t := range site {
+			if t.Name != name && t.ID != name {
+				continue
+			}
+			alive = true
+			info, err := nimbus.GetTopologyInfo(ctx, t.ID)
+			if err != nil {
+				return err
+			}
+			for _, e := range info.Executors {
+				if w := (logtail.Worker{Topology: t.ID, Host: e.Host, Port: int(e.Port)}); !slices.Contains(workers, w) {
+					workers = append(workers, w)
+				}
+			}
+		}
+		return nil
+	})
+	if err == nil && !alive {
+		err = fmt.Errorf("topology %s %w; storm list shows those that are", name, logtail.ErrNotRunning)
+	}
+	return workers, err
+}
+
+func (l *logsLine) print(out io.Writer, w logtail.Worker, line string) error {
+	if l.json {
+		return json.NewEncoder(out).Encode(map[string]any{"topology_id": w.Topology, "host": w.Host, "port": w.Port, "line": line})
+	}
+	_, err := fmt.Fprintln(out, harmless(w.String()+" | "+strings.ReplaceAll(line, "\t", "    ")))
+	return err
+}
+
+// advise adds the next step to a worker's error.
+func (l *logsLine) advise(err error) error {
+	_, unreachable := errors.AsType[*net.OpError](err)
+	switch {
+	case errors.Is(err, logtail.ErrNoFile):
+		return fmt.Errorf("%w as %s yet; gust topology says why a worker does not start", err, l.file)
+	case errors.Is(err, logtail.ErrDenied):
+		return fmt.Errorf("%w; log in with --ui https://USER@HOST:PORT and %s", err, passwordVariable)
+	case unreachable && l.ui == "":
+		return fmt.Errorf("%w; run gust logviewer on that machine, or set logviewer.port to the port of the one that runs there", err)
+	}
+	return err
+}
