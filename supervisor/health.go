@@ -52,45 +52,88 @@ func (h Health) watch(ctx context.Context, logger *zap.Logger) error {
 
 // check runs every script once.
 func (h Health) check(ctx context.Context, logger *zap.Logger) error {
-	entries, err := os.ReadDir(h.Dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil // Storm's default names a folder that need not be there
-	}
+	scripts, err := h.scripts()
 	if err != nil {
 		logger.Warn("health check scripts cannot be listed", zap.Error(err))
 		return nil
 	}
-	for _, entry := range entries {
-		info, err := os.Stat(filepath.Join(h.Dir, entry.Name()))
-		if err != nil || info.IsDir() || info.Mode()&0o111 == 0 {
+	for _, script := range scripts {
+		output, timedOut, err := h.run(ctx, script)
+		if err == nil || ctx.Err() != nil {
 			continue
 		}
-		if err := h.run(ctx, filepath.Join(h.Dir, entry.Name()), logger); err != nil && ctx.Err() == nil {
-			return err
+		logger.Warn("health check script found a fault", zap.String("script", script), zap.Error(err), zap.ByteString("output", output))
+		if !timedOut || h.FailOnTimeout {
+			return fmt.Errorf("health check %s: %w: %w", script, ErrUnhealthy, err)
 		}
 	}
 	return nil
 }
 
-func (h Health) run(ctx context.Context, script string, logger *zap.Logger) error {
+// HealthResult is the outcome of one health check script.
+type HealthResult struct {
+	Script string `json:"script"`
+	// Status is "success", "failed" or "timeout".
+	Status string `json:"status"`
+	// Healthy is false if a supervisor would stop because of this result.
+	Healthy bool `json:"healthy"`
+	// Error says how a script ended that did not succeed, and Output is the beginning of what the script printed.
+	Error  string `json:"error,omitempty"`
+	Output string `json:"output,omitempty"`
+}
+
+// Report runs every script once, also after one has failed.
+func (h Health) Report(ctx context.Context) ([]HealthResult, error) {
+	scripts, err := h.scripts()
+	if err != nil {
+		return nil, fmt.Errorf("list the health check scripts: %w", err)
+	}
+	results := make([]HealthResult, 0, len(scripts))
+	for _, script := range scripts {
+		output, timedOut, err := h.run(ctx, script)
+		result := HealthResult{Script: script, Status: "success", Healthy: err == nil, Output: string(output)}
+		switch {
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case timedOut:
+			result.Status, result.Healthy, result.Error = "timeout", !h.FailOnTimeout, "killed after "+h.Timeout.String()
+		case err != nil:
+			result.Status, result.Error = "failed", err.Error()
+		}
+		results = append(results, result)
+	}
+	return results, nil
+}
+
+// scripts lists the executable files of the directory.
+func (h Health) scripts() ([]string, error) {
+	entries, err := os.ReadDir(h.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil // Storm's default names a directory that need not be there
+	}
+	var scripts []string
+	for _, entry := range entries {
+		script := filepath.Join(h.Dir, entry.Name())
+		if info, err := os.Stat(script); err == nil && !info.IsDir() && info.Mode()&0o111 != 0 {
+			scripts = append(scripts, script)
+		}
+	}
+	return scripts, err
+}
+
+func (h Health) run(ctx context.Context, script string) (output head, timedOut bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, h.Timeout)
 	defer cancel()
-	var output head
 	cmd := exec.CommandContext(ctx, script)
 	cmd.Stdout, cmd.Stderr = &output, &output
 	// Its children go with it, and hold our reading of its output no longer than a moment.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
-	err := cmd.Run()
-	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
-		return nil
+	if err = cmd.Run(); err == nil || errors.Is(err, exec.ErrWaitDelay) {
+		return output, false, nil
 	}
-	logger.Warn("health check script found a fault", zap.String("script", script), zap.Error(err), zap.ByteString("output", output))
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) && !h.FailOnTimeout {
-		return nil
-	}
-	return fmt.Errorf("health check %s: %w: %w", script, ErrUnhealthy, err)
+	return output, errors.Is(ctx.Err(), context.DeadlineExceeded), err
 }
 
 // head keeps the beginning of what is written to it.
