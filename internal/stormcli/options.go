@@ -5,6 +5,7 @@
 package stormcli
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -114,8 +115,10 @@ func Extract(args []string, flags *pflag.FlagSet) (rest []string, err error) {
 		}
 		flag, spelled, hasValue := lookUp(arg, flags)
 		own = append(own, spelled)
-		if !hasValue && flag.NoOptDefVal == "" && i+1 < len(args) {
-			i++
+		if !hasValue && flag.NoOptDefVal == "" {
+			if i++; i == len(args) {
+				return nil, fmt.Errorf("%s needs a value", arg)
+			}
 			own = append(own, args[i])
 		}
 	}

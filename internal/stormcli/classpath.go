@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file builds the class path of Storm's servers.
+
+package stormcli
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/internal/stormhome"
+)
+
+// ServerClasspath returns the class path that includes storm-server. With daemon it also has the plug-ins that only daemons get:
+// extlib-daemon and STORM_EXT_CLASSPATH_DAEMON.
+func ServerClasspath(home string, daemon bool) ([]string, error) {
+	if err := stormhome.CheckServer(home); err != nil {
+		return nil, err
+	}
+	path := slices.Concat(Jars(home), Jars(filepath.Join(home, "lib")), Jars(filepath.Join(home, "extlib")))
+	variables := []string{"STORM_EXT_CLASSPATH"}
+	if daemon {
+		path = append(path, Jars(filepath.Join(home, "extlib-daemon"))...)
+		variables = append(variables, "STORM_EXT_CLASSPATH_DAEMON")
+	}
+	for _, variable := range variables {
+		path = append(path, filepath.SplitList(os.Getenv(variable))...)
+	}
+	return path, nil
+}
+
+// Jars lists the JARs of a directory by name. A directory that cannot be read has none, as for the JVM.
+func Jars(dir string) []string {
+	entries, _ := os.ReadDir(dir)
+	var jars []string
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), ".jar") {
+			jars = append(jars, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return jars
+}
