@@ -23,17 +23,19 @@ func newStorm() *cobra.Command {
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.Args = usage(cobra.NoArgs)
 	root.RunE = needSubcommand
-	addGroup(root, "Topologies:", userConf, newList(), newKill(), newActivate(), newDeactivate(), newRebalance(), newGetErrors(),
-		newSetLogLevel(), newUploadCredentials())
-	addGroup(root, "Daemons:", daemonConf, newNimbus(), newSupervisor(), newUI(), newLogviewer(), newDevZookeeper())
-	addGroup(root, "Configuration:", userConf, newConfValue())
-	addGroup(root, "Configuration:", clusterConf, newVersion(), newClasspath())
-	root.AddCommand(newJar())
+	addStormGroup(root, "Topologies:", userConf, newJar(), newLocal(), newShell(), newList(), newKill(), newActivate(), newDeactivate(),
+		newRebalance(), newGetErrors(), newSetLogLevel(), newUploadCredentials(), newStormMonitor(), newBlobstore())
+	addStormGroup(root, "Daemons:", daemonConf, newNimbus(), newSupervisor(), newUI(), newLogviewer(), newDevZookeeper())
+	addStormGroup(root, "Administration:", userConf, newAdmin(), newHeartbeats(), newKillWorkers(), newNodeHealthCheck())
+	addStormGroup(root, "Configuration:", userConf, newLocalConfValue())
+	addStormGroup(root, "Configuration:", clusterConf, newRemoteConfValue(), newVersion(), newClasspath(), newServerClasspath())
+	addStormGroup(root, "Not provided:", notProvided, newMissingCommands()...)
+	root.AddCommand(newWorker()) // a supervisor starts its own executable, whose name is storm if that is a copy or a hard link
 	return root
 }
 
-// addGroup lists commands under a heading of the help, and lets them read their command line as Storm's script does.
-func addGroup(root *cobra.Command, title string, kind commandKind, commands ...*cobra.Command) {
+// addStormGroup lists commands under a heading of the help, and lets them read their command line as Storm's script does.
+func addStormGroup(root *cobra.Command, title string, kind commandKind, commands ...*cobra.Command) {
 	if !root.ContainsGroup(title) {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
 	}
@@ -44,8 +46,11 @@ func addGroup(root *cobra.Command, title string, kind commandKind, commands ...*
 	}
 }
 
-// needSubcommand runs when a command that has subcommands is called without one. Storm exits with status 1 then.
+// needSubcommand runs when a command that has subcommands is called without one. The exit statuses are those of Storm's script.
 func needSubcommand(cmd *cobra.Command, _ []string) error {
 	fmt.Fprint(cmd.ErrOrStderr(), cmd.UsageString())
-	return exitError(1)
+	if cmd.Name() == "storm" {
+		return exitError(1)
+	}
+	return exitError(2)
 }

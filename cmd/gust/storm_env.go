@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "storm classpath", "storm version" and "storm localconfvalue": what Storm's client would run with.
+// This file is "storm classpath" and "storm version": what Storm's client would run with.
 
 package main
 
@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -67,12 +66,11 @@ func newVersion() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			gust := "(devel)"
-			if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
-				gust = info.Main.Version
-			}
+			gust := thisBuild()
 			if s.json {
-				return printJSON(cmd.OutOrStdout(), map[string]string{"gust": gust, "storm": sources.StormVersion, "stormHome": sources.StormHome})
+				return printJSON(cmd.OutOrStdout(), map[string]string{
+					"gust": gust.version, "commit": gust.commit, "storm": sources.StormVersion, "stormHome": sources.StormHome,
+				})
 			}
 			warnings := cmd.ErrOrStderr()
 			for _, warning := range sources.Warnings {
@@ -84,26 +82,6 @@ func newVersion() *cobra.Command {
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "gust %s\n%s\n", gust, storm)
 			return err
-		},
-	}
-	s.register(cmd)
-	s.registerJSON(cmd)
-	return cmd
-}
-
-func newConfValue() *cobra.Command {
-	var s settings
-	cmd := &cobra.Command{
-		Use:     "localconfvalue KEY",
-		Short:   "Print the value of a key as this machine's conf has it",
-		Example: "  storm localconfvalue nimbus.seeds",
-		Args:    usage(cobra.ExactArgs(1)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			conf, _, err := s.load()
-			if err != nil {
-				return err
-			}
-			return s.tell(cmd, fmt.Sprintf("%s: %v", args[0], conf[args[0]]), map[string]any{args[0]: conf[args[0]]})
 		},
 	}
 	s.register(cmd)

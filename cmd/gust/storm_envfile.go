@@ -26,7 +26,7 @@ const sourcedVariable = "GUST_STORM_ENV_SOURCED"
 func applyStormEnv(args []string) error {
 	replacesStorm := filepath.Base(args[0]) == "storm" ||
 		len(args) > 1 && slices.Contains([]string{"storm", "nimbus", "supervisor", "ui", "logviewer"}, args[1])
-	if !replacesStorm {
+	if !replacesStorm || len(args) > 1 && args[1] == "worker" { // a worker has inherited its supervisor's environment
 		return nil
 	}
 	sourced := os.Getenv(sourcedVariable) != ""
@@ -111,41 +111,4 @@ func applyINI(path string) error {
 		}
 	}
 	return nil
-}
-
-// shellWords splits options at spaces as a shell does, but expands nothing.
-func shellWords(text string) ([]string, error) {
-	var words []string
-	var word strings.Builder
-	var quote rune
-	inWord, escaped := false, false
-	for _, r := range text {
-		switch {
-		case escaped:
-			if quote == '"' && r != '"' && r != '\\' {
-				word.WriteByte('\\')
-			}
-			word.WriteRune(r)
-			escaped = false
-		case r == '\\' && quote != '\'':
-			escaped, inWord = true, true
-		case quote != 0 && r == quote:
-			quote = 0
-		case quote == 0 && (r == '"' || r == '\''):
-			quote, inWord = r, true
-		case quote != 0 || !strings.ContainsRune(" \t\r\n", r):
-			word.WriteRune(r)
-			inWord = true
-		case inWord:
-			words, inWord = append(words, word.String()), false
-			word.Reset()
-		}
-	}
-	if quote != 0 || escaped {
-		return nil, errors.New("a quotation mark is not closed, or a backslash is at the end")
-	}
-	if inWord {
-		words = append(words, word.String())
-	}
-	return words, nil
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "storm jar": it runs the main class of a topology with Storm's client on the class path.
+// This file is "storm jar" and "storm local": they run the main class of a topology with Storm on the class path.
 
 package main
 
@@ -19,86 +19,102 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/stormcli/artifacts"
 )
 
-// jarLine is a parsed command line of "storm jar".
+// jarLine is a parsed command line of "storm jar" or "storm local".
 type jarLine struct {
 	settings
 	jar, class string
 	args       []string
 	jars       []string
-	confDir    string // in place of the one that the conf was read from; "" keeps that
-	quiet      bool   // what the JVM prints is shown only when it fails
-	help       bool
+	artifacts  artifacts.Request
+	server     bool     // the class path has storm-server
+	jvmOptions []string // beside those of every client
+	provider   string   // the JAR of the state provider, while run has written it
+	confDir    string   // in place of the one that the conf was read from; "" keeps that
+	quiet      bool     // what the JVM prints is shown only when it fails
 }
 
+const localCluster = "org.apache.storm.LocalCluster"
+
+const jarHelp = "The options may stand anywhere before a \"--\"; everything else goes to the main class. STORM_JAR_JVM_OPTS holds further options\n" +
+	"for the JVM, and JAVA_HOME selects it. storm-env.sh in the conf directory may set both."
+
 func newJar() *cobra.Command {
-	return &cobra.Command{
-		Use:   "jar TOPOLOGY-JAR MAIN-CLASS [ARG ...] [--jars FILE,...] [-c key=value] [--config FILE]",
+	var line jarLine
+	cmd := &cobra.Command{
+		Use:   "jar TOPOLOGY-JAR MAIN-CLASS [ARG ...]",
 		Short: "Run a topology's main class, which submits the JAR",
 		Long: "Runs the main class with Storm's client JARs, the conf and the topology's JAR on the class path, so that StormSubmitter\n" +
-			"uploads the JAR. The options may stand anywhere on the line; everything else goes to the main class.\n\n" +
-			"  --jars FILE,...   JARs to ship beside the topology's own\n" +
-			"  -c key=value      a conf value over what the files say; may be repeated\n" +
-			"  --config FILE     file to read in place of storm.yaml\n" +
-			"  --storm-home DIR  Storm home whose client is used\n\n" +
-			"STORM_JAR_JVM_OPTS holds further options for the JVM, JAVA_HOME says which one. storm-env.sh in the conf\n" +
-			"directory may set them.",
-		Example:            "  storm jar app.jar com.example.WordCount words -c topology.workers=2",
-		DisableFlagParsing: true,
+			"uploads the JAR, together with those of --jars and --artifacts.\n\n" + jarHelp,
+		Example: "  storm jar app.jar com.example.WordCount words -c topology.workers=2\n" +
+			"  storm jar app.jar com.example.Orders --artifacts 'org.apache.kafka:kafka-clients:3.9.0^org.slf4j:slf4j-api'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			line, err := parseJarLine(args)
-			if err != nil {
+			line.jar, line.class, line.args = args[0], args[1], args[2:]
+			return line.run(cmd.Context())
+		},
+	}
+	line.register(cmd)
+	cmd.Flags().BoolVar(&line.server, "storm-server-classpath", false, "run the main class with storm-server too, which workers do not have")
+	return cmd
+}
+
+func newLocal() *cobra.Command {
+	line := jarLine{class: localCluster, server: true}
+	var seconds int32
+	var debug, zookeeper string
+	cmd := &cobra.Command{
+		Use:   "local TOPOLOGY-JAR MAIN-CLASS [ARG ...]",
+		Short: "Run a topology's main class against Storm's LocalCluster, in one JVM",
+		Long: "Works like \"storm jar\", but StormSubmitter submits to a simulated cluster inside the JVM, which stops after --local-ttl.\n" +
+			"\"gust dev\" runs a real cluster on this machine instead.\n\n" + jarHelp,
+		Example: "  storm local app.jar com.example.WordCount words --local-ttl 60",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := atLeast(cmd, "local-ttl", seconds, 0); err != nil {
 				return err
 			}
-			if line.help {
-				return cmd.Help()
+			line.jar, line.args = args[0], args[1:]
+			line.jvmOptions = []string{fmt.Sprint("-Dstorm.local.sleeptime=", seconds)}
+			if debug != "" {
+				line.jvmOptions = append(line.jvmOptions, "-agentlib:jdwp="+debug)
+			}
+			if zookeeper != "" {
+				line.jvmOptions = append(line.jvmOptions, "-Dstorm.local.zookeeper="+zookeeper)
 			}
 			return line.run(cmd.Context())
 		},
 	}
+	line.register(cmd)
+	flags := cmd.Flags()
+	flags.Int32Var(&seconds, "local-ttl", 20, "seconds for which the cluster runs after the main method has returned")
+	flags.StringVar(&debug, "java-debug", "", "parameters of -agentlib:jdwp, such as transport=dt_socket,server=y,address=localhost:8000")
+	flags.StringVar(&zookeeper, "local-zookeeper", "", "`HOST[:PORT]` of a ZooKeeper server to use instead of one inside the JVM")
+	return cmd
 }
 
-// parseJarLine takes the options out of the line, wherever they stand; a bare "--" ends them.
-func parseJarLine(args []string) (*jarLine, error) {
-	line := &jarLine{}
-	var jars string
-	valued := map[string]func(string){
-		"-c": func(v string) { line.options = append(line.options, v) }, "--conf": func(v string) { line.options = append(line.options, v) },
-		"--config": func(v string) { line.confFile = v }, "--jars": func(v string) { jars = v }, "--storm-home": func(v string) { line.stormHome = v },
-	}
-	var positional []string
-	for i := 0; i < len(args); i++ {
-		name, value, joined := strings.Cut(args[i], "=")
-		set, known := valued[name]
-		switch {
-		case args[i] == "--":
-			positional = append(positional, args[i+1:]...)
-			i = len(args)
-		case slices.Contains([]string{"--artifacts", "--artifactRepositories"}, name):
-			return nil, usagef("%s is not supported: download the artifacts and name their files by --jars", name)
-		case (args[i] == "-h" || args[i] == "--help") && len(positional) == 0:
-			line.help = true
-			return line, nil
-		case !known:
-			positional = append(positional, args[i])
-		case joined:
-			set(value)
-		case i+1 == len(args):
-			return nil, usagef("%s needs a value", name)
-		default:
-			i++
-			set(args[i])
+// register adds what "storm jar" and "storm local" have in common.
+func (l *jarLine) register(cmd *cobra.Command) {
+	l.settings.register(cmd)
+	cmd.DisableFlagParsing = true
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if len(args) < 2 {
+			return usagef("storm %[1]s needs a topology JAR and a main class; see storm %[1]s --help", cmd.Name())
 		}
+		return nil
 	}
-	if len(positional) < 2 {
-		return nil, usagef("storm jar needs a topology JAR and a main class; see storm jar --help")
-	}
-	line.jar, line.class, line.args = positional[0], positional[1], positional[2:]
-	if jars != "" {
-		line.jars = strings.Split(jars, ",")
-	}
-	return line, nil
+	flags, request := cmd.Flags(), &l.artifacts
+	flags.Func("jars", "JARs to ship beside the topology's own, as `FILE,...`", func(list string) error {
+		l.jars = append(l.jars, strings.FieldsFunc(list, func(r rune) bool { return r == ',' })...)
+		return nil
+	})
+	flags.StringVar(&request.Artifacts, "artifacts", "", "Maven artifacts to ship with their dependencies, as `GROUP:ARTIFACT:VERSION,...`; ^GROUP:ARTIFACT after one excludes a dependency")
+	flags.StringVar(&request.Repositories, "artifactRepositories", "", "repositories to use beside Maven Central, as `NAME^URL,...`")
+	flags.StringVar(&request.LocalRepository, "mavenLocalRepositoryDirectory", "", "`DIR` that keeps the downloads (default ~/.m2/repository)")
+	flags.StringVar(&request.ProxyURL, "proxyUrl", "", "`URL` of a proxy for the downloads")
+	flags.StringVar(&request.ProxyUsername, "proxyUsername", "", "user name at the proxy")
+	flags.StringVar(&request.ProxyPassword, "proxyPassword", "", "password at the proxy")
 }
 
 func (l *jarLine) run(ctx context.Context) error {
@@ -106,33 +122,48 @@ func (l *jarLine) run(ctx context.Context) error {
 		if info, err := os.Stat(file); err != nil {
 			return fmt.Errorf("topology JAR: %w", err)
 		} else if info.IsDir() {
-			return fmt.Errorf("topology JAR: %s is a folder", file)
+			return fmt.Errorf("topology JAR: %s is a directory", file)
 		}
 	}
 	conf, sources, err := l.load()
 	if err != nil {
 		return err
 	}
-	if err := needHome(sources); err != nil {
+	if err := needJava(ctx, sources); err != nil {
 		return err
 	}
 	if l.confDir != "" {
 		sources.ConfDir = l.confDir
 	}
-	argv, err := l.command(conf, sources)
+	if l.class == localCluster && conf.String(config.TopologyStateProvider, "") == stormcli.GustProvider {
+		fmt.Fprintln(os.Stderr, "warning: a LocalCluster has no supervisor that keeps state, so", stormcli.InMemoryProvider, "is used instead of gust's provider")
+		l.options = append(l.options, config.TopologyStateProvider+"="+stormcli.InMemoryProvider)
+	}
+	if l.provider, err = stormcli.WriteProviderJar(); err != nil { // only a main class that refers to the provider's class needs it
+		fmt.Fprintln(os.Stderr, "warning: gust's state provider is not on the class path:", err)
+	} else {
+		defer os.Remove(l.provider) //nolint:errcheck // it is a temporary file
+	}
+	argv, err := l.command(ctx, conf, sources)
 	if err != nil {
 		return err
 	}
+	return runProgram(ctx, argv, l.quiet)
+}
+
+// runProgram runs a program of the user's on this process's standard streams. Its exit status becomes that of the command. If quiet is
+// set, its output is shown only when it fails.
+func runProgram(ctx context.Context, argv []string, quiet bool) error {
 	child := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	var said bytes.Buffer
 	child.Stdin, child.Stdout, child.Stderr = os.Stdin, os.Stdout, os.Stderr
-	if l.quiet {
+	if quiet {
 		child.Stdout, child.Stderr = &said, &said
 	}
 	child.Cancel = func() error { return child.Process.Signal(os.Interrupt) }
 	if err := child.Run(); err != nil {
 		if _, exited := errors.AsType[*exec.ExitError](err); exited {
-			fmt.Fprint(os.Stderr, said.String()) // the main class has said why
+			fmt.Fprint(os.Stderr, said.String()) // the program has said why
 			return err
 		}
 		return fmt.Errorf("run %s: %w", argv[0], err)
@@ -141,7 +172,7 @@ func (l *jarLine) run(ctx context.Context) error {
 }
 
 // command is the JVM's command line, in the form that Storm's own script gives it.
-func (l *jarLine) command(conf config.Conf, sources config.Sources) ([]string, error) {
+func (l *jarLine) command(ctx context.Context, conf config.Conf, sources config.Sources) ([]string, error) {
 	overrides, err := config.ParseOverrides(l.options)
 	if err != nil {
 		return nil, usageError{err}
@@ -153,22 +184,52 @@ func (l *jarLine) command(conf config.Conf, sources config.Sources) ([]string, e
 	if err != nil {
 		return nil, err
 	}
-	dependencies, err := json.Marshal(map[string]string{})
+	userOptions, err := stormcli.Words(os.Getenv("STORM_JAR_JVM_OPTS"))
+	if err != nil {
+		return nil, fmt.Errorf("STORM_JAR_JVM_OPTS: %w", err)
+	}
+	path, dependencies, err := l.classpath(ctx, sources)
 	if err != nil {
 		return nil, err
 	}
 	home := sources.StormHome
-	jvmOptions, err := shellWords(os.Getenv("STORM_JAR_JVM_OPTS"))
-	if err != nil {
-		return nil, fmt.Errorf("STORM_JAR_JVM_OPTS: %w", err)
+	argv := slices.Concat([]string{javaCommand()}, userOptions, l.jvmOptions)
+	for _, property := range []string{
+		"-Ddaemon.name=", "-Dstorm.options=" + options, "-Dstorm.home=" + home, "-Dstorm.log.dir=" + config.LogDir(conf, home),
+		"-Djava.library.path=" + conf.String("java.library.path", ""), "-Dstorm.conf.file=" + l.confFile,
+	} {
+		name, _, _ := strings.Cut(property, "=") // STORM_JAR_JVM_OPTS overrides these, as in Storm
+		if !slices.ContainsFunc(userOptions, func(option string) bool { return strings.HasPrefix(option, name+"=") }) {
+			argv = append(argv, property)
+		}
 	}
-	argv := append([]string{javaCommand()}, jvmOptions...)
-	argv = append(argv, "-Ddaemon.name=", "-Dstorm.options="+options, "-Dstorm.home="+home,
-		"-Dstorm.log.dir="+config.LogDir(conf, home), "-Djava.library.path="+conf.String("java.library.path", ""),
-		"-Dstorm.conf.file="+l.confFile, "-Dstorm.jar="+l.jar, "-Dstorm.dependency.jars="+strings.Join(l.jars, ","),
-		"-Dstorm.dependency.artifacts="+string(dependencies),
-		"-cp", clientClasspath(home, append(slices.Clone(l.jars), l.jar, sources.ConfDir)...), l.class)
+	argv = append(argv, "-Dstorm.jar="+l.jar, "-Dstorm.dependency.jars="+strings.Join(l.jars, ","),
+		"-Dstorm.dependency.artifacts="+dependencies, "-cp", path, l.class)
 	return append(argv, l.args...), nil
+}
+
+// classpath resolves the artifacts. It returns the class path, and the JSON object that tells StormSubmitter which artifacts to upload.
+func (l *jarLine) classpath(ctx context.Context, sources config.Sources) (path, dependencies string, err error) {
+	home := sources.StormHome
+	entries := filepath.SplitList(clientClasspath(home))
+	if l.server {
+		if entries, err = stormcli.ServerClasspath(home, false); err != nil {
+			return "", "", err
+		}
+	}
+	resolved, err := artifacts.Resolver{StormHome: home, Java: javaCommand(), Progress: os.Stderr}.Resolve(ctx, l.artifacts)
+	if err != nil {
+		return "", "", err
+	}
+	entries = append(append(entries, l.jar, sources.ConfDir), l.jars...)
+	files := map[string]string{}
+	for _, artifact := range resolved {
+		files[artifact.Coordinates] = artifact.Path
+		entries = append(entries, artifact.Path)
+	}
+	object, err := json.Marshal(files)
+	entries = slices.DeleteFunc(append(entries, l.provider), func(entry string) bool { return entry == "" })
+	return strings.Join(entries, string(os.PathListSeparator)), string(object), err
 }
 
 func javaCommand() string {

@@ -27,11 +27,16 @@ const (
 	clusterConf
 	// daemonConf commands do so too, and start in spite of arguments that they do not know, as Storm's daemons do.
 	daemonConf
+	// notProvided commands only name their alternative, whatever the arguments are.
+	notProvided
 )
 
 // parseAsStorm takes the parsing of a command's line, or of its subcommands' lines, over from cobra. A command that has disabled
 // cobra's parsing itself passes all unknown arguments on to a program.
 func parseAsStorm(cmd *cobra.Command, kind commandKind) {
+	if kind == notProvided {
+		return
+	}
 	if cmd.HasSubCommands() {
 		for _, sub := range cmd.Commands() {
 			parseAsStorm(sub, kind)
@@ -88,6 +93,9 @@ func parseLine(cmd *cobra.Command, line []string, kind commandKind, passesOn boo
 // chooseConf resolves a directory that --config names, and points STORM_CONF_DIR to ~/.storm if the command has to read that.
 func chooseConf(cmd *cobra.Command, kind commandKind) error {
 	file := cmd.Flag("config")
+	if file == nil { // the command reads no conf
+		return nil
+	}
 	if err := file.Value.Set(stormcli.ConfFile(file.Value.String())); err != nil {
 		return err
 	}
@@ -105,4 +113,25 @@ func chooseConf(cmd *cobra.Command, kind commandKind) error {
 			filepath.Join(dir, "storm.yaml"), named)
 	}
 	return os.Setenv("STORM_CONF_DIR", dir)
+}
+
+// atLeast refuses the value of a flag that was given and is too small.
+func atLeast(cmd *cobra.Command, flag string, value, minimum int32) error {
+	if cmd.Flags().Changed(flag) && value < minimum {
+		return usagef("--%s must be at least %d, not %d", flag, minimum, value)
+	}
+	return nil
+}
+
+// repeated collects the values of a string flag that may be given several times.
+type repeated []string
+
+func (r *repeated) String() string { return strings.Join(*r, " ") }
+func (*repeated) Type() string     { return "string" }
+
+func (r *repeated) Set(value string) error {
+	if value != "" {
+		*r = append(*r, value)
+	}
+	return nil
 }

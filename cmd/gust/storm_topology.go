@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -100,6 +101,9 @@ func newKill() *cobra.Command {
 		Example: "  storm kill words -w 5",
 		Args:    usage(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := atLeast(cmd, "wait", wait, 0); err != nil {
+				return err
+			}
 			options := storm.NewKillOptions()
 			if cmd.Flags().Changed("wait") {
 				options.WaitSecs = &wait
@@ -112,7 +116,8 @@ func newKill() *cobra.Command {
 	s.register(cmd)
 	s.registerJSON(cmd)
 	cmd.Flags().Int32VarP(&wait, "wait", "w", 0, "seconds between the spouts' stop and the workers' end (default the topology's message timeout)")
-	cmd.Flags().BoolVarP(&ignore, "ignore-errors", "i", false, "go on with the next topology after an error")
+	cmd.Flags().BoolVarP(&ignore, "ignore-errors", "i", false, "go on with the next topology after an error; the exit status is still 1")
+	stormcli.Alias(cmd.Flags(), "wait-time-secs", "wait")
 	return cmd
 }
 
@@ -152,8 +157,12 @@ type outcome struct {
 // each does one thing to every named topology over one connection. With --json it prints an outcome for each, one after the other.
 func (s *settings) each(cmd *cobra.Command, names []string, done string, ignore bool, do func(context.Context, *leader.Nimbus, string) error) error {
 	return s.ask(cmd.Context(), func(n *leader.Nimbus) error {
+		var status error
 		for _, name := range names {
 			err := do(cmd.Context(), n, name)
+			if err != nil {
+				status = exitError(1)
+			}
 			switch {
 			case err == nil:
 				err = s.tell(cmd, done+": "+name, outcome{Topology: name, Did: cmd.Name()})
@@ -166,7 +175,7 @@ func (s *settings) each(cmd *cobra.Command, names []string, done string, ignore 
 				return err
 			}
 		}
-		return nil
+		return status
 	})
 }
 

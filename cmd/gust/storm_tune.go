@@ -5,6 +5,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/yamlfile"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -24,13 +27,18 @@ func newRebalance() *cobra.Command {
 	var s settings
 	var wait, workers int32
 	var executors []string
-	var resources, overrides string
+	var resources, changes repeated
 	cmd := &cobra.Command{
-		Use:     "rebalance TOPOLOGY",
-		Short:   "Spread a topology anew, with other numbers of workers or executors",
+		Use:   "rebalance TOPOLOGY",
+		Short: "Spread a topology anew, with other numbers of workers or executors",
+		Long: "As in Storm, the values of -c also change the topology's conf. Keys that begin with nimbus., supervisor. or storm. only\n" +
+			"configure this command; use -t to change those.",
 		Example: "  storm rebalance words -w 5 -n 4 -e split=8 -t '{\"topology.max.spout.pending\": 500}'",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := errors.Join(atLeast(cmd, "wait", wait, 0), atLeast(cmd, "num-workers", workers, 1)); err != nil {
+				return err
+			}
 			options := storm.NewRebalanceOptions()
 			if cmd.Flags().Changed("wait") {
 				options.WaitSecs = &wait
@@ -38,8 +46,11 @@ func newRebalance() *cobra.Command {
 			if cmd.Flags().Changed("num-workers") {
 				options.NumWorkers = &workers
 			}
-			if err := rebalanceValues(options, executors, resources, overrides); err != nil {
+			if err := rebalanceValues(options, executors, resources); err != nil {
 				return err
+			}
+			if err := s.rebalanceConf(options, changes); err != nil {
+				return usageError{err}
 			}
 			err := s.ask(cmd.Context(), func(n *leader.Nimbus) error { return n.Rebalance(cmd.Context(), args[0], options) })
 			if err != nil {
@@ -54,36 +65,46 @@ func newRebalance() *cobra.Command {
 	flags.Int32VarP(&wait, "wait", "w", 0, "seconds for which the topology pauses first (default its message timeout)")
 	flags.Int32VarP(&workers, "num-workers", "n", 0, "new number of workers")
 	flags.StringArrayVarP(&executors, "executor", "e", nil, "component=executors, or site/component=executors for its tasks in one site; may be repeated")
-	flags.StringVarP(&resources, "resources", "r", "", "JSON: component to resource to amount")
-	flags.StringVarP(&overrides, "topology-conf", "t", "", "JSON: conf values to change")
+	flags.VarP(&resources, "resources", "r", "JSON: component to resource to amount; may be repeated")
+	flags.VarP(&changes, "topology-conf", "t", "JSON: conf values to change; may be repeated")
+	stormcli.Alias(flags, "wait-time-secs", "wait")
 	return cmd
 }
 
 // rebalanceValues reads the structured flags of "storm rebalance" into the options.
-func rebalanceValues(options *storm.RebalanceOptions, executors []string, resources, overrides string) error {
+func rebalanceValues(options *storm.RebalanceOptions, executors, resources []string) error {
 	for _, pair := range executors {
-		component, text, ok := strings.Cut(pair, "=")
-		number, err := strconv.ParseInt(text, 10, 32)
-		if !ok || component == "" || err != nil {
+		at := strings.LastIndexByte(pair, '=')
+		number, err := strconv.ParseInt(pair[at+1:], 10, 32)
+		if at < 1 || err != nil {
 			return usagef("--executor takes component=number, not %q", pair)
 		}
 		if options.NumExecutors == nil {
 			options.NumExecutors = map[string]int32{}
 		}
-		options.NumExecutors[component] = int32(number)
+		options.NumExecutors[pair[:at]] = int32(number)
 	}
-	if resources != "" {
-		if err := json.Unmarshal([]byte(resources), &options.TopologyResourcesOverrides); err != nil {
+	for _, object := range resources {
+		if err := json.Unmarshal([]byte(object), &options.TopologyResourcesOverrides); err != nil {
 			return usagef("--resources takes JSON of the form {\"component\": {\"resource\": number}}: %w", err)
 		}
 	}
-	if overrides != "" {
-		if _, err := config.ParseJSON([]byte(overrides)); err != nil {
-			return usagef("--topology-conf takes a JSON object: %w", err)
-		}
-		options.TopologyConfOverrides = &overrides
-	}
 	return nil
+}
+
+// rebalanceConf puts the changes to the topology's conf into the options.
+func (s *settings) rebalanceConf(options *storm.RebalanceOptions, objects []string) error {
+	overrides, err := config.ParseOverrides(s.options)
+	if err != nil {
+		return err
+	}
+	changes, err := stormcli.RebalanceConf(objects, overrides)
+	if err != nil || len(changes) == 0 {
+		return err
+	}
+	text, err := changes.JSON()
+	options.TopologyConfOverrides = new(string(text))
+	return err
 }
 
 func newSetLogLevel() *cobra.Command {
@@ -129,7 +150,7 @@ func logLevels(set, remove []string) (*storm.LogConfig, error) {
 	levels := map[string]*storm.LogLevel{}
 	for _, setting := range set {
 		name, value, _ := strings.Cut(setting, "=")
-		level, timeout, timed := strings.Cut(value, ":")
+		level, timeout, timed := strings.Cut(strings.ToUpper(value), ":")
 		var seconds int64
 		var err error
 		if timed {
@@ -155,7 +176,7 @@ func newUploadCredentials() *cobra.Command {
 		Use:     "upload-credentials TOPOLOGY [KEY VALUE ...]",
 		Aliases: []string{"upload_credentials"},
 		Short:   "Give a running topology new credentials",
-		Example: "  storm upload-credentials words --file credentials.json",
+		Example: "  storm upload-credentials words --file credentials.properties",
 		Args:    usage(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			credentials, err := readCredentials(file, args[1:])
@@ -169,7 +190,13 @@ func newUploadCredentials() *cobra.Command {
 			if user != "" {
 				upload.TopoOwner = &user
 			}
-			err = s.ask(cmd.Context(), func(n *leader.Nimbus) error { return n.UploadNewCredentials(cmd.Context(), args[0], upload) })
+			err = s.ask(cmd.Context(), func(n *leader.Nimbus) error {
+				if plugins := credentialPlugins(cmd.Context(), n, args[0]); len(plugins) > 0 {
+					fmt.Fprintf(cmd.ErrOrStderr(), "warning: the plug-ins of %s are not run, so their credentials are not among those uploaded: %v; "+
+						"the storm script of an Apache Storm release runs them\n", config.TopologyAutoCredentials, plugins)
+				}
+				return n.UploadNewCredentials(cmd.Context(), args[0], upload)
+			})
 			if err != nil {
 				return err
 			}
@@ -178,10 +205,28 @@ func newUploadCredentials() *cobra.Command {
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().StringVarP(&file, "file", "f", "", "JSON file of credentials")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "file of credentials: Java properties, or a JSON object")
 	cmd.Flags().StringVarP(&user, "user", "u", "", "user that the topology must belong to")
 	cmd.Flags().BoolVarP(&needSome, "exception-when-empty", "e", false, "fail when there is nothing to upload")
 	return cmd
+}
+
+// credentialPlugins returns the Java classes that produce credentials for a topology. It returns none if Nimbus does not show the conf;
+// the upload reports a topology that does not exist.
+func credentialPlugins(ctx context.Context, n *leader.Nimbus, name string) []string {
+	id, err := topologyID(ctx, n, name)
+	if err != nil {
+		return nil
+	}
+	text, err := n.GetTopologyConf(ctx, id)
+	if err != nil {
+		return nil
+	}
+	conf, err := config.ParseJSON([]byte(text))
+	if err != nil {
+		return nil
+	}
+	return conf.Strings(config.TopologyAutoCredentials)
 }
 
 func readCredentials(file string, pairs []string) (map[string]string, error) {
@@ -191,8 +236,8 @@ func readCredentials(file string, pairs []string) (map[string]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read credentials: %w", err)
 		}
-		if err := json.Unmarshal(data, &credentials); err != nil {
-			return nil, fmt.Errorf("read credentials from %s: want a JSON object of strings: %w", file, err)
+		if credentials, err = stormcli.Credentials(yamlfile.Text(data)); err != nil {
+			return nil, fmt.Errorf("read credentials from %s: %w", file, err)
 		}
 	}
 	if len(pairs)%2 != 0 {

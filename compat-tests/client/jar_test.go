@@ -111,8 +111,8 @@ func TestJarRefuses(t *testing.T) {
 		args []string
 		want string
 	}{
-		{"Artifacts", []string{jar, "Main", "--artifacts", "a:b:1"}, "--artifacts is not supported: download the artifacts and name their files by --jars"},
-		{"Repositories", []string{jar, "Main", "--artifactRepositories", "x^http://localhost"}, "--artifactRepositories is not supported"},
+		{"Artifacts", []string{jar, "Main", "--artifacts", "a:b"}, "--artifacts takes GROUP:ARTIFACT"},
+		{"Repositories", []string{jar, "Main", "--artifactRepositories", "http://localhost"}, "--artifactRepositories takes NAME^URL"},
 		{"NoMain", []string{jar}, "needs a topology JAR and a main class"},
 		{"NoJar", []string{"none.jar", "Main"}, "none.jar"},
 		{"NoDependency", []string{jar, "Main", "--jars", "none.jar"}, "none.jar"},

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "storm localconfvalue", "storm remoteconfvalue" and "storm server_classpath".
+
+package main
+
+import (
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/internal/stormcli"
+)
+
+func newLocalConfValue() *cobra.Command {
+	return confValueCommand("localconfvalue", "Print a value of the conf that client commands read")
+}
+
+func newRemoteConfValue() *cobra.Command {
+	cmd := confValueCommand("remoteconfvalue", "Print a value of the conf that the daemons of this machine read")
+	cmd.Long = "Reads storm.yaml in the cluster's conf directory even if ~/.storm/storm.yaml exists. As in Storm, it does not ask Nimbus."
+	return cmd
+}
+
+func confValueCommand(name, short string) *cobra.Command {
+	var s settings
+	cmd := &cobra.Command{
+		Use:     name + " KEY",
+		Short:   short,
+		Example: "  storm " + name + " nimbus.seeds",
+		Args:    usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			conf, _, err := s.load()
+			if err != nil {
+				return err
+			}
+			key := args[0]
+			return s.tell(cmd, key+": "+stormcli.ConfValue(conf[key]), map[string]any{key: conf[key]})
+		},
+	}
+	s.register(cmd)
+	s.registerJSON(cmd)
+	return cmd
+}
+
+func newServerClasspath() *cobra.Command {
+	var s settings
+	cmd := &cobra.Command{
+		Use:     "server_classpath",
+		Short:   "Print the class path of Storm's Java daemons, which includes storm-server",
+		Example: "  javac -cp \"$(storm server_classpath)\" LocalTest.java",
+		Args:    usage(cobra.NoArgs),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			_, sources, err := s.load()
+			if err != nil {
+				return err
+			}
+			if err := needHome(sources); err != nil {
+				return err
+			}
+			path, err := stormcli.ServerClasspath(sources.StormHome, true)
+			if err != nil {
+				return err
+			}
+			return s.tell(cmd, strings.Join(path, string(os.PathListSeparator)), path)
+		},
+	}
+	s.register(cmd)
+	s.registerJSON(cmd)
+	return cmd
+}
