@@ -15,7 +15,7 @@ export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis zookeeper kafka topologies multilang-children jres ui ui-modules ui-test demo test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis zookeeper kafka topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -72,8 +72,22 @@ ui: ui-modules ## rebuild the web page's files in ui/web/dist, which are committ
 ui-test: build storm-home ui-modules ## test the web page in Chromium; screenshots stay in build/ui
 	@npm -s --prefix ui/web test
 
-demo: build storm-home topologies ## run a word count and watch it (Ctrl-C ends it)
+demo: ## run a word count and watch it (Ctrl-C ends it); installs only Java and Maven
+	@scripts/setup --demo
+	@$(MAKE) -s build
+	@scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR)
 	@scripts/demo
+
+dist: ## build archives, .deb and .rpm into dist/ (TARGETS=linux/amd64 for one system)
+	@scripts/setup --demo
+	@scripts/dist $(TARGETS)
+
+test-dist: setup ## the same for this machine only, into build/dist, for the tests of the manual
+	@scripts/dist --out=build/dist linux/$$(go env GOHOSTARCH)
+
+debian-root: ## install Debian into build/debian, for the tests of the manual
+	@scripts/setup --debootstrap
+	@scripts/debian-root build/debian
 
 # What the tests need is made in two lanes, since one mostly compiles and the other mostly downloads.
 test-go-parts:
@@ -88,7 +102,8 @@ test: ## what CI runs: the checks and all tests but the slow ones
 	@scripts/test $(ARGS)
 
 test-all: ## every check, test and fuzz target; skips what has passed on this source (ARGS=-resume: on any)
-	@$(MAKE) -s -j2 test-go-parts test-other-parts MORE_PARTS="storm-older storm-redis zookeeper kafka jres"
+	@$(MAKE) -s -j2 test-go-parts test-other-parts MORE_PARTS="storm-older storm-redis zookeeper kafka jres debian-root"
+	@$(MAKE) -s test-dist
 	@scripts/test -all $(ARGS)
 
 unit: ## the Go tests alone, without set-up
@@ -101,7 +116,7 @@ gen: setup ## regenerate thrift/storm.thrift, its Go code and the tables
 	@scripts/gen
 
 gen-check: gen ## prove that the generated code is current
-	@git diff --exit-code -- thrift config docs/config.md
+	@git diff --exit-code -- thrift config docs/config.md internal/jars
 
 compat: build released storm-home storm-older storm-stock storm-redis zookeeper kafka topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
 	@scripts/compat all
@@ -124,4 +139,4 @@ tidy: ## tidy the Go modules
 	cd bench && go mod tidy
 
 clean: ## remove what was built
-	rm -rf bin build
+	rm -rf bin build dist

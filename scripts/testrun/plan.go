@@ -38,13 +38,15 @@ func racedInQuickTier(dir string) bool {
 
 // dividedByTest reports whether each test of a package is a job of its own, because its tests are long and run one after the other.
 func dividedByTest(dir string) bool {
-	return slices.Contains([]string{"compat-tests/faults", "compat-tests/federation", "compat-tests/state", "compat-tests/versions"}, dir)
+	return slices.Contains([]string{
+		"compat-tests/documented", "compat-tests/faults", "compat-tests/federation", "compat-tests/state", "compat-tests/versions",
+	}, dir)
 }
 
 // drivesStockCluster reports whether a package of the second tier plays long scripts on Storm's own daemons. Those are as many busy JVMs as
 // the machine can bear, and miss their deadlines beside another cluster.
 func drivesStockCluster(dir string) bool {
-	return dir == "compat-tests" || dir == "compat-tests/client"
+	return dir == "compat-tests" || dir == "compat-tests/client" || dir == "compat-tests/documented"
 }
 
 // job is the unit that is run, timed, recorded and skipped.

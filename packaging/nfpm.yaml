@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# The .deb and the .rpm. scripts/dist runs nfpm in a directory that has the tree of the archive as gust/, and this directory as packaging/.
+name: gust
+arch: ${GOARCH}
+version: ${VERSION}
+section: net
+maintainer: The gust authors
+homepage: https://github.com/gust-stream/gust
+license: Apache-2.0
+description: |-
+  Replacement for the daemons of Apache Storm
+  gust takes the place of Nimbus, the supervisor, the UI and the logviewer, and
+  optionally of ZooKeeper. Storm topologies run on it unchanged. The package
+  includes the Apache Storm libraries that Java workers need.
+contents:
+  - {src: gust/bin/gust, dst: /usr/lib/gust/bin/gust}
+  - {src: ../lib/gust/bin/gust, dst: /usr/bin/gust, type: symlink}
+  - {src: ../lib/gust/bin/gust, dst: /usr/bin/storm, type: symlink}
+  - {src: package-home, dst: /usr/lib/gust/storm, type: tree}
+  - {src: /etc/storm, dst: /usr/lib/gust/storm/conf, type: symlink}
+  - {src: packaging/storm.yaml, dst: /etc/storm/storm.yaml, type: config|noreplace, file_info: {mode: 0644}}
+  - {src: packaging/default, dst: /etc/default/gust, type: config|noreplace, file_info: {mode: 0644}}
+  - {src: packaging/systemd/*.service, dst: /lib/systemd/system/, packager: deb, file_info: {mode: 0644}}
+  - {src: packaging/systemd/*.service, dst: /usr/lib/systemd/system/, packager: rpm, file_info: {mode: 0644}}
+  - {src: gust/share/man/man1/*, dst: /usr/share/man/man1/}
+  - {src: gust/share/bash-completion/completions/*, dst: /usr/share/bash-completion/completions/}
+  - {src: gust/share/fish/vendor_completions.d/*, dst: /usr/share/fish/vendor_completions.d/}
+  - {src: gust/share/zsh/site-functions/*, dst: /usr/share/zsh/vendor-completions/, packager: deb}
+  - {src: gust/share/zsh/site-functions/*, dst: /usr/share/zsh/site-functions/, packager: rpm}
+  - {src: gust/share/doc/gust, dst: /usr/share/doc/gust, type: tree}
+scripts:
+  postinstall: packaging/scripts/postinstall
+  preremove: packaging/scripts/preremove
+  postremove: packaging/scripts/postremove
+overrides:
+  deb:
+    depends: [passwd]
+    recommends: [openjdk-17-jre-headless | java17-runtime-headless]
+    suggests: [python3]
+  rpm:
+    depends: [/usr/sbin/useradd]
+    recommends: [(java-17-headless or java-21-headless or java-25-headless)]
+    suggests: [python3]
