@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# A cluster on one Docker host. The services find each other by the names zookeeper and nimbus, as with the official Storm image.
+# The published ports ask for no login, so they are open to this host only.
+
+name: gust
+
+x-daemon: &daemon
+  image: gust
+  pull_policy: never
+  restart: unless-stopped
+  read_only: true
+  tmpfs: ["/tmp:exec"] # Java libraries unpack native code there
+
+services:
+  zookeeper:
+    <<: *daemon
+    hostname: zookeeper
+    command: [gust, zookeeper]
+    volumes: ["zookeeper-data:/data", "/logs"]
+
+  nimbus:
+    <<: *daemon
+    hostname: nimbus
+    command: [storm, nimbus, -c, topology.state.provider=io.github.guststream.state.KeyValueStateProvider]
+    volumes: ["nimbus-data:/data", "/logs"]
+    ports: ["127.0.0.1:6627:6627"]
+
+  supervisor:
+    <<: *daemon
+    hostname: supervisor
+    command: [storm, supervisor, --logviewer]
+    shm_size: 1gb # keyed state lives in /dev/shm
+    volumes: ["supervisor-data:/data", "supervisor-logs:/logs"]
+
+  ui:
+    <<: *daemon
+    hostname: ui
+    command: [storm, ui]
+    volumes: ["/logs"]
+    ports: ["127.0.0.1:8080:8080"]
+
+volumes:
+  zookeeper-data:
+  nimbus-data:
+  supervisor-data:
+  supervisor-logs:
