@@ -8,58 +8,61 @@ package documented
 
 import (
 	"os"
-	"regexp"
-	"strconv"
-	"strings"
+	"path/filepath"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
-	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// A word count of a Java spout, a shell bolt and a Java bolt runs through the guide's conf and commands. Only the host, the ports and
-// the directories are exchanged.
-func TestWordCountByTheMigrationGuide(t *testing.T) {
-	u, page := newUser(t, nobody), string(checkout(t, "docs/migrate.md"))
-	home, err := harness.Home()
+// The trial runs beside a stock Nimbus and a stock supervisor, on their hosts and their ensemble, and from their read-only installation.
+func TestMigrationPage(t *testing.T) {
+	l, p := newLab(t, "zk1", "zk2", "zk3", "nimbus-host", "worker1"), readPage(t, "docs/migrate.md")
+	l.startEnsemble()
+	stock, err := harness.StockHome()
 	check(t, err)
-	check(t, os.CopyFS(u.path("apache-storm"), os.DirFS(home))) // it belongs to root, as an installation does
-	u.env = append(u.env, "STORM_HOME="+u.path("apache-storm"))
+	conf := filepath.Join(t.TempDir(), "storm.yaml")
+	check(t, os.WriteFile(conf, []byte("storm.zookeeper.servers:\n  - zk1\n  - zk2\n  - zk3\nnimbus.seeds: [nimbus-host]\n"+
+		"storm.local.dir: /home/ada/old\nstorm.metricstore.rocksdb.location: /home/ada/rocks\nsupervisor.slots.ports:\n  - 6700"), 0o644))
+	boot := func(name, class string) *host {
+		h := l.boot(name, stock+":/opt/apache-storm:ro", conf+":/opt/apache-storm/conf/storm.yaml:ro")
+		h.installPackage()
+		h.daemon("java -Xmx256m -XX:TieredStopAtLevel=1 -Dstorm.home=/opt/apache-storm -Dstorm.log.dir=$HOME/old " +
+			"-cp '/opt/apache-storm/lib/*:/opt/apache-storm/conf' org.apache.storm.daemon." + class)
+		return h
+	}
+	nimbus, worker := boot("nimbus-host", "nimbus.Nimbus"), boot("worker1", "supervisor.Supervisor")
+	const oldCluster = "storm list --config /opt/apache-storm/conf/storm.yaml"
+	nimbus.awaitOutput(oldCluster, "No topologies")
+
+	doctor, trial := p.take("gust doctor"), p.take("gust-trial")
+	for _, h := range []*host{nimbus, worker} {
+		expect(t, h.run(doctor), "works")
+		h.run(trial)
+	}
+	worker.daemon(p.take("gust supervisor"))
+	nimbus.daemon(p.take("gust nimbus"))
+	nimbus.awaitOutput("gust top --json", `"supervisors": 1`)
+	nimbus.run(p.take("storm jar"))
+	worker.awaitOutput("cat ~/gust-trial/logs/workers-artifacts/words-*/1670?/worker.log", "words acked")
+	expect(t, worker.run("pgrep -a java"), `/opt/apache-storm/lib-worker`)
+	expect(t, nimbus.run(oldCluster), "No topologies")
+	expect(t, nimbus.run(p.take("storm kill")), "count")
+	nimbus.awaitOutput("gust top --json", `"used_slots": 0`)
+
+	// A topology of a Java spout, a shell bolt and a Java bolt gets the workers that it asks for. With two, the shell bolt runs on a Go worker.
 	jar, err := harness.Jar()
 	check(t, err)
-	u.write("words.jar", read(t, jar))
-
-	block := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(page)
-	commands := regexp.MustCompile(`(?m)^ +(gust \w+ --config gust\.yaml) +#`).FindAllStringSubmatch(page, -1)
-	if block == nil || len(commands) != 3 || !strings.Contains(page, "`-c nimbus.thrift.port=16627`") {
-		t.Fatalf("the guide has no conf, or other commands: %q", commands)
-	}
-	ports, err := testbed.Ports(6)
-	check(t, err)
-	port := func(i int) string { return strconv.Itoa(ports[i]) }
-	local := strings.NewReplacer("nimbus-host", "localhost", "/var/", u.path("var")+"/", "16627", port(0), "16628", port(1), "16700", port(2), "16701", port(3))
-	conf := regexp.MustCompile(`(?m)^ +`).ReplaceAllString(block[1], "") +
-		"storm.zookeeper.servers: [nimbus-host]\nstorm.zookeeper.port: " + port(4) + "\n" +
-		"storm.local.hostname: localhost\ngust.state.peers.port: " + port(5) + "\ngust.state.dir: /var/state\n"
-	u.write("gust.yaml", []byte(local.Replace(conf)))
-	for _, command := range commands {
-		u.daemon(command[1])
-	}
-	u.awaitOutput("gust top --json --config gust.yaml", `"supervisors": 1`)
-
-	for _, workers := range []int{1, 2} { // with two, the shell bolt runs on a Go worker
-		name := "words" + strconv.Itoa(workers)
-		u.run(local.Replace("storm jar words.jar org.gust.compat.PythonWordCount " + name + " " + name + " topology.workers=" + strconv.Itoa(workers) +
-			" -c nimbus.thrift.port=16627"))
-		u.await("all sentences of "+name+" to be counted", func() bool {
-			book, err := ledger.Read(u.path(name))
+	nimbus.write("words.jar", read(t, jar))
+	for _, workers := range []string{"1", "2"} {
+		name := "words" + workers
+		nimbus.run("storm jar words.jar org.gust.compat.PythonWordCount " + name + " " + name + " topology.workers=" + workers)
+		worker.await("all sentences of "+name+" to be counted", func() bool {
+			book, err := ledger.Read(worker.path(name))
 			return err == nil && ledger.Distinct(book.Verb("sentences", "acked"), 0) == 300
 		})
-		if out := u.run("gust top --json --config gust.yaml"); !strings.Contains(out, `"used_slots": `+strconv.Itoa(workers)) {
-			t.Errorf("%s asks for %d workers:\n%s", name, workers, out)
-		}
-		u.run("storm kill " + name + " -w 0 --config gust.yaml")
-		u.awaitOutput("gust top --json --config gust.yaml", `"used_slots": 0`)
+		expect(t, nimbus.run("gust top --json"), `"used_slots": `+workers)
+		nimbus.run("storm kill " + name + " -w 0")
+		nimbus.awaitOutput("gust top --json", `"used_slots": 0`)
 	}
 }

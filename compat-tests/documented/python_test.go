@@ -12,13 +12,19 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// writeTutorial gives the user the files that the page shows.
+// writeShownFiles puts the source files that a page shows into a directory of the user.
+func (u *user) writeShownFiles(page, dir string) {
+	u.t.Helper()
+	shown := regexp.MustCompile("(?s)`([a-z_/]+\\.(?:py|yaml|go))`:\n```[a-z]+\n(.*?)```\n")
+	for _, file := range shown.FindAllSubmatch(checkout(u.t, page), -1) {
+		u.write(dir+"/"+string(file[1]), file[2])
+	}
+}
+
+// writeTutorial gives the user the topology of the Python page.
 func (u *user) writeTutorial() {
 	u.t.Helper()
-	shown := regexp.MustCompile("(?s)`([a-z_/]+\\.(?:py|yaml))`:\n```[a-z]+\n(.*?)```\n")
-	for _, file := range shown.FindAllSubmatch(checkout(u.t, "docs/python-bolt.md"), -1) {
-		u.write(string(file[1]), file[2])
-	}
+	u.writeShownFiles("docs/python-bolt.md", ".")
 	u.write("resources/storm.py", checkout(u.t, "build/multilang/storm.py"))
 }
 

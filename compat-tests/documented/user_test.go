@@ -23,6 +23,8 @@ import (
 
 const (
 	patience = 2 * time.Minute
+	// longestCommand is enough for "go install" with an empty cache on a busy machine.
+	longestCommand = 15 * time.Minute
 	// nobody is an ordinary user, and nameless a uid that the password file does not have, as in a container.
 	nobody, nameless = 65534, 1000650000
 )
@@ -36,6 +38,8 @@ type user struct {
 	under   []string // a command that root runs each of the user's commands under
 	daemons []*testbed.Process
 	runs    int
+	// shell is the command that takes a command line as its last argument. Without it, a line is split at spaces.
+	shell []string
 }
 
 func newUser(t *testing.T, uid int) *user {
@@ -73,9 +77,13 @@ func (u *user) start(line string) *testbed.Process {
 	u.t.Helper()
 	u.runs++
 	id := strconv.Itoa(u.uid)
+	argv := strings.Fields(line)
+	if u.shell != nil {
+		argv = slices.Concat(u.shell, []string{line})
+	}
 	p, err := testbed.Start(testbed.Command{
 		Name: line, Log: u.path(fmt.Sprintf("%d.out", u.runs)), Dir: u.dir,
-		Argv: slices.Concat(u.under, []string{"setpriv", "--reuid", id, "--regid", id, "--clear-groups", "--pdeathsig", "KILL", "env", "-i"}, u.env, strings.Fields(line)),
+		Argv: slices.Concat(u.under, []string{"setpriv", "--reuid", id, "--regid", id, "--clear-groups", "--pdeathsig", "KILL", "env", "-i"}, u.env, argv),
 	})
 	check(u.t, err)
 	return p
@@ -86,7 +94,7 @@ func (u *user) daemon(line string) { u.daemons = append(u.daemons, u.start(line)
 // try runs a command line to its end, and returns its output and whether it succeeded.
 func (u *user) try(line string) (string, bool) {
 	u.t.Helper()
-	ctx, cancel := context.WithTimeout(u.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(u.t.Context(), longestCommand)
 	defer cancel()
 	p := u.start(line)
 	defer p.Kill()
@@ -107,9 +115,17 @@ func (u *user) run(line string) string {
 func (u *user) awaitOutput(line, pattern string) {
 	u.t.Helper()
 	want := regexp.MustCompile(pattern)
+	var last string
+	held := false
+	defer func() {
+		if !held {
+			u.t.Logf("its last output:\n%s", last)
+		}
+	}()
 	u.await(line+" to print "+pattern, func() bool {
 		out, ok := u.try(line)
-		return ok && want.MatchString(out)
+		last, held = out, ok && want.MatchString(out)
+		return held
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -25,27 +26,39 @@ const Members = 3
 // startLimit bounds the start of members and their election on a busy machine.
 const startLimit = 2 * time.Minute
 
-// Ensemble is three servers, each on its own loopback address, since Storm's conf has one port for all. It is for one goroutine.
+// Ensemble is three servers, each on its own address, since Storm's conf has one port for all. It is for one goroutine.
 type Ensemble struct {
 	// Port is where every member takes clients.
 	Port int
 
 	dir       string
 	classPath string
+	places    [Members]Place
 	members   [Members]*testbed.Process
+}
+
+// Place is where a member runs: its address, and the command that puts a process on its host, if that is not this one.
+type Place struct {
+	Host  string
+	Under []string
 }
 
 // StartEnsemble starts an ensemble in a directory and waits until all members serve. The caller stops it.
 func StartEnsemble(ctx context.Context, dir string) (*Ensemble, error) {
-	jars, err := testbed.Find("GUST_ZOOKEEPER", filepath.Join("build", "zookeeper"), "", "make zookeeper")
-	if err != nil {
-		return nil, err
-	}
 	ports, err := testbed.Ports(3)
 	if err != nil {
 		return nil, err
 	}
-	e := &Ensemble{Port: ports[0], dir: dir, classPath: filepath.Join(jars, "*")}
+	return StartEnsembleAt(ctx, dir, [Members]Place{{Host: "127.0.0.11"}, {Host: "127.0.0.12"}, {Host: "127.0.0.13"}}, [3]int(ports))
+}
+
+// StartEnsembleAt is StartEnsemble on the given hosts, with the given ports for clients, followers and elections.
+func StartEnsembleAt(ctx context.Context, dir string, places [Members]Place, ports [3]int) (*Ensemble, error) {
+	jars, err := testbed.Find("GUST_ZOOKEEPER", filepath.Join("build", "zookeeper"), "", "make zookeeper")
+	if err != nil {
+		return nil, err
+	}
+	e := &Ensemble{Port: ports[0], dir: dir, places: places, classPath: filepath.Join(jars, "*")}
 	var peers strings.Builder
 	for i, host := range e.Hosts() {
 		fmt.Fprintf(&peers, "server.%d=%s:%d:%d\n", i+1, host, ports[1], ports[2])
@@ -75,7 +88,13 @@ func (e *Ensemble) path(member int, name string) string {
 }
 
 // Hosts returns the members' addresses without the port.
-func (*Ensemble) Hosts() []string { return []string{"127.0.0.11", "127.0.0.12", "127.0.0.13"} }
+func (e *Ensemble) Hosts() []string {
+	hosts := make([]string, Members)
+	for i, place := range e.places {
+		hosts[i] = place.Host
+	}
+	return hosts
+}
 
 // Servers returns the members' addresses with the port.
 func (e *Ensemble) Servers() []string {
@@ -94,10 +113,10 @@ func (e *Ensemble) Start(ctx context.Context) error {
 			continue
 		}
 		var err error
-		e.members[i], err = testbed.Start(testbed.Command{Name: fmt.Sprint("ZooKeeper member ", i), Log: e.path(i, "out"), Argv: []string{
+		e.members[i], err = testbed.Start(testbed.Command{Name: fmt.Sprint("ZooKeeper member ", i), Log: e.path(i, "out"), Argv: slices.Concat(e.places[i].Under, []string{
 			"java", "-Xmx96m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dzookeeper.jmx.log4j.disable=true", "-cp", e.classPath,
 			"org.apache.zookeeper.server.quorum.QuorumPeerMain", e.path(i, "zoo.cfg"),
-		}})
+		})})
 		if err != nil {
 			return err
 		}
