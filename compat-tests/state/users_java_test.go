@@ -22,6 +22,7 @@ func TestJavaWorkersOfAUser(t *testing.T) {
 	home, err := harness.Home()
 	open := filepath.Join(testbed.OpenDir(t), "home") // the checkout may be closed to others
 	noFault(t, err, exec.Command("cp", "-rL", home, open).Run(), exec.Command("chmod", "-R", "a+rX", open).Run())
+	noFault(t, os.RemoveAll(filepath.Join(open, "extlib"))) // the provider must come from the supervisor, for twins and with archives too
 	t.Setenv("GUST_STORM_HOME", open)
 	s := newShared(t, []string{"gust.worker.cds.enabled: true"}, "one", "two")
 	s.out = filepath.Join(s.site.Dir, "out")

@@ -64,8 +64,8 @@ func project(version string, artifacts []string) []byte {
 }
 
 func (m *maven) run(ctx context.Context, pom, out, artifact string) error {
-	// -U: Maven would otherwise remember a failed download for a day. -C: a wrong checksum is an error.
-	args := []string{"-B", "-U", "-C", "-f", pom, copyGoal, "-DincludeScope=runtime", "-DoutputDirectory=" + out}
+	// -U: Maven would otherwise remember a failed download for a day.
+	args := []string{"-B", "-U", "-f", pom, copyGoal, "-DincludeScope=runtime", "-DoutputDirectory=" + out}
 	cmd := exec.CommandContext(ctx, m.command, append(args, m.options...)...)
 	reader, writer := io.Pipe()
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = m.work, writer, writer, time.Second
@@ -131,6 +131,8 @@ func explainMaven(version string, lines []string) error {
 		return fmt.Errorf("%w (%s); set MAVEN_OPTS=-Dmaven.repo.local=DIR to a writable directory", errNoRepository, cause)
 	case says("Could not find artifact org.apache.storm:storm-", "Failure to find org.apache.storm:storm-"):
 		return fmt.Errorf("there is no Apache Storm %s in Maven's repositories; check the version (gust needs 2.0.0 or newer)", version)
+	case says("Could not find artifact"):
+		return fmt.Errorf("a part of Storm %s is not in Maven's repositories (%s); choose another version, %s", version, cause, instead)
 	case says("Could not transfer", "offline mode", "Unknown host", "Network is unreachable"):
 		return fmt.Errorf("cannot download Storm %s, because Maven does not reach its repository (%s); check the network and the mirror "+
 			"or proxy in ~/.m2/settings.xml, %s", version, cause, instead)
