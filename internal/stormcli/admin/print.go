@@ -126,8 +126,8 @@ func keyText(v reflect.Value) string {
 	var parts []string
 	switch v = reflect.Indirect(v); v.Kind() {
 	case reflect.Struct:
-		for i := range v.NumField() {
-			parts = append(parts, keyText(v.Field(i)))
+		for _, field := range v.Fields() {
+			parts = append(parts, keyText(field))
 		}
 	case reflect.Slice, reflect.Array:
 		for i := range v.Len() {

@@ -217,8 +217,8 @@ func (m *mavenLog) Write(data []byte) (int, error) {
 			}
 			m.firstError = strings.TrimSuffix(text, " -> [Help 1]")
 		}
-		if strings.Contains(line, "Downloaded from ") && strings.Contains(line, ".jar ") {
-			fmt.Fprintln(m.progress, "Downloaded", line[strings.LastIndexByte(line[:strings.Index(line, ".jar ")], '/')+1:])
+		if address, size, ok := strings.Cut(line, ".jar "); ok && strings.Contains(address, "Downloaded from ") {
+			fmt.Fprintln(m.progress, "Downloaded", filepath.Base(address)+".jar", size)
 		}
 	}
 	return len(data), nil
