@@ -50,7 +50,7 @@ func newDemo() *cobra.Command {
 				return fmt.Errorf("make a directory for the demo: %w; set TMPDIR to a writable one", err)
 			}
 			defer func() { _ = os.RemoveAll(dir) }() // a folder in the system's own place for temporary files
-			if d.confFile == "" { // the storm.yaml of an installation describes a real cluster, whose settings must not reach the demo
+			if d.confFile == "" {                    // the storm.yaml of an installation describes a real cluster, whose settings must not reach the demo
 				d.readDir = dir
 			}
 			if err := provideHome(cmd, &d, jar == ""); err != nil {

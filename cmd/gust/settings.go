@@ -34,7 +34,7 @@ type settings struct {
 	options   []string
 	json      bool
 	readDir   string // the conf directory to read, "" for the usual one
-	ownDirs   bool // the command chooses the data directories itself
+	ownDirs   bool   // the command chooses the data directories itself
 }
 
 func (s *settings) register(cmd *cobra.Command) {

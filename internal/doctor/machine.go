@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -202,7 +203,7 @@ func checkLimits() []Finding {
 		case limit.Cur < 4096:
 			f.note(Differs, fmt.Sprintf("%d is enough for a few small topologies only", limit.Cur), action)
 		default:
-			f.Detail = fmt.Sprint(limit.Cur)
+			f.Detail = strconv.FormatUint(limit.Cur, 10)
 		}
 		findings = append(findings, f)
 	}
