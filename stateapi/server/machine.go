@@ -156,8 +156,8 @@ func (m *Machine) Run(ctx context.Context) (err error) {
 	}
 	beside, stopCopies := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopCopies()
-	below, stopStore := context.WithCancel(context.WithoutCancel(ctx))
-	defer stopStore()
+	below, stopStore := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer stopStore(nil)
 	group, above := errgroup.WithContext(ctx)
 	served := make(chan struct{})
 	group.Go(func() error {
@@ -174,13 +174,11 @@ func (m *Machine) Run(ctx context.Context) (err error) {
 	group.Go(func() error {
 		err := m.runCopies(beside)
 		group.Go(func() error { // a fault of the copies has to end the server first
-			defer stopStore()
 			<-served
-			if errors.Is(context.Cause(above), ErrVanished) {
-				if err := m.store.SaveIfRemoved(below); err != nil {
-					m.log.Error("keyed state that was only in memory is lost on this machine", zap.Error(err))
-				}
+			if ctx.Err() == nil {
+				stopStore(context.Cause(above)) // after a fault the store saves its states if their directory is gone
 			}
+			stopStore(nil)
 			return nil
 		})
 		return err

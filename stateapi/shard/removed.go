@@ -7,9 +7,10 @@ package shard
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
+
+	"go.uber.org/zap"
 )
 
 // Files returns the file that holds the states in memory, and one that is on the disk as long as the store is. The store must be ready.
@@ -20,19 +21,19 @@ func removed(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// SaveIfRemoved writes all states from memory to the disk if the store's directory was removed. The journal's open files have no names
-// any more, so the store must not take changes afterwards; the next Run begins a journal at the snapshot.
-func (s *Store) SaveIfRemoved(ctx context.Context) error {
+// saveIfRemoved writes all states from memory to the disk if the store's directory was removed. It runs when the store takes no more
+// changes, because the journal's open files have lost their names; the next Run begins a journal at the snapshot.
+func (s *Store) saveIfRemoved(ctx context.Context) {
 	if !removed(s.journal.MarkPath()) {
-		return nil
+		return
 	}
-	if err := os.MkdirAll(s.config.Dir, 0o700); err != nil {
-		return fmt.Errorf("save the states of a removed directory: %w", err)
+	err := os.MkdirAll(s.config.Dir, 0o700)
+	if err == nil {
+		err = s.Snapshot(ctx)
 	}
-	if err := s.Snapshot(ctx); err != nil && !errors.Is(err, fs.ErrNotExist) { // cutting the journal finds its files gone
-		return fmt.Errorf("save the states of a removed directory: %w", err)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // cutting the journal finds its files gone
+		s.log.Error("the directory of keyed state was removed, and its states could not be saved from memory", zap.Error(err))
 	}
-	return nil
 }
 
 // closeArena leaves the arena to the next process. That cannot find a removed one, so its readers are told to open their states again.

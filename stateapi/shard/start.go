@@ -44,6 +44,9 @@ func (s *Store) Run(ctx context.Context) (err error) {
 	group.Go(func() error { return s.tidy(ctx) }) // before others may use the group, or Wait could miss them
 	close(s.ready)
 	err = group.Wait()
+	if !errors.Is(context.Cause(ctx), context.Canceled) { // whoever removes the directory and then stops the store wants it gone
+		s.saveIfRemoved(context.WithoutCancel(ctx))
+	}
 	return errors.Join(err, s.closeJournal())
 }
 
