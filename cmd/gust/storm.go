@@ -16,8 +16,8 @@ func newStorm() *cobra.Command {
 		Use:   "storm",
 		Short: "Apache Storm's command line, for gust and for Apache Storm",
 		Long: "Runs the daemons of a cluster, and submits and manages topologies on gust or on Apache Storm.\n\n" +
-			"Daemons read storm.yaml in $STORM_CONF_DIR, or in conf of the Storm home. Other commands read ~/.storm/storm.yaml instead if it\n" +
-			"exists. --config FILE replaces that file, and -c key=value overrides a single value.",
+			"Daemons read storm.yaml in $STORM_CONF_DIR, or in conf of the Storm home. Other commands prefer ~/.storm/storm.yaml to the\n" +
+			"Storm home's. --config FILE replaces that file, and -c key=value overrides a single value.",
 		SilenceErrors: true, SilenceUsage: true,
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })

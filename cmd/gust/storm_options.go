@@ -21,7 +21,7 @@ import (
 type commandKind int
 
 const (
-	// userConf commands prefer ~/.storm to the cluster's conf directory.
+	// userConf commands prefer ~/.storm to the Storm home's conf directory.
 	userConf commandKind = iota
 	// clusterConf commands read the cluster's conf directory.
 	clusterConf
@@ -106,11 +106,11 @@ func chooseConf(cmd *cobra.Command, kind commandKind) error {
 	if dir == "" {
 		return nil
 	}
-	// Whoever sets the variable may expect another cluster. Running storm-env.sh sets it too, to conf in STORM_BASE_DIR by default.
-	named := filepath.Clean(os.Getenv("STORM_CONF_DIR"))
-	if !file.Changed && named != "." && named != dir && named != filepath.Join(os.Getenv("STORM_BASE_DIR"), "conf") {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is read instead of STORM_CONF_DIR, as in Storm; --config %s overrides it\n",
-			filepath.Join(dir, "storm.yaml"), named)
+	// Storm prefers ~/.storm even to the variable, but whoever sets it means that cluster. Running storm-env.sh sets it too, to conf in
+	// STORM_BASE_DIR by default.
+	named, base := os.Getenv("STORM_CONF_DIR"), os.Getenv("STORM_BASE_DIR")
+	if named != "" && (base == "" || filepath.Clean(named) != filepath.Join(base, "conf")) {
+		return nil
 	}
 	return os.Setenv("STORM_CONF_DIR", dir)
 }

@@ -38,13 +38,8 @@ func Jar() (string, error) {
 		"make topologies")
 }
 
-// Binary is the gust binary: $GUST_BINARY, else bin/gust. It fails for a user who has a ~/.storm/storm.yaml, because the
-// storm command prefers that file to STORM_CONF_DIR, and tests would submit to that user's own cluster.
+// Binary is the gust binary: $GUST_BINARY, else bin/gust.
 func Binary() (string, error) {
-	own := filepath.Join(os.Getenv("HOME"), ".storm", "storm.yaml")
-	if _, err := os.Stat(own); err == nil {
-		return "", fmt.Errorf("%s would send the tests' commands to its cluster; run the tests with another HOME", own)
-	}
 	return testbed.Find("GUST_BINARY", filepath.Join("bin", "gust"), "", "make build")
 }
 
