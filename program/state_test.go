@@ -4,6 +4,8 @@ package program
 
 import (
 	"bytes"
+	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -56,7 +58,11 @@ func TestRunHasKeyedState(t *testing.T) {
 	top := component.NewTopology("runs")
 	top.Spout("waiter", func() component.Spout { return waiter{runs, &got} }).Output("x")
 	top.Bolt("count", func() component.Bolt { return &runCounter{runs: runs} }).From("waiter").Shuffle()
-	kept := []string{"--state-dir", t.TempDir()}
+	dir := t.TempDir()
+	kept, own := []string{"--state-dir", dir}, filepath.Join(dir, "lock")
+	if err := os.WriteFile(own, []byte("mine"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for i, c := range []struct {
 		args []string
 		want int
@@ -65,5 +71,8 @@ func TestRunHasKeyedState(t *testing.T) {
 		if err := run(top, append([]string{"--run", "--for", "1ms"}, c.args...), &out, &errs); err != nil || got != c.want {
 			t.Fatalf("run %d counts %d, want %d: %v\n%s%s", i, got, c.want, err, &out, &errs)
 		}
+	}
+	if text, err := os.ReadFile(own); string(text) != "mine" {
+		t.Errorf("the user's own file holds %q, %v", text, err)
 	}
 }

@@ -131,6 +131,14 @@ func (c *copies) Run(ctx context.Context) (err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.keeper.Serve(ctx, l, c.key) })
 	group.Go(func() error { return c.keeper.Run(ctx, c.merge) })
+	group.Go(func() error { // after a restart without its replicas, their primaries send them again
+		for clock.Wait(ctx, time.Second) == nil {
+			if c.keeper.Removed() {
+				return fmt.Errorf("%s was %w", c.dir, server.ErrVanished)
+			}
+		}
+		return nil
+	})
 	group.Go(func() error {
 		// What this supervisor reported before it ended must either count already, or never.
 		if err := c.control.withdraw(ctx); err != nil {

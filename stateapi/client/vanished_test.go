@@ -47,7 +47,7 @@ func TestStateOutlivesTheRemovalOfItsFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The memory goes a second time, to show that the disk was written again.
-	for round, path := range []string{cfg.SocketPath(), cfg.Memory, cfg.Dir, cfg.Memory, root, ""} {
+	for round, path := range []string{cfg.SocketPath(), cfg.Memory, cfg.Dir, cfg.Memory, root, cfg.Dir + "/journal-*", cfg.Memory, ""} {
 		if err := errors.Join(state.Put([]byte(strconv.Itoa(round)), []byte("kept")), state.CommitNow()); err != nil {
 			t.Fatal(err)
 		}
@@ -59,8 +59,11 @@ func TestStateOutlivesTheRemovalOfItsFiles(t *testing.T) {
 		if path == "" {
 			break
 		}
-		if err := os.RemoveAll(path); err != nil {
-			t.Fatal(err)
+		matches, _ := filepath.Glob(path)
+		for _, match := range matches {
+			if err := os.RemoveAll(match); err != nil {
+				t.Fatal(err)
+			}
 		}
 		if err := <-ended; !errors.Is(err, server.ErrVanished) {
 			t.Fatalf("after the removal of %s: %v", path, err)

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -75,8 +76,17 @@ func (j *Journal) open(start uint64) error {
 	return nil
 }
 
-// MarkPath is the path of a file that is there as long as the journal is open.
-func (j *Journal) MarkPath() string { return filepath.Join(j.dir, markName) }
+// Removed reports whether somebody has removed the file that is written to, or the mark. No later Open would find what is appended.
+func (j *Journal) Removed() bool {
+	j.mu.Lock()
+	current := j.files[len(j.files)-1]
+	j.mu.Unlock()
+	_, markErr := os.Lstat(filepath.Join(j.dir, markName))
+	_, err := os.Lstat(current.path)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return errors.Is(markErr, fs.ErrNotExist) || errors.Is(err, fs.ErrNotExist) && current == j.files[len(j.files)-1]
+}
 
 func (j *Journal) readMark() (uint64, error) {
 	f, err := regular.OpenFile(filepath.Join(j.dir, markName), os.O_RDWR|os.O_CREATE, 0o600)

@@ -43,6 +43,9 @@ const (
 	scratchCapacity = 64 << 30
 )
 
+// Removed reports whether somebody has removed the journal of an open Keeper.
+func (k *Keeper) Removed() bool { return k.journal.Removed() }
+
 // Run tidies up whenever there is something to tidy up, until ctx ends.
 func (k *Keeper) Run(ctx context.Context, arenaDir string) error {
 	idle := time.NewTimer(idlePause)

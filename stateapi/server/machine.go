@@ -195,8 +195,7 @@ func (m *Machine) Run(ctx context.Context) (err error) {
 		case <-above.Done():
 			return nil
 		}
-		memory, disk := m.store.Files()
-		return watchFiles(above, disk, memory, m.cfg.Socket)
+		return m.watchFiles(above)
 	})
 	return group.Wait()
 }

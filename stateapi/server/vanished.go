@@ -18,13 +18,15 @@ import (
 // first two at a logout. The next Run rebuilds the memory from the disk. A removed directory is written again from memory before Run returns.
 var ErrVanished = errors.New("removed while the server ran")
 
-// watchFiles returns ErrVanished when one of the paths is gone, and nil when ctx ends.
-func watchFiles(ctx context.Context, paths ...string) error {
+// watchFiles returns ErrVanished when files are gone, and nil when ctx ends.
+func (m *Machine) watchFiles(ctx context.Context) error {
 	for clock.Wait(ctx, watchEvery) == nil {
-		for _, path := range paths {
-			if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("%s was %w", path, ErrVanished)
-			}
+		path := m.store.Removed()
+		if _, err := os.Lstat(m.cfg.Socket); path == "" && errors.Is(err, fs.ErrNotExist) {
+			path = m.cfg.Socket
+		}
+		if path != "" {
+			return fmt.Errorf("%s was %w", path, ErrVanished)
 		}
 	}
 	return nil

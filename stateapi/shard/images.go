@@ -15,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.uber.org/zap"
@@ -153,13 +154,10 @@ func (s *Store) eachIn(ctx context.Context, images []image, do func(bytes []byte
 
 // sweepImages removes files of images that are not among those in use.
 func (s *Store) sweepImages(used map[uint64]bool) {
-	names := map[string]bool{}
-	for number := range used {
-		names[filepath.Base(s.imagesPath(number))] = true
-	}
 	entries, err := os.ReadDir(s.config.Dir)
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), imagesPrefix) && !names[e.Name()] {
+		number, notOurs := strconv.ParseUint(strings.TrimPrefix(e.Name(), imagesPrefix), 16, 64)
+		if notOurs == nil && e.Name() == filepath.Base(s.imagesPath(number)) && !used[number] {
 			err = errors.Join(err, os.Remove(filepath.Join(s.config.Dir, e.Name())))
 		}
 	}

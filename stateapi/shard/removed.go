@@ -13,8 +13,16 @@ import (
 	"go.uber.org/zap"
 )
 
-// Files returns the file that holds the states in memory, and one that is on the disk as long as the store is. The store must be ready.
-func (s *Store) Files() (memory, disk string) { return s.arena.Path(), s.journal.MarkPath() }
+// Removed returns the path of the store's directory or memory if somebody has removed it, and otherwise "". The store must be ready.
+func (s *Store) Removed() string {
+	switch {
+	case s.journal.Removed():
+		return s.config.Dir
+	case removed(s.arena.Path()):
+		return s.arena.Path()
+	}
+	return ""
+}
 
 func removed(path string) bool {
 	_, err := os.Lstat(path)
@@ -24,7 +32,7 @@ func removed(path string) bool {
 // saveIfRemoved writes all states from memory to the disk if the store's directory was removed. It runs when the store takes no more
 // changes, because the journal's open files have lost their names; the next Run begins a journal at the snapshot.
 func (s *Store) saveIfRemoved(ctx context.Context) {
-	if !removed(s.journal.MarkPath()) {
+	if !s.journal.Removed() {
 		return
 	}
 	err := os.MkdirAll(s.config.Dir, 0o700)

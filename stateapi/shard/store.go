@@ -114,6 +114,10 @@ func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) 
 		}
 		d.Shards = was.Shards
 	}
+	if resume != 0 && s.find(d.Name) == nil {
+		s.log.Error("a running task's keyed state is gone from this machine and has no replica, so it begins empty",
+			zap.Any("state", d.Name), zap.String("dir", s.config.Dir))
+	}
 	n, err := s.namespaceOf(d)
 	if err != nil {
 		return Opened{}, err

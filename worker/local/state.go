@@ -9,11 +9,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/stateapi/server"
 )
+
+// stateSubdir holds the files of the state, so that none of them takes the place of a file that the user keeps in the directory.
+const stateSubdir = "gust-state"
 
 // stateServer is a running server, or none if socket is "". It outlives the run's context, because bolts commit while they close.
 type stateServer struct {
@@ -25,7 +29,7 @@ type stateServer struct {
 func startState(ctx context.Context, dir string, log *zap.Logger) (stateServer, error) {
 	none := stateServer{stop: func() error { return nil }}
 	if dir != "" {
-		return serveState(ctx, dir, log)
+		return serveState(ctx, filepath.Join(dir, stateSubdir), log)
 	}
 	if os.Getenv(server.SocketVariable) != "" {
 		return none, nil
