@@ -57,7 +57,7 @@ func newLogs() *cobra.Command {
 	l.registerJSON(cmd)
 	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "continue with new lines")
 	cmd.Flags().IntVarP(&l.lines, "lines", "n", 20, "how many earlier lines to print for each worker, out of its last MiB")
-	cmd.Flags().StringVar(&l.file, "file", "worker.log", "which file of each worker: worker.log.out and worker.log.err have what it printed")
+	cmd.Flags().StringVar(&l.file, "file", "worker.log", "which file of each worker; worker.log.err has the errors of a JVM that does not start")
 	cmd.Flags().StringVar(&l.ui, "ui", "", "URL of the UI, to read the logs through it")
 	return cmd
 }
@@ -159,7 +159,7 @@ func (l *logsLine) advise(err error) error {
 	_, unreachable := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.Is(err, logtail.ErrNoFile):
-		return fmt.Errorf("%w as %s yet; gust topology says why a worker does not start", err, l.file)
+		return fmt.Errorf("%w as %s yet; the worker may still be starting, and gust topology says if it cannot", err, l.file)
 	case errors.Is(err, logtail.ErrDenied):
 		return fmt.Errorf("%w; log in with --ui https://USER@HOST:PORT and %s", err, passwordVariable)
 	case unreachable && l.ui == "":

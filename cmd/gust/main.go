@@ -99,10 +99,17 @@ func newGust() *cobra.Command {
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	storm := newStorm()
 	storm.Short = "Storm's client commands: jar, list, kill, ..."
-	root.Args = usage(cobra.NoArgs)
+	root.Args = func(cmd *cobra.Command, args []string) error {
+		if found, _, _ := storm.Find(args); found != storm {
+			return usagef("%s is one of Storm's commands; run storm %[1]s, or gust storm %[1]s", args[0])
+		}
+		return usage(cobra.NoArgs)(cmd, args)
+	}
 	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	addTitled(root, "Get started", newDemo(), newDev(), newStormHome(), newDoctor())
-	addTitled(root, "Run topologies", newSubmit(), newRun(), newExplain(), storm)
+	submit := newSubmit()
+	submit.PreRun = warnOfUserConf
+	addTitled(root, "Run topologies", submit, newRun(), newExplain(), storm)
 	addTitled(root, "Watch a cluster", newTop(), newTopology(), newLogs(), newEvents())
 	addTitled(root, "Move work and manage keyed state", newMove(), newCopy(), newState())
 	addTitled(root, "Connect sites", newSite(), newSlide(), newStream())

@@ -69,7 +69,7 @@ func (s *stateSettings) with(ctx context.Context, do func(*stateClient) error) e
 	}
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
 	if err != nil {
-		return fmt.Errorf("no state server at %s: is its supervisor up, and are you its user or root? (--socket names another): %w", path, err)
+		return fmt.Errorf("no state server at %s: is its supervisor up, and are you its user or root? (--socket names another; for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf): %w", path, err)
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // which ends what is asked
 	defer stop()

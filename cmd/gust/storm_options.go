@@ -135,3 +135,11 @@ func (r *repeated) Set(value string) error {
 	}
 	return nil
 }
+
+// warnOfUserConf tells a user of a gust command that the storm command would talk to another cluster.
+func warnOfUserConf(cmd *cobra.Command, _ []string) {
+	if dir := stormcli.UserConfDir(); dir != "" && os.Getenv("STORM_CONF_DIR") == "" && !cmd.Flags().Changed("config") {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: unlike storm, %s does not read %s; set STORM_CONF_DIR=%s if it should\n",
+			cmd.CommandPath(), filepath.Join(dir, "storm.yaml"), dir)
+	}
+}

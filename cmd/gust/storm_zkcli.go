@@ -107,7 +107,8 @@ func newHeartbeats() *cobra.Command {
 	}
 	cmd.AddCommand(
 		heartbeatsCommand("list", "List the nodes below a path", "/workerbeats", (*settings).listHeartbeats),
-		heartbeatsCommand("get", "Print the heartbeat of one worker as JSON", "/workerbeats/TOPOLOGY-ID/SUPERVISOR-ID-6700", (*settings).getHeartbeat))
+		heartbeatsCommand("get", "Print the heartbeat of one worker as JSON", "/workerbeats/TOPOLOGY-ID/SUPERVISOR-ID-6700", (*settings).getHeartbeat),
+	)
 	return cmd
 }
 

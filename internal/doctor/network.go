@@ -65,7 +65,7 @@ func judgeZookeeper(servers []string, faults []error, own bool) Finding {
 	for _, err := range down {
 		switch {
 		case own || allLoopback(servers):
-			f.note(Unchecked, err.Error(), "Start \"gust zookeeper\" or your own server before the other daemons; \"gust dev\" has one built in.")
+			f.note(Unchecked, err.Error(), "Start \"gust zookeeper\" or your own server; \"gust dev\" has one built in.")
 		case 2*len(down) >= len(servers):
 			f.note(Blocks, err.Error(), "Start ZooKeeper or \"gust zookeeper\" there, or correct storm.zookeeper.servers, storm.zookeeper.port or the firewall.")
 		default:
