@@ -35,9 +35,15 @@ type Explanation struct {
 	Supported []string
 }
 
+// KnownKey reports whether Storm or gust defines a key.
+func KnownKey(key string) bool {
+	_, known := lookup(key)
+	return known || key == StormHome
+}
+
 // ExplainKey says what the given daemons do with one key of a conf from [Load]. Where they differ, it reports the worst case.
 func ExplainKey(conf Conf, key string, daemons Daemon) Explanation {
-	if _, known := lookup(key); !known && key != StormHome {
+	if !KnownKey(key) {
 		if warnings := UnknownKeys(Conf{key: conf[key]}); len(warnings) > 0 {
 			return Explanation{Effect: EffectMisspelt, Reason: warnings[0]}
 		}

@@ -184,10 +184,7 @@ func (l *jarLine) command(ctx context.Context, conf config.Conf, sources config.
 	if err != nil {
 		return nil, err
 	}
-	userOptions, err := stormcli.Words(os.Getenv("STORM_JAR_JVM_OPTS"))
-	if err != nil {
-		return nil, fmt.Errorf("STORM_JAR_JVM_OPTS: %w", err)
-	}
+	userOptions := stormcli.JVMOptions(os.Getenv("STORM_JAR_JVM_OPTS"))
 	path, dependencies, err := l.classpath(ctx, sources)
 	if err != nil {
 		return nil, err

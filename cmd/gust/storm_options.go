@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/stormcli"
 )
 
@@ -67,7 +68,7 @@ func parseAsStorm(cmd *cobra.Command, kind commandKind) {
 func parseLine(cmd *cobra.Command, line []string, kind commandKind, passesOn bool) ([]string, error) {
 	flags := cmd.Flags()
 	if passesOn {
-		return stormcli.Extract(line, flags)
+		return stormcli.Extract(line, flags, config.KnownKey)
 	}
 	line, unknown := stormcli.Normalize(line, flags)
 	if err := flags.Parse(line); err != nil {

@@ -88,8 +88,8 @@ func Alias(flags *pflag.FlagSet, alias, name string) {
 
 // Extract is for commands that pass arguments on to a program. It takes the options that flags defines out of the line, wherever they
 // stand, and returns the other arguments in their order. "--" ends the options. Abbreviations are left to the program, and so is
-// --help once an argument has been seen.
-func Extract(args []string, flags *pflag.FlagSet) (rest []string, err error) {
+// --help once an argument has been seen, and -cNAME=VALUE unless isKey knows the name.
+func Extract(args []string, flags *pflag.FlagSet, isKey func(string) bool) (rest []string, err error) {
 	var own []string
 	for i := 0; i < len(args); i++ {
 		arg := args[i]
@@ -106,8 +106,8 @@ func Extract(args []string, flags *pflag.FlagSet) (rest []string, err error) {
 			}
 		case strings.HasPrefix(name, "--"):
 			ours = name != "--help" && flags.Lookup(name[2:]) != nil
-		default: // -ctopology.workers=2 is a conf value, but -count=2 is the program's
-			ours = name == "-c" || name == LongConf || strings.HasPrefix(name, "-c") && name != arg && strings.Contains(name, ".")
+		default: // -ctopology.workers=2 is a conf value, but -client.id=7 is the program's
+			ours = name == "-c" || name == LongConf || strings.HasPrefix(name, "-c") && name != arg && isKey(name[2:])
 		}
 		if !ours {
 			rest = append(rest, arg)

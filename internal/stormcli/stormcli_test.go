@@ -43,14 +43,15 @@ func TestNormalize(t *testing.T) {
 func TestExtract(t *testing.T) {
 	t.Parallel()
 	flags := testFlags()
-	rest, err := Extract(strings.Fields("a -c k=v --ign -i -cp x -ca.b=c --ignore-errors b -h -- -c"), flags)
-	if got := strings.Join(rest, " "); err != nil || got != "a --ign -i -cp x b -h -c" {
+	isKey := func(key string) bool { return key == "a.b" }
+	rest, err := Extract(strings.Fields("a -c k=v --ign -i -cp x -ca.b=c -client.id=7 --ignore-errors b -h -- -c"), flags, isKey)
+	if got := strings.Join(rest, " "); err != nil || got != "a --ign -i -cp x -client.id=7 b -h -c" {
 		t.Errorf("the program gets %q, %v", got, err)
 	}
 	if got := flags.Lookup("conf").Value.String(); got != "[k=v,a.b=c]" || !flags.Changed("ignore-errors") {
 		t.Errorf("the options are %s", got)
 	}
-	if _, err := Extract([]string{"a", "--config"}, testFlags()); err == nil {
+	if _, err := Extract([]string{"a", "--config"}, testFlags(), isKey); err == nil {
 		t.Error("an option without its value is accepted")
 	}
 }
@@ -92,4 +93,18 @@ func TestInterruptible(t *testing.T) {
 		t.Errorf("a read that waits ends with %v", err)
 	}
 	writer.CloseWithError(nil)
+}
+
+func TestJVMOptions(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		` -Dre=a\.b  -Dj={"a":1} `:     `-Dre=a\.b|-Dj={"a":1}`,
+		`-Dwho=O'Brien -Dand=D'Arcy`:   `-Dwho=O'Brien|-Dand=D'Arcy`,
+		`-Da="x" -Db="y" -Dc="`:        `-Da="x"|-Db="y"|-Dc="`,
+		`-Da="x y" '-Db=c:\ d' -Xmx1g`: `-Da=x y|-Db=c:\ d|-Xmx1g`,
+	} {
+		if got := strings.Join(JVMOptions(text), "|"); got != want {
+			t.Errorf("%s gives %s, want %s", text, got, want)
+		}
+	}
 }

@@ -45,3 +45,25 @@ func Words(text string) ([]string, error) {
 	}
 	return words, nil
 }
+
+// JVMOptions splits text at white space. Quotation marks group only if they enclose a whole option or value that has white space
+// in it. All others, and backslashes, are part of the option.
+func JVMOptions(text string) []string {
+	const space = " \t\r\n"
+	var options []string
+	for text = strings.TrimLeft(text, space); text != ""; text = strings.TrimLeft(text, space) {
+		end := strings.IndexAny(text, space)
+		if end < 0 {
+			end = len(text)
+		}
+		option, rest := text[:end], text[end:]
+		if open := strings.IndexAny(option, `"'`); open == 0 || open > 0 && option[open-1] == '=' {
+			quoted, after, closed := strings.Cut(text[open+1:], option[open:open+1])
+			if closed && strings.ContainsAny(quoted, space) && (after == "" || strings.ContainsAny(after[:1], space)) {
+				option, rest = option[:open]+quoted, after
+			}
+		}
+		options, text = append(options, option), rest
+	}
+	return options
+}
