@@ -21,6 +21,9 @@ type Options struct {
 	Files     []string // further YAML files, each over the one before and over storm.yaml; each must exist
 	Overrides Conf     // from the command line: over all else
 
+	// IgnoreHomeConf keeps conf inside the Storm home from being the default of ConfDir.
+	IgnoreHomeConf bool
+
 	Env func(key string) string // os.Getenv in a process; nil = no environment
 }
 
@@ -59,7 +62,7 @@ func Load(o Options) (Conf, Sources, error) {
 	src := Sources{Of: map[string]string{}}
 	src.StormHome = firstOf(o.StormHome, env("STORM_HOME"))
 	src.ConfDir = firstOf(o.ConfDir, env("STORM_CONF_DIR"))
-	if src.ConfDir == "" && src.StormHome != "" {
+	if src.ConfDir == "" && src.StormHome != "" && !o.IgnoreHomeConf {
 		src.ConfDir = filepath.Join(src.StormHome, "conf")
 	}
 	conf, err := loadDefaults(&src)

@@ -50,8 +50,8 @@ func newDemo() *cobra.Command {
 				return fmt.Errorf("make a directory for the demo: %w; set TMPDIR to a writable one", err)
 			}
 			defer func() { _ = os.RemoveAll(dir) }() // a folder in the system's own place for temporary files
-			if d.confFile == "" {                    // the storm.yaml of an installation describes a real cluster, whose settings must not reach the demo
-				d.readDir = dir
+			if err := isolateDemo(&d, dir); err != nil {
+				return err
 			}
 			if err := provideHome(cmd, &d, jar == ""); err != nil {
 				return err
@@ -78,6 +78,15 @@ func newDemo() *cobra.Command {
 	flags.Lookup("log-level").DefValue = "error"
 	d.level = "error"
 	return cmd
+}
+
+// isolateDemo keeps every conf but that of --config from the demo, since the others describe a real cluster.
+func isolateDemo(d *daemonSettings, dir string) error {
+	if err := os.Unsetenv("STORM_CONF_FILE"); err != nil || d.confFile != "" {
+		return err
+	}
+	d.readDir = dir
+	return os.Unsetenv("STORM_CONF_DIR")
 }
 
 // provideHome lays out the user's Storm home if there is none, and checks it and Java before anything is started.

@@ -37,7 +37,11 @@ func prepareDev(d *daemonSettings, dir string) (config.Conf, config.Sources, err
 	if obstacle != "" {
 		sources.Warnings = append(sources.Warnings, obstacle)
 	}
-	completeDev(conf, sources, dir, d.confFile != "")
+	read := sources
+	if !d.homeChosen { // then a file in the home was read only because the user named it
+		read.StormHome = ""
+	}
+	completeDev(conf, read, dir, d.confFile != "")
 	if err := validate(conf, &sources, config.AllDaemons); err != nil {
 		return nil, sources, err
 	}

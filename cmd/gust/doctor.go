@@ -7,6 +7,7 @@ package main
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/doctor"
+	"github.com/gust-stream/gust/internal/stormhome"
 	"github.com/gust-stream/gust/logviewer"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
@@ -38,7 +40,8 @@ func newDoctor() *cobra.Command {
 		Short: "Check a storm.yaml, this machine and a running cluster for use with gust",
 		Long: "Reads a storm.yaml and, if its Nimbus answers, a running Storm or gust cluster. For each key, topology and machine it says\n" +
 			"whether it works with gust, how it differs, or what blocks it and what to do. It also checks this machine's Storm home, Java,\n" +
-			"ports, directories, limits and shared memory, so run it as the daemons' user. It changes nothing.\n\n" +
+			"ports, directories, limits and shared memory, so run it as the daemons' user. Like them, it first runs storm-env.sh.\n" +
+			"It changes nothing.\n\n" +
 			"The exit status is 0 if nothing blocks, 1 if something does, 2 for wrong usage, and with --strict 3 if something differs.",
 		Example: "  gust doctor /opt/storm/conf/storm.yaml\n  gust doctor --daemons supervisor,logviewer --json\n  gust doctor storm.yaml --offline --strict",
 		Args:    usage(cobra.MaximumNArgs(1)),
@@ -52,6 +55,10 @@ func newDoctor() *cobra.Command {
 					return err
 				}
 				d.confFile = file
+				d.takeHomeAround(file)
+			}
+			if err := d.applyEnv(os.Args); err != nil {
+				return err
 			}
 			report, err := d.examine(cmd.Context())
 			if err != nil {
@@ -81,6 +88,14 @@ func newDoctor() *cobra.Command {
 	return cmd
 }
 
+// takeHomeAround examines the storm.yaml of an installation together with that installation, unless a setting names another.
+func (d *doctorFlags) takeHomeAround(file string) {
+	overrides, _ := config.ParseOverrides(d.options) // examine reports both errors
+	if home, err := d.findHome(overrides); err == nil && home.Origin != stormhome.Named {
+		d.stormHome = stormhome.Around(file)
+	}
+}
+
 func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 	in := doctor.Input{Timeout: d.timeout}
 	for _, name := range d.roles {
@@ -99,6 +114,7 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 		}
 		return doctor.Unreadable(err), nil
 	}
+	in.DamagedHome = passedOver(in.Sources)
 	in.Prepare = func(daemon config.Daemon, conf config.Conf) error { return prepareDaemon(daemon, conf, in.Sources) }
 	if !d.offline {
 		in.Dial = func(ctx context.Context) (*leader.Nimbus, error) {

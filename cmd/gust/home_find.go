@@ -15,14 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/internal/stormhome"
 )
-
-// home is the directory of findHome.
-func (s *settings) home(overrides config.Conf) (string, error) {
-	home, err := s.findHome(overrides)
-	return home.Dir, err
-}
 
 // findHome chooses the Storm home: the flag, storm.home on the command line, the environment, storm.home in the conf's file, or
 // else the first one on this machine. None is no error here, since not every command needs one.
@@ -37,8 +32,8 @@ func (s *settings) findHome(overrides config.Conf) (stormhome.Home, error) {
 	}
 	if named == "" {
 		home := stormhome.ThisMachine().Find()
-		// A relative --config may name a file in the conf directory of the home that was found.
-		if unread != nil && (home.Dir == "" || !errors.Is(unread, os.ErrNotExist)) {
+		// A relative --config may name a file in the conf directory of the home beside the binary.
+		if unread != nil && (!home.Chosen() || !errors.Is(unread, os.ErrNotExist)) {
 			return stormhome.Home{}, fmt.Errorf("read the conf: %w", unread)
 		}
 		return home, nil
@@ -51,8 +46,44 @@ func (s *settings) findHome(overrides config.Conf) (stormhome.Home, error) {
 	return stormhome.Home{Dir: dir, Origin: stormhome.Named}, err
 }
 
+// unreadConf returns the storm.yaml of a home that was only found, if no other conf is named and that file would make a difference.
+func unreadConf(conf config.Conf, sources config.Sources) string {
+	if sources.StormHome == "" || sources.ConfDir != "" || len(sources.Files) > 0 {
+		return ""
+	}
+	file := filepath.Join(sources.StormHome, "conf", "storm.yaml")
+	text, err := regular.ReadAtMost(file, 1<<20)
+	if err != nil {
+		return ""
+	}
+	theirs, err := config.ParseYAML(text)
+	if err != nil {
+		return file
+	}
+	for key, value := range theirs {
+		if sources.Of[key] != "override" && fmt.Sprint(value) != fmt.Sprint(conf[key]) {
+			return file
+		}
+	}
+	return ""
+}
+
+// passedOver describes the damage of a home that is found on this machine but was not taken by load, or returns nil.
+func passedOver(sources config.Sources) error {
+	if sources.StormHome != "" {
+		return nil
+	}
+	if found := stormhome.ThisMachine().Find(); found.Dir != "" {
+		return stormhome.CheckFully(found.Dir)
+	}
+	return nil
+}
+
 // needHome refuses to go on without a complete Storm home, and says how to get one.
 func needHome(sources config.Sources) error {
+	if err := passedOver(sources); err != nil {
+		return err
+	}
 	if sources.StormHome == "" {
 		return errors.New("no Storm home: run \"gust storm-home\" to download one, or name an unpacked Apache Storm release with --storm-home or STORM_HOME")
 	}
@@ -68,8 +99,8 @@ func needJava(ctx context.Context, sources config.Sources) error {
 	return err
 }
 
-// lookForJava says what keeps Java workers from starting here, "" if nothing does; Go workers need none of it. A Storm home that is
-// there has to be complete.
+// lookForJava says what keeps Java workers from starting here, "" if nothing does; Go workers need none of it. A Storm home that was
+// chosen has to be complete.
 func lookForJava(sources config.Sources) (obstacle string, err error) {
 	err = needHome(sources)
 	switch {
@@ -84,43 +115,55 @@ func lookForJava(sources config.Sources) (obstacle string, err error) {
 	return "", nil
 }
 
-// placeData decides where relative data directories lie when nobody named the home. Storm puts them into the home, and gust
-// without a home into the working directory. Finding a home, or another version of it, must not make a daemon leave its data.
-func placeData(conf config.Conf, sources config.Sources, home stormhome.Home) {
-	local := conf.String(config.StormLocalDir, "storm-local")
-	if home.Dir == "" || home.Origin == stormhome.Named {
+// placeData decides where relative directories lie when nobody named the home: in the home beside the binary, as in Storm, or else
+// in the working directory. A directory that is not there and cannot be made there goes into the user's data directory.
+// With onlyGiven, directories that are left at their defaults are the caller's to place.
+func placeData(conf config.Conf, sources config.Sources, home stormhome.Home, onlyGiven bool) {
+	wd, err := os.Getwd()
+	if err != nil || home.Origin == stormhome.Named || home.Chosen() && onlyGiven {
 		return
 	}
-	base := dataBase(home, local)
-	if base == home.Dir {
-		return
+	local, base := conf.String(config.StormLocalDir, "storm-local"), wd
+	// A daemon that ran before the binary had a home beside it keeps its data.
+	if home.Chosen() && (filepath.IsAbs(local) || hasDaemonData(filepath.Join(home.Dir, local)) || !hasDaemonData(filepath.Join(wd, local))) {
+		base = home.Dir
 	}
-	// As overrides they reach Java workers too, which would resolve the relative paths against the home.
-	for key, dir := range map[string]string{config.StormLocalDir: local, config.BlobstoreDir: conf.String(config.BlobstoreDir, "")} {
-		if dir != "" && !filepath.IsAbs(dir) {
-			conf[key], sources.Of[key] = filepath.Join(base, dir), "override"
+	dirs := map[string]string{config.StormLocalDir: local, config.BlobstoreDir: conf.String(config.BlobstoreDir, "")}
+	if conf.String(config.StormLogDir, "") == "" {
+		dirs[config.StormLogDir] = "logs"
+	}
+	for key, dir := range dirs {
+		if dir == "" || filepath.IsAbs(dir) || onlyGiven && cmp.Or(sources.Of[key], "defaults") == "defaults" {
+			continue
+		}
+		path := filepath.Join(base, dir)
+		if data, err := stormhome.DataDir(); err == nil && !existsOrCanBeMade(path) {
+			path = filepath.Join(data, dir)
+		}
+		if path == filepath.Join(cmp.Or(home.Dir, wd), dir) {
+			continue
+		}
+		conf[key] = path
+		if !onlyGiven { // as an override it reaches Java workers too, which would resolve the relative path against the home
+			sources.Of[key] = "override"
 		}
 	}
-	if conf.String(config.StormLogDir, "") == "" {
-		conf[config.StormLogDir], sources.Of[config.StormLogDir] = filepath.Join(base, "logs"), "override"
+	if dir := conf.String(config.StormHealthCheckDir, ""); home.Dir != "" && !home.Chosen() && dir != "" && !filepath.IsAbs(dir) {
+		conf[config.StormHealthCheckDir] = filepath.Join(wd, dir)
 	}
 }
 
-// dataBase is the directory that relative data directories are resolved against.
-func dataBase(home stormhome.Home, local string) string {
-	if !filepath.IsAbs(local) {
-		if hasDaemonData(filepath.Join(home.Dir, local)) {
-			return home.Dir
-		}
-		if wd, err := os.Getwd(); err == nil && hasDaemonData(filepath.Join(wd, local)) {
-			return wd
+// existsOrCanBeMade is false only for an absolute path that is missing, below a directory that this user may not write to.
+func existsOrCanBeMade(path string) bool {
+	if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
+		return true
+	}
+	for {
+		path = filepath.Dir(path)
+		if err := unix.Access(path, unix.W_OK); !errors.Is(err, os.ErrNotExist) {
+			return err == nil
 		}
 	}
-	shared := home.Origin == stormhome.UserData || home.Origin == stormhome.Package || unix.Access(home.Dir, unix.W_OK) != nil
-	if data, err := stormhome.DataDir(); err == nil && shared {
-		return data
-	}
-	return home.Dir
 }
 
 // hasDaemonData reports whether a daemon has used a directory as its storm.local.dir.

@@ -17,13 +17,12 @@ func TestFoundHomeDoesNotMoveData(t *testing.T) {
 		origin     stormhome.Origin
 		used, want string
 	}{
-		"NamedHomeAsInStorm":        {stormhome.Named, "work", "home"},
-		"ApacheInstallation":        {stormhome.Usual, "", "home"},
-		"RanWithoutAHome":           {stormhome.Usual, "work", "work"},
-		"RanWithoutTheUsersHome":    {stormhome.UserData, "work", "work"},
-		"SameForAllVersions":        {stormhome.UserData, "", "data/gust"},
-		"RanWithThisHomeWhenNamed":  {stormhome.UserData, "home", "home"},
-		"PackageIsNeverWrittenInto": {stormhome.Package, "", "data/gust"},
+		"NamedHomeAsInStorm":  {stormhome.Named, "work", "home"},
+		"ApacheInstallation":  {stormhome.OnPath, "home", "work"},
+		"AroundTheBinary":     {stormhome.NearBinary, "", "work"},
+		"UsersHome":           {stormhome.UserData, "", "work"},
+		"BesideTheBinary":     {stormhome.BesideBinary, "", "home"},
+		"RanBeforeItHadAHome": {stormhome.BesideBinary, "work", "work"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			root := t.TempDir()
@@ -33,10 +32,14 @@ func TestFoundHomeDoesNotMoveData(t *testing.T) {
 			t.Setenv("XDG_DATA_HOME", filepath.Join(root, "data"))
 			conf, sources, err := config.Load(config.Options{})
 			noFault(t, err)
-			placeData(conf, sources, stormhome.Home{Dir: home, Origin: test.origin})
+			conf[config.BlobstoreDir] = "blobstore"
+			placeData(conf, sources, stormhome.Home{Dir: home, Origin: test.origin}, false)
 			base := filepath.Join(root, test.want)
 			if local, logs := config.LocalDir(conf, home), config.LogDir(conf, home); local != base+"/storm-local" || logs != base+"/logs" {
 				t.Errorf("data in %s and logs in %s, want both in %s", local, logs, base)
+			}
+			if blobs := config.BlobRoot(conf, home); blobs != base+"/blobstore" {
+				t.Errorf("blobs in %s, want them in %s", blobs, base)
 			}
 		})
 	}

@@ -29,12 +29,14 @@ const referenceStorm = config.TableVersion
 
 // settings are the flags that say where the conf comes from.
 type settings struct {
-	stormHome string
-	confFile  string
-	options   []string
-	json      bool
-	readDir   string // the conf directory to read, "" for the usual one
-	ownDirs   bool   // the command chooses the data directories itself
+	stormHome  string
+	confFile   string
+	options    []string
+	json       bool
+	readDir    string // the conf directory to read, "" for the usual one
+	ownDirs    bool   // the command chooses the default data directories itself
+	homeChosen bool   // set by load; see stormhome.Home.Chosen
+	warned     bool   // load has said that it does not read a home's conf
 }
 
 func (s *settings) register(cmd *cobra.Command) {
@@ -58,16 +60,27 @@ func (s *settings) load() (config.Conf, config.Sources, error) {
 	if err != nil {
 		return nil, config.Sources{}, err
 	}
-	conf, sources, err := config.Load(config.Options{StormHome: home.Dir, ConfDir: s.readDir, ConfFile: s.confFile, Overrides: overrides, Env: os.Getenv})
+	options := config.Options{
+		StormHome: home.Dir, IgnoreHomeConf: !home.Chosen(), ConfDir: s.readDir, ConfFile: s.confFile, Overrides: overrides, Env: os.Getenv,
+	}
+	conf, sources, err := config.Load(options)
+	if home.Dir != "" && !home.Chosen() && (err != nil || stormhome.Check(home.Dir) != nil) {
+		// Damage to a home that nobody chose stops only the commands that need a home, and needHome describes it.
+		home, options.StormHome = stormhome.Home{}, ""
+		conf, sources, err = config.Load(options)
+	}
 	if err != nil {
 		if errors.Is(err, zip.ErrFormat) { // Storm's defaults are read from its client JAR
 			return nil, sources, cmp.Or(stormhome.CheckFully(home.Dir), err)
 		}
 		return nil, sources, fmt.Errorf("read the conf: %w", err)
 	}
-	if !s.ownDirs {
-		placeData(conf, sources, home)
+	if file := unreadConf(conf, sources); file != "" && !s.warned {
+		s.warned = true
+		fmt.Fprintf(os.Stderr, "warning: %s is not read, because no setting names that Storm home; set STORM_HOME=%s to use it\n", file, home.Dir)
 	}
+	s.homeChosen = home.Chosen()
+	placeData(conf, sources, home, s.ownDirs)
 	return conf, sources, nil
 }
 

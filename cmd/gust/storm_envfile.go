@@ -15,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/yamlfile"
 )
 
@@ -29,11 +30,16 @@ func applyStormEnv(args []string) error {
 	if !replacesStorm || len(args) > 1 && args[1] == "worker" { // a worker has inherited its supervisor's environment
 		return nil
 	}
+	return settingsIn(args).applyEnv(args)
+}
+
+// applyEnv is applyStormEnv for the conf directory of these settings.
+func (s *settings) applyEnv(args []string) error {
 	sourced := os.Getenv(sourcedVariable) != ""
 	if err := os.Unsetenv(sourcedVariable); err != nil {
 		return err
 	}
-	home, confDir := stormDirs(args)
+	home, confDir := s.stormDirs()
 	if confDir == "" {
 		return nil
 	}
@@ -45,8 +51,8 @@ func applyStormEnv(args []string) error {
 	return applyINI(filepath.Join(confDir, "storm_env.ini"))
 }
 
-// stormDirs finds the Storm home and the conf directory before the command line is parsed; "" is none.
-func stormDirs(args []string) (home, confDir string) {
+// settingsIn picks the settings that choose a Storm home from a command line that is not parsed yet.
+func settingsIn(args []string) *settings {
 	var s settings
 	for i, arg := range args {
 		for flag, into := range map[string]*string{"--storm-home": &s.stormHome, "--config": &s.confFile} {
@@ -56,12 +62,22 @@ func stormDirs(args []string) (home, confDir string) {
 				*into = args[i+1]
 			}
 		}
+		if i > 0 && (args[i-1] == "-c" || args[i-1] == "--conf") && strings.HasPrefix(arg, config.StormHome+"=") {
+			s.options = append(s.options, arg)
+		}
 	}
-	home, _ = s.home(nil) // the command itself reports a home or a conf that is wrong
-	if confDir = os.Getenv("STORM_CONF_DIR"); confDir == "" && home != "" {
-		confDir = filepath.Join(home, "conf")
+	return &s
+}
+
+// stormDirs finds the Storm home and the conf directory; "" is none.
+func (s *settings) stormDirs() (home, confDir string) {
+	// The command itself reports an option, a home or a conf that is wrong.
+	overrides, _ := config.ParseOverrides(s.options)
+	found, _ := s.findHome(overrides)
+	if confDir = os.Getenv("STORM_CONF_DIR"); confDir == "" && found.Chosen() {
+		confDir = filepath.Join(found.Dir, "conf")
 	}
-	return home, confDir
+	return found.Dir, confDir
 }
 
 // runScript replaces this process by bash. It returns only if that fails.

@@ -16,6 +16,9 @@ import (
 
 // Input is what is examined.
 type Input struct {
+	// DamagedHome says why a Storm home that was found on this machine is not used, or is nil.
+	DamagedHome error
+
 	Conf    config.Conf
 	Sources config.Sources
 	// Daemons are those that are to run on this machine.

@@ -34,7 +34,9 @@ func checkRuntime(in Input, java stormhome.Java, noJava error, needsJava bool) [
 		lacking = Blocks
 	}
 	home := Finding{Area: Local, Subject: "Storm home", Verdict: Works, Detail: fmt.Sprintf("Storm %s in %s", in.Sources.StormVersion, dir)}
-	if dir == "" {
+	if in.DamagedHome != nil {
+		home = fromError("Storm home", lacking, in.DamagedHome)
+	} else if dir == "" {
 		home.Verdict, home.Detail = lacking, "there is none, so only components in Python, Go and the like can run here"
 		home.Action = "Run \"gust storm-home\", or name your Apache Storm installation with STORM_HOME."
 	} else if err := stormhome.CheckFully(dir); err != nil {

@@ -23,6 +23,7 @@ type Origin string
 const (
 	Named        Origin = "through a setting"
 	BesideBinary Origin = "beside the gust binary"
+	NearBinary   Origin = "near the gust binary"
 	UserData     Origin = "in the user's data directory"
 	Package      Origin = "in the directories of the gust package"
 	OnPath       Origin = "through the storm command on the PATH"
@@ -33,6 +34,19 @@ const (
 type Home struct {
 	Dir    string
 	Origin Origin
+}
+
+// Chosen reports whether the home was named, or was installed together with the binary. Only such a home supplies the conf and holds
+// the data. Any other supplies just libraries and logging, so that installing a Storm does not change what a command line means.
+func (h Home) Chosen() bool { return h.Origin == Named || h.Origin == BesideBinary }
+
+// Around returns the home whose conf directory holds a file, or "".
+func Around(file string) string {
+	conf := filepath.Dir(file)
+	if dir := filepath.Dir(conf); filepath.Base(conf) == "conf" && isDir(filepath.Join(dir, workerLib)) {
+		return dir
+	}
+	return ""
 }
 
 // Machine is what the search depends on.
@@ -103,7 +117,7 @@ func (m Machine) Find() Home {
 	for _, place := range []struct {
 		origin Origin
 		dirs   func() []string
-	}{{BesideBinary, m.besideBinary}, {UserData, m.userData}, {Package, m.packaged}, {OnPath, m.onPath}, {Usual, m.usual}} {
+	}{{BesideBinary, m.besideBinary}, {NearBinary, m.nearBinary}, {UserData, m.userData}, {Package, m.packaged}, {OnPath, m.onPath}, {Usual, m.usual}} {
 		for _, dir := range place.dirs() {
 			if isDir(filepath.Join(dir, workerLib)) || exists(filepath.Join(dir, markName)) {
 				return Home{Dir: dir, Origin: place.origin}
@@ -118,9 +132,20 @@ func (m Machine) besideBinary() []string {
 		return nil
 	}
 	base := filepath.Dir(filepath.Dir(m.Binary))
-	return []string{
-		filepath.Join(base, "storm-home"), filepath.Join(base, "build", "storm-home", config.TableVersion), base, filepath.Join(base, "storm"),
+	dirs := []string{filepath.Join(base, "storm-home"), filepath.Join(base, "build", "storm-home", config.TableVersion)}
+	// gust's archive and packages have no bin/storm there. Apache's /usr/local/storm does not belong to /usr/local/bin/gust.
+	if bundled := filepath.Join(base, "storm"); !exists(filepath.Join(bundled, "bin", "storm")) {
+		dirs = append(dirs, bundled)
 	}
+	return dirs
+}
+
+func (m Machine) nearBinary() []string {
+	if m.Binary == "" {
+		return nil
+	}
+	base := filepath.Dir(filepath.Dir(m.Binary))
+	return []string{base, filepath.Join(base, "storm")}
 }
 
 func (m Machine) userData() []string { return homesIn(m.DataDir) }
@@ -140,7 +165,7 @@ func homesIn(dataDir string) []string {
 func (m Machine) packaged() []string {
 	dirs := []string{filepath.Join(m.Root, "usr/share/gust/storm")}
 	if m.IsRoot {
-		// Workers run as the storm user, so any topology can write there, and root would run that home's storm-env.sh.
+		// Workers run as the storm user, so any topology can write there, and root would run that home's JARs.
 		return dirs
 	}
 	return append(dirs, homesIn(filepath.Join(m.Root, "var/lib/storm/.local/share/gust"))...)

@@ -19,8 +19,8 @@ func TestFindOrder(t *testing.T) {
 	homes := []Home{
 		{"gust/storm-home", BesideBinary},
 		{"gust/build/storm-home/2.8.3", BesideBinary},
-		{"gust", BesideBinary},
 		{"gust/storm", BesideBinary},
+		{"gust", NearBinary},
 		{"data/storm/2.6.4", UserData}, // the default
 		{"data/storm/2.10.0", UserData},
 		{"data/storm/2.8.3", UserData},

@@ -56,7 +56,9 @@ func (c Command) frameworkClassPath(version stormVersion) (path []string, own bo
 	if c.Host.ExtClassPath != "" {
 		path = append(path, c.Host.ExtClassPath)
 	}
-	path = append(path, c.Host.ConfDir)
+	if c.Host.ConfDir != "" { // an empty entry would stand for the working directory
+		path = append(path, c.Host.ConfDir)
+	}
 	value, found, err := c.forVersion(config.SupervisorWorkerVersionClasspathMap, version)
 	if err != nil || !found {
 		return path, true, err

@@ -148,10 +148,18 @@ func useConfDirCopy(layout localstate.Layout, host *Host, strangers bool) error 
 
 const stormYAML = "storm.yaml"
 
+// confFile is file, or else the storm.yaml of dir. Without either it is "", which names no file.
+func confFile(dir, file string) string {
+	if file != "" || dir == "" {
+		return file
+	}
+	return filepath.Join(dir, stormYAML)
+}
+
 // javaRefuses reports whether the supervisor's conf file is one that a Java worker cannot read: it is in UTF-16, or it is the
 // storm.conf.file and has only comments.
 func javaRefuses(host *Host) bool {
-	text, err := os.ReadFile(cmp.Or(host.StormConfFile, filepath.Join(host.ConfDir, stormYAML)))
+	text, err := os.ReadFile(confFile(host.ConfDir, host.StormConfFile))
 	if err != nil {
 		return false
 	}
@@ -181,7 +189,7 @@ func confDirCopy(layout localstate.Layout, from, file string, intervals map[stri
 			return "", err
 		}
 	}
-	text, err := os.ReadFile(cmp.Or(file, filepath.Join(from, stormYAML)))
+	text, err := os.ReadFile(confFile(from, file))
 	if err != nil && (file != "" || !errors.Is(err, fs.ErrNotExist)) {
 		return "", err
 	}
