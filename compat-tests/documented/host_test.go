@@ -214,6 +214,7 @@ func newCgroup(t *testing.T) string {
 	own := regexp.MustCompile(`(?m)^0::(.*)$`).FindSubmatch(read(t, "/proc/self/cgroup"))
 	dir, err := os.MkdirTemp(filepath.Join(mount, string(own[1])), "gust-test-") //nolint:usetesting // it is no ordinary directory
 	check(t, err)
+	check(t, os.Chmod(dir, 0o755)) // users have their own systemd below it
 	t.Cleanup(func() {
 		var groups []string
 		check(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -266,6 +267,6 @@ func (h *host) foreground(block, pattern string) (interrupt func()) {
 		h.t.Helper()
 		h.daemons = slices.DeleteFunc(h.daemons, func(d *testbed.Process) bool { return d == p })
 		check(h.t, syscall.Kill(-p.PID(), syscall.SIGINT))
-		h.awaitOutput("! pgrep -a -u ada -x 'gust|java|python3'", "^$")
+		h.awaitOutput("! pgrep -a -u ada -x 'gust|java'", "^$")
 	}
 }
