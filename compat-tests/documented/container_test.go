@@ -38,7 +38,8 @@ func TestImageByTheComposeFile(t *testing.T) {
 	for name, s := range compose.Services {
 		c := container{host: s.Hostname, readOnly: s.ReadOnly, shm: strings.TrimSuffix(s.ShmSize, "b"), command: s.Command}
 		for _, volume := range s.Volumes {
-			_, mount := im.volume(volume[strings.Index(volume, "/"):], 0o755)
+			_, target, _ := strings.Cut(volume, "/") // a name may come first
+			_, mount := im.volume("/"+target, 0o755)
 			c.mounts = append(c.mounts, mount)
 		}
 		for _, tmpfs := range s.Tmpfs {

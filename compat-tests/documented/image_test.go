@@ -15,9 +15,10 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
-	"go.yaml.in/yaml/v3"
 )
 
 // image is the result of the Dockerfile.

@@ -105,7 +105,7 @@ func TestReadme(t *testing.T) {
 	h.awaitOutput("gust topology words --json", `"acked": [1-9]`)
 	interrupt()
 
-	interrupt = h.foreground(p.take("--sites 3"), "gust ready")
+	interrupt = h.foreground(p.take("--sites 3"), "gust ready.*site asia")
 	h.run(p.take("gust site ls"))
 	h.awaitOutput("gust topology words --json", `"acked": [1-9]`)
 	h.run(p.take("gust slide"))
