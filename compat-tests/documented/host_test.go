@@ -262,7 +262,7 @@ func (h *host) foreground(block, pattern string) (interrupt func()) {
 	h.t.Helper()
 	h.daemon(block)
 	p, want := h.daemons[len(h.daemons)-1], regexp.MustCompile(pattern)
-	h.await(block+" to print "+pattern, func() bool { return want.MatchString(p.Output()) })
+	h.awaitWithin(longestCommand, block+" to print "+pattern, func() bool { return want.MatchString(p.Output()) })
 	return func() {
 		h.t.Helper()
 		h.daemons = slices.DeleteFunc(h.daemons, func(d *testbed.Process) bool { return d == p })

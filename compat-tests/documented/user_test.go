@@ -23,7 +23,7 @@ import (
 
 const (
 	patience = 2 * time.Minute
-	// longestCommand is enough for "go install" with an empty cache on a busy machine.
+	// longestCommand is enough for "go install", or for a demo that first downloads Storm, with empty caches on a busy machine.
 	longestCommand = 15 * time.Minute
 	// nobody is an ordinary user, and nameless a uid that the password file does not have, as in a container.
 	nobody, nameless = 65534, 1000650000
@@ -131,7 +131,12 @@ func (u *user) awaitOutput(line, pattern string) {
 
 func (u *user) await(what string, holds func() bool) {
 	u.t.Helper()
-	ctx, cancel := context.WithTimeout(u.t.Context(), patience)
+	u.awaitWithin(patience, what, holds)
+}
+
+func (u *user) awaitWithin(limit time.Duration, what string, holds func() bool) {
+	u.t.Helper()
+	ctx, cancel := context.WithTimeout(u.t.Context(), limit)
 	defer cancel()
 	err := testbed.Await(ctx, what, 250*time.Millisecond, func() (bool, error) {
 		for _, d := range u.daemons {
