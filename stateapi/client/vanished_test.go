@@ -20,7 +20,7 @@ import (
 // TestStateOutlivesTheRemovalOfItsFiles removes each kind of file under a running server and its client.
 func TestStateOutlivesTheRemovalOfItsFiles(t *testing.T) {
 	t.Parallel()
-	root, err := os.MkdirTemp("", "state") // short, for the socket
+	root, err := os.MkdirTemp("", "state") //nolint:usetesting // the test's name would make the socket's path too long
 	if err != nil {
 		t.Fatal(err)
 	}
