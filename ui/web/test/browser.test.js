@@ -400,6 +400,7 @@ test("a Nimbus that is slow, dead or Storm's is told, and the page comes back", 
   const ui = await cluster.ui(port);
   await load(`topology?id=${ids.views}`, ui.url);
   await see("count", card("Bolts"));
+  await live(); // a summary that failed while the page loaded would never succeed, and "no answer" hides "slow"
   flowing = false;
   await see("Nimbus is slow");
   cut();
