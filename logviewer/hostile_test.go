@@ -195,6 +195,7 @@ func FuzzRequest(f *testing.F) {
 	}
 	f.Add("deepSearch/ann?search-string=h&port=1&search-archived=on&start-file-offset=-1&start-byte-offset=9")
 	f.Add("log?file=ann/1/worker.log&start=-2305843009213693952&length=2305843009213693951&grep=m")
+	f.Add("log?file=ann/1/worker.log")
 	handler := b.handler()
 	f.Fuzz(func(t *testing.T, path string) {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "/api/v1/"+path, http.NoBody)
@@ -203,7 +204,8 @@ func FuzzRequest(f *testing.F) {
 		}
 		r.RemoteAddr, r.Header[user] = "127.0.0.1:1", []string{"ann"}
 		w := httptest.NewRecorder()
-		if handler.ServeHTTP(w, r); strings.Contains(w.Body.String(), "idden") {
+		handler.ServeHTTP(w, r)
+		if strings.Contains(strings.ReplaceAll(w.Body.String(), `<input type="hidden"`, ""), "idden") { // a page has such fields of its own
 			t.Error(w.Body)
 		}
 	})
