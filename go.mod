@@ -2,6 +2,9 @@ module github.com/gust-stream/gust
 
 go 1.26.0
 
+// The Debian root of the tests has Go files of its own.
+ignore ./build
+
 require (
 	github.com/apache/thrift v0.25.0
 	github.com/cespare/xxhash/v2 v2.3.0
