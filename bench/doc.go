@@ -4,6 +4,6 @@
 // machine, with the same JAR and the same conf, in turns, and prints the
 // ratios beside what is to be reached.
 //
-// It stands for no class of Storm. "make bench" calls it; docs/bench.md says
+// It stands for no class of Storm. "make bench" calls it; docs/benchmarks.md says
 // how each row is measured.
 package main

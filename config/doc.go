@@ -6,7 +6,7 @@
 // [Conf] is a plain map of key to value, because a topology's conf may hold keys that nobody but the topology knows. Everything
 // that Storm has a key for uses Storm's key; what gust adds is named gust.*. The one table of keys is keys.yaml (facts read from
 // Storm's JARs) with gust.yaml (gust's keys and the sentences of the reference page); support.yaml says what gust does with each of
-// Storm's keys. keys_gen.go and docs/config.md are made from the three by "go run ./config/gen". There is a constant for each key, its
+// Storm's keys. keys_gen.go and docs/reference/config.md are made from the three by "go run ./config/gen". There is a constant for each key, its
 // name in camel case: [NimbusThriftPort] is "nimbus.thrift.port".
 //
 // [Load] merges defaults and files, [Validate] and [ValidateTopology] report faults in Storm's own words, [CheckDaemon] also

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 
 # gust's own keys, and one sentence for each Storm key that gust's daemons read. "go run ./config/gen" makes
-# keys_gen.go and docs/config.md of this file and keys.yaml. A key is listed with its checks (the names Storm uses), its default,
+# keys_gen.go and docs/reference/config.md of this file and keys.yaml. A key is listed with its checks (the names Storm uses), its default,
 # and whether a running daemon takes a change of it without a restart.
 keys:
   - key: gust.unenforced.keys
@@ -23,7 +23,7 @@ keys:
   - key: gust.nimbus.history.secs
     checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}, {is: NotNull}]
     default: 3600
-    doc: Seconds that Nimbus's history of rates covers, always in 360 points, see monitoring/README.md. With 0 it keeps none, and looks at rates only while somebody asks.
+    doc: Seconds that Nimbus's history of rates covers, always in 360 points, see docs/operate/monitoring.md. With 0 it keeps none, and looks at rates only while somebody asks.
   - key: gust.straggler.policy
     type: string
     checks: [{is: NotNull}]

@@ -129,7 +129,7 @@ const (
 	GustMultilangTaskIds = "gust.multilang.task.ids"
 	// GustNimbusDetectionTimeoutSecs: Seconds of silence after which Nimbus takes a supervisor for lost and moves its executors.
 	GustNimbusDetectionTimeoutSecs = "gust.nimbus.detection.timeout.secs"
-	// GustNimbusHistorySecs: Seconds that Nimbus's history of rates covers, always in 360 points, see monitoring/README.md. With 0 it keeps none, and looks at rates only while somebody asks.
+	// GustNimbusHistorySecs: Seconds that Nimbus's history of rates covers, always in 360 points, see docs/operate/monitoring.md. With 0 it keeps none, and looks at rates only while somebody asks.
 	GustNimbusHistorySecs = "gust.nimbus.history.secs"
 	// GustShed: Streams that lose tuples at a full border and hold nobody back: component or component/stream to newest, oldest, random or window.
 	GustShed = "gust.shed"

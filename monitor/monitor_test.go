@@ -80,11 +80,11 @@ func numbered(n int) (names []string) {
 
 func TestPageListsEveryMetric(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join("..", "docs", "monitoring", "metrics.md"))
+	page, err := os.ReadFile(filepath.Join("..", "docs", "reference", "metrics.md"))
 	must(t, err)
 	for _, f := range families() {
 		if row := fmt.Sprintf("| `%s` | %s | %s |\n", f.name, strings.ReplaceAll(f.labels, " ", ", "), f.help); !strings.Contains(string(page), row) {
-			t.Errorf("docs/monitoring/metrics.md lacks the row\n%s", row)
+			t.Errorf("docs/reference/metrics.md lacks the row\n%s", row)
 		}
 	}
 	if rows := strings.Count(string(page), "\n| `gust_"); rows != len(families()) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the table of all metrics. docs/monitoring/metrics.md lists the same, which a test keeps true.
+// This file is the table of all metrics. docs/reference/metrics.md lists the same, which a test keeps true.
 
 package monitor
 

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// The bounds on cardinality; docs/monitoring/metrics.md tells them to users.
+// The bounds on cardinality; docs/reference/metrics.md tells them to users.
 const (
 	mostSeries     = 5000 // of one metric
 	mostTopologies = 1000

@@ -176,7 +176,7 @@ func (n *Nimbus) makeView(ctx context.Context, point bool) (*view, error) {
 }
 
 // viewLife is how long after its beginning a view is given out that took so long to make. Watching takes a tenth of a core as long as that keeps
-// numbers fresh within 10 s (docs/monitoring/README.md has the sum), and never more than half of one.
+// numbers fresh within 10 s (docs/operate/monitoring.md has the sum), and never more than half of one.
 func viewLife(making time.Duration) time.Duration {
 	return max(viewAge, min(10*making, oldestView), 2*making)
 }

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file readies a supervisor whose workers run as the owners of their topologies; docs/security.md has the whole.
+// This file readies a supervisor whose workers run as the owners of their topologies; docs/operate/security.md has the whole.
 
 import (
 	"errors"

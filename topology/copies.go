@@ -27,7 +27,7 @@ const (
 	mostCopies = 64
 )
 
-// Merge says how what a task and its copies emit becomes what the task alone would have emitted. docs/copy.md says for which bolts each is right.
+// Merge says how what a task and its copies emit becomes what the task alone would have emitted. docs/develop/hot-keys.md says for which bolts each is right.
 type Merge string
 
 // The merges.

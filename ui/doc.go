@@ -4,5 +4,5 @@
 //
 // Storm's routes are made of Thrift calls, so they work with any Nimbus; gust's own read the cluster state, or ask gust's Nimbus or the
 // logviewers. Who may ask is decided by package httpd. "gust ui" and "gust dev" run a [Server].
-// docs/rest.md has the routes for users, DESIGN.md how to add one.
+// docs/reference/rest.md has the routes for users, DESIGN.md how to add one.
 package ui

@@ -12,14 +12,14 @@ import (
 	"testing"
 )
 
-// TestPythonBoltPage does what docs/python-bolt.md says, with the files that it shows.
+// TestPythonBoltPage does what docs/develop/python.md says, with the files that it shows.
 func TestPythonBoltPage(t *testing.T) {
 	t.Parallel()
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile(filepath.Join(root, "docs", "python-bolt.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "develop", "python.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,10 +74,10 @@ func TestPythonBoltPage(t *testing.T) {
 	}
 }
 
-// TestGoBoltPage compiles the files that docs/go-bolt.md shows and runs their test.
+// TestGoBoltPage compiles the files that docs/develop/go.md shows and runs their test.
 func TestGoBoltPage(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "go-bolt.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "develop", "go.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

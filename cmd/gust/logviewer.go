@@ -22,7 +22,7 @@ func newLogviewer() *cobra.Command {
 		Use:   "logviewer",
 		Short: "Serve this machine's logs and dumps, as Storm's logviewer does",
 		Long: "Answers on logviewer.port, or logviewer.https.port, and removes old logs where logviewer.cleanup.interval.secs is set. Without\n" +
-			"ui.filter or logviewer.filter everybody who reaches the port may read all logs and heap dumps; see docs/logs.md.\n" +
+			"ui.filter or logviewer.filter everybody who reaches the port may read all logs and heap dumps; see docs/operate/logs.md.\n" +
 			"\"gust supervisor --logviewer\" does the same without a process of its own.",
 		Example: "  gust logviewer --config /etc/storm/storm.yaml\n  curl localhost:8000/api/v1/listLogs",
 		Args:    usage(cobra.NoArgs),

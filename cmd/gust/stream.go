@@ -19,7 +19,7 @@ import (
 func newStream() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "stream", Short: "Share named streams with other sites",
-		Long:    "A stream is named SITE/NAME; those of this site need no SITE. All goes through this site's gateway. See docs/streams.md.",
+		Long:    "A stream is named SITE/NAME; those of this site need no SITE. All goes through this site's gateway. See docs/multi-site/named-streams.md.",
 		Example: "  gust stream create trades symbol:string price:float\n  gust stream grant trades us\n  gust stream tail eu/trades",
 		Args:    usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}

@@ -26,7 +26,7 @@ func newUI() *cobra.Command {
 		Use:   "ui",
 		Short: "Serve the web page, the REST API of Storm's UI, and gust's own routes",
 		Long: "Answers at / and below /api/v1 on ui.host and ui.port, or ui.https.port. Nimbus may be gust's or Apache Storm's. Without ui.filter\n" +
-			"everybody who reaches the port may read all and kill any topology; docs/rest.md says how to ask for a login.",
+			"everybody who reaches the port may read all and kill any topology; docs/reference/rest.md says how to ask for a login.",
 		Example: "  gust ui --config /etc/storm/storm.yaml\n  curl localhost:8080/api/v1/topology/summary",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

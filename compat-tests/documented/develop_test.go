@@ -2,14 +2,14 @@
 
 //go:build live
 
-// This file follows the commands of docs/python-bolt.md and docs/go-bolt.md.
+// This file follows the commands of docs/develop/python.md and docs/develop/go.md.
 
 package documented
 
 import "testing"
 
 func TestPythonPage(t *testing.T) {
-	h, p := newLab(t, "laptop").bootDeveloper("laptop"), readPage(t, "docs/python-bolt.md")
+	h, p := newLab(t, "laptop").bootDeveloper("laptop"), readPage(t, "docs/develop/python.md")
 	h.installPackage()
 	h.writeShownFiles(p.name, ".")
 	h.run(p.take("mvn"))
@@ -24,7 +24,7 @@ func TestPythonPage(t *testing.T) {
 }
 
 func TestGoPage(t *testing.T) {
-	h, p := newLab(t, "laptop").bootDeveloper("laptop"), readPage(t, "docs/go-bolt.md")
+	h, p := newLab(t, "laptop").bootDeveloper("laptop"), readPage(t, "docs/develop/go.md")
 	h.installPackage()
 	h.run("mkdir words; cd words")
 	h.writeShownFiles(p.name, "words")

@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file follows docs/migrate.md.
+// This file follows docs/start/migrate-from-storm.md.
 
 package documented
 
@@ -17,7 +17,7 @@ import (
 
 // The trial runs beside a stock Nimbus and a stock supervisor, on their hosts and their ensemble, and from their read-only installation.
 func TestMigrationPage(t *testing.T) {
-	l, p := newLab(t, "zk1", "zk2", "zk3", "nimbus-host", "worker1"), readPage(t, "docs/migrate.md")
+	l, p := newLab(t, "zk1", "zk2", "zk3", "nimbus-host", "worker1"), readPage(t, "docs/start/migrate-from-storm.md")
 	l.startEnsemble()
 	stock, err := harness.StockHome()
 	check(t, err)

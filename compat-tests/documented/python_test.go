@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file follows docs/python-bolt.md.
+// This file follows docs/develop/python.md.
 
 package documented
 
@@ -24,7 +24,7 @@ func (u *user) writeShownFiles(page, dir string) {
 // writeTutorial gives the user the topology of the Python page.
 func (u *user) writeTutorial() {
 	u.t.Helper()
-	u.writeShownFiles("docs/python-bolt.md", ".")
+	u.writeShownFiles("docs/develop/python.md", ".")
 	u.write("resources/storm.py", checkout(u.t, "build/multilang/storm.py"))
 }
 

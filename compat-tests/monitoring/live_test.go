@@ -182,7 +182,7 @@ func everyNameIsExported(t *testing.T, text string) {
 			}
 		}
 	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(gust_\\w+)` \\| (.*?) \\|").FindAllStringSubmatch(string(read(t, "metrics.md")), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `(gust_\\w+)` \\| (.*?) \\|").FindAllStringSubmatch(string(read(t, "../reference/metrics.md")), -1) {
 		labels := append(strings.Fields(strings.ReplaceAll(row[2], ",", "")), "site")
 		slices.Sort(labels)
 		if value(text, row[1]+`{`+strings.Join(labels, `="[^"]+",`)+`="[^"]+"}`) < 0 {

@@ -46,7 +46,7 @@ func run(root string, check bool) error {
 		data []byte
 	}{
 		{filepath.Join(root, "config", "keys_gen.go"), code},
-		{filepath.Join(root, "docs", "config.md"), page(t)},
+		{filepath.Join(root, "docs", "reference", "config.md"), page(t)},
 	} {
 		have, err := os.ReadFile(out.path)
 		if err != nil && !errors.Is(err, os.ErrNotExist) {

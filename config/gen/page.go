@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// docs/config.md: the reference page of all keys.
+// docs/reference/config.md: the reference page of all keys.
 
 package main
 

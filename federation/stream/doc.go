@@ -4,5 +4,5 @@
 //
 // A Hub, part of the gateway, keeps a site's streams and leads to those of other sites. A Client reaches it from inside the site;
 // NewSpout and NewBolt make components of that. What is computed for a subscriber is in package query. Storm has nothing like it, and
-// these are not the streams between a topology's components. DESIGN.md has the flow, docs/streams.md is for users.
+// these are not the streams between a topology's components. DESIGN.md has the flow, docs/multi-site/named-streams.md is for users.
 package stream

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- The spout and the bolt of named streams, for a topology's own JAR. docs/streams.md says how they are used. -->
+<!-- The spout and the bolt of named streams, for a topology's own JAR. docs/multi-site/named-streams.md says how they are used. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.github.guststream</groupId>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The answers of the REST API (docs/rest.md), as far as the page reads them. Storm's have camel case and latencies as strings.
+// The answers of the REST API (docs/reference/rest.md), as far as the page reads them. Storm's have camel case and latencies as strings.
 
 export interface Session {
   user: string | null;
