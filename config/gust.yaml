@@ -7,11 +7,11 @@ keys:
   - key: gust.unenforced.keys
     checks: [{is: IsStringOrStringList}]
     default: []
-    doc: Storm keys that ask for a protection which gust lacks, and without which a daemon may start nevertheless, see migrate.md. Each is logged as a warning.
+    doc: Storm keys that ask for a protection which gust lacks, and without which a daemon may start nevertheless, see docs/start/migrate-from-storm.md. Each is logged as a warning.
   - key: gust.worker.twin.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
-    doc: Whether a started, idle JVM stands by for each worker and takes its place when it dies, see twin.md. A topology may set it too.
+    doc: Whether a started, idle JVM stands by for each worker and takes its place when it dies, see docs/operate/warm-standby-jvm.md. A topology may set it too.
   - key: gust.worker.cds.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
@@ -28,24 +28,24 @@ keys:
     type: string
     checks: [{is: NotNull}]
     default: report
-    doc: "What is done about executors that are slower than their siblings: report, move, or off, see stragglers.md. A topology may set it too."
+    doc: "What is done about executors that are slower than their siblings: report, move, or off, see docs/operate/moving-tasks.md. A topology may set it too."
   - key: gust.ui.jsonp
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
-    doc: Whether Storm's routes of the REST API heed the parameter callback. Any web page that a user opens can then read what he may, see rest.md.
+    doc: Whether Storm's routes of the REST API heed the parameter callback. Any web page that a user opens can then read what he may, see docs/reference/rest.md.
   - key: gust.ui.lag.stores
     checks: [{is: IsListEntryType, type: java.lang.String}]
-    doc: "The key stores and trust stores on this machine that a Kafka spout may name, for asking its lag. Every topology may use them, see rest.md."
+    doc: "The key stores and trust stores on this machine that a Kafka spout may name, for asking its lag. Every topology may use them, see docs/reference/rest.md."
   - key: gust.logviewer.secret
     checks: [{is: IsString}]
-    doc: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see logs.md.
+    doc: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see docs/operate/logs.md.
   - key: gust.daemon.log.files
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
     doc: Whether daemons write their logs to storm.log.dir too, where the logviewer finds them, and not only to standard error.
   - key: gust.supervisor.worker.users
     checks: [{is: IsStringList}]
-    doc: The users that workers may run as under supervisor.run.worker.as.user, see security.md. Topologies of other owners get no worker here.
+    doc: The users that workers may run as under supervisor.run.worker.as.user, see docs/operate/security.md. Topologies of other owners get no worker here.
   - key: gust.supervisor.log.max.bytes
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 104857600
@@ -56,7 +56,7 @@ keys:
     doc: Number of rotated files of captured output that are kept for each worker, beside the current one.
   - key: gust.site.name
     checks: [{is: IsString}]
-    doc: Name of this cluster as a site, of a-z, 0-9 and -; unset means that it is none. See sites.md.
+    doc: Name of this cluster as a site, of a-z, 0-9 and -; unset means that it is none. See docs/multi-site/setup.md.
   - key: gust.site.certificate
     checks: [{is: IsString}]
     doc: PEM file with the site's certificate, which has its name as a DNS name, and then the chain. gust site init makes one.
@@ -76,7 +76,7 @@ keys:
   - key: gust.gateway.streams.port
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0
-    doc: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See streams.md.
+    doc: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See docs/multi-site/named-streams.md.
   - key: gust.gateway.states.port
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0
@@ -89,7 +89,7 @@ keys:
     type: string
     checks: [{is: NotNull}]
     default: 127.0.0.1
-    doc: Address on which a daemon without --bind answers /metrics and /health; 0.0.0.0 is every one. See monitoring/metrics.md.
+    doc: Address on which a daemon without --bind answers /metrics and /health; 0.0.0.0 is every one. See docs/reference/metrics.md.
   - key: gust.metrics.bearer.file
     checks: [{is: IsString}]
     doc: File with the token that /metrics asks for. It is read at each scrape.
@@ -156,7 +156,7 @@ keys:
     doc: Factor on the tasks of each bolt at the submit, with the executors as they are, so that gust slide --tasks has something to split.
   - key: gust.topology.copies
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.util.Map}]
-    doc: 'Bolts on Go workers that may be copied behind a router, as {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See copy.md.'
+    doc: 'Bolts on Go workers that may be copied behind a router, as {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See docs/develop/hot-keys.md.'
   - key: gust.shed
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.String}]
     doc: 'Streams that lose tuples at a full border and hold nobody back: component or component/stream to newest, oldest, random or window.'
@@ -172,7 +172,7 @@ keys:
     doc: Seconds for which another site must be away or silent before this one gives its tasks to its standby.
   - key: gust.balance.cores
     checks: [{is: IsPositiveNumber}]
-    doc: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See slides.md.
+    doc: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See docs/multi-site/slides-and-failover.md.
   - key: gust.balance.contracts
     checks: [{is: IsType, type: java.util.Map}]
     doc: By peer, a map of cores and price (what this site accepts of its work), pay (the highest price paid to it) and mbits (most that a move adds to the link).
@@ -186,7 +186,7 @@ keys:
   - key: gust.topology.worker.engine
     checks: [{is: IsString}]
     default: auto
-    doc: "Which workers run a topology: auto, java or go; auto puts on Go workers what needs no Java. One component's conf may set it too. See engine.md."
+    doc: "Which workers run a topology: auto, java or go; auto puts on Go workers what needs no Java. One component's conf may set it too. See docs/develop/worker-engines.md."
   - key: gust.topology.go.binary
     checks: [{is: IsString}]
     doc: Program below the JAR's resources that Go workers of the topology run, one with linked Go components; unset means gust itself.
@@ -222,7 +222,7 @@ keys:
   - key: gust.state.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
-    doc: Whether a supervisor keeps keyed state for the tasks of its workers, see state.md.
+    doc: Whether a supervisor keeps keyed state for the tasks of its workers, see docs/develop/keyed-state.md.
   - key: gust.state.dir
     checks: [{is: IsString}]
     doc: Folder on a tmpfs with the keyed states in memory and the state server's socket; unset means one in /dev/shm that belongs to storm.local.dir.
@@ -252,7 +252,7 @@ keys:
     type: string
     checks: [{is: NotNull}]
     default: none
-    doc: "An erasure code such as 4-of-6 in the place of whole copies: 6 other machines keep a quarter of each snapshot, and any 4 bring it back, see state.md. A topology may set it."
+    doc: "An erasure code such as 4-of-6 in the place of whole copies: 6 other machines keep a quarter of each snapshot, and any 4 bring it back, see docs/develop/keyed-state.md. A topology may set it."
   - key: gust.state.copy.mb.per.sec
     checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}]
     default: 60
@@ -363,7 +363,7 @@ docs:
   supervisor.localizer.update.blob.interval.secs: Seconds between two looks for newer versions of blobs in use.
   supervisor.memory.capacity.mb: Memory in MB that the workers of this machine may use together.
   supervisor.monitor.frequency.secs: Seconds between two looks of a supervisor at its workers.
-  supervisor.run.worker.as.user: Whether a worker runs as the user who submitted its topology, see security.md.
+  supervisor.run.worker.as.user: Whether a worker runs as the user who submitted its topology, see docs/operate/security.md.
   storm.principal.tolocal: With Storm's X509CertPrincipalToLocal, a topology belongs to the user that its submitter's certificate names.
   supervisor.scheduler.meta: Facts about this machine that schedulers read, such as the name for the isolation scheduler.
   supervisor.slots.ports: Ports of the workers on this machine; one worker a port.
@@ -390,8 +390,8 @@ docs:
   topology.users: "Who may see and change this topology in the UI, where that has an authorizer."
   ui.actions.enabled: "Whether the UI may kill, rebalance and otherwise change topologies."
   ui.disable.http.binding: "Whether ui.port stays closed where there is a ui.https.port."
-  ui.disable.spout.lag.monitoring: "If false, the route lag asks the brokers that Kafka spouts name, see rest.md."
-  ui.filter: "How the UI finds out who calls: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate, see rest.md."
+  ui.disable.spout.lag.monitoring: "If false, the route lag asks the brokers that Kafka spouts name, see docs/reference/rest.md."
+  ui.filter: "How the UI finds out who calls: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate, see docs/reference/rest.md."
   ui.filter.params: "Settings of ui.filter."
   ui.header.buffer.bytes: "Most bytes in the head of a request to the UI."
   ui.https.keystore.path: "The UI's key and certificates, as JKS, PKCS12 or PEM."

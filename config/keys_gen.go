@@ -67,7 +67,7 @@ const (
 	GustBalanceAuto = "gust.balance.auto"
 	// GustBalanceContracts: By peer, a map of cores and price (what this site accepts of its work), pay (the highest price paid to it) and mbits (most that a move adds to the link).
 	GustBalanceContracts = "gust.balance.contracts"
-	// GustBalanceCores: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See slides.md.
+	// GustBalanceCores: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See docs/multi-site/slides-and-failover.md.
 	GustBalanceCores = "gust.balance.cores"
 	// GustDaemonLogFiles: Whether daemons write their logs to storm.log.dir too, where the logviewer finds them, and not only to standard error.
 	GustDaemonLogFiles = "gust.daemon.log.files"
@@ -87,9 +87,9 @@ const (
 	GustGatewayStatesMaxMb = "gust.gateway.states.max.mb"
 	// GustGatewayStatesPort: Port on which the gateway passes keyed states between this site's supervisors and other sites, open once a topology needs it; 0 takes any.
 	GustGatewayStatesPort = "gust.gateway.states.port"
-	// GustGatewayStreamsPort: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See streams.md.
+	// GustGatewayStreamsPort: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See docs/multi-site/named-streams.md.
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
-	// GustLogviewerSecret: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see logs.md.
+	// GustLogviewerSecret: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see docs/operate/logs.md.
 	GustLogviewerSecret = "gust.logviewer.secret"
 	// GustMetricsBearerFile: File with the token that /metrics asks for. It is read at each scrape.
 	GustMetricsBearerFile = "gust.metrics.bearer.file"
@@ -97,7 +97,7 @@ const (
 	GustMetricsDevPort = "gust.metrics.dev.port"
 	// GustMetricsGatewayPort: Port of /metrics and /health of gust gateway; 0 takes a free one, -1 is none.
 	GustMetricsGatewayPort = "gust.metrics.gateway.port"
-	// GustMetricsHost: Address on which a daemon without --bind answers /metrics and /health; 0.0.0.0 is every one. See monitoring/metrics.md.
+	// GustMetricsHost: Address on which a daemon without --bind answers /metrics and /health; 0.0.0.0 is every one. See docs/reference/metrics.md.
 	GustMetricsHost = "gust.metrics.host"
 	// GustMetricsLogviewerPort: Port of /metrics and /health of gust logviewer; 0 takes a free one, -1 is none.
 	GustMetricsLogviewerPort = "gust.metrics.logviewer.port"
@@ -139,7 +139,7 @@ const (
 	GustSiteFailoverSecs = "gust.site.failover.secs"
 	// GustSiteKey: PEM file with the key of that certificate. Only the gateway reads it.
 	GustSiteKey = "gust.site.key"
-	// GustSiteName: Name of this cluster as a site, of a-z, 0-9 and -; unset means that it is none. See sites.md.
+	// GustSiteName: Name of this cluster as a site, of a-z, 0-9 and -; unset means that it is none. See docs/multi-site/setup.md.
 	GustSiteName = "gust.site.name"
 	// GustSiteStandby: The peer that takes over this site's tasks of spanning topologies when two other sites miss it; unset leaves that to an operator.
 	GustSiteStandby = "gust.site.standby"
@@ -153,9 +153,9 @@ const (
 	GustStateDir = "gust.state.dir"
 	// GustStateDrop: Components whose keyed states begin anew, each with the number of its tasks: component=4. Nimbus sets it when a topology is submitted, whatever the submitter says.
 	GustStateDrop = "gust.state.drop"
-	// GustStateEnabled: Whether a supervisor keeps keyed state for the tasks of its workers, see state.md.
+	// GustStateEnabled: Whether a supervisor keeps keyed state for the tasks of its workers, see docs/develop/keyed-state.md.
 	GustStateEnabled = "gust.state.enabled"
-	// GustStateErasure: An erasure code such as 4-of-6 in the place of whole copies: 6 other machines keep a quarter of each snapshot, and any 4 bring it back, see state.md. A topology may set it.
+	// GustStateErasure: An erasure code such as 4-of-6 in the place of whole copies: 6 other machines keep a quarter of each snapshot, and any 4 bring it back, see docs/develop/keyed-state.md. A topology may set it.
 	GustStateErasure = "gust.state.erasure"
 	// GustStateFailureDomain: What a supervisor's machine fails together with, such as the name of its rack; copies of keyed states go to other domains. Unset means its host.
 	GustStateFailureDomain = "gust.state.failure.domain"
@@ -179,19 +179,19 @@ const (
 	GustStateStandby = "gust.state.standby"
 	// GustStateTakeStale: Whether a topology may begin from stale keyed states, or from none, although an earlier one of its name has left newer states in another site.
 	GustStateTakeStale = "gust.state.take.stale"
-	// GustStragglerPolicy: What is done about executors that are slower than their siblings: report, move, or off, see stragglers.md. A topology may set it too.
+	// GustStragglerPolicy: What is done about executors that are slower than their siblings: report, move, or off, see docs/operate/moving-tasks.md. A topology may set it too.
 	GustStragglerPolicy = "gust.straggler.policy"
 	// GustSupervisorLogMaxBytes: Size in bytes at which the file with the captured output of a worker is rotated.
 	GustSupervisorLogMaxBytes = "gust.supervisor.log.max.bytes"
 	// GustSupervisorLogMaxFiles: Number of rotated files of captured output that are kept for each worker, beside the current one.
 	GustSupervisorLogMaxFiles = "gust.supervisor.log.max.files"
-	// GustSupervisorWorkerUsers: The users that workers may run as under supervisor.run.worker.as.user, see security.md. Topologies of other owners get no worker here.
+	// GustSupervisorWorkerUsers: The users that workers may run as under supervisor.run.worker.as.user, see docs/operate/security.md. Topologies of other owners get no worker here.
 	GustSupervisorWorkerUsers = "gust.supervisor.worker.users"
 	// GustTopologyBorderFailures: Times (up to 65535) that bolts may fail a tuple from another site before it is given up and counted; unset delivers it for ever.
 	GustTopologyBorderFailures = "gust.topology.border.failures"
 	// GustTopologyBorderPending: Tuples from other sites that a task may have unacked; unset begins with 256 and follows how fast they are acked.
 	GustTopologyBorderPending = "gust.topology.border.pending"
-	// GustTopologyCopies: Bolts on Go workers that may be copied behind a router, as {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See copy.md.
+	// GustTopologyCopies: Bolts on Go workers that may be copied behind a router, as {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See docs/develop/hot-keys.md.
 	GustTopologyCopies = "gust.topology.copies"
 	// GustTopologyEngines: Which components run on Go workers, component id to "go". Nimbus sets it when a topology is submitted, whatever the submitter says.
 	GustTopologyEngines = "gust.topology.engines"
@@ -207,17 +207,17 @@ const (
 	GustTopologySplitHeadroom = "gust.topology.split.headroom"
 	// GustTopologyTrustedSites: The other sites that get a topology's credentials. One that spans sites and has credentials is refused while this is unset.
 	GustTopologyTrustedSites = "gust.topology.trusted.sites"
-	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go; auto puts on Go workers what needs no Java. One component's conf may set it too. See engine.md.
+	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go; auto puts on Go workers what needs no Java. One component's conf may set it too. See docs/develop/worker-engines.md.
 	GustTopologyWorkerEngine = "gust.topology.worker.engine"
-	// GustUiJsonp: Whether Storm's routes of the REST API heed the parameter callback. Any web page that a user opens can then read what he may, see rest.md.
+	// GustUiJsonp: Whether Storm's routes of the REST API heed the parameter callback. Any web page that a user opens can then read what he may, see docs/reference/rest.md.
 	GustUiJsonp = "gust.ui.jsonp"
-	// GustUiLagStores: The key stores and trust stores on this machine that a Kafka spout may name, for asking its lag. Every topology may use them, see rest.md.
+	// GustUiLagStores: The key stores and trust stores on this machine that a Kafka spout may name, for asking its lag. Every topology may use them, see docs/reference/rest.md.
 	GustUiLagStores = "gust.ui.lag.stores"
-	// GustUnenforcedKeys: Storm keys that ask for a protection which gust lacks, and without which a daemon may start nevertheless, see migrate.md. Each is logged as a warning.
+	// GustUnenforcedKeys: Storm keys that ask for a protection which gust lacks, and without which a daemon may start nevertheless, see docs/start/migrate-from-storm.md. Each is logged as a warning.
 	GustUnenforcedKeys = "gust.unenforced.keys"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
 	GustWorkerCdsEnabled = "gust.worker.cds.enabled"
-	// GustWorkerTwinEnabled: Whether a started, idle JVM stands by for each worker and takes its place when it dies, see twin.md. A topology may set it too.
+	// GustWorkerTwinEnabled: Whether a started, idle JVM stands by for each worker and takes its place when it dies, see docs/operate/warm-standby-jvm.md. A topology may set it too.
 	GustWorkerTwinEnabled = "gust.worker.twin.enabled"
 	// IsolationSchedulerMachines: Topology name to the number of machines that it has for itself.
 	IsolationSchedulerMachines = "isolation.scheduler.machines"
@@ -526,7 +526,7 @@ const (
 	SupervisorNumaMeta             = "supervisor.numa.meta"
 	SupervisorQueueSize            = "supervisor.queue.size"
 	SupervisorResourcesMap         = "supervisor.resources.map"
-	// SupervisorRunWorkerAsUser: Whether a worker runs as the user who submitted its topology, see security.md.
+	// SupervisorRunWorkerAsUser: Whether a worker runs as the user who submitted its topology, see docs/operate/security.md.
 	SupervisorRunWorkerAsUser = "supervisor.run.worker.as.user"
 	// SupervisorSchedulerMeta: Facts about this machine that schedulers read, such as the name for the isolation scheduler.
 	SupervisorSchedulerMeta = "supervisor.scheduler.meta"
@@ -720,9 +720,9 @@ const (
 	UiChildopts         = "ui.childopts"
 	// UiDisableHttpBinding: Whether ui.port stays closed where there is a ui.https.port.
 	UiDisableHttpBinding = "ui.disable.http.binding"
-	// UiDisableSpoutLagMonitoring: If false, the route lag asks the brokers that Kafka spouts name, see rest.md.
+	// UiDisableSpoutLagMonitoring: If false, the route lag asks the brokers that Kafka spouts name, see docs/reference/rest.md.
 	UiDisableSpoutLagMonitoring = "ui.disable.spout.lag.monitoring"
-	// UiFilter: How the UI finds out who calls: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate, see rest.md.
+	// UiFilter: How the UI finds out who calls: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate, see docs/reference/rest.md.
 	UiFilter = "ui.filter"
 	// UiFilterParams: Settings of ui.filter.
 	UiFilterParams = "ui.filter.params"
