@@ -2,7 +2,7 @@
 
 //go:build live
 
-// This file follows the README, docs/start/install.md and docs/start/quickstart.md.
+// This file follows the README, and install.md, quickstart.md and tour.md in docs/start.
 
 package documented
 
@@ -95,20 +95,21 @@ func TestReadme(t *testing.T) {
 	demo := p.take("gust demo")
 	h.foreground(demo, demoCounts)()
 
-	interrupt := h.foreground(p.take("gust dev"), "gust ready")
-	expect(t, h.run(p.take("storm jar")), `words +ACTIVE`)
+	tour := readPage(t, "docs/start/tour.md")
+	interrupt := h.foreground(tour.take("gust dev"), "gust ready")
+	expect(t, h.run(tour.take("storm jar")), `words +ACTIVE`)
 	h.awaitOutput("cat ~/gust-dev/logs/workers-artifacts/words-*/*/worker.log", `words acked`)
-	h.run(p.take("storm kill"))
+	h.run(tour.take("storm kill"))
 	h.awaitOutput("storm list", "No topologies")
 	h.writeTutorial()
-	h.run(p.take("gust run"))
+	h.run(tour.take("gust run"))
 	h.awaitOutput("gust topology words --json", `"acked": [1-9]`)
 	interrupt()
 
-	interrupt = h.foreground(p.take("--sites 3"), "gust ready.*site asia")
-	h.run(p.take("gust site ls"))
+	interrupt = h.foreground(tour.take("--sites 3"), "gust ready.*site asia")
+	h.run(tour.take("gust site ls"))
 	h.awaitOutput("gust topology words --json", `"acked": [1-9]`)
-	h.run(p.take("gust slide"))
+	h.run(tour.take("gust slide"))
 	interrupt()
 
 	h = l.bootDeveloper("go")
