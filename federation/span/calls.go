@@ -4,21 +4,21 @@
 
 package span
 
-import "github.com/gust-stream/gust/thrift/jsoncall"
+import "github.com/gust-stream/gust/thrift/extension"
 
 // StepCall has a Step taken.
-func StepCall() jsoncall.Method[Proved[Step], struct{}] {
-	return jsoncall.Method[Proved[Step], struct{}]{Name: "gustStep1", MaxRequest: 4 << 20}
+func StepCall() extension.Method[Proved[Step], struct{}] {
+	return extension.Bind[Proved[Step], struct{}](extension.Step)
 }
 
 // SlideCall has tasks go to another site. Whoever may rebalance may call it.
-func SlideCall() jsoncall.Method[Slide, Slid] {
-	return jsoncall.Method[Slide, Slid]{Name: "gustSlide1", MaxRequest: 16 << 10}
+func SlideCall() extension.Method[Slide, Slid] {
+	return extension.Bind[Slide, Slid](extension.Slide)
 }
 
 // WorkCall gives what the site's bolts do.
-func WorkCall() jsoncall.Method[struct{}, []Work] {
-	return jsoncall.Method[struct{}, []Work]{Name: "gustWork1", MaxRequest: 1 << 10}
+func WorkCall() extension.Method[struct{}, []Work] {
+	return extension.Bind[struct{}, []Work](extension.Work)
 }
 
 // Work is what a bolt's tasks in one site did, on average over the last ten minutes or since their start.
@@ -33,7 +33,7 @@ type Work struct {
 
 // Proved is a request of a daemon of the site. Nimbus's port is open to clients, and a Share has the topology's secrets.
 type Proved[T any] struct {
-	// Proof is what cluster.State.GatewayProof gives.
+	// Proof is what sitestore.Store.GatewayProof returns.
 	Proof   []byte `json:"proof"`
 	Request T      `json:"request"`
 }

@@ -8,7 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/gust-stream/gust/thrift/jsoncall"
+	"github.com/gust-stream/gust/thrift/extension"
 )
 
 // The indexes of a share's files. The blobs that the topology names follow, by ascending key.
@@ -62,8 +62,8 @@ func (s *Share) Bytes() (all int64, err error) {
 }
 
 // ShareCall has a home's Nimbus pack a share.
-func ShareCall() jsoncall.Method[Proved[Addressee], Parcel] {
-	return jsoncall.Method[Proved[Addressee], Parcel]{Name: "gustShare2", MaxRequest: 4 << 10}
+func ShareCall() extension.Method[Proved[Addressee], Parcel] {
+	return extension.Bind[Proved[Addressee], Parcel](extension.PackSitePart)
 }
 
 // Addressee names a topology by its id, and a member.
@@ -81,8 +81,8 @@ type Parcel struct {
 
 // DeliveryCall has a member's Nimbus admit a share, or bring one up to date. It answers the sizes of the files that it wants first, by index, and
 // none when it is done. So a refusal costs no JAR's transfer, however often it is tried again.
-func DeliveryCall() jsoncall.Method[Proved[Delivery], map[int]int64] {
-	return jsoncall.Method[Proved[Delivery], map[int]int64]{Name: "gustDelivery1", MaxRequest: 1 << 20}
+func DeliveryCall() extension.Method[Proved[Delivery], map[int]int64] {
+	return extension.Bind[Proved[Delivery], map[int]int64](extension.DeliverSitePart)
 }
 
 // Delivery says where in Nimbus's inbox the JSON of a share lies, and those of its files that have come.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
-	"github.com/gust-stream/gust/thrift/jsoncall"
+	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -29,15 +29,18 @@ type UnknownError string
 
 func (e UnknownError) Error() string { return string(e) }
 
+// ErrorCode returns [extension.NotFound].
+func (UnknownError) ErrorCode() extension.Code { return extension.NotFound }
+
 // Call is one that gives an A. It only reads, which its name tells clients that ask again after a broken connection.
 type Call[A any] string
 
 // The calls.
 const (
-	GetOverview Call[Overview] = "getGustOverview1"
-	GetFlow     Call[Flow]     = "getGustFlow1"
-	GetHistory  Call[History]  = "getGustHistory1"
-	GetMarks    Call[Marks]    = "getGustMarks1"
+	GetOverview = Call[Overview](extension.GetOverview)
+	GetFlow     = Call[Flow](extension.GetFlow)
+	GetHistory  = Call[History](extension.GetHistory)
+	GetMarks    = Call[Marks](extension.GetMarks)
 )
 
 type reply[A any] struct {
@@ -45,8 +48,8 @@ type reply[A any] struct {
 	Unknown UnknownError `json:"unknown,omitempty"`
 }
 
-func (c Call[A]) method() jsoncall.Method[Query, reply[A]] {
-	return jsoncall.Method[Query, reply[A]]{Name: string(c), MaxRequest: 16 << 10}
+func (c Call[A]) method() extension.Method[Query, reply[A]] {
+	return extension.Bind[Query, reply[A]](extension.Call(c))
 }
 
 // Ask makes the call. Its error may be an UnknownError.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
-	"github.com/gust-stream/gust/thrift/jsoncall"
+	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -33,8 +33,8 @@ type Deaths struct {
 	Obstacle string `json:"obstacle,omitempty"`
 }
 
-func tellDeaths() jsoncall.Method[Deaths, struct{}] {
-	return jsoncall.Method[Deaths, struct{}]{Name: "sendGustDeaths1", MaxRequest: 8 << 10}
+func tellDeaths() extension.Method[Deaths, struct{}] {
+	return extension.Bind[Deaths, struct{}](extension.ReportDeaths)
 }
 
 // Tell makes the call.

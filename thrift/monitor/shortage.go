@@ -9,7 +9,7 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
-	"github.com/gust-stream/gust/thrift/jsoncall"
+	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -19,8 +19,8 @@ type Shortage struct {
 	Why        string `json:"why"`
 }
 
-func tellShortage() jsoncall.Method[Shortage, struct{}] {
-	return jsoncall.Method[Shortage, struct{}]{Name: "sendGustShortage1", MaxRequest: 8 << 10}
+func tellShortage() extension.Method[Shortage, struct{}] {
+	return extension.Bind[Shortage, struct{}](extension.ReportShortage)
 }
 
 // Tell makes the call.

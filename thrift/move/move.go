@@ -9,12 +9,9 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
-	"github.com/gust-stream/gust/thrift/jsoncall"
+	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"
 )
-
-// maxRequest bounds a request, in bytes.
-const maxRequest = 4 << 10
 
 // Request names what is to move: all executors of a component, or the one that runs a task.
 type Request struct {
@@ -51,6 +48,6 @@ func Serve(p thrift.TProcessor, do func(context.Context, Request) ([]Moved, erro
 	method().Serve(p, do)
 }
 
-func method() jsoncall.Method[Request, []Moved] {
-	return jsoncall.Method[Request, []Moved]{Name: "gustMove1", MaxRequest: maxRequest}
+func method() extension.Method[Request, []Moved] {
+	return extension.Bind[Request, []Moved](extension.Move)
 }

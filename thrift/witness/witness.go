@@ -11,12 +11,13 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // method is the name of the call. Storm's supervisors answer that they do not know it.
-const method = "gustSupervisorLives"
+const method = string(extension.SupervisorLives)
 
 // Ask asks the supervisor at addr whether the one with this id lives.
 func Ask(ctx context.Context, addr, id string) (bool, error) {

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file lists all calls that gust adds to Storm's Thrift services.
+
+package extension
+
+// Call is the Thrift method name of one of gust's calls. A name ends with the version of its payloads, so an incompatible change
+// needs a new name.
+type Call string
+
+// Operators make these calls. Each comment names the function that binds the call to its payload types.
+const (
+	// Move migrates executors to another supervisor (move.Ask).
+	Move Call = "gustMove1"
+	// ScaleOut changes how a bolt uses its helper instances (scaleout.Call).
+	ScaleOut Call = "gustCopy1"
+	// Slide transfers tasks to another site (span.SlideCall). The gateway's policies make this call too.
+	Slide Call = "gustSlide1"
+)
+
+// The UI and the commands make these calls, which only read (monitor.Call).
+const (
+	// GetOverview returns the current condition of the cluster.
+	GetOverview Call = "getGustOverview1"
+	// GetFlow returns the current rates and problems of a topology.
+	GetFlow Call = "getGustFlow1"
+	// GetHistory returns the recent rates of a topology or component.
+	GetHistory Call = "getGustHistory1"
+	// GetMarks returns values from which a client can tell whether the other answers have changed.
+	GetMarks Call = "getGustMarks1"
+)
+
+// Supervisors make these calls.
+const (
+	// ReportDeaths reports the workers that died in a slot (monitor.Deaths.Tell).
+	ReportDeaths Call = "sendGustDeaths1"
+	// ReportShortage reports a lack of room for keyed state (monitor.Shortage.Tell).
+	ReportShortage Call = "sendGustShortage1"
+)
+
+// The gateway makes these calls to the Nimbus of its own site.
+const (
+	// Step applies one step in the reconciliation of a multi-site topology (span.StepCall).
+	Step Call = "gustStep1"
+	// PackSitePart has the home site prepare a site part for a member (span.ShareCall).
+	PackSitePart Call = "gustShare2"
+	// DeliverSitePart has a member admit or update its site part (span.DeliveryCall).
+	DeliverSitePart Call = "gustDelivery1"
+	// Work returns the load of the site's bolts (span.WorkCall).
+	Work Call = "gustWork1"
+)
+
+// SupervisorLives is the only call that supervisors answer. Nimbus asks a witness with it whether another supervisor is alive
+// (witness.Ask). It carries a string and a bool instead of JSON and cannot be refused, so it is not used with [Bind].
+const SupervisorLives Call = "gustSupervisorLives"
+
+// maxRequest returns the size limit of the call's request, in bytes.
+func (c Call) maxRequest() int {
+	switch c {
+	case Work:
+		return 1 << 10
+	case Move, PackSitePart:
+		return 4 << 10
+	case ReportDeaths, ReportShortage:
+		return 8 << 10
+	case DeliverSitePart:
+		return 1 << 20
+	case Step:
+		return 4 << 20
+	default:
+		return 16 << 10
+	}
+}
