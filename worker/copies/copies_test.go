@@ -7,18 +7,18 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/topology/scaleout"
 )
 
 func TestRoutesEvenOutWhatWasMeasured(t *testing.T) {
 	const tuples = 100_000
 	for _, c := range []struct {
 		hot int // of ten tuples; each other one has a key of its own
-		by  balance.By
-	}{{9, balance.ByKeys}, {0, balance.ByRange}} {
+		by  scaleout.By
+	}{{9, scaleout.ByKeys}, {0, scaleout.ByRange}} {
 		var r Router
-		deal := func(route balance.Route) (got [4]float64) {
+		deal := func(route scaleout.Route) (got [4]float64) {
 			for i := range tuples {
 				key := strconv.Itoa(i)
 				if i%10 < c.hot {
@@ -30,11 +30,11 @@ func TestRoutesEvenOutWhatWasMeasured(t *testing.T) {
 			}
 			return got
 		}
-		if got := deal(balance.Route{}); got[0] != tuples {
+		if got := deal(scaleout.Route{}); got[0] != tuples {
 			t.Fatalf("without a route: %v", got)
 		}
 		n, keys := r.Take()
-		changes, err := balance.Copy{}.Decide([]balance.Measure{{Keys: keys}}, 3)
+		changes, err := scaleout.Request{}.Decide([]scaleout.Measure{{Keys: keys}}, 3)
 		if err != nil || n != tuples || changes[0].Route.By != c.by {
 			t.Fatal(n, changes, err)
 		}
@@ -81,7 +81,7 @@ func TestTotals(t *testing.T) {
 func TestASingleTupleMakesNoHotKey(t *testing.T) {
 	t.Parallel()
 	var r Router
-	r.Pick(&balance.Route{}, []any{"cold"}, []int{0})
+	r.Pick(&scaleout.Route{}, []any{"cold"}, []int{0})
 	if n, keys := r.Take(); n != 1 || len(keys) != 0 {
 		t.Errorf("%d tuples, keys %v", n, keys)
 	}

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/topology/scaleout"
 )
 
 // counters is the size of the sketch (Misra and Gries). It counts no key too often, and none too seldom by more than a 65th of all tuples.
@@ -35,7 +35,7 @@ type counted struct {
 }
 
 // Pick counts a tuple and says who gets it: 0 is the task, 1 its first copy. key has the places of the grouping's fields, if it has any.
-func (r *Router) Pick(route *balance.Route, values []any, key []int) int {
+func (r *Router) Pick(route *scaleout.Route, values []any, key []int) int {
 	r.total++
 	if len(key) == 0 {
 		return r.next(route.Copies + 1)
@@ -46,9 +46,9 @@ func (r *Router) Pick(route *balance.Route, values []any, key []int) int {
 	switch {
 	case route.Copies < 1:
 		return 0
-	case route.By == balance.ByRange:
+	case route.By == scaleout.ByRange:
 		return int(uint64(h) * uint64(route.Copies+1) >> 32)
-	case !slices.ContainsFunc(route.Keys, func(k balance.Key) bool { return k.Hash == h }):
+	case !slices.ContainsFunc(route.Keys, func(k scaleout.Key) bool { return k.Hash == h }):
 		return 0
 	}
 	if r.credit += route.Keep; r.credit >= 1 {
@@ -88,7 +88,7 @@ func (r *Router) count(h uint32, values []any, key []int) {
 const leastSeen = 4
 
 // Take gives how many tuples came since the last call, and the keys that had a fiftieth of them or more.
-func (r *Router) Take() (tuples int, keys []balance.Key) {
+func (r *Router) Take() (tuples int, keys []scaleout.Key) {
 	for i, c := range r.counts {
 		if 50*c.n < r.total || c.n < leastSeen {
 			continue
@@ -97,9 +97,9 @@ func (r *Router) Take() (tuples int, keys []balance.Key) {
 		for _, at := range c.key {
 			parts = append(parts, fmt.Sprintf("%.40v", fmt.Sprint(c.values[at])))
 		}
-		keys = append(keys, balance.Key{Hash: r.hashes[i], Text: fmt.Sprintf("%.60s", strings.Join(parts, ",")), Share: float64(c.n) / float64(r.total)})
+		keys = append(keys, scaleout.Key{Hash: r.hashes[i], Text: fmt.Sprintf("%.60s", strings.Join(parts, ",")), Share: float64(c.n) / float64(r.total)})
 	}
-	slices.SortFunc(keys, func(a, b balance.Key) int { return cmp.Or(cmp.Compare(b.Share, a.Share), cmp.Compare(a.Hash, b.Hash)) })
+	slices.SortFunc(keys, func(a, b scaleout.Key) int { return cmp.Or(cmp.Compare(b.Share, a.Share), cmp.Compare(a.Hash, b.Hash)) })
 	tuples, r.total, r.hashes, r.counts = r.total, 0, r.hashes[:0], nil
 	return tuples, keys
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package balance
+package scaleout
 
 import (
 	"fmt"
@@ -12,20 +12,20 @@ func TestCopyDecides(t *testing.T) {
 	skewed := Measure{Task: 4, Time: 1, Keys: []Key{{1, "the", 0.9}, {2, "a", 0.03}}}
 	flat := Measure{Task: 4, Time: 1, Keys: []Key{{1, "the", 0.06}}}
 	for _, c := range []struct {
-		ask  Copy
+		ask  Request
 		m    Measure
 		want string
 	}{
-		{Copy{}, skewed, `keep 0.17 task 4 shares the hot keys "the" (90 %) with 3`},
-		{Copy{Copies: 1, By: ByRange}, skewed, "hash ranges with 1"},
-		{Copy{}, flat, "hash ranges with 3"},
-		{Copy{By: ByKeys}, flat, `keep 0.00 task 4 shares the hot keys "the"`},
-		{Copy{}, Measure{Task: 4}, "hash ranges with 3"},
-		{Copy{Off: true}, skewed, "uses no copies"},
-		{Copy{By: ByKeys}, Measure{Task: 4}, "no key had 5 %"},
-		{Copy{Copies: 4}, skewed, "room for 1 to 3"},
-		{Copy{By: "luck"}, skewed, "by range or by keys"},
-		{Copy{Off: true, Copies: 1}, skewed, "off takes neither"},
+		{Request{}, skewed, `keep 0.17 task 4 shares the hot keys "the" (90 %) with 3`},
+		{Request{Copies: 1, By: ByRange}, skewed, "hash ranges with 1"},
+		{Request{}, flat, "hash ranges with 3"},
+		{Request{By: ByKeys}, flat, `keep 0.00 task 4 shares the hot keys "the"`},
+		{Request{}, Measure{Task: 4}, "hash ranges with 3"},
+		{Request{Off: true}, skewed, "uses no copies"},
+		{Request{By: ByKeys}, Measure{Task: 4}, "no key had 5 %"},
+		{Request{Copies: 4}, skewed, "room for 1 to 3"},
+		{Request{By: "luck"}, skewed, "by range or by keys"},
+		{Request{Off: true, Copies: 1}, skewed, "off takes neither"},
 	} {
 		changes, err := c.ask.Decide([]Measure{c.m}, 3)
 		got := fmt.Sprint(err)
