@@ -31,16 +31,6 @@ type Message struct {
 	Kind Kind
 }
 
-// Choose is which of n ackers has a tree: Storm's fields grouping over the root id, a Long.
-func Choose(root int64, n int) int {
-	hash := 31 + int32(root^int64(uint64(root)>>32))
-	at := hash % int32(n)
-	if at < 0 {
-		at += int32(n)
-	}
-	return int(at)
-}
-
 // generations is how many rotations a tree survives, as in Storm. The spout that waits for it has given it up before.
 const generations = 3
 

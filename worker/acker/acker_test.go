@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/tuple"
 	"github.com/gust-stream/gust/worker/grouping"
 )
 
@@ -207,8 +208,8 @@ func TestChooseIsFieldsGrouping(t *testing.T) {
 		}
 		for range 10_000 {
 			root := int64(rand.Uint64())
-			if got := g.Choose([]any{root, int64(0)}, nil); int(got[0]) != Choose(root, n) {
-				t.Fatalf("root %d of %d: %d, the grouping says %d", root, n, Choose(root, n), got[0])
+			if got := g.Choose([]any{root, int64(0)}, nil); int(got[0]) != tuple.AckerIndex(root, n) {
+				t.Fatalf("root %d of %d: %d, the grouping says %d", root, n, tuple.AckerIndex(root, n), got[0])
 			}
 		}
 	}
