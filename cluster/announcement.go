@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -40,11 +41,7 @@ func AnswersMoves(info *storm.SupervisorInfo) bool { return MaxFrame(info, 0) > 
 
 // Announce tells of a move, in place of any other.
 func (s *State) Announce(ctx context.Context, a Announcement) error {
-	data, err := packVersioned(a)
-	if err != nil {
-		return err
-	}
-	return s.set(ctx, announcementNode, data)
+	return znode.SetJSON(ctx, s.Nodes(), announcementNode, a)
 }
 
 // WithdrawAnnouncement removes the announcement and its answer.
@@ -65,11 +62,7 @@ func (s *State) WatchAnnouncement(ctx context.Context, changed func(Announcement
 
 // AnswerMove answers an announcement.
 func (s *State) AnswerMove(ctx context.Context, a MoveAnswer) error {
-	data, err := packVersioned(a)
-	if err != nil {
-		return err
-	}
-	return s.set(ctx, moveAnswerNode, data)
+	return znode.SetJSON(ctx, s.Nodes(), moveAnswerNode, a)
 }
 
 // MoveAnswer is the newest answer, which may be to an earlier announcement. One that is not readable is logged and counts as none.
@@ -82,7 +75,7 @@ func ofMove[T any](s *State, data []byte) (value T) {
 	if data == nil {
 		return value
 	}
-	value, err := unpackVersioned[T](data)
+	value, err := znode.UnpackJSON[T](data)
 	if err != nil {
 		s.log.Warn("a node about a move is not readable", zap.Error(err))
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"github.com/go-zookeeper/zk"
 
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -93,7 +94,7 @@ func (b *Batch) put(ctx context.Context, dir, name string, value thrift.TStruct)
 func (b *Batch) remove(dir, name string) { b.add(dir, name, write{drop: true}) }
 
 func (b *Batch) add(dir, name string, w write) {
-	node, err := child(dir, name)
+	node, err := znode.Child(dir, name)
 	if err != nil {
 		b.err = errors.Join(b.err, err)
 		return
@@ -112,9 +113,9 @@ func (b *Batch) Commit(ctx context.Context) error {
 	}
 	size := 0
 	for _, w := range b.writes {
-		size += len(w.data) + 2*(len(b.state.root)+len(w.node)+opCost) // an ephemeral node is removed and made
+		size += len(w.data) + 2*(len(b.state.root)+len(w.node)+znode.OpCost) // an ephemeral node is removed and made
 	}
-	if err := checkSize(b.firstNode(), size); err != nil {
+	if err := znode.CheckSize(b.firstNode(), size); err != nil {
 		return err
 	}
 	known := map[string]bool{} // optimism first: nothing is there yet
@@ -149,9 +150,6 @@ func (b *Batch) send(ctx context.Context, ops []any) error {
 	}
 	return nil
 }
-
-// opCost is what an operation has in a multi beside its path and data, with an access list.
-const opCost = 100
 
 func (b *Batch) firstNode() string {
 	if len(b.writes) == 0 {

@@ -23,6 +23,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -468,13 +469,13 @@ func TestConnectSaysWhereNobodyListens(t *testing.T) {
 func TestReadsThatAreGivenUp(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()
-	if err := s.SetSiteReport(t.Context(), cluster.SiteReport{Site: "eu"}); err != nil {
+	if err := sitestore.New(s).SetReport(t.Context(), sitestore.Report{Site: "eu"}); err != nil {
 		t.Fatal(err)
 	}
 	for range 200 {
 		ctx, cancel := context.WithCancel(t.Context())
 		go cancel()
-		if r, err := s.SiteReport(ctx); r.Site != "eu" && !errors.Is(err, context.Canceled) {
+		if r, err := sitestore.New(s).Report(ctx); r.Site != "eu" && !errors.Is(err, context.Canceled) {
 			t.Fatalf("got %+v, %v", r, err)
 		}
 	}

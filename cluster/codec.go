@@ -9,54 +9,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/apache/thrift/lib/go/thrift"
-	"github.com/klauspost/compress/gzip"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// maxPayload bounds a decoded payload in bytes, so that a small node cannot expand without end.
-const maxPayload = 64 << 20
-
-// maxError is that for an error of a component. Workers write them, and Nimbus reads those of all topologies unasked.
+// maxError bounds a decoded component error in bytes. It is lower than the general limit, because workers write these errors and Nimbus
+// reads those of all topologies periodically.
 const maxError = 1 << 20
 
 // Pack compresses the content of a znode or a blob.
-func Pack(plain []byte) ([]byte, error) {
-	var packed bytes.Buffer
-	zipper, err := gzip.NewWriterLevel(&packed, gzip.StatelessCompression) // the others clear a table of 1 MiB for each payload
-	if err != nil {
-		return nil, fmt.Errorf("pack: %w", err)
-	}
-	_, err = zipper.Write(plain)
-	if err := errors.Join(err, zipper.Close()); err != nil {
-		return nil, fmt.Errorf("pack: %w", err)
-	}
-	return packed.Bytes(), nil
-}
+func Pack(plain []byte) ([]byte, error) { return znode.Pack(plain) }
 
-// Unpack undoes Pack. Bytes that are not gzip, are cut short or expand beyond 64 MiB are an error.
-func Unpack(packed []byte) ([]byte, error) { return unpack(packed, maxPayload) }
-
-var errExpands = errors.New("more than")
-
-func unpack(packed []byte, most int) ([]byte, error) {
-	zipped, err := gzip.NewReader(bytes.NewReader(packed))
-	if err != nil {
-		return nil, fmt.Errorf("unpack: %w", err)
-	}
-	plain, err := io.ReadAll(io.LimitReader(zipped, int64(most)+1))
-	if err != nil {
-		return nil, fmt.Errorf("unpack: %w", err)
-	}
-	if len(plain) > most {
-		return nil, fmt.Errorf("unpack: %w %d bytes", errExpands, most)
-	}
-	return plain, nil
-}
+// Unpack undoes Pack. Bytes that are not gzip, are truncated or expand beyond 64 MiB are an error.
+func Unpack(packed []byte) ([]byte, error) { return znode.Unpack(packed) }
 
 // DecodeConf reads the conf of a topology from the bytes of its blob.
 func DecodeConf(data []byte) (config.Conf, error) {
@@ -86,13 +55,13 @@ func Encode(ctx context.Context, value thrift.TStruct) ([]byte, error) {
 
 // Decode fills a struct from the bytes of a znode or a blob. Bytes that Unpack refuses or that hold another struct are an error.
 func Decode(ctx context.Context, data []byte, value thrift.TStruct) error {
-	most := maxPayload
+	limit := znode.MaxPayload
 	fault, isFault := value.(*storm.ErrorInfo)
 	if isFault {
-		most = maxError
+		limit = maxError
 	}
-	plain, err := unpack(data, most)
-	if isFault && errors.Is(err, errExpands) { // its time and place come after its text
+	plain, err := znode.UnpackLimit(data, limit)
+	if isFault && errors.Is(err, znode.ErrExpands) { // its time and place come after its text
 		*fault = storm.ErrorInfo{Error: "an error of more than 1 MiB was reported; the worker.log has it"}
 		return nil
 	}
@@ -100,7 +69,7 @@ func Decode(ctx context.Context, data []byte, value thrift.TStruct) error {
 		return fmt.Errorf("decode %T: %w", value, err)
 	}
 	buffer := &thrift.TMemoryBuffer{Buffer: bytes.NewBuffer(plain)}
-	config := &thrift.TConfiguration{MaxMessageSize: maxPayload}
+	config := &thrift.TConfiguration{MaxMessageSize: znode.MaxPayload}
 	if err := value.Read(ctx, thrift.NewTBinaryProtocolConf(buffer, config)); err != nil {
 		return fmt.Errorf("decode %T: %w", value, err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -66,56 +67,56 @@ func TestWordsAnswerReports(t *testing.T) {
 	nimbus, supervisor := z.connect(), z.connect()
 	report := replica.Report{Def: stateOf(1), From: "s1", Wanted: true}
 	for range 2 { // the second changes nothing
-		if err := supervisor.ReportCopies(t.Context(), report); err != nil {
+		if err := statestore.New(supervisor).SendReport(t.Context(), report); err != nil {
 			t.Fatal(err)
 		}
 	}
-	reports, err := nimbus.CopyReports(t.Context())
+	reports, err := statestore.New(nimbus).Reports(t.Context())
 	if err != nil || len(reports) != 1 || !cmp.Equal(reports[0].Report, report) {
 		t.Fatalf("got %+v, %v", reports, err)
 	}
-	step := cluster.StateStep{New: wordOn(1, 5, "s1"), Answers: reports, Tell: []replica.Peer{"s1"}}
-	if err := nimbus.TakeStateSteps(t.Context(), []cluster.StateStep{step}); err != nil {
+	step := statestore.Update{New: wordOn(1, 5, "s1"), Answers: reports, Tell: []replica.Peer{"s1"}}
+	if err := statestore.New(nimbus).Apply(t.Context(), []statestore.Update{step}); err != nil {
 		t.Fatal(err)
 	}
 	var p post
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- supervisor.WatchStateLetters(ctx, "s1", p.take) }()
+	go func() { ended <- statestore.New(supervisor).WatchNotifications(ctx, "s1", p.take) }()
 	until(t, "the letter comes", func() bool { return slices.Equal(p.epochs(), []uint64{5}) })
-	word, err := supervisor.StateWord(t.Context(), stateOf(1).Name)
+	word, err := statestore.New(supervisor).Record(t.Context(), stateOf(1).Name)
 	if err != nil || !word.Same(step.New) {
 		t.Fatalf("got %+v, %v", word, err)
 	}
-	if left, err := nimbus.CopyReports(t.Context()); err != nil || len(left) != 0 {
+	if left, err := statestore.New(nimbus).Reports(t.Context()); err != nil || len(left) != 0 {
 		t.Fatalf("the report is still there: %v, %v", left, err)
 	}
 
 	// What was decided upon a report that was withdrawn, or upon an older word, does not come to pass.
 	report.Epoch = 5
-	if err := supervisor.ReportCopies(t.Context(), report); err != nil {
+	if err := statestore.New(supervisor).SendReport(t.Context(), report); err != nil {
 		t.Fatal(err)
 	}
-	if reports, err = nimbus.CopyReports(t.Context()); err != nil || len(reports) != 1 {
+	if reports, err = statestore.New(nimbus).Reports(t.Context()); err != nil || len(reports) != 1 {
 		t.Fatalf("got %v, %v", reports, err)
 	}
-	if err := supervisor.WithdrawCopyReports(t.Context(), "s1"); err != nil {
+	if err := statestore.New(supervisor).WithdrawReports(t.Context(), "s1"); err != nil {
 		t.Fatal(err)
 	}
-	for name, bad := range map[string]cluster.StateStep{
+	for name, bad := range map[string]statestore.Update{
 		"withdrawn": {Old: word, New: wordOn(1, 6, "s1"), Answers: reports, Tell: []replica.Peer{"s1"}},
 		"older":     {New: wordOn(1, 6, "s1"), Tell: []replica.Peer{"s1"}},
 	} {
-		if err := nimbus.TakeStateSteps(t.Context(), []cluster.StateStep{bad}); !errors.Is(err, cluster.ErrChanged) {
+		if err := statestore.New(nimbus).Apply(t.Context(), []statestore.Update{bad}); !errors.Is(err, statestore.ErrChanged) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	removal := cluster.StateStep{Old: word, New: wordOn(1, 7, ""), Tell: []replica.Peer{"s1", "s2"}}
-	if err := nimbus.TakeStateSteps(t.Context(), []cluster.StateStep{removal}); err != nil {
+	removal := statestore.Update{Old: word, New: wordOn(1, 7, ""), Tell: []replica.Peer{"s1", "s2"}}
+	if err := statestore.New(nimbus).Apply(t.Context(), []statestore.Update{removal}); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "the second letter comes", func() bool { return slices.Equal(p.epochs(), []uint64{5, 7}) })
-	if words, after, err := nimbus.StateWords(t.Context()); err != nil || len(words) != 0 || after != 7 {
+	if words, after, err := statestore.New(nimbus).Records(t.Context()); err != nil || len(words) != 0 || after != 7 {
 		t.Errorf("after the removal: %v, after %d, %v", words, after, err)
 	}
 	cancel()
@@ -128,23 +129,23 @@ func TestWordsAnswerReports(t *testing.T) {
 func TestManyLargeWords(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()
-	var steps []cluster.StateStep
+	var steps []statestore.Update
 	for task := range int32(150) {
 		w := wordOn(task, 1, "s1")
 		w.Def.Encoder = strings.Repeat(fmt.Sprintf("%x", task*7919), 100)
 		for shard := range 64 {
 			w.Config.Copies = append(w.Config.Copies, []replica.Peer{replica.Peer(fmt.Sprintf("%08x-%04x-4c1d-9d3f-%012x", shard*7919*int(task+1), shard, shard*int(task+1)*104729)), "b", "c"})
 		}
-		steps = append(steps, cluster.StateStep{New: w, Tell: []replica.Peer{"s1", "s2"}})
+		steps = append(steps, statestore.Update{New: w, Tell: []replica.Peer{"s1", "s2"}})
 	}
-	if err := s.TakeStateSteps(t.Context(), steps); err != nil {
+	if err := statestore.New(s).Apply(t.Context(), steps); err != nil {
 		t.Fatal(err)
 	}
-	words, _, err := s.StateWords(t.Context())
+	words, _, err := statestore.New(s).Records(t.Context())
 	if err != nil || len(words) != len(steps) {
 		t.Fatalf("%d words, %v", len(words), err)
 	}
-	slices.SortFunc(words, func(a, b cluster.StateWord) int { return int(a.Def.Task - b.Def.Task) })
+	slices.SortFunc(words, func(a, b statestore.Record) int { return int(a.Def.Task - b.Def.Task) })
 	for i, w := range words {
 		if diff := cmp.Diff(steps[i].New, w.Word, cmpopts.EquateEmpty()); diff != "" {
 			t.Fatal(diff)
@@ -156,14 +157,14 @@ func TestDamagedNodesAboutCopies(t *testing.T) {
 	t.Parallel()
 	z := startZK(t)
 	s := z.connect()
-	step := cluster.StateStep{New: wordOn(1, 3, "s1"), Tell: []replica.Peer{"s1"}}
-	if err := s.TakeStateSteps(t.Context(), []cluster.StateStep{step}); err != nil {
+	step := statestore.Update{New: wordOn(1, 3, "s1"), Tell: []replica.Peer{"s1"}}
+	if err := statestore.New(s).Apply(t.Context(), []statestore.Update{step}); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.SetStatePeer(t.Context(), "s1", cluster.StatePeer{Addr: "a:1"}); err != nil {
+	if err := statestore.New(s).SetHost(t.Context(), "s1", statestore.Host{Addr: "a:1"}); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.ReportCopies(t.Context(), replica.Report{Def: stateOf(1), From: "s1"}); err != nil {
+	if err := statestore.New(s).SendReport(t.Context(), replica.Report{Def: stateOf(1), From: "s1"}); err != nil {
 		t.Fatal(err)
 	}
 	raw, _, err := gozk.Connect([]string{z.addr}, 10*time.Second, gozk.WithLogInfo(false))
@@ -185,21 +186,21 @@ func TestDamagedNodesAboutCopies(t *testing.T) {
 			}
 		}
 	}
-	words, _, err := s.StateWords(t.Context())
+	words, _, err := statestore.New(s).Records(t.Context())
 	if err != nil || len(words) != 1 {
 		t.Errorf("words: %v, %v", words, err)
 	}
-	if peers, err := s.StatePeers(t.Context()); err != nil || len(peers) != 1 || peers["s1"].Addr != "a:1" {
+	if peers, err := statestore.New(s).Hosts(t.Context()); err != nil || len(peers) != 1 || peers["s1"].Addr != "a:1" {
 		t.Errorf("peers: %v, %v", peers, err)
 	}
-	if reports, err := s.CopyReports(t.Context()); err != nil || len(reports) != 1 {
+	if reports, err := statestore.New(s).Reports(t.Context()); err != nil || len(reports) != 1 {
 		t.Errorf("reports: %v, %v", reports, err)
 	}
 	// Behind letters that nobody can read, the words themselves are read.
 	var p post
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- s.WatchStateLetters(ctx, "s1", p.take) }()
+	go func() { ended <- statestore.New(s).WatchNotifications(ctx, "s1", p.take) }()
 	until(t, "all letters are taken", func() bool { return len(p.epochs()) == 1+len(bad) })
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
@@ -214,12 +215,12 @@ func TestTheKeyOfStatesIsMadeOnce(t *testing.T) {
 	keys := make(chan []byte, 3)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- s.WatchStateKey(ctx, func(key []byte) { keys <- key }) }()
+	go func() { ended <- statestore.New(s).WatchKey(ctx, func(key []byte) { keys <- key }) }()
 	if key := <-keys; key != nil {
 		t.Errorf("a key before there is one: %x", key)
 	}
 	for range 2 {
-		if err := z.connect().MakeStateKey(t.Context()); err != nil {
+		if err := statestore.New(z.connect()).EnsureKey(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,13 +12,14 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // SetWorkerGauges is SetWorkerBeat with gauges, which go into a field that Storm does not know and skips.
 func (s *State) SetWorkerGauges(ctx context.Context, topologyID, node string, port int64, beat *storm.ClusterWorkerHeartbeat, gauges monitor.Gauges) error {
-	dir, err := child(workerBeatsDir, topologyID)
+	dir, err := znode.Child(workerBeatsDir, topologyID)
 	if err != nil {
 		return err
 	}

@@ -10,30 +10,31 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 )
 
 func TestStateReports(t *testing.T) {
 	t.Parallel()
 	z := startZK(t)
 	s := z.connect()
-	none, err := s.StateReports(t.Context())
+	none, err := statestore.New(s).Inventories(t.Context())
 	if err != nil || len(none) != 0 {
 		t.Fatalf("got %v, %v", none, err)
 	}
-	report := cluster.StateReport{Host: "a", Components: []cluster.StateComponent{{
+	report := statestore.Inventory{Host: "a", Components: []statestore.StateComponent{{
 		Topology: "words", Owner: "ann", Component: "count", Tasks: 4, Here: []int32{2, 3}, Entries: 5, Bytes: 6, Opened: 7,
 	}}}
 	for _, id := range []string{"one", "two"} {
-		if err := s.SetStateReport(t.Context(), id, report); err != nil {
+		if err := statestore.New(s).SetInventory(t.Context(), id, report); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := s.SetStateReport(t.Context(), "../x", report); err == nil {
+	if err := statestore.New(s).SetInventory(t.Context(), "../x", report); err == nil {
 		t.Fatal("a name that leads elsewhere is taken")
 	}
 	report.Version = 2
-	got, err := s.StateReports(t.Context())
-	if diff := cmp.Diff(map[string]cluster.StateReport{"one": report, "two": report}, got); err != nil || diff != "" {
+	got, err := statestore.New(s).Inventories(t.Context())
+	if diff := cmp.Diff(map[string]statestore.Inventory{"one": report, "two": report}, got); err != nil || diff != "" {
 		t.Fatalf("%v %s", err, diff)
 	}
 	raw, _, err := gozk.Connect([]string{z.addr}, 10*time.Second, gozk.WithLogInfo(false))
@@ -50,11 +51,11 @@ func TestStateReports(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := s.RemoveStateReport(t.Context(), "two"); err != nil {
+	if err := statestore.New(s).RemoveInventory(t.Context(), "two"); err != nil {
 		t.Fatal(err)
 	}
-	got, err = s.StateReports(t.Context())
-	if diff := cmp.Diff(map[string]cluster.StateReport{"one": report}, got); err != nil || diff != "" {
+	got, err = statestore.New(s).Inventories(t.Context())
+	if diff := cmp.Diff(map[string]statestore.Inventory{"one": report}, got); err != nil || diff != "" {
 		t.Fatalf("%v %s", err, diff)
 	}
 }

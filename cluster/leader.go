@@ -16,6 +16,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/google/uuid"
 
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -36,7 +37,7 @@ func (s *State) Nimbuses(ctx context.Context) ([]*storm.NimbusSummary, error) {
 
 // SetNimbus writes a Nimbus's own summary under its host name; it lives as long as this session.
 func (s *State) SetNimbus(ctx context.Context, summary *storm.NimbusSummary) error {
-	node, err := child(nimbusesDir, summary.Host)
+	node, err := znode.Child(nimbusesDir, summary.Host)
 	if err != nil {
 		return err
 	}
@@ -143,7 +144,7 @@ func (s *State) RemoveBlob(ctx context.Context, key string) error {
 
 // BlobSequence returns the highest sequence number of a blob's content, 0 when it has none.
 func (s *State) BlobSequence(ctx context.Context, key string) (int32, error) {
-	node, err := child(blobSequencesDir, key)
+	node, err := znode.Child(blobSequencesDir, key)
 	if err != nil {
 		return 0, err
 	}

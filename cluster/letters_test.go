@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -22,24 +22,24 @@ func TestLettersThatNobodyCollectsGo(t *testing.T) {
 	defer cancel()
 	watch := func(id string) *post {
 		p := &post{}
-		watches.Go(func() { _ = s.WatchStateLetters(ctx, id, p.take) })
+		watches.Go(func() { _ = statestore.New(s).WatchNotifications(ctx, id, p.take) })
 		return p
 	}
 	write := func(n int32) {
-		if err := s.TakeStateSteps(ctx, []cluster.StateStep{{New: wordOn(n, uint64(n), "slow"), Tell: []replica.Peer{"cut", "gone", "slow"}}}); err != nil {
+		if err := statestore.New(s).Apply(ctx, []statestore.Update{{New: wordOn(n, uint64(n), "slow"), Tell: []replica.Peer{"cut", "gone", "slow"}}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	write(1)
 	cut := watch("cut")
 	until(t, "the first letter comes", func() bool { return len(cut.epochs()) == 1 })
-	if err := s.SetStatePeer(ctx, "slow", cluster.StatePeer{}); err != nil {
+	if err := statestore.New(s).SetHost(ctx, "slow", statestore.Host{}); err != nil {
 		t.Fatal(err)
 	}
 	var absent []string
 	for _, want := range [][]string{{"cut", "gone"}, nil, nil} { // noted, removed, no folder left
 		var err error
-		if absent, err = s.DropStateLetters(ctx, absent); err != nil || !slices.Equal(absent, want) {
+		if absent, err = statestore.New(s).PruneNotifications(ctx, absent); err != nil || !slices.Equal(absent, want) {
 			t.Fatalf("absent are %v, want %v: %v", absent, want, err)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/znode"
 )
 
 // The children of the root that Storm's processes expect to exist.
@@ -15,7 +17,7 @@ const (
 	assignmentsDir   = "/assignments"
 	stormsDir        = "/storms"
 	supervisorsDir   = "/supervisors"
-	workerBeatsDir   = "/workerbeats"
+	workerBeatsDir   = znode.WorkerBeatsDir
 	errorsDir        = "/errors"
 	blobstoreDir     = "/blobstore"
 	blobSequencesDir = "/blobstoremaxkeysequencenumber"
@@ -37,20 +39,6 @@ func roots() []string {
 	}
 }
 
-// maxName bounds a node's name in bytes. A server closes the connection over a request that is too long, be it a read.
-const maxName = 4 << 10
-
-// child joins a parent path and a name that comes from outside; a name that would leave the parent, or is too long, is an error.
-func child(dir, name string) (string, error) {
-	if len(name) > maxName {
-		return "", fmt.Errorf("%.20q... is no name for a child of %s: %d bytes, at most %d", name, dir, len(name), maxName)
-	}
-	if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
-		return "", fmt.Errorf("%q is no name for a child of %s", name, dir)
-	}
-	return dir + "/" + name, nil
-}
-
 // componentNode is the form in which a component id stands in a path: Java's URLEncoder, which differs from Go's in two
 // characters.
 func componentNode(component string) string {
@@ -58,17 +46,17 @@ func componentNode(component string) string {
 }
 
 func errorsPath(topologyID, component string) (string, error) {
-	dir, err := child(errorsDir, topologyID)
+	dir, err := znode.Child(errorsDir, topologyID)
 	if err != nil {
 		return "", err
 	}
-	return child(dir, componentNode(component))
+	return znode.Child(dir, componentNode(component))
 }
 
 func profilePath(topologyID, host string, port int64, action fmt.Stringer) (string, error) {
-	dir, err := child(profilerDir, topologyID)
+	dir, err := znode.Child(profilerDir, topologyID)
 	if err != nil {
 		return "", err
 	}
-	return child(dir, fmt.Sprintf("%s_%d_%s", host, port, action))
+	return znode.Child(dir, fmt.Sprintf("%s_%d_%s", host, port, action))
 }

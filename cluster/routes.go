@@ -10,7 +10,8 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/internal/znode"
+	"github.com/gust-stream/gust/topology/scaleout"
 )
 
 // routesDir has a node for each such topology with its routes, which Nimbus writes, and below that one for each slot with its worker's measures.
@@ -21,21 +22,17 @@ const (
 )
 
 // SetRoutes replaces those of a topology.
-func (s *State) SetRoutes(ctx context.Context, topologyID string, routes balance.Routes) error {
-	dir, err := child(routesDir, topologyID)
+func (s *State) SetRoutes(ctx context.Context, topologyID string, routes scaleout.Routes) error {
+	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
 		return err
 	}
-	data, err := packVersioned(routes)
-	if err != nil {
-		return err
-	}
-	return s.set(ctx, dir+routesName, data)
+	return znode.SetJSON(ctx, s.Nodes(), dir+routesName, routes)
 }
 
 // Routes are those of a topology, never nil. What is not readable is logged and counts as none, with which every result is the same.
-func (s *State) Routes(ctx context.Context, topologyID string) (balance.Routes, error) {
-	dir, err := child(routesDir, topologyID)
+func (s *State) Routes(ctx context.Context, topologyID string) (scaleout.Routes, error) {
+	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
 		return nil, err
 	}
@@ -44,50 +41,46 @@ func (s *State) Routes(ctx context.Context, topologyID string) (balance.Routes, 
 }
 
 // WatchRoutes calls changed at once and after each change, until ctx ends.
-func (s *State) WatchRoutes(ctx context.Context, topologyID string, changed func(balance.Routes)) error {
-	dir, err := child(routesDir, topologyID)
+func (s *State) WatchRoutes(ctx context.Context, topologyID string, changed func(scaleout.Routes)) error {
+	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
 		return err
 	}
 	return s.watchData(ctx, dir+routesName, func(data []byte) { changed(s.decodeRoutes(data)) })
 }
 
-func (s *State) decodeRoutes(data []byte) balance.Routes {
-	routes, err := unpackVersioned[balance.Routes](data)
+func (s *State) decodeRoutes(data []byte) scaleout.Routes {
+	routes, err := znode.UnpackJSON[scaleout.Routes](data)
 	if err != nil && data != nil {
 		s.log.Warn("routes are not readable, no copy is used", zap.Error(err))
 	}
 	if routes == nil {
-		return balance.Routes{}
+		return scaleout.Routes{}
 	}
 	return routes
 }
 
 // SetMeasures replaces those of the worker on a slot.
-func (s *State) SetMeasures(ctx context.Context, topologyID, node string, port int, measures []balance.Measure) error {
-	dir, err := child(routesDir, topologyID)
+func (s *State) SetMeasures(ctx context.Context, topologyID, node string, port int, measures []scaleout.Measure) error {
+	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
 		return err
 	}
-	own, err := child(dir+measuresDir, fmt.Sprintf("%s-%d", node, port))
+	own, err := znode.Child(dir+measuresDir, fmt.Sprintf("%s-%d", node, port))
 	if err != nil {
 		return err
 	}
-	data, err := packVersioned(measures)
-	if err != nil {
-		return err
-	}
-	return s.set(ctx, own, data)
+	return znode.SetJSON(ctx, s.Nodes(), own, measures)
 }
 
 // Measures has the latest of each task that has ever told one.
-func (s *State) Measures(ctx context.Context, topologyID string) (map[int32]balance.Measure, error) {
-	dir, err := child(routesDir, topologyID)
+func (s *State) Measures(ctx context.Context, topologyID string) (map[int32]scaleout.Measure, error) {
+	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
 		return nil, err
 	}
-	latest := map[int32]balance.Measure{}
-	err = eachVersioned(ctx, s, dir+measuresDir, func(_ string, measures []balance.Measure, _ int32) {
+	latest := map[int32]scaleout.Measure{}
+	err = znode.EachJSON(ctx, s.Nodes(), dir+measuresDir, func(_ string, measures []scaleout.Measure, _ int32) {
 		for _, m := range measures {
 			if m.Time > latest[m.Task].Time {
 				latest[m.Task] = m

@@ -11,17 +11,17 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/topology/scaleout"
 )
 
 func TestRoutes(t *testing.T) {
 	t.Parallel()
 	z, ctx := startZK(t), t.Context()
 	s := z.connect()
-	want := balance.Routes{4: {Copies: 2, By: balance.ByKeys, Keys: []balance.Key{{Hash: 7, Text: "the", Share: 0.5}}}}
+	want := scaleout.Routes{4: {Copies: 2, By: scaleout.ByKeys, Keys: []scaleout.Key{{Hash: 7, Text: "the", Share: 0.5}}}}
 	if err := errors.Join(s.SetRoutes(ctx, "words", want),
-		s.SetMeasures(ctx, "words", "new", 1, []balance.Measure{{Task: 4, Time: 9}}),
-		s.SetMeasures(ctx, "words", "old", 1, []balance.Measure{{Task: 4, Time: 8}})); err != nil {
+		s.SetMeasures(ctx, "words", "new", 1, []scaleout.Measure{{Task: 4, Time: 9}}),
+		s.SetMeasures(ctx, "words", "old", 1, []scaleout.Measure{{Task: 4, Time: 8}})); err != nil {
 		t.Fatal(err)
 	}
 	if got := must(s.Routes(ctx, "words"))(t); !cmp.Equal(want, got) || must(s.Measures(ctx, "words"))(t)[4].Time != 9 {

@@ -7,6 +7,7 @@ package cluster
 import (
 	"context"
 
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -52,7 +53,7 @@ func (s *State) RemoveLogConfig(ctx context.Context, topologyID string) error {
 
 // ProfileRequests returns the profiling requests of a topology that no supervisor has dealt with.
 func (s *State) ProfileRequests(ctx context.Context, topologyID string) ([]*storm.ProfileRequest, error) {
-	dir, err := child(profilerDir, topologyID)
+	dir, err := znode.Child(profilerDir, topologyID)
 	if err != nil {
 		return nil, err
 	}

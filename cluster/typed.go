@@ -15,6 +15,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -84,7 +85,7 @@ func (s *State) Supervisor(ctx context.Context, id string) (*storm.SupervisorInf
 
 // SetSupervisor writes a supervisor's own entry, which lives as long as this session.
 func (s *State) SetSupervisor(ctx context.Context, id string, info *storm.SupervisorInfo) error {
-	node, err := child(supervisorsDir, id)
+	node, err := znode.Child(supervisorsDir, id)
 	if err != nil {
 		return err
 	}
@@ -108,7 +109,7 @@ func (s *State) WatchSupervisors(ctx context.Context, changed func()) error {
 
 // WorkerBeat returns the statistics that the worker on a slot last wrote, or nil.
 func (s *State) WorkerBeat(ctx context.Context, topologyID, node string, port int64) (*storm.ClusterWorkerHeartbeat, error) {
-	dir, err := child(workerBeatsDir, topologyID)
+	dir, err := znode.Child(workerBeatsDir, topologyID)
 	if err != nil {
 		return nil, err
 	}
@@ -118,11 +119,11 @@ func (s *State) WorkerBeat(ctx context.Context, topologyID, node string, port in
 // WorkerBeatSince returns the version of what the worker on a slot last wrote, 0 if there is nothing, and its bytes for Unpack unless
 // that version is the known one.
 func (s *State) WorkerBeatSince(ctx context.Context, topologyID, node string, port, known int64) (packed []byte, version int64, err error) {
-	dir, err := child(workerBeatsDir, topologyID)
+	dir, err := znode.Child(workerBeatsDir, topologyID)
 	if err != nil {
 		return nil, 0, err
 	}
-	path, err := child(dir, fmt.Sprintf("%s-%d", node, port))
+	path, err := znode.Child(dir, fmt.Sprintf("%s-%d", node, port))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -155,7 +156,7 @@ func (s *State) Errors(ctx context.Context, topologyID, component string) ([]*st
 
 // Faulty returns the components of a topology that ever reported an error: few of many, as a rule.
 func (s *State) Faulty(ctx context.Context, topologyID string) (map[string]bool, error) {
-	dir, err := child(errorsDir, topologyID)
+	dir, err := znode.Child(errorsDir, topologyID)
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +178,7 @@ func (s *State) Faulty(ctx context.Context, topologyID string) (map[string]bool,
 
 // LastError returns the last error that a component reported, or nil.
 func (s *State) LastError(ctx context.Context, topologyID, component string) (*storm.ErrorInfo, error) {
-	dir, err := child(errorsDir, topologyID)
+	dir, err := znode.Child(errorsDir, topologyID)
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +209,7 @@ type structOf[T any] interface {
 
 // read returns a child of dir decoded into value, or nil when it is absent.
 func read[T any, P structOf[T]](ctx context.Context, s *State, dir, name string, value P) (P, error) {
-	node, err := child(dir, name)
+	node, err := znode.Child(dir, name)
 	if err != nil {
 		return nil, err
 	}

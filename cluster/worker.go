@@ -13,6 +13,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -21,7 +22,7 @@ const errorPrefix = "e"
 
 // SetWorkerBeat writes the statistics of the worker on a slot.
 func (s *State) SetWorkerBeat(ctx context.Context, topologyID, node string, port int64, beat *storm.ClusterWorkerHeartbeat) error {
-	dir, err := child(workerBeatsDir, topologyID)
+	dir, err := znode.Child(workerBeatsDir, topologyID)
 	if err != nil {
 		return err
 	}
@@ -30,7 +31,7 @@ func (s *State) SetWorkerBeat(ctx context.Context, topologyID, node string, port
 
 // RemoveWorkerBeat removes the statistics of the worker on a slot.
 func (s *State) RemoveWorkerBeat(ctx context.Context, topologyID, node string, port int64) error {
-	dir, err := child(workerBeatsDir, topologyID)
+	dir, err := znode.Child(workerBeatsDir, topologyID)
 	if err != nil {
 		return err
 	}
@@ -80,7 +81,7 @@ func (s *State) WatchAssignment(ctx context.Context, topologyID string, changed 
 
 // WatchWorkerBeat is WatchStorm for the statistics of the worker on a slot.
 func (s *State) WatchWorkerBeat(ctx context.Context, topologyID, node string, port int64, changed func(*storm.ClusterWorkerHeartbeat)) error {
-	dir, err := child(workerBeatsDir, topologyID)
+	dir, err := znode.Child(workerBeatsDir, topologyID)
 	if err != nil {
 		return err
 	}
@@ -99,7 +100,7 @@ func (s *State) WatchCredentials(ctx context.Context, topologyID string, changed
 
 // watch passes the decoded content of a child of dir on. What cannot be read is logged and passed over.
 func watch[T any, P structOf[T]](ctx context.Context, s *State, dir, name string, fresh func() P, changed func(P)) error {
-	node, err := child(dir, name)
+	node, err := znode.Child(dir, name)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -49,11 +50,11 @@ type Holder struct {
 
 // Conflicts lists those of the states that picks accepts, in the order of their names.
 func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Name) bool) ([]Conflict, error) {
-	claims, err := state.StateClaims(ctx)
+	claims, err := statestore.New(state).Claims(ctx)
 	if err != nil || len(claims) == 0 {
 		return []Conflict{}, err
 	}
-	reports, err := state.StateReports(ctx)
+	reports, err := statestore.New(state).Inventories(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +63,7 @@ func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Na
 		if !picks(name) {
 			continue
 		}
-		w, err := state.StateWord(ctx, name)
+		w, err := statestore.New(state).Record(ctx, name)
 		if err != nil {
 			return nil, err
 		}
@@ -76,7 +77,7 @@ func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Na
 	return all, nil
 }
 
-func conflictOf(w replica.Word, rivals []replica.Claim, reports map[string]cluster.StateReport) Conflict {
+func conflictOf(w replica.Word, rivals []replica.Claim, reports map[string]statestore.Inventory) Conflict {
 	def := rivals[0].Def
 	c := Conflict{Topology: def.Topology, Owner: def.Owner, Component: def.Component, Task: def.Task, def: def, record: w, rivals: rivals}
 	if w.Exists() {

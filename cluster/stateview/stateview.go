@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -22,7 +23,7 @@ import (
 type Line struct {
 	Node string `json:"node"`
 	Host string `json:"host"`
-	cluster.StateComponent
+	statestore.StateComponent
 	Copies *Copies `json:"copies,omitempty"`
 	// Conflict reports that a task of the component has data that its record does not account for.
 	Conflict bool `json:"conflict,omitempty"`
@@ -30,7 +31,7 @@ type Line struct {
 
 // Read lists the states of a site by topology, owner and component. Sizes are what supervisors last told, up to a minute old.
 func Read(ctx context.Context, state *cluster.State) ([]Line, error) {
-	reports, err := state.StateReports(ctx)
+	reports, err := statestore.New(state).Inventories(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +41,7 @@ func Read(ctx context.Context, state *cluster.State) ([]Line, error) {
 			lines = append(lines, Line{Node: node, Host: reports[node].Host, StateComponent: c})
 		}
 	}
-	words, _, err := state.StateWords(ctx)
+	words, _, err := statestore.New(state).Records(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +141,7 @@ func (c *Copies) String() string {
 
 // addCopies puts what Nimbus says of copies into the lines of the supervisors that own the states. Tasks that wait for supervisors which are away
 // have lines of their own.
-func addCopies(lines []Line, words []cluster.StateWord) []Line {
+func addCopies(lines []Line, words []statestore.Record) []Line {
 	type key struct{ node, topology, owner, component string }
 	by := map[key]*Copies{}
 	lost := map[key]*Line{}
@@ -154,7 +155,7 @@ func addCopies(lines []Line, words []cluster.StateWord) []Line {
 		k.node = ""
 		l := lost[k]
 		if l == nil {
-			l = &Line{StateComponent: cluster.StateComponent{Topology: k.topology, Owner: k.owner, Component: k.component, Tasks: w.Def.Tasks}}
+			l = &Line{StateComponent: statestore.StateComponent{Topology: k.topology, Owner: k.owner, Component: k.component, Tasks: w.Def.Tasks}}
 			lost[k] = l
 		}
 		l.Here, l.Copies = append(l.Here, w.Def.Task), l.Copies.with(CopiesOf(w))

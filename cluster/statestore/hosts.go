@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file registers replica hosts, and holds the secret with which they authenticate each other.
+
+package statestore
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/go-zookeeper/zk"
+
+	"github.com/gust-stream/gust/internal/znode"
+)
+
+const keySize = 32
+
+// Host is the registration of a supervisor that accepts replicas.
+type Host struct {
+	Addr string `json:"addr"`           // host:port of its replication listener
+	Full bool   `json:"full,omitempty"` // its disk has no room for more replicas
+	// Domain is its failure domain. If it is empty, the domain is its machine.
+	Domain string `json:"domain,omitempty"`
+	// Version is the version of its replication protocol and image layout. Zero means 1.
+	Version int `json:"version,omitempty"`
+	// Surveys is false for older releases, which do not answer surveys. Survey is the term of the last survey that it answered.
+	Surveys bool   `json:"surveys,omitempty"`
+	Survey  uint64 `json:"survey,omitempty"`
+}
+
+// EnsureKey creates the secret with which supervisors authenticate each other, unless it exists.
+func (s *Store) EnsureKey(ctx context.Context) error {
+	key := make([]byte, keySize)
+	_, _ = rand.Read(key) // never fails
+	if err := s.nodes.Create(ctx, keyNode, key, 0); err != nil && !errors.Is(err, zk.ErrNodeExists) {
+		return fmt.Errorf("create the replication key: %w", err)
+	}
+	return nil
+}
+
+// WatchKey calls changed with that secret, at once and after each change, until ctx ends. The secret is nil until a Nimbus of gust has
+// created it.
+func (s *Store) WatchKey(ctx context.Context, changed func(key []byte)) error {
+	return s.nodes.WatchData(ctx, keyNode, changed)
+}
+
+// SetHost registers a supervisor as a replica host for the lifetime of this session. It recreates the znode, so that WatchHosts also
+// reports a changed registration.
+func (s *Store) SetHost(ctx context.Context, supervisorID string, host Host) error {
+	data, err := znode.PackJSON(host)
+	if err != nil {
+		return err
+	}
+	return s.nodes.RecreateEphemeral(ctx, hostsDir, supervisorID, data)
+}
+
+// RemoveHost withdraws a supervisor's registration.
+func (s *Store) RemoveHost(ctx context.Context, supervisorID string) error {
+	return s.nodes.RemoveChild(ctx, hostsDir, supervisorID)
+}
+
+// Host returns a supervisor's registration, and whether it has one.
+func (s *Store) Host(ctx context.Context, supervisorID string) (Host, bool, error) {
+	node, err := znode.Child(hostsDir, supervisorID)
+	if err != nil {
+		return Host{}, false, err
+	}
+	host, changes, err := znode.ReadJSON[Host](ctx, s.nodes, node)
+	return host, changes > 0, err
+}
+
+// Hosts returns all registrations by supervisor id.
+func (s *Store) Hosts(ctx context.Context) (map[string]Host, error) {
+	hosts := map[string]Host{}
+	err := znode.EachJSON(ctx, s.nodes, hostsDir, func(id string, host Host, _ int32) { hosts[id] = host })
+	return hosts, err
+}
+
+// WatchHosts calls changed at once and whenever a registration is added or removed, until ctx ends.
+func (s *Store) WatchHosts(ctx context.Context, changed func()) error {
+	return s.nodes.WatchChildren(ctx, hostsDir, changed)
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds what the gateway and the site's other daemons publish for each other.
+
+package sitestore
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"errors"
+	"time"
+
+	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/znode"
+)
+
+// GatewayProof returns a secret by which a daemon proves that it can read this site's cluster state. It is derived from the replication
+// key, and does not reveal that key.
+func (s *Store) GatewayProof(ctx context.Context) ([]byte, error) {
+	key, err := s.nodes.Get(ctx, znode.KeyNode)
+	if err != nil {
+		return nil, err
+	}
+	if len(key) == 0 {
+		return nil, errors.New("no Nimbus of gust has led this site yet")
+	}
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte("gateway"))
+	return mac.Sum(nil), nil
+}
+
+// ReportInterval is the time between two reports of a gateway.
+const ReportInterval = 2 * time.Second
+
+// Report is a gateway's view of the other sites.
+type Report struct {
+	Site string `json:"site"`
+	// Time is when it was written, in milliseconds since 1970. Stale means that five reports are overdue, so the gateway is down.
+	Time  int64          `json:"time"`
+	Stale bool           `json:"stale"`
+	Peers []sites.Status `json:"peers"`
+	Flows []span.Flow    `json:"flows"`
+	// Parts lists the site parts of each topology. Terms has the terms of each reachable peer.
+	Parts []span.Part           `json:"parts"`
+	Terms map[string]span.Terms `json:"terms"`
+	// Holdings are the keyed states in other sites that concern this one, as last heard, and the replicas in this site's gateway.
+	Holdings []span.Holding `json:"holdings,omitempty"`
+	// Advice is nil without gust.balance.cores.
+	Advice *balance.Advice `json:"advice,omitempty"`
+}
+
+// SetReport writes the gateway's report, which stays when the gateway stops.
+func (s *Store) SetReport(ctx context.Context, report Report) error {
+	return znode.SetJSON(ctx, s.nodes, reportNode, report)
+}
+
+// Report returns the gateway's last report. Its Site is empty if no gateway has ever run.
+func (s *Store) Report(ctx context.Context) (Report, error) {
+	report, _, err := znode.ReadJSON[Report](ctx, s.nodes, reportNode)
+	report.Stale = time.Since(time.UnixMilli(report.Time)) > 5*ReportInterval
+	return report, err
+}
+
+// SetHoldings writes which keyed states the site's supervisors hold.
+func (s *Store) SetHoldings(ctx context.Context, holdings []span.Holding) error {
+	return znode.SetJSON(ctx, s.nodes, holdingsNode, holdings)
+}
+
+// Holdings returns what SetHoldings wrote last.
+func (s *Store) Holdings(ctx context.Context) ([]span.Holding, error) {
+	holdings, _, err := znode.ReadJSON[[]span.Holding](ctx, s.nodes, holdingsNode)
+	return holdings, err
+}
+
+// SetReplicaStorePort publishes the port of the gateway's remote replica store to the site's supervisors.
+func (s *Store) SetReplicaStorePort(ctx context.Context, port int) error {
+	return znode.SetJSON(ctx, s.nodes, replicaStoreNode, port)
+}
+
+// ReplicaStorePort returns that port, or an error if no gateway has published one.
+func (s *Store) ReplicaStorePort(ctx context.Context) (int, error) {
+	port, _, err := znode.ReadJSON[int](ctx, s.nodes, replicaStoreNode)
+	if err == nil && port == 0 {
+		err = errors.New("the site's gateway takes no keyed states yet")
+	}
+	return port, err
+}
+
+// StreamEndpoint is the address at which the gateway serves named streams, and the token that clients must present. The token changes with
+// each start of the gateway.
+type StreamEndpoint struct {
+	Address string `json:"address"`
+	Token   string `json:"token"`
+}
+
+// SetStreamEndpoint writes the endpoint, which stays when the gateway stops.
+func (s *Store) SetStreamEndpoint(ctx context.Context, endpoint StreamEndpoint) error {
+	return znode.SetJSON(ctx, s.nodes, streamEndpointNode, endpoint)
+}
+
+// StreamEndpoint returns the last endpoint. Its Address is empty if no gateway has ever run.
+func (s *Store) StreamEndpoint(ctx context.Context) (StreamEndpoint, error) {
+	endpoint, _, err := znode.ReadJSON[StreamEndpoint](ctx, s.nodes, streamEndpointNode)
+	return endpoint, err
+}
+
+// SetStreams writes the status of the site's named streams. Their rows are on the gateway's disk.
+func (s *Store) SetStreams(ctx context.Context, streams []query.Status) error {
+	return znode.SetJSON(ctx, s.nodes, streamsNode, streams)
+}
+
+// Streams returns what SetStreams wrote last. The result is never nil.
+func (s *Store) Streams(ctx context.Context) ([]query.Status, error) {
+	streams, _, err := znode.ReadJSON[[]query.Status](ctx, s.nodes, streamsNode)
+	return append([]query.Status{}, streams...), err
+}

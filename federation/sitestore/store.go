@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file names the znodes of sites and creates the store.
+
+package sitestore
+
+import "github.com/gust-stream/gust/internal/znode"
+
+const (
+	// spansDir has a child for each multi-site topology. Each change of a child also writes spansDir, so that one watch sees all changes.
+	spansDir = "/gust-spans"
+
+	reportNode         = "/gust-site"        // the gateway's last Report
+	holdingsNode       = "/gust-holdings"    // the keyed states on this site's supervisors, which Nimbus lists for the gateway
+	replicaStoreNode   = "/gust-depot"       // the port of the gateway's remote replica store
+	streamEndpointNode = "/gust-stream-door" // the gateway's StreamEndpoint
+	streamsNode        = "/gust-streams"     // the status of the named streams
+)
+
+// Store reads and writes the znodes of sites. It caches nothing, and is safe for concurrent use.
+type Store struct{ nodes znode.Conn }
+
+// New returns the store that uses the session of a *cluster.State. It performs no I/O, and the store needs no closing.
+func New(state znode.Session) *Store { return &Store{nodes: state.Nodes()} }

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file compresses and decompresses payloads.
+
+package znode
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/klauspost/compress/gzip"
+)
+
+// MaxPayload bounds a decoded payload in bytes, so that a small node cannot expand without end.
+const MaxPayload = 64 << 20
+
+// Pack compresses the content of a znode or a blob.
+func Pack(plain []byte) ([]byte, error) {
+	var packed bytes.Buffer
+	zipper, err := gzip.NewWriterLevel(&packed, gzip.StatelessCompression) // the others clear a table of 1 MiB for each payload
+	if err != nil {
+		return nil, fmt.Errorf("pack: %w", err)
+	}
+	_, err = zipper.Write(plain)
+	if err := errors.Join(err, zipper.Close()); err != nil {
+		return nil, fmt.Errorf("pack: %w", err)
+	}
+	return packed.Bytes(), nil
+}
+
+// Unpack undoes Pack. Bytes that are not gzip, are cut short or expand beyond 64 MiB are an error.
+func Unpack(packed []byte) ([]byte, error) { return UnpackLimit(packed, MaxPayload) }
+
+// ErrExpands is wrapped by the error for a payload that decompresses to more than its limit.
+var ErrExpands = errors.New("more than")
+
+// UnpackLimit is Unpack with a limit of its own, in bytes.
+func UnpackLimit(packed []byte, limit int) ([]byte, error) {
+	zipped, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return nil, fmt.Errorf("unpack: %w", err)
+	}
+	plain, err := io.ReadAll(io.LimitReader(zipped, int64(limit)+1))
+	if err != nil {
+		return nil, fmt.Errorf("unpack: %w", err)
+	}
+	if len(plain) > limit {
+		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
+	}
+	return plain, nil
+}
