@@ -6,8 +6,10 @@ package znode
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 
 	"github.com/klauspost/compress/gzip"
@@ -18,6 +20,9 @@ const MaxPayload = 64 << 20
 
 // Pack compresses the content of a znode or a blob.
 func Pack(plain []byte) ([]byte, error) {
+	if len(plain) <= maxStored {
+		return packStored(plain), nil
+	}
 	var packed bytes.Buffer
 	zipper, err := gzip.NewWriterLevel(&packed, gzip.StatelessCompression) // the others clear a table of 1 MiB for each payload
 	if err != nil {
@@ -50,4 +55,20 @@ func UnpackLimit(packed []byte, limit int) ([]byte, error) {
 		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
 	}
 	return plain, nil
+}
+
+// maxStored is the size up to which compression saves too little to pay for the compressor's half megabyte of buffers. A supervisor's
+// periodic registration is below it.
+const maxStored = 512
+
+// packStored returns a gzip stream (RFC 1952) that holds plain in one uncompressed block (RFC 1951, section 3.2.4).
+func packStored(plain []byte) []byte {
+	const header = "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\xff" + "\x01" // no name, no time, unknown system; the final block, stored
+
+	size := uint16(len(plain)) //nolint:gosec // it is at most maxStored
+	packed := binary.LittleEndian.AppendUint16([]byte(header), size)
+	packed = binary.LittleEndian.AppendUint16(packed, ^size)
+	packed = append(packed, plain...)
+	packed = binary.LittleEndian.AppendUint32(packed, crc32.ChecksumIEEE(plain))
+	return binary.LittleEndian.AppendUint32(packed, uint32(size))
 }
