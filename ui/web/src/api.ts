@@ -34,14 +34,14 @@ async function text(path: string, init: RequestInit = {}): Promise<string> {
     response = await fetch(root + path, { signal: AbortSignal.timeout(pace.limit), ...init });
     body = await response.text();
   } catch {
-    throw new Fault(0, "The server of this page does not answer.");
+    throw new Fault(0, "The UI server does not answer.");
   }
   if (response.ok && response.headers.get("Content-Type")?.includes("json")) return body;
   let message;
   try {
     message = JSON.parse(body).errorMessage;
   } catch {
-    throw new Fault(0, `Something other than gust answered, with status ${response.status}.`); // a proxy, or its login page
+    throw new Fault(0, `A server other than gust, such as a proxy, answered with status ${response.status}.`); // a proxy, or its login page
   }
   throw new Fault(Number(response.headers.get("Gust-Status") ?? response.status), message);
 }

@@ -42,7 +42,7 @@ export function readFlux(source: string): Plan {
   const components = new Map<string, Planned>();
   const streams: PlannedStream[] = [];
   const add = (stream: PlannedStream) => {
-    if (streams.push(stream) > most.streams) throw new Error(`More than ${most.streams} streams are not drawn.`);
+    if (streams.push(stream) > most.streams) throw new Error(`The viewer cannot draw more than ${most.streams} streams.`);
   };
   for (const kind of ["spout", "bolt"] as const) {
     for (const at of items(`${kind}s`)) {
@@ -65,13 +65,13 @@ export function readFlux(source: string): Plan {
   for (const id of missing) components.set(id, { id, kind: "missing", runs: "", parallelism: "" });
   const included = items("includes").map((at) => text(...at, "file"));
   const warnings = [
-    included.length > 0 && `What it includes is not read: ${included.join(", ")}.`,
+    included.length > 0 && `Included files are not read: ${included.join(", ")}.`,
     missing.length > 0 && `Streams name components that this file does not have: ${missing.slice(0, 20).join(", ")}${missing.length > 20 ? " and more" : ""}.`,
   ].filter((warning) => warning !== false);
   const maker = text("topologySource", "className");
   if (components.size === 0)
-    throw new Error(maker ? `The class ${maker} makes this topology; submit it to see it.` : (warnings[0] ?? "The file has no spouts and no bolts."));
-  if (components.size > most.components) throw new Error(`More than ${most.components} components are not drawn.`);
+    throw new Error(maker ? `The class ${maker} builds this topology, so it can be shown only after it is submitted.` : (warnings[0] ?? "The file has no spouts and no bolts."));
+  if (components.size > most.components) throw new Error(`The viewer cannot draw more than ${most.components} components.`);
   return { name: text("name"), components: [...components.values()], streams, warnings };
 }
 
@@ -84,19 +84,19 @@ function parse(source: string) {
   const doc = parseDocument(hidden, { schema: "failsafe", merge: true, uniqueKeys: false, prettyErrors: false, lineCounter });
   const [first] = doc.errors;
   if (first) {
-    const why = first.code === "MULTIPLE_DOCS" ? "a Flux file has one document, and here a second begins" : shown(first.message);
+    const why = first.code === "MULTIPLE_DOCS" ? "a second document begins here, but a Flux file has only one" : shown(first.message);
     throw new Error(`Line ${lineCounter.linePos(first.pos[0]).line} is not valid YAML: ${why}.`);
   }
   let marks = 0; // each alias is looked for among all of them
   visit(doc, { Node: (_, node) => void (marks += Number(isAlias(node) || !!node.anchor)) });
-  if (marks > most.aliases) throw new Error(`More than ${most.aliases} anchors and aliases are not read.`);
+  if (marks > most.aliases) throw new Error(`The file has more than ${most.aliases} anchors and aliases, which is the viewer's limit.`);
   let root: unknown;
   try {
     root = doc.toJS({ mapAsMap: true, maxAliasCount: most.aliases });
   } catch (thrown) {
     throw new Error(`The file is not valid YAML: ${(thrown as Error).message}.`);
   }
-  if (!(root instanceof Map)) throw new Error("This is no Flux file: it needs keys such as spouts, bolts and streams.");
+  if (!(root instanceof Map)) throw new Error("This is not a Flux file: it needs keys such as spouts, bolts and streams.");
 
   const get = (path: Path) => path.reduce<unknown>((v, key) => (v instanceof Map ? v.get(key) : Array.isArray(v) ? v[key as number] : undefined), root);
   const empty = (value: unknown) => value == null || value === "" || value === "~" || value === "null";
@@ -107,7 +107,7 @@ function parse(source: string) {
   const text = (...path: Path) => {
     const value = get(path);
     if (!empty(value) && typeof value !== "string")
-      throw fault(path, `${path.findLast((key) => typeof key === "string")} needs a text here, not a list or a map.`);
+      throw fault(path, `${path.findLast((key) => typeof key === "string")} must be a string, not a list or a map.`);
     return empty(value) ? "" : shown((value as string).slice(0, most.characters)); // aliases can repeat a long one
   };
   const items = (...path: Path) => {

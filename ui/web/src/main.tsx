@@ -46,7 +46,7 @@ function Guarded({ page, query }: PageProps & { page: Page }) {
   if (!fault) return <page.draw query={query} />;
   return (
     <>
-      <Head title="This page cannot be drawn" />
+      <Head title="This page cannot be displayed" />
       <Note>
         {String(fault)} <button onClick={again}>Try again</button>
       </Note>
@@ -101,12 +101,12 @@ function Trouble() {
   const { state, why, since } = contact.use();
   return (
     <div role="alert" class="trouble">
-      {state === "slow" && <p class="banner warn">Nimbus is slow to answer. What you see may be old.</p>}
+      {state === "slow" && <p class="banner warn">Nimbus is slow to answer. The data shown may be out of date.</p>}
       {why && (
         <p class="banner bad">
           <span>
-            <b>{state === "no nimbus" ? "Nimbus does not answer." : why}</b> {since && `What you see is of ${moment(since)}.`} The page keeps trying and comes
-            back by itself. {state === "no nimbus" && <small>{why}</small>}
+            <b>{state === "no nimbus" ? "Nimbus does not answer." : why}</b> {since && `The data shown is from ${moment(since)}.`} The page keeps retrying and recovers
+            automatically. {state === "no nimbus" && <small>{why}</small>}
           </span>
         </p>
       )}

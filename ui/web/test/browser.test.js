@@ -104,8 +104,8 @@ test("Storm's addresses lead to the right place", async () => {
 test("the front page learns by itself what is wrong, and leads there", async () => {
   await open("");
   await live();
-  await card("What is wrong").getByRole("button", { name: "Show all" }).click(); // which four stand first is a matter of chance
-  await see("bolt enrich is overloaded", card("What is wrong"));
+  await card("Problems").getByRole("button", { name: "Show all" }).click(); // which four stand first is a matter of chance
+  await see("bolt enrich is overloaded", card("Problems"));
   await audit("cluster");
   await click("bolt enrich is overloaded");
   await title("enrich");
@@ -134,7 +134,7 @@ test("the dataflow shows capacity, back-pressure and failures; Kafka's lag is be
   await see("did not answer within 200 ms", card("Errors"));
   await audit("component");
   await card("Executors").getByRole("link").first().click();
-  await see("Process latency", card("Beside its siblings"));
+  await see("Process latency", card("Comparison with the other executors"));
   await audit("executor");
 });
 
@@ -155,7 +155,7 @@ test("every other page shows its facts", async () => {
     ["sites", "sites", "Map", "asia"],
     ["site", "site?id=us", "Tuples across borders", /^views$/],
     ["state", "state", "Keyed state", /views.*ago.*ago/],
-    ["logs", "logs", `Workers' files on ${worker.host}`, "worker.log"],
+    ["logs", "logs", `Worker logs on ${worker.host}`, "worker.log"],
     ["configuration", "configuration", "Nimbus configuration", "blacklist.scheduler"],
   ]) {
     await open(address);
@@ -229,7 +229,7 @@ test("a Flux file is drawn, and a bad one is told", async () => {
     ["name: a\nspouts: [{id: s}\nbolts: []", "Line 3 is not valid YAML"],
     ["spouts:\n  - id: s\n  - className: A", "Line 3: an entry of spouts has no id."],
     [`a0: &a0 {b: c}\n${bomb}`, "Excessive alias count"],
-    [`a: [${"&a x, *a, ".repeat(5001)}]`, "anchors and aliases are not read"],
+    [`a: [${"&a x, *a, ".repeat(5001)}]`, "anchors and aliases, which is the viewer's limit"],
   ]) {
     await draw(yaml);
     await see(fault, page.locator(".told"));
@@ -415,7 +415,7 @@ test("a Nimbus that is slow, dead or Storm's is told, and the page comes back", 
   await listen(line, port);
   await live();
   await ui.stop();
-  await see("The server of this page does not answer.");
+  await see("The UI server does not answer.");
   await cluster.ui(port);
   await live();
   await confirm("Debug"); // with the new server's token
@@ -435,7 +435,7 @@ test("a topology without a slot is among the events; it is killed, and its page 
   await cluster.submitIdle("second");
   await load("");
   await click("Events");
-  await see("no room", card("Recoveries, moves and stragglers").getByRole("row", { name: "second" }));
+  await see("no room", card("Recoveries, migrations and stragglers").getByRole("row", { name: "second" }));
   await audit("events");
   for (const name of ["second", "first"]) {
     await click("Topologies");
@@ -479,11 +479,11 @@ test("2,000 executors and 300 topologies leave the document small", long, async 
   await see("[2001-2001]", card("Executors"));
   await open("");
   await see("1–50 of 300");
-  await see("critical", card("What is wrong"));
+  await see("critical", card("Problems"));
   await sortBy("Name", "Topology summary");
   await shoot("many");
   await click("Events");
-  await see("no room", card("Recoveries, moves and stragglers"));
+  await see("no room", card("Recoveries, migrations and stragglers"));
   await audit("many-events");
   await click("Topologies");
   await page.getByLabel("Filter Topology summary").fill("idle-295");

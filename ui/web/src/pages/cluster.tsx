@@ -103,7 +103,7 @@ export function SupervisorPage({ query: { id, host } }: PageProps) {
       <Loaded answer={answer}>
         {({ supervisors, workers }) =>
           supervisors.length === 0 ? (
-            <Note>No such supervisor is in the cluster now.</Note>
+            <Note>This supervisor is not currently in the cluster.</Note>
           ) : (
             <>
               <Supervisors rows={supervisors} />
@@ -147,7 +147,7 @@ function Owners({ rows }: { rows: Owner[] }) {
     <Table<Owner>
       title="Owner summary"
       rows={rows}
-      empty="Nobody runs a topology."
+      empty="No user has a running topology."
       columns={[
         linked(
           "Owner",

@@ -155,7 +155,7 @@ function Profiling({ topology, c }: { topology: string; c: ComponentPage }) {
       title="Profiling and debugging"
       rows={slots}
       tools={
-        chosen.length ? <WorkerActions topology={topology} slots={chosen} page={c} /> : <small>Tick workers for JStack, heap dump, profiler or restart</small>
+        chosen.length ? <WorkerActions topology={topology} slots={chosen} page={c} /> : <small>Select workers to dump, profile or restart them</small>
       }
       columns={[
         text("Worker", slotName, { show: (slot) => tick(slotName(slot)) }),
@@ -207,7 +207,7 @@ export function Executor({ query: { topology_id: topology = "", component = "", 
   const flow = useApi<Flow>(api`topology/${topology}/flow`);
   const draw = (c: ComponentPage) => {
     const e = c.executorStats.find((e) => e.id === id);
-    if (!e) return <Note>The component has no such executor now; a rebalance changes them.</Note>;
+    if (!e) return <Note>The component has no executor with this id. A rebalance may have changed its executors.</Note>;
     const rows = (Object.keys(measures) as (keyof Stats)[])
       .filter((key) => key in e)
       .map((key) => {
@@ -239,19 +239,19 @@ export function Executor({ query: { topology_id: topology = "", component = "", 
         </Card>
         <WindowBar />
         <Table<(typeof rows)[number]>
-          title="Beside its siblings"
+          title="Comparison with the other executors"
           rows={rows}
           columns={[
-            text("Measure", (row) => row.name),
+            text("Metric", (row) => row.name),
             column("This executor", "own"),
             number(
-              "Times the median",
+              "Ratio to median",
               (row) => (row.median ? row.own / row.median : undefined),
               (n) => n?.toFixed(2) ?? "–",
             ),
-            column("Least", "least"),
+            column("Minimum", "least"),
             column("Median", "median"),
-            column("Most", "most"),
+            column("Maximum", "most"),
           ]}
         />
         <Errors topology={topology} rows={c.componentErrors.filter((error) => error.errorHost === e.host && error.errorPort === e.port)} />

@@ -49,8 +49,8 @@ export function Logs({ query }: PageProps) {
         </select>
       </Head>
       <SearchForm query={{}} />
-      {host && <Files title={`Daemons' files on ${host}`} host={host} daemon />}
-      {host && <Files title={`Workers' files on ${host}`} host={host} />}
+      {host && <Files title={`Daemon logs on ${host}`} host={host} daemon />}
+      {host && <Files title={`Worker logs on ${host}`} host={host} />}
     </>
   );
 }
@@ -116,9 +116,9 @@ export function Log({ query }: PageProps) {
             title={`Bytes ${f.count(page.start)} to ${f.count(page.end)} of ${f.count(page.size)}`}
             tools={
               <form class="row" onSubmit={submitted((field) => go(here({ grep: field("grep") })))}>
-                <input type="search" name="grep" aria-label="Only lines of this page with" placeholder="Only lines with…" defaultValue={grep} />
+                <input type="search" name="grep" aria-label="Filter the lines of this page" placeholder="Filter lines…" defaultValue={grep} />
                 <Choice
-                  label="Place in the file"
+                  label="Position in the file"
                   look="segments"
                   of={[
                     ["First", from(0), start === "0"],

@@ -65,7 +65,7 @@ export function SearchForm({ query }: PageProps) {
           name="search"
           required
           aria-label="Text to find"
-          placeholder="Text, exactly as it is written"
+          placeholder="Exact text"
           defaultValue={query.search}
         />
         <label class="check">
@@ -150,7 +150,7 @@ function Results({ query }: PageProps) {
         <div class="row">
           {more.map((one) => (
             <a class="button" href={here({ id: undefined, host: one.host, file: one.file, offset: one.nextByteOffset })}>
-              Search on in {where(one)}
+              Continue searching in {where(one)}
             </a>
           ))}
         </div>

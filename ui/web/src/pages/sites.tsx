@@ -13,7 +13,7 @@ import { linked, number, Table, text } from "../parts/table";
 import { to } from "../route";
 import type { BorderFlow, NamedStream, Overview, Part, Peer, Sites } from "../types";
 
-const alone = "This cluster stands alone: no gateway has run in it. “gust site init” and “gust gateway” join it to others.";
+const alone = "No gateway has run in this cluster, so it has no peers. Use “gust site init” and “gust gateway” to connect it to other sites.";
 
 export function SiteList() {
   return (
@@ -42,18 +42,18 @@ export function Site({ query: { id = "" } }: PageProps) {
   const draw = (s: Sites) => {
     const own = id === s.site;
     const peers = s.peers?.filter((p) => own || p.name === id) ?? [];
-    if (!own && peers.length === 0) return <Note>This site knows no such peer.</Note>;
+    if (!own && peers.length === 0) return <Note>This site has no peer with that name.</Note>;
     const terms = s.terms?.[id];
     const facts = own
-      ? { Gateway: s.stale ? "silent" : "up", "Last report": f.ago(s.time), Load: s.advice && `${f.compact(s.advice.cores)} cores`, Advice: s.advice?.why }
+      ? { Gateway: s.stale ? "not reporting" : "up", "Last report": f.ago(s.time), Load: s.advice && `${f.compact(s.advice.cores)} cores`, Advice: s.advice?.why }
       : {
-          Gateway: peers[0].address ?? "it calls this site",
-          Sees: peers[0].sees?.join(", "),
+          Gateway: peers[0].address ?? "no address; the peer connects to this site",
+          "Connected to": peers[0].sees?.join(", "),
           "Runs our topologies": terms && (terms.run ? "yes" : "no"),
           "Our quota": terms?.workers ? f.plural(terms.workers, "worker") : undefined,
           "Free slots": terms?.free_slots,
           "Spare cores": terms && `${f.compact(terms.spare_cores)} at a price of ${terms.price}`,
-          Standby: terms?.standby,
+          "Standby site": terms?.standby,
         };
     return (
       <>
@@ -78,11 +78,11 @@ export function Site({ query: { id = "" } }: PageProps) {
   );
 }
 
-const Silent = ({ s }: { s: Sites }) => s.stale && <p class="banner bad">This site's gateway is silent. What you see is of {f.moment(s.time)}.</p>;
+const Silent = ({ s }: { s: Sites }) => s.stale && <p class="banner bad">This site's gateway has stopped reporting. The data shown is from {f.moment(s.time)}.</p>;
 
 function linkOf(s: Sites, p: Peer): [f.Tone, string] {
   if (s.stale) return ["plain", "unknown"];
-  if (!p.up) return ["bad", "away"];
+  if (!p.up) return ["bad", "unreachable"];
   return s.flows?.some((flow) => flow.site === p.name && flow.blocked) ? ["warn", "blocked"] : ["good", "up"];
 }
 
@@ -161,7 +161,7 @@ function Peers({ s, rows }: { s: Sites; rows: Peer[] }) {
         number("Round trip", (p) => (p.up ? p.round_trip_ns / 1e6 : undefined), f.latency),
         number("Sent", (p) => p.sent_bytes, f.bytes),
         number("Received", (p) => p.received_bytes, f.bytes),
-        text("Why", (p) => p.why, { kind: "prose", optional: true }),
+        text("Reason", (p) => p.why, { kind: "prose", optional: true }),
       ]}
     />
   );
@@ -195,10 +195,10 @@ export function Borders({ rows }: { rows: BorderFlow[] }) {
         number("Sent", (b) => b.sent),
         number("Received", (b) => b.received),
         number("Waiting", (b) => b.waiting_bytes, f.bytes, { hint: "In the buffer, not yet processed by the other site." }),
-        number("Repeated", (b) => b.repeated),
-        number("Dropped", (b) => b.dropped, f.count, { hint: "Found no room in the buffer and were not acked." }),
-        number("Abandoned", (b) => b.abandoned, f.count, { hint: "Failed too often." }),
-        number("Shed", (b) => shed(b).reduce((sum, [, n]) => sum + n, 0), f.count, { hint: "Acked and given up." }),
+        number("Redelivered", (b) => b.repeated),
+        number("Dropped", (b) => b.dropped, f.count, { hint: "Tuples that did not fit in the buffer and were not acked." }),
+        number("Abandoned", (b) => b.abandoned, f.count, { hint: "Tuples discarded after failing gust.topology.border.failures times." }),
+        number("Shed", (b) => shed(b).reduce((sum, [, n]) => sum + n, 0), f.count, { hint: "Tuples acked and deliberately discarded under overload (gust.shed)." }),
         text(
           "Shed by stream",
           (b) =>
@@ -207,7 +207,7 @@ export function Borders({ rows }: { rows: BorderFlow[] }) {
               .join("\n"),
           { kind: "prose", optional: true },
         ),
-        text("Why", (b) => b.why, { kind: "prose", optional: true }),
+        text("Reason", (b) => b.why, { kind: "prose", optional: true }),
       ]}
     />
   );
@@ -218,16 +218,16 @@ export function Parts({ rows, empty }: { rows: Part[]; empty?: string }) {
     <Table<Part>
       title="Tasks by site"
       rows={rows}
-      empty={empty ?? "No topology spans sites."}
+      empty={empty ?? "There are no multi-site topologies."}
       columns={[
         useTopologyColumn(),
         siteColumn,
-        text("Home", (p) => p.home),
+        text("Home site", (p) => p.home),
         text("Tasks", (p) => Object.keys(p.tasks ?? {}).join(" "), {
           kind: "prose",
           show: (p) => <Counted of={p.tasks} href={(id) => to.component(p.topology, id)} />,
         }),
-        text("Note", (p) => p.refused ?? p.why ?? (p.stale ? "the site is away; this is what it told last" : ""), { kind: "prose", optional: true }),
+        text("Note", (p) => p.refused ?? p.why ?? (p.stale ? "the site is unreachable; this is its last report" : ""), { kind: "prose", optional: true }),
       ]}
     />
   );
@@ -249,7 +249,7 @@ function Streams() {
         number("Missed", (s) => s.missed),
         number("Subscribers", (s) => s.subscribers?.length ?? 0),
         text("Granted to", (s) => s.grants?.map((g) => g.site).join(", ")),
-        text("Fault", (s) => s.fault, { kind: "prose", optional: true }),
+        text("Error", (s) => s.fault, { kind: "prose", optional: true }),
       ]}
     />
   );

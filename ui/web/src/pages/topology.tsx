@@ -40,7 +40,7 @@ export function Topology({ query: { id = "", tab = "" } }: PageProps) {
       <Head title={t?.name ?? (f.nameOf(id) || "Topology")} above={[["Topologies", "./topologies"]]} beside={beside}>
         {t && <TopologyActions t={t} />}
       </Head>
-      <Choice label="Parts of the topology" look="tabs" of={Object.entries(tabs).map(([key, name]) => [name, here({ tab: key }), key === tab])} />
+      <Choice label="Topology tabs" look="tabs" of={Object.entries(tabs).map(([key, name]) => [name, here({ tab: key }), key === tab])} />
       {tab === "events" ? (
         <Events path={api`topology/${id}/events`} />
       ) : (
@@ -66,7 +66,7 @@ function Ended({ id }: { id: string }) {
     <>
       <Head title={name || "Topology"} above={[["Topologies", "./topologies"]]} />
       <p class="note alone">
-        No topology with the id {id} is running. {next && <a href={to.topology(next.id)}>Go to the one that has its name now.</a>}
+        No topology with the id {id} is running. {next && <a href={to.topology(next.id)}>Go to the running topology with the same name.</a>}
       </p>
       {id && <Events path={api`topology/${id}/events`} />}
       <SearchForm query={{ id }} />
@@ -84,7 +84,7 @@ function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
           <RateTiles now={flow.data} />
         </Tiles>
       )}
-      <Card title="Dataflow" tools={flow.fault?.status === 501 && <small>means of the last 10 minutes</small>}>
+      <Card title="Dataflow" tools={flow.fault?.status === 501 && <small>10-minute averages</small>}>
         {flow.fault?.status === 501 ? <StormDataflow t={t} /> : <Loaded answer={flow}>{(graph) => <Dataflow topology={t.id} graph={graph} />}</Loaded>}
       </Card>
       {flow.data && <Charts topology={t.id} />}
@@ -213,7 +213,7 @@ function StateTab({ t }: { t: TopologyPage }) {
       <Loaded answer={useApi<{ states: StateLine[] | null }>(api`topology/${t.id}/state`)}>
         {({ states }) => <States rows={states ?? []} running={() => t.id} />}
       </Loaded>
-      <Parts rows={own(sites?.parts)} empty="It runs in this site only." />
+      <Parts rows={own(sites?.parts)} empty="This topology runs only in this site." />
       {own(sites?.flows).length > 0 && <Borders rows={own(sites?.flows)} />}
     </>
   );

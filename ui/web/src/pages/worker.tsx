@@ -31,10 +31,10 @@ export function Worker({ query: { topology_id: topology = "", host = "", ...quer
         {w && <WorkerActions topology={topology} slots={[{ host, port }]} page={page} />}
       </Head>
       <Problems inside answer={useApi<Flow>(api`topology/${topology}/flow`)} only={(p) => p.host === host && p.port === port} />
-      <Loaded answer={answer} gone="Its topology has ended.">
+      <Loaded answer={answer} gone="This worker's topology has ended.">
         {() =>
           !w ? (
-            <Note>The topology has no worker there now.</Note>
+            <Note>The topology currently has no worker on this host and port.</Note>
           ) : (
             <>
               <Card title="Worker summary">
@@ -43,7 +43,7 @@ export function Worker({ query: { topology_id: topology = "", host = "", ...quer
                     Supervisor: <a href={to.supervisor(w.supervisorId)}>{w.supervisorId}</a>,
                     Uptime: f.duration(w.uptimeSeconds),
                     Executors: w.executorsTotal,
-                    "Assigned memory": `${f.count(w.assignedMemOnHeap)} MB on heap, ${f.count(w.assignedMemOffHeap)} off`,
+                    "Assigned memory": `${f.count(w.assignedMemOnHeap)} MB on heap, ${f.count(w.assignedMemOffHeap)} MB off heap`,
                     "Assigned CPU": `${f.count(w.assignedCpu)}%`,
                     Log: <a href={to.workerLog(topology, host, port)}>worker.log</a>,
                     Profiler: page?.profileActionEnabled === false && "off (worker.profiler.enabled)",

@@ -17,17 +17,17 @@ export function TopologyActions({ t }: { t: TopologyPage }) {
     <>
       {t.status === "INACTIVE" ? (
         <Action label="Activate" question={`Activate ${t.name}?`} done={`${t.name} is active.`} run={() => act(`${path}/activate`)}>
-          <p>Its spouts emit again.</p>
+          <p>Its spouts resume emitting.</p>
         </Action>
       ) : (
         <Action label="Deactivate" question={`Deactivate ${t.name}?`} done={`${t.name} is inactive.`} disabled={!settled} run={() => act(`${path}/deactivate`)}>
-          <p>Its spouts stop emitting. Workers keep running and finish what is under way.</p>
+          <p>Its spouts stop emitting. Workers keep running and process the tuples in flight.</p>
         </Action>
       )}
       <Rebalance t={t} disabled={!settled} wait={wait} />
       <Debug path={path} name={t.name} on={t.debug} percent={t.samplingPct} topology={t} />
       <Action label="Kill" danger question={`Kill ${t.name}?`} done={`${t.name} is killed.`} run={(field) => act(`${path}/kill/${Number(field("wait"))}`)}>
-        <p>Its workers end after the wait. This cannot be undone: it has to be submitted again.</p>
+        <p>Its workers stop after the wait. This cannot be undone; to run the topology again, resubmit it.</p>
         {wait}
       </Action>
     </>
@@ -46,11 +46,11 @@ function Rebalance({ t, disabled, wait }: { t: TopologyPage; disabled: boolean; 
   };
   return (
     <Action label="Rebalance" question={`Rebalance ${t.name}?`} done={`${t.name} is rebalancing.`} disabled={disabled} run={run}>
-      <p>After the wait its executors are spread anew over the workers.</p>
+      <p>After the wait, its executors are redistributed over the workers.</p>
       {wait}
       <NumberField
         label="Workers"
-        hint={`has ${count(t.workersTotal)}; ${plural(free, "more slot is", "more slots are")} free`}
+        hint={`currently ${count(t.workersTotal)}; ${plural(free, "more slot is", "more slots are")} free`}
         name="workers"
         value={workers}
         min={1}
@@ -93,7 +93,7 @@ export function LogLevels({ id }: { id: string }) {
   const set = (logger: string, level: string | null, timeout: number) => act(path, { namedLoggerLevels: { [logger]: { target_level: level, timeout } } });
   const change = (label: string, logger = "ROOT", current = "DEBUG") => (
     <Action label={label} question="Change a log level?" done="The log level is set." run={(f) => set(f("logger"), f("level"), Number(f("timeout")))}>
-      <Field label="Logger" hint="ROOT, or one such as com.example">
+      <Field label="Logger" hint="ROOT, or a name such as com.example">
         <input name="logger" required defaultValue={logger} />
       </Field>
       <Field label="Level">
@@ -103,12 +103,12 @@ export function LogLevels({ id }: { id: string }) {
           ))}
         </select>
       </Field>
-      <NumberField label="Timeout" hint="seconds; 0 is for ever" name="timeout" value={30} min={0} />
+      <NumberField label="Timeout" hint="seconds; 0 never expires" name="timeout" value={30} min={0} />
     </Action>
   );
   const clear = (logger: string) => (
     <Action label="Clear" question={`Clear the level of ${logger}?`} done="The log level is cleared." run={() => set(logger, null, 0)}>
-      <p>The logger goes back to the level that it had.</p>
+      <p>The logger returns to its original level.</p>
     </Action>
   );
   return (
@@ -155,24 +155,24 @@ export function WorkerActions({ topology, slots, page }: { topology: string; slo
     for (const [done, { host, port }] of slots.entries()) {
       const address = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
       await act(api`topology/${topology}/profiling/${what}/${address}` + more, undefined, "GET").catch((fault: Error) => {
-        throw done ? new Error(`Only those before ${address} were asked: ${fault.message}`) : fault;
+        throw done ? new Error(`The request reached only the workers before ${address}: ${fault.message}`) : fault;
       });
     }
   };
-  const soon = "The supervisor is asked; the file will be among the worker's files.";
+  const soon = "Request sent. The file will appear in the worker's logs and dumps.";
   const profiling = slots.every((slot) => profilerOf(page, slot));
   return (
     <>
       <Action label="JStack" question={`Dump the stacks of ${worker}?`} done={soon} run={() => ask("dumpjstack")}>
-        <p>What each thread or goroutine is doing is written to a file.</p>
+        <p>The stack trace of each thread or goroutine is written to a file.</p>
       </Action>
       <Action label="Heap dump" question={`Dump the heap of ${worker}?`} done={soon} run={() => ask("dumpheap")}>
-        <p>A Java worker stands still meanwhile, and the file is as large as its heap.</p>
+        <p>A Java worker pauses during the dump, and the file is as large as its heap.</p>
       </Action>
       {profiling ? (
         <>
           <Action label="Dump profile" question={`Dump the profile of ${worker}?`} done={soon} run={() => ask("dumpprofile")}>
-            <p>What was recorded so far is written to a file.</p>
+            <p>The profile recorded so far is written to a file.</p>
           </Action>
           <Action label="Stop profiler" question={`Stop profiling ${worker}?`} done={soon} run={() => ask("stop")}>
             <p>The recording ends and is written to a file.</p>
@@ -183,15 +183,15 @@ export function WorkerActions({ topology, slots, page }: { topology: string; slo
           <Action
             label="Start profiler"
             question={`Profile ${worker}?`}
-            done="The profiler is asked to start."
+            done="Profiler start requested."
             run={(f) => ask("start", `/${Number(f("minutes"))}`)}
           >
             <NumberField label="Stop after" hint="minutes" name="minutes" value={10} min={1} />
           </Action>
         )
       )}
-      <Action label="Restart worker" danger question={`Restart ${worker}?`} done="The restart is asked for." run={() => ask("restartworker")}>
-        <p>The process is ended and started again. Tuples that are in it fail, and what its bolts keep in memory is lost.</p>
+      <Action label="Restart worker" danger question={`Restart ${worker}?`} done="Restart requested." run={() => ask("restartworker")}>
+        <p>The worker process is restarted. Its in-flight tuples fail, and its bolts lose their in-memory data.</p>
       </Action>
     </>
   );

@@ -149,7 +149,7 @@ export function lazy<P extends object>(load: () => Promise<(props: P) => Childre
     if (!failed) return <Waiting />;
     return (
       <Note>
-        This part did not load; gust may have been updated. <button onClick={() => location.reload()}>Reload</button>
+        This section did not load; gust may have been updated. <button onClick={() => location.reload()}>Reload</button>
       </Note>
     );
   };

@@ -95,7 +95,7 @@ function Chart(p: { title: string; history: History; lines: Line[]; format: type
           <div ref={box} class="plot" role="img" aria-label={`${p.title} since ${clock(data[0][0])}; the highest was ${peak}`} />
         </>
       ) : (
-        <Note>The first points come within half a minute.</Note>
+        <Note>The first data points will appear within 30 seconds.</Note>
       )}
     </Card>
   );

@@ -33,10 +33,10 @@ export function Dataflow({ topology, graph: { components, edges } }: { topology:
         <i class="warn" /> under 90%
       </span>
       <span>
-        <i class="bad" /> above
+        <i class="bad" /> 90% or more
       </span>
       <span>
-        <i class="band accent" /> as wide as its rate
+        <i class="band accent" /> width shows the rate
       </span>
       <span>
         <i class="band warn" /> back-pressure
@@ -54,14 +54,14 @@ const edgeTone = (e: FlowEdge) => (e.back_pressure ? "warn" : e.failed > 0 ? "ba
 
 function describeEdge(e: FlowEdge): string {
   const grouping = e.grouping + (e.fields ? ` (${e.fields.join(", ")})` : "");
-  const trouble = (e.failed ? `, ${f.rate(e.failed)} fail` : "") + (e.back_pressure ? ", held up by back-pressure" : "");
+  const trouble = (e.failed ? `, ${f.rate(e.failed)} fail` : "") + (e.back_pressure ? ", slowed by back-pressure" : "");
   return `${e.from} to ${e.to}, stream ${e.stream}, ${grouping}: ${f.rate(e.rate)}${trouble}`;
 }
 
 function Node({ c, transform, href }: { c: FlowNode; transform: string; href: string }) {
   const bolt = c.kind === "bolt";
   const erred = c.error && Date.now() - c.error.time < errorShown;
-  const flags = [c.silent > 0 && `${c.silent} silent`, c.back_pressure && "back-pressure", c.failed > 0 && `${f.rate(c.failed)} fail`, erred && "errors"];
+  const flags = [c.silent > 0 && `${c.silent} not reporting`, c.back_pressure && "back-pressure", c.failed > 0 && `${f.rate(c.failed)} fail`, erred && "errors"];
   const flag = f.clip(flags.filter(Boolean).join(" · "), 28);
   const tone = c.silent >= c.executors ? "plain" : bolt ? f.capacityTone(c.capacity) : "accent";
   const numbers = `${f.rate(bolt ? c.executed : c.emitted)} · ${f.latency(c.latency_ms)}`;

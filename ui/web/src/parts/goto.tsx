@@ -67,7 +67,7 @@ function Finder() {
         </a>
       ))}
       <div class="row between">
-        <small>{found.length ? "↑ ↓ to choose, Enter to go" : "Nothing has such a name."}</small>
+        <small>{found.length ? "↑ ↓ to choose, Enter to go" : "No matches."}</small>
         <button onClick={closeDialog}>Close</button>
       </div>
     </div>

@@ -27,7 +27,7 @@ export function Lags({ topology }: { topology: string }) {
       {spouts.length > failed.length && (
         <Table<(typeof rows)[number]>
           title="Kafka spouts lag"
-          empty="None of their topics exists."
+          empty="None of the spouts' topics exists."
           tools={rows.length > 0 && <small>{count(rows.reduce((sum, row) => sum + row.lag, 0))} in all</small>}
           rows={rows}
           columns={[

@@ -36,7 +36,7 @@ export function Topologies({ rows, brief }: { rows: TopologySummary[]; brief?: b
   return (
     <Table<TopologySummary>
       title="Topology summary"
-      empty="No topology runs. Submit one with “storm jar” or “gust submit”."
+      empty="No topology is running. Submit one with “storm jar” or “gust submit”."
       rows={rows.toSorted((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name))}
       tools={brief && <a href="./topologies">All columns</a>}
       columns={[
@@ -85,7 +85,7 @@ export function Supervisors({ rows }: { rows: Supervisor[] }) {
   return (
     <Table<Supervisor>
       title="Supervisor summary"
-      empty="No supervisor is there. Start one with “gust supervisor”."
+      empty="No supervisor is running. Start one with “gust supervisor”."
       rows={rows}
       columns={[
         linked(
@@ -240,8 +240,8 @@ export function Events({ path }: { path: string }) {
     <Loaded answer={useApi<{ events: SiteEvent[] }>(path)}>
       {({ events }) => (
         <Table<SiteEvent>
-          title="Recoveries, moves and stragglers"
-          empty="Nimbus has had nothing to decide by itself."
+          title="Recoveries, migrations and stragglers"
+          empty="No events have been recorded."
           rows={events.toReversed()}
           columns={[
             text("Time", (e) => e.time, { show: (e) => f.moment(e.time) }),
@@ -258,8 +258,8 @@ export function Events({ path }: { path: string }) {
               (e) => to.host(e.host!),
               { optional: true },
             ),
-            text("What", eventDetails, { kind: "prose", optional: true }),
-            text("Why", (e) => e.why, { kind: "prose" }),
+            text("Details", eventDetails, { kind: "prose", optional: true }),
+            text("Reason", (e) => e.why, { kind: "prose" }),
           ]}
         />
       )}
@@ -268,11 +268,11 @@ export function Events({ path }: { path: string }) {
 }
 
 function copiesOf({ copies: c }: StateLine): [f.Tone, string] {
-  if (!c?.wanted) return ["plain", "none wanted"];
-  const wanted = c.data ? `${c.data}-of-${c.wanted} code` : f.plural(c.wanted, "copy", "copies");
-  if (c.missing?.length) return ["bad", `waits for ${f.plural(c.missing.length, "supervisor")}`];
-  if (c.lacking) return ["warn", `${wanted} wanted, ${f.plural(c.lacking, "supervisor")} short`];
-  return c.complete ? ["good", wanted] : ["warn", `${wanted}, ${c.making ? "being made" : "incomplete"}`];
+  if (!c?.wanted) return ["plain", "not replicated"];
+  const wanted = c.data ? `${c.data}-of-${c.wanted} erasure code` : f.plural(c.wanted, "replica");
+  if (c.missing?.length) return ["bad", `waiting for ${f.plural(c.missing.length, "supervisor")}`];
+  if (c.lacking) return ["warn", `${wanted} configured, ${f.plural(c.lacking, "supervisor")} short`];
+  return c.complete ? ["good", wanted] : ["warn", `${wanted}, ${c.making ? "replicating" : "incomplete"}`];
 }
 
 /** States lists keyed states; `running` gives the id of the topology of a name, if one runs. */
@@ -284,7 +284,7 @@ export function States({ rows, running }: { rows: StateLine[]; running: (name: s
   return (
     <Table<StateLine>
       title="Keyed state"
-      empty="No component keeps keyed state in gust."
+      empty="No component uses gust's keyed state."
       rows={rows}
       columns={[
         text("Topology", (s) => s.topology),
@@ -294,12 +294,12 @@ export function States({ rows, running }: { rows: StateLine[]; running: (name: s
           (s) => s.host,
           (s) => link("supervisor", { id: s.node }),
         ),
-        number("Tasks here", (s) => s.here?.length ?? 0, f.count, { show: (s) => `${s.here?.length ?? 0} of ${s.tasks}` }),
+        number("Tasks on host", (s) => s.here?.length ?? 0, f.count, { show: (s) => `${s.here?.length ?? 0} of ${s.tasks}` }),
         number("Entries", (s) => s.entries),
         number("Size", (s) => s.bytes, f.bytes),
-        text("Copies", (s) => copiesOf(s)[1], { show: (s) => <Pill tone={copiesOf(s)[0]}>{copiesOf(s)[1]}</Pill> }),
-        number("Keepers", (s) => Object.keys(s.copies?.nodes ?? {}).length, f.count, { hint: "The supervisors that keep copies." }),
-        number("Last commit", (s) => s.committed, f.ago, { hint: "Up to a minute behind, as the sizes are." }),
+        text("Replicas", (s) => copiesOf(s)[1], { show: (s) => <Pill tone={copiesOf(s)[0]}>{copiesOf(s)[1]}</Pill> }),
+        number("Replica hosts", (s) => Object.keys(s.copies?.nodes ?? {}).length, f.count, { hint: "The number of supervisors that store replicas." }),
+        number("Last commit", (s) => s.committed, f.ago, { hint: "This time and the sizes can be up to a minute old." }),
         number("Opened", (s) => s.opened, f.ago),
       ]}
     />

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// "What is wrong", which stands first on a page.
+// The list of problems at the top of a page.
 
 import { useState } from "preact/hooks";
 import type { Answer } from "../api";
@@ -33,16 +33,16 @@ export function Problems({ answer: { data, fault }, only, inside }: Props) {
   const problems = data?.problems.filter((p) => !only || only(p)) ?? [];
   if (problems.length === 0) {
     if (only) return null;
-    // "Nothing is wrong" is said only on a current answer.
+    // "No problems detected" is shown only on a current answer.
     if (fault?.status === 501)
       return (
         <p class="banner plain">
-          This Nimbus is Apache Storm's or an older gust's: it tells no problems, current rates or history. Storm's numbers are all here.
+          This Nimbus is Apache Storm's or an older gust's, so it does not report problems, current rates or history. All of Storm's statistics are available.
         </p>
       );
-    if (fault) return <p class="banner plain">What is wrong is not known: {fault.message}</p>;
+    if (fault) return <p class="banner plain">Cannot check for problems: {fault.message}</p>;
     return data ? (
-      <p class="banner good">Nothing is wrong.</p>
+      <p class="banner good">No problems detected.</p>
     ) : (
       <p class="banner plain" aria-busy="true">
         Looking for problems…
@@ -52,10 +52,10 @@ export function Problems({ answer: { data, fault }, only, inside }: Props) {
   return (
     <section class="card problems">
       <header>
-        <h2>What is wrong</h2>
+        <h2>Problems</h2>
         {problems.length > first && (
           <button aria-expanded={all} onClick={() => setAll(!all)}>
-            {all ? "Show the worst" : `Show all ${plural(problems.length, "problem")}`}
+            {all ? "Show the most severe" : `Show all ${plural(problems.length, "problem")}`}
           </button>
         )}
       </header>

@@ -33,11 +33,11 @@ export function WindowBar() {
 export const measures = {
   capacity: [
     "Capacity",
-    "The part of the last 10 minutes spent executing. Near 1 it needs more executors. For a shell bolt on a Java worker it stays near 0; the dataflow has an estimate.",
+    "The fraction of the last 10 minutes spent executing. A bolt near 1 needs more executors. For a shell bolt on a Java worker it stays near 0; the dataflow graph shows an estimate.",
   ],
   emitted: ["Emitted", "Tuples emitted."],
-  transferred: ["Transferred", "Tuples sent to bolts: one for each task that gets one."],
-  executed: ["Executed", "Tuples that came in and were executed."],
+  transferred: ["Transferred", "Tuples sent to bolts, counted once for each receiving task."],
+  executed: ["Executed", "Tuples received and executed."],
   executeLatency: ["Execute latency (ms)", "The mean time in execute."],
   processLatency: ["Process latency (ms)", "The mean time from a tuple's arrival to its ack."],
   completeLatency: ["Complete latency (ms)", "The mean time until a tuple's whole tree is acked; 0 without acking."],
