@@ -185,7 +185,7 @@ func appendValue(b []byte, v any) ([]byte, error) {
 		return strconv.AppendInt(b, int64(v), 10), nil
 	case json.Number:
 		if !json.Valid([]byte(v)) {
-			return nil, &valueError{value: "a number that is none"}
+			return nil, &valueError{value: "an invalid number"}
 		}
 		return append(b, v...), nil
 	case float64:

@@ -58,9 +58,9 @@ func (s *Store) readNewest(version int64) (map[string]*storm.ThriftSerializedObj
 	if err != nil || !bytes.Equal(data, spare) {
 		path := versionPath(s.dir, version)
 		if err := WriteFile(path, spare, 0o644); err != nil {
-			s.log.Warn("damaged local state cannot be mended, its spare is used", zap.Error(err))
+			s.log.Warn("cannot repair damaged local state; using its backup copy", zap.Error(err))
 		} else {
-			s.log.Warn("damaged local state mended from its spare", zap.String("file", path))
+			s.log.Warn("repaired damaged local state from its backup copy", zap.String("file", path))
 		}
 	}
 	return decodeParts(s.dir, version, spare)
@@ -84,7 +84,7 @@ func (s *Store) keepSpare(version int64, data []byte) {
 	}
 	head := binary.BigEndian.AppendUint32(spareHead(version), crc32.ChecksumIEEE(data))
 	if err := replaceUnsynced(s.spare, append(head, data...)); err != nil {
-		s.log.Warn("local state has no spare", zap.Error(err))
+		s.log.Warn("cannot write the backup copy of the local state", zap.Error(err))
 	}
 }
 

@@ -187,7 +187,7 @@ func (s *Store) readOnce() (parts map[string]*storm.ThriftSerializedObject, vani
 		case errors.Is(err, errEmpty):
 			empty++
 		}
-		s.log.Warn("local state version passed over", zap.Error(err))
+		s.log.Warn("skipping an unreadable version of the local state", zap.Error(err))
 	}
 	if empty < len(faults) {
 		return nil, gone == len(faults), &CorruptError{Dir: s.dir, Faults: faults}

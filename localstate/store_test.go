@@ -128,7 +128,7 @@ func TestStoreDamagedNewest(t *testing.T) {
 			if err != nil || workers[stockWorker] != 26700 {
 				t.Errorf("ApprovedWorkers() = %v, %v", workers, err)
 			}
-			if logs.FilterMessage("local state version passed over").Len() != 1 {
+			if logs.FilterMessage("skipping an unreadable version of the local state").Len() != 1 {
 				t.Errorf("logs: %v", logs.All())
 			}
 			must(t, s.ForgetWorker(stockWorker))
@@ -300,7 +300,7 @@ func TestStorePipesInPlaceOfFiles(t *testing.T) {
 	if id, err := s.SupervisorID(); err != nil || id != "x" {
 		t.Errorf("with a pipe as newest version: %q, %v", id, err)
 	}
-	passed := logs.FilterMessage("local state version passed over").All()
+	passed := logs.FilterMessage("skipping an unreadable version of the local state").All()
 	if len(passed) == 0 || !strings.Contains(fmt.Sprint(passed[0].ContextMap()), filepath.Join(dir, "20")+" is a named pipe") {
 		t.Errorf("logged: %v", passed)
 	}

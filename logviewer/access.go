@@ -110,7 +110,7 @@ func (s *Server) open(ctx context.Context, p place) (*logFile, error) {
 func (s *Server) openSlot(ctx context.Context, topology, port string) (folder, error) {
 	f, err := openFolder(s.cfg.layout.Artifacts, topology, port)
 	if err != nil {
-		return folder{}, fmt.Errorf("open a slot's folder: %w", err)
+		return folder{}, fmt.Errorf("open the worker's log directory: %w", err)
 	}
 	if err := s.admit(ctx, f); err != nil {
 		f.close()

@@ -40,7 +40,7 @@ func cleanerOf(cfg Config, log *zap.Logger) cleaner {
 func (c cleaner) run(ctx context.Context) error {
 	for {
 		if err := c.clean(ctx, time.Now()); err != nil && ctx.Err() == nil {
-			c.log.Warn("old logs not all removed", zap.Error(err))
+			c.log.Warn("cannot remove some old logs", zap.Error(err))
 		}
 		if err := clock.Wait(ctx, c.every); err != nil {
 			return err
@@ -166,6 +166,6 @@ func (c cleaner) remove(f stored) error {
 	if err := dir.root.Remove(f.Name()); err != nil {
 		return err
 	}
-	c.log.Info("log removed for its size", zap.String("topology_id", f.topology), zap.String("port", f.port), zap.String("file", f.Name()))
+	c.log.Info("removed a log to stay within the size limit", zap.String("topology_id", f.topology), zap.String("port", f.port), zap.String("file", f.Name()))
 	return nil
 }

@@ -185,7 +185,7 @@ func (s *Server) page(w http.ResponseWriter, r *http.Request) error {
 	}
 	defer f.close()
 	if !isText(f.file) {
-		return refuse(http.StatusBadRequest, "%s is no text; download it", f.file)
+		return refuse(http.StatusBadRequest, "%s is not a text file; download it", f.file)
 	}
 	p, err := f.spanOf(query, mostJSONPage)
 	if err != nil {

@@ -108,7 +108,7 @@ func (f folder) list(kind fs.FileMode) ([]fs.FileInfo, error) {
 	defer dir.Close() //nolint:errcheck // only read from
 	names, err := dir.Readdirnames(mostEntries)
 	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("list a folder of logs: %w", err)
+		return nil, fmt.Errorf("list a log directory: %w", err)
 	}
 	var found []fs.FileInfo
 	for _, name := range names {

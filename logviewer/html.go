@@ -96,7 +96,7 @@ func (s *Server) logPage(daemon bool) handler {
 		}
 		switch {
 		case !isText(f.file):
-			return send([]byte("This file is no text. Download it to see what it holds."))
+			return send([]byte("This is not a text file. Download it to see its contents."))
 		case p.start >= f.size:
 			return refuse(http.StatusBadRequest, "Cannot start past the end of the file")
 		}

@@ -107,7 +107,7 @@ func onlyDumps(list []entry) []entry {
 // workerOf reads the host:port of a dumps route.
 func workerOf(r *http.Request) (host, port string, err error) {
 	if host, port, err = net.SplitHostPort(r.PathValue("worker")); err != nil {
-		return "", "", stormFails("a worker is named host:port, not %q", r.PathValue("worker"))
+		return "", "", stormFails("a worker must be given as host:port, not %q", r.PathValue("worker"))
 	}
 	return host, port, nil
 }

@@ -66,7 +66,7 @@ func wantedOf(query url.Values, most int64) (w wanted, err error) {
 	case w.text == "" || len(w.text) > mostNeedle:
 		err = stormFails("search-string has to have between 1 and %d bytes", mostNeedle)
 	case w.most < 1 || w.start < 0:
-		err = stormFails("num-matches has to be above 0, and start-byte-offset not below")
+		err = stormFails("num-matches must be positive, and start-byte-offset must not be negative")
 	}
 	w.most = min(w.most, mostMatches)
 	return w, err
@@ -211,7 +211,7 @@ func (s *Server) searchLogs(ctx context.Context, one slot, logs []string, first 
 			f.close()
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, fs.ErrNotExist) {
-			s.deps.Log.Warn("log not searched to its end", zap.String("file", p.file), zap.Error(err))
+			s.deps.Log.Warn("search stopped before the end of the log", zap.String("file", p.file), zap.Error(err))
 		}
 		if len(result.Matches) > 0 {
 			result.FileName, result.Port = p.file, one.port

@@ -47,7 +47,7 @@ func ConfigFrom(conf config.Conf, stormHome string) (cfg Config, err error) {
 		return Config{}, err
 	}
 	if authorizer, err := httpd.ReadAuthorizer(conf); cfg.HTTP.Login == nil && (authorizer != nil || err != nil) {
-		return Config{}, fmt.Errorf("conf key %s needs %s or %s, to know who calls", config.NimbusAuthorizer, config.UiFilter, config.LogviewerFilter)
+		return Config{}, fmt.Errorf("conf key %s needs %s or %s to identify callers", config.NimbusAuthorizer, config.UiFilter, config.LogviewerFilter)
 	}
 	cfg.host, err = config.Hostname(conf)
 	return cfg, err
@@ -77,7 +77,7 @@ func (s *Server) Run(ctx context.Context) error {
 	conf, log := s.cfg.conf, s.deps.Log
 	log.Info("logs are served", zap.String("address", s.deps.Listeners.URL()))
 	if s.cfg.HTTP.Login == nil && len(conf.Strings(config.LogsUsers))+len(conf.Strings(config.LogsGroups)) > 0 {
-		log.Warn("everybody may read all logs: logs.users and logs.groups count only with ui.filter or logviewer.filter")
+		log.Warn("everybody may read all logs: logs.users and logs.groups apply only with ui.filter or logviewer.filter")
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	if c := cleanerOf(s.cfg, log); c.every > 0 {

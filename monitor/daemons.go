@@ -21,7 +21,7 @@ import (
 	"github.com/gust-stream/gust/zookeeper/server"
 )
 
-const noNimbus = "no Nimbus: none of nimbus.seeds answers and names a leader that does"
+const noNimbus = "no Nimbus: no host in nimbus.seeds answers with a reachable leader"
 
 // Zookeeper adds the cluster state's server, whose files are in dir.
 func (s *Server) Zookeeper(zk *server.Server, dir string) {
@@ -30,7 +30,7 @@ func (s *Server) Zookeeper(zk *server.Server, dir string) {
 		checks: func(context.Context) []check {
 			f := zk.Facts()
 			return []check{
-				holds("store", f.Serving, "its files are being read, or the disk fails"),
+				holds("store", f.Serving, "the store is still loading, or the disk is failing"),
 				holds("writable", !f.Full, "disk full: the last change was refused"),
 			}
 		},
@@ -56,9 +56,9 @@ func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, 
 			f := super.Facts()
 			return []check{
 				connected(state),
-				holds("started", f.Started, "it starts, or waits for another supervisor in the same storm.local.dir"),
+				holds("started", f.Started, "starting, or waiting for another supervisor to release storm.local.dir"),
 				holds("nimbus", f.Nimbus, noNimbus),
-				holds("keyed_state", f.StateServed || f.StateMemory == "", "keyed states are being read, or cannot be kept: the log says why"),
+				holds("keyed_state", f.StateServed || f.StateMemory == "", "keyed states are still loading or cannot be stored; see the supervisor's log"),
 			}
 		},
 		collect: func(_ context.Context, out *scrape) {
@@ -106,7 +106,7 @@ func (s *Server) Gateway(g *gateway.Gateway, local string) {
 	s.add(daemon{
 		name: "gateway", folders: map[string]string{"local": local},
 		checks: func(context.Context) []check {
-			return []check{connected(g.Cluster), holds("started", g.Started(), "it has not read yet which topologies span sites")}
+			return []check{connected(g.Cluster), holds("started", g.Started(), "the gateway has not loaded the multi-site topologies yet")}
 		},
 		collect: func(_ context.Context, out *scrape) { addGateway(out, g.Facts()) },
 	})

@@ -59,7 +59,7 @@ type health struct {
 func (s *Server) checks(ctx context.Context) []check {
 	daemons, started := s.all()
 	if !started {
-		return []check{{Daemon: "process", Name: "started", Reason: "it starts, or waits for the cluster state (storm.zookeeper.servers)"}}
+		return []check{{Daemon: "process", Name: "started", Reason: "the daemon is starting, or waits for the cluster state (storm.zookeeper.servers)"}}
 	}
 	h := &s.health
 	h.mu.Lock()
@@ -110,11 +110,11 @@ func checkDisks(folders map[string]string) check {
 	for _, label := range slices.Sorted(maps.Keys(folders)) {
 		switch room, err := roomIn(folders[label]); {
 		case err != nil:
-			return holds("disk", false, "the folder "+label+" cannot be looked at")
+			return holds("disk", false, "the directory "+label+" cannot be checked for free space")
 		case room.readOnly:
-			return holds("disk", false, "the disk of the folder "+label+" is read-only")
+			return holds("disk", false, "the disk of the directory "+label+" is read-only")
 		case room.available < leastRoom || room.noInodes:
-			return holds("disk", false, "disk full: the folder "+label+" has less than 16 MiB, or no room for another file")
+			return holds("disk", false, "disk full: the directory "+label+" has less than 16 MiB free, or no free inodes")
 		}
 	}
 	return holds("disk", true, "")

@@ -32,7 +32,7 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 	s.add(daemon{
 		name: "nimbus", folders: map[string]string{"local": local},
 		checks: func(context.Context) []check {
-			return []check{connected(state), holds("leading", n.Ready(), "not leading: another Nimbus does, or this one has not read the cluster state yet")}
+			return []check{connected(state), holds("leading", n.Ready(), "not leading: another Nimbus is the leader, or this one has not read the cluster state yet")}
 		},
 		collect: func(ctx context.Context, out *scrape) {
 			leads := n.Ready()

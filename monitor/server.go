@@ -129,7 +129,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request) {
 	switch path := r.URL.Path; {
 	case r.Method != http.MethodGet && r.Method != http.MethodHead:
 		w.Header().Set("Allow", "GET, HEAD")
-		httpd.Fail(w, http.StatusMethodNotAllowed, "this port only reads")
+		httpd.Fail(w, http.StatusMethodNotAllowed, "this port is read-only")
 	case path == "/metrics":
 		s.metrics(w, r)
 	case path == "/health/live" || path == "/health/ready":
@@ -159,7 +159,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request) bool {
 	shown, bearer := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if want, got := sha256.Sum256(token), sha256.Sum256([]byte(shown)); !bearer || subtle.ConstantTimeCompare(want[:], got[:]) != 1 {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="gust"`)
-		httpd.Fail(w, http.StatusUnauthorized, "metrics want the token of "+config.GustMetricsBearerFile)
+		httpd.Fail(w, http.StatusUnauthorized, "metrics require the bearer token from the file in "+config.GustMetricsBearerFile)
 		return false
 	}
 	return true
@@ -195,7 +195,7 @@ func take(ctx context.Context, marks chan<- struct{}, w http.ResponseWriter) boo
 	case marks <- struct{}{}:
 		return true
 	case <-ctx.Done():
-		httpd.Fail(w, http.StatusServiceUnavailable, "other scrapes are under way")
+		httpd.Fail(w, http.StatusServiceUnavailable, "too many concurrent scrapes")
 		return false
 	}
 }

@@ -99,7 +99,7 @@ func newChild(cfg Config, owner driver, decode *decoder, events chan<- *Batch, l
 	c := &child{
 		cfg: cfg, log: log, events: events, owner: owner, decode: decode, birth: time.Now(),
 		free: make(chan *Batch, 4), done: make(chan struct{}), lighter: make(chan struct{}, 1), faults: make(chan error, 1),
-		strays: newLimiter(log, "output of a child that is no message"),
+		strays: newLimiter(log, "child process wrote output that is not a multilang message"),
 	}
 	c.out.format = cfg.Settings.Format
 	c.out.wake = make(chan struct{}, 1)
@@ -245,7 +245,7 @@ func (c *child) notePid(pid string) {
 	file := filepath.Join(c.cfg.PidDir, pid)
 	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY, 0o644) //nolint:gosec // empty, and for others to see
 	if err != nil {
-		c.log.Warn("no file tells of a child's process", zap.Error(err))
+		c.log.Warn("cannot write the pid file of a child process", zap.Error(err))
 		return
 	}
 	_ = f.Close()

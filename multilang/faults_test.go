@@ -61,7 +61,7 @@ func TestStderrFlood(t *testing.T) {
 		t.Errorf("%d lines of 4,100 were logged", n)
 	}
 	left := 0
-	for _, e := range b.logged.FilterMessage("lines of a child left out, since there were too many").All() {
+	for _, e := range b.logged.FilterMessage("dropped output lines of a child process that exceeded the rate limit").All() {
 		n, _ := e.ContextMap()["lines"].(int64)
 		left += int(n)
 	}
@@ -91,7 +91,7 @@ func TestStray(t *testing.T) {
 			b := misbehave(t, Settings{LogStray: true}, mode)
 			b.deliver("one", "two")
 			b.until("acks", func() bool { return len(b.acked) == 2 })
-			if got := b.lines("output of a child that is no message"); len(got) != 2 || !strings.HasPrefix(got[0], want) {
+			if got := b.lines("child process wrote output that is not a multilang message"); len(got) != 2 || !strings.HasPrefix(got[0], want) {
 				t.Errorf("%q", got)
 			}
 		})
@@ -106,8 +106,8 @@ func TestStrayMsgpack(t *testing.T) {
 		t.Error(end)
 	}
 	b = startBolt(t, Settings{Format: codec.Msgpack, LogStray: true}, "sh", "-c", text)
-	b.until("the line", func() bool { return len(b.lines("output of a child that is no message")) == 1 })
-	if got := b.lines("output of a child that is no message"); got[0] != "hello" {
+	b.until("the line", func() bool { return len(b.lines("child process wrote output that is not a multilang message")) == 1 })
+	if got := b.lines("child process wrote output that is not a multilang message"); got[0] != "hello" {
 		t.Errorf("%q", got)
 	}
 }
@@ -366,8 +366,8 @@ func TestMessages(t *testing.T) {
 		`{"command": "emit"}`:                                          `error an emit without "tuple"`,
 		`{"command": "emit", "tuple": "x"}`:                            `error tuple is not a list but x`,
 		`{"command": "emit", "tuple": ["x"], "anchors": ["77"]}`:       `error it anchored a tuple on id "77", which is not outstanding`,
-		`{"command": "emit", "tuple": ["x"], "anchors": ["no"]}`:       `error anchor "no" is the id of no tuple`,
-		`{"command": "emit", "tuple": ["x"], "task": "5"}`:             `error task is 5, which is no task's number`,
+		`{"command": "emit", "tuple": ["x"], "anchors": ["no"]}`:       `error anchor "no" is not a tuple id`,
+		`{"command": "emit", "tuple": ["x"], "task": "5"}`:             `error task is 5, which is not a task id`,
 		`{"command": "emit", "tuple": ["x"], "need_task_ids": 0}`:      `error need_task_ids is 0`,
 		`{"command": "ack", "id": "x1"}`:                               `error it acked id "x1", which is not outstanding`,
 		`{"command": "fail", "id": null}`:                              `error it failed id "<nil>"`,

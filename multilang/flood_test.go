@@ -58,7 +58,7 @@ func TestStrayFlood(t *testing.T) { //nolint:paralleltest // it measures memory
 			b.until("the message behind it", func() bool { return len(b.logs) == 1 })
 			b.stop()
 			bytes := 0
-			lines := b.lines("output of a child that is no message")
+			lines := b.lines("child process wrote output that is not a multilang message")
 			for _, line := range lines {
 				bytes += len(line)
 			}

@@ -57,7 +57,7 @@ func (c *child) startLogHandler(environ []string, mark string) (end func()) {
 	var parts, printing sync.WaitGroup
 	p, err := startHeld(command, environment(environ, c.cfg.Env, mark), c.cfg.Dir, mark, &parts)
 	if err != nil {
-		c.log.Warn("log handler does not start", zap.Strings("command", command), zap.Error(err))
+		c.log.Warn("cannot start the log handler", zap.Strings("command", command), zap.Error(err))
 		return parts.Wait
 	}
 	wake, over := make(chan struct{}, 1), make(chan struct{})
@@ -76,7 +76,7 @@ func (c *child) startLogHandler(environ []string, mark string) (end func()) {
 			}
 			lines := c.handler.swap(wake)
 			if _, err := p.stdin.Write(lines); err != nil {
-				c.log.Warn("log handler takes no more", zap.Strings("command", command), zap.ByteString("left", append(lines, c.handler.swap(nil)...)), zap.Error(err))
+				c.log.Warn("log handler no longer accepts messages", zap.Strings("command", command), zap.ByteString("left", append(lines, c.handler.swap(nil)...)), zap.Error(err))
 				return
 			}
 		}

@@ -332,7 +332,7 @@ func (d *decoder) anchors(m *message) error {
 			return err
 		}
 		if r == 0 {
-			return fmt.Errorf("anchor %q is the id of no tuple", text)
+			return fmt.Errorf("anchor %q is not a tuple id", text)
 		}
 		m.refs = append(m.refs, r)
 		return nil
@@ -366,7 +366,7 @@ func (d *decoder) task(m *message) error {
 	}
 	n, ok := v.(int64)
 	if !ok || n != int64(int32(n)) {
-		return fmt.Errorf("task is %v, which is no task's number", v)
+		return fmt.Errorf("task is %v, which is not a task id", v)
 	}
 	m.task = int32(n)
 	m.direct = n != 0

@@ -197,7 +197,7 @@ func memoryOf(pid int) int64 {
 
 func exitText(state *os.ProcessState) string {
 	if state == nil {
-		return "its end is unknown"
+		return "exit status unknown"
 	}
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return fmt.Sprintf("killed by signal %d, %s", status.Signal(), status.Signal())

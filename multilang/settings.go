@@ -80,22 +80,22 @@ func ParseSettings(conf config.Conf) (Settings, error) {
 	case "ignored":
 		s.TaskIDs = TaskIDsIgnored
 	default:
-		faults = append(faults, fmt.Errorf("%s is %q: auto, exact or ignored is possible", keyTaskIDs, ids))
+		faults = append(faults, fmt.Errorf("%s is %q: it must be auto, exact or ignored", keyTaskIDs, ids))
 	}
 	switch stray := conf.String(keyStray, "fail"); stray {
 	case "fail":
 	case "log":
 		s.LogStray = true
 	default:
-		faults = append(faults, fmt.Errorf("%s is %q: fail or log is possible", keyStray, stray))
+		faults = append(faults, fmt.Errorf("%s is %q: it must be fail or log", keyStray, stray))
 	}
 	level, ok := levelOf(conf.String(keyLogLevel, "trace"))
 	if !ok {
-		faults = append(faults, fmt.Errorf("%s is %q: trace, debug, info, warn or error is possible", keyLogLevel, conf.String(keyLogLevel, "")))
+		faults = append(faults, fmt.Errorf("%s is %q: it must be trace, debug, info, warn or error", keyLogLevel, conf.String(keyLogLevel, "")))
 	}
 	s.LogLevel, s.LogHandler = level, conf.Strings(keyLogHandler)
 	if handler := conf.String(keyJavaLogHandler, ""); handler != "" && handler != defaultJavaHandler && len(s.LogHandler) == 0 {
-		s.Warnings = append(s.Warnings, fmt.Sprintf("%s is not followed, since %s is a Java class: log messages go to the worker's log, see %s",
+		s.Warnings = append(s.Warnings, fmt.Sprintf("%s is ignored, because %s is a Java class: log messages go to the worker's log, see %s",
 			keyJavaLogHandler, handler, keyLogHandler))
 	}
 	s.MemoryMB = conf.Int(keyMemory, 0)
@@ -124,7 +124,7 @@ func (s *Settings) parseFormat(conf config.Conf) error {
 		return nil
 	case "":
 	default:
-		return fmt.Errorf("%s is %q: json or msgpack is possible", keySerializer, name)
+		return fmt.Errorf("%s is %q: it must be json or msgpack", keySerializer, name)
 	}
 	class := conf.String(keyJavaSerializer, "")
 	short := strings.ToLower(class[strings.LastIndexByte(class, '.')+1:])

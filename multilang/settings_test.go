@@ -39,7 +39,7 @@ func TestSettings(t *testing.T) {
 	want = Settings{
 		Format: codec.Msgpack, TaskIDs: TaskIDsIgnored, LogStray: true, LogLevel: component.Warn, MemoryMB: 512, MaxMessage: 1000, StartTimeout: time.Minute,
 		Timeout: 5 * time.Second, MaxPending: 9, KillWait: 2 * time.Second,
-		Warnings: []string{"topology.multilang.log.handler is not followed, since com.example.Handler is a Java class: log messages go to the worker's log, see gust.multilang.log.handler"},
+		Warnings: []string{"topology.multilang.log.handler is ignored, because com.example.Handler is a Java class: log messages go to the worker's log, see gust.multilang.log.handler"},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

@@ -60,7 +60,7 @@ func (l *limiter) line(now time.Time, line string) {
 // flush says how many lines were left out.
 func (l *limiter) flush() {
 	if l.left > 0 {
-		l.log.Info("lines of a child left out, since there were too many", zap.String("of", l.what), zap.Int("lines", l.left))
+		l.log.Info("dropped output lines of a child process that exceeded the rate limit", zap.String("of", l.what), zap.Int("lines", l.left))
 		l.left = 0
 	}
 }

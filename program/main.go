@@ -81,9 +81,9 @@ func run(t *component.Topology, args []string, out, errs io.Writer) error {
 	case flags.NArg() > 0:
 		fmt.Fprintf(errs, "not understood: %q\n", flags.Args())
 	case m.length < 0 || m.length > 0 && !m.run:
-		fmt.Fprintln(errs, "--for says how long --run takes")
+		fmt.Fprintln(errs, "--for sets the duration of --run and requires it")
 	case m.stateDir != "" && !m.run:
-		fmt.Fprintln(errs, "--state-dir says where --run keeps keyed state")
+		fmt.Fprintln(errs, "--state-dir sets where --run keeps keyed state and requires --run")
 	case m.describe:
 		return describe(t, out)
 	case m.component:

@@ -99,7 +99,7 @@ func readCopies(entry any) (Copies, error) {
 func addCopies(conf config.Conf, t *storm.StormTopology) error {
 	for _, c := range components(t) {
 		if c.common.Streams[CopyStream] != nil || c.common.Streams[MergeStream] != nil {
-			return invalid("Component: [%s] declares stream %s or %s, which are the system's", c.id, CopyStream, MergeStream)
+			return invalid("Component: [%s] declares stream %s or %s, which are reserved for the system", c.id, CopyStream, MergeStream)
 		}
 	}
 	declared := conf.Map(config.GustTopologyCopies)
@@ -136,13 +136,13 @@ func (c Copies) fit(t *storm.StormTopology, id string) error {
 	case t.Bolts[id] == nil || Original(t, id) != id:
 		return errors.New("there is no such bolt")
 	case t.Bolts[id+CopiesSuffix] != nil || t.Spouts[id+CopiesSuffix] != nil:
-		return fmt.Errorf("its copies need the id %s, which is taken", id+CopiesSuffix)
+		return fmt.Errorf("its helper instances need the component id %s, which is taken", id+CopiesSuffix)
 	}
 	streams, folded := t.Bolts[id].Common.Streams, false
 	for _, name := range slices.Sorted(maps.Keys(streams)) {
 		s := streams[name]
 		if s.GetDirect() {
-			return fmt.Errorf("its stream %s is direct, and a merge keeps no task that an emit names", name)
+			return fmt.Errorf("its stream %s is direct, and merging cannot preserve the target task of a direct emit", name)
 		}
 		if !c.Merge.Folds() || !slices.Contains(s.OutputFields, c.Value) {
 			continue

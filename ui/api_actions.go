@@ -49,7 +49,7 @@ func (s *Server) deactivate(ctx context.Context, r *http.Request) (any, error) {
 func whole(what, text string) (int32, error) {
 	n, err := strconv.ParseInt(text, 10, 32)
 	if err != nil {
-		return 0, refuse(http.StatusBadRequest, "%s is a whole number, not %q", what, text)
+		return 0, refuse(http.StatusBadRequest, "%s must be a whole number, not %q", what, text)
 	}
 	return int32(n), nil
 }
@@ -155,7 +155,7 @@ func (s *Server) setLogConfig(ctx context.Context, r *http.Request) (any, error)
 		case l.Level == nil:
 			change.NamedLoggerLevel[name] = &storm.LogLevel{Action: storm.LogLevelAction_REMOVE}
 		case l.Timeout == nil || !slices.Contains(levels, level):
-			return nil, refuse(http.StatusBadRequest, "the logger %q needs a timeout in seconds (0 is for ever) and a target_level of %v", name, levels)
+			return nil, refuse(http.StatusBadRequest, "the logger %q needs a timeout in seconds (0 never expires) and a target_level of %v", name, levels)
 		default:
 			change.NamedLoggerLevel[name] = &storm.LogLevel{
 				Action: storm.LogLevelAction_UPDATE, TargetLogLevel: &level, ResetLogLevelTimeoutSecs: (*int32)(l.Timeout),
@@ -176,7 +176,7 @@ func (s *Server) askWorker(ctx context.Context, r *http.Request, action storm.Pr
 	host, text, _ := net.SplitHostPort(r.PathValue("worker")) // then there is no port
 	port, err := strconv.ParseUint(text, 10, 16)
 	if err != nil || host == "" || strings.ContainsFunc(host, func(r rune) bool { return r == '/' || !unicode.IsPrint(r) }) { // it becomes part of a znode's name
-		return nil, refuse(http.StatusBadRequest, "a worker is named host:port, not %q", r.PathValue("worker"))
+		return nil, refuse(http.StatusBadRequest, "a worker must be given as host:port, not %q", r.PathValue("worker"))
 	}
 	if _, err := s.nameOf(ctx, r); err != nil {
 		return nil, err

@@ -84,7 +84,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 		defer func() { <-s.poller.streams }()
 	default:
 		w.Header().Set("Retry-After", "10")
-		fail(w, r, refuse(http.StatusServiceUnavailable, "%d streams are open already; ask the other routes from time to time", mostStreams))
+		fail(w, r, refuse(http.StatusServiceUnavailable, "%d event streams are already open; poll the other routes instead", mostStreams))
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), streamAge)

@@ -97,7 +97,7 @@ func (s *Server) askLogviewer(ctx context.Context, r *http.Request, host, route 
 	query.Del("callback")
 	out, err := http.NewRequestWithContext(ctx, http.MethodGet, s.cfg.logviewer.link(host, route+"?"+query.Encode()), http.NoBody)
 	if err != nil {
-		return nil, refuse(http.StatusBadGateway, "%q is no name of a host", host)
+		return nil, refuse(http.StatusBadGateway, "%q is not a valid host name", host)
 	}
 	if span := r.Header.Get("Range"); span != "" {
 		out.Header.Set("Range", span)
@@ -141,7 +141,7 @@ func refusalOf(answer *http.Response, address string) error {
 	case http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusRequestedRangeNotSatisfiable:
 		return refuse(status, "%s", fault.Message)
 	case http.StatusUnauthorized:
-		return refuse(http.StatusBadGateway, "%s does not learn who calls; that takes %s and %s: %s", address, config.UiFilter, config.GustLogviewerSecret, fault.Message)
+		return refuse(http.StatusBadGateway, "%s cannot identify the caller; that requires %s and %s: %s", address, config.UiFilter, config.GustLogviewerSecret, fault.Message)
 	}
 	return refuse(http.StatusBadGateway, "%s: %s", address, fault.Message)
 }
@@ -215,7 +215,7 @@ func (s *Server) searchTopology(w http.ResponseWriter, r *http.Request) {
 		defer func() { <-s.searches }()
 	default:
 		w.Header().Set("Retry-After", "10")
-		fail(w, r, refuse(http.StatusServiceUnavailable, "%d searches of topologies are under way; try again, or search one host", mostSearches))
+		fail(w, r, refuse(http.StatusServiceUnavailable, "%d topology searches are already running; try again, or search one host", mostSearches))
 		return
 	}
 	hosts, err := s.hostsToSearch(r)
@@ -244,7 +244,7 @@ func (s *Server) searchTopology(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) hostsToSearch(r *http.Request) (hosts []string, err error) {
 	if r.URL.Query().Get("search-string") == "" {
-		return nil, refuse(http.StatusBadRequest, "search-string says what to look for")
+		return nil, refuse(http.StatusBadRequest, "search-string is required")
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), s.cfg.HTTP.Timeout)
 	defer cancel()
@@ -274,7 +274,7 @@ func (s *Server) searchHost(r *http.Request, host string, mostBytes int64) (port
 	query.Del("port")
 	answer, err := s.askLogviewer(ctx, r, host, "deepSearch/"+encoded(r.PathValue("id")), query)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) && err != nil {
-		return nil, fmt.Errorf("not done within %v; search this host alone", searchPatience)
+		return nil, fmt.Errorf("the search timed out after %v; search this host alone", searchPatience)
 	}
 	if err != nil {
 		return nil, err

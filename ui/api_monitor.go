@@ -69,7 +69,7 @@ func (s *Server) history(ctx context.Context, r *http.Request) (any, error) {
 	text := cmp.Or(r.URL.Query().Get("after"), "0")
 	after, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return nil, refuse(http.StatusBadRequest, "after takes seconds since 1970, not %q", text)
+		return nil, refuse(http.StatusBadRequest, "after takes a Unix time in seconds, not %q", text)
 	}
 	return askMonitor(ctx, s, monitor.GetHistory, monitor.Query{ID: r.PathValue("id"), Component: r.URL.Query().Get("component"), After: after})
 }

@@ -60,7 +60,7 @@ func (p *pool) Call(ctx context.Context, method string, args, result thrift.TStr
 	case p.calls <- struct{}{}:
 		defer func() { <-p.calls }()
 	case <-ctx.Done():
-		return meta, fmt.Errorf("no answer from Nimbus, to %d earlier calls: %w", mostCalls, ctx.Err())
+		return meta, fmt.Errorf("no answer from Nimbus to %d earlier calls: %w", mostCalls, ctx.Err())
 	}
 	done := false
 	if strings.HasPrefix(method, "get") {

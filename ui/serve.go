@@ -84,7 +84,7 @@ func (s *Server) serve(route route) http.Handler {
 			callback = httpd.CallbackOf(r, s.cfg.conf)
 		}
 		if err := reply(w, status, value, callback); err != nil {
-			s.log.Debug("answer not sent", zap.String("peer", r.RemoteAddr), zap.Error(err))
+			s.log.Debug("cannot send the response", zap.String("peer", r.RemoteAddr), zap.Error(err))
 		}
 	})
 	return s.cfg.HTTP.Login.Guard(h)
@@ -129,7 +129,7 @@ func (s *Server) turn(ctx context.Context, since string) (done func(), err error
 	case s.reading <- struct{}{}:
 		return func() { <-s.reading }, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("wait for a turn at the cluster state: %w", ctx.Err())
+		return nil, fmt.Errorf("wait for other reads of the cluster state: %w", ctx.Err())
 	}
 }
 

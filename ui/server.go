@@ -48,7 +48,7 @@ func ConfigFrom(conf config.Conf) (cfg Config, err error) {
 		return Config{}, err
 	}
 	if cfg.Authorizer != nil && cfg.HTTP.Login == nil {
-		return Config{}, fmt.Errorf("conf key %s needs %s, to know who calls", config.NimbusAuthorizer, config.UiFilter)
+		return Config{}, fmt.Errorf("conf key %s needs %s to identify callers", config.NimbusAuthorizer, config.UiFilter)
 	}
 	return cfg, nil
 }

@@ -46,7 +46,7 @@ func ParseArgs(args []string) (Args, error) {
 func port(what, text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > 65535 {
-		return 0, fmt.Errorf("%s %q is no port", what, text)
+		return 0, fmt.Errorf("%s %q is not a valid port", what, text)
 	}
 	return n, nil
 }

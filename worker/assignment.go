@@ -23,7 +23,7 @@ import (
 )
 
 // errReassigned ends a worker whose slot is somebody else's by now; the supervisor starts what belongs there.
-var errReassigned = errors.New("this slot was assigned anew")
+var errReassigned = errors.New("this slot was reassigned")
 
 // executorsOn lists the executors of a slot, by ascending first task.
 func executorsOn(a *storm.Assignment, node string, port int) []Executor {

@@ -27,7 +27,7 @@ func (w *Worker) notePid() error {
 		os.WriteFile(filepath.Join(w.layout.WorkerArtifacts(w.args.TopologyID, w.args.Port), "worker.pid"), []byte(pid), 0o644), //nolint:gosec // as a Java worker does
 	)
 	if err != nil {
-		return fmt.Errorf("note the process id: %w", err)
+		return fmt.Errorf("write the pid file: %w", err)
 	}
 	return nil
 }

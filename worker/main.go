@@ -44,7 +44,7 @@ func run(ctx context.Context, args []string, factory Factory) (int, error) {
 	}
 	local, err := localstate.ReadGoWorker(localstate.GoWorkerFile)
 	if err != nil {
-		return exitUsage, fmt.Errorf("a supervisor starts workers, each in its own folder: %w", err)
+		return exitUsage, fmt.Errorf("a worker must be started by a supervisor, in its own directory: %w", err)
 	}
 	if local.MemoryMB > 0 {
 		debug.SetMemoryLimit(local.MemoryMB << 20)

@@ -18,7 +18,7 @@ func (n *node) Follow(executors []Executor, peers map[int32]Peer) error {
 	came, left := without(executors, n.executors), without(n.executors, executors)
 	for _, e := range slices.Concat(came, left) {
 		if !n.Moves(e[0]) {
-			return fmt.Errorf("executor %v is none of a bolt", e)
+			return fmt.Errorf("executor %v does not belong to a bolt", e)
 		}
 	}
 	for _, e := range came {

@@ -31,7 +31,7 @@ func (w *Worker) followRoutes(ctx context.Context) error {
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return w.cluster.WatchRoutes(ctx, w.args.TopologyID, engine.SetRoutes) })
-	trouble := newTrouble(w.log, "measures could not be written", "measures are written again")
+	trouble := newTrouble(w.log, "scale-out measurements could not be written", "scale-out measurements are written again")
 	every(ctx, executor.MeasureEvery, nil, func() {
 		if measures := engine.Measures(); measures != nil {
 			call, cancel := context.WithTimeout(ctx, callTimeout)

@@ -22,6 +22,6 @@ func (w *Worker) settle(ctx context.Context) {
 		return
 	}
 	if err := footprint.Shrink(); err != nil {
-		w.log.Debug("memory of the start is kept", zap.Error(err))
+		w.log.Debug("cannot release the memory used during startup", zap.Error(err))
 	}
 }

@@ -48,7 +48,7 @@ func (l *logs) writeSide(s *sideLog, name, line string) {
 		_, err = file.Write([]byte(line + "\n"))
 	}
 	if err != nil && !s.failed {
-		l.logger().Warn("lines of a log are lost", zap.Error(err))
+		l.logger().Warn("cannot write to a log; lines are lost", zap.Error(err))
 	}
 	s.failed = err != nil
 }

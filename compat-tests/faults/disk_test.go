@@ -289,7 +289,7 @@ func (r *rig) localStateDamaged(t *testing.T) {
 				damage(path)
 			}
 			check(t, r.StartDaemon(t.Context(), supA))
-			contains(t, "the supervisor", r.Daemon(supA).Output(), "mended from its spare", slices.Max(versions), slices.Max(ids))
+			contains(t, "the supervisor", r.Daemon(supA).Output(), "repaired damaged local state from its backup copy", slices.Max(versions), slices.Max(ids))
 			again, err := r.SupervisorID(supA)
 			check(t, err)
 			same(t, "supervisor id", id, again)
@@ -377,18 +377,18 @@ func (r *rig) tornTail(t *testing.T, log string, acked int64) {
 	check(t, err)
 	copy(text[acked:], text[acked/2:acked/2+40])
 	check(t, os.WriteFile(log, text, 0o600))
-	contains(t, "the cluster state", r.recovers(t, log), "cut unfinished end off the log", filepath.Base(log))
+	contains(t, "the cluster state", r.recovers(t, log), "truncated an incomplete write at the end of the log", filepath.Base(log))
 }
 
 // cutShort takes away all that was acknowledged.
 func (r *rig) cutShort(t *testing.T, log string, _ int64) {
 	check(t, os.Truncate(log, 40))
-	contains(t, "the cluster state", r.recovers(t, log), "mended from its spare", filepath.Base(log), "offset")
+	contains(t, "the cluster state", r.recovers(t, log), "repaired a damaged file from its backup copy", filepath.Base(log), "offset")
 }
 
 func (r *rig) flippedBit(t *testing.T, log string, acked int64) {
 	flip(t, log, acked/2)
-	contains(t, "the cluster state", r.recovers(t, log), "mended from its spare", filepath.Base(log), "offset")
+	contains(t, "the cluster state", r.recovers(t, log), "repaired a damaged file from its backup copy", filepath.Base(log), "offset")
 }
 
 // zeroedMiddle damages the spare alike.

@@ -24,7 +24,7 @@ func TestCopiesBetweenJavaNeighbours(t *testing.T) {
 	t.Cleanup(func() { must(t, s.Stop()) })
 	must(t, s.Start(t.Context()))
 	out := books(t.TempDir())
-	if err := s.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "java", string(out)); err == nil || !strings.Contains(err.Error(), "no router and no merge") {
+	if err := s.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "java", string(out)); err == nil || !strings.Contains(err.Error(), "do not support scale-out") {
 		t.Errorf("a Java bolt with copies: %v", err)
 	}
 	must(t, s.JavaSubmit(t.Context(), "org.gust.compat.PythonWordCount", "words", string(out), "compat.rows=1000", "topology.message.timeout.secs=120"))

@@ -49,7 +49,7 @@ var (
 	// ErrMalformed is in every error about bytes that are no frame or no tuple.
 	ErrMalformed = errors.New("malformed frame")
 	// ErrStalled is a peer that sent the beginning of a frame and then nothing for the time of Input.Stall.
-	ErrStalled = errors.New("the rest of a frame did not come")
+	ErrStalled = errors.New("the rest of a frame did not arrive")
 	// ErrCrowded is a large frame for which the worker had no memory left to lend.
 	ErrCrowded = errors.New("no memory left for large frames")
 )

@@ -26,7 +26,7 @@ func AppendSource(b []byte, src *tuple.Source) ([]byte, bool) {
 // AppendTuple appends the frame of a tuple for a task. On an error b comes back as it was.
 func AppendTuple(b []byte, task int32, t *tuple.Tuple) ([]byte, error) {
 	if task < 0 || task > MaxTask {
-		return b, fmt.Errorf("task %d is not among those that a frame can name", task)
+		return b, fmt.Errorf("task %d is outside the range that a frame can encode", task)
 	}
 	start := len(b)
 	b = binary.BigEndian.AppendUint16(b, uint16(task))

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	errTooDeep = fmt.Errorf("values hold one another more than %d deep", maxDepth)
+	errTooDeep = fmt.Errorf("values are nested more than %d deep", maxDepth)
 
 	// ErrMalformed is in every error about bytes that are no values; an UnknownClassError is not one.
 	ErrMalformed = errors.New("malformed values")

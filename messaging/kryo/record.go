@@ -128,7 +128,7 @@ func (d *Decoder) Tree() (vs [3]int64, n int, err error) {
 	}
 	n--
 	if n < 0 || n > len(vs) {
-		return vs, 0, d.errorf("%d values about a tree", n)
+		return vs, 0, d.errorf("an acker message with %d values", n)
 	}
 	var c class
 	if same && n > 0 {
@@ -136,7 +136,7 @@ func (d *Decoder) Tree() (vs [3]int64, n int, err error) {
 			return vs, 0, err
 		}
 		if nulls, err := d.bool(); err != nil || nulls {
-			return vs, 0, d.errorf("a tree without an id")
+			return vs, 0, d.errorf("an acker message without a root id")
 		}
 	}
 	for i := range n {
@@ -153,7 +153,7 @@ func (d *Decoder) Tree() (vs [3]int64, n int, err error) {
 			v, err = d.int()
 			vs[i] = int64(v)
 		default:
-			err = d.errorf("a value of class %d about a tree", c)
+			err = d.errorf("a value of class %d in an acker message", c)
 		}
 		if err != nil {
 			return vs, 0, err

@@ -178,7 +178,7 @@ func TestHalfFrame(t *testing.T) {
 			if _, err := conn.Write(half); err != nil {
 				t.Fatal(err)
 			}
-			cutOff(t, conn, logs, "did not come")
+			cutOff(t, conn, logs, "did not arrive")
 		})
 	}
 	t.Run("Closed", func(t *testing.T) {
@@ -227,7 +227,7 @@ func TestIdlePeers(t *testing.T) { //nolint:paralleltest // it measures memory
 		raw(t, address)
 	}
 	await(t, "lines", func() bool {
-		return logs.FilterMessage("too many connections, the longest silent is cut off").Len() == 3
+		return logs.FilterMessage("too many connections, closing the one that has been idle longest").Len() == 3
 	})
 	for i := most + 1; i <= idlers; i++ {
 		newest := raw(t, address).LocalAddr().String()
@@ -293,7 +293,7 @@ func TestSlowReader(t *testing.T) {
 		return s.count() > 10
 	})
 	await(t, "a line about the peer", func() bool {
-		return logs.FilterMessage("a peer does not listen").FilterField(zap.String("peer", conn.LocalAddr().String())).Len() == 1
+		return logs.FilterMessage("cannot write to a peer").FilterField(zap.String("peer", conn.LocalAddr().String())).Len() == 1
 	})
 }
 
@@ -311,7 +311,7 @@ func TestIgnoredBackPressure(t *testing.T) {
 		s.wait(t, 19_000)
 		c.Send(words(0, 4_000))
 		await(t, "the cut", func() bool { return c.Stats().Connects > 1 })
-		if logs.FilterMessage("a peer is cut off").Len() == 0 {
+		if logs.FilterMessage("closing the connection of a peer").Len() == 0 {
 			t.Error("nothing in the log")
 		}
 	})

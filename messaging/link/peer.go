@@ -69,13 +69,13 @@ func (p *peer) run(ctx context.Context) {
 	both.Go(func() {
 		defer cancel()
 		if err := p.read(); err != nil && ctx.Err() == nil && !errors.Is(err, net.ErrClosed) {
-			p.log.Warn("a peer is cut off", zap.String("peer", p.address), zap.Error(err))
+			p.log.Warn("closing the connection of a peer", zap.String("peer", p.address), zap.Error(err))
 		}
 	})
 	both.Go(func() {
 		defer func() { _ = p.conn.Close() }()
 		if err := p.write(ctx); err != nil && ctx.Err() == nil {
-			p.log.Warn("a peer does not listen", zap.String("peer", p.address), zap.Error(err))
+			p.log.Warn("cannot write to a peer", zap.String("peer", p.address), zap.Error(err))
 		}
 	})
 	both.Wait()
@@ -106,7 +106,7 @@ func (p *peer) read() error {
 			return p.readNative(&native.Reader{In: r.Rest(), Max: p.cfg.MaxTuple + frameSize})
 		case frame.Control:
 			if f.Code == frame.SASLRequest {
-				return errors.New("the peer wants to authenticate, which a Go worker does not know")
+				return errors.New("the peer wants to authenticate, which Go workers do not support")
 			}
 		case frame.Load, frame.Status, frame.SASL:
 			return fmt.Errorf("%w: code %d from a client", frame.ErrMalformed, f.Code)

@@ -177,7 +177,7 @@ func (s *Server) Run(ctx context.Context, ln net.Listener) error {
 			return fmt.Errorf("accept workers on %s: %w", ln.Addr(), err)
 		case err != nil:
 			// Files run out and come back; the peers that are there go on.
-			s.log.Warn("no worker accepted", zap.Error(err))
+			s.log.Warn("cannot accept a connection from a worker", zap.Error(err))
 			timer := time.NewTimer(wait)
 			select {
 			case <-timer.C:
@@ -205,7 +205,7 @@ func (s *Server) enter(conn net.Conn) *peer {
 		silent := s.mostSilent()
 		delete(s.peers, silent)
 		_ = silent.conn.Close()
-		s.log.Warn("too many connections, the longest silent is cut off", zap.String("peer", silent.address), zap.Int("most", s.cfg.MaxPeers))
+		s.log.Warn("too many connections, closing the one that has been idle longest", zap.String("peer", silent.address), zap.Int("most", s.cfg.MaxPeers))
 	}
 	s.peers[p] = struct{}{}
 	p.arrival = s.newcomers.PushBack(p)

@@ -192,8 +192,8 @@ func TestMalformedTuples(t *testing.T) { //nolint:paralleltest // it measures me
 		"Deep":           {"10010402" + strings.Repeat("0801", 200) + "00", "more than 100 deep"},
 		"ManyTuples":     {"00010402" + strings.Repeat("0c", native.MaxTuples), "more than 16384 tuples"},
 		"NestedLists":    {"10010402" + strings.Repeat("08c08040", 20) + strings.Repeat("00", 1<<20), "than the frame can hold"},
-		"TreeOfText":     {"30010401" + "414182", "about a tree begins with 0x41"},
-		"FourOfTree":     {"40010401" + "81818181", "4 values about a tree"},
+		"TreeOfText":     {"30010401" + "414182", "of an acker message begins with 0x41"},
+		"FourOfTree":     {"40010401" + "81818181", "an acker message with 4 values"},
 		"HalfTree":       {"30010401" + "8181", "a value needs 1 bytes"},
 		"ShortOfSystems": {"10010401" + "81", "1 values on stream __ack_init, which has 3 fields"},
 	} {

@@ -61,7 +61,7 @@ func (w *Writer) Append(b []byte, task int32, t *tuple.Tuple) ([]byte, error) {
 	b = append(b, head)
 	if head&sameTask == 0 {
 		if task < 0 || task > frame.MaxTask {
-			return b[:start], fmt.Errorf("task %d is not among those that a frame can name", task)
+			return b[:start], fmt.Errorf("task %d is outside the range that a frame can encode", task)
 		}
 		b = binary.AppendUvarint(b, uint64(task))
 	}
@@ -249,7 +249,7 @@ func (d *Decoder) tuple(head byte, src *tuple.Source, trees bool) (*tuple.Tuple,
 func (d *Decoder) tree(t *tuple.Tuple, n int) error {
 	var vs [3]int64
 	if n > len(vs) {
-		return d.errorf("%d values about a tree", n)
+		return d.errorf("an acker message with %d values", n)
 	}
 	for i := range n {
 		if d.at >= len(d.buf) {
@@ -273,7 +273,7 @@ func (d *Decoder) tree(t *tuple.Tuple, n int) error {
 			}
 			vs[i] = unzigzag(u)
 		default:
-			return d.errorf("a value about a tree begins with %#x", tag)
+			return d.errorf("a value of an acker message begins with %#x", tag)
 		}
 	}
 	return frame.SetTree(t, vs, n)

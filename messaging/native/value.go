@@ -44,7 +44,7 @@ const (
 	varintBits = 55
 )
 
-var errTooDeep = fmt.Errorf("%w: values hold one another more than %d deep", frame.ErrMalformed, maxDepth)
+var errTooDeep = fmt.Errorf("%w: values are nested more than %d deep", frame.ErrMalformed, maxDepth)
 
 func appendValue(b []byte, v any, depth int) ([]byte, error) {
 	switch v := v.(type) {

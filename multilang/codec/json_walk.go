@@ -120,7 +120,7 @@ func (w *jsonWalker) Key() ([]byte, error) {
 func (w *jsonWalker) End() error {
 	w.space()
 	if w.at < len(w.raw) {
-		return w.fault("something after the value")
+		return w.fault("trailing data after the value")
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func (w *jsonWalker) Text() ([]byte, error) {
 			ascii = false
 		}
 	}
-	return nil, w.fault("no end of a string")
+	return nil, w.fault("unterminated string")
 }
 
 // valid gives text that is UTF-8, and remembers if it was not.
@@ -194,7 +194,7 @@ func (w *jsonWalker) escaped(from, i int) ([]byte, error) {
 		}
 		plain = i
 	}
-	return nil, w.fault("no end of a string")
+	return nil, w.fault("unterminated string")
 }
 
 // escape reads what follows a backslash, and gives where text goes on.
@@ -232,7 +232,7 @@ func (w *jsonWalker) escape(out []byte, i int) ([]byte, int, error) {
 		return appendUnit(out, unit), i, nil
 	}
 	w.at = i
-	return nil, 0, w.fault("an escape that JSON does not have")
+	return nil, 0, w.fault("invalid escape sequence")
 }
 
 func hexUnit(raw []byte, at int) (uint16, bool) {

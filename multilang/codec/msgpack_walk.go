@@ -151,10 +151,10 @@ func (w *msgpackWalker) head() (head, uint64, error) {
 	}
 	h := headOf(w.raw[w.at])
 	if h.class == classNone {
-		return h, 0, w.fault("a byte that msgpack does not have")
+		return h, 0, w.fault("invalid type byte")
 	}
 	if len(w.raw)-w.at-1 < h.bytes {
-		return h, 0, w.fault("half a value")
+		return h, 0, w.fault("truncated value")
 	}
 	w.at++
 	if h.bytes == 0 {
@@ -168,7 +168,7 @@ func (w *msgpackWalker) head() (head, uint64, error) {
 // take gives the next n bytes.
 func (w *msgpackWalker) take(n uint64) ([]byte, error) {
 	if uint64(len(w.raw)-w.at) < n {
-		return nil, w.fault("half a value")
+		return nil, w.fault("truncated value")
 	}
 	b := w.raw[w.at : w.at+int(n)]
 	w.at += int(n)
@@ -189,7 +189,7 @@ func (w *msgpackWalker) enter(want class, what string) error {
 		return w.fault(fmt.Sprintf("lists and maps more than %d deep", maxDepth))
 	}
 	if _, values := h.payload(int64(n)); values > int64(len(w.raw)-w.at) { // each takes a byte or more
-		return w.fault("half a value")
+		return w.fault("truncated value")
 	}
 	w.left = append(w.left, int64(n))
 	return nil
@@ -218,7 +218,7 @@ func (w *msgpackWalker) Key() ([]byte, error) {
 
 func (w *msgpackWalker) End() error {
 	if w.at < len(w.raw) {
-		return w.fault("something after the value")
+		return w.fault("trailing data after the value")
 	}
 	return nil
 }

@@ -122,9 +122,9 @@ func TestWhatIsNoTuple(t *testing.T) {
 	t.Parallel()
 	p := bolted(t, &probe{execute: func(in *Tuple, out *Output) error { out.Ack(in); return nil }})
 	for message, want := range map[string]string{
-		`[1]`:                    `the parent sent task ids that nobody waits for: [1]`,
+		`[1]`:                    `the parent sent task ids that were not requested: [1]`,
 		`{"command":"next"}`:     `the parent sent the unknown command "next"`,
-		`"x"`:                    `the parent sent what is no message: "\"x\""`,
+		`"x"`:                    `the parent sent an invalid message: "\"x\""`,
 		`{"tuple":[],"task":""}`: `the parent sent a tuple of task `,
 	} {
 		p.sendf("%s", message)
@@ -164,7 +164,7 @@ func TestBrokenInput(t *testing.T) {
 		"HalfALine":   {`{"id":"7`, `the parent ended within a message, after "{\"id\":\"7": unexpected EOF`},
 		"NoEnd":       {word + "\n", `the parent ended within a message`},
 		"NotJSON":     {"{]\nend\n", `message of the parent "{]": not json: `},
-		"TwoMessages": {word + word + "\nend\n", `something after the value`},
+		"TwoMessages": {word + word + "\nend\n", `trailing data after the value`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -322,7 +322,7 @@ func TestSpout(t *testing.T) {
 	p.sendf(`{"command":"dance"}`)
 	p.want(`{"command":"log","msg":"the parent sent the unknown command \"dance\"","level":3}`, sync)
 	p.sendf(`[4]`)
-	p.want(`{"command":"log","msg":"the parent sent task ids that nobody waits for: [4]","level":3}`)
+	p.want(`{"command":"log","msg":"the parent sent task ids that were not requested: [4]","level":3}`)
 	p.sendf(`{"command":"deactivate"}`)
 	p.want(sync)
 	p.closes()

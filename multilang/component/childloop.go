@@ -85,13 +85,13 @@ func (c *child) tuple(m incoming) (*Tuple, error) {
 func unexpected(m incoming) error {
 	switch {
 	case m.ids != nil:
-		return fmt.Errorf("the parent sent task ids that nobody waits for: %v", m.ids)
+		return fmt.Errorf("the parent sent task ids that were not requested: %v", m.ids)
 	case m.command != "":
 		return fmt.Errorf("the parent sent the unknown command %q", m.command)
 	case m.values != nil:
 		return fmt.Errorf("the parent sent a spout a tuple of %q", m.component)
 	}
-	return fmt.Errorf("the parent sent what is no message: %q", m.raw)
+	return fmt.Errorf("the parent sent an invalid message: %q", m.raw)
 }
 
 // spout does what the parent says until the end.

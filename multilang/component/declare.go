@@ -71,7 +71,7 @@ func (c *common) storm(declared map[string]*common) (*storm.ComponentCommon, err
 	var faults []error
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
 	if c.id == "" || strings.HasPrefix(c.id, "__") {
-		fault("an id is not empty and does not begin with __, which is for Storm's own")
+		fault("an id must not be empty or begin with __, which is reserved for Storm")
 	}
 	if c.parallelism < 1 {
 		fault("parallelism %d", c.parallelism)
@@ -92,7 +92,7 @@ func (c *common) storm(declared map[string]*common) (*storm.ComponentCommon, err
 		out.Streams[s.Name] = &storm.StreamInfo{OutputFields: append([]string{}, s.Fields...), Direct: s.Direct}
 	}
 	if c.bolt && len(c.inputs) == 0 {
-		fault("the bolt takes no stream")
+		fault("the bolt subscribes to no stream")
 	}
 	seen := map[[2]string]bool{}
 	for _, in := range c.inputs {
@@ -102,7 +102,7 @@ func (c *common) storm(declared map[string]*common) (*storm.ComponentCommon, err
 		}
 		at := [2]string{in.component, in.stream}
 		if seen[at] {
-			fault("stream %q of %q is taken twice", in.stream, in.component)
+			fault("stream %q of %q is subscribed to twice", in.stream, in.component)
 		}
 		seen[at] = true
 		out.Inputs[&storm.GlobalStreamId{ComponentId: in.component, StreamId: in.stream}] = in.grouping
@@ -123,9 +123,9 @@ func (in *input) check(declared map[string]*common) error {
 	case in.grouping == nil:
 		return errors.New("no grouping is declared")
 	case stream.Direct != in.direct:
-		return errors.New("direct streams and the direct grouping go together")
+		return errors.New("a direct stream requires the direct grouping, and the direct grouping requires a direct stream")
 	case in.keyed && len(in.fields) == 0:
-		return errors.New("a grouping by fields names none")
+		return errors.New("the fields grouping names no fields")
 	}
 	for _, field := range in.fields {
 		if !slices.Contains(stream.Fields, field) {

@@ -82,7 +82,7 @@ func Bytes(t *Tuple, field string) ([]byte, error) {
 	}
 	out, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, fmt.Errorf("tuple of %s, stream %s: field %q is no base64: %w", t.Component, t.Stream, field, err)
+		return nil, fmt.Errorf("tuple of %s, stream %s: field %q is not valid base64: %w", t.Component, t.Stream, field, err)
 	}
 	return out, nil
 }

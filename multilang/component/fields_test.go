@@ -91,7 +91,7 @@ func TestOtherFields(t *testing.T) {
 	}
 	want := []string{
 		`[]byte{0x68, 0x69}`, `[]byte{0x68, 0x69}`,
-		`error: tuple of c, stream s: field "f" is no base64: illegal base64 data at input byte 0`,
+		`error: tuple of c, stream s: field "f" is not valid base64: illegal base64 data at input byte 0`,
 		`error: tuple of c, stream s: field "f" is a int, not a []uint8`,
 		`"é"`, `true`, `[]interface {}{interface {}(nil)}`, `map[string]interface {}{"a":1}`,
 		`error: tuple of c, stream s: field "f" is a <nil>, not a string`,

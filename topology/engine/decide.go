@@ -257,7 +257,7 @@ func (d *decision) placeSystem() {
 func (d *decision) refuse() error {
 	for _, c := range d.all {
 		if id := topology.Original(d.in.Topology, c.id); id != c.id && d.byID[id] != nil && (c.choice.Engine == Java || d.byID[id].choice.Engine == Java) {
-			return invalid("%s, %s: it runs on Java workers, which have no router and no merge: %s", config.GustTopologyCopies, id, d.byID[id].choice.Reason)
+			return invalid("%s, %s: it runs on Java workers, which do not support scale-out: %s", config.GustTopologyCopies, id, d.byID[id].choice.Reason)
 		}
 	}
 	if stranded := d.faults(func(c *component) bool { return c.choice.Kind == BuiltIn }); len(stranded) > 0 {

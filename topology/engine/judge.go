@@ -69,11 +69,11 @@ func judge(jar fs.FS, known classes) string {
 func judgeClass(jar fs.FS, name, super string) string {
 	data, err := classBytes(jar, name)
 	if err != nil {
-		return fmt.Sprintf("cannot be looked at: %v", err)
+		return fmt.Sprintf("cannot be inspected: %v", err)
 	}
 	class, err := classfile.Read(data)
 	if err != nil {
-		return fmt.Sprintf("cannot be looked at: %v", err)
+		return fmt.Sprintf("cannot be inspected: %v", err)
 	}
 	if class.Name != name || (class.Super != super && (super != "" || (class.Super != shellBolt && class.Super != shellSpout))) {
 		return fmt.Sprintf("is another class in the JAR: %s, which extends %s", class.Name, class.Super)
@@ -101,7 +101,7 @@ func classBytes(jar fs.FS, name string) ([]byte, error) {
 	}
 	file := strings.ReplaceAll(name, ".", "/") + ".class"
 	if !fs.ValidPath(file) || strings.ContainsAny(file, `*?[\`) {
-		return nil, fmt.Errorf("%q is no name of a class", name)
+		return nil, fmt.Errorf("%q is not a valid class name", name)
 	}
 	if versions, err := fs.Glob(jar, "META-INF/versions/*/"+file); err != nil || len(versions) > 0 {
 		return nil, fmt.Errorf("the JAR has several releases of %s", name)

@@ -189,7 +189,7 @@ func TestSubstitutionWarnsOfGaps(t *testing.T) {
 	if got.Name != "1-1-envB" || got.Conf["c"] != "${c}" {
 		t.Errorf("name %q, conf %v", got.Name, got.Conf)
 	}
-	if diff := cmp.Diff([]string{"f.yaml:3: nothing to put in place of ${c}"}, got.Warnings); diff != "" {
+	if diff := cmp.Diff([]string{"f.yaml:3: no value to substitute for ${c}"}, got.Warnings); diff != "" {
 		t.Error(diff)
 	}
 	if got, err = flux.Load("f.yaml", []byte(text), flux.Options{}); err != nil || got.Name != "${a}-${a}-${ENV-B}" || len(got.Warnings) > 0 {
@@ -199,7 +199,7 @@ func TestSubstitutionWarnsOfGaps(t *testing.T) {
 
 func TestPropertiesFaults(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]string{"a=1\nb=\\u12": "line 2", "a=\\uzzzz": "no character"} {
+	for text, want := range map[string]string{"a=1\nb=\\u12": "line 2", "a=\\uzzzz": "not a valid character"} {
 		if _, err := flux.ParseProperties([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}

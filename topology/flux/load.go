@@ -74,7 +74,7 @@ func (l *loader) file(name string, data []byte, depth int, override bool) error 
 	node, warnings, fault := yamlfile.Read(data, func(text string) string {
 		text, missing := substitute(text, l.options)
 		for _, m := range missing {
-			l.warnings = append(l.warnings, fmt.Sprintf("%s:%d: nothing to put in place of ${%s}", name, m.line, m.name))
+			l.warnings = append(l.warnings, fmt.Sprintf("%s:%d: no value to substitute for ${%s}", name, m.line, m.name))
 		}
 		return text
 	})

@@ -163,7 +163,7 @@ func (l *loader) fieldsOf(a at) ([]string, error) {
 	}
 	bean, ok := l.beans[id]
 	if !ok {
-		return nil, a.errorf("there is no component %s in front of this", id)
+		return nil, a.errorf("there is no component %s defined before this point", id)
 	}
 	fields, err := bean.fields("id", "className", "constructorArgs")
 	if err != nil {

@@ -147,7 +147,7 @@ func unescape(s string) (string, error) {
 			}
 			n, err := strconv.ParseUint(s[i+1:i+5], 16, 16)
 			if err != nil {
-				return "", fmt.Errorf("%q is no character", s[i-1:i+5])
+				return "", fmt.Errorf("%q is not a valid character", s[i-1:i+5])
 			}
 			out.WriteRune(rune(n))
 			i += 4

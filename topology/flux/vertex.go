@@ -413,7 +413,7 @@ func (a at) stringMap() (map[string]string, error) {
 	for key, value := range m {
 		switch value.(type) {
 		case map[string]any, []any, nil:
-			return nil, a.errorf("%s is no string", key)
+			return nil, a.errorf("%s is not a string", key)
 		}
 		out[key] = fmt.Sprint(value)
 	}

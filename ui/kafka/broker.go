@@ -39,7 +39,7 @@ func (s *spout) visit(ctx context.Context, address string, do func(*broker) erro
 	case ctx.Err() != nil:
 		err = errors.New("no answer in time")
 	case errors.Is(err, io.EOF):
-		err = errors.New("it hung up; is config.security.protocol right?")
+		err = errors.New("it closed the connection; is config.security.protocol right?")
 	}
 	return fmt.Errorf("broker %s: %w", address, err)
 }
@@ -94,7 +94,7 @@ func (b *broker) call(request kmsg.Request, answer kmsg.Response, least, most in
 			return b.exchange(request, answer)
 		}
 	}
-	return fmt.Errorf("it speaks none of the versions %d to %d of %s; gust needs Kafka 1.0 or newer", least, most, kmsg.NameForKey(request.Key()))
+	return fmt.Errorf("it supports none of the versions %d to %d of %s; gust needs Kafka 1.0 or newer", least, most, kmsg.NameForKey(request.Key()))
 }
 
 func (b *broker) exchange(request kmsg.Request, answer kmsg.Response) error {

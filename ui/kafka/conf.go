@@ -93,16 +93,16 @@ func (p properties) spout(stores []string) (s spout, err error) {
 	case s.group == "" || len(s.group) > mostName:
 		return s, fmt.Errorf("config.groupid needs 1 to %d bytes; set the consumer's group.id", mostName)
 	case len(s.topics) == 0:
-		return s, errors.New("config.topics is empty; a spout that finds its topics by a pattern does not tell them")
+		return s, errors.New("config.topics is empty; a spout that finds its topics by a pattern does not report them")
 	case len(s.topics) > mostTopics || slices.ContainsFunc(s.topics, func(topic string) bool { return !isName(topic, "") }):
-		return s, fmt.Errorf("config.topics is no list of at most %d names of topics", mostTopics)
+		return s, fmt.Errorf("config.topics is not a list of at most %d topic names", mostTopics)
 	}
 	for _, seed := range p.list("bootstrap.servers") {
 		if _, rest, ok := strings.Cut(seed, "://"); ok { // Java's client skips a listener's name too
 			seed = rest
 		}
 		if !isAddress(seed) {
-			return s, errors.New("config.bootstrap.servers is no list of HOST:PORT")
+			return s, errors.New("config.bootstrap.servers is not a list of HOST:PORT")
 		}
 		s.seeds = append(s.seeds, seed)
 	}
@@ -231,7 +231,7 @@ func (p properties) tls(stores []string) (*tls.Config, error) {
 	if text := p["ssl.keystore.key"]; text != "" {
 		pair, err := tls.X509KeyPair([]byte(p["ssl.keystore.certificate.chain"]), []byte(text[:min(len(text), mostLogin)]))
 		if err != nil {
-			return nil, errors.New("config.ssl.keystore.key and config.ssl.keystore.certificate.chain are no pair in PEM without a password")
+			return nil, errors.New("config.ssl.keystore.key and config.ssl.keystore.certificate.chain are not a matching, unencrypted PEM key pair")
 		}
 		cfg.Certificates = []tls.Certificate{pair}
 	} else if key.Path != "" {

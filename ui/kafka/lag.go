@@ -66,7 +66,7 @@ func (m *Monitor) Lags(ctx context.Context, t *storm.StormTopology) map[string]*
 		}
 		lag := &Lag{Spout: id, Type: "KAFKA"}
 		if lags[id] = lag; len(lags) > mostSpouts {
-			lag.Error = fmt.Sprintf("%sonly %d spouts of a topology are asked for", unable, mostSpouts)
+			lag.Error = fmt.Sprintf("%sonly %d spouts of a topology are queried", unable, mostSpouts)
 			continue
 		}
 		group.Go(func() (err error) {
@@ -90,7 +90,7 @@ func (m *Monitor) ask(ctx context.Context, conf properties) (Topics, error) {
 	case <-ctx.Done():
 	}
 	if ctx.Err() != nil {
-		return nil, fmt.Errorf("the brokers of other spouts took all the time: %w", ctx.Err())
+		return nil, fmt.Errorf("timed out while querying the brokers of other spouts: %w", ctx.Err())
 	}
 	s, err := conf.spout(m.stores)
 	if err != nil {

@@ -168,7 +168,7 @@ func TestConfsThatCannotBeUsed(t *testing.T) {
 	}
 	for want, conf := range map[string]properties{
 		"by a pattern":             {"topics": ""},
-		"names of topics":          {"topics": "a/" + secret},
+		"topic names":          {"topics": "a/" + secret},
 		"group.id":                 {"groupid": strings.Repeat(secret, 99)},
 		"HOST:PORT":                {"bootstrap.servers": "ann:" + secret + "@k:9092"},
 		"servers is empty":         {"bootstrap.servers": " "},
@@ -180,7 +180,7 @@ func TestConfsThatCannotBeUsed(t *testing.T) {
 		"no such file":             {"security.protocol": "SSL", "ssl.keystore.location": "/no/store", "ssl.keystore.password": secret},
 		"no certificate in PEM":    {"security.protocol": "SSL", "ssl.truststore.certificates": secret},
 		"more than 8192 bits":      {"security.protocol": "SSL", "ssl.truststore.certificates": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root}))},
-		"no pair in PEM":           {"security.protocol": "SSL", "ssl.keystore.key": "-----BEGIN " + secret + "-----\n-----END " + secret + "-----\n"},
+		"not a matching, unencrypted PEM key pair":           {"security.protocol": "SSL", "ssl.keystore.key": "-----BEGIN " + secret + "-----\n-----END " + secret + "-----\n"},
 	} {
 		if got := ask(t, seed, conf); !strings.Contains(got, `"errorInfo":"`+unable) || !strings.Contains(got, want) {
 			t.Errorf("want %q, got %s", want, got)
@@ -204,7 +204,7 @@ func TestHostileBrokers(t *testing.T) {
 		conf properties
 		want string
 	}{
-		"HangsUp":        {says(""), nil, "it hung up"},
+		"HangsUp":        {says(""), nil, "it closed the connection"},
 		"WebServer":      {says("HTTP/1.1 400 " + secret), nil, "not Kafka's"},
 		"TwoGiB":         {says("\x7f\xff\xff\xff\x00\x00\x00\x01"), nil, "not Kafka's"},
 		"NegativeSize":   {says("\xff\xff\xff\xff\x00\x00\x00\x01"), nil, "not Kafka's"},
@@ -247,7 +247,7 @@ func TestBrokersThatHangTakeOnlyTheirTurns(t *testing.T) {
 	}
 	cancel()
 	text, _ := json.Marshal(<-done)
-	for want, n := range map[string]int{"no answer in time": spoutsAtOnce, "took all the time": mostSpouts - spoutsAtOnce, "only 64 spouts": 1} {
+	for want, n := range map[string]int{"no answer in time": spoutsAtOnce, "timed out while querying the brokers of other spouts": mostSpouts - spoutsAtOnce, "only 64 spouts": 1} {
 		if got := strings.Count(string(text), want); got != n {
 			t.Errorf("%d spouts say %q, want %d", got, want, n)
 		}

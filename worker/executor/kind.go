@@ -105,7 +105,7 @@ func (b *builder) nurse(r runner) error {
 	}
 	process, err := engine.ReadChild(object)
 	if errors.Is(err, engine.ErrNoChild) {
-		return fmt.Errorf("it is not linked into this program and is no child process either: %w", err)
+		return fmt.Errorf("it is not linked into this program and is not a shell component either: %w", err)
 	} else if err != nil {
 		return err
 	}

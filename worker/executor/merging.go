@@ -36,7 +36,7 @@ type turn struct {
 	emits   []any // the name of a stream and values, for each
 }
 
-var errAnchors = errors.New("a bolt with merge ordered anchors an emit on one tuple")
+var errAnchors = errors.New("a bolt with merge ordered must anchor each emit on one tuple")
 
 // beginLife is called before a task's bolt is made or its child started.
 func (t *task) beginLife() {

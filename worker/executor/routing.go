@@ -202,7 +202,7 @@ func (t *task) unwrap(in *tuple.Tuple) bool {
 }
 
 func (t *task) malformed(in *tuple.Tuple) {
-	t.Report(fmt.Errorf("task %d sent a tuple on stream %s that no router or copy makes", in.Task, in.Stream))
+	t.Report(fmt.Errorf("task %d sent a tuple on stream %s that is not a valid scale-out message", in.Task, in.Stream))
 	t.fail(in)
 }
 

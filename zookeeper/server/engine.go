@@ -220,7 +220,7 @@ func (e *engine) syncBatches() error {
 					return err
 				}
 				// The old file still works. The snapshot's log just begins a little early.
-				e.logs.Warn("cannot start a new log, going on with the old one", zap.Error(err))
+				e.logs.Warn("cannot start a new log, continuing with the old one", zap.Error(err))
 			}
 		}
 		if len(b.log) > frameHeader {
@@ -287,7 +287,7 @@ func (e *engine) sendEvents() {
 	}
 	for _, cl := range e.tree.TakeOverrun() {
 		if c, ok := e.connOf(cl); ok {
-			e.logs.Warn("more events than can be kept, the client has to come back", zap.Stringer("peer", c.nc.RemoteAddr()))
+			e.logs.Warn("too many pending watch events; the client must reconnect", zap.Stringer("peer", c.nc.RemoteAddr()))
 			c.close()
 		}
 	}

@@ -81,7 +81,7 @@ func (s *store) mend(name, magic string) error {
 				break
 			}
 			if f == nil {
-				s.log.Warn("damaged file is mended from its spare", zap.String("file", path), zap.Int("offset", off))
+				s.log.Warn("repaired a damaged file from its backup copy", zap.String("file", path), zap.Int("offset", off))
 				f, err = regular.OpenFile(path, os.O_WRONLY, 0)
 			}
 			if err == nil {

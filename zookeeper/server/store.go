@@ -393,7 +393,7 @@ func (s *store) tail(r *recovered, path string, b []byte, off int64, fault frame
 		s.log.Error("log ends before what was acknowledged", zap.String("file", path),
 			zap.Int64("offset", off), zap.Int64("acknowledged", acked))
 	} else {
-		s.log.Info("cut unfinished end off the log", zap.String("file", path),
+		s.log.Info("truncated an incomplete write at the end of the log", zap.String("file", path),
 			zap.Int64("offset", off), zap.Int("bytes", len(b)-int(off)))
 	}
 	return off, nil

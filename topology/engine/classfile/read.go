@@ -71,7 +71,7 @@ type reader struct {
 // Read reads a class file.
 func Read(data []byte) (*Class, error) {
 	if len(data) > MaxSize {
-		return nil, fmt.Errorf("%w: %d bytes, more than the %d that are looked at", ErrMalformed, len(data), MaxSize)
+		return nil, fmt.Errorf("%w: %d bytes, more than the %d allowed", ErrMalformed, len(data), MaxSize)
 	}
 	r := &reader{rest: data}
 	if r.uint32() != magic {
@@ -181,7 +181,7 @@ func (c *Class) at(index uint16, kind byte) (constant, bool) {
 func (c *Class) utf8(r *reader, index uint16) string {
 	k, ok := c.at(index, utf8Constant)
 	if !ok {
-		r.fail("a name that is none")
+		r.fail("an invalid name reference")
 	}
 	return k.text
 }
@@ -191,7 +191,7 @@ func (c *Class) class(r *reader) string { return c.className(r, r.uint16()) }
 func (c *Class) className(r *reader, index uint16) string {
 	k, ok := c.at(index, classConstant)
 	if !ok {
-		r.fail("a class that is none")
+		r.fail("an invalid class reference")
 		return ""
 	}
 	name, ok := c.names[k.a]

@@ -62,7 +62,7 @@ type reader struct {
 // Read reads the one object of a stream. classes are all that have a descriptor in it.
 func Read(data []byte) (o *Object, classes []*Class, err error) {
 	if len(data) > MaxSize {
-		return nil, nil, fmt.Errorf("%w: %d bytes, more than the %d that are looked at", ErrMalformed, len(data), MaxSize)
+		return nil, nil, fmt.Errorf("%w: %d bytes, more than the %d allowed", ErrMalformed, len(data), MaxSize)
 	}
 	r, err := open(data)
 	if err != nil {
@@ -216,7 +216,7 @@ func (r *reader) reference() (any, error) {
 		return nil, err
 	}
 	if n -= firstHandle; n < 0 || n >= len(r.handles) {
-		return nil, malformed("a reference to nothing")
+		return nil, malformed("a dangling reference")
 	}
 	return r.handles[n], nil
 }

@@ -25,14 +25,14 @@ func text(b []byte) (string, error) {
 		case c&0xf0 == 0xe0 && len(b) >= 3 && b[1]&0xc0 == 0x80 && b[2]&0xc0 == 0x80:
 			unit, size = rune(c&0x0f)<<12|rune(b[1]&0x3f)<<6|rune(b[2]&0x3f), 3
 		default:
-			return "", malformed("a string that is none")
+			return "", malformed("an invalid string")
 		}
 		b = b[size:]
 		switch {
 		case high != 0:
 			pair := utf16.DecodeRune(high, unit)
 			if pair == utf8.RuneError {
-				return "", malformed("a string with half a character")
+				return "", malformed("a string with a truncated character")
 			}
 			out.WriteRune(pair)
 			high = 0
@@ -43,7 +43,7 @@ func text(b []byte) (string, error) {
 		}
 	}
 	if high != 0 {
-		return "", malformed("a string with half a character")
+		return "", malformed("a string with a truncated character")
 	}
 	return out.String(), nil
 }
