@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package localstate is what a supervisor and its workers keep on their own disk: where each file lies, and how the small
-// records that survive a restart are read and written. Nimbus keeps its history of topologies in such records too.
+// Package localstate manages what a supervisor and its workers keep on their local disk: the location of each file, and the small
+// records that survive a restart. Nimbus also keeps its topology history in such records.
 //
-// The main types:
+// The main types and functions are:
 //
-//   - Layout names every folder and file below storm.local.dir and the workers' artifacts folder. All other supervisor
-//     packages ask it for a path; none joins one itself.
-//   - Store is one LocalState folder: numbered versions, the four newest kept, each holding named Thrift records. The
-//     supervisor's folder holds its id, the approved workers and the local assignments. Stock Storm reads what a Store
-//     wrote, and the other way round.
-//   - HeartbeatReader follows the folder into which a worker writes a heartbeat each second.
-//   - Pids reads the process ids that a worker leaves behind.
-//   - WriteFile replaces a file as a whole: exclusive temporary file, fsync, rename, fsync of the folder.
+//   - Layout names every directory and file under storm.local.dir and the workers' artifacts directory. The supervisor's packages
+//     get all paths from it.
+//   - Store is one LocalState directory. It keeps the four newest numbered versions, each of which holds named Thrift records.
+//     The supervisor's store holds its id, the approved workers and the local assignments. Apache Storm and gust can read each
+//     other's stores.
+//   - HeartbeatReader follows the directory into which a worker writes a heartbeat every second.
+//   - Pids reads the process ids that a worker has recorded.
+//   - WriteFile replaces a file atomically: it writes an exclusive temporary file, syncs it, renames it and syncs the directory.
 //
-// The supervisor's stores keep a checksummed spare of their newest version beside the folder, from which damage is mended. Without it,
-// a version that is torn, empty or not Storm's is passed over and the next older one is used. Only when a folder has
-// versions and none can be read is there an error, a *CorruptError, and it names the files.
+// The supervisor's stores keep a checksummed backup copy (the spare) of their newest version next to the directory, and repair
+// damage from it. Without a backup copy, a version that is torn, empty or not in Storm's format is skipped in favour of the next
+// older one. An error occurs only if a directory has versions and none is readable. It is a *CorruptError, which names the files.
 //
-// The package keeps no cache across Store calls and starts no goroutine. It does not decide what a heartbeat's age means
-// or which worker may live: package slot does.
+// The package caches nothing between Store calls and starts no goroutine. Package slot interprets a heartbeat's age and decides
+// which workers may run.
 //
-// It stands for Storm's LocalState, VersionedStore and the path functions of ConfigUtils and ServerConfigUtils. Callers
-// are packages supervisor, container and localizer, worker, and nimbus for a Store.
+// It corresponds to Storm's LocalState, VersionedStore and the path functions of ConfigUtils and ServerConfigUtils. The packages
+// supervisor, container, localizer and worker call it, and nimbus uses a Store.
 package localstate

@@ -2,6 +2,7 @@
 
 // Package logviewer serves the logs and dumps of one machine over HTTP, and removes old ones.
 //
-// [ConfigFrom] reads a conf, [Server.Run] answers. It stands for Storm's LogviewerServer with its LogCleaner, and has a few routes in JSON
-// for the web page, which reaches them through package ui. It only looks at folders: it calls no daemon and reads no cluster state.
+// [ConfigFrom] reads the configuration, and [Server.Run] serves requests. The package corresponds to Storm's LogviewerServer and
+// LogCleaner. It adds a few JSON routes for the web UI, which reaches them through package ui. It works only with local
+// directories, and neither calls a daemon nor reads the cluster state.
 package logviewer

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package monitor answers /metrics for Prometheus, /health/live and /health/ready on a port of each daemon.
+// Package monitor serves /metrics for Prometheus, /health/live and /health/ready on a port of each daemon.
 //
-// A [Server] is told which daemons its process runs ([Server.Nimbus], [Server.Supervisor] ...), and asks them for a snapshot when it is scraped. Between
-// scrapes it does nothing, and nothing is counted on the way of a tuple. It is the only package that imports client_golang, whose global registry it
-// does not use. names.go is the table of all metrics; docs/reference/metrics.md is for users.
+// The daemons of a process are registered with a [Server] ([Server.Nimbus], [Server.Supervisor] and so on), which asks each for a
+// metrics snapshot at every scrape. It does nothing between scrapes and adds no work to the path of a tuple. This is the only
+// package that imports client_golang, and it does not use that library's global registry. names.go lists all metrics, and
+// docs/reference/metrics.md documents them for users.
 //
-// It stands for Storm's metrics reporters of daemons. Those of workers (topology.metrics.reporters) are not its business.
+// The package replaces Storm's metrics reporters for daemons. It does not handle those of workers (topology.metrics.reporters).
 package monitor

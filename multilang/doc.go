@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package multilang runs spouts and bolts that are programs of their own: the parent's side of the multilang protocol. It stands
-// for Storm's ShellBolt, ShellSpout and ShellProcess.
+// Package multilang runs spouts and bolts as child processes. It is the parent's side of the multilang protocol, and corresponds
+// to Storm's ShellBolt, ShellSpout and ShellProcess.
 //
-// A Bolt or Spout is driven by the goroutine of an executor. Its Run owns the child and everything that waits for it; what the child
-// says arrives as Batches on a channel that the executor selects on, and Batch.Apply carries it out by calling the component.Runner on
-// the executor's goroutine. DESIGN.md tells the flow.
+// An executor's goroutine drives a Bolt or Spout, whose Run owns the child process and the goroutines that serve it. The child's
+// messages arrive as Batches on a channel on which the executor selects. Batch.Apply carries them out by calling the
+// component.Runner on the executor's goroutine. DESIGN.md describes the flow.
 //
-// It is not the child's side, which is package component, and knows nothing of inboxes, acker or wire.
+// Package component implements the child's side. Inboxes, acking and the network belong to the worker.
 package multilang

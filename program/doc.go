@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package program is what the main function of a topology's own binary calls. The binary describes its topology to whoever submits
-// it, is one of its components as a child of any Storm's worker, runs all of it in one process, or is a Go worker with the
-// components linked.
+// Package program provides the main function of a topology's own binary. The binary can describe its topology for submission, run
+// one component as a child process of any Storm worker, run the whole topology in one process, or act as a Go worker with the
+// components linked in.
 //
-// It stands for what the storm jar command and TopologyBuilder's main classes do in Java. Topologies are declared with package
-// component; "gust submit" reads what --describe prints.
+// It takes the place of the storm jar command and of a Java main class that uses TopologyBuilder. Topologies are declared with
+// package component, and "gust submit" reads the output of --describe.
 package program

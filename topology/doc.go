@@ -1,24 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package topology holds what can be said of a StormTopology by looking at it
-// and its conf: is it valid, which components does the system add, which task
-// ids and executors follow, what do its workers need. All of it is pure.
+// Package topology computes what follows from a StormTopology and its configuration: whether it is valid, which system components
+// it gets, its task ids and executors, and the resources of its workers. All functions are pure.
 //
-//   - [CheckName], [System], [CheckSize], [CheckHeap], [CheckRebalance]: is a submit or
-//     rebalance acceptable; the errors are *storm.InvalidTopologyException with Storm's texts.
-//   - [Normalize] writes each component's number of tasks into it, [NormalizeConf]
-//     makes the conf that a topology is stored with.
-//   - [System] adds acker, event logger, metrics consumers and the system bolt.
-//   - [TasksOf] and [Executors]: which task belongs to which component, which
-//     executor has which tasks. Workers compute task ids by themselves, so these
-//     must be the same number for number.
-//   - [RequestsOf] and [WorkerResources]: memory and CPU. A worker's heap comes from them.
+//   - [CheckName], [System], [CheckSize], [CheckHeap] and [CheckRebalance] decide whether a submit or rebalance is acceptable.
+//     Their errors are *storm.InvalidTopologyException with Storm's messages.
+//   - [Normalize] stores each component's number of tasks in the topology, and [NormalizeConf] builds the configuration with
+//     which the topology is stored.
+//   - [System] adds the acker, the event logger, metrics consumers and the system bolt.
+//   - [TasksOf] and [Executors] map tasks to components and executors. Workers compute task ids independently, so the results
+//     must match Storm's exactly.
+//   - [RequestsOf] and [WorkerResources] compute memory and CPU, which determine a worker's heap size.
 //
-// It is not a builder of topologies and knows nothing of running ones. It
-// stands for Storm's StormCommon, parts of Thrift, ServerUtils and Nimbus, and
-// NormalizedResourceRequest; compat-tests/topology asks those for the same
-// topologies and compares. Nimbus and later the Go worker call it.
+// The package does not build topologies and knows nothing of running ones. It corresponds to Storm's StormCommon,
+// NormalizedResourceRequest, and parts of Thrift, ServerUtils and Nimbus. compat-tests/topology compares its results with those
+// classes. Nimbus and the Go worker call it.
 //
-// What is read is never changed: functions that return a topology give a copy
-// that shares the serialized objects and whatever they did not have to change.
+// Arguments are never modified. A function that returns a topology returns a copy, which shares the serialized objects and all
+// unchanged parts with the original.
 package topology

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package worker is the Go worker: one process on one slot that runs executors of one topology without a JVM. A supervisor
-// starts it with the arguments, the folder, the files and the environment of a Java worker (package container), and watches,
-// kills and adopts it by the same rules.
+// Package worker is the Go worker: one process on one slot that runs executors of one topology without a JVM. A supervisor starts
+// it with the arguments, directory, files and environment of a Java worker (package container), and monitors, kills and adopts it
+// by the same rules.
 //
-// [Worker] is the frame around the executors: it reads the topology's files, finds out what to run, tells everybody that it
-// lives, and passes on what others change meanwhile (activation, credentials, log levels, where the other executors are). What
-// runs inside is an [Engine]. [Main] is a whole process; "gust worker" and a topology's own program call it.
+// [Worker] hosts the executors. It reads the topology's files, determines what to run, sends heartbeats, and passes on changes to
+// the activation, credentials, log levels and locations of other executors. An [Engine] runs the executors. [Main] is the whole
+// process, and is called by "gust worker" and by a topology's own program.
 //
-// It does not choose between Go and Java (Nimbus does, see gust.topology.engines), and it does not start or end children of
-// components (package multilang does).
+// Nimbus chooses between Go and Java (see gust.topology.engines), and package multilang starts and stops child processes.
 //
-// It stands for Storm's Worker and WorkerState, ReportError and LogConfigManager.
+// The package corresponds to Storm's Worker, WorkerState, ReportError and LogConfigManager.
 package worker

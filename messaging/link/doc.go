@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package link carries tuples between workers: a [Server] for the port of a worker, a [Client] for each other worker. They stand for the Server,
-// Client and Context of Storm's org.apache.storm.messaging.netty, and for its BackPressureTracker's messages. Peers may be Java workers: then
-// it is Storm's frames and Kryo. Between two Go workers the same connection changes to package native, see messaging/DESIGN.md.
+// Package link carries tuples between workers, with a [Server] for a worker's port and a [Client] for each other worker. They
+// correspond to Server, Client and Context in org.apache.storm.messaging.netty, and to the messages of Storm's
+// BackPressureTracker. With a Java worker, a connection uses Storm's frames and Kryo. Between two Go workers it switches to the
+// protocol of package native; see messaging/DESIGN.md.
 //
-// A client only sends tuples, and a server only sends what it can take and how busy it is. Neither Send nor Deliver waits for the other
-// worker: whoever may wait asks Blocked first. So back-pressure cannot go round in a circle.
+// A client sends only tuples, and a server sends only flow control and load. Neither Send nor Deliver blocks on the other worker.
+// A caller that can safely wait checks Blocked first, so back-pressure cannot cause a deadlock.
 package link

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package native is what two Go workers speak with each other in place of Storm's frames: batches of tuples in one frame, values that
-// keep their Go types, and credit in the other direction. It opens no connection: that is package link, which also says how two
-// workers find out. messaging/DESIGN.md has the bytes.
+// Package native implements the protocol that two Go workers use instead of Storm's frames. A frame holds a batch of tuples,
+// values keep their Go types, and the receiver grants credit for flow control. Package link opens the connections and negotiates
+// the protocol. messaging/DESIGN.md describes the wire format.
 package native

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package codec reads and writes the messages of the multilang protocol: JSON with "end" lines as Storm has it, or msgpack as pystorm
-// frames it. Parent and child share it. It stands for Storm's JsonSerializer, but keeps what that loses: integers of any size, NaN
-// and the infinities, and lone surrogates, which a string holds as the three bytes that WTF-8 gives them.
+// Package codec reads and writes the messages of the multilang protocol, either as JSON with "end" lines, as in Storm, or as
+// msgpack, framed as in pystorm. Both the parent and the child process use it. It corresponds to Storm's JsonSerializer, but
+// preserves values that Storm loses: integers of any size, NaN, the infinities, and lone surrogates, which a string holds as
+// their three WTF-8 bytes.
 //
-// It knows values and where a message ends, not what messages mean.
+// The package encodes values and frames messages, but does not interpret them.
 package codec

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package flux makes a topology of a YAML file in the format of Storm's Flux, as far as its components are child processes:
-// FluxShellSpout and FluxShellBolt, or gust's own lighter form with a command. [Load] gives name, conf and StormTopology; no Java
-// is needed. A file that wants other Java classes is refused with the line and the class; "storm jar" with Flux's own JAR
-// submits such files.
+// Package flux builds a topology from a YAML file in the format of Storm's Flux, provided that its components are child
+// processes: FluxShellSpout, FluxShellBolt, or gust's shorter form with a command. [Load] returns the name, the configuration and
+// the StormTopology, and needs no Java. A file that uses other Java classes is refused with an error that names the line and the
+// class. Such files can be submitted with "storm jar" and Flux's own JAR.
 //
-// It reads no file by itself: includes come through [Options].
+// The package reads no files itself. Included files are supplied through [Options].
 package flux

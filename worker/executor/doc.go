@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package executor runs the executors of a worker: spouts, bolts and ackers, each on a goroutine of its own with the tasks that it owns. It stands for
-// Storm's Executor, SpoutExecutor, BoltExecutor and Task.
+// Package executor runs the executors of a worker. Each spout, bolt and acker executor runs its tasks on its own goroutine. The
+// package corresponds to Storm's Executor, SpoutExecutor, BoltExecutor and Task.
 //
-// An [Engine] is made from a topology and the executors of this worker. It runs components that are linked into the binary by calling them, and
-// all others as child processes through package multilang. What goes to other workers goes through a [transfer.Remote], what comes
-// from them through [Engine.Deliver]. Package worker puts it under a supervisor, package worker/local runs a whole topology with one.
+// An [Engine] is built from a topology and the executors of this worker. It calls components that are linked into the binary
+// directly, and runs all others as child processes through package multilang. Tuples for other workers leave through a
+// [transfer.Remote], and tuples from them arrive through [Engine.Deliver]. Package worker runs an Engine under a supervisor, and
+// package worker/local runs a whole topology in one.
 //
-// It knows no cluster state, no socket and no assignment. DESIGN.md tells the flow and the invariants.
+// The package knows nothing of the cluster state, sockets or assignments. DESIGN.md describes the flow and the invariants.
 package executor

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package grouping decides which tasks of a component get a tuple. It stands for Storm's GrouperFactory with its groupers,
-// LoadAwareShuffleGrouping, ShuffleGrouping and PartialKeyGrouping, and makes the same choices as they: a Java worker and a Go worker of
-// one topology send equal keys to the same task.
+// Package grouping decides which tasks of a component receive a tuple. It corresponds to Storm's GrouperFactory with its
+// groupers, LoadAwareShuffleGrouping, ShuffleGrouping and PartialKeyGrouping, and makes the same choices. A Java worker and a Go
+// worker of one topology therefore send equal keys to the same task.
 //
-// A Grouping belongs to one executor, stream and target component, as in Storm, and is used by the executor's goroutine alone. The package
-// knows no queue, clock or cluster: load and places come in as values.
+// As in Storm, a Grouping belongs to one executor, stream and target component, and only that executor's goroutine uses it. The
+// package uses no queue, clock or cluster state: loads and task locations are passed in as values.
 //
-// It differs from Java where Java's choice is no choice: a byte array inside a list has the hash of its bytes, not of its address.
+// It differs from Java only where Java's choice is arbitrary: a byte array inside a list is hashed by its contents, not by its
+// address.
 package grouping

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package local runs a whole topology in one process, with the semantics that it has on a cluster: the same system components, task ids,
-// executors and ackers as Nimbus gives it. Storm's LocalCluster does that with all daemons; here is only what runs the tuples. `gust run` and tests
-// of topologies call it.
+// Package local runs a whole topology in one process, with the same semantics as on a cluster: it has the system components, task
+// ids, executors and ackers that Nimbus would give it. Unlike Storm's LocalCluster, it starts no daemons. "gust run" and tests of
+// topologies call it.
 package local

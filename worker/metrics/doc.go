@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package metrics counts what executors do. It stands for Storm's BoltExecutorStats and SpoutExecutorStats, which go to Nimbus with heartbeats
-// and make the numbers of the UI, and for its TaskMetrics and the metrics that components register, which go to metrics consumers.
+// Package metrics counts what executors do. It corresponds to Storm's BoltExecutorStats and SpoutExecutorStats, which reach
+// Nimbus with heartbeats and supply the UI's statistics. It also corresponds to TaskMetrics and the metrics that components
+// register, which go to metrics consumers.
 //
-// An [Executor] has a [Task] for each task, and a task an [Output] for each stream that it emits on and an [Input] for each stream that it
-// takes. The executor's goroutine counts on these, through counters that anybody may read. [Executor.Render] and [Task.Collect] read them
-// and keep all windows and rates on the reader's side, so that counting is one addition.
+// An [Executor] has a [Task] for each task. A task has an [Output] for each stream that it emits and an [Input] for each stream
+// to which it subscribes. The executor's goroutine increments their counters, which any goroutine may read. [Executor.Render] and
+// [Task.Collect] read them and keep all windows and rates on the reader's side, so counting costs one addition.
 //
-// As in Storm, only a sample of events is counted, each for as many as it stands for: see [Sampler]. The package asks no clock.
+// As in Storm, only a sample of the events is counted, and each is weighted accordingly; see [Sampler]. The package reads no
+// clock.
 package metrics

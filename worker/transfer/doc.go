@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package transfer carries tuples between the executors of a worker, and hands over what goes to other workers. It stands for Storm's WorkerState,
-// WorkerTransfer, JCQueue and BackPressureTracker.
+// Package transfer carries tuples between the executors of a worker, and hands over those for other workers. It corresponds to
+// Storm's WorkerState, WorkerTransfer, JCQueue and BackPressureTracker.
 //
-// An executor has one [Inbox], and a [Router] to send with. A router collects tuples for each receiver and hands over a [Batch] when it is full or
-// when its executor says Flush. So a tuple costs no lock.
+// An executor receives through one [Inbox] and sends through a [Router]. A router collects tuples for each receiver, and hands
+// over a [Batch] when it is full or when the executor calls Flush. No lock is taken for a single tuple.
 //
-// Inboxes have a mark instead of a bound: what is handed over is always taken. A router whose receiver is above its mark is Full, and its executor
-// stops until there is Room. Which receivers count is worked out from the graph of components by [Gates], so that executors never wait for
-// each other in a circle.
+// An inbox has a high-water mark instead of a hard limit, so it always accepts a batch. A router whose receiver is above the mark
+// is Full, and its executor stops until there is Room. [Gates] computes from the graph of components which receivers count, so
+// that executors never wait for each other in a cycle.
 //
-// Nothing here starts a goroutine or asks a clock.
+// The package starts no goroutine and reads no clock.
 package transfer

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package jute is the wire codec of the ZooKeeper client protocol: big-endian
-// integers, length-prefixed strings and buffers, vectors, and the records that
-// clients and servers exchange.
+// Package jute is the wire codec of the ZooKeeper client protocol: big-endian integers, length-prefixed strings and buffers,
+// vectors, and the records that clients and servers exchange.
 //
-// It is pure: bytes in, values out. It opens no connection, knows no znode and
-// decides nothing; zookeeper/server reads frames and zookeeper/tree gives them
-// meaning. A length found in the input never makes it allocate: every length is
-// held against the bytes that are really there first.
+// The package is pure, and only converts between bytes and values. zookeeper/server reads the frames, and zookeeper/tree
+// interprets them. Every length in the input is checked against the remaining bytes before memory is allocated.
 //
-// Main types: Decoder (reads, remembers the first error), the Append functions
-// (write), Op (request kinds), Code (ZooKeeper's error numbers), Stat, ACL, ID,
-// Write (any request that changes a znode), ConnectRequest and ConnectResponse.
+// A Decoder reads values and remembers the first error, and the Append functions write them. The other main types are Op (request
+// kinds), Code (ZooKeeper's error numbers), Stat, ACL, ID, Write (any request that changes a znode), ConnectRequest and
+// ConnectResponse.
 //
-// It stands for org.apache.jute and the generated records of
-// org.apache.zookeeper.proto and org.apache.zookeeper.data.
+// It corresponds to org.apache.jute and the generated records of org.apache.zookeeper.proto and org.apache.zookeeper.data.
 package jute

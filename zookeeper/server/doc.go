@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package server is the embedded cluster state: a single ZooKeeper server, as
-// Java's client 3.9, Curator 5.9 and go-zookeeper/zk use one, in tens of
-// megabytes. It listens, keeps sessions alive or expires them, and makes each
-// change durable before it is answered.
+// Package server is the embedded ZooKeeper server. It supports the Java client 3.9, Curator 5.9 and go-zookeeper/zk, and needs
+// tens of megabytes of memory. It accepts connections, maintains and expires sessions, and makes each change durable before it
+// responds.
 //
-// It is not an ensemble: no peers, no reconfig, no observers, and no SASL. The state
-// itself is zookeeper/tree, the wire zookeeper/jute; this package only adds what
-// they must not have: sockets, clocks, goroutines and files.
+// It is a single server, not an ensemble, and has no reconfig, observers or SASL. zookeeper/tree holds the state and
+// zookeeper/jute is the wire codec. This package adds the sockets, clocks, goroutines and files that those two must not use.
 //
-// Main types: Config, Server (New, Listen, Run). A Server runs in-process in
-// `gust dev` and alone as `gust zookeeper`; it stands for
-// org.apache.zookeeper.server.ZooKeeperServerMain. DESIGN.md in the parent folder
-// draws the threads and the files.
+// The main types are Config and Server (New, Listen, Run). A Server runs within "gust dev", or alone as "gust zookeeper". It
+// corresponds to org.apache.zookeeper.server.ZooKeeperServerMain. DESIGN.md in the parent directory describes the goroutines and
+// the files.
 package server

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package componenttest tests spouts and bolts without any Storm. NewBolt prepares a bolt, sends it tuples one by one, and says what each
-// made it do; NewSpout does the same for a spout's commands. Emits are checked as a worker checks them.
+// Package componenttest tests spouts and bolts without a cluster. NewBolt prepares a bolt, so that a test can send it tuples one
+// by one and see what it did with each. NewSpout does the same for a spout's commands. Emits are validated as in a worker.
 //
-// It runs a component on the test's own goroutine and knows no groupings, no time and no acker: what it emits goes nowhere.
+// The component runs on the test's goroutine. There are no groupings, timers or ackers, and emitted tuples are not delivered to
+// other components.
 package componenttest

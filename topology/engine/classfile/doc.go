@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package classfile reads of a compiled Java class what tells whether its code matters where it is loaded: names, super class,
-// interfaces, methods, and the code of the static initializer. It is no verifier and runs nothing. Class files come out of
-// JARs that users upload, so all lengths are checked.
+// Package classfile reads the parts of a compiled Java class that show whether it has behaviour of its own: its names,
+// superclass, interfaces and methods, and the code of its static initializer. It neither verifies nor runs the class. Class files
+// come from JARs that users upload, so all lengths are checked.
 package classfile

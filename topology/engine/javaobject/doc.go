@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package javaobject reads what Java's object serialization wrote, without Java: class descriptors, fields and the blocks that
-// a class writes itself. It makes nothing of them but values; no class is needed. It is for objects of a known few classes
-// in bytes that nobody vouches for: size, depth and what an announced length may take are bounded.
+// Package javaobject parses Java's object serialization format without Java. It returns class descriptors, fields and custom data
+// blocks as plain values, and does not need the classes. It is meant for objects of a few known classes in untrusted input, so it
+// limits the size, the nesting depth and the memory that an announced length can allocate.
 //
-// It does not read objects that write themselves in a form of their own without blocks (Externalizable before Java 1.2),
-// exceptions inside a stream and resets; those are errors.
+// It returns an error for objects with a custom format without blocks (Externalizable before Java 1.2), for exceptions within a
+// stream, and for resets.
 package javaobject

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package groupingtest has questions about groupings that Storm's own classes and gust's both answer: the comparison in compat-tests asks
-// both, and the unit test of package grouping replays what Storm answered. It is for tests only.
+// Package groupingtest holds test cases for groupings. compat-tests runs them on both Storm's classes and gust's, and the unit
+// test of package grouping replays Storm's recorded results. Only tests use it.
 package groupingtest
