@@ -77,22 +77,22 @@ func TestTopologyAsStormHasIt(t *testing.T) {
 func TestFaultsOfATopology(t *testing.T) {
 	t.Parallel()
 	for want, declare := range map[string]func(t *Topology){
-		"no spout":                     func(t *Topology) { *t = *NewTopology("x") },
-		"no name":                      func(t *Topology) { t.name = "" },
-		`"in" is declared twice`:       func(t *Topology) { t.Bolt("in", nothing).From("in").All() },
-		"no such component":            func(t *Topology) { t.Bolt("b", nothing).From("nobody").All() },
-		"declares no such stream":      func(t *Topology) { t.Bolt("b", nothing).FromStream("in", "x").All() },
-		"no grouping is declared":      func(t *Topology) { t.Bolt("b", nothing).From("in") },
-		"a direct stream requires the direct grouping":  func(t *Topology) { t.Bolt("b", nothing).From("in").Direct() },
-		"the fields grouping names no fields":         func(t *Topology) { t.Bolt("b", nothing).From("in").Fields() },
-		`grouped by field "y"`:         func(t *Topology) { t.Bolt("b", nothing).From("in").PartialKey("y") },
-		"subscribed to twice":                  func(t *Topology) { t.Bolt("b", nothing).From("in").All().From("in").Shuffle() },
-		"subscribes to no stream":              func(t *Topology) { t.Bolt("b", nothing) },
-		"a field twice":                func(t *Topology) { t.Spout("s", silent).Output("a", "b", "a") },
-		"must not be empty or begin with __":       func(t *Topology) { t.Spout("__s", silent) },
-		"parallelism 0":                func(t *Topology) { t.Spout("s", silent).Parallelism(0) },
-		`"s": conf: json: unsupported`: func(t *Topology) { t.Spout("s", silent).Set("x", func() {}) },
-		`"x": conf: json: unsupported`: func(t *Topology) { t.Set("x", func() {}) },
+		"no spout":                func(t *Topology) { *t = *NewTopology("x") },
+		"no name":                 func(t *Topology) { t.name = "" },
+		`"in" is declared twice`:  func(t *Topology) { t.Bolt("in", nothing).From("in").All() },
+		"no such component":       func(t *Topology) { t.Bolt("b", nothing).From("nobody").All() },
+		"declares no such stream": func(t *Topology) { t.Bolt("b", nothing).FromStream("in", "x").All() },
+		"no grouping is declared": func(t *Topology) { t.Bolt("b", nothing).From("in") },
+		"a direct stream requires the direct grouping": func(t *Topology) { t.Bolt("b", nothing).From("in").Direct() },
+		"the fields grouping names no fields":          func(t *Topology) { t.Bolt("b", nothing).From("in").Fields() },
+		`grouped by field "y"`:                         func(t *Topology) { t.Bolt("b", nothing).From("in").PartialKey("y") },
+		"subscribed to twice":                          func(t *Topology) { t.Bolt("b", nothing).From("in").All().From("in").Shuffle() },
+		"subscribes to no stream":                      func(t *Topology) { t.Bolt("b", nothing) },
+		"a field twice":                                func(t *Topology) { t.Spout("s", silent).Output("a", "b", "a") },
+		"must not be empty or begin with __":           func(t *Topology) { t.Spout("__s", silent) },
+		"parallelism 0":                                func(t *Topology) { t.Spout("s", silent).Parallelism(0) },
+		`"s": conf: json: unsupported`:                 func(t *Topology) { t.Spout("s", silent).Set("x", func() {}) },
+		`"x": conf: json: unsupported`:                 func(t *Topology) { t.Set("x", func() {}) },
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()

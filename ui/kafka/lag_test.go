@@ -168,7 +168,7 @@ func TestConfsThatCannotBeUsed(t *testing.T) {
 	}
 	for want, conf := range map[string]properties{
 		"by a pattern":             {"topics": ""},
-		"topic names":          {"topics": "a/" + secret},
+		"topic names":              {"topics": "a/" + secret},
 		"group.id":                 {"groupid": strings.Repeat(secret, 99)},
 		"HOST:PORT":                {"bootstrap.servers": "ann:" + secret + "@k:9092"},
 		"servers is empty":         {"bootstrap.servers": " "},
@@ -180,7 +180,7 @@ func TestConfsThatCannotBeUsed(t *testing.T) {
 		"no such file":             {"security.protocol": "SSL", "ssl.keystore.location": "/no/store", "ssl.keystore.password": secret},
 		"no certificate in PEM":    {"security.protocol": "SSL", "ssl.truststore.certificates": secret},
 		"more than 8192 bits":      {"security.protocol": "SSL", "ssl.truststore.certificates": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root}))},
-		"not a matching, unencrypted PEM key pair":           {"security.protocol": "SSL", "ssl.keystore.key": "-----BEGIN " + secret + "-----\n-----END " + secret + "-----\n"},
+		"not a matching, unencrypted PEM key pair": {"security.protocol": "SSL", "ssl.keystore.key": "-----BEGIN " + secret + "-----\n-----END " + secret + "-----\n"},
 	} {
 		if got := ask(t, seed, conf); !strings.Contains(got, `"errorInfo":"`+unable) || !strings.Contains(got, want) {
 			t.Errorf("want %q, got %s", want, got)
