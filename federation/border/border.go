@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is a Border as a whole: what it is made of, its start and its stop.
+// This file defines Border, with its configuration, start and stop.
 
 package border
 
@@ -25,74 +25,92 @@ import (
 )
 
 const (
-	// tick is how often timers are looked at, retryPause the wait before another try to reach a worker or a site.
+	// tick is the interval at which timers are checked. retryPause is the wait before another attempt to reach a worker or
+	// a site.
 	tick       = 100 * time.Millisecond
 	retryPause = 200 * time.Millisecond
-	// stall is how long anybody may take for the rest of a frame, or to read.
-	stall = time.Minute
-	// maxStatus bounds a frame that is no tuple, in bytes; mostSilent the connections to a port that have brought no tuple yet.
-	maxStatus  = 1 << 20
-	mostSilent = 512
+	// ioTimeout limits a dial, a write, and the wait for the rest of a frame.
+	ioTimeout = time.Minute
+	// maxStatus limits the size in bytes of a frame that is not a tuple. maxIdleConns limits the connections to a port that
+	// have not sent a tuple yet.
+	maxStatus    = 1 << 20
+	maxIdleConns = 512
 )
 
-// Config is what a Border is made of.
+// Config holds the settings of a Border.
 type Config struct {
-	// Site is the name of this one.
+	// Site is the name of the local site.
 	Site string
+	// Span is the multi-site topology, with the placement that this Border serves.
 	Span span.Span
-	// Bind is the address of the ports, "" for all.
+	// Bind is the address on which the ports listen. The empty string means all addresses.
 	Bind string
-	// Dir gets a folder for each upstream buffer; the caller keeps other processes out. Above Buffer bytes in one, workers are held back.
+	// Dir holds a directory for each channel's buffer. The caller must keep other processes out of it. When a buffer holds
+	// more than Buffer bytes, the workers get back-pressure.
 	Dir    string
 	Buffer int64
-	// Open opens a stream to Receive at another site, which ends with ctx, and gives the position from which that wants batches.
+	// Open opens a stream to the Receive method of another site's Border. The stream ends with ctx. Open also returns the
+	// position from which the receiver wants batches.
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
 }
 
-// Border is one topology's, for as long as its placement stays. Its methods may be called from any goroutine.
+// Border carries the tuples of one topology for as long as its tasks stay in the same sites. Its methods may be called from
+// any goroutine.
 type Border struct {
-	cfg        Config
-	version    string // of the placement
-	log        *zap.Logger
-	complaints rate.Sometimes
-	tasks      *tasks
-	budget     *frame.Budget            // for half frames of workers
-	budgets    map[string]*frame.Budget // for half batches, by site
-	began      time.Time
-	pressure   pressure
-	assigned   signal
-	ended      chan struct{}
-	parts      sync.WaitGroup          // all that Run waits for
-	stop       context.CancelCauseFunc // ends Run
-	inherited  []*workerConn           // from Retire, until Run serves them
+	cfg       Config
+	version   string // version of the placement's routes; both ends of a channel must agree on it
+	log       *zap.Logger
+	warnings  rate.Sometimes
+	tasks     *tasks
+	budget    *frame.Budget            // memory for partly received frames from workers
+	budgets   map[string]*frame.Budget // memory for partly received batches, by site
+	began     time.Time
+	pressure  pressure
+	assigned  signal
+	ended     chan struct{}
+	parts     sync.WaitGroup          // the goroutines that Run waits for
+	stop      context.CancelCauseFunc // ends Run
+	inherited []*workerConn           // connections of the previous Border, until Run serves them
 
-	opening  sync.Mutex // guards the next three
-	outlets  map[way]*outlet
-	homeless map[way]homeless
-	stranded []stranded
+	opening    sync.Mutex // guards queues, unbuffered and stranded
+	queues     map[channel]*outboundQueue
+	unbuffered map[channel]unbuffered
+	stranded   []stranded
 
-	mu        sync.Mutex // guards all below; taken once a batch, never with an outlet's, and nothing waits under it
-	inlets    map[way]*inlet
-	trees     *trees
-	senders   map[*workerConn]bool // that have brought a tuple
-	addresses map[int32]string
-	workers   map[string]*worker // by address, from their first status on
-	routes    []route            // by task
-	unproved  []int32            // ackers that have not answered probe
-	probe     int64
-	owed      []anchor
+	// mu guards the fields below. It is taken once for each batch and never together with an outbound queue's lock. No code
+	// blocks while holding it.
+	mu           sync.Mutex
+	receivers    map[channel]*receiver
+	trees        *trees
+	senders      map[*workerConn]bool // worker connections that have sent a tuple
+	addresses    map[int32]string     // host:port of each local task, from the assignment
+	workers      map[string]*worker   // by address; a worker is added when its first status arrives
+	routes       []route              // by task
+	unconfirmed  []int32              // ackers that have not answered the probe; deliveries wait for them
+	probe        int64                // root id of the current probe
+	deferredAcks []anchor             // anchors of checkpoint tuples whose acker was not ready
 }
 
-// New makes a Border; it opens and starts nothing.
+// New returns a Border. It opens and starts nothing.
 func New(cfg Config, log *zap.Logger) *Border {
 	plan := cfg.Span.Plan
 	b := &Border{
-		cfg: cfg, version: plan.Placement.Routes(), log: log.With(zap.String("topology_id", cfg.Span.ID)),
-		complaints: rate.Sometimes{First: 10, Interval: 10 * time.Second}, tasks: tasksOf(plan), began: time.Now(),
-		budget: frame.NewBudget(8 * maxTuple), budgets: map[string]*frame.Budget{}, assigned: newSignal(), ended: make(chan struct{}),
-		pressure: pressure{full: map[way]int{}, changed: make(chan struct{})},
-		outlets:  map[way]*outlet{}, homeless: map[way]homeless{}, inlets: map[way]*inlet{}, workers: map[string]*worker{},
-		senders: map[*workerConn]bool{},
+		cfg:        cfg,
+		version:    plan.Placement.Routes(),
+		log:        log.With(zap.String("topology_id", cfg.Span.ID)),
+		warnings:   rate.Sometimes{First: 10, Interval: 10 * time.Second},
+		tasks:      tasksOf(plan),
+		began:      time.Now(),
+		budget:     frame.NewBudget(8 * maxTuple),
+		budgets:    map[string]*frame.Budget{},
+		assigned:   newSignal(),
+		ended:      make(chan struct{}),
+		pressure:   pressure{full: map[channel]int{}, changed: make(chan struct{})},
+		queues:     map[channel]*outboundQueue{},
+		unbuffered: map[channel]unbuffered{},
+		receivers:  map[channel]*receiver{},
+		workers:    map[string]*worker{},
+		senders:    map[*workerConn]bool{},
 	}
 	b.routes = make([]route, len(b.tasks.all))
 	b.trees = newTrees(len(b.tasks.all), time.Duration(plan.TimeoutSecs)*time.Second, plan.Pending)
@@ -100,11 +118,11 @@ func New(cfg Config, log *zap.Logger) *Border {
 	for _, site := range plan.Placement.Members {
 		b.budgets[site] = frame.NewBudget(4 * maxBatch)
 	}
-	b.unprove()
+	b.reprobeLocked()
 	return b
 }
 
-// Run opens buffers and ports and serves until ctx ends, or one of them fails. It may be called once.
+// Run opens the buffers and ports, and serves until ctx ends or one of them fails. It may be called only once.
 func (b *Border) Run(ctx context.Context) error {
 	defer close(b.ended)
 	ctx, b.stop = context.WithCancelCause(ctx)
@@ -115,24 +133,26 @@ func (b *Border) Run(ctx context.Context) error {
 		}
 	})
 	here := b.cfg.Span.Plan.TasksIn(b.cfg.Site)
-	stateful := slices.ContainsFunc(b.cfg.Span.Plan.Components, func(c span.Component) bool { return c.Stateful && here[c.ID] > 0 })
+	stateful := slices.ContainsFunc(b.cfg.Span.Plan.Components, func(c span.Component) bool {
+		return c.Stateful && here[c.ID] > 0
+	})
 	for ticks := 1; clock.Wait(ctx, tick) == nil; ticks++ {
-		b.look()
+		b.poll()
 		b.retryBuffers()
 		b.pressure.pause(stateful && ticks%pauseEvery == 0)
 	}
 	b.parts.Wait()
-	for _, c := range b.inherited { // it never came to serve them
+	for _, c := range b.inherited { // Run ended before it could serve them.
 		_ = c.Close()
 	}
 	err := context.Cause(ctx)
-	for _, o := range b.allOutlets() {
-		err = errors.Join(err, o.buffer.close(context.WithoutCancel(ctx)))
+	for _, q := range b.allQueues() {
+		err = errors.Join(err, q.buffer.close(context.WithoutCancel(ctx)))
 	}
 	return err
 }
 
-// open lets workers in after what waits on the disk, which keeps the order of tuples.
+// open resumes the buffers on disk and only then accepts workers, so that new tuples queue up behind the old ones.
 func (b *Border) open(ctx context.Context) error {
 	if err := b.resume(ctx); err != nil {
 		return err
@@ -149,39 +169,45 @@ func (b *Border) open(ctx context.Context) error {
 			return fmt.Errorf("open the port for site %s: %w", site, err)
 		}
 		b.parts.Go(func() {
-			accept.Serve(ctx, port{ln, site}, mostSilent, func(conn net.Conn, known func()) {
+			accept.Serve(ctx, port{ln, site}, maxIdleConns, func(conn net.Conn, known func()) {
 				if c, ours := conn.(*workerConn); ours {
 					b.serveWorker(ctx, c, known)
 				}
 			})
 		})
 	}
-	return b.handStranded(ctx)
+	return b.drainStranded(ctx)
 }
 
-// Flow is what passes between this site and another, over all ways.
+// Flow returns the traffic between this site and another, summed over all channels.
 func (b *Border) Flow(site string) span.Flow {
 	f := span.Flow{Topology: b.cfg.Span.ID, Site: site, Shed: map[string]int64{}}
-	for _, o := range b.allOutlets() {
-		if o.way.site != site {
+	for _, q := range b.allQueues() {
+		if q.channel.site != site {
 			continue
 		}
-		o.mu.Lock()
-		f.Sent, f.SentBytes, f.Dropped = f.Sent+o.flow.Sent, f.SentBytes+o.flow.SentBytes, f.Dropped+o.flow.Dropped
-		if f.Waiting, f.Blocked = f.Waiting+o.flow.Waiting, f.Blocked || o.flow.Blocked; o.flow.Waiting > 0 {
-			f.Why = max(f.Why, o.flow.Why)
+		q.mu.Lock()
+		f.Sent += q.flow.Sent
+		f.SentBytes += q.flow.SentBytes
+		f.Dropped += q.flow.Dropped
+		f.Waiting += q.flow.Waiting
+		f.Blocked = f.Blocked || q.flow.Blocked
+		if q.flow.Waiting > 0 {
+			f.Why = max(f.Why, q.flow.Why)
 		}
-		if o.way.Shed > 0 {
-			f.Shed[o.rule().Name()] += o.shed.tuples
+		if q.channel.Shed > 0 {
+			f.Shed[q.rule().Name()] += q.shed.tuples
 		}
-		o.mu.Unlock()
+		q.mu.Unlock()
 	}
 	b.addFullDisk(&f)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, in := range b.inlets {
+	for _, in := range b.receivers {
 		if in.site == site {
-			f.Received, f.Repeated, f.Abandoned = f.Received+in.tuples, f.Repeated+in.repeats, f.Abandoned+in.abandoned
+			f.Received += in.tuples
+			f.Repeated += in.repeats
+			f.Abandoned += in.abandoned
 		}
 	}
 	return f
@@ -189,12 +215,12 @@ func (b *Border) Flow(site string) span.Flow {
 
 func (b *Border) now() time.Duration { return time.Since(b.began) }
 
-// complain logs what others can cause at any rate.
-func (b *Border) complain(message string, fields ...zap.Field) {
-	b.complaints.Do(func() { b.log.Warn(message, fields...) })
+// warnLimited logs a warning with a rate limit. It is for faults that other processes can cause arbitrarily often.
+func (b *Border) warnLimited(message string, fields ...zap.Field) {
+	b.warnings.Do(func() { b.log.Warn(message, fields...) })
 }
 
-// signal wakes one goroutine; what is raised before it looks counts once. A nil one may be raised.
+// signal wakes one goroutine. Several raises before the goroutine waits count as one. Raising a nil signal does nothing.
 type signal chan struct{}
 
 func newSignal() signal { return make(signal, 1) }
@@ -206,7 +232,7 @@ func (s signal) raise() {
 	}
 }
 
-// wait is false if ctx has ended.
+// wait blocks until the signal is raised. It returns false if ctx ends first.
 func (s signal) wait(ctx context.Context) bool {
 	select {
 	case <-s:
@@ -216,9 +242,9 @@ func (s signal) wait(ctx context.Context) bool {
 	}
 }
 
-// emptied is b for another use, unless a huge tuple has blown it up.
-func emptied(b []byte) []byte {
-	if cap(b) > 4*mostUnwritten {
+// recycled returns b emptied for reuse, or nil if a very large tuple has made it too big to keep.
+func recycled(b []byte) []byte {
+	if cap(b) > 4*maxUnwritten {
 		return nil
 	}
 	return b[:0]

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests a border's rules without workers; compat-tests/federation has stock ones.
+// This file tests a border's rules without workers. compat-tests/federation tests them with stock workers.
 
 package border
 
@@ -35,7 +35,7 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-// words has a spout in eu, task 4, and two bolts in us, tasks 3 and 5.
+// words returns a topology with a spout in eu (task 4) and two bolts in us (tasks 3 and 5).
 func words() span.Span {
 	return span.Span{ID: "words", Home: "eu", Plan: span.Plan{
 		TimeoutSecs: 30, Components: []span.Component{
@@ -51,11 +51,11 @@ func words() span.Span {
 
 func inUS() *Border { return New(Config{Site: "us", Span: words()}, zap.NewNop()) }
 
-var fromEU = way{site: "eu", Bolt: 3}
+var fromEU = channel{site: "eu", Bolt: 3}
 
-var good = crossing{task: 3, source: 4, stream: 2, values: []byte("values")}
+var good = wireTuple{task: 3, source: 4, stream: 2, values: []byte("values")}
 
-func onWire(end uint64, c crossing, times int) []byte {
+func onWire(end uint64, c wireTuple, times int) []byte {
 	var body []byte
 	for range times {
 		body = c.appendToBatch(body)
@@ -63,7 +63,7 @@ func onWire(end uint64, c crossing, times int) []byte {
 	return append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, end), uint32(len(body))), body...)
 }
 
-// receive plays a stream from eu that ends after these bytes.
+// receive simulates a stream from eu that sends parts and then ends.
 func receive(ctx context.Context, b *Border, incarnation uint64, parts ...[]byte) (from uint64, err error) {
 	near, far := net.Pipe()
 	go func() {
@@ -71,7 +71,7 @@ func receive(ctx context.Context, b *Border, incarnation uint64, parts ...[]byte
 		_, _ = (*net.Buffers)(&parts).WriteTo(near)
 		_ = near.Close()
 	}()
-	err = b.Receive(ctx, "eu", Hello{way: fromEU, Placement: "0.0", Incarnation: incarnation}, far, func(at uint64) error { from = at; return nil })
+	err = b.Receive(ctx, "eu", Hello{channel: fromEU, Placement: "0.0", Incarnation: incarnation}, far, func(at uint64) error { from = at; return nil })
 	return from, err
 }
 
@@ -93,7 +93,7 @@ func TestRepeatsAreDroppedWithinAnIncarnation(t *testing.T) {
 func TestATupleComesAgainUntilAnyOfItsRootsIsAcked(t *testing.T) {
 	b := inUS()
 	_, _ = receive(t.Context(), b, 1, onWire(100, good, 1))
-	in, first := b.inlets[fromEU], roots(b, 0)[0]
+	in, first := b.receivers[fromEU], roots(b, 0)[0]
 	again := func(now time.Duration, want int) []int64 {
 		b.trees.expire(in, now, false)
 		got := roots(b, now)
@@ -102,11 +102,12 @@ func TestATupleComesAgainUntilAnyOfItsRootsIsAcked(t *testing.T) {
 		}
 		return got
 	}
-	b.trees.hear(answer{root: first, stream: tuple.ResetStream}, 20*time.Second)
+	b.trees.handleAnswer(answer{root: first, stream: tuple.ResetStream}, 20*time.Second)
 	again(40*time.Second, 0)
-	b.trees.hear(answer{root: again(50*time.Second, 1)[0], stream: tuple.FailStream}, 50*time.Second)
+	b.trees.handleAnswer(answer{root: again(50*time.Second, 1)[0], stream: tuple.FailStream}, 50*time.Second)
 	again(51*time.Second, 1)
-	if b.trees.hear(answer{root: first, stream: tuple.AckStream}, 52*time.Second); in.released != 100 || len(b.trees.batches) != 0 {
+	b.trees.handleAnswer(answer{root: first, stream: tuple.AckStream}, 52*time.Second)
+	if in.released != 100 || len(b.trees.batches) != 0 {
 		t.Errorf("released %d", in.released)
 	}
 }
@@ -116,10 +117,10 @@ func TestATupleThatKeepsFailingIsGivenUp(t *testing.T) {
 	s.Plan.Failures = 3
 	b := New(Config{Site: "us", Span: s}, zap.NewNop())
 	_, _ = receive(t.Context(), b, 1, onWire(100, good, 1))
-	in, failed := b.inlets[fromEU], 0
+	in, failed := b.receivers[fromEU], 0
 	for now := time.Duration(0); in.released == 0 && failed < 10; now += time.Second {
 		b.trees.expire(in, now, false)
-		b.trees.hear(answer{root: roots(b, now)[0], stream: tuple.FailStream}, now)
+		b.trees.handleAnswer(answer{root: roots(b, now)[0], stream: tuple.FailStream}, now)
 		failed++
 	}
 	if f := b.Flow("eu"); failed != 3 || f.Abandoned != 1 {
@@ -130,12 +131,12 @@ func TestATupleThatKeepsFailingIsGivenUp(t *testing.T) {
 func TestASlowBoltIsNotBuriedUnderRepeats(t *testing.T) {
 	b := inUS()
 	_, _ = receive(t.Context(), b, 1, onWire(100, good, 4000))
-	in, executed := b.inlets[fromEU], 0
+	in, executed := b.receivers[fromEU], 0
 	var inbox []int64
 	for now := time.Duration(0); in.released == 0 && executed < 8000; now += time.Second / 4 {
 		b.trees.expire(in, now, false)
 		inbox = append(inbox, roots(b, now)...)
-		b.trees.hear(answer{root: inbox[0], stream: tuple.AckStream}, now)
+		b.trees.handleAnswer(answer{root: inbox[0], stream: tuple.AckStream}, now)
 		inbox, executed = inbox[1:], executed+1
 	}
 	if executed > 4400 {
@@ -156,7 +157,7 @@ func TestTuplesWaitForAWorkerThatHasTheTaskAndAnswers(t *testing.T) {
 	check("before its acker has answered", false)
 	w.status.Free = []int32{2}
 	check("without the task", false)
-	b.hear([]answer{{root: b.probe, acker: 2}})
+	b.handleAnswers([]answer{{root: b.probe, acker: 2}})
 	check("without the task, answered", false)
 	w.status.Blocked = []int32{3}
 	check("under back-pressure", false)
@@ -165,17 +166,17 @@ func TestTuplesWaitForAWorkerThatHasTheTaskAndAnswers(t *testing.T) {
 }
 
 func TestHostileSite(t *testing.T) {
-	huge := crossing{3, 4, 2, make([]byte, window)}
+	huge := wireTuple{3, 4, 2, make([]byte, window)}
 	for want, parts := range map[string][][]byte{
-		"to task 2":         {onWire(1, crossing{2, 4, 2, nil}, 1)},
-		"end of this way":   {onWire(1, crossing{5, 4, 2, nil}, 1)},
-		"to task 99":        {onWire(1, crossing{99, 4, 2, nil}, 1)},
-		"from task 3":       {onWire(1, crossing{3, 3, 2, nil}, 1)},
-		"stream 1":          {onWire(1, crossing{3, 4, 1, nil}, 1)},
-		"stream 0":          {onWire(1, crossing{3, 4, 0, nil}, 1)},
-		"tuples in a batch": {onWire(1, good, batchTuples+1)},
-		"2147483648 bytes":  {{0, 0, 0, 0, 0, 0, 0, 1, 0x80, 0, 0, 0}},
-		"beyond its credit": {onWire(1, huge, 1), onWire(2, good, 1)},
+		"to task 2":              {onWire(1, wireTuple{2, 4, 2, nil}, 1)},
+		"target of this channel": {onWire(1, wireTuple{5, 4, 2, nil}, 1)},
+		"to task 99":             {onWire(1, wireTuple{99, 4, 2, nil}, 1)},
+		"from task 3":            {onWire(1, wireTuple{3, 3, 2, nil}, 1)},
+		"stream 1":               {onWire(1, wireTuple{3, 4, 1, nil}, 1)},
+		"stream 0":               {onWire(1, wireTuple{3, 4, 0, nil}, 1)},
+		"tuples in a batch":      {onWire(1, good, batchTuples+1)},
+		"2147483648 bytes":       {{0, 0, 0, 0, 0, 0, 0, 1, 0x80, 0, 0, 0}},
+		"beyond its credit":      {onWire(1, huge, 1), onWire(2, good, 1)},
 	} {
 		if _, err := receive(t.Context(), inUS(), 1, parts...); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: %v", want, err)
@@ -190,8 +191,9 @@ func FuzzTuples(f *testing.F) {
 	b := inUS()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		for task := range int16(6) {
-			r := reading{sorter: sorter{Border: b}}
-			if _ = r.add(t.Context(), frame.Frame{Code: task, Payload: data}); len(r.heaps) > 0 {
+			r := workerReader{sorter: sorter{Border: b}}
+			_ = r.add(t.Context(), frame.Frame{Code: task, Payload: data})
+			if len(r.builders) > 0 {
 				t.Errorf("a tuple for task %d leaves, and eu has no bolt", task)
 			}
 		}

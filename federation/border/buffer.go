@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the upstream buffer: batches for one way, kept until its site has released them.
+// This file implements the upstream buffer, which stores a channel's batches until the receiver has released them.
 
 package border
 
@@ -25,27 +25,32 @@ import (
 
 const (
 	bufferFile = 16 << 20
-	// mostRecent is how many bytes of the newest batches are in memory too, mostRead how many are handed out at once.
-	mostRecent = 4 << 20
-	mostRead   = 256 << 10
+	// maxRecent is the number of bytes of the newest batches that are also kept in memory. maxRead is the number of bytes
+	// that are read from the buffer at once.
+	maxRecent = 4 << 20
+	maxRead   = 256 << 10
 	// batchVersion is the tag of a batch in the journal.
 	batchVersion = 1
 )
 
-// buffer is a journal of batches; a batch's end in it is its sequence number. Beside it the file "released" has a position before which nothing is
-// needed (u64, and its XXH64, little-endian). That is never synced: an old or damaged one makes tuples come twice, and loses none.
+// buffer is a journal of batches. The end position of a batch in the journal serves as its sequence number.
+//
+// The file "released" beside the journal holds a position before which no batch is needed (a u64 and its XXH64, both
+// little-endian). That file is never synced: if it is stale or damaged, tuples are delivered twice, but none is lost.
 type buffer struct {
 	journal *journal.Journal
 	mark    *os.File
 	log     *zap.Logger
-	// incarnation is new at each opening. Batches are sent before their fsync, so after a crash a position may come to name another one.
+	// incarnation is chosen at random each time the buffer is opened. Batches are sent before their fsync, so after a crash
+	// the same position may belong to a different batch. A new incarnation tells the receiver to forget the positions that
+	// it has seen.
 	incarnation uint64
-	marked      uint64 // what mark says; tidy's own
+	marked      uint64 // the position in the mark file; after opening, only trim uses it
 
-	mu       sync.Mutex // guards all below, and keeps recent in the journal's order
+	mu       sync.Mutex // guards the fields below, and keeps recent in the journal's order
 	recent   []journal.Record
-	late     journal.Record // the newest batch, if it is not in the journal yet
-	end      uint64         // of that batch or else of the journal
+	deferred journal.Record // the newest batch, if it has not been written to the journal yet
+	end      uint64         // end position of the newest batch, including a deferred one
 	released uint64
 }
 
@@ -61,73 +66,78 @@ func openBuffer(ctx context.Context, dir string, log *zap.Logger) (*buffer, erro
 	b := &buffer{journal: j, mark: mark, log: log, incarnation: rand.Uint64() | 1, end: j.End(), released: j.Start()}
 	var raw [16]byte
 	if _, err := mark.ReadAt(raw[:], 0); err == nil && xxhash.Sum64(raw[:8]) == binary.LittleEndian.Uint64(raw[8:]) {
-		if b.marked = binary.LittleEndian.Uint64(raw[:]); b.marked <= j.End() {
+		b.marked = binary.LittleEndian.Uint64(raw[:])
+		if b.marked <= j.End() {
 			b.released = max(b.released, b.marked)
 		}
-	} else if err := b.setMark(b.released); err != nil { // now, so that it needs no room on a disk that has become full
+	} else if err := b.setMark(b.released); err != nil { // Write it now, while the disk has space.
 		return nil, errors.Join(fmt.Errorf("open upstream buffer: %w", err), mark.Close(), j.Close(ctx))
 	}
 	return b, nil
 }
 
-// add appends a copy of a batch. It is durable after the next sync. If the disk is known to have room, only that or the next batch writes it, so that
-// a tuple that comes alone is sent first.
+// add appends a copy of a batch, which is durable after the next sync. If the journal has already allocated space for it,
+// the write is deferred until that sync or the next add, so that a single tuple can be sent first.
 func (b *buffer) add(batch []byte) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if err := b.catchUp(); err != nil {
+	if err := b.writeDeferred(); err != nil {
 		return err
 	}
 	r := journal.Record{Position: b.end, Body: slices.Clone(batch)}
 	var fits bool
-	if r.End, fits = b.journal.Fits(len(batch)); fits {
-		b.late = r
+	r.End, fits = b.journal.Fits(len(batch))
+	if fits {
+		b.deferred = r
 	} else if _, _, err := b.journal.Append(batchVersion, batch); err != nil {
 		return err
 	}
-	b.recent, b.end = append(b.recent, r), r.End
-	b.forget(b.end - min(b.end, mostRecent))
+	b.recent = append(b.recent, r)
+	b.end = r.End
+	b.evict(b.end - min(b.end, maxRecent))
 	return nil
 }
 
-// catchUp writes the late batch. The caller holds mu.
-func (b *buffer) catchUp() error {
-	if b.late.End == 0 {
+// writeDeferred writes the deferred batch, if there is one, to the journal. The caller holds mu.
+func (b *buffer) writeDeferred() error {
+	if b.deferred.End == 0 {
 		return nil
 	}
-	if _, _, err := b.journal.Append(batchVersion, b.late.Body); err != nil {
+	if _, _, err := b.journal.Append(batchVersion, b.deferred.Body); err != nil {
 		return err
 	}
-	b.late = journal.Record{}
+	b.deferred = journal.Record{}
 	return nil
 }
 
-// forget takes the batches that end at position or before out of memory. The caller holds mu.
-func (b *buffer) forget(position uint64) {
+// evict removes the batches that end at or before position from memory. The caller holds mu.
+func (b *buffer) evict(position uint64) {
 	n := b.after(position)
 	clear(b.recent[:n])
 	b.recent = b.recent[n:]
 }
 
+// after returns the index in recent of the first batch that ends after position. The caller holds mu.
 func (b *buffer) after(position uint64) int {
 	return sort.Search(len(b.recent), func(i int) bool { return b.recent[i].End > position })
 }
 
 func (b *buffer) sync(ctx context.Context) error {
 	b.mu.Lock()
-	err := b.catchUp()
+	err := b.writeDeferred()
 	b.mu.Unlock()
 	return errors.Join(err, b.journal.Sync(ctx, b.journal.End()))
 }
 
-// extent is what has not been released.
+// extent returns the range of positions that has not been released.
 func (b *buffer) extent() (start, end uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.released, b.end
 }
 
-// read fills batches, which is empty, with those that begin from one position on and before another, at least one. What the disk has lost comes as an empty batch.
+// read appends to batches, which must be empty, the batches that begin at or after from and before the position before. It
+// returns at least one. A damaged part of the journal is returned as an empty batch, so that the positions stay contiguous.
 func (b *buffer) read(batches []journal.Record, from, before uint64) ([]journal.Record, error) {
 	b.mu.Lock()
 	inMemory := len(b.recent) > 0 && b.recent[0].Position <= from
@@ -140,14 +150,16 @@ func (b *buffer) read(batches []journal.Record, from, before uint64) ([]journal.
 	}
 	for r, err := range b.journal.Read(from) {
 		if damage, ok := errors.AsType[*journal.DamageError](err); ok {
-			b.log.Error("tuples in the upstream buffer are lost", zap.Error(err))
+			b.log.Error("upstream buffer is damaged; the tuples in the damaged part are lost", zap.Error(err))
 			r = journal.Record{End: damage.End}
 		} else if err != nil {
 			return nil, fmt.Errorf("read upstream buffer: %w", err)
 		} else if r.Tag != batchVersion {
-			return nil, fmt.Errorf("read upstream buffer: batch of version %d, this gust knows %d", r.Tag, batchVersion)
+			return nil, fmt.Errorf("read upstream buffer: batch has format version %d, but this gust supports only %d",
+				r.Tag, batchVersion)
 		}
-		if batches = append(batches, r); r.End >= before {
+		batches = append(batches, r)
+		if r.End >= before {
 			break
 		}
 	}
@@ -157,22 +169,23 @@ func (b *buffer) read(batches []journal.Record, from, before uint64) ([]journal.
 	return batches, nil
 }
 
-// release says that all before a position has been processed.
+// release records that all batches before position have been processed or shed.
 func (b *buffer) release(position uint64) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if position > b.end {
-		return fmt.Errorf("it released up to %d of %d bytes", position, b.end)
+		return fmt.Errorf("receiver released position %d, but the buffer ends at %d", position, b.end)
 	}
 	b.released = max(b.released, position)
-	b.forget(position)
+	b.evict(position)
 	return nil
 }
 
-// tidy gives back the disk of what was released.
-func (b *buffer) tidy() error {
+// trim frees the disk space of the released batches, and records the released position in the mark file.
+func (b *buffer) trim() error {
 	released, _ := b.extent()
-	position := min(released, b.journal.Synced()) // beyond, other batches may lie after a crash
+	// The mark must not pass the synced position, because after a crash other batches may be written there.
+	position := min(released, b.journal.Synced())
 	if position == b.marked {
 		return nil
 	}
@@ -192,5 +205,5 @@ func (b *buffer) setMark(position uint64) error {
 }
 
 func (b *buffer) close(ctx context.Context) error {
-	return errors.Join(b.sync(ctx), b.tidy(), b.mark.Close(), b.journal.Close(ctx))
+	return errors.Join(b.sync(ctx), b.trim(), b.mark.Close(), b.journal.Close(ctx))
 }

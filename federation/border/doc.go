@@ -1,10 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package border is where one topology's tuples leave a site and come into it. To the site's workers a Border is a worker that has all tasks of
-// the other sites. It acks a tuple that leaves when it is on the disk, and keeps it until the other site has processed it; a tuple that comes gets
-// a tree of its own here. It reads the heads of tuples, never their values.
+// Package border carries one topology's tuples between sites. To the local workers, a Border looks like one more worker
+// that runs all tasks of the other sites. It reads the headers of tuples, but never their values. It knows neither the
+// cluster state nor the peers: federation/gateway gives it assignments and streams. Storm has no equivalent.
 //
-// Leaving: port.go, ways.go, outlet.go, buffer.go, sender.go; when there is no room, pressure.go, shed.go, full.go. Coming: inlet.go, trees.go, workers.go. At a slide: retire.go.
-// wire.go has the bytes, ../DESIGN.md the reasons. It knows neither the cluster state nor who other sites are: federation/gateway hands it
-// assignments and streams. It stands for nothing in Storm.
+// # Delivery
+//
+// Tuples travel over channels. A channel leads to one bolt in one site, and has an outbound queue with a disk buffer at the
+// sending end and a receiver at the other end. Tuple trees end at the border, so that an unreachable site does not time out
+// the spouts of this one.
+//
+// The invariant is that every tuple that was not shed or abandoned can be replayed by someone until its bolt has processed
+// it: first by its spout, and then by the sender's buffer. The order of the steps maintains this:
+//
+//  1. A worker sends a tuple to the border (port.go). The border removes the anchors and adds the tuple to a batch in the
+//     channel's buffer (channels.go, buffer.go).
+//  2. The batch is sent at once, without waiting for the disk (sender.go).
+//  3. After the buffer's fsync, the border acks the anchors on behalf of the remote bolt (outbound.go). From now on the
+//     spout does not replay the tuple, so this must not happen before the fsync.
+//  4. The receiver keeps the batch in memory (receiver.go). It acts as a spout: it starts a new tree for each tuple,
+//     delivers the tuple, and repeats it after a failure or a timeout (trees.go, deliver.go).
+//  5. When the trees of a batch and of all earlier batches are complete, the receiver releases the batch by reporting its
+//     end position. Only then does the sender free that part of its buffer.
+//
+// # Crashes
+//
+// If the sending gateway crashes before step 3, the anchors were not acked and the spout replays the tuple, which may
+// already have been sent. After step 3, the restarted gateway sends everything that its buffer does not record as released.
+// If the receiving gateway crashes before step 5, it loses only memory, and the sender repeats all unreleased batches. If
+// only the connection fails, the receiver says where to continue, and nothing is repeated.
+//
+// Delivery is therefore at least once. In a topology without ackers, a tuple counts as processed as soon as it is queued
+// for its worker's connection.
+//
+// # Overload and slides
+//
+// A full buffer causes back-pressure (pressure.go), or shedding if the topology allows it (shed.go). full.go handles a full
+// disk. A slide replaces the Border: the new one takes over the workers' connections (retire.go) and re-routes the buffered
+// tuples (reroute.go). wire.go defines the encodings, and ../DESIGN.md explains the design choices.
 package border

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps a border going on a disk that has no room for a new buffer, as after a slide away from a site for which too much has waited.
+// This file keeps a border working when the disk has no space for a new buffer. That is typical after a slide away from an
+// unreachable site whose backlog has filled the disk.
 
 package border
 
@@ -22,76 +23,82 @@ import (
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
-// mostHanded is how many bytes of an old buffer are under way at once, a last batch aside: well within the credit.
-const mostHanded = window / 4
+// maxDirect is the number of bytes of a stranded buffer that are in flight at once. The last batch may extend beyond it,
+// and the total is still well within the credit.
+const maxDirect = window / 4
 
 func noRoom(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-// homeless is a way whose buffer could not be made. Border.opening guards it.
-type homeless struct {
-	err     error // nil once it may be tried again
+// unbuffered describes a channel whose buffer could not be created. Border.opening guards it.
+type unbuffered struct {
+	err     error // nil when another attempt is allowed
 	since   time.Time
 	dropped int64
 }
 
-// noBuffer holds back a way's senders for diskRest. The caller holds opening.
-func (b *Border) noBuffer(w way, err error) {
-	h := b.homeless[w]
+// noBuffer records that a channel has no buffer, and applies back-pressure for diskBackoff. The caller holds opening.
+func (b *Border) noBuffer(ch channel, err error) {
+	h := b.unbuffered[ch]
 	h.err, h.since = err, time.Now()
-	b.homeless[w] = h
-	b.pressure.set(w, true)
-	b.complain("tuples for another site are dropped", zap.String("site", w.site), zap.Error(err))
+	b.unbuffered[ch] = h
+	b.pressure.set(ch, true)
+	b.warnLimited("dropping tuples for another site", zap.String("site", ch.site), zap.Error(err))
 }
 
-// drop counts a tuple whose way has no buffer. Its connection stays, since answers of ackers come over it, and they make room.
-func (b *Border) drop(c *crossing) {
-	w, _ := b.tasks.wayOf(c, b.cfg.Site) // it was sorted
+// drop counts a tuple that is dropped, without an ack, because its channel has no buffer. The worker's connection stays
+// open, because it also carries the ackers' answers, which free space.
+func (b *Border) drop(c *wireTuple) {
+	ch, _ := b.tasks.channelOf(c, b.cfg.Site) // sort has already checked the tuple.
 	b.opening.Lock()
 	defer b.opening.Unlock()
-	h := b.homeless[w]
+	h := b.unbuffered[ch]
 	h.dropped++
-	b.homeless[w] = h
+	b.unbuffered[ch] = h
 }
 
-// retryBuffers lets senders try again.
+// retryBuffers ends the back-pressure of the channels whose diskBackoff has passed. Their next tuple tries to create the
+// buffer again.
 func (b *Border) retryBuffers() {
 	b.opening.Lock()
 	defer b.opening.Unlock()
-	for w, h := range b.homeless {
-		if h.err != nil && time.Since(h.since) > diskRest {
-			b.homeless[w] = homeless{dropped: h.dropped}
-			b.pressure.set(w, false)
+	for ch, h := range b.unbuffered {
+		if h.err != nil && time.Since(h.since) > diskBackoff {
+			b.unbuffered[ch] = unbuffered{dropped: h.dropped}
+			b.pressure.set(ch, false)
 		}
 	}
 }
 
-// stranded is a buffer of an earlier placement that could not be poured.
+// stranded is a buffer of an earlier placement that could not be re-routed because the disk was full.
 type stranded struct {
 	dir   string
 	bytes int64
 }
 
-// addFullDisk adds what no outlet knows of. Stranded tuples are not sorted yet, and count as waiting in this site.
+// addFullDisk adds the figures that belong to no outbound queue. Stranded tuples have not been assigned to channels yet, so
+// they count as waiting for this site.
 func (b *Border) addFullDisk(f *span.Flow) {
 	b.opening.Lock()
 	defer b.opening.Unlock()
-	for w, h := range b.homeless {
-		if w.site != f.Site {
+	for ch, h := range b.unbuffered {
+		if ch.site != f.Site {
 			continue
 		}
-		if f.Dropped += h.dropped; h.err != nil {
+		f.Dropped += h.dropped
+		if h.err != nil {
 			f.Blocked, f.Why = true, h.err.Error()
 		}
 	}
 	for _, s := range b.stranded {
 		if f.Site == b.cfg.Site {
-			f.Waiting, f.Why = f.Waiting+max(s.bytes, 1), "the disk had no room to pour the buffers from before a slide"
+			f.Waiting += max(s.bytes, 1)
+			f.Why = "the disk was too full to re-route the tuples that were buffered before a slide"
 		}
 	}
 }
 
-// handStranded empties them one after the other, beside all other traffic.
-func (b *Border) handStranded(ctx context.Context) error {
+// drainStranded drains the stranded buffers one at a time. New tuples flow meanwhile, and may overtake the stranded ones.
+func (b *Border) drainStranded(ctx context.Context) error {
 	for {
 		b.opening.Lock()
 		left := slices.Clone(b.stranded)
@@ -99,7 +106,7 @@ func (b *Border) handStranded(ctx context.Context) error {
 		if len(left) == 0 {
 			return nil
 		}
-		if _, err := b.empty(ctx, left[0].dir, mostHanded, b.handBatches); err != nil {
+		if _, err := b.drain(ctx, left[0].dir, maxDirect, b.sendBatchesDirect); err != nil {
 			return err
 		}
 		b.opening.Lock()
@@ -108,31 +115,32 @@ func (b *Border) handStranded(ctx context.Context) error {
 	}
 }
 
-// handBatches sends tuples from memory, and returns when their bolts have processed them. It takes no disk.
-func (b *Border) handBatches(ctx context.Context, batches []journal.Record) (done int, _ error) {
-	wires := map[way][]byte{}
+// sendBatchesDirect sends batches from memory, without using disk space. It returns only when their bolts have processed
+// them, so the old buffer keeps them until then.
+func (b *Border) sendBatchesDirect(ctx context.Context, batches []journal.Record) (done int, _ error) {
+	wires := map[channel][]byte{}
 	for _, batch := range batches {
-		parts := map[way][]byte{}
+		parts := map[channel][]byte{}
 		for rest := batch.Body; len(rest) > 0; {
-			var c crossing
+			var c wireTuple
 			var err error
 			if rest, err = c.fromBatch(rest); err != nil {
 				return 0, err
 			}
-			w, err := b.tasks.wayOf(&c, b.cfg.Site)
+			ch, err := b.tasks.channelOf(&c, b.cfg.Site)
 			if err != nil {
 				return 0, err
 			}
-			parts[w] = c.appendToBatch(parts[w])
+			parts[ch] = c.appendToBatch(parts[ch])
 		}
-		for w, body := range parts { // a batch's position is its end on the wire
-			wires[w] = appendBatch(wires[w], uint64(len(wires[w])+batchHead+len(body)), body)
+		for ch, body := range parts { // Without a buffer, a batch's position is its end offset in the stream.
+			wires[ch] = appendBatch(wires[ch], uint64(len(wires[ch])+batchHead+len(body)), body)
 		}
 	}
-	for w, wire := range wires {
-		w.Stranded = true
-		hello := Hello{way: w, Topology: b.cfg.Span.ID, Placement: b.version, Incarnation: rand.Uint64() | 1}
-		for b.hand(ctx, hello, wire) != nil {
+	for ch, wire := range wires {
+		ch.Stranded = true
+		hello := Hello{channel: ch, Topology: b.cfg.Span.ID, Placement: b.version, Incarnation: rand.Uint64() | 1}
+		for b.sendDirect(ctx, hello, wire) != nil {
 			if err := clock.Wait(ctx, retryPause); err != nil {
 				return 0, err
 			}
@@ -144,8 +152,8 @@ func (b *Border) handBatches(ctx context.Context, batches []journal.Record) (don
 	return len(batches), nil
 }
 
-// hand sends what a site lacks of wire, and waits until it has released all.
-func (b *Border) hand(ctx context.Context, hello Hello, wire []byte) error {
+// sendDirect sends the part of wire that the receiver lacks, and waits until the receiver has released all of it.
+func (b *Border) sendDirect(ctx context.Context, hello Hello, wire []byte) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	conn, from, err := b.openStream(ctx, hello)
@@ -161,6 +169,6 @@ func (b *Border) hand(ctx context.Context, hello Hello, wire []byte) error {
 		_, err = io.ReadFull(conn, raw)
 	}
 	cancel()
-	_ = writer.Wait() // its reader has seen the same
+	_ = writer.Wait() // The reads above have seen the same error.
 	return err
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file runs borders on a disk that is full, and with tuples that nobody would replay.
+// This file tests borders on a full disk, and with unanchored tuples, which no spout would replay.
 
 package border
 
@@ -25,19 +25,19 @@ func TestAFullDiskAcksNothingThatItDoesNotHave(t *testing.T) {
 	testbed.SmallDisk(t, disk, "256k")
 	eu, us, acker := runEU(t, filepath.Join(disk, "words"), words()), inUS(), &worker{}
 	eu.mu.Lock()
-	eu.routes[2].worker, eu.unproved = acker, nil
+	eu.routes[2].worker, eu.unconfirmed = acker, nil
 	eu.mu.Unlock()
 	eu.emit(t, 3, 0, 1)
 	until(t, "the first", func() bool { return eu.Flow("us").Sent == 1 })
 	filler := testbed.Fill(t, disk)
 	eu.emit(t, 3, 1, 50)
-	eu.emit(t, 5, 50, 60) // its buffer cannot even be made
+	eu.emit(t, 5, 50, 60) // The buffer of this channel cannot even be created.
 	until(t, "all to be taken or dropped", func() bool { f := eu.Flow("us"); return f.Sent+f.Dropped == 60 })
-	told, kept := framesOf(eu.conn), eu.Flow("us").Sent
-	awaitBlocked(t, told, 3, 5)
+	statuses, kept := framesOf(eu.conn), eu.Flow("us").Sent
+	awaitBlocked(t, statuses, 3, 5)
 
 	must(t, os.Remove(filler))
-	awaitBlocked(t, told)
+	awaitBlocked(t, statuses)
 	eu.far.Store(us)
 	got := arrived(t, us, kept)
 	var acks []byte
@@ -56,14 +56,14 @@ func TestAFullDiskAcksNothingThatItDoesNotHave(t *testing.T) {
 	}
 }
 
-// So it is where fallocate is missing or sets nothing aside, as on ZFS.
+// This happens where fallocate is missing or reserves no space, as on ZFS.
 func TestADiskThatLacksTheRoomItPromisedEndsNoBorder(t *testing.T) {
 	t.Parallel()
 	disk := t.TempDir()
 	testbed.SmallDisk(t, disk, "8m")
 	eu, acker := runEU(t, filepath.Join(disk, "words"), words()), &worker{}
 	eu.mu.Lock()
-	eu.routes[2].worker, eu.unproved = acker, nil
+	eu.routes[2].worker, eu.unconfirmed = acker, nil
 	eu.mu.Unlock()
 	acked := func() int64 {
 		eu.mu.Lock()
@@ -78,7 +78,7 @@ func TestADiskThatLacksTheRoomItPromisedEndsNoBorder(t *testing.T) {
 	must(t, err)
 	must(t, unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 2<<10, 8<<20), file.Close())
 	filler := testbed.Fill(t, disk)
-	must(t, write(eu.conn, (&crossing{3, 4, 2, make([]byte, 8<<10)}).appendFrame(nil, 2, 1)))
+	must(t, write(eu.conn, (&wireTuple{3, 4, 2, make([]byte, 8<<10)}).appendFrame(nil, 2, 1)))
 	until(t, "the second to be taken", func() bool { return eu.Flow("us").Sent == 2 })
 	eu.emit(t, 3, 3, 4)
 	until(t, "the third to be dropped", func() bool { return eu.Flow("us").Dropped == 1 })
@@ -92,7 +92,7 @@ func TestADiskThatLacksTheRoomItPromisedEndsNoBorder(t *testing.T) {
 func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
 	t.Parallel()
 	for _, room := range []int64{0, 1 << 20} {
-		const all = 3 * mostHanded / 1000
+		const all = 3 * maxDirect / 1000
 		disk, s := t.TempDir(), words()
 		dir := filepath.Join(disk, "words")
 		testbed.SmallDisk(t, disk, "32m")
@@ -101,7 +101,7 @@ func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
 		eu.emit(t, 5, 0, 7)
 		until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == all+7 })
 		eu.end()
-		for _, name := range []string{"3.0.us", "5.0.us"} { // which gives back what they had allocated ahead
+		for _, name := range []string{"3.0.us", "5.0.us"} { // Reopening frees their preallocated space.
 			b, err := openBuffer(t.Context(), filepath.Join(dir, "0.0", name), zap.NewNop())
 			must(t, err)
 			must(t, b.close(t.Context()))
@@ -112,7 +112,7 @@ func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
 		s.Plan.Placement, err = s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
 		must(t, err, os.Truncate(filler, info.Size()-room))
 
-		eu = runEU(t, dir, s) // so its port is open
+		eu = runEU(t, dir, s) // runEU waits for the port, which opens after re-routing.
 		if f := eu.Flow("eu"); f.Waiting < all*1000-room {
 			t.Errorf("room %d: %+v", room, f)
 		}
@@ -136,14 +136,14 @@ func TestATupleWithoutAnAnchorGetsARootUnlessThereAreNoAckers(t *testing.T) {
 		eu, us := runEU(t, t.TempDir(), s), New(Config{Site: "us", Span: s}, zap.NewNop())
 		us.workers["w"], w.status.Free = w, []int32{2, 3}
 		us.Assign(map[int32]string{2: "w", 3: "w"})
-		us.hear([]answer{{root: us.probe, acker: 2}})
+		us.handleAnswers([]answer{{root: us.probe, acker: 2}})
 		eu.far.Store(us)
 		must(t, write(eu.conn, good.appendFrame(nil, 0, 0)))
 		until(t, "the tuple", func() bool { return us.Flow("eu").Received == 1 })
-		us.doubt() // as when its worker dies
-		us.hear([]answer{{root: us.probe, acker: 2}})
+		us.reprobe() // as when its worker dies
+		us.handleAnswers([]answer{{root: us.probe, acker: 2}})
 		us.mu.Lock()
-		released := us.inlets[fromEU].released > 0
+		released := us.receivers[fromEU].released > 0
 		if got := bytes.Count(w.out, good.values); got != deliveries || released != (deliveries == 1) {
 			t.Errorf("with %s: delivered %d times, released: %t", acker, got, released)
 		}

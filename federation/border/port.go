@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the port at which this site's workers find the tasks of one other site.
+// This file serves the ports to which local workers send the tuples for tasks in other sites, and the ackers' answers for
+// the border's spout.
 
 package border
 
@@ -21,47 +22,52 @@ import (
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
-// serveWorker takes what a worker sends, and tells it of back-pressure.
+// serveWorker reads a worker's tuples and reports back-pressure to it, until the connection ends or is detached. It calls
+// known after the first tuple.
 func (b *Border) serveWorker(ctx context.Context, conn *workerConn, known func()) {
 	defer close(conn.served)
 	defer b.forgetSender(conn)
-	telling, cancel := context.WithCancel(ctx)
-	var teller sync.WaitGroup
-	teller.Go(func() { b.tell(telling, conn, conn.site) })
-	r := reading{sorter: sorter{Border: b}}
-	err := r.all(ctx, conn, sync.OnceFunc(func() {
+	reporting, cancel := context.WithCancel(ctx)
+	var reporter sync.WaitGroup
+	reporter.Go(func() { b.reportPressure(reporting, conn, conn.site) })
+	r := workerReader{sorter: sorter{Border: b}}
+	err := r.readAll(ctx, conn, sync.OnceFunc(func() {
 		b.noteSender(conn)
 		known()
 	}))
 	cancel()
-	_ = conn.Close() // ends a write that waits
-	teller.Wait()
+	_ = conn.Close() // This interrupts a blocked write.
+	reporter.Wait()
 	if r.answered {
-		b.doubt() // a worker drops what it has for a connection that is down
+		// This connection carried an acker's answers. A worker drops messages while its connection is down, so some answers
+		// may be lost.
+		b.reprobe()
 	}
-	if ctx.Err() == nil && !conn.hasLeft() && !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
-		b.complain("connection of a worker ended", zap.Stringer("address", conn.RemoteAddr()), zap.Error(err))
+	if ctx.Err() == nil && !conn.isDetached() && !errors.Is(err, io.EOF) && !errors.Is(err, syscall.ECONNRESET) {
+		b.warnLimited("connection from a worker ended", zap.Stringer("address", conn.RemoteAddr()), zap.Error(err))
 	}
 }
 
 func write(conn net.Conn, b []byte) error {
-	if err := conn.SetWriteDeadline(time.Now().Add(stall)); err != nil {
+	if err := conn.SetWriteDeadline(time.Now().Add(ioTimeout)); err != nil {
 		return err
 	}
 	_, err := conn.Write(b)
 	return err
 }
 
-// reading gathers what has come over a worker's connection, so that locks and the disk are paid for once a batch.
-type reading struct {
+// workerReader collects the tuples and answers from one worker connection, so that locking and disk writes happen once for
+// each batch.
+type workerReader struct {
 	sorter
 	answers  []answer
 	answered bool
 	decoder  kryo.Decoder
 }
 
-func (r *reading) all(ctx context.Context, conn *workerConn, known func()) error {
-	in := frame.NewInput(conn, r.budget, stall)
+// readAll reads frames until an error. It leaves the bytes of an incomplete frame in conn, for the next Border.
+func (r *workerReader) readAll(ctx context.Context, conn *workerConn, known func()) error {
+	in := frame.NewInput(conn, r.budget, ioTimeout)
 	defer in.Close()
 	defer r.flush()
 	frames := frame.Reader{In: in, Max: maxTuple, Small: maxStatus}
@@ -83,9 +89,10 @@ func (r *reading) all(ctx context.Context, conn *workerConn, known func()) error
 	}
 }
 
-func (r *reading) add(ctx context.Context, f frame.Frame) error {
+// add handles one tuple, which is an acker's answer, a checkpoint, or a tuple for another site.
+func (r *workerReader) add(ctx context.Context, f frame.Frame) error {
 	tasks := r.tasks
-	var c crossing
+	var c wireTuple
 	anchors, err := c.fromFrame(f)
 	if err != nil {
 		return err
@@ -98,8 +105,9 @@ func (r *reading) add(ctx context.Context, f frame.Frame) error {
 		}
 		return err
 	}
-	if c.source == tasks.checkpoints && c.source != 0 && tasks.isBolt(c.task) { // each site makes its own
-		r.owe(tasks.appendAnchors(nil, anchors, int32(f.Code)))
+	// Checkpoint tuples are acked without being sent, because each site runs its own checkpoint spout.
+	if c.source == tasks.checkpoints && c.source != 0 && tasks.isBolt(c.task) {
+		r.ackOrDefer(tasks.appendAnchors(nil, anchors, int32(f.Code)))
 		return nil
 	}
 	h, err := r.sort(ctx, &c)
@@ -110,7 +118,8 @@ func (r *reading) add(ctx context.Context, f frame.Frame) error {
 		}
 		return err
 	}
-	if h.anchors = tasks.appendAnchors(h.anchors, anchors, int32(f.Code)); len(h.batch) >= batchBytes || h.tuples == batchTuples {
+	h.anchors = tasks.appendAnchors(h.anchors, anchors, int32(f.Code))
+	if len(h.batch) >= batchBytes || h.tuples == batchTuples {
 		h.to.take(h)
 	}
 	return nil
@@ -123,14 +132,15 @@ func (t *tasks) appendAnchors(to []anchor, raw []byte, bolt int32) []anchor {
 	return to
 }
 
-func (r *reading) flush() {
-	for _, h := range r.heaps {
+// flush passes the collected batches to their outbound queues, and applies the collected answers.
+func (r *workerReader) flush() {
+	for _, h := range r.builders {
 		if h.tuples > 0 {
 			h.to.take(h)
 		}
 	}
 	if len(r.answers) > 0 {
-		r.answered = r.hear(r.answers) || r.answered
+		r.answered = r.handleAnswers(r.answers) || r.answered
 		r.answers = r.answers[:0]
 	}
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// This file tests the upstream buffer on a disk that loses power.
+
 package border
 
 import (
@@ -11,16 +13,16 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// TestBufferSurvivesPowerLoss has a batch that was synced, after which the gateway acks its tuples.
+// TestBufferSurvivesPowerLoss checks that a synced batch survives, since the gateway acks its tuples after the sync.
 func TestBufferSurvivesPowerLoss(t *testing.T) {
 	t.Parallel()
 	disk := testbed.NewPowerDisk(t)
-	dir, ctx := filepath.Join(disk.Dir, "topology", "way"), t.Context()
+	dir, ctx := filepath.Join(disk.Dir, "topology", "channel"), t.Context()
 	b, err := openBuffer(ctx, dir, zap.NewNop())
 	must(t, err)
-	must(t, b.add([]byte("released")), b.sync(ctx), b.release(b.journal.End()), b.tidy(), b.add([]byte("acked")), b.sync(ctx))
+	must(t, b.add([]byte("released")), b.sync(ctx), b.release(b.journal.End()), b.trim(), b.add([]byte("acked")), b.sync(ctx))
 	disk.Cut()
-	_ = b.close(ctx) // it cannot write any more
+	_ = b.close(ctx) // The disk no longer accepts writes.
 	disk.Reboot()
 
 	b, err = openBuffer(ctx, dir, zap.NewNop())

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tells workers which tasks of other sites take nothing now.
+// This file reports back-pressure to the local workers for the tasks in other sites whose channels are full.
 
 package border
 
@@ -15,19 +15,21 @@ import (
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
-// pauseEvery is how many ticks have one without back-pressure, in a site with stateful bolts. Its checkpoints go to all bolts, also to those behind
-// a full buffer, and without them nothing is acked here: two such sites would wait for each other.
+// In a site with stateful bolts, back-pressure is lifted for one tick in every pauseEvery. The site's checkpoints go to all
+// bolts, including those behind a full buffer, and stateful bolts ack nothing without checkpoints. Without the pause, two
+// such sites could deadlock.
 const pauseEvery = 20
 
-// retellEvery is how often a status is repeated. What Retire has said over another connection may reach the worker later than this one's first.
-const retellEvery = 2 * time.Second
+// statusEvery is the interval at which a status is repeated. The repetition is needed because the status that Retire sent
+// over another connection may reach the worker after this connection's first one.
+const statusEvery = 2 * time.Second
 
-// pressure knows the ways that are full.
+// pressure tracks which channels are full.
 type pressure struct {
-	mu      sync.Mutex  // guards all below; no other lock is taken under it
-	full    map[way]int // by site and bolt alone, how many
+	mu      sync.Mutex      // guards the fields below; no other lock is taken while it is held
+	full    map[channel]int // number of full channels, by site and bolt
 	paused  bool
-	changed chan struct{} // closed, and replaced, at each change
+	changed chan struct{} // closed and replaced at each change
 }
 
 func (p *pressure) announce() {
@@ -35,14 +37,18 @@ func (p *pressure) announce() {
 	p.changed = make(chan struct{})
 }
 
-// set is called when a way has become full, or is so no more.
-func (p *pressure) set(w way, full bool) {
+// set records that a channel has become full, or is no longer full.
+func (p *pressure) set(ch channel, full bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if w.Shed = 0; full {
-		p.full[w]++
-	} else if p.full[w]--; p.full[w] == 0 {
-		delete(p.full, w)
+	ch.Shed = 0
+	if full {
+		p.full[ch]++
+	} else {
+		p.full[ch]--
+		if p.full[ch] == 0 {
+			delete(p.full, ch)
+		}
 	}
 	p.announce()
 }
@@ -56,14 +62,14 @@ func (p *pressure) pause(on bool) {
 	p.paused = on
 }
 
-// status is that of the tasks at a site's port, until changed is closed.
+// status returns the back-pressure status of the tasks behind a site's port. It is valid until changed is closed.
 func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.Status, changed <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, task := range t.all {
 		switch {
 		case ports[task.site] != ports[site]:
-		case p.full[way{site: task.site, Bolt: task.first}] > 0 && !p.paused:
+		case p.full[channel{site: task.site, Bolt: task.first}] > 0 && !p.paused:
 			s.Blocked = append(s.Blocked, int32(id))
 		default:
 			s.Free = append(s.Free, int32(id))
@@ -72,17 +78,20 @@ func (p *pressure) status(t *tasks, ports map[string]int, site string) (s kryo.S
 	return s, p.changed
 }
 
-// tell sends the status at once and after each change. It sends no load, which workers take for the highest: they shuffle locally while they can.
-func (b *Border) tell(ctx context.Context, conn net.Conn, site string) {
-	defer func() { _ = conn.Close() }() // who is not told must not go on sending
+// reportPressure sends the status at once, after each change and every statusEvery. It sends no load metrics. Workers then
+// assume the highest load, and shuffle to local tasks for as long as they can.
+func (b *Border) reportPressure(ctx context.Context, conn net.Conn, site string) {
+	// A worker that no longer gets the status must not continue to send.
+	defer func() { _ = conn.Close() }()
 	for id := int64(1); ; id++ {
 		status, changed := b.pressure.status(b.tasks, b.cfg.Span.Ports, site)
-		if status.ID = id; writeStatus(conn, site, status) != nil {
+		status.ID = id
+		if writeStatus(conn, site, status) != nil {
 			return
 		}
 		select {
 		case <-changed:
-		case <-time.After(retellEvery):
+		case <-time.After(statusEvery):
 		case <-ctx.Done():
 			return
 		}

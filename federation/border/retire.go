@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file passes the workers' connections on to the Border of the next placement. A stock worker drops what it has for a connection that is down,
-// and a spout that has all its pending tuples among those stands still until the message timeout.
+// This file hands the workers' connections to the Border of the next placement. They must stay open, because a stock worker
+// drops its messages while a connection is down. A spout whose pending tuples were all among them would stall until the
+// message timeout.
 
 package border
 
@@ -18,18 +19,20 @@ import (
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
-// mostLingering is how long a Border that retires tries to ack what it has taken.
-const mostLingering = 2 * time.Second
+// maxLinger is how long a retiring Border tries to ack the tuples that it has accepted.
+const maxLinger = 2 * time.Second
 
-// workerConn is a worker's connection for the time of one Border.
+// workerConn is a worker's connection, as used by one Border.
 type workerConn struct {
 	net.Conn
-	site   string
-	unread []byte        // what the Border before had read and not taken; after served, what this one has
-	served chan struct{} // closed when nothing reads or writes it any more
+	site string
+	// unread holds the bytes that the previous Border read but did not process. Once served is closed, it holds those that
+	// this Border leaves to the next.
+	unread []byte
+	served chan struct{} // closed when this Border has stopped reading and writing
 
-	mu   sync.Mutex // guards left, and deadlines
-	left bool       // for the next Border: reads fail, and Close does nothing
+	mu       sync.Mutex // guards detached and the deadlines
+	detached bool       // handed to the next Border: reads fail, and Close does nothing
 }
 
 // port is the listener for the tasks of a site.
@@ -58,77 +61,81 @@ func (c *workerConn) Read(b []byte) (int, error) {
 func (c *workerConn) SetReadDeadline(t time.Time) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.left {
+	if c.detached {
 		return nil
 	}
 	return c.Conn.SetReadDeadline(t)
 }
 
-func (c *workerConn) hasLeft() bool {
+func (c *workerConn) isDetached() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.left
+	return c.detached
 }
 
 func (c *workerConn) Close() error {
-	if c.hasLeft() {
+	if c.isDetached() {
 		return nil
 	}
 	return c.Conn.Close()
 }
 
-// leave ends its service here, and gives what it is to the next Border.
-func (c *workerConn) leave() *workerConn {
+// detach stops this Border's use of the connection, and returns a wrapper for the next Border.
+func (c *workerConn) detach() *workerConn {
 	c.mu.Lock()
-	c.left = true
-	_ = c.SetDeadline(time.Now()) // of one that is closed, the next read tells
+	c.detached = true
+	_ = c.SetDeadline(time.Now()) // If the connection is closed, the next read reports it.
 	c.mu.Unlock()
 	<-c.served
 	_ = c.SetDeadline(time.Time{})
 	return &workerConn{Conn: c.Conn, site: c.site, unread: c.unread, served: make(chan struct{})}
 }
 
-// Retire stops taking tuples, acks those that it has, and leaves the connections that have brought any to next, which must be run after b has ended.
+// Retire stops accepting tuples, and hands the connections that have sent any to next. It then waits for a limited time
+// until the accepted tuples are acked; spouts replay those that are not. next must be run only after b has ended.
 func (b *Border) Retire(ctx context.Context, next *Border) {
 	b.mu.Lock()
 	conns := slices.Collect(maps.Keys(b.senders))
 	b.mu.Unlock()
 	for i, c := range conns {
-		conns[i] = c.leave()
+		conns[i] = c.detach()
 		if moved := b.movedFrom(c.site, next); moved != nil {
-			_ = writeStatus(c.Conn, c.site, kryo.Status{Blocked: moved}) // the next read tells
+			_ = writeStatus(c.Conn, c.site, kryo.Status{Blocked: moved}) // The next read reports any error.
 		}
 	}
 	next.inherited = conns
-	for began := time.Now(); b.owesAcks() && time.Since(began) < mostLingering; {
+	for began := time.Now(); b.hasUnsentAcks() && time.Since(began) < maxLinger; {
 		if clock.Wait(ctx, tick/20) != nil {
 			return
 		}
 	}
 }
 
-// movedFrom are the tasks that go from a site's port to another. A worker would send to that one before it is connected, so it is told to hold their
-// tuples back, which it does until the new port says otherwise.
+// movedFrom returns the tasks that move from a site's port to another port. A worker would send to the new port before it
+// is connected, and lose those tuples. Retire therefore reports these tasks as blocked, and the worker holds their tuples
+// until the new port reports otherwise.
 func (b *Border) movedFrom(site string, next *Border) (moved []int32) {
 	here := b.cfg.Span.Ports[site]
 	for id, task := range b.tasks.all {
-		if there := next.cfg.Span.Ports[next.tasks.all[id].site]; b.cfg.Span.Ports[task.site] == here && there != here && there != 0 {
+		there := next.cfg.Span.Ports[next.tasks.all[id].site]
+		if b.cfg.Span.Ports[task.site] == here && there != here && there != 0 {
 			moved = append(moved, int32(id))
 		}
 	}
 	return moved
 }
 
-func (b *Border) owesAcks() bool {
-	if slices.ContainsFunc(b.allOutlets(), func(o *outlet) bool { return o.unacked.Load() > 0 }) {
+func (b *Border) hasUnsentAcks() bool {
+	if slices.ContainsFunc(b.allQueues(), func(q *outboundQueue) bool { return q.unacked.Load() > 0 }) {
 		return true
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return len(b.owed) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(b.workers)), func(w *worker) bool { return w.busy })
+	return len(b.deferredAcks) > 0 ||
+		slices.ContainsFunc(slices.Collect(maps.Values(b.workers)), func(w *worker) bool { return w.busy })
 }
 
-// serveInherited goes on where the Border before has stopped.
+// serveInherited serves the connections of the previous Border, from the byte at which it stopped.
 func (b *Border) serveInherited(ctx context.Context) {
 	for _, c := range b.inherited {
 		b.noteSender(c)

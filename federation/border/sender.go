@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes batches from an outlet's buffer to its stream, as far as the other site has given credit.
+// This file copies batches from an outbound queue's buffer to its stream, as far as the receiver's credit allows.
 
 package border
 
@@ -15,19 +15,19 @@ import (
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
-// sender lasts as long as its stream.
+// sender writes batches to one stream, and is discarded when that stream ends.
 type sender struct {
 	buffer *buffer
 	conn   net.Conn
-	credit atomic.Uint64 // the position before which batches may begin
+	credit atomic.Uint64 // only batches that begin before this position may be sent
 
-	mu      sync.Mutex // guards all below; who has it sends
-	from    uint64
+	mu      sync.Mutex // guards the fields below, and is held while sending
+	from    uint64     // position of the next batch to send
 	batches []journal.Record
 	out     []byte
 }
 
-// send goes on until ctx or the stream ends. more is raised after a new batch, and after new credit.
+// send sends batches until ctx or the stream ends. The caller raises more after each new batch and after new credit.
 func (s *sender) send(ctx context.Context, more signal) error {
 	for ctx.Err() == nil {
 		if sent, err := s.sendNext(); err != nil {
@@ -53,7 +53,8 @@ func (s *sender) sendNext() (sent bool, _ error) {
 	return true, nil
 }
 
-// sendNow spares a lone tuple the change of goroutines: it sends what waits if that is little and the stream takes it at once. False: some is left to send.
+// sendNow is the fast path for a single tuple, which avoids waking another goroutine. It sends the waiting batches if they
+// are small and the stream accepts them without blocking. It returns false if something is left to send. s may be nil.
 func (s *sender) sendNow() bool {
 	if s == nil || !s.mu.TryLock() {
 		return false
@@ -70,15 +71,15 @@ func (s *sender) sendNow() bool {
 	return s.from == end
 }
 
-// gather fills out with the next batches, and says where they end. The caller holds mu.
+// gather encodes the next batches into out, and returns their end position. The caller holds mu.
 func (s *sender) gather() (to uint64, err error) {
-	s.out, to = emptied(s.out), s.from
+	s.out, to = recycled(s.out), s.from
 	start, end := s.buffer.extent()
-	before := min(end, s.credit.Load(), s.from+mostRead)
+	before := min(end, s.credit.Load(), s.from+maxRead)
 	if s.from >= before {
 		return to, nil
 	}
-	if s.from < start { // an empty batch stands for what was shed
+	if s.from < start { // An empty batch takes the place of those that were shed.
 		s.batches = append(s.batches[:0], journal.Record{End: start})
 	} else if s.batches, err = s.buffer.read(s.batches[:0], s.from, before); err != nil {
 		return to, err

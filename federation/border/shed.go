@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps the buffer of a stream that may lose tuples within its size.
+// This file sheds tuples of the streams that allow it, to keep their buffers within the size limit.
 
 package border
 
@@ -11,61 +11,67 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 )
 
-// shedding is what an outlet remembers of it.
+// shedding is an outbound queue's shedding state. The queue's mu guards it.
 type shedding struct {
-	tuples int64
-	// second is the clock's last one in which tuples came, and closed says that they were shed.
+	tuples int64 // number of tuples shed so far
+	// For the window policy, second is the latest Unix second in which tuples arrived, and closed is set if that second's
+	// tuples are shed.
 	second int64
 	closed bool
 }
 
-func (o *outlet) rule() span.Shed { return o.cfg.Span.Plan.Shed[o.way.Shed-1] }
+func (q *outboundQueue) rule() span.Shed { return q.cfg.Span.Plan.Shed[q.channel.Shed-1] }
 
-// thin takes tuples from a heap or from the buffer. Their anchors stay, so that spouts do not send them again. The caller holds mu.
-func (o *outlet) thin(h *heap, now time.Time) error {
-	start, end := o.buffer.extent()
-	fill, before := float64(end-start)/float64(o.cfg.Buffer), h.tuples
-	switch o.rule().Policy {
+// applyShedding removes tuples from the new batch or from the buffer, according to the stream's policy. Their anchors are
+// still acked, so that spouts do not replay them. The caller holds mu.
+func (q *outboundQueue) applyShedding(h *batchBuilder, now time.Time) error {
+	start, end := q.buffer.extent()
+	fill := float64(end-start) / float64(q.cfg.Buffer)
+	before := h.tuples
+	switch q.rule().Policy {
 	case span.Oldest:
-		return o.shedOldest(start, end-min(end, uint64(o.cfg.Buffer)))
+		return q.shedOldest(start, end-min(end, uint64(q.cfg.Buffer)))
 	case span.Newest:
 		h.keep(func() bool { return fill < 1 })
 	case span.Random:
 		h.keep(func() bool { return rand.Float64() >= 2*fill-1 })
 	case span.Window:
-		if now.Unix() != o.shed.second {
-			o.shed.second, o.shed.closed = now.Unix(), fill >= 1
+		if now.Unix() != q.shed.second {
+			q.shed.second, q.shed.closed = now.Unix(), fill >= 1
 		}
-		h.keep(func() bool { return !o.shed.closed })
+		h.keep(func() bool { return !q.shed.closed })
 	}
-	o.shed.tuples += int64(before - h.tuples)
+	q.shed.tuples += int64(before - h.tuples)
 	return nil
 }
 
-// shedOldest releases the batches that begin before a position, and some more, so that the disk is not read for each that comes.
-func (o *outlet) shedOldest(start, before uint64) error {
+// shedOldest releases the batches that begin before a position. It releases a few more, so that the disk is not read for
+// every new batch.
+func (q *outboundQueue) shedOldest(start, before uint64) error {
 	if before <= start {
 		return nil
 	}
-	batches, err := o.buffer.read(nil, start, min(before+uint64(min(o.cfg.Buffer/8, mostRead)), start+bufferFile))
+	batches, err := q.buffer.read(nil, start, min(before+uint64(min(q.cfg.Buffer/8, maxRead)), start+bufferFile))
 	if err != nil {
 		return err
 	}
 	for _, b := range batches {
-		old := heap{batch: b.Body}
-		old.keep(func() bool { o.shed.tuples++; return false })
+		old := batchBuilder{batch: b.Body}
+		old.keep(func() bool { q.shed.tuples++; return false })
 	}
-	return o.buffer.release(batches[len(batches)-1].End)
+	return q.buffer.release(batches[len(batches)-1].End)
 }
 
-// keep asks for each tuple whether it stays.
-func (h *heap) keep(stays func() bool) {
+// keep calls stays once for each tuple, and removes those for which it returns false.
+func (h *batchBuilder) keep(stays func() bool) {
 	rest := h.batch
-	for h.batch, h.tuples = h.batch[:0], 0; len(rest) > 0; {
-		var c crossing
-		next, _ := c.fromBatch(rest) // this gateway has written it
+	h.batch, h.tuples = h.batch[:0], 0
+	for len(rest) > 0 {
+		var c wireTuple
+		next, _ := c.fromBatch(rest) // This gateway encoded the batch.
 		if stays() {
-			h.batch, h.tuples = append(h.batch, rest[:len(rest)-len(next)]...), h.tuples+1
+			h.batch = append(h.batch, rest[:len(rest)-len(next)]...)
+			h.tuples++
 		}
 		rest = next
 	}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decides which tuple from another site goes to its bolt when, and when it is done. It does what a spout does; time comes as a value.
+// This file tracks the tuple trees of incoming tuples, as a spout does. It decides when a tuple is delivered, repeated or
+// complete. It performs no I/O, and receives the time as an argument.
 
 package border
 
@@ -13,8 +14,9 @@ import (
 	"github.com/gust-stream/gust/tuple"
 )
 
-// A root is a batch's id, the tuple's index in it and the attempt, so answers need no table by root and every root of a tuple stays valid. It is
-// multiplied by scatter, since ackers are chosen and hash by it; gather is the inverse modulo 2^64.
+// A root id encodes the batch's id, the tuple's index in the batch and the attempt. An answer can therefore be matched
+// without a table of roots, and an ack for any attempt completes the tuple. The id is multiplied by scatter, because ackers
+// are chosen by it and hash it. gather is the inverse of scatter modulo 2^64.
 const (
 	indexBits   = 12
 	attemptBits = 16
@@ -23,47 +25,49 @@ const (
 	gather      = 0xF1DE83E19937733D
 )
 
-// Bounds of how many tuples one task has been given and not finished.
+// These are the minimum, the initial value and the maximum of a lane's limit on pending tuples.
 const (
-	leastPending = 1
-	firstPending = 256
-	mostPending  = 64 << 10
+	minPending     = 1
+	initialPending = 256
+	maxPending     = 64 << 10
 )
 
+// stage is the delivery state of an incoming tuple.
 type stage uint8
 
 const (
-	queued  stage = iota // in its lane
-	pending              // with the workers until due
-	resting              // failed, and queued again when due
+	queued     stage = iota // waiting in its lane
+	pending                 // delivered; times out when due
+	backingOff              // failed; queued again when due
 	done
 )
 
-// held is a tuple of a batch.
+// held is the delivery record of one tuple of a batch.
 type held struct {
 	due      time.Duration
-	at       uint32 // in the batch's body
+	at       uint32 // offset in the batch's body
 	task     uint16
 	attempt  uint16
 	failures uint16
 	stage    stage
 }
 
-// batch is one that has come and is not released.
+// batch is a batch that was received and has not been released.
 type batch struct {
-	from   *inlet
+	from   *receiver
 	id     uint64
 	end    uint64
 	body   []byte
 	tuples []held
-	open   int           // tuples that are not done
-	due    time.Duration // none of them is due before
+	open   int           // number of tuples that are not done
+	due    time.Duration // no tuple of the batch is due before this time
 }
 
-// cost is what a batch counts against the credit: no more than it takes in the sender's buffer, and something if it is empty.
+// cost returns what a batch counts against the credit. It is at most the batch's size in the sender's buffer, so that a
+// correct sender never exceeds the credit, and it is positive even for an empty batch.
 func (b *batch) cost() int { return len(b.body) + 64 }
 
-// ref names a tuple.
+// ref identifies a tuple within a batch.
 type ref struct {
 	batch *batch
 	index int
@@ -75,49 +79,58 @@ func (r ref) root() int64 {
 	return int64(((r.batch.id<<indexBits|uint64(r.index))<<attemptBits | uint64(r.held().attempt)) * scatter)
 }
 
-// lane is the way to one task.
+// lane is the delivery queue of one task, with a limit on its pending tuples.
 type lane struct {
-	queue          []ref // from head on
+	queue          []ref // the entries before head have been handled
 	head           int
 	pending, limit int
-	busy           bool // it is in trees.busy
+	busy           bool // the lane is listed in trees.busy
 }
 
-// answer is an acker's word on a tree: stream is tuple.AckStream, FailStream or ResetStream.
+// answer is an acker's message about a tree. stream is tuple.AckStream, FailStream or ResetStream.
 type answer struct {
 	root   int64
 	acker  int32
 	stream string
 }
 
-// trees are all tuples that have come and are not done.
+// trees holds all incoming tuples that are not done. Border.mu guards it.
 type trees struct {
-	timeout     time.Duration
-	least, most int    // of a lane's limit
-	failures    uint16 // after which a tuple is given up, 0 for never
-	lanes       []lane
-	busy        []uint16 // tasks with a queue
-	batches     map[uint64]*batch
-	lastID      uint64
+	timeout            time.Duration
+	minLimit, maxLimit int    // bounds of each lane's limit
+	failures           uint16 // number of failures after which a tuple is abandoned; 0 means never
+	lanes              []lane
+	busy               []uint16 // tasks whose lanes have queued tuples
+	batches            map[uint64]*batch
+	lastID             uint64
 }
 
-// newTrees is for task ids below tasks. fixed is the limit of each lane; 0 has it follow how long tuples take.
+// newTrees returns trees for the task ids below tasks. If fixed is positive, it is the limit of every lane. Otherwise each
+// limit adapts to the time that tuples take, so that they do not time out in a worker's queue.
 func newTrees(tasks int, timeout time.Duration, fixed int) *trees {
-	t := &trees{timeout: timeout, least: leastPending, most: mostPending, lanes: make([]lane, tasks), batches: map[uint64]*batch{}, lastID: rand.Uint64()}
+	t := &trees{
+		timeout:  timeout,
+		minLimit: minPending,
+		maxLimit: maxPending,
+		lanes:    make([]lane, tasks),
+		batches:  map[uint64]*batch{},
+		lastID:   rand.Uint64(),
+	}
 	if fixed > 0 {
-		t.least, t.most = fixed, fixed
+		t.minLimit, t.maxLimit = fixed, fixed
 	}
 	for i := range t.lanes {
-		t.adjust(&t.lanes[i], firstPending)
+		t.adjust(&t.lanes[i], initialPending)
 	}
 	return t
 }
 
-func (t *trees) adjust(l *lane, by int) { l.limit = min(max(l.limit+by, t.least), t.most) }
+func (t *trees) adjust(l *lane, by int) { l.limit = min(max(l.limit+by, t.minLimit), t.maxLimit) }
 
 // add queues the tuples of a batch.
 func (t *trees) add(b *batch) {
-	if b.open = len(b.tuples); b.open == 0 {
+	b.open = len(b.tuples)
+	if b.open == 0 {
 		b.from.advance()
 		return
 	}
@@ -130,16 +143,17 @@ func (t *trees) add(b *batch) {
 	}
 }
 
-// wake gives the lane of a task, which is about to get a tuple.
+// wake marks a task's lane as busy and returns it. The caller is about to queue a tuple there.
 func (t *trees) wake(task uint16) *lane {
 	l := &t.lanes[task]
 	if !l.busy {
-		l.busy, t.busy = true, append(t.busy, task)
+		l.busy = true
+		t.busy = append(t.busy, task)
 	}
 	return l
 }
 
-// move takes a tuple to a stage.
+// move changes a tuple's stage, and updates the counters of its lane, batch and receiver.
 func (t *trees) move(r ref, to stage, due time.Duration) {
 	h, b := r.held(), r.batch
 	if h.stage == pending {
@@ -150,25 +164,28 @@ func (t *trees) move(r ref, to stage, due time.Duration) {
 	case pending:
 		t.lanes[h.task].pending++
 		b.due = min(b.due, due)
-	case resting:
+	case backingOff:
 		b.due = min(b.due, due)
 	case queued:
 		h.attempt++
 		b.from.repeats++
 	case done:
-		if b.open--; b.open == 0 {
+		b.open--
+		if b.open == 0 {
 			delete(t.batches, b.id)
 			b.from.advance()
 		}
 	}
 }
 
-// deliver offers give the tuples whose turn it is, each task's in order, and takes each to the stage that it answers: queued stops that lane.
+// deliver passes the queued tuples of each task to give, in order and up to the lane's limit. It moves each tuple to the
+// stage that give returns. If that is queued, the lane stops until the next call.
 func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 	t.busy = slices.DeleteFunc(t.busy, func(task uint16) bool {
 		l := &t.lanes[task]
 		for ; l.head < len(l.queue); l.head++ {
-			if r := l.queue[l.head]; r.held().stage == queued { // else an earlier attempt was acked meanwhile
+			// A tuple in the queue is already done if an earlier attempt was acked in the meantime.
+			if r := l.queue[l.head]; r.held().stage == queued {
 				if l.pending >= l.limit {
 					break
 				}
@@ -187,18 +204,21 @@ func (t *trees) deliver(now time.Duration, give func(r ref) stage) {
 	})
 }
 
-// hear takes an answer, and says whether it is about a tuple that is not done.
-func (t *trees) hear(a answer, now time.Duration) bool {
+// handleAnswer applies an acker's answer, and reports whether it concerned a tuple that was not done. An ack counts for any
+// attempt, but a failure or a timeout reset counts only for the latest one.
+func (t *trees) handleAnswer(a answer, now time.Duration) bool {
 	plain := uint64(a.root) * gather
 	r := ref{t.batches[plain>>(indexBits+attemptBits)], int(plain >> attemptBits % batchTuples)}
 	if r.batch == nil || r.index >= len(r.batch.tuples) || r.held().stage == done {
 		return false
 	}
 	h := r.held()
-	l, latest := &t.lanes[h.task], h.stage == pending && h.attempt == uint16(plain)
+	l := &t.lanes[h.task]
+	latest := h.stage == pending && h.attempt == uint16(plain)
 	switch {
 	case a.stream == tuple.AckStream:
-		// One more for each ack doubles the limit a round, so a third of the timeout leaves room for the last doubling.
+		// Adding one for each ack doubles the limit in each round trip. Growth stops at a third of the timeout, which
+		// leaves room for the last doubling.
 		if took := now - (h.due - t.timeout); latest && took < t.timeout/3 && l.busy {
 			t.adjust(l, 1)
 		} else if latest && took > t.timeout/2 {
@@ -206,20 +226,22 @@ func (t *trees) hear(a answer, now time.Duration) bool {
 		}
 		t.move(r, done, 0)
 	case latest && a.stream == tuple.FailStream:
-		if h.failures++; h.failures == t.failures && t.failures > 0 {
+		h.failures++
+		if h.failures == t.failures && t.failures > 0 {
 			r.batch.from.abandoned++
 			t.move(r, done, 0)
 			break
 		}
-		t.move(r, resting, now+min(tick<<min(h.attempt, 16)-tick, t.timeout))
+		t.move(r, backingOff, now+min(tick<<min(h.attempt, 16)-tick, t.timeout))
 	case latest && a.stream == tuple.ResetStream:
 		h.due = now + t.timeout
 	}
 	return true
 }
 
-// expire queues again what of an inlet is due, in front of the rest: an acker forgets a tree without a word. With all set nothing is waited for.
-func (t *trees) expire(in *inlet, now time.Duration, all bool) {
+// expire puts the receiver's tuples that are due back at the front of their lanes. The border needs its own timeout,
+// because an acker discards an expired tree without notice. If all is set, every delivered or failed tuple is due.
+func (t *trees) expire(in *receiver, now time.Duration, all bool) {
 	again := map[uint16][]ref{}
 	for _, b := range in.batches {
 		if b.due > now && !all {
@@ -246,8 +268,8 @@ func (t *trees) expire(in *inlet, now time.Duration, all bool) {
 	}
 }
 
-// drop forgets all that an inlet holds.
-func (t *trees) drop(in *inlet) {
+// drop discards all tuples that a receiver holds.
+func (t *trees) drop(in *receiver) {
 	for _, b := range slices.Clone(in.batches) {
 		for i := range b.tuples {
 			if b.tuples[i].stage != done {
@@ -257,6 +279,7 @@ func (t *trees) drop(in *inlet) {
 	}
 	for _, task := range t.busy {
 		l := &t.lanes[task]
-		l.queue, l.head = slices.DeleteFunc(l.queue[l.head:], func(r ref) bool { return r.batch.from == in }), 0
+		l.queue = slices.DeleteFunc(l.queue[l.head:], func(r ref) bool { return r.batch.from == in })
+		l.head = 0
 	}
 }

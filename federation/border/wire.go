@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the bytes: a tuple as workers send it, and as it lies in a batch between gateways.
+// This file encodes and decodes tuples, both in the frames of workers and in the batches between gateways.
 
 package border
 
@@ -18,31 +18,33 @@ import (
 )
 
 const (
-	// maxTuple bounds a tuple's bytes. A batch ends with the tuple that brings it to batchBytes or batchTuples.
+	// maxTuple limits the size of a tuple in bytes. A batch ends with the tuple that brings it to batchBytes or
+	// batchTuples.
 	maxTuple    = 32 << 20
 	batchBytes  = 60 << 10
 	batchTuples = 1 << indexBits
 	maxBatch    = maxTuple + 2*batchBytes
-	// window is how many bytes a site may have sent on one way that the other has not released, a last batch aside.
+	// window is the credit of a channel: the number of bytes that may be sent but not yet released. The last batch may
+	// extend beyond it.
 	window = 16 << 20
 
-	anchorSize = 16 // root and edge
+	anchorSize = 16 // root id and edge id
 	frameHead  = 6  // i16 task, i32 length
-	batchHead  = 12 // between gateways: u64 its end in the buffer, u32 its length, big-endian
+	batchHead  = 12 // u64 end position in the sender's buffer, u32 length, both big-endian
 )
 
-// task is what a border knows of a task.
+// task describes one task of the topology.
 type task struct {
-	site    string // "" for the system's
-	first   int32  // of its component
+	site    string // empty for system tasks, which run in every site
+	first   int32  // first task of its component
 	streams []string
-	// shed has way.Shed for each of them.
+	// shed holds the value of channel.Shed for each entry of streams.
 	shed []int
-	// ack is the id of its stream __ack_ack, 0 for a spout.
+	// ack is the id of the task's stream __ack_ack, or 0 for a spout.
 	ack uint64
 }
 
-// tasks is a plan, laid out by task id.
+// tasks is the topology's plan, indexed by task id.
 type tasks struct {
 	all    []task
 	ackers []int32
@@ -51,7 +53,7 @@ type tasks struct {
 	init  uint64
 	// checkpoints is the task of topology.CheckpointID, or 0.
 	checkpoints uint64
-	// slid says that tasks have changed sites, so a tuple may be of a task that is elsewhere by now.
+	// slid is set if tasks may have changed sites. A buffered tuple may then come from a task that now runs elsewhere.
 	slid bool
 	at   span.Placement
 }
@@ -61,7 +63,8 @@ func tasksOf(p span.Plan) *tasks {
 	for _, c := range p.Components {
 		one := task{first: c.First, streams: c.Streams, ack: uint64(slices.Index(c.Streams, tuple.AckStream) + 1)}
 		for _, stream := range c.Streams {
-			one.shed = append(one.shed, 1+slices.IndexFunc(p.Shed, func(s span.Shed) bool { return s.Component == c.ID && s.Stream == stream }))
+			rule := slices.IndexFunc(p.Shed, func(s span.Shed) bool { return s.Component == c.ID && s.Stream == stream })
+			one.shed = append(one.shed, 1+rule)
 		}
 		for id := c.First; id <= c.Last; id++ {
 			one.site = p.Placement.SiteOf(c, id)
@@ -79,42 +82,46 @@ func tasksOf(p span.Plan) *tasks {
 	return t
 }
 
-// isBolt says whether a task is one of the user's bolts.
+// isBolt reports whether a task belongs to one of the user's bolts.
 func (t *tasks) isBolt(id uint64) bool {
 	return id < uint64(len(t.all)) && t.all[id].site != "" && t.all[id].ack != 0
 }
 
-// streamOf names the stream that a tuple is on, "" if its source has none of that id.
-func (t *tasks) streamOf(c *crossing) string {
+// streamOf returns the name of a tuple's stream, or "" if its source has no stream with that id.
+func (t *tasks) streamOf(c *wireTuple) string {
 	if c.source >= uint64(len(t.all)) || c.stream-1 >= uint64(len(t.all[c.source].streams)) {
 		return ""
 	}
 	return t.all[c.source].streams[c.stream-1]
 }
 
-// wayOf finds the way of a tuple that a site sends, and refuses one that it may not. An unknown task or stream would end a stock worker.
-func (t *tasks) wayOf(c *crossing, from string) (way, error) {
+// channelOf returns the channel for a tuple that the site from sends, or an error if that site may not send it. The check
+// matters because a tuple with an unknown task or stream would crash a stock worker.
+func (t *tasks) channelOf(c *wireTuple, from string) (channel, error) {
 	if stream := t.streamOf(c); stream != "" && !strings.HasPrefix(stream, "__") && t.isBolt(c.task) {
 		source, to := &t.all[c.source], &t.all[c.task]
 		if source.site == from && to.site != from || t.slid && source.site != "" {
-			return way{site: to.site, Bolt: to.first, Shed: source.shed[c.stream-1]}, nil
+			return channel{site: to.site, Bolt: to.first, Shed: source.shed[c.stream-1]}, nil
 		}
 	}
-	return way{}, fmt.Errorf("%w: no way leads from task %d, stream %d in site %s to task %d", frame.ErrMalformed, c.source, c.stream, from, c.task)
+	return channel{}, fmt.Errorf("%w: no channel leads from task %d, stream %d in site %s to task %d",
+		frame.ErrMalformed, c.source, c.stream, from, c.task)
 }
 
-// speaksFor says whether a task, which wayOf has found to be one, is or was in a site.
-func (t *tasks) speaksFor(site string, task uint64) bool {
+// runsOrRanIn reports whether a task runs in a site or did so earlier. The task id must have passed channelOf.
+func (t *tasks) runsOrRanIn(site string, task uint64) bool {
 	return t.all[task].site == site || t.at.Ran(site, task)
 }
 
-// crossing is a tuple without its anchors. In a batch it is four varints, task, source, stream and the length of values, and then those.
-type crossing struct {
+// wireTuple is a tuple without its anchors. In a batch it is encoded as four varints (task, source, stream and the length
+// of values), followed by values.
+type wireTuple struct {
 	task, source, stream uint64
 	values               []byte
 }
 
-// uvarint takes a number from the start of b. The rest is nil if there is none, so one look after the last of several tells.
+// uvarint decodes a number from the start of b. If there is none, rest is nil, and so it is for every later call. The
+// caller therefore needs to check only the last of several results.
 func uvarint(b []byte) (n uint64, rest []byte) {
 	if len(b) > 0 && b[0] < 0x80 {
 		return uint64(b[0]), b[1:]
@@ -126,8 +133,9 @@ func uvarint(b []byte) (n uint64, rest []byte) {
 	return n, b[size:]
 }
 
-// fromFrame reads a worker's frame, and gives the anchors apart.
-func (c *crossing) fromFrame(f frame.Frame) (anchors []byte, err error) {
+// fromFrame decodes a worker's frame, and returns the encoded anchors separately. The anchors and the values point into the
+// frame's payload.
+func (c *wireTuple) fromFrame(f frame.Frame) (anchors []byte, err error) {
 	b := f.Payload
 	c.source, b = uvarint(b)
 	c.stream, b = uvarint(b)
@@ -139,33 +147,33 @@ func (c *crossing) fromFrame(f frame.Frame) (anchors []byte, err error) {
 	return b[:n*anchorSize], nil
 }
 
-// fromBatch reads the first tuple of what is left of a batch.
-func (c *crossing) fromBatch(b []byte) (rest []byte, err error) {
+// fromBatch decodes the first tuple in b, and returns the rest of the batch.
+func (c *wireTuple) fromBatch(b []byte) (rest []byte, err error) {
 	c.task, b = uvarint(b)
 	c.source, b = uvarint(b)
 	c.stream, b = uvarint(b)
 	n, b := uvarint(b)
 	if b == nil || n > uint64(len(b)) {
-		return nil, fmt.Errorf("%w: tuple passes the end of its batch", frame.ErrMalformed)
+		return nil, fmt.Errorf("%w: tuple extends past the end of its batch", frame.ErrMalformed)
 	}
 	c.values = b[:n]
 	return b[n:], nil
 }
 
-func (c *crossing) appendToBatch(b []byte) []byte {
+func (c *wireTuple) appendToBatch(b []byte) []byte {
 	for _, n := range [...]uint64{c.task, c.source, c.stream, uint64(len(c.values))} {
 		b = binary.AppendUvarint(b, n)
 	}
 	return append(b, c.values...)
 }
 
-// appendBatch appends a batch as it goes to another gateway; end is its position.
+// appendBatch appends a batch in the form in which it is sent to another gateway. end is its end position.
 func appendBatch(b []byte, end uint64, body []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(b, end), uint32(len(body))), body...)
 }
 
-// appendFrame appends the tuple for a worker, with one anchor, or none where edge is 0.
-func (c *crossing) appendFrame(b []byte, root, edge int64) []byte {
+// appendFrame appends the tuple as a frame for a worker. The tuple gets one anchor, or none if edge is 0.
+func (c *wireTuple) appendFrame(b []byte, root, edge int64) []byte {
 	start := len(b)
 	b = append(binary.BigEndian.AppendUint16(b, uint16(c.task)), 0, 0, 0, 0)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, c.source), c.stream)
@@ -179,21 +187,21 @@ func (c *crossing) appendFrame(b []byte, root, edge int64) []byte {
 	return b
 }
 
-// appendInit appends the frame that begins a tree in the name of the border's spout.
+// appendInit appends the __ack_init frame that starts a tree on behalf of the border's spout.
 func (t *tasks) appendInit(b []byte, acker int32, root, edge int64) []byte {
 	var space [40]byte
-	c := crossing{uint64(acker), uint64(t.spout), t.init, kryo.AppendTree(space[:0], root, edge, t.spout, 3)}
+	c := wireTuple{uint64(acker), uint64(t.spout), t.init, kryo.AppendTree(space[:0], root, edge, t.spout, 3)}
 	return c.appendFrame(b, 0, 0)
 }
 
 // appendAck appends the frame by which a bolt acks a tuple.
 func (t *tasks) appendAck(b []byte, acker int32, a anchor) []byte {
 	var space [40]byte
-	c := crossing{uint64(acker), uint64(a.bolt), t.all[a.bolt].ack, kryo.AppendTree(space[:0], a.root, a.edge, 0, 2)}
+	c := wireTuple{uint64(acker), uint64(a.bolt), t.all[a.bolt].ack, kryo.AppendTree(space[:0], a.root, a.edge, 0, 2)}
 	return c.appendFrame(b, 0, 0)
 }
 
-// anchor ties a tuple for a bolt of another site to a tree of this one.
+// anchor links a tuple for a bolt in another site to a tuple tree of this site.
 type anchor struct {
 	root, edge int64
 	bolt       int32

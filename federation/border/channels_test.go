@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file runs borders with their ports and buffers: back-pressure, shedding, slides, strangers.
+// This file tests running borders with real ports and buffers: back-pressure, shedding, slides and malformed input.
 
 package border
 
@@ -36,7 +36,7 @@ func until(t *testing.T, what string, holds func() bool) {
 	must(t, testbed.Await(ctx, what, time.Millisecond, func() (bool, error) { return holds(), nil }))
 }
 
-// near is the border of eu, and a worker's connection to it. us is away until far is set.
+// near is the border of eu and a worker's connection to it. The site us is unreachable until far is set.
 type near struct {
 	*Border
 	far  atomic.Pointer[Border]
@@ -57,7 +57,7 @@ func runEU(t *testing.T, dir string, s span.Span) *near {
 		if far := n.far.Load(); far != nil {
 			return far.openHere(ctx, "eu", hello)
 		}
-		return nil, 0, errors.New("away")
+		return nil, 0, errors.New("unreachable")
 	}
 	n.Border = New(Config{Site: "eu", Span: s, Bind: "127.0.0.1", Dir: dir, Buffer: smallBuffer, Open: open}, zap.NewNop())
 	ctx, cancel := context.WithCancel(t.Context())
@@ -88,19 +88,19 @@ func (n *near) dial(t *testing.T) (conn net.Conn) {
 func (n *near) emit(t *testing.T, task uint64, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
-		c := crossing{task, 4, 2, binary.BigEndian.AppendUint32(make([]byte, 1000), uint32(i))}
+		c := wireTuple{task, 4, 2, binary.BigEndian.AppendUint32(make([]byte, 1000), uint32(i))}
 		must(t, write(n.conn, c.appendFrame(nil, int64(i), 1)))
 	}
 }
 
-// arrived waits for so many tuples, does them, and gives their numbers.
+// arrived waits for count tuples, marks them as done, and returns their numbers.
 func arrived(t *testing.T, b *Border, count int64) (numbers []int) {
 	t.Helper()
 	until(t, fmt.Sprint(count, " tuples"), func() bool {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.trees.deliver(0, func(r ref) stage {
-			var c crossing
+			var c wireTuple
 			_, _ = c.fromBatch(r.batch.body[r.held().at:])
 			numbers = append(numbers, int(binary.BigEndian.Uint32(c.values[1000:])))
 			return done
@@ -110,36 +110,39 @@ func arrived(t *testing.T, b *Border, count int64) (numbers []int) {
 	return numbers
 }
 
-// awaitBlocked reads a connection until it is told just that. Nothing else may come: a load would draw tuples to the border.
+// awaitBlocked reads statuses until exactly the wanted tasks are blocked. It fails on any other kind of frame, because load
+// metrics would attract tuples to the border.
 func awaitBlocked(t *testing.T, frames *frame.Reader, want ...int32) {
 	t.Helper()
 	for decoder := new(kryo.Decoder); ; {
 		f, err := frames.Next()
-		if must(t, err); f.Kind != frame.Status {
+		must(t, err)
+		if f.Kind != frame.Status {
 			t.Fatalf("frame of kind %v", f.Kind)
 		}
 		decoder.Reset(f.Payload)
 		status, err := decoder.Status()
-		if must(t, err); slices.Equal(status.Blocked, want) {
+		must(t, err)
+		if slices.Equal(status.Blocked, want) {
 			return
 		}
 	}
 }
 
 func framesOf(conn net.Conn) *frame.Reader {
-	return &frame.Reader{In: frame.NewInput(conn, frame.NewBudget(maxTuple), stall), Max: maxStatus, Small: maxStatus}
+	return &frame.Reader{In: frame.NewInput(conn, frame.NewBudget(maxTuple), ioTimeout), Max: maxStatus, Small: maxStatus}
 }
 
 func TestAFullBufferHoldsBackItsBoltAlone(t *testing.T) {
 	eu, us := runEU(t, t.TempDir(), words()), inUS()
 	eu.emit(t, 5, 0, 1)
 	eu.emit(t, 3, 0, 100)
-	told := framesOf(eu.conn)
-	awaitBlocked(t, told, 3)
+	statuses := framesOf(eu.conn)
+	awaitBlocked(t, statuses, 3)
 	awaitBlocked(t, framesOf(eu.dial(t)), 3)
 	eu.far.Store(us)
 	arrived(t, us, 101)
-	awaitBlocked(t, told)
+	awaitBlocked(t, statuses)
 }
 
 func TestSitesShareAPort(t *testing.T) {
@@ -156,10 +159,10 @@ func TestCheckpointsGetPastAFullBuffer(t *testing.T) {
 	s.Plan.Components[4].Stateful, s.Plan.Placement.Sites["tally"] = true, []string{"eu"}
 	eu := runEU(t, t.TempDir(), s)
 	eu.emit(t, 3, 0, 100)
-	told := framesOf(eu.conn)
-	awaitBlocked(t, told, 3)
-	awaitBlocked(t, told)
-	awaitBlocked(t, told, 3)
+	statuses := framesOf(eu.conn)
+	awaitBlocked(t, statuses, 3)
+	awaitBlocked(t, statuses)
+	awaitBlocked(t, statuses, 3)
 }
 
 func TestShedding(t *testing.T) {
@@ -174,12 +177,13 @@ func TestShedding(t *testing.T) {
 		eu, us := runEU(t, t.TempDir(), s), New(Config{Site: "us", Span: s}, zap.NewNop())
 		acker := &worker{}
 		eu.mu.Lock()
-		eu.routes[2].worker, eu.unproved = acker, nil
+		eu.routes[2].worker, eu.unconfirmed = acker, nil
 		eu.mu.Unlock()
 		var acks []byte
 		for i := range all {
 			acks = eu.tasks.appendAck(acks, 2, anchor{int64(i), 1, 3})
-			if eu.emit(t, 3, i, i+1); i%10 == 9 {
+			eu.emit(t, 3, i, i+1)
+			if i%10 == 9 {
 				until(t, "acks, also of what is shed", func() bool {
 					eu.mu.Lock()
 					defer eu.mu.Unlock()
@@ -212,18 +216,20 @@ func TestWindowsAreShedWhole(t *testing.T) {
 	s.Plan.Shed = []span.Shed{{Policy: span.Window}}
 	buffer, err := openBuffer(t.Context(), t.TempDir(), zap.NewNop())
 	must(t, err)
-	o := outlet{Border: New(Config{Span: s, Buffer: 1}, zap.NewNop()), way: way{Shed: 1}, buffer: buffer}
+	q := outboundQueue{Border: New(Config{Span: s, Buffer: 1}, zap.NewNop()), channel: channel{Shed: 1}, buffer: buffer}
 	var kept []int
 	for half := range int64(6) {
-		h := heap{batch: good.appendToBatch(nil), tuples: 1}
-		must(t, o.thin(&h, time.UnixMilli(1000+500*half)))
-		if kept = append(kept, h.tuples); half == 0 {
+		h := batchBuilder{batch: good.appendToBatch(nil), tuples: 1}
+		must(t, q.applyShedding(&h, time.UnixMilli(1000+500*half)))
+		kept = append(kept, h.tuples)
+		if half == 0 {
 			must(t, buffer.add(h.batch))
 		} else if half == 2 {
 			must(t, buffer.release(buffer.end))
 		}
 	}
-	if must(t, buffer.close(t.Context())); !slices.Equal(kept, []int{1, 1, 0, 0, 1, 1}) {
+	must(t, buffer.close(t.Context()))
+	if !slices.Equal(kept, []int{1, 1, 0, 0, 1, 1}) {
 		t.Errorf("kept %v", kept)
 	}
 }
@@ -231,7 +237,7 @@ func TestWindowsAreShedWhole(t *testing.T) {
 func TestAWorkerKeepsItsConnectionOverASlide(t *testing.T) {
 	dir, s := t.TempDir(), words()
 	eu := runEU(t, dir, s)
-	c := crossing{3, 4, 2, binary.BigEndian.AppendUint32(make([]byte, 1000), 1)}
+	c := wireTuple{3, 4, 2, binary.BigEndian.AppendUint32(make([]byte, 1000), 1)}
 	second := c.appendFrame(nil, 0, 0)
 	c.values = make([]byte, 1004)
 	must(t, write(eu.conn, append(c.appendFrame(nil, 0, 0), second[:500]...)))
@@ -265,7 +271,7 @@ func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 	must(t, err)
 	s.Plan.Placement = next
 	eu = runEU(t, dir, s)
-	eu.emit(t, 3, 200, 201) // from a worker that has not heard of it
+	eu.emit(t, 3, 200, 201) // This worker does not know of the slide yet.
 	if got := arrived(t, eu.Border, 201); len(slices.Compact(got)) != 201 || !slices.IsSorted(got) {
 		t.Errorf("these came: %v", got)
 	}
@@ -274,7 +280,7 @@ func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 	eu.far.Store(New(Config{Site: "us", Span: s}, zap.NewNop()))
 	arrived(t, eu.far.Load(), 7)
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
-		t.Errorf("folders: %v, %v", left, err)
+		t.Errorf("directories: %v, %v", left, err)
 	}
 }
 
@@ -286,20 +292,20 @@ func TestASiteSendsOnlyForTasksThatItHasOrHad(t *testing.T) {
 		s.Plan.Placement = next
 	}
 	for site, may := range map[string]bool{"eu": true, "asia": true, "mars": true, "moon": false} {
-		if _, err := tasksOf(s.Plan).index(nil, good.appendToBatch(nil), way{site: site, Bolt: 3}, "us"); (err == nil) != may {
+		if _, err := tasksOf(s.Plan).index(nil, good.appendToBatch(nil), channel{site: site, Bolt: 3}, "us"); (err == nil) != may {
 			t.Errorf("a tuple of the spout from %s: %v", site, err)
 		}
 	}
 }
 
-func TestStrangersAtAPort(t *testing.T) {
+func TestIdleAndMalformedConnectionsAtAPort(t *testing.T) {
 	eu := runEU(t, t.TempDir(), words())
 	eu.emit(t, 3, 0, 1)
 	until(t, "the first", func() bool { return eu.Flow("us").Sent == 1 })
 	whole := good.appendFrame(nil, 1, 1)
-	harm := [][]byte{nil, []byte(rand.Text()), whole[:9], {0, 3, 0x7f, 0xff, 0xff, 0xff}, (&crossing{99, 4, 2, nil}).appendFrame(nil, 0, 0)}
-	for i := range 3 * mostSilent {
-		_, _ = eu.dial(t).Write(harm[i%len(harm)])
+	malformed := [][]byte{nil, []byte(rand.Text()), whole[:9], {0, 3, 0x7f, 0xff, 0xff, 0xff}, (&wireTuple{99, 4, 2, nil}).appendFrame(nil, 0, 0)}
+	for i := range 3 * maxIdleConns {
+		_, _ = eu.dial(t).Write(malformed[i%len(malformed)])
 	}
 	eu.emit(t, 3, 1, 2)
 	must(t, write(eu.dial(t), whole))

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file defines channels, creates the outbound queue of each, and sorts tuples into batches for them.
+
+package border
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/gust-stream/gust/internal/brisk"
+)
+
+// channel leads to one bolt in one site, and has its own buffer and credit. A slow bolt therefore delays no other bolt, and
+// full buffers can wait for each other only if the topology itself has a cycle. Each stream that may be shed gets a
+// separate channel.
+type channel struct {
+	site string // the site at the other end
+	// Bolt is the bolt's first task. Shed is 0 if tuples may not be shed, and otherwise 1 plus the index of the stream's
+	// rule in the plan.
+	Bolt int32 `json:"bolt"`
+	Shed int   `json:"shed"`
+	// Stranded marks an additional channel for tuples that are sent directly from a buffer of an earlier placement.
+	Stranded bool `json:"stranded,omitempty"`
+}
+
+// channelDirFormat is the name of a channel's buffer within the directory of its placement. Its arguments are Bolt, Shed
+// and the site.
+const channelDirFormat = "%d.%d.%s"
+
+// trashDir is the name that a drained buffer has while it is being deleted.
+const trashDir = "poured"
+
+// knows reports whether a channel that was named by a peer or a directory is valid for this topology.
+func (b *Border) knows(ch channel) bool {
+	plan := &b.cfg.Span.Plan
+	return plan.Placement.Has(ch.site) &&
+		b.tasks.isBolt(uint64(ch.Bolt)) && b.tasks.all[ch.Bolt].first == ch.Bolt &&
+		ch.Shed >= 0 && ch.Shed <= len(plan.Shed)
+}
+
+// queueFor returns the outbound queue of a channel, which it opens and starts on first use. ctx must be Run's context.
+func (b *Border) queueFor(ctx context.Context, ch channel) (*outboundQueue, error) {
+	b.opening.Lock()
+	defer b.opening.Unlock()
+	if q := b.queues[ch]; q != nil {
+		return q, nil
+	}
+	if err := b.unbuffered[ch].err; err != nil {
+		return nil, err
+	}
+	dir := filepath.Join(b.cfg.Dir, b.version, fmt.Sprintf(channelDirFormat, ch.Bolt, ch.Shed, ch.site))
+	buffer, err := openBuffer(ctx, dir, b.log)
+	if noRoom(err) {
+		b.noBuffer(ch, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	q := &outboundQueue{Border: b, channel: ch, buffer: buffer, toSync: newSignal(), toSend: newSignal()}
+	if q.syncSoon, err = brisk.NewAlarm(); err != nil {
+		return nil, errors.Join(err, buffer.close(ctx))
+	}
+	q.updatePressure() // A reopened buffer may already be full.
+	b.queues[ch] = q
+	b.parts.Go(func() { b.stop(q.syncAndAck(ctx)) })
+	b.parts.Go(func() { q.syncSoon.Run(ctx, q.toSync.raise) })
+	b.parts.Go(func() { q.keepSending(ctx) })
+	return q, nil
+}
+
+func (b *Border) allQueues() []*outboundQueue {
+	b.opening.Lock()
+	defer b.opening.Unlock()
+	return slices.Collect(maps.Values(b.queues))
+}
+
+// batchBuilder collects the tuples of the next batch for one channel.
+type batchBuilder struct {
+	to      *outboundQueue
+	batch   []byte
+	tuples  int
+	anchors []anchor
+}
+
+func (h *batchBuilder) reset() {
+	h.batch = recycled(h.batch)
+	h.tuples = 0
+	h.anchors = h.anchors[:0]
+}
+
+// sorter keeps a batchBuilder for each channel that it has seen. There are few channels, so a slice is enough.
+type sorter struct {
+	*Border
+	builders []*batchBuilder
+}
+
+// sort adds an outgoing tuple to the builder of its channel, and returns that builder.
+func (s *sorter) sort(ctx context.Context, c *wireTuple) (*batchBuilder, error) {
+	ch, err := s.tasks.channelOf(c, s.cfg.Site)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(s.builders, func(h *batchBuilder) bool { return h.to.channel == ch })
+	if i < 0 {
+		q, err := s.queueFor(ctx, ch)
+		if err != nil {
+			return nil, err
+		}
+		i = len(s.builders)
+		s.builders = append(s.builders, &batchBuilder{to: q})
+	}
+	h := s.builders[i]
+	h.batch = c.appendToBatch(h.batch)
+	h.tuples++
+	return h, nil
+}

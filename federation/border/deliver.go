@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file exchanges messages with the local bolts and ackers. It delivers incoming tuples, acks outgoing ones, and probes
+// whether the ackers' answers reach this gateway.
+
+package border
+
+import (
+	"math/rand/v2"
+	"slices"
+
+	"github.com/gust-stream/gust/messaging/frame"
+	"github.com/gust-stream/gust/worker/acker"
+)
+
+// toAcker returns an acker's worker, or nil if there is none or its output is full. It ignores the acker's back-pressure,
+// because messages to ackers are what frees space. The caller holds mu.
+func (b *Border) toAcker(task int32) *worker {
+	if w := b.routes[task].worker; w != nil && len(w.out) < 2*maxUnwritten {
+		return w
+	}
+	return nil
+}
+
+func (t *tasks) ackerOf(root int64) int32 { return t.ackers[acker.Choose(root, len(t.ackers))] }
+
+// ack acks anchors on behalf of their bolts, and returns those whose acker is not ready.
+func (b *Border) ack(anchors []anchor) []anchor {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.ackLocked(anchors)
+}
+
+// ackOrDefer acks the anchors of tuples that are not sent to another site. Those whose acker is not ready are kept, up to a
+// limit, for poll to retry.
+func (b *Border) ackOrDefer(anchors []anchor) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	anchors = b.ackLocked(anchors)
+	if len(b.deferredAcks) < frame.MaxTask {
+		b.deferredAcks = append(b.deferredAcks, anchors...)
+	}
+}
+
+func (b *Border) ackLocked(anchors []anchor) []anchor {
+	defer b.flush()
+	return slices.DeleteFunc(anchors, func(a anchor) bool {
+		task := b.tasks.ackerOf(a.root)
+		w := b.toAcker(task)
+		if w != nil {
+			w.out = b.tasks.appendAck(w.out, task, a)
+		}
+		return w != nil
+	})
+}
+
+// deliver sends the workers as many queued tuples as they can accept, unless a probe is unanswered. The caller holds mu.
+func (b *Border) deliver() {
+	if len(b.unconfirmed) == 0 {
+		b.trees.deliver(b.now(), b.give)
+	}
+	b.flush()
+}
+
+// give appends a tuple, and the __ack_init of its tree, to the workers' output. It returns the tuple's new stage. The
+// caller holds mu.
+func (b *Border) give(r ref) stage {
+	to := b.routes[r.held().task]
+	if to.worker == nil || to.blocked || len(to.worker.out) >= maxUnwritten {
+		return queued
+	}
+	var c wireTuple
+	_, _ = c.fromBatch(r.batch.body[r.held().at:]) // The batch was checked on arrival.
+	if len(b.tasks.ackers) == 0 {
+		to.worker.out = c.appendFrame(to.worker.out, 0, 0)
+		return done
+	}
+	root, edge := r.root(), int64(rand.Uint64()|1)
+	task := b.tasks.ackerOf(root)
+	w := b.toAcker(task)
+	if w == nil {
+		return queued
+	}
+	w.out = b.tasks.appendInit(w.out, task, root, edge)
+	to.worker.out = c.appendFrame(to.worker.out, root, edge)
+	return pending
+}
+
+// reprobe is called when answers from ackers may have been lost.
+func (b *Border) reprobe() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.reprobeLocked()
+}
+
+// reprobeLocked suspends deliveries until every acker has answered a new probe, after which all pending tuples are
+// delivered again. A probe is an empty tree, which an acker answers at once. It is the only way to learn that the acker's
+// worker is connected to this gateway. The caller holds mu.
+func (b *Border) reprobeLocked() {
+	b.unconfirmed, b.probe = slices.Clone(b.tasks.ackers), rand.Int64()
+	for _, in := range b.receivers {
+		b.trees.expire(in, b.now(), true)
+	}
+}
+
+// handleAnswers applies answers from ackers, and reports whether any of them was expected.
+func (b *Border) handleAnswers(answers []answer) (awaited bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := b.now()
+	for _, a := range answers {
+		if a.root == b.probe {
+			b.unconfirmed = slices.DeleteFunc(b.unconfirmed, func(task int32) bool { return task == a.acker })
+		}
+		awaited = b.trees.handleAnswer(a, now) || a.root == b.probe || awaited
+	}
+	b.deliver()
+	return awaited
+}
+
+// poll runs once a tick. It retries deferred acks and unanswered probes, and repeats tuples that failed or timed out.
+func (b *Border) poll() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.deferredAcks = b.ackLocked(b.deferredAcks)
+	for _, task := range b.unconfirmed {
+		if w := b.toAcker(task); w != nil {
+			w.out = b.tasks.appendInit(w.out, task, b.probe, 0)
+		}
+	}
+	for _, in := range b.receivers {
+		b.trees.expire(in, b.now(), false)
+	}
+	b.deliver()
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file implements the outbound queue, the sending end of a channel. It appends batches to the buffer, acks them when
+// they are durable, and keeps sending them until they are released.
+
+package border
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/brisk"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+const (
+	// slack is the number of bytes that workers may still send after back-pressure has begun. Batches are dropped beyond
+	// it, and also while more than maxAnchors anchors wait for their ack.
+	slack      = 128 << 20
+	maxAnchors = 4 << 20
+	// diskBackoff is how long back-pressure lasts after a batch had to be dropped, for example because the disk is full.
+	diskBackoff = 5 * time.Second
+	// headStart delays the fsync of a single tuple, so that the tuple is sent before the fsync occupies a core. Tuples that
+	// arrive in the meantime share that fsync.
+	headStart = 250 * time.Microsecond
+)
+
+// Hello is the first message on a channel's stream. The receiver answers with the position from which to send.
+type Hello struct {
+	channel
+	Topology string `json:"topology"`
+	// Placement is the version of the routes by which the sender has assigned its tuples to channels.
+	Placement   string `json:"placement"`
+	Incarnation uint64 `json:"incarnation"`
+	// Base is the first position that the sender still has.
+	Base uint64 `json:"base"`
+}
+
+// outboundQueue is the sending end of one channel.
+type outboundQueue struct {
+	*Border
+	channel        channel
+	buffer         *buffer
+	toSync, toSend signal
+	syncSoon       *brisk.Alarm           // raises toSync
+	sender         atomic.Pointer[sender] // nil while there is no stream to the receiver
+	unacked        atomic.Int64           // number of anchors that were accepted but not acked yet
+
+	mu      sync.Mutex // guards the fields below
+	anchors []anchor   // anchors of buffered batches, until syncAndAck collects them
+	flow    span.Flow
+	shed    shedding
+	refused time.Time // when a batch was last dropped
+}
+
+// take moves the builder's batch into the buffer and resets the builder. It never waits for space, because the ackers'
+// answers arrive over the same worker connections, and those answers free buffers in the opposite direction. A batch that
+// is dropped is not acked, so its spouts replay it.
+func (q *outboundQueue) take(h *batchBuilder) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	var err error
+	if q.channel.Shed > 0 {
+		err = q.applyShedding(h, time.Now())
+	}
+	if h.tuples > 0 && q.flow.Waiting > q.cfg.Buffer+slack || len(q.anchors) > maxAnchors {
+		err = errors.New("buffer limit exceeded despite back-pressure")
+	} else if err == nil && h.tuples > 0 {
+		err = q.buffer.add(h.batch)
+	}
+	if err != nil {
+		if time.Since(q.refused) > diskBackoff {
+			q.log.Error("dropping tuples for another site", zap.String("site", q.channel.site), zap.Error(err))
+		}
+		q.refused = time.Now()
+		q.flow.Dropped += int64(h.tuples)
+	} else {
+		q.flow.Sent += int64(h.tuples)
+		q.flow.SentBytes += int64(len(h.batch))
+		q.anchors = append(q.anchors, h.anchors...)
+		q.unacked.Add(int64(len(h.anchors)))
+		if q.sender.Load().sendNow() {
+			q.syncSoon.Set(headStart)
+		} else {
+			q.toSync.raise()
+			q.toSend.raise()
+		}
+	}
+	h.reset()
+	q.updatePressure()
+}
+
+// updatePressure turns back-pressure on when the buffer exceeds its configured size, and off when it has fallen to three
+// quarters of that. A backlog of acks or a recently dropped batch also turns it on. The caller holds mu.
+func (q *outboundQueue) updatePressure() {
+	start, end := q.buffer.extent()
+	q.flow.Waiting = int64(end - start)
+	mark := q.cfg.Buffer
+	if q.flow.Blocked {
+		mark -= mark / 4
+	}
+	blocked := q.flow.Waiting > mark && q.channel.Shed == 0 ||
+		len(q.anchors) > maxAnchors/4 ||
+		time.Since(q.refused) < diskBackoff
+	if blocked != q.flow.Blocked {
+		q.flow.Blocked = blocked
+		q.pressure.set(q.channel, blocked)
+	}
+}
+
+// syncAndAck makes batches durable and then acks their anchors, until ctx ends or the disk fails. It collects the anchors
+// before the fsync, so that it acks only batches that the fsync covers.
+func (q *outboundQueue) syncAndAck(ctx context.Context) error {
+	ticker := time.NewTicker(tick)
+	defer ticker.Stop()
+	var durable []anchor
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-q.toSync:
+		case <-ticker.C:
+			if err := q.buffer.trim(); err != nil {
+				q.warnLimited("cannot free the disk space of delivered tuples in the upstream buffer", zap.Error(err))
+			}
+		}
+		q.mu.Lock()
+		// If an acker is unreachable, the anchors stay in the queue, where they cause back-pressure.
+		if len(durable) < maxAnchors/4 {
+			durable = append(durable, q.anchors...)
+			q.anchors = q.anchors[:0]
+		}
+		q.updatePressure()
+		q.mu.Unlock()
+		if err := q.buffer.sync(ctx); errors.Is(err, stateapi.ErrNoRoom) {
+			// The deferred batch does not fit on the disk. take drops further batches, and each tick tries again.
+			continue
+		} else if err != nil {
+			return fmt.Errorf("upstream buffer for site %s: %w", q.channel.site, err)
+		}
+		before := len(durable)
+		durable = q.ack(durable)
+		q.unacked.Add(int64(len(durable) - before))
+	}
+}
+
+// keepSending opens a stream to the receiver whenever the buffer holds unreleased batches and there is no stream.
+func (q *outboundQueue) keepSending(ctx context.Context) {
+	for again := true; again; again = clock.Wait(ctx, retryPause) == nil {
+		start, end := q.buffer.extent()
+		for ; start == end; start, end = q.buffer.extent() {
+			if !q.toSend.wait(ctx) {
+				return
+			}
+		}
+		q.setReason(q.stream(ctx, start).Error())
+	}
+}
+
+// setReason records why tuples are waiting, for display to users.
+func (q *outboundQueue) setReason(why string) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.flow.Why = why
+}
+
+// stream opens a stream, sends batches and reads releases. It always returns an error, which says why the stream ended.
+func (q *outboundQueue) stream(ctx context.Context, base uint64) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	group, ctx := errgroup.WithContext(ctx)
+	conn, from, err := q.openStream(ctx, Hello{
+		channel:     q.channel,
+		Topology:    q.cfg.Span.ID,
+		Placement:   q.version,
+		Incarnation: q.buffer.incarnation,
+		Base:        base,
+	})
+	if err != nil {
+		return err
+	}
+	if _, end := q.buffer.extent(); from > end {
+		return fmt.Errorf("receiver asks for position %d, but the buffer holds %d to %d", from, base, end)
+	}
+	q.setReason("")
+	s := &sender{buffer: q.buffer, conn: conn, from: from}
+	q.sender.Store(s)
+	defer q.sender.Store(nil)
+	group.Go(func() error { return s.send(ctx, q.toSend) })
+	group.Go(func() error {
+		var raw [8]byte
+		for {
+			if _, err := io.ReadFull(conn, raw[:]); err != nil {
+				return fmt.Errorf("stream ended: %w", err)
+			}
+			released := binary.BigEndian.Uint64(raw[:])
+			if err := q.buffer.release(released); err != nil {
+				return err
+			}
+			s.credit.Store(released + window)
+			q.toSend.raise()
+		}
+	})
+	return group.Wait()
+}
+
+// openStream opens a stream to a channel's receiver, which may be in this site.
+func (b *Border) openStream(ctx context.Context, hello Hello) (net.Conn, uint64, error) {
+	if hello.site == b.cfg.Site {
+		return b.openHere(ctx, hello.site, hello)
+	}
+	return b.cfg.Open(ctx, hello.site, hello)
+}
+
+// openHere is like Config.Open, but connects to this Border through a pipe. It serves buffered tuples whose task has slid
+// to this site.
+func (b *Border) openHere(ctx context.Context, from string, hello Hello) (net.Conn, uint64, error) {
+	near, far := net.Pipe()
+	begun, ended := make(chan uint64), make(chan error, 1)
+	b.parts.Go(func() {
+		ended <- b.Receive(ctx, from, hello, far, func(at uint64) error { begun <- at; return nil })
+		_ = far.Close() // Closing a pipe never fails.
+	})
+	select {
+	case at := <-begun:
+		return near, at, nil
+	case err := <-ended:
+		return nil, 0, err
+	}
+}
