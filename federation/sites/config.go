@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads who this site and its peers are.
+// This file reads the configuration of the local site and its peers.
 
 package sites
 
@@ -14,39 +14,41 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// Grant is something that a peer may do here. Every peer may send tuples to topologies of which both run a part.
+// Grant is a permission that this site gives to a peer. No grant is needed to send tuples within a topology of which both
+// sites run a part.
 type Grant string
 
 // The grants.
 const (
-	// Run lets a peer run parts of its topologies here, which is to run its code.
+	// Run lets a peer run parts of its topologies in this site, which means running the peer's code.
 	Run Grant = "run"
 	// Steer lets a peer kill, activate, deactivate and rebalance those of this site's topologies of which it runs a part.
 	Steer Grant = "steer"
-	// Relay lets the line to a peer carry connections between sites that have none of their own. Both its ends must grant it.
+	// Relay lets the direct connection to a peer carry connections between sites that cannot reach each other. Both of its
+	// ends must grant it.
 	Relay Grant = "relay"
 )
 
 // Peer is an entry of gust.federation.peers.
 type Peer struct {
 	Name string `json:"name"`
-	// Address is host:port of its gateway; "" waits for it to call.
+	// Address is the host:port of the peer's gateway. If it is empty, this site waits for the peer to connect.
 	Address string `json:"address"`
-	// Certificate is a PEM file: the peer's own certificate, or that of an authority that vouches for it.
+	// Certificate is the path of a PEM file with the peer's own certificate, or that of the authority that signed it.
 	Certificate string  `json:"certificate"`
 	Grants      []Grant `json:"may"`
-	// Workers bounds the workers of all its topologies here; 0 is no bound.
+	// Workers limits the total workers of the peer's topologies in this site. 0 means no limit.
 	Workers int `json:"workers"`
-	// MB bounds the JARs and blobs of all its topologies here; 0 is no bound.
+	// MB limits the total size of the JARs and blobs of the peer's topologies in this site. 0 means no limit.
 	MB int64 `json:"mb"`
-	// Compress has what is sent to it compressed by zstd.
+	// Compress enables zstd compression of the data that is sent to the peer.
 	Compress bool `json:"compress"`
 }
 
-// May says whether the peer has a grant.
+// May reports whether the peer has a grant.
 func (p Peer) May(g Grant) bool { return slices.Contains(p.Grants, g) }
 
-// Config is a site and its peers. Without a Name the cluster is no site.
+// Config describes the local site and its peers. Name is empty if the cluster is not configured as a site.
 type Config struct {
 	Name string
 	// Certificate and Key are the site's own PEM files.
@@ -54,23 +56,26 @@ type Config struct {
 	Peers            map[string]Peer
 }
 
-// CheckName refuses what cannot be a site's name, which is part of certificates, ids and paths.
+// CheckName returns an error if name is not a valid site name. Site names appear in certificates, ids and paths.
 func CheckName(name string) error {
 	if name == "" || len(name) > 32 || name[0] < 'a' || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
-		return fmt.Errorf("%q is no name for a site: it takes up to 32 of a-z, 0-9 and -, a letter first", name)
+		return fmt.Errorf("%q is not a valid site name: use up to 32 characters from a-z, 0-9 and -, starting with a letter", name)
 	}
 	return nil
 }
 
-// ConfigFrom reads gust.site.* and gust.federation.peers, and opens no file. The error names all faults.
+// ConfigFrom reads gust.site.* and gust.federation.peers. It opens no file. The error lists all invalid entries.
 func ConfigFrom(conf config.Conf) (Config, error) {
 	cfg := Config{
-		Name: conf.String(config.GustSiteName, ""), Peers: map[string]Peer{},
-		Certificate: conf.String(config.GustSiteCertificate, ""), Key: conf.String(config.GustSiteKey, ""),
+		Name:        conf.String(config.GustSiteName, ""),
+		Peers:       map[string]Peer{},
+		Certificate: conf.String(config.GustSiteCertificate, ""),
+		Key:         conf.String(config.GustSiteKey, ""),
 	}
 	var peers []Peer
 	if err := config.Decode(conf[config.GustFederationPeers], &peers); err != nil {
-		return cfg, fmt.Errorf("%s takes a list of {name, address, certificate, may, workers, mb, compress}: %w", config.GustFederationPeers, err)
+		return cfg, fmt.Errorf("%s takes a list of {name, address, certificate, may, workers, mb, compress}: %w",
+			config.GustFederationPeers, err)
 	}
 	var faults []error
 	if err := CheckName(cfg.Name); err != nil && (cfg.Name != "" || len(peers) > 0) {
@@ -87,20 +92,20 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 
 func (c Config) check(p Peer) error {
 	if _, twice := c.Peers[p.Name]; twice || p.Name == c.Name {
-		return errors.New("the name is taken")
+		return errors.New("the name is already used by this site or by another peer")
 	}
 	if _, _, err := net.SplitHostPort(p.Address); err != nil && p.Address != "" {
 		return err
 	}
 	if p.Certificate == "" {
-		return errors.New("it needs a certificate")
+		return errors.New("the entry needs a certificate")
 	}
 	if p.Workers < 0 || p.MB < 0 {
 		return errors.New("workers and mb must not be negative")
 	}
 	for _, g := range p.Grants {
 		if g != Run && g != Steer && g != Relay {
-			return fmt.Errorf("may takes %s, %s and %s, not %q", Run, Steer, Relay, g)
+			return fmt.Errorf("the grants in \"may\" must be %s, %s or %s, not %q", Run, Steer, Relay, g)
 		}
 	}
 	return CheckName(p.Name)

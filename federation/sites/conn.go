@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is what lies between a socket, or a relayed stream, and the streams: TLS with few system calls.
+// This file implements the layer between a socket, or a relayed stream, and the multiplexer: TLS with few system calls.
 
 package sites
 
@@ -20,24 +20,25 @@ import (
 	"github.com/gust-stream/gust/internal/brisk"
 )
 
-// What the kernel may hold back is what the line carries in unsentTime, within these bounds. Streams take turns in front of it, so a heartbeat waits
-// for this and one turn. With less a fast line's queue runs empty between writes; BBR then never learns the line's rate, and sends half of all twice.
+// The kernel may hold as many unsent bytes as the link carries in unsentTime, within these limits. Streams take turns
+// before the kernel's queue, so a heartbeat waits only for that queue and one turn. With a lower limit, the queue of a fast
+// link runs empty between writes. BBR then never learns the link's rate, and retransmits half of the data.
 const (
-	leastUnsent = 64 << 10
-	mostUnsent  = 1 << 20
-	unsentTime  = 20 * time.Millisecond
+	minUnsent  = 64 << 10
+	maxUnsent  = 1 << 20
+	unsentTime = 20 * time.Millisecond
 )
 
-// unsent keeps that bound on a socket; on other connections it does nothing.
+// unsent adjusts that limit (TCP_NOTSENT_LOWAT) to a socket's write rate. It does nothing on other connections.
 type unsent struct {
 	socket syscall.RawConn
 	since  time.Time
-	bytes  int // written since
+	bytes  int // bytes written since the last adjustment
 }
 
 func boundUnsent(conn net.Conn) (u unsent) {
 	if tcp, ok := conn.(*net.TCPConn); ok {
-		u.socket, _ = tcp.SyscallConn() // else heartbeats wait longer
+		u.socket, _ = tcp.SyscallConn() // Without the limit, heartbeats only wait longer.
 	}
 	u.wrote(0)
 	return u
@@ -49,60 +50,61 @@ func (u *unsent) wrote(n int) {
 	if u.socket == nil || took < 5*unsentTime {
 		return
 	}
-	most := min(max(int(float64(u.bytes)*unsentTime.Seconds()/took.Seconds()), leastUnsent), mostUnsent)
-	_ = u.socket.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, most) })
+	limit := min(max(int(float64(u.bytes)*unsentTime.Seconds()/took.Seconds()), minUnsent), maxUnsent)
+	_ = u.socket.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, limit) })
 	u.since, u.bytes = time.Now(), 0
 }
 
-// secured is a connection after its handshake, which counts its bytes for a link.
-type secured struct {
+// secureConn is a TLS connection after its handshake. It adds its traffic to a link's counters.
+type secureConn struct {
 	*tls.Conn
-	below  *gathering
-	link   *link
-	unsent unsent
+	transport *bufferedConn
+	link      *link
+	unsent    unsent
 }
 
-// secure shakes hands as tls.Client or tls.Server, and closes raw if that goes wrong.
-func secure(ctx context.Context, raw net.Conn, as func(net.Conn, *tls.Config) *tls.Conn, cfg *tls.Config) (*secured, error) {
+// secure runs the handshake as tls.Client or tls.Server. It closes raw if the handshake fails.
+func secure(ctx context.Context, raw net.Conn, as func(net.Conn, *tls.Config) *tls.Conn, cfg *tls.Config) (*secureConn, error) {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
-	c := &secured{below: &gathering{Conn: brisk.Wrap(raw)}, unsent: boundUnsent(raw)}
-	c.Conn = as(c.below, cfg)
+	c := &secureConn{transport: &bufferedConn{Conn: brisk.Wrap(raw)}, unsent: boundUnsent(raw)}
+	c.Conn = as(c.transport, cfg)
 	if err := c.HandshakeContext(ctx); err != nil {
-		_ = raw.Close() // never used
+		_ = raw.Close() // The handshake's error is the one to report.
 		return nil, err
 	}
-	c.below.in = bufio.NewReaderSize(c.below.Conn, 128<<10) // not for strangers
+	c.transport.in = bufio.NewReaderSize(c.transport.Conn, 128<<10) // Only authenticated connections get a buffer.
 	return c, nil
 }
 
-func (c *secured) Read(b []byte) (int, error) {
+func (c *secureConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.link.received.Add(int64(n))
 	c.link.quiet.Store(0)
 	return n, err
 }
 
-func (c *secured) Write(b []byte) (int, error) {
+func (c *secureConn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	c.link.sent.Add(int64(n))
 	c.unsent.wrote(n)
-	return n, errors.Join(err, c.below.flush())
+	return n, errors.Join(err, c.transport.flush())
 }
 
-// WriteNow makes it a mux.Hasty.
-func (c *secured) WriteNow(b []byte) (sent bool) {
+// WriteNow implements mux.Hasty.
+func (c *secureConn) WriteNow(b []byte) (sent bool) {
 	n, err := c.Conn.Write(b)
 	c.link.sent.Add(int64(n))
-	return c.below.tryFlush() && err == nil // TLS keeps its error
+	return c.transport.tryFlush() && err == nil // TLS returns the error again at the next Write.
 }
 
-// Close leaves out TLS's last word, which would wait for a peer that reads nothing.
-func (c *secured) Close() error { return c.below.Close() }
+// Close omits TLS's close_notify alert, because sending it would block on a peer that does not read.
+func (c *secureConn) Close() error { return c.transport.Close() }
 
-// gathering is the connection under TLS, which would read and write each 16 KiB apart. After the handshake only a flush writes to the socket. So what
-// TLS writes while it reads, such as answers to key updates, goes with the next heartbeat at the latest, and never makes WriteNow wait for a peer.
-type gathering struct {
+// bufferedConn is the connection below TLS, which would otherwise make a system call for each 16 KiB record. After the
+// handshake, only a flush writes to the socket. Anything that TLS writes while it reads, such as a reply to a key update,
+// is thus sent with the next heartbeat at the latest, and never makes WriteNow wait for the peer.
+type bufferedConn struct {
 	net.Conn
 	in *bufio.Reader // nil during the handshake
 
@@ -110,14 +112,14 @@ type gathering struct {
 	held []byte
 }
 
-func (g *gathering) Read(b []byte) (int, error) {
+func (g *bufferedConn) Read(b []byte) (int, error) {
 	if g.in == nil {
 		return g.Conn.Read(b)
 	}
 	return g.in.Read(b)
 }
 
-func (g *gathering) Write(b []byte) (int, error) {
+func (g *bufferedConn) Write(b []byte) (int, error) {
 	if g.in == nil {
 		return g.Conn.Write(b)
 	}
@@ -127,7 +129,7 @@ func (g *gathering) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (g *gathering) flush() error {
+func (g *bufferedConn) flush() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	_, err := g.Conn.Write(g.held)
@@ -135,8 +137,8 @@ func (g *gathering) flush() error {
 	return err
 }
 
-// tryFlush goes on holding what the connection does not take at once.
-func (g *gathering) tryFlush() (all bool) {
+// tryFlush writes what the connection accepts without blocking, keeps the rest, and reports whether all was written.
+func (g *bufferedConn) tryFlush() (all bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.held = slices.Delete(g.held, 0, brisk.TryWrite(g.Conn, g.held))

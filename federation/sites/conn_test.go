@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has streams over TLS and a real socket that fills up.
+// This file tests streams over TLS and a real socket whose buffers fill up.
 
 package sites
 
@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/internal/clock"
 )
 
-func securedPair(t *testing.T) (near, far *secured) {
+func securedPair(t *testing.T) (near, far *secureConn) {
 	t.Helper()
 	dir := t.TempDir()
 	must(t, NewIdentity(dir, "eu"))
@@ -32,10 +32,10 @@ func securedPair(t *testing.T) (near, far *secured) {
 	a, err := net.Dial("tcp", ln.Addr().String())
 	b, err2 := ln.Accept()
 	must(t, err, err2, ln.Close())
-	var called sync.WaitGroup
-	called.Go(func() { far, err2 = secure(t.Context(), b, tls.Server, identity.called(new(string))) })
-	near, err = secure(t.Context(), a, tls.Client, identity.calling("eu"))
-	called.Wait()
+	var accepting sync.WaitGroup
+	accepting.Go(func() { far, err2 = secure(t.Context(), b, tls.Server, identity.serverConfig(new(string))) })
+	near, err = secure(t.Context(), a, tls.Client, identity.clientConfig("eu"))
+	accepting.Wait()
 	must(t, err, err2)
 	near.link, far.link = &link{}, &link{}
 	return near, far
@@ -45,9 +45,10 @@ func TestWhatTLSWritesByItselfWaitsForNoPeer(t *testing.T) {
 	near, far := securedPair(t)
 	defer func() { must(t, near.Close(), far.Close()) }()
 	must(t, near.SetWriteDeadline(time.Now().Add(time.Minute)))
-	// Go's TLS cannot be made to ask for key updates. This stands for more answers to them than the sockets take.
-	_, err := near.below.Write(make([]byte, 32<<20))
-	if must(t, err); near.WriteNow([]byte("tuple")) {
+	// Go's TLS cannot be made to request key updates. This write simulates more replies to them than the sockets can hold.
+	_, err := near.transport.Write(make([]byte, 32<<20))
+	must(t, err)
+	if near.WriteNow([]byte("tuple")) {
 		t.Error("all is sent, though nobody reads")
 	}
 }
@@ -66,7 +67,7 @@ func TestWritesThatDoNotWaitKeepTheirOrderWhenTheSocketFills(t *testing.T) {
 	for i := range all {
 		all[i], _ = near.Open()
 	}
-	// Nobody reads yet. When the socket has taken only a part of a write, no other is taken.
+	// Nobody reads yet. Once the socket has accepted only part of a write, TryWrite refuses all further ones.
 	var at [streams]int
 	for i, refused, began := 0, 0, time.Now(); refused < 100 || at[0] == 0; i = (i + 1) % streams {
 		if n := all[i].TryWrite(sent[at[i]:][:part]); n > 0 {
@@ -87,7 +88,8 @@ func TestWritesThatDoNotWaitKeepTheirOrderWhenTheSocketFills(t *testing.T) {
 					return true
 				})
 				n, err := s.Read(space)
-				if got = append(got, space[:n]...); err != nil {
+				got = append(got, space[:n]...)
+				if err != nil {
 					break
 				}
 			}
@@ -98,7 +100,7 @@ func TestWritesThatDoNotWaitKeepTheirOrderWhenTheSocketFills(t *testing.T) {
 		running.Go(func() {
 			for p := range slices.Chunk(sent[at[i]:], part) {
 				if s.TryWrite(p) == 0 {
-					_, _ = s.Write(p) // the reader tells
+					_, _ = s.Write(p) // The reader detects any failure.
 				}
 			}
 		})

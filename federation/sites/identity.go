@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes a site's certificate, and tells by one who is at the other end.
+// This file creates a site's certificate, and authenticates peers by theirs.
 
 package sites
 
@@ -20,15 +20,16 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// protocol is agreed on in the handshake; it changes with anything that sites tell each other.
+// protocol is negotiated in the TLS handshake (ALPN). It identifies the version of all messages between sites.
 const protocol = "gust-sites/3"
 
-// Files are where NewIdentity puts a site's certificate and key.
+// Files returns the paths at which NewIdentity writes a site's certificate and key.
 func Files(dir, name string) (certificate, key string) {
 	return filepath.Join(dir, name+".crt"), filepath.Join(dir, name+".key")
 }
 
-// NewIdentity writes a key and a self-signed certificate for ten years. It overwrites nothing: the error is then an fs.ErrExist.
+// NewIdentity writes a key and a self-signed certificate that is valid for ten years. It never overwrites a file, and
+// returns an error that matches fs.ErrExist instead.
 func NewIdentity(dir, name string) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -37,12 +38,15 @@ func NewIdentity(dir, name string) error {
 	if err != nil {
 		return fmt.Errorf("make a key: %w", err)
 	}
-	form := &x509.Certificate{
-		Subject: pkix.Name{CommonName: name}, DNSNames: []string{name},
-		NotBefore: time.Now().AddDate(0, 0, -1), NotAfter: time.Now().AddDate(10, 0, 0),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	template := &x509.Certificate{
+		Subject:     pkix.Name{CommonName: name},
+		DNSNames:    []string{name},
+		NotBefore:   time.Now().AddDate(0, 0, -1),
+		NotAfter:    time.Now().AddDate(10, 0, 0),
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
-	certificate, err := x509.CreateCertificate(rand.Reader, form, form, public, private)
+	certificate, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
 	if err != nil {
 		return fmt.Errorf("make a certificate: %w", err)
 	}
@@ -74,10 +78,10 @@ func writePEM(path, kind string, content []byte, mode os.FileMode) error {
 	return nil
 }
 
-// Identity is a site's key and whom it trusts.
+// Identity holds a site's key and the certificates that it trusts.
 type Identity struct {
 	own tls.Certificate
-	// trusted is apart for each peer: an authority of one site cannot vouch for another.
+	// trusted has a separate pool for each peer, so that one site's authority cannot vouch for another site.
 	trusted map[string]*x509.CertPool
 }
 
@@ -88,7 +92,8 @@ func LoadIdentity(cfg Config) (*Identity, error) {
 		err = own.Leaf.VerifyHostname(cfg.Name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s and %s (gust site init %s makes them): %w", config.GustSiteCertificate, config.GustSiteKey, cfg.Name, err)
+		return nil, fmt.Errorf("read %s and %s (gust site init %s creates them): %w",
+			config.GustSiteCertificate, config.GustSiteKey, cfg.Name, err)
 	}
 	id := &Identity{own: own, trusted: map[string]*x509.CertPool{}}
 	for name, p := range cfg.Peers {
@@ -96,23 +101,24 @@ func LoadIdentity(cfg Config) (*Identity, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the certificate of site %s: %w", name, err)
 		}
-		if id.trusted[name] = x509.NewCertPool(); !id.trusted[name].AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("read the certificate of site %s: %s has none in PEM", name, p.Certificate)
+		id.trusted[name] = x509.NewCertPool()
+		if !id.trusted[name].AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("read the certificate of site %s: %s contains no PEM certificate", name, p.Certificate)
 		}
 	}
 	return id, nil
 }
 
-// calling is for a connection to a peer.
-func (id *Identity) calling(peer string) *tls.Config {
+// clientConfig returns the TLS settings for dialing a peer.
+func (id *Identity) clientConfig(peer string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, Certificates: []tls.Certificate{id.own},
 		ServerName: peer, RootCAs: id.trusted[peer], VerifyConnection: checkProtocol,
 	}
 }
 
-// called is for one connection from anybody; the handshake leaves the caller's name in peer.
-func (id *Identity) called(peer *string) *tls.Config {
+// serverConfig returns the TLS settings for one incoming connection. The handshake stores the caller's name in peer.
+func (id *Identity) serverConfig(peer *string) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{protocol}, Certificates: []tls.Certificate{id.own},
 		ClientAuth: tls.RequireAnyClientCert, SessionTicketsDisabled: true,
@@ -130,20 +136,25 @@ func checkProtocol(s tls.ConnectionState) error {
 	return nil
 }
 
-// nameOf is the peer that a chain of at least one certificate proves.
+// nameOf returns the peer that a certificate chain authenticates. The chain must not be empty.
 func (id *Identity) nameOf(chain []*x509.Certificate) (string, error) {
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, c := range chain[1:] {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 	}
 	for _, name := range chain[0].DNSNames {
 		if roots := id.trusted[name]; roots != nil {
-			_, err := chain[0].Verify(x509.VerifyOptions{DNSName: name, Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+			_, err := chain[0].Verify(x509.VerifyOptions{
+				DNSName:       name,
+				Roots:         roots,
+				Intermediates: intermediates,
+				KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+			})
 			if err != nil {
 				return "", fmt.Errorf("certificate for site %s: %w", name, err)
 			}
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("the certificate is for none of %s", config.GustFederationPeers)
+	return "", fmt.Errorf("the certificate names no site that is listed in %s", config.GustFederationPeers)
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the life of the connection to one peer: which one counts, its heartbeats, its end.
+// This file manages the connection to one peer: it chooses the current connection, sends heartbeats, and records the peer's
+// status.
 
 package sites
 
@@ -21,37 +22,38 @@ import (
 )
 
 const (
-	beatKind  = "beat"
-	beatEvery = time.Second
-	// mostSeen bounds the names, and the ways, that are kept of a heartbeat.
-	mostSeen = 256
+	heartbeatKind  = "beat"
+	heartbeatEvery = time.Second
+	// maxAdvertised limits the site names and the relay paths that are kept from a heartbeat reply. It also limits the
+	// connections that this site relays for one peer.
+	maxAdvertised = 256
 )
 
-var errReplaced = errors.New("another connection takes its place")
+var errReplaced = errors.New("replaced by another connection")
 
 // session is one connection to a peer.
 type session struct {
 	*mux.Session
-	caller string   // the site that opened it
-	via    []string // its relays, the nearest first
+	caller string   // the site that dialed
+	via    []string // the relaying sites, nearest first; empty for a direct connection
 }
 
-// link is a peer and the connection to it.
+// link holds a peer's current connection, status and counters.
 type link struct {
 	peer                    Peer
 	sent, received, relayed atomic.Int64
 	quiet                   atomic.Int64 // nanoseconds since the last byte; see Mesh.countSilence
 
-	mu      sync.Mutex // guards all below
+	mu      sync.Mutex // guards the fields below
 	session *session
 	status  Status
-	ways    map[string]way // that begin with this peer, by their end; never changed in place
+	paths   map[string]relayPath // relay paths that the peer advertises, by destination; replaced, never modified
 }
 
-// news is the answer to a heartbeat.
-type news struct {
-	Sees []string `json:"sees"`
-	Ways []way    `json:"ways,omitempty"`
+// heartbeatReply lists the sites that the replying peer hears from, and the relay paths that it offers.
+type heartbeatReply struct {
+	Sees  []string    `json:"sees"`
+	Paths []relayPath `json:"ways,omitempty"`
 }
 
 func (l *link) current() *session {
@@ -60,7 +62,7 @@ func (l *link) current() *session {
 	return l.session
 }
 
-// direct is the current session, unless that is relayed.
+// direct returns the current session, or nil if there is none or it is relayed.
 func (l *link) direct() *session {
 	if s := l.current(); s != nil && len(s.via) == 0 {
 		return s
@@ -68,37 +70,44 @@ func (l *link) direct() *session {
 	return nil
 }
 
-// enter makes a session the one that counts, or says no. Both ends keep that with fewer relays, then the call of the lesser name, then the later.
-func (l *link) enter(s *session) bool {
+// adopt makes s the current session, unless the existing one is preferred. Both ends prefer the session with fewer relays,
+// then the one that was dialed by the site with the lower name, and then the later one.
+func (l *link) adopt(s *session) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if old := l.session; old != nil {
 		if cmp.Or(cmp.Compare(len(old.via), len(s.via)), cmp.Compare(old.caller, s.caller)) < 0 {
 			return false
 		}
-		old.Close(errReplaced) // its streams are opened again on the new one
+		old.Close(errReplaced) // The users of its streams reopen them on the new session.
 	}
 	l.session = s
 	return true
 }
 
-// leave notes why a session has ended, or with nil why there is none. It says whether the peer was up until now.
-func (l *link) leave(s *session, why error) (lost bool) {
+// markDown records why the session s has ended or, if s is nil, why a dial failed. It does nothing unless s is the current
+// session. It reports whether the peer was up until now.
+func (l *link) markDown(s *session, why error) (lost bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.session != s {
 		return false
 	}
-	if lost = l.status.Up; lost {
+	lost = l.status.Up
+	if lost {
 		l.status.Since = time.Now().UnixMilli()
 	}
-	l.session, l.ways = nil, nil
-	l.status.Up, l.status.Why, l.status.Sees, l.status.Via = false, why.Error(), nil, nil
+	l.session, l.paths = nil, nil
+	l.status.Up = false
+	l.status.Why = why.Error()
+	l.status.Sees = nil
+	l.status.Via = nil
 	return lost
 }
 
-// heard notes the answer to a heartbeat, and says whether the peer was away until now, or reached another way.
-func (l *link) heard(s *session, took time.Duration, sees []string, ways map[string]way) (changed bool) {
+// markUp records a heartbeat reply. It reports whether the peer was unreachable until now, or was reached over another
+// path.
+func (l *link) markUp(s *session, took time.Duration, sees []string, paths map[string]relayPath) (changed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.session != s {
@@ -108,61 +117,70 @@ func (l *link) heard(s *session, took time.Duration, sees []string, ways map[str
 		l.status.Since = time.Now().UnixMilli()
 	}
 	changed = !l.status.Up || !slices.Equal(l.status.Via, s.via)
-	sees = slices.DeleteFunc(slices.Clone(sees[:min(len(sees), mostSeen)]), func(name string) bool { return CheckName(name) != nil })
-	l.status.Up, l.status.Why, l.status.RoundTrip, l.status.Sees, l.status.Via, l.ways = true, "", took, sees, s.via, ways
+	sees = slices.DeleteFunc(slices.Clone(sees[:min(len(sees), maxAdvertised)]), func(name string) bool {
+		return CheckName(name) != nil
+	})
+	l.status.Up = true
+	l.status.Why = ""
+	l.status.RoundTrip = took
+	l.status.Sees = sees
+	l.status.Via = s.via
+	l.paths = paths
 	return changed
 }
 
-// converse serves a connection until it or ctx ends, and closes it.
-func (m *Mesh) converse(ctx context.Context, l *link, conn *secured, caller string, via []string) {
+// serveSession serves an authenticated connection until it or ctx ends, and then closes it.
+func (m *Mesh) serveSession(ctx context.Context, l *link, conn *secureConn, caller string, via []string) {
 	conn.link = l
 	s := &session{mux.New(conn, mux.Config{Caller: caller == m.name, Compress: l.peer.Compress}), caller, via}
-	if !l.enter(s) {
+	if !l.adopt(s) {
 		s.Close(errReplaced)
 		return
 	}
-	var beating sync.WaitGroup
-	defer beating.Wait()
+	var heartbeats sync.WaitGroup
+	defer heartbeats.Wait()
 	open, stop := context.WithCancel(ctx)
 	defer stop()
-	beating.Go(func() { s.Close(m.beat(open, l, s)) })
+	heartbeats.Go(func() { s.Close(m.sendHeartbeats(open, l, s)) })
 	s.Run(func(stream mux.Stream) { m.serve(open, &Call{Stream: stream, From: l.peer, leg: l.isLeg(s)}) }, func(why error) {
-		if stop(); l.leave(s, why) && ctx.Err() == nil {
-			m.log.Warn("site is away", zap.String("site", l.peer.Name), zap.Error(why))
+		stop()
+		if l.markDown(s, why) && ctx.Err() == nil {
+			m.log.Warn("site is unreachable", zap.String("site", l.peer.Name), zap.Error(why))
 		}
 	})
 }
 
-// beat asks the peer for its news, until it does not answer or ctx ends. An answer proves both directions.
-func (m *Mesh) beat(ctx context.Context, l *link, s *session) error {
+// sendHeartbeats sends heartbeats until one is not answered or ctx ends. A reply proves that both directions work.
+func (m *Mesh) sendHeartbeats(ctx context.Context, l *link, s *session) error {
 	for {
-		var told news
+		var reply heartbeatReply
 		began := time.Now()
-		stream, err := open(ctx, s, beatKind, nil, &told)
+		stream, err := open(ctx, s, heartbeatKind, nil, &reply)
 		if err != nil {
 			return fmt.Errorf("no answer to a heartbeat: %w", err)
 		}
-		if stream.End(); !l.isLeg(s) {
-			told.Ways = nil
+		stream.End()
+		if !l.isLeg(s) {
+			reply.Paths = nil
 		}
-		if l.heard(s, time.Since(began), told.Sees, m.usable(l.peer.Name, told.Ways)) {
+		if l.markUp(s, time.Since(began), reply.Sees, m.usablePaths(l.peer.Name, reply.Paths)) {
 			m.log.Info("site is up", zap.String("site", l.peer.Name), zap.Strings("via", s.via))
 		}
-		if err := clock.Wait(ctx, beatEvery); err != nil {
+		if err := clock.Wait(ctx, heartbeatEvery); err != nil {
 			return err
 		}
 	}
 }
 
-func (m *Mesh) answerBeat(_ context.Context, c *Call) error {
-	var told news
+func (m *Mesh) answerHeartbeat(_ context.Context, c *Call) error {
+	var reply heartbeatReply
 	for _, s := range m.Status() {
 		if s.Heard() {
-			told.Sees = append(told.Sees, s.Name)
+			reply.Sees = append(reply.Sees, s.Name)
 		}
 	}
 	if c.leg {
-		told.Ways = m.waysFor(c.From.Name)
+		reply.Paths = m.pathsFor(c.From.Name)
 	}
-	return c.Answer(told)
+	return c.Answer(reply)
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests one connection: full, compressed, and to a peer that has the right certificate and nothing else right.
+// This file tests a single connection: saturated, compressed, and to an authenticated peer that misbehaves.
 
 package sites
 
@@ -17,39 +17,39 @@ import (
 )
 
 func TestHeartbeatsPassAHundredBusyStreamsAtTenMegabits(t *testing.T) {
-	for way, most := range map[string]time.Duration{"bc": 200 * time.Millisecond, "abc": 2 * time.Second} {
+	for path, limit := range map[string]time.Duration{"bc": 200 * time.Millisecond, "abc": 2 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, "ab bc", nil)
 			w.lines["bc"].perByte.Store(800)
 			var streams [100]*Stream
 			for i := range streams {
-				streams[i] = w.goes(t, way)
+				streams[i] = w.openVia(t, path)
 			}
 			var writers sync.WaitGroup
-			written, load, before := make([]int, len(streams)), make([]byte, 1<<20), w.status(way[:1], "c")
+			written, load, before := make([]int, len(streams)), make([]byte, 1<<20), w.status(path[:1], "c")
 			for i, s := range streams {
 				must(t, s.SetDeadline(time.Now().Add(15*time.Second)))
 				writers.Go(func() { written[i], _ = s.Write(load) })
 			}
 			writers.Wait()
-			if s := w.status(way[:1], "c"); s.Since != before.Since || s.RoundTrip > most {
-				t.Errorf("%s: %+v", way, s)
+			if s := w.status(path[:1], "c"); s.Since != before.Since || s.RoundTrip > limit {
+				t.Errorf("%s: %+v", path, s)
 			}
 			if least := slices.Min(written); least < 120<<10 || slices.Max(written) > 2*least {
-				t.Errorf("%s: streams wrote %d to %d bytes", way, least, slices.Max(written))
+				t.Errorf("%s: streams wrote %d to %d bytes", path, least, slices.Max(written))
 			}
 		})
 	}
 }
 
-func TestASilentPeerIsMissedBeforeItsConnectionEnds(t *testing.T) {
+func TestAPeerIsSuspectBeforeItsConnectionEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "ab bc", func(_ string, p *Peer) { p.Grants = nil })
 		if !w.status("b", "c").Heard() || !slices.Contains(w.status("a", "b").Sees, "c") {
 			t.Fatalf("at first: %+v", w.status("b", "c"))
 		}
 		w.lines["bc"].cut.Store(true)
-		<-time.After(Silence + 2*beatEvery)
+		<-time.After(Silence + 2*heartbeatEvery)
 		if c, b := w.status("b", "c"), w.status("a", "b"); !c.Up || !c.Silent || b.Silent || slices.Contains(b.Sees, "c") {
 			t.Errorf("b sees %+v, and a sees %+v", c, b)
 		}
@@ -59,8 +59,8 @@ func TestASilentPeerIsMissedBeforeItsConnectionEnds(t *testing.T) {
 func TestOnlyWhoIsToldToCompresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "ab", func(site string, p *Peer) { p.Compress = site == "a" })
-		for _, way := range []string{"ab", "ba"} {
-			_, err := io.WriteString(w.goes(t, way), strings.Repeat("some words", 100_000))
+		for _, path := range []string{"ab", "ba"} {
+			_, err := io.WriteString(w.openVia(t, path), strings.Repeat("some words", 100_000))
 			must(t, err)
 		}
 		<-time.After(time.Second)
@@ -82,7 +82,7 @@ func TestAPeerThatSendsGarbageOrNeverReadsIsDropped(t *testing.T) {
 			raw, err := x.dial(t.Context(), "tcp", "a")
 			must(t, err)
 			defer func() { _ = raw.Close() }()
-			_, err = io.WriteString(tls.Client(raw, x.identity.calling("a")), sent)
+			_, err = io.WriteString(tls.Client(raw, x.identity.clientConfig("a")), sent)
 			must(t, err)
 			<-time.After(time.Second)
 			began := time.Now()
@@ -106,7 +106,7 @@ func TestGarbageInAStreamEndsOnlyThatStream(t *testing.T) {
 			must(t, err)
 			_, err = io.WriteString(stream, sent)
 			must(t, err, stream.SetDeadline(time.Now().Add(2*Patience)))
-			if reply, err := hear(stream, maxAnswer); reply.Refused == "" && !errors.Is(err, io.EOF) {
+			if reply, err := readMessage(stream, maxAnswer); reply.Refused == "" && !errors.Is(err, io.EOF) {
 				t.Errorf("%q: %+v, %v", sent, reply, err)
 			}
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps one connection to each peer.
+// This file dials peers, accepts their connections and reports their status.
 
 package sites
 
@@ -22,19 +22,21 @@ import (
 )
 
 const (
-	// Patience is how long a peer may take for a handshake or an answer. One that leaves a heartbeat unanswered so long is away.
+	// Patience is how long a peer may take for a handshake or an answer. A peer that leaves a heartbeat unanswered for this
+	// long is unreachable.
 	Patience = 10 * time.Second
-	// Silence is how long no byte must come of a peer that is up, until it is silent. Each end sends a heartbeat a second.
+	// Silence is how long a connected peer may send nothing before it becomes suspect. Each end sends a heartbeat every
+	// second.
 	Silence = 2500 * time.Millisecond
-	// silenceStep is how finely silence is counted.
+	// silenceStep is the resolution with which that time is measured.
 	silenceStep = Silence / 20
-	// redialPause lies between two calls to a peer that is away.
+	// redialPause is the wait between two attempts to connect to a peer.
 	redialPause = 500 * time.Millisecond
-	// mostStrangers bounds the connections that have not finished their handshake.
-	mostStrangers = 128
+	// maxUnauthenticated limits the incoming connections that have not finished their handshake.
+	maxUnauthenticated = 128
 )
 
-// Mesh is a site's connections. Its methods may be called from any goroutine.
+// Mesh holds a site's connections to its peers. Its methods may be called from any goroutine.
 type Mesh struct {
 	name     string
 	identity *Identity
@@ -45,18 +47,29 @@ type Mesh struct {
 	refusals rate.Sometimes
 }
 
-// NewMesh makes a Mesh that answers streams by their kind. It opens nothing.
+// NewMesh returns a Mesh that passes each incoming stream to the handler for its kind. It opens nothing.
 func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *zap.Logger) *Mesh {
-	m := &Mesh{name: cfg.Name, identity: identity, handlers: maps.Clone(handlers), links: map[string]*link{}, log: log, refusals: rate.Sometimes{Interval: Patience}}
-	m.handlers[beatKind], m.handlers[relayKind] = m.answerBeat, m.relay
+	m := &Mesh{
+		name:     cfg.Name,
+		identity: identity,
+		handlers: maps.Clone(handlers),
+		links:    map[string]*link{},
+		log:      log,
+		refusals: rate.Sometimes{Interval: Patience},
+	}
+	m.handlers[heartbeatKind] = m.answerHeartbeat
+	m.handlers[relayKind] = m.relay
 	m.dial = (&net.Dialer{Timeout: Patience}).DialContext
 	for name, p := range cfg.Peers {
-		m.links[name] = &link{peer: p, status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "not heard yet"}}
+		m.links[name] = &link{
+			peer:   p,
+			status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "no heartbeat reply yet"},
+		}
 	}
 	return m
 }
 
-// Run calls the peers and takes their calls until ctx ends, and closes the listener.
+// Run dials the peers and accepts their connections until ctx ends. It then closes the listener.
 func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 	var callers sync.WaitGroup
 	callers.Go(func() { m.countSilence(ctx) })
@@ -66,25 +79,26 @@ func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 			callers.Go(func() { m.keepRelayed(ctx, l) })
 		}
 		if l.peer.Address != "" {
-			callers.Go(func() { m.keepCalling(ctx, l) })
+			callers.Go(func() { m.keepDialing(ctx, l) })
 		}
 	}
-	accept.Serve(ctx, ln, mostStrangers, func(raw net.Conn, known func()) {
+	accept.Serve(ctx, ln, maxUnauthenticated, func(raw net.Conn, known func()) {
 		var peer string
-		conn, err := secure(ctx, raw, tls.Server, m.identity.called(&peer))
+		conn, err := secure(ctx, raw, tls.Server, m.identity.serverConfig(&peer))
 		if err != nil {
 			m.refusals.Do(func() {
-				m.log.Warn("caller is no known site", zap.Stringer("address", raw.RemoteAddr()), zap.Error(err))
+				m.log.Warn("rejected a connection that did not authenticate as a peer", zap.Stringer("address", raw.RemoteAddr()), zap.Error(err))
 			})
 			return
 		}
 		known()
-		m.converse(ctx, m.links[peer], conn, peer, nil)
+		m.serveSession(ctx, m.links[peer], conn, peer, nil)
 	})
 	callers.Wait()
 }
 
-// countSilence counts its own pauses and reads no clock: a gateway that has stood still has read nothing, and must not blame its peers for that.
+// countSilence advances each link's quiet time. It counts its own ticks instead of reading the clock, because a gateway
+// that was paused has read nothing, and must not suspect its peers for that.
 func (m *Mesh) countSilence(ctx context.Context) {
 	for clock.Wait(ctx, silenceStep) == nil {
 		for _, l := range m.links {
@@ -93,46 +107,48 @@ func (m *Mesh) countSilence(ctx context.Context) {
 	}
 }
 
-func (m *Mesh) keepCalling(ctx context.Context, l *link) {
+func (m *Mesh) keepDialing(ctx context.Context, l *link) {
 	for again := true; again; again = clock.Wait(ctx, redialPause) == nil {
 		if l.direct() != nil {
 			continue
 		}
-		var conn *secured
+		var conn *secureConn
 		raw, err := m.dial(ctx, "tcp", l.peer.Address)
 		if err == nil {
-			conn, err = secure(ctx, raw, tls.Client, m.identity.calling(l.peer.Name))
+			conn, err = secure(ctx, raw, tls.Client, m.identity.clientConfig(l.peer.Name))
 		}
 		if err == nil {
-			m.converse(ctx, l, conn, m.name, nil)
+			m.serveSession(ctx, l, conn, m.name, nil)
 		} else {
-			l.leave(nil, fmt.Errorf("call %s: %w", l.peer.Address, err))
+			l.markDown(nil, fmt.Errorf("connect to %s: %w", l.peer.Address, err))
 		}
 	}
 }
 
-// Status is how a peer is seen from here.
+// Status describes a peer as this site sees it.
 type Status struct {
 	Name    string `json:"name"`
 	Address string `json:"address,omitempty"`
-	// Up says that it answers heartbeats, Since when that last changed, in milliseconds since 1970, and Why it does not.
+	// Up is set if the peer answers heartbeats. Since is when Up last changed, in milliseconds since 1970. Why is the
+	// reason that the peer is unreachable.
 	Up    bool   `json:"up"`
 	Since int64  `json:"since"`
 	Why   string `json:"why,omitempty"`
-	// Silent says that it is still up, but may be lost: it counts as missed, and its connection stays until Patience is over.
+	// Silent is set if the peer is suspect: it is still up, but has sent nothing for Silence. Its connection stays open
+	// until a heartbeat has been unanswered for Patience.
 	Silent bool `json:"silent,omitempty"`
 	// Via are the sites that relay the connection, the nearest first.
 	Via []string `json:"via,omitempty"`
-	// RoundTrip is that of the last heartbeat, behind whatever the link carried.
+	// RoundTrip is the duration of the last heartbeat, including its wait behind other traffic.
 	RoundTrip time.Duration `json:"round_trip_ns"`
-	// Sees are the sites that are up as the peer last told.
+	// Sees lists the sites that were up and not suspect for the peer, according to its last heartbeat reply.
 	Sees []string `json:"sees"`
 	// Sent and Received count bytes since this gateway's start, after compression and before encryption.
 	Sent     int64 `json:"sent_bytes"`
 	Received int64 `json:"received_bytes"`
 }
 
-// Status tells of all peers, by name.
+// Status returns the status of all peers, sorted by name.
 func (m *Mesh) Status() []Status {
 	all := make([]Status, 0, len(m.links))
 	for _, name := range slices.Sorted(maps.Keys(m.links)) {
@@ -147,5 +163,5 @@ func (m *Mesh) Status() []Status {
 	return all
 }
 
-// Heard says that it is up and not silent.
+// Heard reports whether the peer is up and not suspect.
 func (s Status) Heard() bool { return s.Up && !s.Silent }

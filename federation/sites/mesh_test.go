@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file calls a site as friends and as strangers do.
+// This file connects to a site as peers and as unauthenticated clients.
 
 package sites
 
@@ -56,10 +56,10 @@ func TestOnlyPeersGetIn(t *testing.T) {
 	}
 	eu, address := run(t, dir, "eu", Peer{Name: "us", Certificate: ofUS})
 	for _, c := range [][3]string{{forged, "us", protocol}, {forged, "mars", protocol}, {dir, "us", "gust-sites/0"}} {
-		stranger, _ := run(t, c[0], c[1], Peer{Name: "eu", Certificate: ofEU})
-		calling := stranger.identity.calling("eu")
-		calling.NextProtos = c[2:]
-		conn, err := tls.Dial("tcp", address, calling)
+		impostor, _ := run(t, c[0], c[1], Peer{Name: "eu", Certificate: ofEU})
+		clientConfig := impostor.identity.clientConfig("eu")
+		clientConfig.NextProtos = c[2:]
+		conn, err := tls.Dial("tcp", address, clientConfig)
 		if err == nil {
 			_, err = conn.Read(make([]byte, 1)) // a peer would get a heartbeat
 			_ = conn.Close()
@@ -68,7 +68,7 @@ func TestOnlyPeersGetIn(t *testing.T) {
 			t.Errorf("%v got in", c)
 		}
 	}
-	for i := range 3 * mostStrangers {
+	for i := range 3 * maxUnauthenticated {
 		conn, err := net.Dial("tcp", address)
 		must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file runs sites on lines in memory, so that testing/synctest can let their time pass.
+// This file runs sites on in-memory links, so that testing/synctest can control their time.
 
 package sites
 
@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// line is what lies between two sites. While it is cut, bytes go astray.
+// line is the simulated network link between two sites. While it is cut, it discards all bytes.
 type line struct {
 	cut     atomic.Bool
 	perByte atomic.Int64 // nanoseconds
@@ -28,7 +28,8 @@ func (l *line) carry(to, from net.Conn) {
 	defer func() { _ = errors.Join(to.Close(), from.Close()) }()
 	for b := make([]byte, 16<<10); ; {
 		n, err := from.Read(b)
-		if <-time.After(time.Millisecond + time.Duration(int64(n)*l.perByte.Load())); err == nil && !l.cut.Load() {
+		<-time.After(time.Millisecond + time.Duration(int64(n)*l.perByte.Load()))
+		if err == nil && !l.cut.Load() {
 			_, err = to.Write(b[:n])
 		}
 		if err != nil {
@@ -54,13 +55,14 @@ func (l listener) Accept() (net.Conn, error) {
 	}
 }
 
-// world is sites with names of one letter, all peers of each other.
+// world is a set of sites with one-letter names, all of which are peers of each other.
 type world struct {
 	sites map[string]*Mesh
 	lines map[string]*line
 }
 
-// newWorld lays lines such as "ab bc". All grant Relay to all, unless tune changes what a site has about a peer.
+// newWorld creates sites with links such as "ab bc". Each site grants Relay to all others, unless tune changes its entry
+// for a peer.
 func newWorld(t *testing.T, lines string, tune func(site string, p *Peer)) world {
 	t.Helper()
 	w, dir, listeners := world{map[string]*Mesh{}, map[string]*line{}}, t.TempDir(), map[string]listener{}
@@ -81,7 +83,8 @@ func newWorld(t *testing.T, lines string, tune func(site string, p *Peer)) world
 		cfg.Certificate, cfg.Key = Files(dir, name)
 		for other := range listeners {
 			p := Peer{Name: other, Address: other, Grants: []Grant{Relay}}
-			if p.Certificate, _ = Files(dir, other); tune != nil {
+			p.Certificate, _ = Files(dir, other)
+			if tune != nil {
 				tune(name, &p)
 			}
 			cfg.Peers[other] = p
@@ -131,13 +134,14 @@ func (w world) status(from, to string) Status {
 	return Status{}
 }
 
-// goes checks that the first site of a way such as "abc" reaches the last just so, and is known there.
-func (w world) goes(t *testing.T, way string) *Stream {
+// openVia checks that the first site of a path such as "abc" reaches the last over exactly that path, and is authenticated
+// there.
+func (w world) openVia(t *testing.T, path string) *Stream {
 	t.Helper()
-	from, to, who := way[:1], way[len(way)-1:], ""
+	from, to, who := path[:1], path[len(path)-1:], ""
 	stream, err := w.sites[from].Open(t.Context(), to, "sink", nil, &who)
-	if s := w.status(from, to); err != nil || !s.Up || who+strings.Join(s.Via, "")+to != way {
-		t.Fatalf("way %s: taken for %q, %+v, %v", way, who, s, err)
+	if s := w.status(from, to); err != nil || !s.Up || who+strings.Join(s.Via, "")+to != path {
+		t.Fatalf("path %s: taken for %q, %+v, %v", path, who, s, err)
 	}
 	return stream
 }

@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file joins peers that have no line between them through other sites.
+// This file connects peers that cannot reach each other directly, through other sites.
 //
-// A leg is a direct connection whose two ends grant each other Relay. With each heartbeat over a leg a site tells its shortest ways along legs. Who
-// wants a peer names a whole way, each site on it joins two streams, and the two ends shake hands inside as they would over TCP.
+// A leg is a direct connection whose two ends grant each other Relay, and a relay path is a chain of legs. In each
+// heartbeat reply over a leg, a site advertises its shortest paths. It advertises whole paths, so that loops can be
+// detected. To connect, the caller names a whole path. Each site on it checks the legs to both of its neighbours, and then
+// copies bytes between two streams. The two ends run their TLS handshake inside, as they would over TCP, so a relay can
+// drop the connection but can neither read nor forge its data.
+//
+// A relayed connection is never a leg, because nested paths would evade maxRelays. If a relay crashes, the connection ends,
+// and the two ends try the remaining paths.
 
 package sites
 
@@ -24,148 +30,153 @@ import (
 
 const (
 	relayKind = "relay"
-	// mostRelays bounds the sites between two ends.
-	mostRelays = 3
+	// maxRelays limits the number of sites between the two ends of a path.
+	maxRelays = 3
 )
 
-// way is sites, each with a leg to the next.
-type way []string
+// relayPath is a list of sites, each of which has a leg to the next.
+type relayPath []string
 
-func (w way) end() string { return w[len(w)-1] }
+func (path relayPath) end() string { return path[len(path)-1] }
 
-func (w way) compare(other way) int {
-	return cmp.Or(cmp.Compare(len(w), len(other)), slices.Compare(w, other))
+func (path relayPath) compare(other relayPath) int {
+	return cmp.Or(cmp.Compare(len(path), len(other)), slices.Compare(path, other))
 }
 
-// check takes a way with both its ends.
-func (w way) check() error {
-	if len(w) > mostRelays+2 {
-		return fmt.Errorf("a way has at most %d relays", mostRelays)
+// check validates a path that includes both of its ends.
+func (path relayPath) check() error {
+	if len(path) > maxRelays+2 {
+		return fmt.Errorf("a relay path has at most %d relays", maxRelays)
 	}
-	for i, name := range w {
+	for i, name := range path {
 		if err := CheckName(name); err != nil {
 			return err
 		}
-		if slices.Contains(w[:i], name) {
-			return fmt.Errorf("the way passes site %s twice", name)
+		if slices.Contains(path[:i], name) {
+			return fmt.Errorf("the relay path passes through site %s twice", name)
 		}
 	}
 	return nil
 }
 
-// isLeg is this end's half of the answer.
+// isLeg reports whether this end allows s to be a leg. The other end checks its own grant.
 func (l *link) isLeg(s *session) bool { return s != nil && len(s.via) == 0 && l.peer.May(Relay) }
 
-func (l *link) offered() map[string]way {
+func (l *link) advertisedPaths() map[string]relayPath {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.ways
+	return l.paths
 }
 
-// usable are those of the ways that a peer told which this site could go, by their end.
-func (m *Mesh) usable(peer string, told []way) map[string]way {
-	ways := map[string]way{}
-	for _, w := range told[:min(len(told), mostSeen)] {
-		if len(w) > 0 && w[0] == peer && append(way{m.name}, w...).check() == nil {
-			ways[w.end()] = w
+// usablePaths returns those of a peer's advertised paths that this site could use, by destination.
+func (m *Mesh) usablePaths(peer string, advertised []relayPath) map[string]relayPath {
+	paths := map[string]relayPath{}
+	for _, path := range advertised[:min(len(advertised), maxAdvertised)] {
+		if len(path) > 0 && path[0] == peer && append(relayPath{m.name}, path...).check() == nil {
+			paths[path.end()] = path
 		}
 	}
-	return ways
+	return paths
 }
 
-// waysFor is the shortest way from here to each site, this one too, that a peer could go on.
-func (m *Mesh) waysFor(peer string) []way {
-	best := map[string]way{m.name: nil}
+// pathsFor returns the paths to advertise to a peer: the shortest from this site to each site, including this one, that the
+// peer could extend.
+func (m *Mesh) pathsFor(peer string) []relayPath {
+	best := map[string]relayPath{m.name: nil}
 	for _, l := range m.links {
-		for end, w := range l.offered() {
-			if old, known := best[end]; len(w) <= mostRelays && !slices.Contains(w, peer) && (!known || w.compare(old) < 0) {
-				best[end] = w
+		for end, path := range l.advertisedPaths() {
+			old, known := best[end]
+			if len(path) <= maxRelays && !slices.Contains(path, peer) && (!known || path.compare(old) < 0) {
+				best[end] = path
 			}
 		}
 	}
-	ways := slices.SortedFunc(maps.Values(best), way.compare)
-	for i, w := range ways {
-		ways[i] = append(way{m.name}, w...)
+	paths := slices.SortedFunc(maps.Values(best), relayPath.compare)
+	for i, path := range paths {
+		paths[i] = append(relayPath{m.name}, path...)
 	}
-	return ways[:min(len(ways), mostSeen)]
+	return paths[:min(len(paths), maxAdvertised)]
 }
 
-// betterWays are those through relays to a peer that are shorter than the one in use, the shortest first.
-func (m *Mesh) betterWays(to *link) (ways []way) {
+// shorterPaths returns the relay paths to a peer that are shorter than the current connection, or all of them if there is
+// no connection. The shortest comes first.
+func (m *Mesh) shorterPaths(to *link) (paths []relayPath) {
 	now := to.current()
 	if now != nil && len(now.via) <= 1 {
 		return nil
 	}
 	for _, l := range m.links {
-		if w := l.offered()[to.peer.Name]; len(w) > 1 && (now == nil || len(w)-1 < len(now.via)) {
-			ways = append(ways, w)
+		if path := l.advertisedPaths()[to.peer.Name]; len(path) > 1 && (now == nil || len(path)-1 < len(now.via)) {
+			paths = append(paths, path)
 		}
 	}
-	slices.SortFunc(ways, way.compare)
-	return ways
+	slices.SortFunc(paths, relayPath.compare)
+	return paths
 }
 
-// keepRelayed calls a peer through others whenever that is better than what there is.
+// keepRelayed connects to a peer through relays whenever that gives a shorter path than the current one.
 func (m *Mesh) keepRelayed(ctx context.Context, l *link) {
 	var sessions sync.WaitGroup
 	defer sessions.Wait()
 	for failed := 0; clock.Wait(ctx, redialPause) == nil; {
-		ways := m.betterWays(l)
-		if len(ways) == 0 {
+		paths := m.shorterPaths(l)
+		if len(paths) == 0 {
 			continue
 		}
-		w := ways[failed%len(ways)] // a site may offer what it cannot do
-		via := w[:len(w)-1]
-		var conn *secured
-		stream, err := m.openLeg(ctx, w[0], append(way{m.name}, w...))
+		// Try the paths in turn, because a site may advertise one that does not work.
+		path := paths[failed%len(paths)]
+		via := path[:len(path)-1]
+		var conn *secureConn
+		stream, err := m.openLeg(ctx, path[0], append(relayPath{m.name}, path...))
 		if err == nil {
-			conn, err = secure(ctx, stream, tls.Client, m.identity.calling(l.peer.Name))
+			conn, err = secure(ctx, stream, tls.Client, m.identity.clientConfig(l.peer.Name))
 		}
 		if err != nil {
 			failed++
-			l.leave(nil, fmt.Errorf("call via %s: %w", strings.Join(via, ", "), err))
+			l.markDown(nil, fmt.Errorf("connect via %s: %w", strings.Join(via, ", "), err))
 			continue
 		}
 		failed = 0
-		sessions.Go(func() { m.converse(ctx, l, conn, m.name, via) })
+		sessions.Go(func() { m.serveSession(ctx, l, conn, m.name, via) })
 	}
 }
 
-// openLeg asks the next site of a way to go on with it.
-func (m *Mesh) openLeg(ctx context.Context, next string, w way) (*Stream, error) {
+// openLeg asks the next site on a path to continue the connection.
+func (m *Mesh) openLeg(ctx context.Context, next string, path relayPath) (*Stream, error) {
 	if l := m.links[next]; l != nil {
 		if s := l.current(); l.isLeg(s) {
-			return open(ctx, s, relayKind, w, new(struct{}))
+			return open(ctx, s, relayKind, path, new(struct{}))
 		}
 	}
 	return nil, fmt.Errorf("site %s does not relay to site %s", m.name, next)
 }
 
-// relay passes a connection on, or is its end.
+// relay handles a relay request. It forwards the connection to the next site, or accepts it if the path ends here.
 func (m *Mesh) relay(ctx context.Context, c *Call) error {
 	if !c.leg {
 		return fmt.Errorf("site %s does not relay from site %s", m.name, c.From.Name)
 	}
-	var w way
-	if err := c.Question(&w); err != nil {
+	var path relayPath
+	if err := c.Question(&path); err != nil {
 		return err
 	}
-	if err := w.check(); err != nil {
+	if err := path.check(); err != nil {
 		return err
 	}
-	here := slices.Index(w, m.name)
-	if len(w) < 3 || here < 1 || w[here-1] != c.From.Name {
-		return fmt.Errorf("the way does not lead from site %s to site %s with a relay", c.From.Name, m.name)
+	here := slices.Index(path, m.name)
+	if len(path) < 3 || here < 1 || path[here-1] != c.From.Name {
+		return fmt.Errorf("the path does not lead from site %s to site %s, or has no relay", c.From.Name, m.name)
 	}
-	if here == len(w)-1 {
-		return m.takeRelayed(ctx, c, w)
+	if here == len(path)-1 {
+		return m.takeRelayed(ctx, c, path)
 	}
 	from := m.links[c.From.Name]
 	defer from.relayed.Add(-1)
-	if from.relayed.Add(1) > mostSeen { // or one peer could use up the streams that this site has at another
-		return fmt.Errorf("site %s relays %d connections from site %s already", m.name, mostSeen, c.From.Name)
+	// Without this limit, one peer could use up all the streams that this site may open to another.
+	if from.relayed.Add(1) > maxAdvertised {
+		return fmt.Errorf("site %s already relays %d connections from site %s", m.name, maxAdvertised, c.From.Name)
 	}
-	next, err := m.openLeg(ctx, w[here+1], w)
+	next, err := m.openLeg(ctx, path[here+1], path)
 	if err != nil {
 		return err
 	}
@@ -174,35 +185,37 @@ func (m *Mesh) relay(ctx context.Context, c *Call) error {
 		return err
 	}
 	var back sync.WaitGroup
-	back.Go(func() { pass(c, next) })
-	pass(next, c)
+	back.Go(func() { pipe(c, next) })
+	pipe(next, c)
 	back.Wait()
 	return nil
 }
 
-// pass copies until either stream ends, and ends both. The two ends of the connection tell of that.
-func pass(to, from io.ReadWriteCloser) {
+// pipe copies until either stream ends, and then closes both. Errors are left to the two ends of the relayed connection to
+// report.
+func pipe(to, from io.ReadWriteCloser) {
 	_, _ = io.Copy(to, from)
 	_ = errors.Join(to.Close(), from.Close())
 }
 
-func (m *Mesh) takeRelayed(ctx context.Context, c *Call, w way) error {
-	l := m.links[w[0]]
+// takeRelayed accepts a relayed connection. The handshake must prove that the caller is the first site of the path.
+func (m *Mesh) takeRelayed(ctx context.Context, c *Call, path relayPath) error {
+	l := m.links[path[0]]
 	if l == nil {
-		return fmt.Errorf("site %s is no peer of site %s", w[0], m.name)
+		return fmt.Errorf("site %s is not a peer of site %s", path[0], m.name)
 	}
 	if err := c.Answer(nil); err != nil {
 		return err
 	}
 	var caller string
-	conn, err := secure(ctx, c, tls.Server, m.identity.called(&caller))
+	conn, err := secure(ctx, c, tls.Server, m.identity.serverConfig(&caller))
 	if err != nil {
 		return err
 	}
-	if caller != w[0] {
-		return fmt.Errorf("site %s calls in the name of site %s", caller, w[0])
+	if caller != path[0] {
+		return fmt.Errorf("site %s connected over a relay path that claims to begin at site %s", caller, path[0])
 	}
-	slices.Reverse(w)
-	m.converse(ctx, l, conn, caller, w[1:len(w)-1])
+	slices.Reverse(path)
+	m.serveSession(ctx, l, conn, caller, path[1:len(path)-1])
 	return nil
 }

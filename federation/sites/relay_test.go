@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has sites reach each other through others.
+// This file tests connections through relays.
 
 package sites
 
@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-func TestTheShortestLiveWayIsTaken(t *testing.T) {
+func TestTheShortestLiveRelayPathIsTaken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "az ab bz ac cd dz", nil)
-		w.goes(t, "az")
+		w.openVia(t, "az")
 		for _, step := range [][3]string{{"az", "abz", "zba"}, {"bz", "acdz", "zdca"}, {"bz", "abz", "zba"}, {"az", "az", "za"}} {
 			cut := &w.lines[step[0]].cut
 			cut.Store(!cut.Load())
 			<-time.After(Patience + 5*time.Second)
-			w.goes(t, step[1])
-			w.goes(t, step[2])
+			w.openVia(t, step[1])
+			w.openVia(t, step[2])
 		}
 	})
 }
@@ -31,35 +31,36 @@ func (w world) refuses(t *testing.T, from, next, sites, want string) {
 	t.Helper()
 	_, err := w.sites[from].Open(t.Context(), next, relayKind, strings.Split(sites, ""), new(any))
 	if !strings.Contains(fmt.Sprint(err), want) {
-		t.Errorf("way %s: %v, want %q", sites, err, want)
+		t.Errorf("path %s: %v, want %q", sites, err, want)
 	}
 }
 
-func TestWaysAreBoundedAndChecked(t *testing.T) {
+func TestRelayPathsAreBoundedAndChecked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, "ab bc cd de ef", nil)
-		if w.goes(t, "abcde"); w.status("a", "f").Up {
+		w.openVia(t, "abcde")
+		if w.status("a", "f").Up {
 			t.Error("a reaches f through four relays")
 		}
 		w.refuses(t, "a", "b", "abcdef", "at most 3")
-		w.refuses(t, "a", "e", "aef", "e does not relay from site a") // a way inside a way would have no bound
+		w.refuses(t, "a", "e", "aef", "e does not relay from site a") // Nested paths would evade the limit.
 		w.refuses(t, "a", "b", "abf", "b does not relay to site f")
 		w.refuses(t, "a", "b", "abab", "twice")
 		w.refuses(t, "a", "b", "dbc", "does not lead")
 		w.refuses(t, "a", "b", "", "does not lead")
-		w.refuses(t, "b", "c", "xbc", "x is no peer")
+		w.refuses(t, "b", "c", "xbc", "x is not a peer")
 
 		b := w.sites["b"]
-		stream, err := b.openLeg(t.Context(), "c", way{"a", "b", "c"})
+		stream, err := b.openLeg(t.Context(), "c", relayPath{"a", "b", "c"})
 		must(t, err)
-		if _, err := tls.Client(stream, b.identity.calling("c")).Read([]byte{0}); err == nil {
+		if _, err := tls.Client(stream, b.identity.clientConfig("c")).Read([]byte{0}); err == nil {
 			t.Error("a relay got in under another's name")
 		}
-		for range mostSeen {
-			_, _ = w.sites["a"].openLeg(t.Context(), "b", way{"a", "b", "c"})
+		for range maxAdvertised {
+			_, _ = w.sites["a"].openLeg(t.Context(), "b", relayPath{"a", "b", "c"})
 		}
 		w.refuses(t, "a", "b", "abc", "already")
-		w.goes(t, "cba")
+		w.openVia(t, "cba")
 	})
 }
 

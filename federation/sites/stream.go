@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file opens and answers streams. Each begins with a question and its answer; what follows is the business of its kind.
+// This file opens and serves streams. Each stream begins with a request, the question, and its answer. What follows depends
+// on the stream's kind.
 
 package sites
 
@@ -19,14 +20,15 @@ import (
 	"github.com/gust-stream/gust/federation/sites/mux"
 )
 
-// Bounds of a stream's first messages, in bytes. A peer decides how many questions come at once, so they are small.
+// These limit the size in bytes of a stream's first messages. Questions are kept small, because the peer decides how many
+// arrive at once.
 const (
 	maxQuestion = 4 << 10
 	maxAnswer   = 4 << 20
 )
 
-// ErrAway says that there is no connection to a site at the moment.
-var ErrAway = errors.New("the site is away")
+// ErrAway means that a site is unreachable: there is currently no connection to it.
+var ErrAway = errors.New("the site is unreachable")
 
 // Stream is a stream that this site opened.
 type Stream struct {
@@ -43,7 +45,8 @@ func (s *Stream) Close() error {
 // End is Close without a result.
 func (s *Stream) End() { _ = s.Close() }
 
-// Handler serves a stream that a peer opened, which is closed when it returns. An error before Call.Answer is told to the peer.
+// Handler serves a stream that a peer opened. The stream is closed when the handler returns. An error that it returns
+// before calling Call.Answer is sent to the peer.
 type Handler func(ctx context.Context, c *Call) error
 
 // Call is a stream that a peer opened.
@@ -53,30 +56,31 @@ type Call struct {
 
 	question json.RawMessage
 	answered bool
-	leg      bool // it came over a connection that may be part of relayed ones
+	leg      bool // the stream arrived over a connection that may carry relayed ones
 }
 
-// Question fills v with what the peer asks.
+// Question decodes the peer's request into v.
 func (c *Call) Question(v any) error { return json.Unmarshal(c.question, v) }
 
-// Answer takes the call. From then on the stream has no deadline.
+// Answer accepts the stream and sends v to the peer. From then on the stream has no deadline.
 func (c *Call) Answer(v any) error {
 	c.answered = true
-	return errors.Join(say(c, message{}, v), c.SetDeadline(time.Time{}))
+	return errors.Join(writeMessage(c, message{}, v), c.SetDeadline(time.Time{}))
 }
 
-// message is a question or an answer: on the wire a big-endian u32 length, and JSON.
+// message is a question or an answer. It is encoded as a big-endian u32 length followed by JSON.
 type message struct {
 	Kind    string          `json:"kind,omitempty"`
 	Refused string          `json:"refused,omitempty"`
 	Body    json.RawMessage `json:"body"`
 }
 
-// Open asks a site a question of a kind and fills answer. The stream ends with ctx or End. The error is ErrAway, or has the peer's reason.
+// Open opens a stream of the given kind to a site, sends question, and decodes the reply into answer. The stream ends with
+// ctx or End. The error matches ErrAway if there is no connection, and contains the peer's reason if it refused.
 func (m *Mesh) Open(ctx context.Context, site, kind string, question, answer any) (*Stream, error) {
 	l := m.links[site]
 	if l == nil {
-		return nil, fmt.Errorf("site %s is no peer of site %s", site, m.name)
+		return nil, fmt.Errorf("site %s is not a peer of site %s", site, m.name)
 	}
 	session := l.current()
 	if session == nil {
@@ -99,10 +103,10 @@ func open(ctx context.Context, session *session, kind string, question, answer a
 }
 
 func ask(conn net.Conn, kind string, question, answer any) error {
-	if err := errors.Join(conn.SetDeadline(time.Now().Add(Patience)), say(conn, message{Kind: kind}, question)); err != nil {
+	if err := errors.Join(conn.SetDeadline(time.Now().Add(Patience)), writeMessage(conn, message{Kind: kind}, question)); err != nil {
 		return err
 	}
-	reply, err := hear(conn, maxAnswer)
+	reply, err := readMessage(conn, maxAnswer)
 	if err != nil {
 		return err
 	}
@@ -113,24 +117,26 @@ func ask(conn net.Conn, kind string, question, answer any) error {
 }
 
 func (m *Mesh) serve(ctx context.Context, c *Call) {
-	_ = c.SetDeadline(time.Now().Add(Patience)) // a stream takes any
-	question, err := hear(c, maxQuestion)
+	_ = c.SetDeadline(time.Now().Add(Patience)) // This never fails on a stream.
+	question, err := readMessage(c, maxQuestion)
 	c.question = question.Body
 	if handle := m.handlers[question.Kind]; err == nil && handle != nil {
 		err = handle(ctx, c)
 	} else if err == nil {
-		err = fmt.Errorf("site %s knows no streams of kind %q", m.name, question.Kind)
+		err = fmt.Errorf("site %s does not support streams of kind %q", m.name, question.Kind)
 	}
 	switch {
 	case err == nil || ctx.Err() != nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe):
 	case !c.answered:
-		_ = say(c, message{Refused: err.Error()}, nil) // else the peer sees the end
+		_ = writeMessage(c, message{Refused: err.Error()}, nil) // If this fails, the peer sees the stream end.
 	default:
-		m.refusals.Do(func() { m.log.Warn("stream of a site ended", zap.String("site", c.From.Name), zap.Error(err)) })
+		m.refusals.Do(func() {
+			m.log.Warn("stream from a peer failed", zap.String("site", c.From.Name), zap.Error(err))
+		})
 	}
 }
 
-func say(w io.Writer, m message, body any) (err error) {
+func writeMessage(w io.Writer, m message, body any) (err error) {
 	if m.Body, err = json.Marshal(body); err != nil {
 		return err
 	}
@@ -142,15 +148,16 @@ func say(w io.Writer, m message, body any) (err error) {
 	return err
 }
 
-func hear(r io.Reader, most uint32) (m message, err error) {
+func readMessage(r io.Reader, limit uint32) (m message, err error) {
 	var length uint32
 	if err := binary.Read(r, binary.BigEndian, &length); err != nil {
 		return m, err
 	}
-	if length > most {
-		return m, fmt.Errorf("message of %d bytes, at most %d", length, most)
+	if length > limit {
+		return m, fmt.Errorf("message of %d bytes exceeds the limit of %d", length, limit)
 	}
-	text, err := io.ReadAll(io.LimitReader(r, int64(length))) // memory follows what has come
+	// Allocate memory as the bytes arrive, rather than for the announced length.
+	text, err := io.ReadAll(io.LimitReader(r, int64(length)))
 	if err != nil {
 		return m, err
 	}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the bytes. A frame is a u8 kind, a u32 stream and a u32 number, big-endian; in data and packed the number of bytes that follow.
+// This file encodes and compresses frames. A frame's header is a u8 kind, a u32 stream id and a u32 number, all big-endian.
+// In data and packed frames, the number is the length of the payload that follows.
 
 package mux
 
@@ -12,19 +13,19 @@ import (
 )
 
 const (
-	openFrame   = 1 + iota // the caller's streams are odd
-	dataFrame              // at most a piece
-	packedFrame            // the same as one frame of zstd
-	creditFrame            // so many more bytes may be sent
-	closeFrame             // of both directions
+	openFrame   = 1 + iota // opens a stream; the caller's streams have odd ids
+	dataFrame              // carries at most maxPayload bytes
+	packedFrame            // like dataFrame, but compressed as one zstd frame
+	creditFrame            // allows number more bytes to be sent
+	closeFrame             // closes both directions of a stream
 )
 
 const (
 	headSize = 9
-	// piece is what a stream sends in one turn. With its head it fills four records of TLS.
-	piece = 64<<10 - headSize
-	// leastPacked is the size below which compression is not tried.
-	leastPacked = 128
+	// maxPayload is the most that a stream sends in one turn. With its header, it fills four TLS records.
+	maxPayload = 64<<10 - headSize
+	// minPacked is the size below which compression is not attempted.
+	minPacked = 128
 )
 
 type head struct {
@@ -40,13 +41,14 @@ func (h head) appendTo(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(append(b, h.kind), h.stream), h.number)
 }
 
-// packer compresses each frame by itself, so that the size of one stream's says nothing of another's content.
+// packer compresses each frame separately, so that the size of one stream's frames reveals nothing about the content of
+// another stream.
 type packer struct {
 	encoder     *zstd.Encoder
 	out, packed []byte
 }
 
-// pack gives frames with their data compressed where that is shorter. They are valid until the next call.
+// pack returns the frames with each payload compressed if that makes it shorter. The result is valid until the next call.
 func (p *packer) pack(frames []byte) (_ []byte, err error) {
 	if p.encoder == nil {
 		p.encoder, err = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
@@ -55,13 +57,16 @@ func (p *packer) pack(frames []byte) (_ []byte, err error) {
 			return nil, fmt.Errorf("compress: %w", err)
 		}
 	}
-	for p.out = p.out[:0]; len(frames) > 0; {
+	p.out = p.out[:0]
+	for len(frames) > 0 {
 		h, body := headOf(frames), []byte(nil)
-		if frames = frames[headSize:]; h.kind == dataFrame {
+		frames = frames[headSize:]
+		if h.kind == dataFrame {
 			body, frames = frames[:h.number], frames[h.number:]
 		}
-		if len(body) >= leastPacked {
-			if p.packed = p.encoder.EncodeAll(body, p.packed[:0]); len(p.packed) < len(body) {
+		if len(body) >= minPacked {
+			p.packed = p.encoder.EncodeAll(body, p.packed[:0])
+			if len(p.packed) < len(body) {
 				h.kind, h.number, body = packedFrame, uint32(len(p.packed)), p.packed
 			}
 		}
@@ -70,7 +75,7 @@ func (p *packer) pack(frames []byte) (_ []byte, err error) {
 	return p.out, nil
 }
 
-// unpacker takes no memory until it is used, and then the same whatever a frame claims.
+// unpacker allocates nothing until its first use, and then a fixed amount, whatever size a frame claims.
 type unpacker struct {
 	decoder *zstd.Decoder
 	space   []byte
@@ -78,8 +83,9 @@ type unpacker struct {
 
 func (u *unpacker) unpack(packed []byte) (body []byte, err error) {
 	if u.decoder == nil {
-		u.space = make([]byte, 0, piece)
-		u.decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(128<<10), zstd.WithDecodeAllCapLimit(true))
+		u.space = make([]byte, 0, maxPayload)
+		u.decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1),
+			zstd.WithDecoderMaxMemory(128<<10), zstd.WithDecodeAllCapLimit(true))
 	}
 	if err == nil {
 		body, err = u.decoder.DecodeAll(packed, u.space)

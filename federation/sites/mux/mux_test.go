@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file runs sessions against each other, and against bytes that no session would send.
+// This file tests sessions against each other, and against malformed input.
 
 package mux
 
@@ -22,7 +22,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// pair gives a way to open streams to serve.
+// pair connects two sessions, and returns a function that opens a stream to serve.
 func pair(t *testing.T, serve func(Stream)) (open func() Stream) {
 	t.Helper()
 	a, b := net.Pipe()
@@ -32,7 +32,8 @@ func pair(t *testing.T, serve func(Stream)) (open func() Stream) {
 	running.Go(func() { far.Run(serve, func(error) {}) })
 	t.Cleanup(func() {
 		near.Close(io.EOF)
-		if running.Wait(); far.held != 0 || len(far.streams) != 0 {
+		running.Wait()
+		if far.held != 0 || len(far.streams) != 0 {
 			t.Errorf("%d bytes and %d streams are left", far.held, len(far.streams))
 		}
 	})
@@ -52,7 +53,7 @@ func TestStreamsArriveWholeBesideBlockedOnes(t *testing.T) {
 		for range 20 {
 			blocked := open()
 			_ = blocked.SetDeadline(time.Now().Add(time.Second))
-			if n, err := blocked.Write(make([]byte, size)); n < leastWindow || !errors.Is(err, os.ErrDeadlineExceeded) {
+			if n, err := blocked.Write(make([]byte, size)); n < minWindow || !errors.Is(err, os.ErrDeadlineExceeded) {
 				t.Fatalf("wrote %d bytes whose echo nobody reads: %v", n, err)
 			}
 		}
@@ -79,12 +80,13 @@ func TestAwaitEndsWhenDataFollowsTheClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(nil, Config{})
 		st := s.add(1)
-		go st.Await(func([]byte) bool { synctest.Wait(); return true }) // the bubble fails if it stays
+		go st.Await(func([]byte) bool { synctest.Wait(); return true }) // synctest fails if this never returns.
 		synctest.Wait()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		st.left = true
-		if st.wake(); st.take([]byte("late")) != nil {
+		st.peerClosed = true
+		st.wake()
+		if st.take([]byte("late")) != nil {
 			t.Error("refused")
 		}
 	})
@@ -98,7 +100,7 @@ func TestWhoWaitsIsWoken(t *testing.T) {
 		if _, err := conn.Read([]byte{0}); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("by a new deadline: %v", err)
 		}
-		if n, err := conn.Write(make([]byte, 2*leastWindow)); n != leastWindow || !errors.Is(err, io.ErrClosedPipe) {
+		if n, err := conn.Write(make([]byte, 2*minWindow)); n != minWindow || !errors.Is(err, io.ErrClosedPipe) {
 			t.Errorf("by the other end's Close: %d, %v", n, err)
 		}
 		other, began := open(), time.Now()
@@ -126,7 +128,7 @@ func TestCreditFollowsTheReader(t *testing.T) {
 	})
 }
 
-// play sends bytes to a session whose streams nobody reads, reads nothing itself, and says why the session ended.
+// play sends bytes to a session whose streams nobody reads, and reads nothing itself. It returns why the session ended.
 func play(held int, sent []byte) (why error) {
 	a, b := net.Pipe()
 	go func() {
@@ -144,21 +146,21 @@ func frame(kind byte, body []byte) []byte {
 }
 
 func TestHostileFramesEndTheSession(t *testing.T) {
-	var bomb bytes.Buffer // as a stream, so that it does not tell its size
+	var bomb bytes.Buffer // Streaming compression omits the size from the header.
 	encoder, _ := zstd.NewWriter(&bomb, zstd.WithWindowSize(64<<10))
 	_, _ = encoder.Write(make([]byte, 8<<20))
 	_ = encoder.Close()
 	var flood []byte
-	for i := range uint32(mostUnwritten / 4) {
+	for i := range uint32(maxUnwritten / 4) {
 		flood = head{openFrame, 3 + 2*i, 0}.appendTo(flood)
 	}
-	open, data := frame(openFrame, nil), frame(dataFrame, make([]byte, piece))
+	open, data := frame(openFrame, nil), frame(dataFrame, make([]byte, maxPayload))
 	for want, sent := range map[string][]byte{
 		"unknown kind":      []byte("GET / HTTP/1.1"),
 		"2147483648 bytes":  head{dataFrame, 1, 2 << 30}.appendTo(nil),
 		"unexpected EOF":    data[:100],
-		"1 is not its":      open,
-		"2 is not its":      head{openFrame, 2, 0}.appendTo(nil),
+		"not open stream 1": open,
+		"not open stream 2": head{openFrame, 2, 0}.appendTo(nil),
 		"beyond its credit": bytes.Repeat(data, 3),
 		"credit of more":    head{creditFrame, 1, 1<<32 - 1}.appendTo(nil),
 		"exceeds":           frame(packedFrame, bomb.Bytes()),
@@ -169,7 +171,7 @@ func TestHostileFramesEndTheSession(t *testing.T) {
 			t.Errorf("%s: %v", want, err)
 		}
 	}
-	if err := play(mostHeld, slices.Concat(open, data)); !strings.Contains(fmt.Sprint(err), "takes more than") {
+	if err := play(maxHeld, slices.Concat(open, data)); !strings.Contains(fmt.Sprint(err), "takes more than") {
 		t.Errorf("beyond the memory of a session: %v", err)
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decides whose bytes go next.
+// This file schedules the streams' writes onto the connection.
 
 package mux
 
@@ -10,60 +10,69 @@ import (
 	"sync"
 )
 
-// A write is urgent if it ends within the first bytes of its stream, as questions and answers do, or is as short as a receipt.
+// A write is urgent if it ends within the first firstBytes of its stream, as requests and replies do, or if it has at most
+// shortWrite bytes, as acknowledgements do.
 const (
 	firstBytes = 16 << 10
-	receipt    = 64
+	shortWrite = 64
 )
 
-// sending is a Session's way out.
+// sending is the write side of a Session. Session.mu guards it.
 type sending struct {
-	// urgent and bulk are the streams that have something to write and credit, in the order of their turns.
+	// urgent and bulk are the queues of streams that have both data and credit, in the order of their turns.
 	urgent, bulk []*stream
 	next         []byte // frames for the next write
-	busy         bool   // with a write
-	direct       []byte // the frame of TryWrite
-	unsent       bool   // the connection holds a rest of that
+	busy         bool   // a write to the connection is in progress
+	direct       []byte // buffer for the frame of TryWrite
+	unsent       bool   // the connection still holds part of that frame
 	toSend       sync.Cond
 }
 
-// tell sends a frame without data, before all that waits for its turn. The caller holds mu.
-func (s *Session) tell(h head) {
+// sendControl queues a frame without payload, ahead of all data that is waiting for its turn. The caller holds mu.
+func (s *Session) sendControl(h head) {
 	s.next = h.appendTo(s.next)
 	s.toSend.Signal()
 }
 
-// offer lines a stream up. On an idle connection its turn is at once, which spares its writer a sleep. The caller holds mu.
+// offer queues a stream for its turn. On an idle connection the turn comes at once, so the writer need not sleep. The
+// caller holds mu.
 func (s *Session) offer(st *stream) {
-	if s.lineUp(st); !s.busy && len(s.next) < piece {
+	s.enqueue(st)
+	if !s.busy && len(s.next) < maxPayload {
 		s.fill()
 		s.toSend.Signal()
 	}
 }
 
-func (s *Session) lineUp(st *stream) {
+func (s *Session) enqueue(st *stream) {
 	switch {
-	case st.inLine || len(st.unwritten) == 0 || st.credit == 0:
-	case len(st.unwritten) <= receipt || st.sent+int64(len(st.unwritten)) <= firstBytes:
-		st.inLine, s.urgent = true, append(s.urgent, st)
+	case st.queued || len(st.unwritten) == 0 || st.credit == 0:
+	case len(st.unwritten) <= shortWrite || st.sent+int64(len(st.unwritten)) <= firstBytes:
+		st.queued = true
+		s.urgent = append(s.urgent, st)
 	default:
-		st.inLine, s.bulk = true, append(s.bulk, st)
+		st.queued = true
+		s.bulk = append(s.bulk, st)
 	}
 }
 
-// fill gives turns to both lines, so that neither starves the other. The caller holds mu.
+// fill moves data from the streams to next. It serves both queues each time, so that neither starves the other. The caller
+// holds mu.
 func (s *Session) fill() {
-	for _, line := range [...]*[]*stream{&s.urgent, &s.bulk} {
-		for enough := len(s.next) + piece/2; len(*line) > 0 && len(s.next) < enough; {
-			st := (*line)[0]
-			*line, st.inLine = slices.Delete(*line, 0, 1), false
-			n := min(len(st.unwritten), st.credit, piece)
-			if n == 0 || st.closed { // its writer has given up
+	for _, queue := range [...]*[]*stream{&s.urgent, &s.bulk} {
+		for enough := len(s.next) + maxPayload/2; len(*queue) > 0 && len(s.next) < enough; {
+			st := (*queue)[0]
+			*queue, st.queued = slices.Delete(*queue, 0, 1), false
+			n := min(len(st.unwritten), st.credit, maxPayload)
+			if n == 0 || st.closed { // The Write has already returned.
 				continue
 			}
 			s.next = append(head{dataFrame, st.id, uint32(n)}.appendTo(s.next), st.unwritten[:n]...)
-			st.unwritten, st.credit, st.sent = st.unwritten[n:], st.credit-n, st.sent+int64(n)
-			if s.lineUp(st); len(st.unwritten) == 0 {
+			st.unwritten = st.unwritten[n:]
+			st.credit -= n
+			st.sent += int64(n)
+			s.enqueue(st)
+			if len(st.unwritten) == 0 {
 				st.writers.Broadcast()
 			}
 		}
@@ -89,14 +98,17 @@ func (s *Session) send() (err error) {
 	return fmt.Errorf("connection ended: %w", err)
 }
 
-// await trades frames that are written for the next ones.
+// await blocks until there is something to write, and returns it. It reuses written, the previous result, as the next
+// buffer.
 func (s *Session) await(written []byte) (frames []byte, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.busy = false
-	for s.fill(); (s.busy || len(s.next) == 0 && !s.unsent) && s.ended == nil; {
+	s.fill()
+	for (s.busy || len(s.next) == 0 && !s.unsent) && s.ended == nil {
 		s.toSend.Wait()
 	}
-	frames, s.next, s.busy, s.unsent = s.next, written[:0], true, false
+	frames, s.next = s.next, written[:0]
+	s.busy, s.unsent = true, false
 	return frames, s.ended
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is a connection as a whole: its start, its end, and what comes over it.
+// This file defines Session, with its start, its end and the handling of incoming frames.
 
 package mux
 
@@ -13,58 +13,60 @@ import (
 )
 
 const (
-	// mostServed bounds the streams that the other end has open here. More are closed at once.
-	mostServed = 4096
-	// With tight bytes of memory for what is not read yet, streams get the least credit; mostHeld end the session.
-	tight    = 64 << 20
-	mostHeld = 256 << 20
-	// mostUnwritten bounds the frames that wait for the connection. Only those without data can become so many.
-	mostUnwritten = 1 << 20
+	// maxServed limits the streams that the other end may have open. Further ones are closed at once.
+	maxServed = 4096
+	// When the buffers for unread data exceed softMaxHeld bytes, streams get only the minimum window. When they exceed
+	// maxHeld, the session ends.
+	softMaxHeld = 64 << 20
+	maxHeld     = 256 << 20
+	// maxUnwritten limits the bytes of frames that wait for the connection. Only control frames can pile up that far.
+	maxUnwritten = 1 << 20
 )
 
-// Config is how one end of a Session behaves.
+// Config holds the settings of one end of a Session.
 type Config struct {
-	// Caller is set at exactly one of the two.
+	// Caller must be set at exactly one of the two ends.
 	Caller bool
-	// Compress is for what this end sends.
+	// Compress enables compression of the data that this end sends.
 	Compress bool
 }
 
-// Session is the streams of one connection. Its methods may be called from any goroutine.
+// Session multiplexes the streams of one connection. Its methods may be called from any goroutine.
 type Session struct {
 	cfg     Config
 	conn    net.Conn
 	running sync.WaitGroup
 
-	mu      sync.Mutex // guards all below, and the streams; the connection is never used under it
+	mu      sync.Mutex // guards the fields below and all streams; never held during I/O on conn
 	ended   error
 	streams map[uint32]*stream
 	lastID  uint32
-	served  int
-	held    int // capacity of all streams' unread
+	served  int // open streams that the other end opened
+	held    int // total capacity of the streams' unread buffers
 	sending
 }
 
-// New makes a Session that owns conn, and starts nothing.
+// New returns a Session that owns conn. It starts nothing.
 func New(conn net.Conn, cfg Config) *Session {
 	s := &Session{cfg: cfg, conn: conn, streams: map[uint32]*stream{}}
-	s.toSend.L, s.busy = &s.mu, true // until send has begun
+	s.toSend.L = &s.mu
+	s.busy = true // Nothing may be written until send has started.
 	if cfg.Caller {
 		s.lastID = 1
 	}
 	return s
 }
 
-// Run calls serve, on a goroutine of its own, for each stream that the other end opens, and closes the stream afterwards. When the connection fails
-// or after Close it calls ending with the reason, and returns after the last serve.
+// Run calls serve in a new goroutine for each stream that the other end opens, and closes the stream when serve returns.
+// When the connection fails or is closed, Run calls ending with the reason. It returns after every serve has returned.
 func (s *Session) Run(serve func(Stream), ending func(error)) {
 	s.running.Go(func() { s.Close(s.send()) })
 	s.Close(s.receive(serve))
-	ending(s.ended) // set once
+	ending(s.ended) // ended never changes once it is set, so no lock is needed.
 	s.running.Wait()
 }
 
-// Close ends the connection and all streams. The first reason counts, which must not be nil.
+// Close ends the connection and all streams. why must not be nil, and only the first reason is kept.
 func (s *Session) Close(why error) {
 	s.mu.Lock()
 	if s.ended == nil {
@@ -75,33 +77,35 @@ func (s *Session) Close(why error) {
 	}
 	s.toSend.Signal()
 	s.mu.Unlock()
-	_ = s.conn.Close() // perhaps not for the first time
+	_ = s.conn.Close() // It may already be closed.
 }
 
-// Open opens a stream without waiting. After the end of the session, or its own Close, a stream's error is io.ErrClosedPipe.
+// Open opens a stream without waiting for the other end. A stream returns io.ErrClosedPipe after it or its session was
+// closed.
 func (s *Session) Open() (Stream, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ended != nil {
 		return nil, io.ErrClosedPipe
 	}
-	for s.lastID += 2; s.streams[s.lastID] != nil; { // ids go round
+	s.lastID += 2
+	for s.streams[s.lastID] != nil { // Ids wrap around, so skip those in use.
 		s.lastID += 2
 	}
-	s.tell(head{openFrame, s.lastID, 0})
+	s.sendControl(head{openFrame, s.lastID, 0})
 	return s.add(s.lastID), nil
 }
 
 func (s *Session) receive(serve func(Stream)) (err error) {
 	var u unpacker
-	for space := make([]byte, piece); err == nil; {
+	for space := make([]byte, maxPayload); err == nil; {
 		if _, err = io.ReadFull(s.conn, space[:headSize]); err != nil {
 			break
 		}
 		h, body := headOf(space), []byte(nil)
 		if h.kind == dataFrame || h.kind == packedFrame {
-			if h.number > piece {
-				return fmt.Errorf("frame of %d bytes, at most %d", h.number, piece)
+			if h.number > maxPayload {
+				return fmt.Errorf("frame of %d bytes is above the limit of %d", h.number, maxPayload)
 			}
 			body = space[:h.number]
 			_, err = io.ReadFull(s.conn, body)
@@ -122,20 +126,20 @@ func (s *Session) take(h head, body []byte, serve func(Stream)) error {
 	switch st := s.streams[h.stream]; {
 	case h.kind < openFrame || h.kind > closeFrame:
 		return fmt.Errorf("frame of unknown kind %d", h.kind)
-	case len(s.next) > mostUnwritten:
-		return errors.New("it sends and does not read")
+	case len(s.next) > maxUnwritten:
+		return errors.New("the peer keeps sending but does not read")
 	case h.kind == openFrame:
 		if st != nil || h.stream%2 == s.lastID%2 {
-			return fmt.Errorf("stream %d is not its to open", h.stream)
+			return fmt.Errorf("the peer may not open stream %d", h.stream)
 		}
 		s.accept(h.stream, serve)
-	case st == nil: // closed here meanwhile
+	case st == nil: // This end has already closed the stream.
 	case h.kind == closeFrame:
-		st.left = true
+		st.peerClosed = true
 		st.wake()
 	case h.kind == creditFrame:
-		if int64(st.credit)+int64(h.number) > mostWindow {
-			return fmt.Errorf("credit of more than %d bytes", mostWindow)
+		if int64(st.credit)+int64(h.number) > maxWindow {
+			return fmt.Errorf("credit of more than %d bytes", maxWindow)
 		}
 		st.credit += int(h.number)
 		s.offer(st)
@@ -145,10 +149,10 @@ func (s *Session) take(h head, body []byte, serve func(Stream)) error {
 	return nil
 }
 
-// accept serves a stream of the other end. The caller holds mu.
+// accept starts serving a stream that the other end opened. The caller holds mu.
 func (s *Session) accept(id uint32, serve func(Stream)) {
-	if s.served == mostServed {
-		s.tell(head{closeFrame, id, 0})
+	if s.served == maxServed {
+		s.sendControl(head{closeFrame, id, 0})
 		return
 	}
 	s.served++

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is one stream, a net.Conn, and its credit.
+// This file implements a stream as a net.Conn, with its flow control.
 
 package mux
 
@@ -15,42 +15,43 @@ import (
 	"time"
 )
 
-// Bounds of what a stream may have sent that is not read. It begins with the least; the most is 1 Gbit/s at 100 ms.
+// These bound a stream's window, the number of bytes that may be sent but not yet read. A stream starts with minWindow.
+// maxWindow is enough for 1 Gbit/s at a round trip of 100 ms.
 const (
-	leastWindow = 128 << 10
-	mostWindow  = 16 << 20
+	minWindow = 128 << 10
+	maxWindow = 16 << 20
 )
 
-// stream is guarded by its session's mu.
+// stream implements Stream. Its session's mu guards it.
 type stream struct {
-	session          *Session
-	id               uint32
-	closed, left     bool // by this end, by the other
-	readers, writers waiters
+	session            *Session
+	id                 uint32
+	closed, peerClosed bool // closed by this end, and by the other end
+	readers, writers   waiters
 
-	unread  bytes.Buffer
-	allowed int       // what the other end may still send
-	window  int       // allowed and unread together, at the last grant
-	granted time.Time // when that was
-	lately  float64   // bytes that were read until then, each fading within about a second
+	unread       bytes.Buffer
+	allowed      int       // bytes that the other end may still send
+	window       int       // sum of allowed and unread at the last grant
+	granted      time.Time // time of the last grant
+	recentlyRead float64   // bytes read up to then, decaying with a time constant of one second
 
-	awaits  func([]byte) bool // of Await
-	offered bool              // it runs
+	awaits  func([]byte) bool // the callback of a waiting Await
+	offered bool              // that callback is running
 
 	writing   bool
-	unwritten []byte // the rest of the Write that waits
-	credit    int
+	unwritten []byte // the remainder of the Write in progress
+	credit    int    // bytes that this end may still send
 	sent      int64
-	inLine    bool
+	queued    bool // the stream is in the session's urgent or bulk queue
 }
 
-// waiters are the goroutines in Read, or those in Write.
+// waiters are the goroutines that are blocked in Read, or those that are blocked in Write.
 type waiters struct {
 	sync.Cond
 	deadline time.Time
 }
 
-// wait returns at the deadline at the latest.
+// wait blocks until the next broadcast or the deadline.
 func (w *waiters) wait() {
 	if !w.deadline.IsZero() {
 		defer time.AfterFunc(time.Until(w.deadline), func() {
@@ -62,7 +63,7 @@ func (w *waiters) wait() {
 	w.Wait()
 }
 
-func (w *waiters) late() bool { return !w.deadline.IsZero() && time.Until(w.deadline) <= 0 }
+func (w *waiters) expired() bool { return !w.deadline.IsZero() && time.Until(w.deadline) <= 0 }
 
 func (w *waiters) setDeadline(t time.Time) error {
 	w.L.Lock()
@@ -72,9 +73,9 @@ func (w *waiters) setDeadline(t time.Time) error {
 	return nil
 }
 
-// add makes a stream. The caller holds mu.
+// add creates a stream. The caller holds mu.
 func (s *Session) add(id uint32) *stream {
-	st := &stream{session: s, id: id, allowed: leastWindow, window: leastWindow, credit: leastWindow}
+	st := &stream{session: s, id: id, allowed: minWindow, window: minWindow, credit: minWindow}
 	st.readers.L, st.writers.L = &s.mu, &s.mu
 	s.streams[id] = st
 	return st
@@ -85,9 +86,10 @@ func (st *stream) wake() {
 	st.writers.Broadcast()
 }
 
-// take keeps what has come for Read.
+// take checks an incoming payload against the credit, and passes it to Await or buffers it for Read. The caller holds mu.
 func (st *stream) take(body []byte) error {
-	if st.allowed -= len(body); st.allowed < 0 {
+	st.allowed -= len(body)
+	if st.allowed < 0 {
 		return fmt.Errorf("stream %d goes beyond its credit", st.id)
 	}
 	if st.handOver(body) {
@@ -96,8 +98,9 @@ func (st *stream) take(body []byte) error {
 	before := st.unread.Cap()
 	st.unread.Write(body)
 	st.readers.Broadcast()
-	if st.session.held += st.unread.Cap() - before; st.session.held > mostHeld {
-		return fmt.Errorf("what is not read takes more than %d bytes", mostHeld)
+	st.session.held += st.unread.Cap() - before
+	if st.session.held > maxHeld {
+		return fmt.Errorf("unread data takes more than %d bytes", maxHeld)
 	}
 	return nil
 }
@@ -115,14 +118,16 @@ func (st *stream) grant() {
 		return
 	}
 	now := time.Now()
-	st.lately, st.granted = st.lately*math.Exp(-now.Sub(st.granted).Seconds())+float64(read), now
-	want := int(min(leastWindow+st.lately, mostWindow))
-	if st.session.held > tight {
-		want = leastWindow
+	st.recentlyRead = st.recentlyRead*math.Exp(-now.Sub(st.granted).Seconds()) + float64(read)
+	st.granted = now
+	want := int(min(minWindow+st.recentlyRead, maxWindow))
+	if st.session.held > softMaxHeld {
+		want = minWindow
 	}
-	if st.window = max(want, open); want > open {
+	st.window = max(want, open)
+	if want > open {
 		st.allowed += want - open
-		st.session.tell(head{creditFrame, st.id, uint32(want - open)})
+		st.session.sendControl(head{creditFrame, st.id, uint32(want - open)})
 	}
 }
 
@@ -134,16 +139,16 @@ func (st *stream) Read(b []byte) (int, error) {
 		switch {
 		case st.closed:
 			return 0, io.ErrClosedPipe
-		case st.readers.late():
+		case st.readers.expired():
 			return 0, os.ErrDeadlineExceeded
 		case st.unread.Len() > 0 || len(b) == 0:
 			n := copy(b, st.unread.Next(len(b)))
-			if st.unread.Len() == 0 && s.held > tight/2 {
+			if st.unread.Len() == 0 && s.held > softMaxHeld/2 {
 				st.dropUnread()
 			}
 			st.grant()
 			return n, nil
-		case st.left:
+		case st.peerClosed:
 			return 0, io.EOF
 		case s.ended != nil:
 			return 0, io.ErrClosedPipe
@@ -154,34 +159,37 @@ func (st *stream) Read(b []byte) (int, error) {
 func (st *stream) Write(b []byte) (n int, err error) {
 	st.session.mu.Lock()
 	defer st.session.mu.Unlock()
-	for st.writing { // whatever would end this Write ends that one
+	for st.writing { // Any condition that would end this Write also ends the one in progress.
 		st.writers.Wait()
 	}
 	if err := st.unwritable(); err != nil {
 		return 0, err
 	}
 	st.writing, st.unwritten = true, b
-	for st.session.offer(st); len(st.unwritten) > 0; st.writers.wait() {
+	st.session.offer(st)
+	for ; len(st.unwritten) > 0; st.writers.wait() {
 		if err = st.unwritable(); err != nil {
 			break
 		}
 	}
-	n, st.writing, st.unwritten = len(b)-len(st.unwritten), false, nil
+	n = len(b) - len(st.unwritten)
+	st.writing = false
+	st.unwritten = nil
 	st.writers.Broadcast()
 	return n, err
 }
 
 func (st *stream) unwritable() error {
 	switch {
-	case st.closed || st.left || st.session.ended != nil:
+	case st.closed || st.peerClosed || st.session.ended != nil:
 		return io.ErrClosedPipe
-	case st.writers.late():
+	case st.writers.expired():
 		return os.ErrDeadlineExceeded
 	}
 	return nil
 }
 
-// Close never waits. The other end still reads what was written.
+// Close never blocks. The other end can still read what was written before.
 func (st *stream) Close() error {
 	s := st.session
 	s.mu.Lock()
@@ -189,8 +197,8 @@ func (st *stream) Close() error {
 	if st.closed {
 		return nil
 	}
-	if !st.left {
-		s.tell(head{closeFrame, st.id, 0})
+	if !st.peerClosed {
+		s.sendControl(head{closeFrame, st.id, 0})
 	}
 	st.closed = true
 	delete(s.streams, st.id)
