@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has two sites for tests: real cluster states, hubs and TLS between them.
+// This file sets up two sites for tests, with real cluster states and hubs, and TLS between them.
 
 package stream
 
@@ -45,7 +45,7 @@ type site struct {
 	name, keys string
 	other      *site
 	address    string
-	answer     sites.Handler // in place of the hub's
+	answer     sites.Handler // replaces the hub's handler if set
 	hub        *Hub
 	mesh       *sites.Mesh
 	stop       func()
@@ -73,7 +73,7 @@ func pair(t *testing.T) (eu, us *site) {
 	return eu, us
 }
 
-// start takes a new port and calls the other site, if that has run.
+// start listens on a new port, and dials the other site if that has been started before.
 func (s *site) start() {
 	cfg := sites.Config{Name: s.name}
 	cfg.Certificate, cfg.Key = sites.Files(s.keys, s.name)
@@ -105,7 +105,7 @@ func (s *site) restart() {
 	s.start()
 }
 
-// publish adds the rows from one number on and before another, with secrets of about that size.
+// publish adds the rows numbered from up to but excluding before, with secrets of about size bytes.
 func (s *site) publish(name string, from, before, size int) {
 	s.t.Helper()
 	p, err := s.Publish(s.t.Context(), name)
@@ -113,7 +113,8 @@ func (s *site) publish(name string, from, before, size int) {
 	defer p.Close()
 	for n := from; n < before; n++ {
 		full, err := p.Add(n, fmt.Sprint("hush", n, strings.Repeat(".", size)))
-		if must(s.t, err); full {
+		must(s.t, err)
+		if full {
 			must(s.t, p.Flush(s.t.Context()))
 		}
 	}
@@ -128,7 +129,7 @@ func (s *site) subscribe(name string, wants Subscription) *Subscriber {
 
 func (s *site) status() query.Status { return s.hub.list(s.name)[0] }
 
-// upTo takes all before a row as one delivery, through breaks.
+// upTo collects all results before a row into one delivery, and retries after interruptions.
 func upTo(t *testing.T, sub *Subscriber, row int64) (all Delivery) {
 	t.Helper()
 	nimbustest.Until(t, fmt.Sprint("row ", row), func() bool {
@@ -143,13 +144,14 @@ func upTo(t *testing.T, sub *Subscriber, row int64) (all Delivery) {
 	return all
 }
 
-// ends waits for a refusal, before which no row may come.
-func ends(t *testing.T, sub *Subscriber, why string) {
+// awaitRefusal waits for a refusal, and fails if any row arrives first.
+func awaitRefusal(t *testing.T, sub *Subscriber, why string) {
 	t.Helper()
 	var err error
 	nimbustest.Until(t, why, func() bool {
 		var d Delivery
-		if d, err = sub.Next(t.Context(), batchRows); len(d.Rows) > 0 {
+		d, err = sub.Next(t.Context(), batchRows)
+		if len(d.Rows) > 0 {
 			t.Fatalf("got %v", d.Rows)
 		}
 		return Refused(err)

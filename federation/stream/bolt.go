@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the bolt that publishes.
+// This file implements the bolt that publishes to a named stream.
 
 package stream
 
@@ -12,18 +12,26 @@ import (
 	"github.com/gust-stream/gust/multilang/component"
 )
 
+const (
+	// maxBatchAge is the age at which the next tuple flushes a batch that is not full.
+	maxBatchAge = time.Second
+	// failPeriod is how long tuples fail at once after publishing has failed.
+	failPeriod = time.Second
+)
+
 type bolt struct {
 	name      string
 	client    *Client
 	publisher *Publisher // nil until the gateway has answered
 	held      []*component.Tuple
-	since     time.Time // of the first that is held
-	// Until resting, tuples fail at once: if each of a long queue waited for the gateway, all would be stale when it is back.
-	resting time.Time
+	since     time.Time // arrival time of the first held tuple
+	// Tuples fail at once until failUntil. If each tuple of a long queue waited for an unreachable gateway, all of them
+	// would have timed out when it returns.
+	failUntil time.Time
 }
 
-// NewBolt makes a bolt that publishes each tuple on a stream of its site, and acks it when it is on the gateway's disk. It takes the stream's
-// fields from the tuple by name; a tuple that does not fit fails.
+// NewBolt returns a bolt that publishes each tuple to a stream of its site, and acks it once it is on the gateway's disk.
+// It takes the stream's fields from the tuple by name. A tuple that does not match the schema fails.
 func NewBolt(name string) component.Bolt { return &bolt{name: name} }
 
 func (b *bolt) Prepare(ctx *component.Context, _ *component.Output) error {
@@ -35,12 +43,12 @@ func (b *bolt) Execute(t *component.Tuple, out *component.Output) (err error) {
 	switch {
 	case t.IsTick():
 		return nil
-	case time.Now().Before(b.resting):
+	case time.Now().Before(b.failUntil):
 		out.Fail(t)
 		return nil
 	case b.publisher == nil:
 		if b.publisher, err = b.client.Publish(context.Background(), b.name); err != nil {
-			return b.rest(err)
+			return b.backOff(err)
 		}
 	}
 	values := make([]any, len(b.publisher.Schema))
@@ -54,17 +62,19 @@ func (b *bolt) Execute(t *component.Tuple, out *component.Output) (err error) {
 	if err != nil {
 		return fmt.Errorf("publish on %s: %w", b.name, err)
 	}
-	if b.held = append(b.held, t); len(b.held) == 1 {
+	b.held = append(b.held, t)
+	if len(b.held) == 1 {
 		b.since = time.Now()
 	}
-	if full || time.Since(b.since) > quiet { // the other tasks of its executor may leave no pause
+	// Also flush by age, because the executor's other tasks may keep it from ever becoming idle.
+	if full || time.Since(b.since) > maxBatchAge {
 		b.Flush(out)
 	}
 	return nil
 }
 
-func (b *bolt) rest(why error) error {
-	b.resting = time.Now().Add(quiet)
+func (b *bolt) backOff(why error) error {
+	b.failUntil = time.Now().Add(failPeriod)
 	return fmt.Errorf("publish on %s: %w", b.name, why)
 }
 
@@ -74,7 +84,7 @@ func (b *bolt) Flush(out *component.Output) {
 	}
 	settle := out.Ack
 	if err := b.publisher.Flush(context.Background()); err != nil {
-		out.Report(b.rest(err))
+		out.Report(b.backOff(err))
 		settle = out.Fail
 	}
 	for _, t := range b.held {

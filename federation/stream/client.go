@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file finds the site's gateway, and has the requests that take one answer.
+// This file finds the site's gateway, and implements the requests that have a single reply.
 
 package stream
 
@@ -23,67 +23,71 @@ import (
 	"github.com/gust-stream/gust/federation/stream/query"
 )
 
-// retryPause lies between two tries.
+// retryPause is the wait between two attempts.
 const retryPause = 500 * time.Millisecond
 
-// Client reaches streams through the gateway of its site. They are named site/name; those of its own need no site. It is for one goroutine.
+// Client accesses streams through the gateway of its site. Streams are named site/name, and the site may be omitted for
+// local ones. A Client must be used by only one goroutine.
 type Client struct {
-	cluster cluster.Config
-	refused error              // why the conf does not allow a connection
-	door    cluster.StreamDoor // the last that worked
+	cluster  cluster.Config
+	refused  error              // set if the configuration has a setting that clients do not support
+	endpoint cluster.StreamDoor // the gateway's address and token, cached until a connection fails
 }
 
-// NewClient makes a Client for the site whose cluster state a conf names. It opens nothing.
+// NewClient returns a Client for the site whose cluster state conf refers to. It opens nothing.
 func NewClient(conf config.Conf) *Client {
 	return &Client{cluster: cluster.ConfigFrom(conf), refused: config.Unsupported(conf, config.DaemonClient)}
 }
 
-func (c *Client) findDoor(ctx context.Context) error {
+func (c *Client) findEndpoint(ctx context.Context) error {
 	if c.refused != nil {
 		return c.refused
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, ioTimeout)
 	defer cancel()
 	state, err := cluster.Connect(ctx, c.cluster, zap.NewNop())
 	if err != nil {
 		return err
 	}
 	defer state.Close()
-	if c.door, err = state.StreamDoor(ctx); err == nil && c.door.Address == "" {
+	c.endpoint, err = state.StreamDoor(ctx)
+	if err == nil && c.endpoint.Address == "" {
 		return errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
 	}
 	return err
 }
 
-// open makes a connection and its first request.
-func (c *Client) open(ctx context.Context, name string, r request) (l *line, answer reply, err error) {
+// open connects to the gateway and sends the first request.
+func (c *Client) open(ctx context.Context, name string, r request) (l *lineConn, answer reply, err error) {
 	r.Version, r.Stream = wireVersion, name
 	if site, rest, ok := strings.Cut(name, "/"); ok {
 		r.Site, r.Stream = site, rest
 	}
-	if c.door.Address == "" {
-		if err := c.findDoor(ctx); err != nil {
+	if c.endpoint.Address == "" {
+		if err := c.findEndpoint(ctx); err != nil {
 			return nil, answer, err
 		}
 	}
-	conn, err := (&net.Dialer{Timeout: sites.Patience}).DialContext(ctx, "tcp", c.door.Address)
+	conn, err := (&net.Dialer{Timeout: sites.Patience}).DialContext(ctx, "tcp", c.endpoint.Address)
 	if err == nil {
-		_, _ = io.WriteString(conn, c.door.Token) // the next write would fail too
-		l = newLine(conn, maxLine)
+		_, _ = io.WriteString(conn, c.endpoint.Token) // If this fails, so does the next write.
+		l = newLineConn(conn, maxLine)
 		if answer, err = l.call(ctx, r); err == nil {
 			return l, answer, nil
 		}
 	}
 	if answer.Error == "" {
-		c.door, err = cluster.StreamDoor{}, fmt.Errorf("call the gateway: %w", err) // each start of it has another
+		// The gateway may have restarted, which changes its token and possibly its port.
+		c.endpoint = cluster.StreamDoor{}
+		err = fmt.Errorf("call the gateway: %w", err)
 	}
 	return nil, answer, err
 }
 
-// call is a client's question. After an error the line is closed.
-func (l *line) call(ctx context.Context, question any) (answer reply, err error) {
+// call sends a client's message and returns the reply. It closes the connection on any error.
+func (l *lineConn) call(ctx context.Context, question any) (answer reply, err error) {
 	defer context.AfterFunc(ctx, l.close)()
-	if err = l.ask(question, &answer); err == nil {
+	if err = l.roundTrip(question, &answer); err == nil {
 		err = answer.err()
 	}
 	if err != nil {
@@ -93,9 +97,9 @@ func (l *line) call(ctx context.Context, question any) (answer reply, err error)
 	return answer, nil
 }
 
-func (l *line) close() {
+func (l *lineConn) close() {
 	if l != nil {
-		_ = l.conn.Close() // what counts has been answered
+		_ = l.conn.Close() // Everything that matters was confirmed by a reply.
 	}
 }
 
@@ -110,12 +114,12 @@ func (c *Client) Create(ctx context.Context, name string, d query.Definition) er
 	return c.once(ctx, name, request{Do: doCreate, Definition: d})
 }
 
-// Remove ends a stream of this site, with its rows, grants and subscriptions.
+// Remove deletes a stream of this site, with its rows, grants and subscriptions.
 func (c *Client) Remove(ctx context.Context, name string) error {
 	return c.once(ctx, name, request{Do: doRemove})
 }
 
-// Grant lets another site subscribe, in place of the grant that it had.
+// Grant lets another site subscribe. It replaces any earlier grant for that site.
 func (c *Client) Grant(ctx context.Context, name string, g query.Grant) error {
 	return c.once(ctx, name, request{Do: doGrant, Grant: g})
 }
@@ -125,15 +129,16 @@ func (c *Client) Revoke(ctx context.Context, name, site string) error {
 	return c.once(ctx, name, request{Do: doRevoke, Grant: query.Grant{Site: site}})
 }
 
-// Unsubscribe has the owner forget a subscriber that is not connected.
+// Unsubscribe makes the owner forget a subscriber, which must not be connected.
 func (c *Client) Unsubscribe(ctx context.Context, name, subscriber string) error {
 	return c.once(ctx, name, request{Do: doUnsubscribe, Subscription: Subscription{Name: subscriber}})
 }
 
-// List gives the streams that a site grants this one, or with "" this one's own.
+// List returns the streams that a site has granted to this one, or this site's own streams if site is empty.
 func (c *Client) List(ctx context.Context, site string) (streams []query.Status, err error) {
 	l, answer, err := c.open(ctx, site+"/", request{Do: doList})
-	if l.close(); err == nil {
+	l.close()
+	if err == nil {
 		err = json.Unmarshal(answer.Streams, &streams)
 	}
 	return streams, err

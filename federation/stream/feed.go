@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file serves a subscriber where the stream is.
+// This file serves subscribers in the site that owns the stream.
 
 package stream
 
@@ -19,32 +19,33 @@ import (
 )
 
 const (
-	// mostSubscribers bounds those of one site to one stream; each connection counts, and each name that has none.
-	mostSubscribers = 64
-	maxName         = 200
-	// ratePause is the rest of a subscription whose rate is used up.
+	// maxSubscribers limits the subscribers of one site to one stream. Each connection counts as one, and so does each
+	// named subscriber that is not connected.
+	maxSubscribers = 64
+	maxName        = 200
+	// ratePause is how long a subscription waits when its grant's rate is used up.
 	ratePause = 50 * time.Millisecond
 )
 
-// feed is one connection of a subscriber.
+// feed is the owner's state for one connection of a subscriber.
 type feed struct {
-	stream     *owned
+	stream     *ownedStream
 	grant      *grant
 	subscriber *query.Subscriber // guarded by the stream's mu
 	run        *query.Run
 	next       mark
 }
 
-func (o *owned) feed(ctx context.Context, l *line, site string, r request) error {
+func (o *ownedStream) feed(ctx context.Context, l *lineConn, site string, r request) error {
 	f, err := o.admit(site, r.Subscription, r.From)
 	if err != nil {
 		return err
 	}
 	defer f.leave()
 	for answer := (reply{Schema: f.run.Schema}); ; {
-		answer.Cursor, answer.End = Cursor{o.terms.ID, f.run.Resume()}, o.tail.extent().end
+		answer.Cursor, answer.End = Cursor{o.terms.ID, f.run.Resume()}, o.rowLog.extent().end
 		var p pull
-		if err := l.ask(answer, &p); err != nil {
+		if err := l.roundTrip(answer, &p); err != nil {
 			return err
 		}
 		f.done(p.Done)
@@ -54,16 +55,19 @@ func (o *owned) feed(ctx context.Context, l *line, site string, r request) error
 	}
 }
 
-// broken logs a fault of the disk and stands in for it: files and fields are not a subscriber's business.
-func (o *owned) broken(err error) error {
+// hideDiskError logs a disk error and returns a generic one, because the details could reveal paths and fields to the
+// subscriber.
+func (o *ownedStream) hideDiskError(err error) error {
 	if errors.Is(err, errClosed) {
 		return err
 	}
-	o.tail.log.Error("subscriber is not served", zap.Error(err))
-	return errors.New("the owner of " + o.name + " has trouble with its disk")
+	o.rowLog.log.Error("cannot serve a subscriber", zap.Error(err))
+	return errors.New("the owner of " + o.name + " has a disk error; see the log of its gateway")
 }
 
-func (o *owned) admit(site string, s Subscription, from Cursor) (*feed, error) {
+// admit checks a subscription against the site's grant and limits, and registers the subscriber. The starting row comes
+// from the subscriber's cursor, or else from the saved position for its name, or else from OnlyNew.
+func (o *ownedStream) admit(site string, s Subscription, from Cursor) (*feed, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	g, err := o.grantOf(site)
@@ -71,19 +75,21 @@ func (o *owned) admit(site string, s Subscription, from Cursor) (*feed, error) {
 		return nil, err
 	}
 	if len(s.Name) > maxName || strings.ContainsFunc(s.Name, unprintable) {
-		return nil, refusef("a subscriber's name has up to %d bytes that can be printed", maxName)
+		return nil, refusef("a subscriber's name must be printable and have at most %d bytes", maxName)
 	}
-	f, e, taken := &feed{stream: o, grant: g}, o.tail.extent(), 0
+	f, e, taken := &feed{stream: o, grant: g}, o.rowLog.extent(), 0
 	for _, other := range o.terms.Subscribers {
 		if other.Site == site && other.Name == s.Name && s.Name != "" {
-			f.subscriber, taken = other, taken+other.Connections
+			f.subscriber = other
+			taken += other.Connections
 		} else if other.Site == site {
 			taken += max(other.Connections, 1)
 		}
 	}
 	switch {
-	case taken >= mostSubscribers:
-		return nil, refusef("site %s has %d subscribers of %s already; gust stream unsubscribe removes one", site, taken, o.name)
+	case taken >= maxSubscribers:
+		return nil, refusef("site %s already has %d subscribers of %s; remove one with gust stream unsubscribe",
+			site, taken, o.name)
 	case from.ID == o.terms.ID:
 		f.next.row = min(max(from.Row, 0), e.end)
 	case f.subscriber != nil:
@@ -104,8 +110,9 @@ func (o *owned) admit(site string, s Subscription, from Cursor) (*feed, error) {
 		f.subscriber = &query.Subscriber{Site: site, Name: s.Name, Done: f.next.row}
 		if all := append(slices.Clone(o.terms.Subscribers), f.subscriber); s.Name == "" {
 			o.terms.Subscribers = all
-		} else if err := o.store(o.terms.Grants, all); err != nil { // now: after a crash, "only new" would be a later row
-			return nil, o.broken(err)
+		} else if err := o.store(o.terms.Grants, all); err != nil {
+			// A new name must be saved at once. Otherwise OnlyNew would start at a later row after a crash.
+			return nil, o.hideDiskError(err)
 		}
 	}
 	f.subscriber.Connections++
@@ -116,13 +123,15 @@ func (f *feed) leave() {
 	o := f.stream
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if f.subscriber.Connections--; f.subscriber.Name == "" {
+	f.subscriber.Connections--
+	if f.subscriber.Name == "" {
 		o.terms.Subscribers = slices.DeleteFunc(o.terms.Subscribers, func(s *query.Subscriber) bool { return s == f.subscriber })
 	}
 }
 
-// unsubscribe forgets a subscriber of a site. The owner may name those of others, as site/name.
-func (o *owned) unsubscribe(site, name string) error {
+// unsubscribe removes one of a site's subscribers. The owner may also remove those of other sites, which it names as
+// site/name.
+func (o *ownedStream) unsubscribe(site, name string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if _, err := o.grantOf(site); err != nil {
@@ -138,11 +147,12 @@ func (o *owned) unsubscribe(site, name string) error {
 		return refusef("subscriber %q is connected", name)
 	}
 	if err := o.store(o.terms.Grants, slices.Delete(slices.Clone(o.terms.Subscribers), i, i+1)); err != nil {
-		return o.broken(err)
+		return o.hideDiskError(err)
 	}
 	return nil
 }
 
+// done advances the subscriber's position, but never beyond the results that it was sent.
 func (f *feed) done(c Cursor) {
 	o := f.stream
 	o.mu.Lock()
@@ -152,25 +162,26 @@ func (f *feed) done(c Cursor) {
 	}
 }
 
-// await answers a pull: with rows, when the subscriber has caught up, or after quiet.
-func (f *feed) await(ctx context.Context, most int) (answer reply, err error) {
-	waiting, cancel := context.WithTimeout(ctx, quiet)
+// await answers a pull. It returns when there are results, when the subscriber's cursor has caught up with the stream, or
+// after pollTimeout.
+func (f *feed) await(ctx context.Context, limit int) (answer reply, err error) {
+	waiting, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	for before := f.run.Resume(); ; {
-		e, counts := f.stream.tail.extent(), query.Counts{}
-		if f.run.Ready() == 0 && most > 0 {
+		e, counts := f.stream.rowLog.extent(), query.Counts{}
+		if f.run.Ready() == 0 && limit > 0 {
 			if counts, err = f.advance(e); err != nil {
-				return answer, f.stream.broken(err)
+				return answer, f.stream.hideDiskError(err)
 			}
 		}
-		if err := f.take(&answer, most, counts); err != nil {
+		if err := f.take(&answer, limit, counts); err != nil {
 			return answer, err
 		}
 		switch {
-		case len(answer.Rows) > 0 || most <= 0 || waiting.Err() != nil:
+		case len(answer.Rows) > 0 || limit <= 0 || waiting.Err() != nil:
 			return answer, ctx.Err()
 		case f.run.Ready() > 0:
-			_ = clock.Wait(waiting, ratePause) // the next round sees an end
+			_ = clock.Wait(waiting, ratePause) // The next iteration notices a timeout.
 		case f.next.row < e.end:
 		case f.run.Resume() > before:
 			return answer, nil
@@ -183,10 +194,10 @@ func (f *feed) await(ctx context.Context, most int) (answer reply, err error) {
 	}
 }
 
-// advance takes the next rows through the query.
+// advance runs the next rows through the query.
 func (f *feed) advance(e extent) (c query.Counts, err error) {
 	if f.next.row < e.end {
-		rows, next, at, err := f.stream.tail.read(f.next, e.end)
+		rows, next, at, err := f.stream.rowLog.read(f.next, e.end)
 		if err != nil {
 			return c, err
 		}
@@ -200,8 +211,9 @@ func (f *feed) advance(e extent) (c query.Counts, err error) {
 	return c, nil
 }
 
-// take is the only way of rows to a subscriber. It holds the lock that a revocation takes, so none is let out after one.
-func (f *feed) take(answer *reply, most int, c query.Counts) error {
+// take moves results into a reply, and is the only path by which rows reach a subscriber. It checks the grant under the
+// lock that a revocation takes, so no row enters a reply after a revocation.
+func (f *feed) take(answer *reply, limit int, c query.Counts) error {
 	o := f.stream
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -213,14 +225,15 @@ func (f *feed) take(answer *reply, most int, c query.Counts) error {
 	case o.closed:
 		return errClosed
 	case g != f.grant:
-		return errors.New("the grant has changed") // the subscriber comes again, and its query is held against the new one
+		// The subscriber reconnects, and its query is then checked against the new grant.
+		return errors.New("the grant has changed")
 	case g == nil || g.Rate == 0:
-		answer.Rows = f.run.Take(most, batchBytes)
+		answer.Rows = f.run.Take(limit, batchBytes)
 	default:
 		if g.limit == nil {
 			g.limit = rate.NewLimiter(rate.Limit(g.Rate), g.Rate)
 		}
-		answer.Rows = f.run.Take(int(min(float64(most), g.limit.TokensAt(now))), batchBytes)
+		answer.Rows = f.run.Take(int(min(float64(limit), g.limit.TokensAt(now))), batchBytes)
 		g.limit.ReserveN(now, len(answer.Rows))
 	}
 	c.Sent = int64(len(answer.Rows))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file comes to a hub as strangers and bad peers do, and damages its files.
+// This file tests a hub with unauthenticated clients, misbehaving peers and damaged files.
 
 package stream
 
@@ -44,29 +44,30 @@ func TestAnotherSiteOnlyReadsWhatIsGranted(t *testing.T) {
 	}
 	refused(t, us.Unsubscribe(ctx, "eu/notes", "eu/inhouse"), "has no subscriber")
 	for _, name := range []string{"eu/private", "eu/absent", "eu/../streams/private"} {
-		ends(t, us.subscribe(name, Subscription{}), "no stream "+name+" is granted to site us")
+		awaitRefusal(t, us.subscribe(name, Subscription{}), "no stream "+name+" is granted to site us")
 	}
 	listed, err := us.List(ctx, "eu")
 	must(t, err)
 	same(t, listed, "[{eu/notes {[{n int}] 0 { 0  0s}}  0 0 {0 0 0} [{us [n] 0 0}] []}]")
 
-	// Subscribers that never ask for rows hold nobody up, and are bounded.
-	for range mostSubscribers {
+	// Subscribers that never ask for rows block no others, and their number is limited.
+	for range maxSubscribers {
 		_, err := us.subscribe("eu/notes", Subscription{}).Next(ctx, 0)
 		must(t, err)
 	}
-	ends(t, us.subscribe("eu/notes", Subscription{}), "64 subscribers")
+	awaitRefusal(t, us.subscribe("eu/notes", Subscription{}), "64 subscribers")
 	eu.publish("notes", 0, 1, 0)
 	same(t, upTo(t, own, 1).Rows, "[[0 hush0]]")
 }
 
-// answerTo sends bytes and gives all that comes until the other side closes.
+// answerTo sends text, and returns everything that arrives until the other side closes.
 func answerTo(t *testing.T, conn net.Conn, text string) string {
 	t.Helper()
-	must(t, conn.SetDeadline(time.Now().Add(patience/2)))
+	must(t, conn.SetDeadline(time.Now().Add(ioTimeout/2)))
 	_, _ = io.WriteString(conn, text)
 	answer, err := io.ReadAll(conn)
-	if _ = conn.Close(); os.IsTimeout(err) {
+	_ = conn.Close()
+	if os.IsTimeout(err) {
 		t.Fatalf("%.80q: %v", text, err)
 	}
 	return string(answer)
@@ -75,29 +76,29 @@ func answerTo(t *testing.T, conn net.Conn, text string) string {
 func TestHostileCallers(t *testing.T) {
 	eu, us := pair(t)
 	dial := func() net.Conn {
-		conn, err := net.Dial("tcp", eu.door.Address)
+		conn, err := net.Dial("tcp", eu.endpoint.Address)
 		must(t, err)
 		t.Cleanup(func() { _ = conn.Close() })
 		return conn
 	}
-	for range 3 * mostStrangers {
+	for range 3 * maxUnauthenticated {
 		dial()
 	}
 	same(t, answerTo(t, dial(), rand.Text()+`{"version":1,"do":"remove","stream":"notes"}`+"\n"), "")
 	noise := make([]byte, 4096)
 	_, _ = rand.Read(noise)
-	answerTo(t, dial(), eu.door.Token+string(noise)+"\n")
-	answerTo(t, dial(), eu.door.Token+strings.Repeat("[", maxLine))
+	answerTo(t, dial(), eu.endpoint.Token+string(noise)+"\n")
+	answerTo(t, dial(), eu.endpoint.Token+strings.Repeat("[", maxLine))
 	publish := `{"version":1,"do":"publish","stream":"notes"}` + "\n"
 	for text, why := range map[string]string{
 		`{"version":2}`: "version 2",
-		`{"version":1,"do":"create","stream":"../x"}`:                    "is no name",
+		`{"version":1,"do":"create","stream":"../x"}`:                    "is not a valid name",
 		publish + `[[1,"a"],["1","a"]]`:                                  "takes values of type",
 		publish + `[[1]]`:                                                "1 values for 2 fields",
 		publish + `[[1,"` + strings.Repeat("a", MaxRow) + `"]]`:          "at most 65536",
 		publish + `[` + strings.Repeat(`[1,""],`, batchRows) + `[1,""]]`: "a batch has at most",
 	} {
-		if answer := answerTo(t, dial(), eu.door.Token+text+"\n"); !strings.Contains(answer, why) {
+		if answer := answerTo(t, dial(), eu.endpoint.Token+text+"\n"); !strings.Contains(answer, why) {
 			t.Errorf("want %q, have %s", why, answer)
 		}
 	}
@@ -115,9 +116,9 @@ func TestHalfMessagesAndSlowReadersAreGivenUp(t *testing.T) {
 		here, there := net.Pipe()
 		half := func() { _, _ = io.WriteString(there, `{"ver`) }
 		go half()
-		same(t, shows(here, rand.Text()), "false")
+		same(t, authenticate(here, rand.Text()), "false")
 		go half()
-		if l := newLine(here, maxLine); l.hear(new(request)) == nil || !errors.Is(l.say(reply{}), os.ErrDeadlineExceeded) {
+		if l := newLineConn(here, maxLine); l.receive(new(request)) == nil || !errors.Is(l.send(reply{}), os.ErrDeadlineExceeded) {
 			t.Error("no error")
 		}
 	})
@@ -132,7 +133,7 @@ func TestHostileOwner(t *testing.T) {
 	}
 	eu.answer = func(_ context.Context, c *sites.Call) error {
 		var r request
-		err := errors.Join(c.Answer(struct{}{}), newLine(c, maxLine).hear(&r))
+		err := errors.Join(c.Answer(struct{}{}), newLineConn(c, maxLine).receive(&r))
 		fmt.Fprintln(c, answers[r.Stream])
 		_, _ = io.Copy(io.Discard, c)
 		return err
@@ -145,7 +146,7 @@ func TestHostileOwner(t *testing.T) {
 	}
 }
 
-// script is a connection whose other end has said all.
+// script is a connection that reads prepared input and records its output.
 type script struct {
 	net.Conn
 	in  io.Reader
@@ -161,7 +162,7 @@ func FuzzPeer(f *testing.F) {
 	talk := func(ctx context.Context, site, text string) string {
 		conn, _ := net.Pipe()
 		s, r := &script{Conn: conn, in: strings.NewReader(text)}, request{}
-		if l := newLine(s, maxPeerLine); l.hear(&r) == nil {
+		if l := newLineConn(s, maxPeerLine); l.receive(&r) == nil {
 			l.end(h.serve(ctx, l, site, r))
 		}
 		return s.out.String()
@@ -169,7 +170,7 @@ func FuzzPeer(f *testing.F) {
 	err := errors.Join(h.load(f.Context()), h.create(f.Context(), "notes", notes()))
 	talk(f.Context(), "eu", `{"version":1,"do":"publish","stream":"notes"}`+"\n"+`[[1,"hush"]]`)
 	o := h.streams["notes"]
-	if err != nil || o.grant(query.Grant{Site: "us", Fields: []string{"n"}}) != nil || o.tail.extent().end != 1 {
+	if err != nil || o.grant(query.Grant{Site: "us", Fields: []string{"n"}}) != nil || o.rowLog.extent().end != 1 {
 		f.Fatal("no stream", err)
 	}
 	f.Cleanup(func() { _ = o.close(f.Context()) })
@@ -177,7 +178,7 @@ func FuzzPeer(f *testing.F) {
 		f.Add(`{"version":1,"do":"subscribe","stream":"notes",` + more + "}\n" + `{"most":-1,"done":{"id":"ID","row":99}}` + "\n" + `{"most":9}`)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		ctx, cancel := context.WithTimeout(t.Context(), quiet)
+		ctx, cancel := context.WithTimeout(t.Context(), pollTimeout)
 		defer cancel()
 		if answer := talk(ctx, "us", strings.ReplaceAll(text, "ID", o.terms.ID)); strings.Contains(answer, `"hush"]`) {
 			t.Error(answer)
@@ -210,13 +211,14 @@ func TestDamageOnDisk(t *testing.T) {
 		os.Truncate(filepath.Join(dir, "half", termsFile), 100), terms{Version: 2}.write(filepath.Join(dir, "newer")))
 	eu.start()
 	for name, why := range faults {
-		ends(t, eu.subscribe(name, Subscription{}), filepath.Join(dir, name, termsFile)+" "+why)
-		ends(t, us.subscribe("eu/"+name, Subscription{}), "is granted")
+		awaitRefusal(t, eu.subscribe(name, Subscription{}), filepath.Join(dir, name, termsFile)+" "+why)
+		awaitRefusal(t, us.subscribe("eu/"+name, Subscription{}), "is granted")
 		must(t, eu.Remove(ctx, name))
 	}
 	eu.publish("notes", 4, 5, 0)
 	d := upTo(t, us.subscribe("eu/notes", Subscription{}), eu.status().Published)
-	if same(t, d.Rows, "[[0] [2] [4]]"); d.Missed < 2 {
+	same(t, d.Rows, "[[0] [2] [4]]")
+	if d.Missed < 2 {
 		t.Errorf("%d missed: the number of a lost row was given again", d.Missed)
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the gateway's part as a whole: its settings, its start and stop, which streams there are.
+// This file defines Hub, with its settings, its start and stop, and the creation and removal of streams.
 
 package stream
 
@@ -32,51 +32,54 @@ import (
 )
 
 const (
-	mostStreams = 256
-	// mostStrangers bounds the connections that have not shown the token yet.
-	mostStrangers = 128
-	// aside is the folder in which a stream comes into being and ends, so that a crash leaves it whole or not at all. No stream can have this name.
-	aside = ".aside"
+	maxStreams = 256
+	// maxUnauthenticated limits the connections that have not sent the token yet.
+	maxUnauthenticated = 128
+	// scratchDir is the directory in which a stream is assembled before it is renamed into place, and to which it is
+	// renamed for deletion. A crash therefore leaves a stream either complete or absent. It is not a valid stream name.
+	scratchDir = ".aside"
 )
 
-// Config is a Hub's settings.
+// Config holds the settings of a Hub.
 type Config struct {
 	Site string
-	// Dir has a folder for each stream. The caller keeps other processes out.
+	// Dir holds a directory for each stream. The caller must keep other processes out of it.
 	Dir string
-	// Listen is the address for clients of this site, who are told Host and its port.
+	// Listen is the address on which to accept this site's clients. Host is the host name that is advertised to them.
 	Listen, Host string
 }
 
-// ConfigFrom reads the settings from a conf. stormHome is what relative folders are relative to, bind the address of all ports.
+// ConfigFrom reads the settings from conf. Relative directories are resolved against stormHome, and bind is the address on
+// which all ports listen.
 func ConfigFrom(conf config.Conf, stormHome, bind string) Config {
 	host := bind
 	if bind == "" || net.ParseIP(bind).IsUnspecified() {
-		host, _ = config.Hostname(conf) // without one, clients call their own machine
+		host, _ = config.Hostname(conf) // Without a name, clients connect to their own machine.
 	}
 	return Config{
-		Site: conf.String(config.GustSiteName, ""), Dir: filepath.Join(config.LocalDir(conf, stormHome), "streams"),
+		Site:   conf.String(config.GustSiteName, ""),
+		Dir:    filepath.Join(config.LocalDir(conf, stormHome), "streams"),
 		Listen: net.JoinHostPort(bind, strconv.FormatInt(conf.Int(config.GustGatewayStreamsPort, 0), 10)),
 		Host:   conf.String(config.GustGatewayHost, host),
 	}
 }
 
-// Hub has the streams of one site.
+// Hub stores and serves the named streams of one site.
 type Hub struct {
 	cfg     Config
 	cluster *cluster.State
 	log     *zap.Logger
 
-	mu      sync.Mutex        // guards streams; held while one is made or removed
-	streams map[string]*owned // nil before and after Run
+	mu      sync.Mutex              // guards streams; held while a stream is created or removed
+	streams map[string]*ownedStream // nil before and after Run
 }
 
-// NewHub makes a Hub; it opens and starts nothing.
+// NewHub returns a Hub. It opens and starts nothing.
 func NewHub(cfg Config, state *cluster.State, log *zap.Logger) *Hub {
 	return &Hub{cfg: cfg, cluster: state, log: log.Named("streams")}
 }
 
-// Run serves until ctx ends. The mesh leads to other sites, and has Answer for the Kind.
+// Run serves until ctx ends. mesh connects to the other sites, and must have Answer as its handler for Kind.
 func (h *Hub) Run(ctx context.Context, mesh *sites.Mesh) error {
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", h.cfg.Listen)
 	if err != nil {
@@ -85,15 +88,15 @@ func (h *Hub) Run(ctx context.Context, mesh *sites.Mesh) error {
 	if err := h.load(ctx); err != nil {
 		return errors.Join(err, ln.Close())
 	}
-	_, port, _ := net.SplitHostPort(ln.Addr().String()) // it has one
-	door := cluster.StreamDoor{Address: net.JoinHostPort(h.cfg.Host, port), Token: rand.Text()}
+	_, port, _ := net.SplitHostPort(ln.Addr().String()) // A TCP address always has a port.
+	endpoint := cluster.StreamDoor{Address: net.JoinHostPort(h.cfg.Host, port), Token: rand.Text()}
 	var parts sync.WaitGroup
-	parts.Go(func() { h.keepReporting(ctx, door) })
+	parts.Go(func() { h.keepReporting(ctx, endpoint) })
 	parts.Go(func() { h.keepSaving(ctx) })
-	accept.Serve(ctx, ln, mostStrangers, func(conn net.Conn, known func()) {
-		if shows(conn, door.Token) {
+	accept.Serve(ctx, ln, maxUnauthenticated, func(conn net.Conn, known func()) {
+		if authenticate(conn, endpoint.Token) {
 			known()
-			l := newLine(conn, maxLine)
+			l := newLineConn(conn, maxLine)
 			l.end(h.serveClient(ctx, l, mesh))
 		}
 	})
@@ -112,13 +115,14 @@ func (h *Hub) load(ctx context.Context) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("list the named streams: %w", err)
 	}
-	streams := map[string]*owned{}
+	streams := map[string]*ownedStream{}
 	for _, e := range entries {
 		if query.CheckName(e.Name()) != nil {
 			continue
 		}
 		o := openOwned(ctx, h.cfg.Site, filepath.Join(h.cfg.Dir, e.Name()), h.log)
-		if streams[e.Name()] = o; o.fault != nil && ctx.Err() == nil {
+		streams[e.Name()] = o
+		if o.fault != nil && ctx.Err() == nil {
 			h.log.Error("stream cannot be used", zap.String("stream", o.name), zap.Error(o.fault))
 		}
 	}
@@ -128,19 +132,20 @@ func (h *Hub) load(ctx context.Context) error {
 	return nil
 }
 
-// keepReporting writes only what has changed, so a site without streams pays nothing.
-func (h *Hub) keepReporting(ctx context.Context, door cluster.StreamDoor) {
-	for h.cluster.SetStreamDoor(ctx, door) != nil {
+// keepReporting publishes the Hub's address and token in the cluster state, and then the status of its streams. It writes
+// the status only when it has changed, so a site without streams causes no periodic writes.
+func (h *Hub) keepReporting(ctx context.Context, endpoint cluster.StreamDoor) {
+	for h.cluster.SetStreamDoor(ctx, endpoint) != nil {
 		if clock.Wait(ctx, retryPause) != nil {
 			return
 		}
 	}
-	h.log.Info("named streams are served", zap.String("address", door.Address))
+	h.log.Info("named streams are served", zap.String("address", endpoint.Address))
 	var written []query.Status
 	for again := true; again; again = clock.Wait(ctx, cluster.SiteReportEvery) == nil {
 		if now := h.list(h.cfg.Site); !reflect.DeepEqual(now, written) {
 			if err := h.cluster.SetStreams(ctx, now); err != nil {
-				h.log.Debug("report not written", zap.Error(err))
+				h.log.Debug("cannot write the status of the named streams", zap.Error(err))
 				continue
 			}
 			written = now
@@ -152,16 +157,16 @@ func (h *Hub) keepSaving(ctx context.Context) {
 	for clock.Wait(ctx, cluster.SiteReportEvery) == nil {
 		for _, o := range h.all() {
 			if err := o.save(); err != nil {
-				h.log.Warn("positions of subscribers are not saved", zap.String("stream", o.name), zap.Error(err))
+				h.log.Warn("cannot save the positions of subscribers", zap.String("stream", o.name), zap.Error(err))
 			}
 		}
 	}
 }
 
-func (h *Hub) all() []*owned {
+func (h *Hub) all() []*ownedStream {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.SortedFunc(maps.Values(h.streams), func(a, b *owned) int { return cmp.Compare(a.name, b.name) })
+	return slices.SortedFunc(maps.Values(h.streams), func(a, b *ownedStream) int { return cmp.Compare(a.name, b.name) })
 }
 
 func (h *Hub) list(site string) []query.Status {
@@ -174,7 +179,7 @@ func (h *Hub) list(site string) []query.Status {
 	return list
 }
 
-// create may be repeated with the same definition.
+// create creates a stream. It succeeds without effect if the stream exists with the same definition.
 func (h *Hub) create(ctx context.Context, name string, d query.Definition) error {
 	if err := errors.Join(query.CheckName(name), d.Check()); err != nil {
 		return refusedError{err}
@@ -185,11 +190,11 @@ func (h *Hub) create(ctx context.Context, name string, d query.Definition) error
 	case o != nil && reflect.DeepEqual(o.terms.Definition, d):
 		return nil
 	case o != nil:
-		return refusef("%s is there already, with another definition", o.name)
-	case len(h.streams) >= mostStreams:
-		return refusef("a site has at most %d streams", mostStreams)
+		return refusef("stream %s already exists with a different definition", o.name)
+	case len(h.streams) >= maxStreams:
+		return refusef("a site can have at most %d streams", maxStreams)
 	}
-	dir, draft := filepath.Join(h.cfg.Dir, name), filepath.Join(h.cfg.Dir, aside)
+	dir, draft := filepath.Join(h.cfg.Dir, name), filepath.Join(h.cfg.Dir, scratchDir)
 	t := terms{Version: termsVersion, ID: rand.Text(), Definition: d}
 	if err := cmp.Or(os.RemoveAll(draft), os.MkdirAll(draft, 0o700), t.write(draft)); err != nil {
 		return err
@@ -205,11 +210,11 @@ func (h *Hub) create(ctx context.Context, name string, d query.Definition) error
 func (h *Hub) remove(ctx context.Context, name string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	o, rest := h.streams[name], filepath.Join(h.cfg.Dir, aside)
+	o, rest := h.streams[name], filepath.Join(h.cfg.Dir, scratchDir)
 	if o == nil {
-		return nil // somebody else was quicker
+		return nil // A concurrent request has removed it.
 	}
 	delete(h.streams, name)
-	_ = o.close(ctx) // what it could not write goes anyway
+	_ = o.close(ctx) // A failed write does not matter, since the files are deleted.
 	return errors.Join(os.RemoveAll(rest), os.Rename(o.dir, rest), regular.SyncDir(h.cfg.Dir), os.RemoveAll(rest))
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file runs spout and bolt linked into a Go worker's executors.
+// This file runs the spout and the bolt within a Go worker's executors.
 
 package stream
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is one stream of this site: its definition, grants and subscribers, and the file that has them.
+// This file manages a stream that this site owns: its definition, grants and subscribers, and the file that stores them.
 
 package stream
 
@@ -27,11 +27,12 @@ import (
 
 const (
 	termsFile = "terms"
-	// termsVersion is also that of the batches in the journal beside it.
+	// termsVersion is the format version of that file, and also of the batches in the journal beside it.
 	termsVersion = 1
 )
 
-// terms are what outlives the gateway beside the rows. Their file has a line with the XXH64 of the rest in hex, then JSON.
+// terms is a stream's durable metadata. Its file consists of a line with the XXH64 of the rest in hexadecimal, followed by
+// JSON.
 type terms struct {
 	Version     int                 `json:"version"`
 	ID          string              `json:"id"`
@@ -41,10 +42,11 @@ type terms struct {
 	Subscribers []*query.Subscriber `json:"subscribers"`
 }
 
-// grant is replaced and never changed, so a subscription knows by the pointer that its own still stands.
+// grant is replaced rather than modified, so a subscription can compare pointers to see whether its grant is still in
+// force.
 type grant struct {
 	query.Grant
-	limit *rate.Limiter // made at its first use
+	limit *rate.Limiter // created on first use; the stream's mu guards it
 }
 
 func checkLine(text []byte) []byte { return fmt.Appendf(nil, "%016x\n", xxhash.Sum64(text)) }
@@ -66,7 +68,7 @@ func readTerms(dir string) (t terms, err error) {
 	_, text, _ := bytes.Cut(whole, []byte("\n"))
 	intact := bytes.HasPrefix(whole, checkLine(text)) && json.Unmarshal(text, &t) == nil
 	if t.Version > termsVersion {
-		return terms{}, fmt.Errorf("%s is of version %d, this gust knows %d", path, t.Version, termsVersion)
+		return terms{}, fmt.Errorf("%s is of version %d, but this gust supports only version %d", path, t.Version, termsVersion)
 	}
 	if !intact || t.Definition.Check() != nil || slices.Contains(t.Grants, nil) || slices.Contains(t.Subscribers, nil) {
 		return terms{}, fmt.Errorf("%s is damaged", path)
@@ -78,21 +80,25 @@ func readTerms(dir string) (t terms, err error) {
 	return t, nil
 }
 
-// owned is a stream of this site. One with a fault has no tail and no grants, and can only be removed.
-type owned struct {
+// ownedStream is a stream that this site owns. If it could not be opened, fault is set. It then has no row log and no
+// grants, and can only be removed.
+type ownedStream struct {
 	site, name, dir string
 	fault           error
-	tail            *tail
+	rowLog          *rowLog
 
-	mu            sync.Mutex // guards all below but ID and Definition, which never change; held while the file is written
+	// mu guards the fields below, except terms.ID and terms.Definition, which never change. It is held while the file is
+	// written.
+	mu            sync.Mutex
 	terms         terms
 	dirty, closed bool
 }
 
-func openOwned(ctx context.Context, site, dir string, log *zap.Logger) *owned {
-	o := &owned{site: site, name: site + "/" + filepath.Base(dir), dir: dir}
-	if o.terms, o.fault = readTerms(dir); o.fault == nil {
-		o.tail, o.fault = openTail(ctx, dir, o.terms.Definition, log.With(zap.String("stream", o.name)))
+func openOwned(ctx context.Context, site, dir string, log *zap.Logger) *ownedStream {
+	o := &ownedStream{site: site, name: site + "/" + filepath.Base(dir), dir: dir}
+	o.terms, o.fault = readTerms(dir)
+	if o.fault == nil {
+		o.rowLog, o.fault = openRowLog(ctx, dir, o.terms.Definition, log.With(zap.String("stream", o.name)))
 	}
 	if o.fault != nil {
 		o.terms, o.closed = terms{}, true
@@ -100,8 +106,9 @@ func openOwned(ctx context.Context, site, dir string, log *zap.Logger) *owned {
 	return o
 }
 
-// store writes the terms with these grants and subscribers, which count if that worked. The caller holds mu.
-func (o *owned) store(grants []*grant, subscribers []*query.Subscriber) error {
+// store writes the metadata with the given grants and subscribers, which take effect only if the write succeeds. The caller
+// holds mu.
+func (o *ownedStream) store(grants []*grant, subscribers []*query.Subscriber) error {
 	if o.closed {
 		return errClosed
 	}
@@ -110,12 +117,14 @@ func (o *owned) store(grants []*grant, subscribers []*query.Subscriber) error {
 	if err := next.write(o.dir); err != nil {
 		return err
 	}
-	o.terms.Grants, o.terms.Subscribers, o.dirty = grants, subscribers, false
+	o.terms.Grants, o.terms.Subscribers = grants, subscribers
+	o.dirty = false
 	return nil
 }
 
-// save writes counts and positions. Older ones make rows come twice, and lose none.
-func (o *owned) save() error {
+// save writes the counters and the subscribers' positions if they have changed. After a crash, stale positions cause rows
+// to be delivered twice, but lose none.
+func (o *ownedStream) save() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !o.dirty || o.closed {
@@ -124,21 +133,21 @@ func (o *owned) save() error {
 	return o.store(o.terms.Grants, o.terms.Subscribers)
 }
 
-func (o *owned) close(ctx context.Context) error {
+func (o *ownedStream) close(ctx context.Context) error {
 	if o.fault != nil {
 		return nil //nolint:nilerr // it was never opened
 	}
 	o.mu.Lock()
 	o.closed = true
 	o.mu.Unlock()
-	return o.tail.close(ctx)
+	return o.rowLog.close(ctx)
 }
 
-func (o *owned) grantsBut(site string) []*grant {
+func (o *ownedStream) grantsExcept(site string) []*grant {
 	return slices.DeleteFunc(slices.Clone(o.terms.Grants), func(g *grant) bool { return g.Site == site })
 }
 
-func (o *owned) grant(g query.Grant) error {
+func (o *ownedStream) grant(g query.Grant) error {
 	if err := errors.Join(sites.CheckName(g.Site), g.Check(o.terms.Definition.Schema)); err != nil {
 		return refusedError{err}
 	}
@@ -147,30 +156,31 @@ func (o *owned) grant(g query.Grant) error {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.store(append(o.grantsBut(g.Site), &grant{Grant: g}), o.terms.Subscribers)
+	return o.store(append(o.grantsExcept(g.Site), &grant{Grant: g}), o.terms.Subscribers)
 }
 
-func (o *owned) revoke(site string) error {
+func (o *ownedStream) revoke(site string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	left := o.grantsBut(site)
+	left := o.grantsExcept(site)
 	if len(left) == len(o.terms.Grants) {
 		return refusef("site %q has no grant for %s", site, o.name)
 	}
-	o.terms.Grants, o.dirty = left, true // a full disk must not keep the door open
+	// Revoke in memory first, so that a full disk cannot keep the grant in force.
+	o.terms.Grants, o.dirty = left, true
 	if err := o.store(left, o.terms.Subscribers); err != nil {
-		return fmt.Errorf("the grant has ended, but a restart brings it back until this is cured: %w", err)
+		return fmt.Errorf("the grant is revoked, but a restart would restore it until the revocation can be saved: %w", err)
 	}
 	return nil
 }
 
-// notGranted is the same for a stream that is there and one that is not.
+// notGranted returns the same refusal whether or not the stream exists, so that other sites cannot discover stream names.
 func notGranted(name, site string) error {
 	return refusef("no stream %.100s is granted to site %s", name, site)
 }
 
-// grantOf is the one that holds for a site, nil for the owner. The caller holds mu.
-func (o *owned) grantOf(site string) (*grant, error) {
+// grantOf returns the grant that is in force for a site, or nil for the owner, which needs none. The caller holds mu.
+func (o *ownedStream) grantOf(site string) (*grant, error) {
 	if site == o.site {
 		return nil, nil
 	}
@@ -182,20 +192,27 @@ func (o *owned) grantOf(site string) (*grant, error) {
 	return nil, notGranted(o.name, site)
 }
 
-// status is what a site may know of the stream: another one sees only its own fields, grant and subscribers.
-func (o *owned) status(site string) (s query.Status, granted bool) {
+// status returns what a site may know about the stream. Another site sees only its granted fields, its own grant and its
+// own subscribers.
+func (o *ownedStream) status(site string) (s query.Status, granted bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	own, err := o.grantOf(site)
 	if err != nil {
 		return s, false
 	}
-	s = query.Status{Name: o.name, Definition: o.terms.Definition, Counts: o.terms.Counts, Grants: []query.Grant{}, Subscribers: []query.Subscriber{}}
+	s = query.Status{
+		Name:        o.name,
+		Definition:  o.terms.Definition,
+		Counts:      o.terms.Counts,
+		Grants:      []query.Grant{},
+		Subscribers: []query.Subscriber{},
+	}
 	if o.fault != nil {
 		s.Fault = o.fault.Error()
 		return s, true
 	}
-	e := o.tail.extent()
+	e := o.rowLog.extent()
 	s.Published, s.Retained = e.end, e.end-e.first
 	var theirs query.Counts
 	for _, sub := range o.terms.Subscribers {
@@ -210,7 +227,8 @@ func (o *owned) status(site string) (s query.Status, granted bool) {
 		}
 	}
 	if own != nil {
-		s.Definition, s.Counts = query.Definition{Schema: s.Schema.Only(own.Fields)}, theirs
+		s.Definition = query.Definition{Schema: s.Schema.Only(own.Fields)}
+		s.Counts = theirs
 	}
 	return s, true
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// This file tests a hub on a disk that loses power.
+
 package stream
 
 import (

@@ -14,17 +14,18 @@ import (
 	"github.com/gust-stream/gust/internal/clock"
 )
 
-// publishTime is how long a Publisher tries: enough for a restart of the gateway, and less than Storm waits for a sign of life of a child.
+// publishTime is how long a Publisher retries. It is long enough for a restart of the gateway, and shorter than Storm's
+// heartbeat timeout for a child process.
 const publishTime = 20 * time.Second
 
 // Publisher adds rows to a stream of its site.
 type Publisher struct {
-	// Schema is the stream's.
+	// Schema is the stream's schema.
 	Schema query.Schema
 
 	client *Client
 	name   string
-	line   *line
+	conn   *lineConn
 	rows   []json.RawMessage
 	size   int
 }
@@ -38,7 +39,8 @@ func (c *Client) Publish(ctx context.Context, name string) (*Publisher, error) {
 	return p, nil
 }
 
-// Add puts a row into the batch, unless it does not fit the schema. When the batch is full, Flush has to follow.
+// Add appends a row to the batch, or returns an error if it does not match the schema. If full is true, the caller must
+// call Flush next.
 func (p *Publisher) Add(values ...any) (full bool, err error) {
 	row, err := json.Marshal(values)
 	if err == nil {
@@ -47,47 +49,53 @@ func (p *Publisher) Add(values ...any) (full bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	p.rows, p.size = append(p.rows, row), p.size+len(row)
+	p.rows = append(p.rows, row)
+	p.size += len(row)
 	return len(p.rows) >= batchRows || p.size >= batchBytes, nil
 }
 
-// Flush returns nil when the batch is on the gateway's disk, where it is twice if an answer got lost. The batch is empty afterwards in any case.
+// Flush returns nil once the batch is on the gateway's disk. If a confirmation was lost, the batch may be stored twice. The
+// batch is empty afterwards, even after an error.
 func (p *Publisher) Flush(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, publishTime)
 	defer cancel()
 	defer func() { p.rows, p.size = nil, 0 }()
 	for {
-		old := p.line != nil // it may have been closed for being idle, which is worth no pause
+		// An existing connection may have been closed for being idle, so its failure is retried without a pause.
+		old := p.conn != nil
 		err := p.send(ctx)
 		if err == nil {
 			return nil
 		}
-		if p.Close(); Refused(err) || !old && clock.Wait(ctx, retryPause) != nil {
+		p.Close()
+		if Refused(err) || !old && clock.Wait(ctx, retryPause) != nil {
 			return err
 		}
 	}
 }
 
 func (p *Publisher) send(ctx context.Context) (err error) {
-	if p.line == nil {
+	if p.conn == nil {
 		var answer reply
-		if p.line, answer, err = p.client.open(ctx, p.name, request{Do: doPublish}); err != nil {
+		if p.conn, answer, err = p.client.open(ctx, p.name, request{Do: doPublish}); err != nil {
 			return err
 		}
 		before := p.Schema
-		// Values go by their place, and one in another's place could go to a site that must not see it.
-		if p.Schema = answer.Schema; len(p.rows) > 0 && !slices.Equal(before, p.Schema) {
-			return refusef("%s was made anew with other fields", p.name)
+		// Values are positional. Under another schema, a value could land in a field that is granted to a site that must
+		// not see it.
+		p.Schema = answer.Schema
+		if len(p.rows) > 0 && !slices.Equal(before, p.Schema) {
+			return refusef("%s was recreated with different fields", p.name)
 		}
 	}
 	if len(p.rows) > 0 {
-		_, err = p.line.call(ctx, p.rows)
+		_, err = p.conn.call(ctx, p.rows)
 	}
 	return err
 }
 
 // Close ends the connection. It does not flush.
 func (p *Publisher) Close() {
-	p.line.close()
-	p.line = nil
+	p.conn.close()
+	p.conn = nil
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file answers requests, of this site's clients and of other sites, and passes on those that are for another site.
+// This file serves the requests of local clients and of other sites, and forwards the clients' requests for streams of
+// other sites.
 
 package stream
 
@@ -16,69 +17,74 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 )
 
-// shows says whether a client begins with the token.
-func shows(conn net.Conn, token string) bool {
+// authenticate reports whether a client's first bytes are the token.
+func authenticate(conn net.Conn, token string) bool {
 	shown := make([]byte, len(token))
-	_ = conn.SetReadDeadline(time.Now().Add(sites.Patience)) // if it is closed, the read says so
+	_ = conn.SetReadDeadline(time.Now().Add(sites.Patience)) // If the connection is closed, the read reports it.
 	_, err := io.ReadFull(conn, shown)
 	return err == nil && subtle.ConstantTimeCompare(shown, []byte(token)) == 1
 }
 
-// Answer serves another site. It never passes a request on: a grant is for this site, and not for its peers.
+// Answer serves a request from another site. It never forwards one, because a grant to this site does not extend to its
+// peers.
 func (h *Hub) Answer(ctx context.Context, c *sites.Call) error {
 	if err := c.Answer(struct{}{}); err != nil {
 		return err
 	}
-	l, r := newLine(c, maxPeerLine), request{}
-	if err := l.hear(&r); err != nil {
+	l, r := newLineConn(c, maxPeerLine), request{}
+	if err := l.receive(&r); err != nil {
 		return err
 	}
 	l.end(h.serve(ctx, l, c.From.Name, r))
 	return nil
 }
 
-func (h *Hub) serveClient(ctx context.Context, l *line, mesh *sites.Mesh) error {
+// serveClient serves a local client. For a stream of another site, it relays messages in both directions and stores
+// nothing.
+func (h *Hub) serveClient(ctx context.Context, l *lineConn, mesh *sites.Mesh) error {
 	var r request
-	if err := l.hear(&r); err != nil {
+	if err := l.receive(&r); err != nil {
 		return err
 	}
 	if r.Site == "" || r.Site == h.cfg.Site {
 		return h.serve(ctx, l, h.cfg.Site, r)
 	}
-	if text, _ := json.Marshal(r); len(text) >= maxPeerLine { // it was JSON a moment ago
-		return refusef("a request to another site has less than %d bytes", maxPeerLine)
+	if text, _ := json.Marshal(r); len(text) >= maxPeerLine { // r was just decoded from JSON.
+		return refusef("a request to another site must be smaller than %d bytes", maxPeerLine)
 	}
 	conn, err := mesh.Open(ctx, r.Site, Kind, nil, &struct{}{})
 	if err != nil {
-		return fmt.Errorf("call site %s: %w", r.Site, err)
+		return fmt.Errorf("connect to site %s: %w", r.Site, err)
 	}
 	defer conn.End()
 	var message json.RawMessage
-	for far, question := newLine(conn, maxLine), any(r); ; question = message {
-		if err := far.ask(question, &message); err != nil {
+	for far, question := newLineConn(conn, maxLine), any(r); ; question = message {
+		if err := far.roundTrip(question, &message); err != nil {
 			return fmt.Errorf("site %s: %w", r.Site, err)
 		}
-		if err := l.ask(message, &message); err != nil {
+		if err := l.roundTrip(message, &message); err != nil {
 			return err
 		}
 	}
 }
 
-// serve does what a site asks, which may be this one.
-func (h *Hub) serve(ctx context.Context, l *line, site string, r request) (err error) {
+// serve carries out a request from a site, which may be this one.
+func (h *Hub) serve(ctx context.Context, l *lineConn, site string, r request) (err error) {
 	h.mu.Lock()
-	o, running, foreign := h.streams[r.Stream], h.streams != nil, site != h.cfg.Site
+	o := h.streams[r.Stream]
+	running := h.streams != nil
+	foreign := site != h.cfg.Site
 	h.mu.Unlock()
 	switch {
 	case r.Version != wireVersion:
-		return refusef("request of version %d, site %s knows %d", r.Version, h.cfg.Site, wireVersion)
+		return refusef("the request has protocol version %d, but site %s supports only version %d", r.Version, h.cfg.Site, wireVersion)
 	case !running:
-		return fmt.Errorf("the gateway of site %s is starting or ending", h.cfg.Site)
+		return fmt.Errorf("the gateway of site %s is starting or stopping", h.cfg.Site)
 	case r.Do == doList:
-		streams, _ := json.Marshal(h.list(site)) // texts and whole numbers
-		return l.say(reply{Streams: streams})
+		streams, _ := json.Marshal(h.list(site)) // Strings and integers always encode.
+		return l.send(reply{Streams: streams})
 	case foreign && r.Do != doSubscribe && r.Do != doUnsubscribe:
-		return refusef("only site %s itself may do that to its streams", h.cfg.Site)
+		return refusef("only site %s itself may change or publish to its streams", h.cfg.Site)
 	case foreign && (o == nil || o.fault != nil):
 		return notGranted(h.cfg.Site+"/"+r.Stream, site)
 	case r.Do == doCreate:
@@ -105,19 +111,20 @@ func (h *Hub) serve(ctx context.Context, l *line, site string, r request) (err e
 	if err != nil {
 		return err
 	}
-	return l.say(reply{})
+	return l.send(reply{})
 }
 
-func (o *owned) takeRows(ctx context.Context, l *line) error {
+// takeRows serves a publisher. It sends the schema, and then confirms each batch once it is durable.
+func (o *ownedStream) takeRows(ctx context.Context, l *lineConn) error {
 	for answer := (reply{Schema: o.terms.Definition.Schema}); ; answer = (reply{}) {
 		var rows []json.RawMessage
-		if err := l.ask(answer, &rows); err != nil {
+		if err := l.roundTrip(answer, &rows); err != nil {
 			return err
 		}
 		if len(rows) == 0 {
 			continue
 		}
-		if err := o.tail.add(ctx, rows); err != nil {
+		if err := o.rowLog.add(ctx, rows); err != nil {
 			return err
 		}
 	}

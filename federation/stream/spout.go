@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the spout that subscribes.
+// This file implements the spout that subscribes to a named stream.
 
 package stream
 
@@ -19,13 +19,14 @@ import (
 )
 
 const (
-	// mostUnacked and mostText bound the rows that a task holds, emitAtOnce those of one Next.
-	mostUnacked = 16 * batchRows
-	mostText    = 64 << 20
-	emitAtOnce  = 32
+	// maxUnacked limits the number of rows that a task holds, and maxText the bytes of their strings. emitAtOnce limits the
+	// rows that one call to Next emits.
+	maxUnacked = 16 * batchRows
+	maxText    = 64 << 20
+	emitAtOnce = 32
 )
 
-// unacked is a row, and where to go on so that it comes again.
+// unacked is a row that has not been acked, with a cursor from which it would be delivered again.
 type unacked struct {
 	values []any
 	from   Cursor
@@ -38,20 +39,30 @@ type spout struct {
 	fetching sync.WaitGroup
 	wake     chan struct{}
 
-	mu           sync.Mutex // guards all below
+	mu           sync.Mutex // guards the fields below
 	rows         map[int64]unacked
-	oldest, next int64   // no id in rows is below the one, all are below the other
-	queue        []int64 // to be emitted, for the first time or again
-	text         int     // bytes of the texts in rows
+	oldest, next int64   // all ids in rows are at least oldest and below next
+	queue        []int64 // ids to emit, for the first time or after a failure
+	text         int     // total bytes of the strings in rows
 	cursor       Cursor
 	fault        error // for Next to report
 }
 
-// NewSpout makes a spout that emits the rows of a stream, with the values of s.Fields. Its tasks share the rows, emit again what fails,
-// and go on after a restart with the first row that was not acked. s.Name is by default made of the names of topology and component.
+// NewSpout returns a spout that emits the rows of a stream, with the values of s.Fields. Its tasks divide the rows among
+// themselves and replay those that fail. After a restart, they continue from the first row that was not acked. s.Name
+// defaults to TOPOLOGY.COMPONENT.
 func NewSpout(name string, s Subscription) component.Spout {
-	first := rand.Int64N(1 << 62) // an ack that was meant for an earlier life of the task fits no row
-	return &spout{name: name, wants: s, stop: func() {}, wake: make(chan struct{}, 1), rows: map[int64]unacked{}, oldest: first, next: first}
+	// Ids start at a random value, so that an ack for an earlier run of the task matches no row.
+	first := rand.Int64N(1 << 62)
+	return &spout{
+		name:   name,
+		wants:  s,
+		stop:   func() {},
+		wake:   make(chan struct{}, 1),
+		rows:   map[int64]unacked{},
+		oldest: first,
+		next:   first,
+	}
 }
 
 func (s *spout) Open(at *component.Context, _ *component.SpoutOutput) error {
@@ -60,7 +71,8 @@ func (s *spout) Open(at *component.Context, _ *component.SpoutOutput) error {
 	wants.Part, wants.Parts = 0, 1
 	for task, of := range at.Tasks {
 		if of == at.Component && task != at.Task {
-			if wants.Parts++; task < at.Task {
+			wants.Parts++
+			if task < at.Task {
 				wants.Part++
 			}
 		}
@@ -74,17 +86,19 @@ func (s *spout) Open(at *component.Context, _ *component.SpoutOutput) error {
 	return nil
 }
 
-// fetch also outlasts a refusal: the grant may come later than the topology.
+// fetch pulls rows until ctx ends. It retries even after a refusal, because the grant may be given after the topology
+// starts.
 func (s *spout) fetch(ctx context.Context, sub *Subscriber) {
 	defer sub.Close()
 	for last := ""; ctx.Err() == nil; {
 		var room int
-		if sub.Done, room = s.progress(); room == 0 {
+		sub.Done, room = s.progress()
+		if room == 0 {
 			select {
 			case <-s.wake:
 				continue
 			case <-ctx.Done():
-			case <-time.After(quiet):
+			case <-time.After(pollTimeout):
 			}
 		}
 		d, err := sub.Next(ctx, room)
@@ -99,18 +113,21 @@ func (s *spout) fetch(ctx context.Context, sub *Subscriber) {
 	}
 }
 
-// keep takes a delivery. The caller holds mu.
+// keep queues the rows of a delivery. The caller holds mu.
 func (s *spout) keep(d Delivery) {
 	for _, values := range d.Rows {
-		s.rows[s.next], s.queue = unacked{values, s.cursor}, append(s.queue, s.next)
-		s.next, s.text = s.next+1, s.text+textOf(values)
+		s.rows[s.next] = unacked{values, s.cursor}
+		s.queue = append(s.queue, s.next)
+		s.next++
+		s.text += textOf(values)
 	}
-	if s.cursor = d.Cursor; d.Missed > 0 {
-		s.fault = fmt.Errorf("missed %d rows that %s does not have any more", d.Missed, s.name)
+	s.cursor = d.Cursor
+	if d.Missed > 0 {
+		s.fault = fmt.Errorf("missed %d rows that %s no longer has", d.Missed, s.name)
 	}
 }
 
-// progress is how far all is acked, and for how many rows there is room.
+// progress returns the cursor before which all rows are acked, and the number of rows to request next.
 func (s *spout) progress() (done Cursor, room int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -126,7 +143,7 @@ func (s *spout) progress() (done Cursor, room int) {
 }
 
 func (s *spout) hasRoom() bool {
-	return len(s.queue) < batchRows && len(s.rows) < mostUnacked && s.text < mostText
+	return len(s.queue) < batchRows && len(s.rows) < maxUnacked && s.text < maxText
 }
 
 func textOf(values []any) (n int) {
@@ -143,7 +160,8 @@ func (s *spout) Next(out *component.SpoutOutput) error {
 		if values == nil {
 			return err
 		}
-		if err := out.Emit(id, values...); err != nil { // without the lock: where there are no ackers, Ack may be called at once
+		// Emit is called without the lock, because in a topology without ackers it may call Ack at once.
+		if err := out.Emit(id, values...); err != nil {
 			s.Fail(id)
 			return err
 		}
@@ -151,7 +169,7 @@ func (s *spout) Next(out *component.SpoutOutput) error {
 	return nil
 }
 
-// pop is the next row to emit. Its id is a text, which no parent rounds.
+// pop returns the next row to emit. The id is a string, because a multilang parent might round a large number.
 func (s *spout) pop() (id string, values []any, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -161,7 +179,8 @@ func (s *spout) pop() (id string, values []any, err error) {
 		default:
 		}
 	}
-	if err, s.fault = s.fault, nil; err != nil || len(s.queue) == 0 {
+	err, s.fault = s.fault, nil
+	if err != nil || len(s.queue) == 0 {
 		return "", nil, err
 	}
 	n := s.queue[0]
@@ -171,7 +190,7 @@ func (s *spout) pop() (id string, values []any, err error) {
 
 func numberOf(id any) int64 {
 	text, _ := id.(string)
-	n, _ := strconv.ParseInt(text, 10, 64) // what is none fits no row
+	n, _ := strconv.ParseInt(text, 10, 64) // An invalid id matches no row.
 	return n
 }
 

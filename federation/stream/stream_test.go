@@ -33,15 +33,15 @@ func TestSubscribersGoOnAfterRestarts(t *testing.T) {
 	eu.restart()
 	eu.publish("notes", 4, 5, 0)
 	same(t, upTo(t, fresh, 5).Rows, "[[2] [3] [4]]")
-	heir := us.subscribe("eu/notes", Subscription{Name: "audit", OnlyNew: true})
-	same(t, upTo(t, heir, 5).Rows, "[[2] [3] [4]]")
+	successor := us.subscribe("eu/notes", Subscription{Name: "audit", OnlyNew: true})
+	same(t, upTo(t, successor, 5).Rows, "[[2] [3] [4]]")
 	refused(t, us.Unsubscribe(t.Context(), "eu/notes", "audit"), "is connected")
 
 	must(t, eu.Remove(t.Context(), "notes"), eu.Create(t.Context(), "notes", notes()))
 	eu.publish("notes", 7, 8, 0)
-	ends(t, heir, "is granted")
+	awaitRefusal(t, successor, "is granted")
 	must(t, eu.Grant(t.Context(), "notes", query.Grant{Site: "us"}))
-	same(t, upTo(t, heir, 1).Rows, "[[7]]")
+	same(t, upTo(t, successor, 1).Rows, "[[7]]")
 }
 
 func TestGrantsEndLiveSubscriptions(t *testing.T) {
@@ -51,25 +51,25 @@ func TestGrantsEndLiveSubscriptions(t *testing.T) {
 	eu.publish("notes", 0, 3, 0)
 	plain := us.subscribe("eu/notes", Subscription{Query: query.Query{Fields: []string{"n"}}})
 	prying := us.subscribe("eu/notes", Subscription{Query: query.Query{Fields: []string{"n"}, Where: []string{"secret>a"}}})
-	for _, sub := range []*Subscriber{plain, prying} { // both have two more rows worked out
+	for _, sub := range []*Subscriber{plain, prying} { // The owner has computed two more results for each.
 		d, err := sub.Next(ctx, 1)
 		must(t, err)
 		same(t, d.Rows, "[[0]]")
 	}
 	must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Fields: []string{"n"}}))
-	ends(t, prying, `no field "secret"`)
+	awaitRefusal(t, prying, `no field "secret"`)
 	same(t, upTo(t, plain, 3).Rows, "[[1] [2]]")
 
 	must(t, eu.Revoke(ctx, "notes", "us"))
 	eu.publish("notes", 3, 4, 0)
-	ends(t, plain, "no stream eu/notes is granted to site us")
+	awaitRefusal(t, plain, "no stream eu/notes is granted to site us")
 	eu.restart()
-	ends(t, plain, "is granted")
+	awaitRefusal(t, plain, "is granted")
 
 	must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Until: time.Now().Add(time.Hour).UnixMilli()}))
 	same(t, upTo(t, plain, 4).Rows, "[[3]]")
 	must(t, eu.Grant(ctx, "notes", query.Grant{Site: "us", Until: time.Now().Add(time.Second).UnixMilli()}))
-	ends(t, plain, "is granted")
+	awaitRefusal(t, plain, "is granted")
 }
 
 func TestARateIsForAllSubscriptionsOfASite(t *testing.T) {
@@ -134,7 +134,7 @@ func TestBoltAcksWhatIsDurable(t *testing.T) {
 	late, other := in.Send("x", true, 2), notes()
 	other.Schema[1].Name = "public"
 	must(t, eu.Remove(t.Context(), "notes"), eu.Create(t.Context(), "notes", other))
-	same(t, b.Flush().Errors, "[publish on notes: notes was made anew with other fields]")
+	same(t, b.Flush().Errors, "[publish on notes: notes was recreated with different fields]")
 	same(t, []any{late.Failed, eu.status().Published}, "[true 0]")
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is what clients, their gateway and the owner's gateway say to each other: a line of JSON, and a line back.
+// This file defines the protocol between clients, their gateway and the owner's gateway. Each message is one line of JSON,
+// and is answered by one line.
 
 package stream
 
@@ -19,24 +20,26 @@ import (
 	"github.com/gust-stream/gust/federation/stream/query"
 )
 
-// Kind is that of the streams between gateways that a Hub answers.
+// Kind is the kind of the streams between gateways that a Hub serves.
 const Kind = "named-stream"
 
 const (
 	wireVersion = 1
-	// MaxRow bounds the JSON of a row. A batch ends with batchRows, or with the row that passes batchBytes.
+	// MaxRow limits the size of a row's JSON in bytes. A batch ends after batchRows rows, or with the row that takes it
+	// beyond batchBytes.
 	MaxRow     = 64 << 10
 	batchRows  = 1024
 	batchBytes = 256 << 10
-	// maxLine bounds a message, maxPeerLine a request of another site, which never has rows.
+	// maxLine limits the size of a message. maxPeerLine limits a request from another site, which never contains rows.
 	maxLine     = 4 << 20
 	maxPeerLine = 16 << 10
-	// patience is how long a line may take to come or go. A subscriber for which there is nothing is told so after quiet.
-	patience = time.Minute
-	quiet    = time.Second
+	// ioTimeout limits the time to send or receive a message. pollTimeout is how long a pull waits for rows before it gets
+	// an empty reply.
+	ioTimeout   = time.Minute
+	pollTimeout = time.Second
 )
 
-// What a request asks for. Other sites may only list, subscribe and unsubscribe.
+// These are the operations of a request. Other sites may only list, subscribe and unsubscribe.
 const (
 	doList        = "list"
 	doSubscribe   = "subscribe"
@@ -48,18 +51,20 @@ const (
 	doPublish     = "publish"
 )
 
-// Cursor is a place in a stream: before a row. ID tells the stream from an earlier one of its name.
+// Cursor is a position in a stream, just before the row with the number Row. ID distinguishes the stream from earlier ones
+// with the same name.
 type Cursor struct {
 	ID  string `json:"id"`
 	Row int64  `json:"row"`
 }
 
-// Subscription is what a subscriber wants.
+// Subscription describes what a subscriber wants to receive.
 type Subscription struct {
 	query.Query
-	// Name has the owner remember how far the subscriber is done; one of that name goes on there.
+	// Name, if set, makes the owner remember the subscriber's position. A later subscriber with the same name continues
+	// from there.
 	Name string `json:"name,omitempty"`
-	// OnlyNew begins behind the newest row instead of with the oldest that is retained.
+	// OnlyNew starts after the newest row, rather than at the oldest retained row.
 	OnlyNew bool `json:"only_new,omitempty"`
 }
 
@@ -75,17 +80,17 @@ type request struct {
 	From         Cursor           `json:"from,omitzero"`
 }
 
-// pull is each further message of a subscriber; those of a publisher are lists of rows.
+// pull is each message of a subscriber after its request. Those of a publisher are lists of rows instead.
 type pull struct {
 	Done Cursor `json:"done,omitzero"`
 	Most int    `json:"most"`
 }
 
-// reply answers any message. With an Error it is the last.
+// reply answers any message. A reply with an Error is the last on its connection.
 type reply struct {
 	Error   string            `json:"error,omitempty"`
 	Refused bool              `json:"refused,omitempty"`
-	Streams json.RawMessage   `json:"streams,omitempty"` // of query.Status, decoded only by who asked for them
+	Streams json.RawMessage   `json:"streams,omitempty"` // a list of query.Status, which only Client.List decodes
 	Schema  query.Schema      `json:"schema,omitempty"`
 	Rows    []json.RawMessage `json:"rows,omitempty"`
 	Cursor  Cursor            `json:"cursor,omitzero"`
@@ -97,10 +102,12 @@ type refusedError struct{ error }
 
 func refusef(format string, args ...any) error { return refusedError{fmt.Errorf(format, args...)} }
 
-// Refused says that trying again will not help until somebody changes something.
+// Refused reports whether err is a refusal, which a retry cannot resolve until the request, the stream or its grants
+// change.
 func Refused(err error) bool { return errors.As(err, new(refusedError)) }
 
-// err is the reply's error, fit for a terminal: it may be another site's words.
+// err returns the reply's error. The text may come from another site, so it is shortened and stripped of unprintable
+// characters.
 func (r *reply) err() error {
 	if r.Error == "" {
 		return nil
@@ -114,43 +121,43 @@ func (r *reply) err() error {
 
 func unprintable(r rune) bool { return !unicode.IsPrint(r) }
 
-// line is a connection that carries messages. Its memory follows the bytes that have come.
-type line struct {
+// lineConn is a connection that carries messages. Its buffer grows only as bytes arrive.
+type lineConn struct {
 	conn net.Conn
 	in   *bufio.Scanner
 }
 
-func newLine(conn net.Conn, most int) *line {
-	l := &line{conn, bufio.NewScanner(conn)}
-	l.in.Buffer(nil, most)
+func newLineConn(conn net.Conn, maxSize int) *lineConn {
+	l := &lineConn{conn, bufio.NewScanner(conn)}
+	l.in.Buffer(nil, maxSize)
 	return l
 }
 
-func (l *line) say(v any) error {
-	return errors.Join(l.conn.SetWriteDeadline(time.Now().Add(patience)), json.NewEncoder(l.conn).Encode(v))
+func (l *lineConn) send(v any) error {
+	return errors.Join(l.conn.SetWriteDeadline(time.Now().Add(ioTimeout)), json.NewEncoder(l.conn).Encode(v))
 }
 
-func (l *line) hear(v any) error {
-	_ = l.conn.SetReadDeadline(time.Now().Add(patience)) // if it is closed, the read says so
+func (l *lineConn) receive(v any) error {
+	_ = l.conn.SetReadDeadline(time.Now().Add(ioTimeout)) // If the connection is closed, the read reports it.
 	if !l.in.Scan() {
 		return fmt.Errorf("connection with %s: %w", l.conn.RemoteAddr(), cmp.Or(l.in.Err(), io.EOF))
 	}
 	if err := json.Unmarshal(l.in.Bytes(), v); err != nil {
-		return fmt.Errorf("message of %s: %w", l.conn.RemoteAddr(), err)
+		return fmt.Errorf("message from %s: %w", l.conn.RemoteAddr(), err)
 	}
 	return nil
 }
 
-func (l *line) ask(question, answer any) error {
-	if err := l.say(question); err != nil {
+func (l *lineConn) roundTrip(question, answer any) error {
+	if err := l.send(question); err != nil {
 		return err
 	}
-	return l.hear(answer)
+	return l.receive(answer)
 }
 
-// end tells the other side why, if it still listens.
-func (l *line) end(why error) {
+// end sends a final error, if there is one, in case the other side is still reading.
+func (l *lineConn) end(why error) {
 	if why != nil {
-		_ = l.say(reply{Error: why.Error(), Refused: Refused(why)})
+		_ = l.send(reply{Error: why.Error(), Refused: Refused(why)})
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package query says what a named stream is (Definition), who gets what of it (Grant), and what a subscriber asks for (Query); a Run
-// works that out row by row, and sheds. It is pure: rows and time come in as values. Package stream keeps and carries the rows.
-// Storm has nothing like it.
+// Package query defines a named stream (Definition), the access that other sites have to it (Grant), and what a subscriber
+// asks for (Query). A Run evaluates a query row by row, and sheds rows under overload. The package performs no I/O, and
+// receives rows and the time as arguments. Package stream stores and transports the rows. Storm has no equivalent.
 package query

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file checks what a subscriber asks for against what it may know.
+// This file compiles a subscriber's query, and checks it against the granted fields.
 
 package query
 
@@ -14,26 +14,31 @@ import (
 	"time"
 )
 
-// Query is the operators that run for a subscriber where the stream is: filter, sample, then projection or aggregate.
+// Query describes the operators that the owning site runs for a subscriber: a filter, a sample, and then a projection or an
+// aggregation.
 type Query struct {
-	// Where are conditions that all must hold, such as "price>=10" or "symbol=ACME". None holds for nil.
+	// Where lists conditions that must all hold, such as "price>=10" or "symbol=ACME". No condition holds for a nil value.
 	Where []string `json:"where,omitempty"`
-	// Sample is the share of rows that is taken, the same ones each time; 0 takes all.
+	// Sample is the fraction of rows to select. The same rows are selected each time. 0 selects all rows.
 	Sample float64 `json:"sample,omitempty"`
-	// Fields are those of the result; none means all that are granted. With a Window they may be count(), and count, sum, min, max
-	// and avg of a field, as in "sum(price)"; the plain ones make the groups, _time is the window's start and _row the group's first row.
+	// Fields lists the fields of the result. If it is empty, the result has all granted fields. With a Window, a field may
+	// also be count(), or count, sum, min, max or avg of a field, as in "sum(price)". The plain fields then define the
+	// groups, _time is the window's start, and _row is the group's first row.
 	Fields []string      `json:"fields,omitempty"`
 	Window time.Duration `json:"window_ns,omitempty"`
-	// Part, from 0, says which of Parts subscribers this is that share the rows. Windows are not divided.
+	// Parts is the number of subscribers that divide the rows among themselves, and Part is this one's index, from 0. Each
+	// window goes to a single subscriber.
 	Part  int64 `json:"part,omitempty"`
 	Parts int64 `json:"parts,omitempty"`
 }
 
-// scope finds fields by name. It is the only way from a subscriber's words to a row's values, and what is not granted is not in it.
+// scope resolves field names. It is the only path from a subscriber's query to a row's values, and it resolves only granted
+// fields.
 type scope struct{ all, visible Schema }
 
 func (s scope) find(name string) (int, Type, error) {
-	if name = strings.TrimSpace(name); s.visible.index(name) < 0 {
+	name = strings.TrimSpace(name)
+	if s.visible.index(name) < 0 {
 		return 0, "", noField(name, s.visible)
 	}
 	at := s.all.index(name)
@@ -41,30 +46,33 @@ func (s scope) find(name string) (int, Type, error) {
 }
 
 func noField(name string, s Schema) error {
-	return fmt.Errorf("no field %.80q; there are %s", name, strings.Join(s.Names(), ", "))
+	return fmt.Errorf("no field %.80q; the fields are %s", name, strings.Join(s.Names(), ", "))
 }
 
-// Start makes a Run that begins at a row, for a subscriber that is granted these fields; none means all.
+// Start returns a Run that begins at the row from, for a subscriber with the given granted fields. An empty list grants all
+// fields.
 func (q Query) Start(d Definition, granted []string, from int64) (*Run, error) {
 	switch {
-	case len(q.Fields) > MostColumns || len(q.Where) > mostFields:
-		return nil, fmt.Errorf("a query has at most %d fields and %d conditions", MostColumns, mostFields)
+	case len(q.Fields) > MostColumns || len(q.Where) > maxFields:
+		return nil, fmt.Errorf("a query has at most %d fields and %d conditions", MostColumns, maxFields)
 	case q.Sample < 0 || q.Sample > 1:
-		return nil, errors.New("a sample is a share between 0 and 1")
+		return nil, errors.New("a sample must be a fraction between 0 and 1")
 	case q.Window < 0 || q.Window%time.Millisecond != 0:
-		return nil, errors.New("a window is a positive number of whole milliseconds")
+		return nil, errors.New("a window must be a positive number of whole milliseconds")
 	case q.Part < 0 || q.Part >= max(q.Parts, 1):
 		return nil, fmt.Errorf("there is no part %d of %d", q.Part, q.Parts)
 	}
-	own, added := d.Schema.Only(granted), Schema{{RowField, Int}, {TimeField, Int}}
+	own := d.Schema.Only(granted)
+	added := Schema{{RowField, Int}, {TimeField, Int}}
 	s := scope{all: slices.Concat(d.Schema, added), visible: slices.Concat(own, added)}
-	r := &Run{query: q, shed: d.Shedding, next: from, span: q.Window.Milliseconds()}
+	r := &Run{query: q, shed: d.Shedding, next: from, windowMillis: q.Window.Milliseconds()}
 	if d.Shedding.By == ShedWindow {
-		r.span = cmp.Or(r.span, d.Shedding.Window.Milliseconds())
+		r.windowMillis = cmp.Or(r.windowMillis, d.Shedding.Window.Milliseconds())
 	}
 	var err error
-	if r.priority, _, err = s.find(d.Shedding.Field); err != nil && d.Shedding.By == ShedPriority {
-		r.shed.By = ShedRandom // which rows stay would tell of the field
+	r.priority, _, err = s.find(d.Shedding.Field)
+	if err != nil && d.Shedding.By == ShedPriority {
+		r.shed.By = ShedRandom // The choice of rows would reveal the values of a field that is not granted.
 	}
 	for _, text := range q.Where {
 		c, err := s.condition(text)
@@ -83,10 +91,11 @@ func (q Query) Start(d Definition, granted []string, from int64) (*Run, error) {
 			return nil, err
 		case c.function != "" && q.Window == 0:
 			return nil, fmt.Errorf("%s() needs a window", c.function)
-		case c.function == "" && slices.Contains(r.columns, c): // a result could be many times as long as its row
-			return nil, fmt.Errorf("field %.80q comes twice", text)
+		case c.function == "" && slices.Contains(r.columns, c): // Repeats could make a result far larger than its row.
+			return nil, fmt.Errorf("field %.80q is listed twice", text)
 		}
-		r.columns, r.Schema = append(r.columns, c), append(r.Schema, Field{text, t})
+		r.columns = append(r.columns, c)
+		r.Schema = append(r.Schema, Field{text, t})
 	}
 	return r, nil
 }
@@ -104,7 +113,7 @@ func (s scope) column(text string) (column, Type, error) {
 	case !called:
 		function, name = "", text
 	case !slices.Contains([]string{"count", "sum", "min", "max", "avg"}, function):
-		return column{}, "", fmt.Errorf("no function %.80q; there are count, sum, min, max, avg", function)
+		return column{}, "", fmt.Errorf("unknown function %.80q; the functions are count, sum, min, max and avg", function)
 	case text == "count()":
 		name = RowField
 	}
@@ -125,7 +134,7 @@ func (s scope) column(text string) (column, Type, error) {
 type condition struct {
 	at    int
 	value any
-	holds [3]bool // if the field is less, equal, greater
+	holds [3]bool // the result if the field is less than, equal to or greater than value
 }
 
 func (s scope) condition(text string) (condition, error) {
@@ -136,13 +145,14 @@ func (s scope) condition(text string) (condition, error) {
 		">": {false, false, true}, ">=": {false, true, true}, "!=": {true, false, true},
 	}[text[start:len(text)-len(literal)]]
 	if !ok {
-		return condition{}, fmt.Errorf("%.80q is no condition: it takes a field, one of = != < <= > >=, and a value", text)
+		return condition{}, fmt.Errorf("%.80q is not a valid condition: use a field, one of = != < <= > >=, and a value", text)
 	}
 	at, t, err := s.find(text[:start])
 	if err != nil {
 		return condition{}, err
 	}
-	if literal = strings.TrimSpace(literal); t == String && !strings.HasPrefix(literal, `"`) {
+	literal = strings.TrimSpace(literal)
+	if t == String && !strings.HasPrefix(literal, `"`) {
 		return condition{at, literal, holds}, nil
 	}
 	values, err := s.all[at : at+1].Decode(json.RawMessage("[" + literal + "]"))
@@ -176,7 +186,7 @@ func compare(a, b any) int {
 	return -1
 }
 
-// as is a value whose type its schema has vouched for, or the zero for nil.
+// as converts a value whose type the schema guarantees. It returns the zero value for nil.
 func as[T any](value any) T {
 	v, _ := value.(T)
 	return v

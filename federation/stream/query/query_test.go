@@ -30,7 +30,7 @@ func few() []Row {
 	return rows
 }
 
-// many has a row each millisecond, with sizes from 0 to 9 in turn.
+// many returns one row for each millisecond, with sizes that cycle from 0 to 9.
 func many(n int64) (rows []Row) {
 	for i := range n {
 		rows = append(rows, Row{fmt.Sprint("s", i), 1.0, i % 10, true, i, i})
@@ -101,7 +101,8 @@ func TestBadQueries(t *testing.T) {
 	}
 }
 
-// FuzzUngrantedFieldsChangeNothing asks two streams that differ in name and values of a field that is not granted, and is their priority.
+// FuzzUngrantedFieldsChangeNothing runs a query on two streams that differ only in the name and values of their priority
+// field, which is not granted. The results must be equal.
 func FuzzUngrantedFieldsChangeNothing(f *testing.F) {
 	for _, q := range []string{
 		`{}`, `{"sample": 0.5}`, `{"fields": ["size"]}`, `{"where": ["size>3"]}`, `{"where": ["size=x"]}`, `{"window_ns": 5000000}`,
@@ -152,7 +153,8 @@ func TestPartsShareASample(t *testing.T) {
 		all = append(all, rest(r)...)
 	}
 	r, _ := fed(t, Query{Sample: 0.1}, Shedding{}, many(5000))
-	if slices.Sort(all); len(all) < 430 || len(all) > 570 || !slices.Equal(all, slices.Sorted(slices.Values(rest(r)))) {
+	slices.Sort(all)
+	if len(all) < 430 || len(all) > 570 || !slices.Equal(all, slices.Sorted(slices.Values(rest(r)))) {
 		t.Errorf("the parts have %d rows", len(all))
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the fields of a stream, and rows in the form in which they are kept and sent: JSON lists.
+// This file defines a stream's fields, and decodes rows, which are stored and sent as JSON lists.
 
 package query
 
@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// Type is that of a field's values: in Go string, int64, float64 and bool. Any value may be nil.
+// Type is the type of a field. The corresponding Go types are string, int64, float64 and bool. Any value may be nil.
 type Type string
 
 // The types.
@@ -24,16 +24,17 @@ const (
 	Bool   Type = "bool"
 )
 
-// Every stream has these two fields behind its own: a row's number, and when the gateway took it, in milliseconds since 1970.
+// Every stream has these two fields after its own: the row's number, and the time at which the gateway accepted it, in
+// milliseconds since 1970.
 const (
 	RowField  = "_row"
 	TimeField = "_time"
 )
 
 const (
-	mostFields = 64
+	maxFields = 64
 	// MostColumns bounds the fields of a result.
-	MostColumns = mostFields + 2
+	MostColumns = maxFields + 2
 )
 
 // Field is a column of a stream.
@@ -45,26 +46,27 @@ type Field struct {
 // Schema is the fields of a stream, in the order of a row's values.
 type Schema []Field
 
-// CheckName refuses what cannot be the name of a stream, which is a folder's too, or of a field.
+// CheckName returns an error if name is not valid for a stream or a field. A stream's name is also the name of its
+// directory.
 func CheckName(name string) error {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	if name == "" || len(name) > 64 || !strings.Contains(letters, name[:1]) || strings.Trim(name, letters+"0123456789_-.") != "" {
-		return fmt.Errorf("%.80q is no name: it takes up to 64 letters, digits, _, - and dots, a letter first", name)
+		return fmt.Errorf("%.80q is not a valid name: use up to 64 letters, digits, _, - and dots, starting with a letter", name)
 	}
 	return nil
 }
 
-// Check says what is wrong with a schema.
+// Check returns an error if the schema is invalid.
 func (s Schema) Check() error {
-	if len(s) == 0 || len(s) > mostFields {
-		return fmt.Errorf("a stream has 1 to %d fields, not %d", mostFields, len(s))
+	if len(s) == 0 || len(s) > maxFields {
+		return fmt.Errorf("a stream has 1 to %d fields, not %d", maxFields, len(s))
 	}
 	for i, f := range s {
 		if err := CheckName(f.Name); err != nil {
 			return err
 		}
 		if s.index(f.Name) != i {
-			return fmt.Errorf("field %s comes twice", f.Name)
+			return fmt.Errorf("field %s is listed twice", f.Name)
 		}
 		if !slices.Contains([]Type{String, Int, Float, Bool}, f.Type) {
 			return fmt.Errorf("field %s: the types are string, int, float and bool, not %.80q", f.Name, f.Type)
@@ -73,7 +75,7 @@ func (s Schema) Check() error {
 	return nil
 }
 
-// Names are those of the fields.
+// Names returns the names of the fields.
 func (s Schema) Names() []string {
 	names := make([]string, len(s))
 	for i, f := range s {
@@ -82,7 +84,7 @@ func (s Schema) Names() []string {
 	return names
 }
 
-// Only is the schema with the named fields alone; without names it is whole.
+// Only returns a schema with just the named fields, or with all fields if names is empty.
 func (s Schema) Only(names []string) Schema {
 	return slices.DeleteFunc(slices.Clone(s), func(f Field) bool { return len(names) > 0 && !slices.Contains(names, f.Name) })
 }
@@ -91,16 +93,16 @@ func (s Schema) index(name string) int {
 	return slices.IndexFunc(s, func(f Field) bool { return f.Name == name })
 }
 
-// Decode gives the values of a row, or says why it does not fit. The error shows no value.
+// Decode returns the values of a row, or an error if the row does not match the schema. The error never contains a value.
 func (s Schema) Decode(row json.RawMessage) ([]any, error) {
 	values := make([]any, 0, len(s)+2) // with room for number and time
 	decoder := json.NewDecoder(bytes.NewReader(row))
 	decoder.UseNumber()
 	if err := decoder.Decode(&values); err != nil {
-		return nil, errors.New("a row is a JSON list")
+		return nil, errors.New("a row must be a JSON list")
 	}
 	if len(values) != len(s) {
-		return nil, fmt.Errorf("a row of %d values for %d fields", len(values), len(s))
+		return nil, fmt.Errorf("the row has %d values for %d fields", len(values), len(s))
 	}
 	for i, f := range s {
 		var ok bool

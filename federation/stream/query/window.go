@@ -6,28 +6,28 @@ package query
 
 import "math"
 
-// mostHeld bounds the bytes of a window's groups, roughly. A window that has more is given out in several parts.
-const mostHeld = 4 << 20
+// maxHeld is the approximate limit on the bytes of a window's groups. A larger window is emitted in several parts.
+const maxHeld = 4 << 20
 
-// window is the one that rows are in at present.
+// window is the window that is currently being filled.
 type window struct {
 	open, shed  bool
-	start, from int64 // its time, and its first row that is not in a result yet
+	start, from int64 // its start time, and its first row that is not in a result yet
 	groups      [][]cell
 	byKey       map[string][]cell
 	held        int
 }
 
-// cell is one field of a group, and how many values went into it.
+// cell is one field of a group, with the number of values that were aggregated into it.
 type cell struct {
 	value any
 	n     int64
 }
 
-func (r *Run) gather(row Row) {
+func (r *Run) aggregate(row Row) {
 	w, own := &r.window, len(row)-2
-	if w.held > mostHeld {
-		r.giveOut()
+	if w.held > maxHeld {
+		r.emitGroups()
 		w.from = row.number()
 	}
 	var plain []any
@@ -43,7 +43,9 @@ func (r *Run) gather(row Row) {
 			w.byKey = map[string][]cell{}
 		}
 		group = make([]cell, len(r.columns))
-		w.byKey[string(key)], w.groups, w.held = group, append(w.groups, group), w.held+2*len(key)+32*len(group)+100
+		w.byKey[string(key)] = group
+		w.groups = append(w.groups, group)
+		w.held += 2*len(key) + 32*len(group) + 100
 	}
 	for i, c := range r.columns {
 		if c.function == "" && c.at == own+1 {
@@ -58,7 +60,8 @@ func (c *cell) add(function string, value any) {
 	if n, whole := value.(int64); whole && function == "avg" {
 		value = float64(n)
 	}
-	switch c.n++; {
+	c.n++
+	switch {
 	case function == "count":
 	case c.n == 1, function == "min" && compare(value, c.value) < 0, function == "max" && compare(value, c.value) > 0:
 		c.value = value
@@ -67,7 +70,7 @@ func (c *cell) add(function string, value any) {
 	}
 }
 
-// sum is nil from when it does not fit its type.
+// sum returns a+b. It returns nil if the sum overflows its type, or if a is nil from an earlier overflow.
 func sum(a, b any) any {
 	switch a := a.(type) {
 	case int64:
@@ -93,13 +96,13 @@ func (c *cell) result(function string) any {
 }
 
 func (r *Run) closeBefore(now int64) {
-	if r.window.open && now >= r.window.start+r.span {
-		r.giveOut()
+	if r.window.open && now >= r.window.start+r.windowMillis {
+		r.emitGroups()
 		r.window = window{}
 	}
 }
 
-func (r *Run) giveOut() {
+func (r *Run) emitGroups() {
 	w, values := &r.window, make([]any, len(r.columns))
 	for _, group := range w.groups {
 		for i, c := range r.columns {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what the owner of a stream lays down, and what is shown of it.
+// This file defines a stream's settings and grants, and the status that is shown to users.
 
 package query
 
@@ -10,31 +10,32 @@ import (
 	"time"
 )
 
-// Definition is what a stream is registered with.
+// Definition holds the settings with which a stream is created.
 type Definition struct {
 	Schema Schema `json:"schema"`
-	// RetainMB is how much of its newest rows is kept.
+	// RetainMB is the size of the newest rows that are retained.
 	RetainMB int64    `json:"retain_mb"`
 	Shedding Shedding `json:"shedding,omitzero"`
 }
 
-// The ways to shed.
+// The shedding policies.
 const (
 	ShedRandom   = "random"
 	ShedWindow   = "window"
 	ShedPriority = "priority"
 )
 
-// Shedding says which rows are left out for a subscriber for which more than Above wait. Without By none are.
+// Shedding says which rows are skipped for a subscriber that has more than Above rows waiting. If By is empty, none are.
 type Shedding struct {
 	By    string `json:"by"`
 	Above int64  `json:"above"`
-	// Field has the priority, of which the greatest stay. Window is the length of what goes as a whole.
+	// Field is the priority field, and the rows with its greatest values are kept. Window is the length of the windows that
+	// are shed as a whole.
 	Field  string        `json:"field,omitempty"`
 	Window time.Duration `json:"window_ns,omitempty"`
 }
 
-// Check says what is wrong with a definition.
+// Check returns an error if the definition is invalid.
 func (d Definition) Check() error {
 	priority := d.Schema.index(d.Shedding.Field)
 	switch s := d.Shedding; {
@@ -42,13 +43,13 @@ func (d Definition) Check() error {
 		return fmt.Errorf("a stream retains 1 to %d MB, not %d", 1<<16, d.RetainMB)
 	case s == Shedding{}:
 	case s.By != ShedRandom && s.By != ShedWindow && s.By != ShedPriority:
-		return fmt.Errorf("rows are shed by random, window or priority, not by %.80q", s.By)
+		return fmt.Errorf("the shedding policy must be random, window or priority, not %.80q", s.By)
 	case s.Above < 1:
-		return errors.New("shedding needs a positive bound")
+		return errors.New("shedding needs a positive threshold of waiting rows")
 	case s.By == ShedWindow && s.Window < time.Millisecond:
 		return errors.New("shedding by window needs a length of 1ms or more")
 	case s.By == ShedPriority && (priority < 0 || !d.Schema[priority].Type.numeric()):
-		return fmt.Errorf("shedding by priority needs a field of type int or float, and %.80q is none", s.Field)
+		return fmt.Errorf("shedding by priority needs a field of type int or float, and %.80q is not one", s.Field)
 	}
 	return d.Schema.Check()
 }
@@ -56,15 +57,15 @@ func (d Definition) Check() error {
 // Grant lets another site subscribe.
 type Grant struct {
 	Site string `json:"site"`
-	// Fields are those that it gets and may ask about; none means all.
+	// Fields lists the fields that the site may receive and query. An empty list means all fields.
 	Fields []string `json:"fields,omitempty"`
-	// Rate bounds the rows a second of all its subscriptions together; 0 is no bound.
+	// Rate limits the rows per second of all the site's subscriptions together. 0 means no limit.
 	Rate int `json:"rate,omitempty"`
-	// Until is its end in milliseconds since 1970; 0 is none.
+	// Until is when the grant expires, in milliseconds since 1970. 0 means never.
 	Until int64 `json:"until,omitempty"`
 }
 
-// Check says what is wrong with a grant for a stream of that schema.
+// Check returns an error if the grant is invalid for a stream with the schema s.
 func (g Grant) Check(s Schema) error {
 	for _, name := range g.Fields {
 		if s.index(name) < 0 {
@@ -77,10 +78,10 @@ func (g Grant) Check(s Schema) error {
 	return nil
 }
 
-// Holds says that the grant has not run out.
+// Holds reports whether the grant has not expired.
 func (g Grant) Holds(now time.Time) bool { return g.Until == 0 || now.UnixMilli() < g.Until }
 
-// Counts are rows that were sent, that were shed, and that were missed because the stream did not have them any more.
+// Counts holds the numbers of rows that were sent, shed, and missed because the stream no longer had them.
 type Counts struct {
 	Sent   int64 `json:"sent"`
 	Shed   int64 `json:"shed"`
@@ -89,17 +90,19 @@ type Counts struct {
 
 // Add adds other counts.
 func (c *Counts) Add(more Counts) {
-	c.Sent, c.Shed, c.Missed = c.Sent+more.Sent, c.Shed+more.Shed, c.Missed+more.Missed
+	c.Sent += more.Sent
+	c.Shed += more.Shed
+	c.Missed += more.Missed
 }
 
-// Status is what is shown of a stream.
+// Status describes a stream for display.
 type Status struct {
 	// Name is site/name.
 	Name string `json:"name"`
 	Definition
-	// Fault says why it cannot be used.
+	// Fault is the reason that the stream cannot be used, if any.
 	Fault string `json:"fault,omitempty"`
-	// Published counts all rows that it ever had, Retained those that it has.
+	// Published counts all rows that were ever published, and Retained those that are still stored.
 	Published int64 `json:"published"`
 	Retained  int64 `json:"retained"`
 	Counts
@@ -107,12 +110,12 @@ type Status struct {
 	Subscribers []Subscriber `json:"subscribers"`
 }
 
-// Subscriber is what is shown of a subscription.
+// Subscriber holds a subscriber's position and counters.
 type Subscriber struct {
 	Site string `json:"site"`
-	// Name is "" for one that is forgotten with its connection.
+	// Name is empty for a subscriber that is forgotten when its connection ends.
 	Name string `json:"name"`
-	// Done is the number of the first row that it has not finished with.
+	// Done is the number of the first row that the subscriber has not finished.
 	Done        int64 `json:"done"`
 	Connections int   `json:"connections"`
 	Counts

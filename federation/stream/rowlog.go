@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps the newest rows of a stream on the disk, and finds them by number.
+// This file stores the newest rows of a stream on disk, and finds them by number.
 
 package stream
 
@@ -21,43 +21,45 @@ import (
 	"github.com/gust-stream/gust/stateapi/journal"
 )
 
-// marksKept is about how many batches of a tail are known by their place; those between are found by reading.
+// marksKept is the approximate size of a row log's sparse index. Batches between two marks are found by reading.
 const marksKept = 1024
 
 var errClosed = errors.New("the stream is closed")
 
-// mark says that no row from this number on lies before that position of the journal.
+// mark is an index entry: the rows from this number on lie at or after this position in the journal.
 type mark struct {
 	row      int64
 	position uint64
 }
 
-// tail is a journal of batches. A record's tag is the number of its first row; its body is the time (i64, little-endian) and a line for each row.
-type tail struct {
+// rowLog is a journal of batches. A record's tag is the number of its first row. Its body is the time in milliseconds (i64,
+// little-endian), followed by one line for each row.
+type rowLog struct {
 	journal *journal.Journal
 	schema  query.Schema
 	retain  uint64
 	log     *zap.Logger
 	adding  sync.WaitGroup
 
-	mu            sync.Mutex // guards all below, and keeps numbers and times in the journal's order
+	mu            sync.Mutex // guards the fields below, and keeps numbers and times in the journal's order
 	closed        bool
-	marks         []mark // never empty; the first is the oldest row that is retained
-	next, durable int64
-	time          int64
-	grown         chan struct{} // closed and made anew when durable grows
+	marks         []mark        // never empty; the first is the oldest row that is retained
+	next, durable int64         // number of the next row to be written, and of the first that is not synced
+	time          int64         // lower bound for the time of the next batch
+	grown         chan struct{} // closed and replaced when durable grows
 }
 
-func openTail(ctx context.Context, dir string, d query.Definition, log *zap.Logger) (*tail, error) {
+func openRowLog(ctx context.Context, dir string, d query.Definition, log *zap.Logger) (*rowLog, error) {
 	j, err := journal.Open(dir, journal.Options{FileSize: min(d.RetainMB<<20/4, journal.DefaultFileSize)}, log)
 	if err != nil {
 		return nil, err
 	}
-	t := &tail{journal: j, schema: d.Schema, retain: uint64(d.RetainMB) << 20, log: log, grown: make(chan struct{})}
+	t := &rowLog{journal: j, schema: d.Schema, retain: uint64(d.RetainMB) << 20, log: log, grown: make(chan struct{})}
 	for r, err := range j.Read(0) {
 		if damage, ok := errors.AsType[*journal.DamageError](err); ok {
-			log.Error("rows of a stream are lost", zap.Error(err))
-			// If no batch follows, nothing says how many they were, and no number may be given twice. A row has four bytes or more.
+			log.Error("journal of a named stream is damaged; the rows in the damaged part are lost", zap.Error(err))
+			// If no batch follows, the number of lost rows is unknown. No row number may be used twice, so skip as many as
+			// could fit, at four bytes or more for each row.
 			t.next = max(t.next, int64(damage.Tag)) + int64(damage.End-damage.Start)/4
 			continue
 		}
@@ -66,7 +68,8 @@ func openTail(ctx context.Context, dir string, d query.Definition, log *zap.Logg
 		}
 		at, lines := unpack(r.Body)
 		t.note(mark{int64(r.Tag), r.Position})
-		t.time, t.next = at, int64(r.Tag)+int64(bytes.Count(lines, []byte("\n")))
+		t.time = at
+		t.next = int64(r.Tag) + int64(bytes.Count(lines, []byte("\n")))
 	}
 	t.durable = t.next
 	t.note(mark{t.next, j.End()})
@@ -80,8 +83,9 @@ func unpack(body []byte) (at int64, lines []byte) {
 	return int64(binary.LittleEndian.Uint64(body)), body[8:]
 }
 
-// note takes a place up to which all is durable, and lets go of what is too old then. The caller holds mu.
-func (t *tail) note(m mark) {
+// note records a position up to which the journal is durable, and drops the marks that fall outside the retention limit.
+// The caller holds mu.
+func (t *rowLog) note(m mark) {
 	if len(t.marks) == 0 || m.position-t.marks[len(t.marks)-1].position >= t.retain/marksKept {
 		t.marks = append(t.marks, m)
 	}
@@ -90,8 +94,9 @@ func (t *tail) note(m mark) {
 	}
 }
 
-// add returns when the rows are durable. Only then do subscribers see them, so a number never comes to name another row.
-func (t *tail) add(ctx context.Context, rows []json.RawMessage) error {
+// add appends rows, and returns when they are durable. Subscribers see them only then, so a number that they have seen
+// never refers to a different row after a crash.
+func (t *rowLog) add(ctx context.Context, rows []json.RawMessage) error {
 	body := new([8]byte)[:]
 	for i, row := range rows {
 		if i == batchRows || len(body) > 8+batchBytes+i {
@@ -100,7 +105,7 @@ func (t *tail) add(ctx context.Context, rows []json.RawMessage) error {
 		if err := checkRow(t.schema, row); err != nil {
 			return err
 		}
-		body = append(append(body, row...), '\n') // it came within a line, so it has no such byte
+		body = append(append(body, row...), '\n') // The row arrived within one line, so it contains no newline.
 	}
 	end, err := t.write(body, len(rows))
 	if err != nil {
@@ -122,7 +127,7 @@ func (t *tail) add(ctx context.Context, rows []json.RawMessage) error {
 
 func checkRow(schema query.Schema, row json.RawMessage) error {
 	if len(row) > MaxRow {
-		return refusef("a row of %d bytes, at most %d", len(row), MaxRow)
+		return refusef("the row has %d bytes, but a row may have at most %d", len(row), MaxRow)
 	}
 	if _, err := schema.Decode(row); err != nil {
 		return refusedError{err}
@@ -130,7 +135,8 @@ func checkRow(schema query.Schema, row json.RawMessage) error {
 	return nil
 }
 
-func (t *tail) write(body []byte, rows int) (end mark, err error) {
+// write stamps a batch with its time and appends it to the journal. If it succeeds, the caller must call adding.Done.
+func (t *rowLog) write(body []byte, rows int) (end mark, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.closed {
@@ -147,13 +153,14 @@ func (t *tail) write(body []byte, rows int) (end mark, err error) {
 	return end, nil
 }
 
-// extent is what a tail has at one moment: the rows from first on and before end. No later row will have a time before now.
+// extent is a snapshot of a row log, which holds the rows from first up to but excluding end. No later row will have a time
+// before now, which is 0 while a batch is being synced.
 type extent struct {
 	first, end, now int64
 	grown           <-chan struct{}
 }
 
-func (t *tail) extent() extent {
+func (t *rowLog) extent() extent {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	e := extent{first: t.marks[0].row, end: t.durable, grown: t.grown}
@@ -164,24 +171,25 @@ func (t *tail) extent() extent {
 	return e
 }
 
-// seek moves a mark up to the best that is known for its row, or for the oldest row if that is gone.
-func (t *tail) seek(m mark) mark {
+// seek advances a mark to the closest indexed position for its row. If that row is no longer retained, it advances to the
+// oldest row.
+func (t *rowLog) seek(m mark) mark {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	known := t.marks[max(0, sort.Search(len(t.marks), func(i int) bool { return t.marks[i].row > m.row })-1)]
 	return mark{max(m.row, known.row), max(m.position, known.position)}
 }
 
-// read gives about a batch of the rows from a mark on and before an extent's end, where to go on, and the time of the last.
-// Rows that are gone are passed.
-func (t *tail) read(from mark, end int64) (rows []query.Row, next mark, at int64, err error) {
+// read returns about one batch of the rows from a mark up to end, the mark from which to continue, and the time of the last
+// batch read. It skips rows that are damaged or no longer retained.
+func (t *rowLog) read(from mark, end int64) (rows []query.Row, next mark, at int64, err error) {
 	next, size := t.seek(from), 0
 	for r, err := range t.journal.Read(next.position) {
 		if damage, ok := errors.AsType[*journal.DamageError](err); ok {
-			t.log.Error("rows of a stream are lost", zap.Error(damage))
+			t.log.Error("journal of a named stream is damaged; the rows in the damaged part are lost", zap.Error(damage))
 			continue
 		}
-		if err != nil && t.seek(next).row > next.row { // its file went meanwhile
+		if err != nil && t.seek(next).row > next.row { // Retention deleted the file during the read.
 			return rows, next, at, nil
 		}
 		if err != nil {
@@ -199,18 +207,20 @@ func (t *tail) read(from mark, end int64) (rows []query.Row, next mark, at int64
 				if err != nil {
 					return nil, from, 0, fmt.Errorf("row %d: %w", number, err)
 				}
-				rows, size = append(rows, append(values, number, at)), size+len(text)
+				rows = append(rows, append(values, number, at))
+				size += len(text)
 			}
 			number++
 		}
-		if next = (mark{max(next.row, number), r.End}); len(rows) >= batchRows || size >= batchBytes {
+		next = (mark{max(next.row, number), r.End})
+		if len(rows) >= batchRows || size >= batchBytes {
 			return rows, next, at, nil
 		}
 	}
 	return rows, mark{max(next.row, end), next.position}, at, nil
 }
 
-func (t *tail) close(ctx context.Context) error {
+func (t *rowLog) close(ctx context.Context) error {
 	t.mu.Lock()
 	t.closed = true
 	t.mu.Unlock()
