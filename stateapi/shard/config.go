@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what a store is told and what it tells.
+// This file defines the store's configuration and the values that its methods return.
 
 package shard
 
@@ -17,33 +17,34 @@ const (
 	DefaultSnapshotBytes = 32 << 20
 )
 
-// Config is what a Store needs.
+// Config configures a Store.
 type Config struct {
-	Dir      string // the journal and the snapshots
-	ArenaDir string // on tmpfs: the arena
-	Capacity uint64 // address space of an arena, a multiple of 1 GiB; 0: DefaultCapacity
+	Dir      string // directory of the journal and the snapshots
+	ArenaDir string // directory of the arena, on tmpfs
+	Capacity uint64 // address space of an arena, a multiple of 1 GiB; 0 means DefaultCapacity
 	NewArena bool   // build a new arena even if the old one could be adopted
 
-	MemoryMax uint64 // bytes that the arena may take; 0: what there is
+	MemoryMax uint64 // bytes that the arena may use; 0 means no limit
 	Table     table.Options
 
-	SnapshotBytes int64         // bytes of journal after which a snapshot is taken; 0: DefaultSnapshotBytes
-	Retain        time.Duration // a namespace that nobody used for so long is removed; 0: never
-	// Connected gives the sessions that clients hold. They use their namespaces, also by reading in place, of which the store sees nothing. nil: none.
+	SnapshotBytes int64         // least journal growth between two snapshots; 0 means DefaultSnapshotBytes
+	Retain        time.Duration // a namespace that is unused for this long is removed; 0 means never
+	// Connected, if set, returns the sessions that clients hold. Their namespaces count as used, because the
+	// store does not see the reads that clients make in shared memory.
 	Connected func() map[uint64]struct{}
 }
 
-// Opened is what opening a namespace answers.
+// Opened is the result of opening a namespace.
 type Opened struct {
 	Session     uint64
 	ArenaPath   string
 	ArenaID     uint64
 	Descriptor  uint64 // offset in the arena
 	NamespaceID uint64
-	Commit      uint64 // the newest commit; the table may be a moment behind
+	Commit      uint64 // number of the newest commit, which the table may not have yet
 	Prepared    bool   // Batch is prepared under TxID and not committed
 	TxID        int64
-	Batch       []byte // not to be changed
+	Batch       []byte // must not be modified
 }
 
 // Info describes a namespace.
@@ -56,9 +57,9 @@ type Info struct {
 	Prepared    bool
 	TxID        int64 // of what is prepared
 	Entries     uint64
-	Bytes       uint64 // in the arena
+	Bytes       uint64 // size in the arena
 	Opened      time.Time
-	Damage      error // not nil: refuses to work until it is repaired, or until there is room
+	Damage      error // if set, the namespace refuses requests until it is repaired or memory is free
 }
 
 // Entry is one key with its value.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the seam to those who take changes to other machines, and the adoption of a state that comes from there.
+// This file connects the store to replication. It defines the interface that the store calls for each change,
+// and the methods through which replication reads the store.
 
 package shard
 
@@ -15,24 +16,28 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// Copies takes the changes of namespaces to other machines.
+// Copies replicates the changes of namespaces to other machines; a "copy" is a replica. stateapi/peer
+// implements it. Store.change describes the order of the calls.
 type Copies interface {
-	// Ready returns when a namespace can be read on this machine, with what the namespace was defined as when it came into being. It is asked
-	// before a session begins.
+	// Ready blocks until the namespace can be read on this machine, which may take a recovery from replicas,
+	// and returns the definition with which it was created. The store calls it before it opens a session.
 	Ready(ctx context.Context, def stateapi.Definition) (stateapi.Definition, error)
-	// Begin numbers a change before it is journaled; the note is journaled with it. Spread or Abandon follows.
+	// Begin numbers a change before it is journaled, and returns a note that the store journals with it. The
+	// store then calls Spread or Abandon.
 	Begin(ctx context.Context, def stateapi.Definition, kind Kind, txid int64, batch []byte) (note []byte, err error)
-	// Abandon says that the change did not get into the journal.
+	// Abandon reports that the change could not be journaled.
 	Abandon(name stateapi.Name)
-	// Spread returns when the change is on every copy. It is called when the change is durable here, and where one is answered again.
+	// Spread blocks until every replica has the change. The store calls it once the change is durable locally,
+	// and also before it answers a request that needs no new change, such as a repeated commit.
 	Spread(ctx context.Context, def stateapi.Definition) error
-	// Forget returns when the copies of a namespace that is about to be removed will not come back.
+	// Forget is called before a namespace is removed. It blocks until the replicas can no longer bring it back.
 	Forget(ctx context.Context, def stateapi.Definition) error
-	// Damaged says that this machine has lost a namespace, memory and disk. Ready then returns when it has come from its copies, or if there are none.
+	// Damaged reports that this machine has lost a namespace both in memory and on disk. A later Ready returns
+	// once the namespace has been recovered from replicas, or if there are none.
 	Damaged(name stateapi.Name)
 }
 
-// Change is a change that may not be everywhere yet.
+// Change is a journaled change that may not have reached every replica yet.
 type Change struct {
 	Kind  Kind
 	TxID  int64
@@ -40,20 +45,22 @@ type Change struct {
 	Batch []byte `json:",omitempty"`
 }
 
-// Resumed is what Copies goes on with after a start.
+// Resumed is what replication needs in order to continue after a restart.
 type Resumed struct {
 	Found     bool
-	Damaged   bool // it was here, and cannot be read any more
+	Damaged   bool // the namespace exists but cannot be read
 	Mark      []byte
-	Changes   []Change // since Mark, in order
-	Pending   []byte   // what is prepared, nil: nothing
+	Changes   []Change // the changes since Mark, in order
+	Pending   []byte   // the prepared batch, or nil
 	PendingTx int64
 }
 
-// SetCopies names who takes changes to other machines. It must be called before Run.
-func (s *Store) SetCopies(c Copies) { s.copies = c }
+// SetCopies turns replication on. It must be called before Run.
+func (s *Store) SetCopies(c Copies) { s.replicator = c }
 
-// SetMark keeps how far the copies of a namespace are: mark stands for every change up to the newest.
+// SetMark stores the replication mark of a namespace. The mark is opaque to the store and must account for
+// every change up to the newest, so the store drops its list of unmarked changes. The next snapshot makes it
+// durable.
 func (s *Store) SetMark(name stateapi.Name, mark []byte) {
 	if n := s.find(name); n != nil {
 		n.mu.Lock()
@@ -62,16 +69,17 @@ func (s *Store) SetMark(name stateapi.Name, mark []byte) {
 	}
 }
 
-// Resume is what is known of a namespace's copies, when no change is under way: Copies must let none begin meanwhile. Ready must be closed.
+// Resume waits for the change in progress and returns a namespace's replication progress. Copies must not let
+// another change begin meanwhile, and the store must be ready.
 func (s *Store) Resume(ctx context.Context, name stateapi.Name) (Resumed, error) {
 	n := s.find(name)
 	if n == nil {
 		return Resumed{}, nil
 	}
-	if err := n.begin(ctx); err != nil {
+	if err := n.lockChanges(ctx); err != nil {
 		return Resumed{}, err
 	}
-	defer n.end()
+	defer n.unlockChanges()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.gone {
@@ -87,7 +95,8 @@ func (s *Store) Resume(ctx context.Context, name stateapi.Name) (Resumed, error)
 	return r, nil
 }
 
-// Inspect describes a namespace without waiting for a change that is under way. Of Resumed it fills Found, Mark and Changes.
+// Inspect describes a namespace without waiting for the change in progress. It fills only the fields Found,
+// Mark and Changes of Resumed.
 func (s *Store) Inspect(name stateapi.Name) (Info, Resumed) {
 	n := s.find(name)
 	if n == nil {
@@ -99,8 +108,8 @@ func (s *Store) Inspect(name stateapi.Name) (Info, Resumed) {
 	return info, Resumed{Found: !n.gone, Mark: n.saved.Mark, Changes: n.saved.Changes}
 }
 
-// ExportShard yields images of a shard's keys; they may have a few others' too. They have every commit that was answered before it was called. A
-// change under way does not hold it up.
+// ExportShard yields images of a shard's keys, which may include a few keys of other shards. The images contain
+// every commit that was answered before the call. It does not wait for a change in progress.
 func (s *Store) ExportShard(ctx context.Context, name stateapi.Name, shard int, yield func(image []byte) error) error {
 	n := s.find(name)
 	if n == nil {
@@ -110,17 +119,17 @@ func (s *Store) ExportShard(ctx context.Context, name stateapi.Name, shard int, 
 	prefix, last := shardRange(shard, shards)
 	var image table.Image
 	for hash := prefix; ; {
-		if err := n.current(ctx); err != nil {
+		if err := n.lockCurrent(ctx); err != nil {
 			return err
 		}
 		var ok bool
 		var err error
 		image, ok, err = n.table.Image(image.Bytes[:0], hash)
-		err = n.checked(s, err)
+		err = n.repairIfDamaged(s, err)
 		n.mu.Unlock()
 		switch {
 		case err != nil || !ok:
-		case 1<<image.Depth < shards: // most of it is others'
+		case 1<<image.Depth < shards: // the segment covers several shards
 			err = s.pickShard(image.Bytes, shard, shards, yield)
 		default:
 			err = yield(image.Bytes)
@@ -134,7 +143,7 @@ func (s *Store) ExportShard(ctx context.Context, name stateapi.Name, shard int, 
 	}
 }
 
-// pickShard yields images of those entries of an image that belong to a shard.
+// pickShard copies one shard's entries from an image into a scratch table, and yields that table's images.
 func (s *Store) pickShard(from []byte, shard, shards int, yield func(image []byte) error) error {
 	t, err := table.New(s.arena, newID(), shards, &s.config.Table)
 	if err != nil {
@@ -157,33 +166,35 @@ func (s *Store) pickShard(from []byte, shard, shards int, yield func(image []byt
 	}
 }
 
-// shardRange is the first and the last hash of a shard.
+// shardRange returns the first and the last hash of a shard.
 func shardRange(shard, shards int) (first, last uint64) {
 	depth := bits.TrailingZeros(uint(shards))
 	first = uint64(shard) << (63 - depth) << 1
 	return first, first | ^uint64(0)>>depth
 }
 
-// Adopting is a namespace on its way here from other machines.
+// Adopting is a namespace that is being loaded from other machines, in a recovery or a migration. Nothing of it
+// is journaled. It becomes visible with Finish and durable with the next snapshot, so a crash before that
+// snapshot leaves no adopted namespace on disk.
 type Adopting struct {
 	store *Store
 	n     *namespace
 	done  bool
 }
 
-// Finish is what ends an adoption.
+// Finish holds everything of an adopted namespace other than its keys and values.
 type Finish struct {
-	Commit      uint64 // above all commit numbers that the state has had
+	Commit      uint64 // not lower than any commit number that the state has had
 	Prepared    bool
 	TxID        int64
 	Pending     []byte
 	CommittedTx int64
-	// HasCommitted says whether there is a CommittedTx.
+	// HasCommitted reports whether CommittedTx is valid.
 	HasCommitted bool
 	Mark         []byte
 }
 
-// BeginAdoption begins to take in a namespace. Nobody sees it before Finish.
+// BeginAdoption creates an empty namespace to be filled. It is not listed in the store until Finish.
 func (s *Store) BeginAdoption(def stateapi.Definition) (*Adopting, error) {
 	id := newID()
 	t, err := table.New(s.arena, id, int(def.Shards), &s.config.Table)
@@ -195,7 +206,7 @@ func (s *Store) BeginAdoption(def stateapi.Definition) (*Adopting, error) {
 	return &Adopting{store: s, n: n}, nil
 }
 
-// Install takes a shard's keys out of an image.
+// Install adds the keys of an image that belong to the given shard.
 func (a *Adopting) Install(shard int, image []byte) error {
 	first, _ := shardRange(shard, a.n.table.Shards())
 	a.n.mu.Lock()
@@ -203,7 +214,7 @@ func (a *Adopting) Install(shard int, image []byte) error {
 	return a.n.table.InstallIn(image, first, uint8(bits.TrailingZeros(uint(a.n.table.Shards()))))
 }
 
-// Apply brings a batch in.
+// Apply applies a batch to the namespace's table.
 func (a *Adopting) Apply(batch []byte) error {
 	a.n.mu.Lock()
 	defer a.n.mu.Unlock()
@@ -218,13 +229,13 @@ func (a *Adopting) Clear(shard int) error {
 	return a.n.table.Clear(first, uint8(bits.TrailingZeros(uint(a.n.table.Shards()))))
 }
 
-// Unmarked notes a change that the namespace has and that the mark does not stand for.
+// Unmarked records a change that the namespace contains but its replication mark does not account for.
 func (a *Adopting) Unmarked(c Change) { a.n.saved.Changes = append(a.n.saved.Changes, c) }
 
-// Finish lets others see the namespace, in place of what was there under its name. The next snapshot makes it durable.
+// Finish publishes the namespace, replacing any other of the same name. The next snapshot makes it durable.
 func (a *Adopting) Finish(ctx context.Context, f Finish) error {
 	if err := a.store.remove(ctx, a.n.saved.Def.Name); err != nil {
-		return fmt.Errorf("make room for an adopted state: %w", err)
+		return fmt.Errorf("remove the local state that an incoming one replaces: %w", err)
 	}
 	a.n.mu.Lock()
 	s := &a.n.saved
@@ -241,7 +252,7 @@ func (a *Adopting) Finish(ctx context.Context, f Finish) error {
 	return nil
 }
 
-// Cancel gives up an adoption that was not finished.
+// Cancel frees an unfinished adoption. It does nothing after Finish.
 func (a *Adopting) Cancel() {
 	if !a.done {
 		a.n.table.Free()

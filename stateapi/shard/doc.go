@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package shard is the store of keyed state: namespaces with their sessions, prepared batches and commits, durable through one journal
-// and snapshots, applied to tables in an arena that readers map. It is no server: who may do what over a socket is stateapi/server's.
-// DESIGN.md tells the flow of a commit, what a restart does, and why images taken while writes go on are right. It stands for Redis in
-// Storm's RedisKeyValueState.
+// Package shard is the local store of keyed state. It keeps one namespace for each task's state, with its
+// session, its prepared batch and its commits. Changes are made durable by one journal and by snapshots, and
+// are applied to tables in an arena that clients map and read directly. The package plays the part that Redis
+// has for Storm's RedisKeyValueState. Sockets and access control belong to stateapi/server, and replication to
+// stateapi/peer.
+//
+// Each protocol is described at the method that drives it: [Store.Open] for sessions, [Store.Prepare] and
+// [Store.Commit] for checkpoints, Store.change for the path of every change, [Store.Snapshot] for snapshots,
+// Store.start for restarts, and [Mirror] for migrations. ../DESIGN.md specifies the formats.
 package shard

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file writes and reads the files that have the images of segments, one behind the other.
+// This file writes and reads image files, which hold the images of segments back to back.
 
 package shard
 
@@ -28,17 +28,18 @@ import (
 
 const (
 	imagesPrefix = "images-"
-	// flushBytes is after how many bytes of images the disk is waited for: what waits for the disk holds up the journal.
+	// flushBytes is the number of bytes after which an image file is synced. A larger backlog of unwritten
+	// pages would delay the journal's syncs.
 	flushBytes = 8 << 20
 )
 
-// part is that of a namespace's keys whose hashes begin with the first depth bits of prefix.
+// part is the range of a namespace's keys whose hashes begin with the first Depth bits of Prefix.
 type part struct {
 	Prefix uint64 `json:"p,omitempty"`
 	Depth  uint8  `json:"d,omitempty"`
 }
 
-// image is where the image of a segment lies.
+// image locates the image of one segment on disk.
 type image struct {
 	part
 
@@ -51,7 +52,7 @@ func (s *Store) imagesPath(number uint64) string {
 	return filepath.Join(s.config.Dir, fmt.Sprintf("%s%016x", imagesPrefix, number))
 }
 
-// imagesFile is the file that a snapshot writes; it is made with the first image.
+// imagesFile is the image file that a snapshot writes. It is created when the first image is added.
 type imagesFile struct {
 	path   string
 	number uint64
@@ -100,7 +101,7 @@ func (f *imagesFile) remove() error {
 	return os.Remove(f.path)
 }
 
-// eachImage reads images in the order in which they lie on the disk; each is overwritten by the next.
+// eachImage calls do for each image, in disk order. It reuses the buffer, so do must not keep the bytes.
 func (s *Store) eachImage(ctx context.Context, images []image, do func(bytes []byte) error) error {
 	images = slices.Clone(images)
 	slices.SortFunc(images, func(a, b image) int { return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Offset, b.Offset)) })
@@ -117,7 +118,7 @@ func (s *Store) eachImage(ctx context.Context, images []image, do func(bytes []b
 	return nil
 }
 
-// eachIn reads images of one file.
+// eachIn is eachImage for images that are all in one file.
 func (s *Store) eachIn(ctx context.Context, images []image, do func(bytes []byte) error) error {
 	path := s.imagesPath(images[0].File)
 	f, err := regular.Open(path)
@@ -135,11 +136,12 @@ func (s *Store) eachIn(ctx context.Context, images []image, do func(bytes []byte
 	var bytes []byte
 	for _, one := range images {
 		if one.Offset < 0 || one.Length < segment.HeaderSize || one.Length > info.Size()-one.Offset {
-			return fmt.Errorf("%s of %d bytes has no image of %d bytes at offset %d: %w", path, info.Size(), one.Length, one.Offset, stateapi.ErrCorrupt)
+			return fmt.Errorf("%s of %d bytes has no image of %d bytes at offset %d: %w",
+				path, info.Size(), one.Length, one.Offset, stateapi.ErrCorrupt)
 		}
 		bytes = slices.Grow(bytes[:0], int(one.Length))[:one.Length]
 		_, err := f.ReadAt(bytes, one.Offset)
-		if err == nil || errors.Is(err, io.EOF) { // its end
+		if err == nil || errors.Is(err, io.EOF) { // ReadAt may report EOF with the file's last bytes
 			err = do(bytes)
 		}
 		if err != nil {
@@ -152,7 +154,7 @@ func (s *Store) eachIn(ctx context.Context, images []image, do func(bytes []byte
 	return nil
 }
 
-// sweepImages removes files of images that are not among those in use.
+// sweepImages removes the image files whose numbers are not in used.
 func (s *Store) sweepImages(used map[uint64]bool) {
 	entries, err := os.ReadDir(s.config.Dir)
 	for _, e := range entries {
@@ -162,6 +164,6 @@ func (s *Store) sweepImages(used map[uint64]bool) {
 		}
 	}
 	if err != nil {
-		s.log.Warn("files of old snapshots are left", zap.Error(err))
+		s.log.Warn("could not remove the files of old snapshots", zap.Error(err))
 	}
 }

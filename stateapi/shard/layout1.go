@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads snapshots of layout version 1, in which a namespace's images lay one behind the other, each behind its length. The next snapshot is of the
-// present layout; its images may stay where they are.
+// This file reads snapshots of layout version 1, in which a namespace's images are contiguous and each is
+// preceded by its length. The next snapshot uses the current layout, and may keep referring to the old image
+// files.
 
 package shard
 
@@ -19,10 +20,10 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// sumLine is the length of the line before a manifest of version 1: the CRC-32C of what follows.
+// sumLine is the length of the first line of a version 1 manifest, which holds the CRC-32C of the rest.
 const sumLine = 9
 
-// layout1 is the manifest's JSON, if it is one of version 1 and whole.
+// layout1 returns the JSON of an intact version 1 manifest, or nil if data is anything else.
 func layout1(data []byte) []byte {
 	if len(data) < sumLine || !bytes.Equal(data[:sumLine], fmt.Appendf(nil, "%08x\n", crc32.Checksum(data[sumLine:], castagnoli()))) {
 		return nil
@@ -30,7 +31,7 @@ func layout1(data []byte) []byte {
 	return data[sumLine:]
 }
 
-// convert makes the lines of a present manifest of it.
+// convert turns a version 1 manifest into the lines of a current one.
 func (s *Store) convert(old []byte) ([]byte, error) {
 	var m struct {
 		manifest
@@ -54,7 +55,8 @@ func (s *Store) convert(old []byte) ([]byte, error) {
 		n := &m.Namespaces[i]
 		if n.File != "" {
 			var err error
-			if n.Images, err = s.findImages(n.File, n.Offset, n.Length); err != nil && n.Damaged == "" {
+			n.Images, err = s.findImages(n.File, n.Offset, n.Length)
+			if err != nil && n.Damaged == "" {
 				n.Damaged = err.Error()
 			}
 		}
@@ -69,7 +71,7 @@ func (s *Store) convert(old []byte) ([]byte, error) {
 	return lines.Bytes(), nil
 }
 
-// findImages finds the images in a part of a file.
+// findImages lists the length-prefixed images in a range of a file.
 func (s *Store) findImages(name string, at, length int64) ([]image, error) {
 	path := filepath.Join(s.config.Dir, filepath.Base(name))
 	var number uint64

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file writes and reads manifests: a line of JSON for each namespace, then one for what is said of all of them.
+// This file writes and reads snapshot manifests. A manifest has one line of JSON for each namespace, a line for
+// the snapshot as a whole, and a checksum.
 
 package shard
 
@@ -25,22 +26,22 @@ import (
 )
 
 const (
-	manifestFile  = "snapshot.json"
-	manifestTwin  = "snapshot-twin.json" // stands in for the other where that is damaged
-	unfinished    = ".new"
-	layoutVersion = 2 // of manifest and images
+	manifestFile   = "snapshot.json"
+	manifestBackup = "snapshot-twin.json" // backup copy, read if the manifest is damaged
+	unfinished     = ".new"
+	layoutVersion  = 2 // covers the manifest and the image files
 )
 
-// manifest is what is said of all namespaces.
+// manifest is the manifest's last line, which describes the snapshot as a whole.
 type manifest struct {
 	Version  int
-	Position uint64 // the journal is needed from here
-	Number   uint64 // of the newest file of images
+	Position uint64 // a restart replays the journal from this position
+	Number   uint64 // number of the newest image file
 }
 
-func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) } // made once by the library
+func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) } // the library caches the table
 
-// manifestWriter writes a manifest and its twin beside those that count.
+// manifestWriter writes a manifest and its backup copy under temporary names.
 type manifestWriter struct {
 	dir   string
 	files []*os.File
@@ -50,7 +51,7 @@ type manifestWriter struct {
 
 func newManifest(dir string) (*manifestWriter, error) {
 	w := &manifestWriter{dir: dir}
-	for _, name := range []string{manifestFile, manifestTwin} {
+	for _, name := range []string{manifestFile, manifestBackup} {
 		f, err := os.OpenFile(filepath.Join(dir, name+unfinished), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 		if err != nil {
 			return nil, errors.Join(err, w.discard())
@@ -61,13 +62,14 @@ func newManifest(dir string) (*manifestWriter, error) {
 	return w, nil
 }
 
-// Write adds to the text that the checksum is of. An error stays, and end returns it.
+// Write appends text and adds it to the checksum. The buffered writer keeps the first error, which end returns.
 func (w *manifestWriter) Write(text []byte) (int, error) {
 	w.sum = crc32.Update(w.sum, castagnoli(), text)
 	return w.out.Write(text)
 }
 
-// add writes a namespace's line. Its batches go past encoding/json, which would keep a buffer of their size for as long as anybody encodes anything.
+// add writes a namespace's line. It encodes batches itself, because encoding/json would keep a buffer of their
+// size in its pool for as long as the process goes on encoding JSON.
 func (w *manifestWriter) add(one *saved) error {
 	bare := *one
 	bare.Batch, bare.Changes = nil, nil
@@ -88,7 +90,7 @@ func (w *manifestWriter) add(one *saved) error {
 	return err
 }
 
-// begin writes a struct and a field Batch, without the closing brace.
+// begin writes the fields of a struct and then batch as the field Batch, but no closing brace.
 func (w *manifestWriter) begin(fields any, batch []byte) error {
 	text, err := json.Marshal(fields)
 	if err != nil {
@@ -105,7 +107,7 @@ func (w *manifestWriter) begin(fields any, batch []byte) error {
 	return err
 }
 
-// end makes the manifest durable.
+// end writes the last line and the checksum, and syncs both files.
 func (w *manifestWriter) end(m manifest) error {
 	err := json.NewEncoder(w).Encode(m)
 	if err == nil {
@@ -122,9 +124,9 @@ func (w *manifestWriter) end(m manifest) error {
 	return nil
 }
 
-// place puts the manifest, and then its twin, in the place of the last one.
+// place renames the manifest and then its backup copy over the previous ones, syncing the directory after each.
 func (w *manifestWriter) place() error {
-	for _, name := range []string{manifestFile, manifestTwin} {
+	for _, name := range []string{manifestFile, manifestBackup} {
 		path := filepath.Join(w.dir, name)
 		if err := errors.Join(os.Rename(path+unfinished, path), regular.SyncDir(w.dir)); err != nil {
 			return err
@@ -133,7 +135,7 @@ func (w *manifestWriter) place() error {
 	return nil
 }
 
-// discard closes the files, and removes them unless they are in their place.
+// discard closes the files, and removes those that place has not renamed.
 func (w *manifestWriter) discard() error {
 	var err error
 	for _, f := range w.files {
@@ -145,26 +147,27 @@ func (w *manifestWriter) discard() error {
 	return err
 }
 
-// full says of a disk without room that there is none.
-func full(err error) error {
+// wrapNoRoom marks an error from a full disk or an exceeded quota as stateapi.ErrNoRoom.
+func wrapNoRoom(err error) error {
 	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
 		return fmt.Errorf("%w: %w", stateapi.ErrNoRoom, err)
 	}
 	return err
 }
 
-// readManifest reads the newest snapshot's manifest and yields its namespaces; where there is none, it is empty. whole says that the twin is the
-// same.
+// readManifest calls each for every namespace of the newest snapshot, and falls back to the backup copy if the
+// manifest is missing or damaged. Without a snapshot it returns the zero manifest. whole reports that both
+// files were read without error and are identical.
 func (s *Store) readManifest(each func(*saved)) (m manifest, whole bool, err error) {
 	data, fault := s.readLines(manifestFile)
-	twin, twinFault := s.readLines(manifestTwin)
-	whole = bytes.Equal(data, twin) && fault == nil && twinFault == nil
-	if len(data) == 0 && len(twin) > 0 {
-		s.log.Error("a snapshot's manifest is damaged, its twin is whole", zap.Error(fault))
-		data, fault = twin, nil
+	backup, backupFault := s.readLines(manifestBackup)
+	whole = bytes.Equal(data, backup) && fault == nil && backupFault == nil
+	if len(data) == 0 && len(backup) > 0 {
+		s.log.Error("the snapshot manifest is missing or damaged; using its backup copy", zap.Error(fault))
+		data, fault = backup, nil
 	}
 	if fault != nil || len(data) == 0 {
-		return m, whole, errors.Join(fault, twinFault)
+		return m, whole, errors.Join(fault, backupFault)
 	}
 	last := bytes.LastIndexByte(data[:len(data)-1], '\n') + 1
 	if err = json.Unmarshal(data[last:], &m); err == nil && m.Version != layoutVersion {
@@ -184,10 +187,12 @@ func (s *Store) readManifest(each func(*saved)) (m manifest, whole bool, err err
 }
 
 func (s *Store) unknownLayout(version int) error {
-	return fmt.Errorf("the snapshot in %s has layout version %d, this program reads 1 to %d: use the program that wrote it", s.config.Dir, version, layoutVersion)
+	return fmt.Errorf("the snapshot in %s has layout version %d, this program reads 1 to %d: use the program that wrote it",
+		s.config.Dir, version, layoutVersion)
 }
 
-// readLines reads a manifest and checks it; it is empty where there is no file.
+// readLines reads a manifest file, verifies its checksum and returns its lines. It returns nil for a missing
+// file.
 func (s *Store) readLines(name string) ([]byte, error) {
 	path := filepath.Join(s.config.Dir, name)
 	data, err := regular.ReadFile(path)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps a namespace of one store the same as that of another while it changes: a Feed there, a Mirror here.
+// This file implements the store's part of a migration. A Feed on the primary collects a namespace's changes,
+// and a Mirror on the migration target applies them.
 
 package shard
 
@@ -14,13 +15,14 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// MostFed bounds the bytes of changes that wait in a Feed, as Change.Cost counts them.
+// MostFed is the maximum size of the changes queued in a Feed, as measured by Change.Cost.
 const MostFed = 256 << 20
 
-// Cost is about the bytes that it takes to keep a change.
+// Cost estimates the memory, in bytes, that a queued change uses.
 func (c Change) Cost() int { return 128 + len(c.Note) + len(c.Batch) }
 
-// Feed collects the changes of a namespace as they become durable. It never holds one up.
+// Feed collects the changes of a namespace as they become durable. It never delays a change: if its reader
+// falls more than MostFed behind, the Feed is dropped and Take fails.
 type Feed struct {
 	n    *namespace
 	who  string
@@ -31,19 +33,20 @@ type Feed struct {
 	bytes int
 }
 
-// Tail is what has happened to a namespace since the Tail before.
+// Tail holds the changes to a namespace since the previous Tail.
 type Tail struct {
 	Changes  []Change
-	Mark     []byte // of Copies
-	Unmarked int    // how many of the namespace's newest changes Mark does not stand for
+	Mark     []byte // the replication mark
+	Unmarked int    // how many of the namespace's newest changes Mark does not account for
 }
 
-// Feed begins to collect a namespace's changes, in place of an older Feed for the same who. It returns what the namespace is beside its keys, and the changes
-// since that Mark. Images that are exported from now on, and then all Tails, give the keys.
+// Feed starts collecting a namespace's changes for the reader who, replacing that reader's previous Feed. It
+// also returns the namespace's metadata and the changes since its replication mark. Images exported after this
+// call, followed by all Tails, reproduce the keys and values.
 func (s *Store) Feed(name stateapi.Name, who string) (*Feed, Finish, []Change, error) {
 	n := s.find(name)
 	if n == nil {
-		return nil, Finish{}, nil, fmt.Errorf("%s is not here", called(name))
+		return nil, Finish{}, nil, fmt.Errorf("%s is not on this machine", describe(name))
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -53,18 +56,22 @@ func (s *Store) Feed(name stateapi.Name, who string) (*Feed, Finish, []Change, e
 	}
 	n.feeds[who] = feed
 	v := &n.saved
-	f := Finish{Commit: v.Commit, Prepared: v.Prepared, TxID: v.TxID, Pending: v.Batch, CommittedTx: v.LastTx, HasCommitted: v.HasLast, Mark: v.Mark}
+	f := Finish{
+		Commit: v.Commit, Prepared: v.Prepared, TxID: v.TxID, Pending: v.Batch,
+		CommittedTx: v.LastTx, HasCommitted: v.HasLast, Mark: v.Mark,
+	}
 	return feed, f, slices.Clone(v.Changes), nil
 }
 
-// add collects a record if it is a client's change. The caller holds the namespace's mu.
+// add queues a record if it is a client's change. The caller holds the namespace's mu.
 func (f *Feed) add(r record, batch []byte) {
 	if r.Kind > KindDrop {
 		return
 	}
 	c := Change{Kind: r.Kind, TxID: r.TxID, Note: r.Note, Batch: batch}
 	f.queue = append(f.queue, c)
-	if f.bytes += c.Cost(); f.bytes > MostFed {
+	f.bytes += c.Cost()
+	if f.bytes > MostFed {
 		f.queue = nil
 		delete(f.n.feeds, f.who)
 	}
@@ -74,32 +81,33 @@ func (f *Feed) add(r record, batch []byte) {
 	}
 }
 
-// More holds a mark when there may be something to take.
+// More signals that Take may have changes to return.
 func (f *Feed) More() <-chan struct{} { return f.more }
 
-// Take gives what was collected. With last it first waits for a change that is under way: Copies must let no other begin.
+// Take returns the changes collected since the previous call. If last is set, it first waits for the change in
+// progress; Copies must not let another one begin.
 func (f *Feed) Take(ctx context.Context, last bool) (Tail, error) {
 	n := f.n
 	if last {
-		if err := n.begin(ctx); err != nil {
+		if err := n.lockChanges(ctx); err != nil {
 			return Tail{}, err
 		}
-		defer n.end()
+		defer n.unlockChanges()
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
 	case f.bytes > MostFed:
-		return Tail{}, fmt.Errorf("the state changes faster than it is copied: more than %d MB wait", MostFed>>20)
+		return Tail{}, fmt.Errorf("the state changes faster than it is copied: more than %d MB of changes are queued", MostFed>>20)
 	case n.gone || n.feeds[f.who] != f:
-		return Tail{}, errors.New("the state was removed, or goes elsewhere")
+		return Tail{}, errors.New("the state was removed, or this transfer was cancelled or replaced")
 	}
 	t := Tail{Changes: f.queue, Mark: n.saved.Mark, Unmarked: len(n.saved.Changes)}
 	f.queue, f.bytes = nil, 0
 	return t, nil
 }
 
-// Close ends the collecting.
+// Close stops collecting changes.
 func (f *Feed) Close() {
 	f.n.mu.Lock()
 	defer f.n.mu.Unlock()
@@ -108,13 +116,24 @@ func (f *Feed) Close() {
 	}
 }
 
-// Mirror is a namespace that follows a Feed. To a start it is one like any other; Copies must let no session begin while it follows.
+// Mirror is the migration target's copy of a namespace, which follows a Feed on the primary. Copies must not
+// let a session begin while it does.
+//
+// The order is: the primary starts the Feed, the target installs the images that are exported after that, takes
+// a snapshot, and then applies each Tail. The Feed starts first so that no change falls between the images and
+// the first Tail. An image may already contain some of those changes, which is harmless because replaying puts
+// and deletes in order gives the same result. The snapshot precedes the Tails because the images are not
+// journaled.
+//
+// A crash of the target before the snapshot leaves no mirror on disk. After it, a restart finds an ordinary
+// namespace with a prefix of the changes. The primary's data is unaffected in both cases.
 type Mirror struct {
 	store *Store
 	n     *namespace
 }
 
-// Mirror ends an adoption with what Feed returned, and returns when the namespace is on the disk.
+// Mirror finishes an adoption with the values that Store.Feed returned, and blocks until the namespace is on
+// disk.
 func (a *Adopting) Mirror(ctx context.Context, f Finish, unmarked []Change) (*Mirror, error) {
 	if f.Prepared {
 		if err := table.Check(f.Pending); err != nil {
@@ -122,7 +141,7 @@ func (a *Adopting) Mirror(ctx context.Context, f Finish, unmarked []Change) (*Mi
 		}
 	}
 	a.n.saved.Changes = unmarked
-	a.n.saved.Session = newID() // nobody's: snapshots leave out what never had one
+	a.n.saved.Session = newID() // no client has it, but snapshots skip a namespace without session or mark
 	if err := a.Finish(ctx, f); err != nil {
 		return nil, err
 	}
@@ -132,20 +151,20 @@ func (a *Adopting) Mirror(ctx context.Context, f Finish, unmarked []Change) (*Mi
 	return &Mirror{store: a.store, n: a.n}, nil
 }
 
-// Apply returns when a Tail is durable and in the table. After an error the namespace is only good to be evicted.
+// Apply blocks until a Tail is durable and in the table. After an error the namespace must be evicted.
 func (m *Mirror) Apply(ctx context.Context, t Tail) error {
 	n := m.n
-	if err := n.begin(ctx); err != nil {
+	if err := n.lockChanges(ctx); err != nil {
 		return err
 	}
-	defer n.end()
+	defer n.unlockChanges()
 	if err := checkChanges(t.Changes, n.info().Prepared); err != nil {
 		return err
 	}
 	if err := m.write(ctx, t.Changes); err != nil {
 		return err
 	}
-	if err := n.current(ctx); err != nil {
+	if err := n.lockCurrent(ctx); err != nil {
 		return err
 	}
 	defer n.mu.Unlock()
@@ -157,7 +176,7 @@ func (m *Mirror) Apply(ctx context.Context, t Tail) error {
 	return nil
 }
 
-// checkChanges keeps out of the journal what no session could have done.
+// checkChanges rejects a sequence of changes that no session could have made, before it reaches the journal.
 func checkChanges(changes []Change, prepared bool) error {
 	for _, c := range changes {
 		switch {
@@ -175,7 +194,8 @@ func checkChanges(changes []Change, prepared bool) error {
 	return nil
 }
 
-// write is Store.write for many changes with one wait for the disk: with one each, a mirror would never catch up.
+// write is Store.write for many changes with a single sync. With one sync for each change, a mirror would never
+// catch up with its primary.
 func (m *Mirror) write(ctx context.Context, changes []Change) error {
 	if len(changes) == 0 {
 		return nil
@@ -192,12 +212,12 @@ func (m *Mirror) write(ctx context.Context, changes []Change) error {
 		return err
 	}
 	for i, change := range changes {
-		if c, ok := n.saved.note(m.record(change), change.Batch); ok {
+		if c, ok := n.saved.applyRecord(m.record(change), change.Batch); ok {
 			c.position = ends[i]
 			n.push(c, s)
 		}
 	}
-	s.due(ends[len(ends)-1])
+	s.requestSnapshotIfDue(ends[len(ends)-1])
 	return nil
 }
 
@@ -205,7 +225,7 @@ func (m *Mirror) record(c Change) record {
 	return record{Kind: c.Kind, ID: m.n.id, TxID: c.TxID, Note: c.Note}
 }
 
-// journal makes changes durable and returns the position behind each.
+// journal makes changes durable and returns the journal position after each.
 func (m *Mirror) journal(ctx context.Context, changes []Change) ([]uint64, error) {
 	ends := make([]uint64, len(changes))
 	for i, c := range changes {

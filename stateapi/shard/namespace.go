@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has one namespace in memory: what is prepared, what is committed and not yet in the table, and who may change it.
+// This file holds a namespace's in-memory state, and the applier, which is the goroutine that applies committed
+// batches to its table.
 
 package shard
 
@@ -17,43 +18,47 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// applyPause is the wait before a batch that found no room is tried again.
+// applyPause is the delay before the applier retries a batch for which there was no memory.
 const applyPause = time.Second
 
-// mostBehind is how many bytes of commits may wait for the table until further changes wait too. Store and client keep them so long.
-const mostBehind = 16 << 20
+// maxUnapplied is how many bytes of commits may be queued for the table before new changes wait. Both the store
+// and the client keep those batches in memory.
+const maxUnapplied = 16 << 20
 
-// headStart is how long the table waits at most for a commit to be answered: a copy may be slow.
+// headStart is the longest that the applier waits for a commit to be answered, since a replica may be slow.
 const headStart = 5 * time.Millisecond
 
-// settlePause is how often settle looks.
+// settlePause is the polling interval of lockSettled.
 const settlePause = 2 * time.Millisecond
 
 // namespace is the state of one task.
 type namespace struct {
-	id     uint64
-	turn   turn   // had by who changes the namespace
-	opener uint64 // the number of the call of Open that began the session; guarded by turn
+	id         uint64
+	changeLock ctxMutex // held for the whole of a change, including its replication; taken before mu
+	opener     uint64   // sequence number of the Open call that began the session; guarded by changeLock
 
-	mu      sync.Mutex // guards all below, and the table's content
-	saved   saved
-	table   *table.Table  // nil: it is still to be built, or cannot be
-	queue   []committed   // not yet in the table
-	pushed  uint64        // bytes of all batches that ever were in queue
-	working bool          // somebody brings the queue into the table
-	drained chan struct{} // closed when nobody works any more
-	answer  chan struct{} // closed when the change under way needs mu no more; nil: there is none
-	fault   error         // why the table is not up to date
-	gone    bool
-	unbuilt bool             // the table is to be built from the disk
-	writing int              // records that are in the journal, or about to be, and not yet noted
-	feeds   map[string]*Feed // by who mirrors the namespace
+	mu           sync.Mutex // guards the fields below and the table's content
+	saved        saved
+	table        *table.Table  // nil while the table is not built, or if it cannot be
+	queue        []committed   // durable commits that are not in the table yet
+	pushed       uint64        // total bytes of all batches that were ever queued
+	applying     bool          // the applier is running
+	drained      chan struct{} // closed when the applier exits
+	answer       chan struct{} // closed when the change in progress no longer needs mu; nil if there is none
+	fault        error         // why the table is not up to date; requests are refused while it is set
+	gone         bool
+	needsRebuild bool             // the applier must rebuild the table from disk
+	writing      int              // records being journaled that saved does not reflect yet; a snapshot waits for 0
+	feeds        map[string]*Feed // running migrations, by the name of their reader
 }
 
-// saved is what is known of a namespace, and what a snapshot's manifest has of it.
+// saved is a namespace's metadata. It is stored as the namespace's line in the manifest, so its field names are
+// part of the disk format.
 type saved struct {
-	ID       uint64
-	Position uint64 // of the newest snapshot that has it, or of its first record; in a manifest all records before count, and none behind
+	ID uint64
+	// Position is the journal position at which the newest snapshot captured the namespace, or that of its
+	// first record. A manifest's line reflects all records before it and none after it.
+	Position uint64
 	Def      stateapi.Definition
 	Session  uint64
 	Used     time.Time
@@ -64,37 +69,38 @@ type saved struct {
 	TxID     int64
 	Batch    []byte `json:",omitempty"`
 
-	Mark    []byte   `json:",omitempty"` // of Copies
-	Changes []Change `json:",omitempty"` // since Mark
-	Images  []image  `json:",omitempty"` // in the newest snapshot
-	Damaged string   `json:",omitempty"` // what was lost
+	Mark    []byte   `json:",omitempty"` // the replication mark; see Store.SetMark
+	Changes []Change `json:",omitempty"` // the changes since Mark
+	Images  []image  `json:",omitempty"` // the images in the newest snapshot
+	Damaged string   `json:",omitempty"` // describes the data that was lost, if any
 }
 
-// committed is a batch on its way into the table.
+// committed is a durable commit that waits to be applied to the table.
 type committed struct {
 	batch    []byte
 	clear    bool
 	commit   uint64
-	position uint64 // of the journal, behind the record
-	before   uint64 // namespace.pushed without this one
+	position uint64 // journal position after the commit's record
+	before   uint64 // value of namespace.pushed before this batch was queued
 }
 
 func newNamespace(s saved) *namespace {
 	n := &namespace{id: s.ID, saved: s}
-	n.saved.Def = shared(s.Def)
+	n.saved.Def = intern(s.Def)
 	if s.Damaged != "" {
 		n.fault = fmt.Errorf("%s: %w", s.Damaged, stateapi.ErrCorrupt)
 	}
 	return n
 }
 
-// note does to what is known of a namespace what a record says, at a change and at a start alike, and returns what the table is to get.
-func (s *saved) note(r record, batch []byte) (c committed, ok bool) {
+// applyRecord updates the metadata for one journal record, and returns the commit, if any, to apply to the
+// table. Live changes and journal replay both use it, so a restart arrives at the same metadata.
+func (s *saved) applyRecord(r record, batch []byte) (c committed, ok bool) {
 	switch r.Kind {
 	case kindOpen:
 		s.Session, s.Used = r.Session, r.Time
 		if r.Def != nil {
-			s.Def = shared(*r.Def)
+			s.Def = intern(*r.Def)
 		}
 		return c, false
 	case KindPrepare:
@@ -109,7 +115,7 @@ func (s *saved) note(r record, batch []byte) (c committed, ok bool) {
 	case KindDrop:
 		c, ok = committed{clear: true}, true
 		s.Prepared, s.Batch = false, nil
-	case kindRemove: // nobody asks
+	case kindRemove: // the callers discard the namespace
 	}
 	if ok {
 		s.Commit++
@@ -121,11 +127,11 @@ func (s *saved) note(r record, batch []byte) (c committed, ok bool) {
 	return c, ok
 }
 
-// bring brings the queue into the table, and notes what is wrong if it cannot. The caller holds mu.
-func (n *namespace) bring(s *Store) error {
+// applyQueue applies the queued commits to the table, and records a fault if it cannot. The caller holds mu.
+func (n *namespace) applyQueue(s *Store) error {
 	for len(n.queue) > 0 {
 		c := n.queue[0]
-		if c.position > n.table.Position() { // else it came with the images
+		if c.position > n.table.Position() { // otherwise the table already has it
 			if err := c.into(n.table); err != nil {
 				n.fail(s, err)
 				return err
@@ -149,31 +155,32 @@ func (c committed) into(t *table.Table) error {
 	return nil
 }
 
-// fail notes why the table is not up to date. The caller holds mu.
+// fail records why the table is not up to date. The caller holds mu.
 func (n *namespace) fail(s *Store, err error) {
 	switch {
 	case errors.Is(err, stateapi.ErrCorrupt):
-		n.spoil(s, err)
+		n.markDamaged(s, err)
 	case n.fault == nil:
 		n.fault = err
-		s.log.Error("a commit is durable but not yet in memory, tried again", zap.Any("state", n.saved.Def.Name), zap.Error(err))
+		s.log.Error("a commit is durable but could not be applied to the table in memory; retrying",
+			zap.Any("state", n.saved.Def.Name), zap.Error(err))
 	}
 }
 
-// push has a batch brought into the table. The caller holds mu.
+// push queues a commit for the table. The caller holds mu.
 func (n *namespace) push(c committed, s *Store) {
 	c.before = n.pushed
 	n.pushed += uint64(len(c.batch))
 	n.queue = append(n.queue, c)
-	n.work(s)
+	n.startApplier(s)
 }
 
-// work has the queue brought into the table. The caller holds mu.
-func (n *namespace) work(s *Store) {
-	if n.working {
+// startApplier starts the applier unless it is running. The caller holds mu.
+func (n *namespace) startApplier(s *Store) {
+	if n.applying {
 		return
 	}
-	n.working, n.drained = true, make(chan struct{})
+	n.applying, n.drained = true, make(chan struct{})
 	answer := n.answer
 	s.spawn(func(ctx context.Context) {
 		if answer != nil {
@@ -186,9 +193,10 @@ func (n *namespace) work(s *Store) {
 	})
 }
 
-// answerFirst lets the table wait until done is called. It holds mu for a whole batch, and the answer, which needs mu too, would wait so long. The
-// caller has the turn.
-func (n *namespace) answerFirst() (done func()) {
+// delayApplier makes a newly started applier wait until done is called, or for headStart at most. The applier
+// holds mu for a whole batch, which would delay the answer to the client, because that needs mu too. The caller
+// holds changeLock.
+func (n *namespace) delayApplier() (done func()) {
 	answer := make(chan struct{})
 	n.mu.Lock()
 	n.answer = answer
@@ -201,27 +209,28 @@ func (n *namespace) answerFirst() (done func()) {
 	}
 }
 
-// drain brings the table up to date. While there is no room it tries again: what is in the queue is in the journal too.
+// drain is the applier's loop. It rebuilds the table if necessary and applies the queue. While memory is short
+// it keeps retrying; nothing is lost meanwhile, because the queued commits are in the journal.
 func (n *namespace) drain(ctx context.Context, s *Store) {
 	for {
 		n.mu.Lock()
-		unbuilt, name := n.unbuilt, n.saved.Def.Name
-		if len(n.queue) == 0 && !unbuilt || n.gone || ctx.Err() != nil {
-			n.working = false
+		needsRebuild, name := n.needsRebuild, n.saved.Def.Name
+		if len(n.queue) == 0 && !needsRebuild || n.gone || ctx.Err() != nil {
+			n.applying = false
 			close(n.drained)
 			n.drained = nil
 			n.mu.Unlock()
 			return
 		}
 		var err error
-		if !unbuilt {
-			err = n.bring(s)
+		if !needsRebuild {
+			err = n.applyQueue(s)
 		}
 		n.mu.Unlock()
-		if unbuilt {
+		if needsRebuild {
 			err = s.rebuild(ctx, n)
-			if errors.Is(err, stateapi.ErrCorrupt) && s.copies != nil {
-				s.copies.Damaged(name) // with mu free: Copies call the store with locks of theirs
+			if errors.Is(err, stateapi.ErrCorrupt) && s.replicator != nil {
+				s.replicator.Damaged(name) // without mu, because Copies calls the store while holding its own locks
 			}
 		}
 		if errors.Is(err, stateapi.ErrNoRoom) {
@@ -233,19 +242,20 @@ func (n *namespace) drain(ctx context.Context, s *Store) {
 	}
 }
 
-// keepUp waits while much that is committed is not in the table yet. What speaks against a change is for allows to say.
-func (n *namespace) keepUp(ctx context.Context) error {
+// throttle waits for the applier if more than maxUnapplied bytes are queued. It ignores faults, which
+// checkSession reports.
+func (n *namespace) throttle(ctx context.Context) error {
 	n.mu.Lock()
-	behind := len(n.queue) > 0 && n.pushed-n.queue[0].before > mostBehind
+	behind := len(n.queue) > 0 && n.pushed-n.queue[0].before > maxUnapplied
 	n.mu.Unlock()
-	if behind && n.current(ctx) == nil {
+	if behind && n.lockCurrent(ctx) == nil {
 		n.mu.Unlock()
 	}
 	return ctx.Err()
 }
 
-// current waits until everything committed is in the table, and returns with mu held.
-func (n *namespace) current(ctx context.Context) error {
+// lockCurrent waits until all commits are in the table. It returns with mu held, unless it returns an error.
+func (n *namespace) lockCurrent(ctx context.Context) error {
 	for {
 		n.mu.Lock()
 		if n.gone {
@@ -253,7 +263,7 @@ func (n *namespace) current(ctx context.Context) error {
 			return fmt.Errorf("the state was removed: %w", stateapi.ErrFenced)
 		}
 		if n.fault != nil && !errors.Is(n.fault, stateapi.ErrNotReady) {
-			err := n.refusal()
+			err := n.faultError()
 			n.mu.Unlock()
 			return err
 		}
@@ -264,30 +274,33 @@ func (n *namespace) current(ctx context.Context) error {
 		n.mu.Unlock()
 		select {
 		case <-drained:
-		case <-time.After(applyPause / 10): // to see a fault
+		case <-time.After(applyPause / 10): // a fault does not close drained, so poll for it
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
 }
 
-// refusal is the fault with the namespace's name. The caller holds mu.
-func (n *namespace) refusal() error { return fmt.Errorf("%s: %w", called(n.saved.Def.Name), n.fault) }
+// faultError returns the fault, prefixed with the namespace's name. The caller holds mu.
+func (n *namespace) faultError() error {
+	return fmt.Errorf("%s: %w", describe(n.saved.Def.Name), n.fault)
+}
 
-// String names the namespace to people. The caller does not hold mu.
+// String returns the namespace's name for messages. The caller must not hold mu.
 func (n *namespace) String() string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return called(n.saved.Def.Name)
+	return describe(n.saved.Def.Name)
 }
 
-func called(n stateapi.Name) string {
+// describe names a state in messages. The Java client recognizes the prefix "state of ".
+func describe(n stateapi.Name) string {
 	return fmt.Sprintf("state of task %d of %s of topology %s", n.Task, n.Component, n.Topology)
 }
 
-func (n *namespace) begin(ctx context.Context) error { return n.turn.take(ctx) }
+func (n *namespace) lockChanges(ctx context.Context) error { return n.changeLock.lock(ctx) }
 
-func (n *namespace) end() { n.turn.give() }
+func (n *namespace) unlockChanges() { n.changeLock.unlock() }
 
 // info describes the namespace.
 func (n *namespace) info() Info {
@@ -306,15 +319,17 @@ func (n *namespace) info() Info {
 	return i
 }
 
-// settle waits until what the journal has of the namespace by now is noted, brings it into the table, and returns with mu held.
-func (n *namespace) settle(ctx context.Context, s *Store) error {
+// lockSettled waits until saved reflects every record of the namespace that is in the journal, and applies the
+// queue to the table. It returns with mu held, unless ctx has ended. It does not wait for a namespace that is
+// removed or has a fault.
+func (n *namespace) lockSettled(ctx context.Context, s *Store) error {
 	for {
 		n.mu.Lock()
 		if n.gone || n.fault != nil {
-			return nil //nolint:nilerr // the caller looks at it
+			return nil //nolint:nilerr // the caller checks n.fault
 		}
 		if n.writing == 0 {
-			_ = n.bring(s) // n.fault says it, and drain tries again
+			_ = n.applyQueue(s) // a failure is recorded in n.fault, and the applier retries
 			return nil
 		}
 		n.mu.Unlock()

@@ -15,39 +15,40 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// pageSlack is added to what a page may have at most.
+// pageSlack is added to the maximum size of a page.
 const pageSlack = 1 << 20
 
-// Iterate returns all committed entries of whole segments from cursor (0 at first) on, about want bytes of them, and the next cursor,
-// 0 at the end. Where long values would make the page much larger, it ends within a segment.
+// Iterate returns about want bytes of committed entries, starting at cursor, which is 0 in the first call. It
+// also returns the next cursor, which is 0 at the end. A page consists of whole segments, unless long values
+// would make it much larger than want.
 func (s *Store) Iterate(ctx context.Context, session, cursor uint64, want int) ([]Entry, uint64, error) {
-	n, err := s.reading(ctx, session)
+	n, err := s.lockForRead(ctx, session)
 	if err != nil {
 		return nil, 0, err
 	}
 	defer n.mu.Unlock()
 	page, next, err := n.page(cursor, want)
-	return page, next, n.checked(s, err)
+	return page, next, n.repairIfDamaged(s, err)
 }
 
-// Entries is Iterate without a session: it fences nobody.
+// Entries is like Iterate, but needs no session and therefore fences no client.
 func (s *Store) Entries(ctx context.Context, name stateapi.Name, cursor uint64, want int) ([]Entry, uint64, error) {
 	n := s.find(name)
 	if n == nil {
-		return nil, 0, fmt.Errorf("%s is not here", called(name))
+		return nil, 0, fmt.Errorf("%s is not on this machine", describe(name))
 	}
-	if err := n.current(ctx); err != nil {
+	if err := n.lockCurrent(ctx); err != nil {
 		return nil, 0, err
 	}
 	defer n.mu.Unlock()
 	page, next, err := n.page(cursor, want)
-	return page, next, n.checked(s, err)
+	return page, next, n.repairIfDamaged(s, err)
 }
 
-// page: the caller holds mu.
+// page collects one page for Iterate. The caller holds mu.
 func (n *namespace) page(cursor uint64, want int) (page []Entry, next uint64, err error) {
 	for size := 0; ; {
-		last, err := n.fitting(cursor, 4*want+pageSlack-size, len(page) > 0)
+		last, err := n.lastFittingHash(cursor, 4*want+pageSlack-size, len(page) > 0)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -67,15 +68,17 @@ func (n *namespace) page(cursor uint64, want int) (page []Entry, next uint64, er
 		if last != ^uint64(0) {
 			return page, last + 1, nil
 		}
-		if cursor = next; next == 0 || size >= want {
+		cursor = next
+		if next == 0 || size >= want {
 			return page, next, nil
 		}
 	}
 }
 
-// fitting is the last hash up to which a segment's entries from cursor on fit into a page: the highest there is if all do, one below cursor
-// if none does. Into an empty page one hash fits in any case.
-func (n *namespace) fitting(cursor uint64, room int, begun bool) (uint64, error) {
+// lastFittingHash returns the highest hash up to which a segment's entries, from cursor on, fit into room
+// bytes. That is the maximum hash if all of them fit, and otherwise one less than the first hash that does not.
+// If the page is still empty (begun is false), the first hash always fits, so that iteration makes progress.
+func (n *namespace) lastFittingHash(cursor uint64, room int, begun bool) (uint64, error) {
 	type entry struct {
 		hash uint64
 		size int
@@ -96,7 +99,8 @@ func (n *namespace) fitting(cursor uint64, room int, begun bool) (uint64, error)
 	fits := 0
 	for i, e := range entries {
 		same := i > 0 && e.hash == entries[i-1].hash
-		if fits += e.size; fits > room && !same && (i > 0 || begun) {
+		fits += e.size
+		if fits > room && !same && (i > 0 || begun) {
 			return e.hash - 1, nil
 		}
 	}

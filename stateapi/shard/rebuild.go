@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file builds a namespace's table from the disk while others go on: one that there was no room for, or that was damaged in memory.
+// This file rebuilds one namespace's table from disk while the other namespaces keep working. That is needed
+// when the table was damaged in memory, or when there was no memory for it earlier.
 
 package shard
 
@@ -15,7 +16,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// Restore reads a namespace from the disk again, and returns when it is back or cannot be had.
+// Restore reloads a namespace from disk, or from its replicas if the disk is damaged. It blocks until the
+// namespace is usable or has turned out to be unrecoverable.
 func (s *Store) Restore(ctx context.Context, name stateapi.Name) error {
 	select {
 	case <-s.ready:
@@ -24,24 +26,24 @@ func (s *Store) Restore(ctx context.Context, name stateapi.Name) error {
 	}
 	n := s.find(name)
 	if n == nil {
-		return fmt.Errorf("%s is not here", called(name))
+		return fmt.Errorf("%s is not on this machine", describe(name))
 	}
 	n.mu.Lock()
 	def := n.saved.Def
-	if !n.unbuilt && !n.gone {
-		n.reload(s, "somebody wants it so")
+	if !n.needsRebuild && !n.gone {
+		n.reload(s, "a restore was requested")
 	}
 	n.mu.Unlock()
-	err := n.current(ctx)
-	if errors.Is(err, stateapi.ErrCorrupt) && s.copies != nil {
-		s.copies.Damaged(name) // drain may not have said so yet
-		if _, err := s.copies.Ready(ctx, def); err != nil {
-			return fmt.Errorf("%w, and it does not come from its copies: %w", n.refused(), err)
+	err := n.lockCurrent(ctx)
+	if errors.Is(err, stateapi.ErrCorrupt) && s.replicator != nil {
+		s.replicator.Damaged(name) // the applier may not have reported it yet
+		if _, err := s.replicator.Ready(ctx, def); err != nil {
+			return fmt.Errorf("%w, and it could not be recovered from its replicas: %w", n.lockedFaultError(), err)
 		}
 		if n = s.find(name); n == nil {
 			return fmt.Errorf("the state was removed meanwhile: %w", stateapi.ErrNotReady)
 		}
-		err = n.current(ctx)
+		err = n.lockCurrent(ctx)
 	}
 	if err != nil {
 		return err
@@ -50,43 +52,50 @@ func (s *Store) Restore(ctx context.Context, name stateapi.Name) error {
 	return nil
 }
 
-func (n *namespace) refused() error {
+func (n *namespace) lockedFaultError() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.refusal()
+	return n.faultError()
 }
 
-// spoil has a table that is damaged in memory built anew. The caller holds mu.
-func (n *namespace) spoil(s *Store, damage error) {
-	s.log.Error("a state is damaged in memory, it is read from the disk again", zap.Any("state", n.saved.Def.Name), zap.Error(damage))
+// markDamaged logs that the table is damaged in memory, and schedules its rebuild. The caller holds mu.
+func (n *namespace) markDamaged(s *Store, damage error) {
+	s.log.Error("a state is damaged in memory; reloading it from disk",
+		zap.Any("state", n.saved.Def.Name), zap.Error(damage))
 	n.reload(s, damage.Error())
 }
 
-// checked is what became of reading the table: damage is mended, and the caller comes again. The caller holds mu.
-func (n *namespace) checked(s *Store, err error) error {
+// repairIfDamaged handles the error of a table read. If the table is damaged, it schedules a rebuild and
+// returns ErrNotReady, so that the client retries. It returns other errors unchanged. The caller holds mu.
+func (n *namespace) repairIfDamaged(s *Store, err error) error {
 	if !errors.Is(err, stateapi.ErrCorrupt) {
 		return err
 	}
-	n.spoil(s, err)
-	return n.refusal()
+	n.markDamaged(s, err)
+	return n.faultError()
 }
 
 func (n *namespace) reload(s *Store, why string) {
-	n.fault = fmt.Errorf("it is read from the disk again (%s): %w", why, stateapi.ErrNotReady)
-	n.unbuilt = true
-	n.work(s)
+	n.fault = fmt.Errorf("it is being reloaded from disk (%s): %w", why, stateapi.ErrNotReady)
+	n.needsRebuild = true
+	n.startApplier(s)
 }
 
-// rebuild builds the table that the disk tells of. Nobody uses the namespace meanwhile, since it has a fault.
+// rebuild replaces the table with one built from the snapshot and the journal. No request uses the namespace
+// meanwhile, because it has a fault.
 func (s *Store) rebuild(ctx context.Context, n *namespace) error {
-	if err := s.arena.Intact(); err != nil { // no state is left, and this arena can have none: Run ends, and the next one makes another
+	// A truncated arena has lost its tables and cannot hold new ones. End Run, so that the next Run creates
+	// another.
+	if err := s.arena.Intact(); err != nil {
 		s.group.Go(func() error { return err })
 		return err
 	}
-	s.snapshots.Lock() // what is read must stay, and one at a time finds room sooner
+	// The lock keeps a snapshot from deleting the files being read. It also serializes rebuilds, so that they
+	// do not compete for memory.
+	s.snapshots.Lock()
 	defer s.snapshots.Unlock()
 	n.mu.Lock()
-	old, found := n.table, &saved{ID: n.id, Position: n.saved.Position, Def: n.saved.Def} // if it is in no snapshot
+	old, found := n.table, &saved{ID: n.id, Position: n.saved.Position, Def: n.saved.Def} // used if the namespace is in no snapshot
 	n.table = nil
 	n.mu.Unlock()
 	if old != nil {
@@ -100,27 +109,28 @@ func (s *Store) rebuild(ctx context.Context, n *namespace) error {
 		t.Free()
 		return nil
 	case err == nil:
-		n.show(t, found.Commit)
-		s.log.Info("a state was read from the disk", zap.Any("state", n.saved.Def.Name))
-		return n.bring(s)
+		n.publish(t, found.Commit)
+		s.log.Info("reloaded a state from disk", zap.Any("state", n.saved.Def.Name))
+		return n.applyQueue(s)
 	case errors.Is(err, stateapi.ErrNoRoom):
 		n.fault = err
 	case ctx.Err() == nil:
 		s.log.Error("a state cannot be used", zap.Any("state", n.saved.Def.Name), zap.Error(err))
-		n.fault, n.unbuilt, n.queue = err, false, nil
+		n.fault, n.needsRebuild, n.queue = err, false, nil
 	}
 	return err
 }
 
-// show gives the namespace a table that has all up to a commit. The caller holds mu.
-func (n *namespace) show(t *table.Table, commit uint64) {
+// publish makes t, which contains all commits up to commit, the namespace's table and lets readers find it. The
+// caller holds mu.
+func (n *namespace) publish(t *table.Table, commit uint64) {
 	t.SetSession(n.saved.Session)
 	t.SetApplied(commit)
 	t.Show()
-	n.table, n.unbuilt = t, false
+	n.table, n.needsRebuild = t, false
 }
 
-// reread is what a start would find of a namespace.
+// reread builds a hidden table and the metadata of one namespace from disk, as a restart would.
 func (s *Store) reread(ctx context.Context, found *saved) (t *table.Table, _ *saved, err error) {
 	m, _, err := s.readManifest(func(one *saved) {
 		if one.ID == found.ID {

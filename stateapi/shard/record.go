@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the journal's records: what happened to which namespace.
+// This file defines the store's journal records.
 
 package shard
 
@@ -13,22 +13,23 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// Kind says what a change does. The first ones are a client's changes.
+// Kind says what a change does. The exported kinds are the changes that a client can make. The values are
+// stored in the journal.
 type Kind uint8
 
 // The kinds of changes.
 const (
-	KindPrepare  Kind = iota + 1 // the batch is kept aside under a txid
-	KindCommit                   // what is prepared becomes part of the state
-	KindRollback                 // what is prepared is dropped
-	KindWrite                    // the batch becomes part of the state; what is prepared stays aside
-	KindDrop                     // all keys and what is prepared go
+	KindPrepare  Kind = iota + 1 // stores the batch under a txid without applying it
+	KindCommit                   // applies the prepared batch
+	KindRollback                 // drops the prepared batch
+	KindWrite                    // applies the batch and leaves a prepared one as it is
+	KindDrop                     // removes all keys and the prepared batch
 
-	kindOpen   // a session began; the namespace comes into being with the first one
-	kindRemove // the namespace is gone
+	kindOpen   // begins a session; the first one creates the namespace
+	kindRemove // removes the namespace
 )
 
-// record is the head of a journal record; the batch follows it.
+// record is the JSON header of a journal record. The batch follows it.
 type record struct {
 	Kind    Kind
 	ID      uint64               // of the namespace
@@ -36,10 +37,10 @@ type record struct {
 	Session uint64               `json:",omitempty"` // kindOpen
 	TxID    int64                `json:",omitempty"`
 	Time    time.Time            `json:",omitzero"`  // kindOpen
-	Note    []byte               `json:",omitempty"` // of Copies
+	Note    []byte               `json:",omitempty"` // returned by Copies.Begin
 }
 
-// encode is what the journal gets: u32 length of the head, the head, and the batch as it is.
+// encode returns the parts of the journal record: the header's length as a u32, the header, and the batch.
 func (r record) encode(batch []byte) ([][]byte, error) {
 	encoded, err := json.Marshal(r)
 	if err != nil {

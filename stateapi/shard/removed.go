@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file saves what it can when somebody removes the files of a running store.
+// This file handles the deletion of a running store's files by another process.
 
 package shard
 
@@ -29,8 +29,9 @@ func removed(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// saveIfRemoved writes all states from memory to the disk if the store's directory was removed. It runs when the store takes no more
-// changes, because the journal's open files have lost their names; the next Run begins a journal at the snapshot.
+// saveIfRemoved writes all states from memory to disk if the store's directory was removed. It runs only after
+// the store has stopped accepting changes, because they would go to journal files that have been unlinked. The
+// next Run begins a new journal at the snapshot's position.
 func (s *Store) saveIfRemoved(ctx context.Context) {
 	if !s.journal.Removed() {
 		return
@@ -39,12 +40,13 @@ func (s *Store) saveIfRemoved(ctx context.Context) {
 	if err == nil {
 		err = s.Snapshot(ctx)
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // cutting the journal finds its files gone
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // truncating the journal fails because its files are gone
 		s.log.Error("the directory of keyed state was removed, and its states could not be saved from memory", zap.Error(err))
 	}
 }
 
-// closeArena leaves the arena to the next process. That cannot find a removed one, so its readers are told to open their states again.
+// closeArena unmaps the arena and leaves it for the next process. If the file was removed, that process cannot
+// find it, so the arena is retired to make its readers open their states again.
 func (s *Store) closeArena() error {
 	var err error
 	if removed(s.arena.Path()) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes snapshots: what the journal before them has said, so that it can be cut.
+// This file takes snapshots, which allow the journal to be truncated.
 
 package shard
 
@@ -17,55 +17,74 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// mostFiles is how many files of images there are at most, but for those that only damaged namespaces need.
-const mostFiles = 32
+// maxImageFiles limits the number of image files, not counting those that only damaged namespaces need.
+const maxImageFiles = 32
 
-// snapshot is one that is being taken. It has each namespace as of a position of the journal; an image may have later commits: to bring them in
-// again, in the same order, changes nothing.
+// snapshot is a snapshot in progress.
 type snapshot struct {
 	store *Store
 	list  *manifestWriter
 	file  imagesFile
 
-	position uint64            // the journal is needed from here
-	spoiled  map[uint64]bool   // files whose images are made anew
-	used     map[uint64]bool   // files that the manifest names
-	last     map[uint64]*saved // what the snapshot before has, once it was needed
-	done     []entry
+	position   uint64            // the lowest position of any namespace; the journal is needed from here
+	staleFiles map[uint64]bool   // image files whose live images must be written again
+	used       map[uint64]bool   // image files that the new manifest refers to
+	last       map[uint64]*saved // the previous manifest, read on demand by carryOver
+	done       []entry
 }
 
-// entry is what a namespace has in the snapshot.
+// entry is a namespace's position and images in the new snapshot.
 type entry struct {
 	n        *namespace
 	position uint64
 	images   []image
 }
 
-// Snapshot takes a snapshot now, while changes go on. Segments that have not changed since the last one keep their images.
+// Snapshot takes a snapshot while changes continue. Segments that have not changed since the previous snapshot
+// keep their images.
+//
+// The invariant is that the manifest on disk, its images and the journal from the manifest's position on
+// reproduce every durable change. A namespace is locked for only one segment at a time, so an image may contain
+// commits after the namespace's position. That is harmless, because replaying puts and deletes in their order
+// gives the same result. The steps are:
+//
+//  1. Write the changed segments to a new image file, and the manifest and its backup copy under temporary
+//     names. Sync the images, the journal and then the manifests. A crash or a full disk leaves the previous
+//     snapshot in force, and the unused image file is removed later.
+//  2. Rename the manifest, which puts the snapshot in force, and then its backup copy. After a crash between
+//     the two, the restart uses the new manifest and takes another snapshot.
+//  3. Delete the image files and journal files that are no longer needed. This comes last because the previous
+//     snapshot depends on them. A crash leaves only surplus files.
 func (s *Store) Snapshot(ctx context.Context) error {
 	s.snapshots.Lock()
 	defer s.snapshots.Unlock()
 	began := time.Now()
-	s.number++ // also where it fails: the disk may name that file all the same
-	t := &snapshot{store: s, file: imagesFile{path: s.imagesPath(s.number), number: s.number}, position: s.journal.End(), used: map[uint64]bool{}}
+	s.number++ // even if the snapshot fails, because a manifest on disk may refer to the file by then
+	t := &snapshot{
+		store:    s,
+		file:     imagesFile{path: s.imagesPath(s.number), number: s.number},
+		position: s.journal.End(),
+		used:     map[uint64]bool{},
+	}
 	if err := t.take(ctx); err != nil {
-		return fmt.Errorf("snapshot: %w", full(err))
+		return fmt.Errorf("snapshot: %w", wrapNoRoom(err))
 	}
 	for _, e := range t.done {
 		e.n.mu.Lock()
 		e.n.saved.Position, e.n.saved.Images = e.position, e.images
 		e.n.mu.Unlock()
 	}
-	clear(s.spoiled)
+	clear(s.staleFiles)
 	s.mu.Lock()
 	s.taken = t.position
 	s.mu.Unlock()
 	s.sweepImages(t.used)
-	s.log.Debug("snapshot taken", zap.Int("states", len(t.done)), zap.Int64("bytes", t.file.size), zap.Duration("took", time.Since(began)))
+	s.log.Debug("snapshot taken",
+		zap.Int("states", len(t.done)), zap.Int64("bytes", t.file.size), zap.Duration("took", time.Since(began)))
 	return s.journal.Truncate(t.position)
 }
 
-// take writes images and manifest.
+// take writes the images and the manifest, and puts them in force.
 func (t *snapshot) take(ctx context.Context) (err error) {
 	if t.list, err = newManifest(t.store.config.Dir); err != nil {
 		return err
@@ -77,7 +96,7 @@ func (t *snapshot) take(ctx context.Context) (err error) {
 	return t.list.place()
 }
 
-// write makes all durable, beside what counts so far.
+// write makes the new snapshot durable without replacing the previous one.
 func (t *snapshot) write(ctx context.Context) error {
 	all := t.store.all()
 	t.choose(all)
@@ -86,16 +105,18 @@ func (t *snapshot) write(ctx context.Context) error {
 			return err
 		}
 	}
-	// The manifest says where the journal goes on: a machine that fails may not lose what is before that.
+	// The manifest names journal positions, so the journal must be durable up to them before the manifest is.
+	// Otherwise a power loss could leave a journal that ends before the snapshot.
 	if err := errors.Join(t.file.sync(), t.store.journal.Sync(ctx, t.store.journal.End())); err != nil {
 		return err
 	}
 	return t.list.end(manifest{Version: layoutVersion, Position: t.position, Number: t.file.number})
 }
 
-// choose says which files are not worth keeping: damaged ones, those that are for the most part of no more use, and the smallest of too many.
+// choose selects the image files to replace: those that are damaged or missing, those that are more than half
+// garbage, and the smallest ones if there are too many.
 func (t *snapshot) choose(all []*namespace) {
-	t.spoiled = t.store.spoiled
+	t.staleFiles = t.store.staleFiles
 	live := map[uint64]int64{}
 	for _, n := range all {
 		n.mu.Lock()
@@ -109,14 +130,14 @@ func (t *snapshot) choose(all []*namespace) {
 	var files []uint64
 	for number, bytes := range live {
 		if info, err := os.Stat(t.store.imagesPath(number)); err != nil || 2*bytes < info.Size() {
-			t.spoiled[number] = true
+			t.staleFiles[number] = true
 		} else {
 			files = append(files, number)
 		}
 	}
 	slices.SortFunc(files, func(a, b uint64) int { return int(live[b] - live[a]) })
-	for _, number := range files[min(len(files), mostFiles-1):] { // and the new one
-		t.spoiled[number] = true
+	for _, number := range files[min(len(files), maxImageFiles-1):] { // the new file counts too
+		t.staleFiles[number] = true
 	}
 }
 
@@ -129,16 +150,17 @@ func (t *snapshot) add(one *saved) error {
 	return t.list.add(one)
 }
 
-// save adds a namespace, with new images of what has changed.
+// save adds a namespace to the snapshot, with new images of the segments that have changed.
 func (t *snapshot) save(ctx context.Context, n *namespace) error {
-	// What the journal has before the snapshot's position must be in what is read: a change that is being made now ends first.
-	if err := n.settle(ctx, t.store); err != nil {
+	// The metadata must reflect every record before the namespace's position, so wait for a record that is
+	// being journaled.
+	if err := n.lockSettled(ctx, t.store); err != nil {
 		return err
 	}
 	one, gone, fault := n.saved, n.gone, n.fault
 	one.Changes = slices.Clone(n.saved.Changes)
 	before, changed := one.Position, uint64(0)
-	one.Position = t.store.journal.End() // nothing of the namespace is under way: mu is held
+	one.Position = t.store.journal.End() // with mu held, the namespace cannot begin to journal a record
 	if fault == nil {
 		changed = n.table.Position()
 	}
@@ -146,18 +168,18 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 	switch {
 	case gone, one.Session == 0 && one.Mark == nil:
 		return nil
-	case one.Damaged != "": // what there is stays as it is
+	case one.Damaged != "": // keep the remaining images as they are
 		return t.add(&one)
 	case fault != nil:
-		return t.again(&one, before)
-	case changed > before, len(one.Images) == 0, // what was adopted has keys that the journal never had
-		slices.ContainsFunc(one.Images, func(i image) bool { return t.spoiled[i.File] }):
+		return t.carryOver(&one, before)
+	case changed > before, len(one.Images) == 0, // an adopted namespace has keys that were never journaled
+		slices.ContainsFunc(one.Images, func(i image) bool { return t.staleFiles[i.File] }):
 		images, err := t.images(ctx, n, one.Images, before)
 		switch {
 		case errors.Is(err, errGone):
 			return nil
 		case errors.Is(err, errDamaged):
-			return t.again(&one, before)
+			return t.carryOver(&one, before)
 		case err != nil:
 			return err
 		}
@@ -167,8 +189,9 @@ func (t *snapshot) save(ctx context.Context, n *namespace) error {
 	return t.add(&one)
 }
 
-// again adds what the last snapshot has of a namespace that cannot be read now. The journal behind that stays too.
-func (t *snapshot) again(one *saved, before uint64) error {
+// carryOver adds the previous snapshot's entry for a namespace that cannot be read now. The entry keeps its old
+// position, so the journal after that position is kept too.
+func (t *snapshot) carryOver(one *saved, before uint64) error {
 	if t.last == nil {
 		t.last = map[uint64]*saved{}
 		if _, _, err := t.store.readManifest(func(one *saved) { t.last[one.ID] = one }); err != nil {
@@ -186,28 +209,29 @@ var (
 	errDamaged = errors.New("damaged in memory")
 )
 
-// images gives where the images of a namespace's segments are: old ones of those that have not changed since the position before, and new ones. The
-// namespace is locked for one segment at a time.
+// images returns the images of all segments of a namespace. It reuses the old image of a segment that has not
+// changed since the position before, and writes a new one otherwise. It locks the namespace for one segment at
+// a time.
 func (t *snapshot) images(ctx context.Context, n *namespace, old []image, before uint64) ([]image, error) {
 	kept := make(map[part]image, len(old))
 	for _, i := range old {
-		if !t.spoiled[i.File] {
+		if !t.staleFiles[i.File] {
 			kept[i.part] = i
 		}
 	}
 	var images []image
 	var next table.Image
 	for {
-		same, ok, err := t.look(n, &next, kept, before)
+		same, ok, err := t.nextSegment(n, &next, kept, before)
 		switch {
 		case err != nil:
 			return nil, err
 		case same != image{}:
 			images = append(images, same)
 		case ok:
-			if _, err := table.CheckImage(next.Bytes); err != nil { // memory was damaged: on the disk there is a whole one
+			if _, err := table.CheckImage(next.Bytes); err != nil { // do not replace a good image with damaged memory
 				n.mu.Lock()
-				n.spoil(t.store, err)
+				n.markDamaged(t.store, err)
 				n.mu.Unlock()
 				return nil, errDamaged
 			}
@@ -223,8 +247,9 @@ func (t *snapshot) images(ctx context.Context, n *namespace, old []image, before
 	}
 }
 
-// look goes on to the segment behind the last one, which has an old image that is the same, or of which it makes one.
-func (t *snapshot) look(n *namespace, at *table.Image, kept map[part]image, before uint64) (same image, ok bool, err error) {
+// nextSegment advances at to the next segment. It returns the old image as same if that is still current, and
+// otherwise copies a new image into at. ok is false for a hash range without a segment.
+func (t *snapshot) nextSegment(n *namespace, at *table.Image, kept map[part]image, before uint64) (same image, ok bool, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.gone {
@@ -242,7 +267,7 @@ func (t *snapshot) look(n *namespace, at *table.Image, kept map[part]image, befo
 		if *at, ok, err = n.table.Image(at.Bytes[:0], at.Next); err == nil {
 			return same, ok, nil
 		}
-		n.spoil(t.store, err)
+		n.markDamaged(t.store, err)
 	}
 	return same, false, errDamaged
 }

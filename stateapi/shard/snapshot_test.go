@@ -163,7 +163,7 @@ func (h *history) snapshot() {
 		}
 	}
 	paths, err := filepath.Glob(filepath.Join(h.c.Dir, imagesPrefix+"*"))
-	if err != nil || len(paths) > mostFiles {
+	if err != nil || len(paths) > maxImageFiles {
 		h.t.Fatalf("%d files of images, %v", len(paths), err)
 	}
 	var all, live int64
@@ -188,7 +188,7 @@ func TestSnapshotCutShort(t *testing.T) {
 	t.Parallel()
 	images := func(r *running) string { return r.imagesPath(r.number + 1) }
 	list := func(r *running) string { return filepath.Join(r.config.Dir, manifestFile+unfinished) }
-	twin := func(r *running) string { return filepath.Join(r.config.Dir, manifestTwin) }
+	backup := func(r *running) string { return filepath.Join(r.config.Dir, manifestBackup) }
 	block := func(path func(r *running) string) func(t *testing.T, r *running) func() {
 		return func(t *testing.T, r *running) func() {
 			t.Helper()
@@ -198,7 +198,7 @@ func TestSnapshotCutShort(t *testing.T) {
 	for name, end := range map[string]func(t *testing.T, r *running) (tidy func()){
 		"before the images":   block(images),
 		"before the manifest": block(list),
-		"before the twin":     block(twin),
+		"before the twin":     block(backup),
 		"before it was whole": func(t *testing.T, r *running) func() {
 			t.Helper()
 			for _, path := range []string{images(r), list(r)} {

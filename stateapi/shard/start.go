@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file opens a store: the arena that an earlier process left or a new one, the snapshot, the journal behind it.
+// This file runs the store: it loads the namespaces at a start, and then takes snapshots and expires unused
+// states.
 
 package shard
 
@@ -23,10 +24,10 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// expireEvery is how often namespaces that nobody uses are looked for.
+// expireEvery is the interval between checks for unused namespaces.
 const expireEvery = 10 * time.Minute
 
-// Run opens the store, and works until ctx ends or the disk fails. The arena stays for the next process.
+// Run opens the store and serves until ctx ends or the disk fails. It leaves the arena for the next process.
 func (s *Store) Run(ctx context.Context) (err error) {
 	if err := os.MkdirAll(s.config.Dir, 0o700); err != nil {
 		return fmt.Errorf("open the store: %w", err)
@@ -41,10 +42,10 @@ func (s *Store) Run(ctx context.Context) (err error) {
 	if err := s.start(ctx); err != nil {
 		return errors.Join(fmt.Errorf("open the store: %w", err), group.Wait(), s.closeJournal())
 	}
-	group.Go(func() error { return s.tidy(ctx) }) // before others may use the group, or Wait could miss them
+	group.Go(func() error { return s.maintain(ctx) }) // before ready is closed, so that Wait blocks while others add goroutines
 	close(s.ready)
 	err = group.Wait()
-	if !errors.Is(context.Cause(ctx), context.Canceled) { // whoever removes the directory and then stops the store wants it gone
+	if !errors.Is(context.Cause(ctx), context.Canceled) { // after a deliberate stop, a removed directory stays removed
 		s.saveIfRemoved(context.WithoutCancel(ctx))
 	}
 	return errors.Join(err, s.closeJournal())
@@ -57,8 +58,8 @@ func (s *Store) closeJournal() error {
 	return s.journal.Close(context.Background())
 }
 
-// tidy takes snapshots that are due, and removes what nobody uses any more.
-func (s *Store) tidy(ctx context.Context) error {
+// maintain takes snapshots when they are due, and expires unused namespaces.
+func (s *Store) maintain(ctx context.Context) error {
 	ticker := time.NewTicker(expireEvery)
 	defer ticker.Stop()
 	for {
@@ -67,15 +68,16 @@ func (s *Store) tidy(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 			s.expire(ctx, time.Now())
-		case <-s.full:
+		case <-s.snapshotDue:
 			if err := s.Snapshot(ctx); err != nil && ctx.Err() == nil {
-				s.log.Error("no snapshot was taken, the journal grows", zap.Error(err))
+				s.log.Error("could not take a snapshot of keyed state; the journal grows until one succeeds", zap.Error(err))
 			}
 		}
 	}
 }
 
-// expire removes namespaces that nobody used for too long.
+// expire removes the namespaces that have been unused for Config.Retain. It removes nothing until the store
+// itself has run for that long, so that downtime does not count as disuse.
 func (s *Store) expire(ctx context.Context, now time.Time) {
 	if s.config.Retain <= 0 {
 		return
@@ -97,14 +99,30 @@ func (s *Store) expire(ctx context.Context, now time.Time) {
 			continue
 		}
 		if err := s.Remove(ctx, i.Name); err != nil {
-			s.log.Warn("a state that nobody uses is not removed", zap.Any("state", i.Name), zap.Error(err))
+			s.log.Warn("could not remove an unused state", zap.Any("state", i.Name), zap.Error(err))
 			return
 		}
-		s.log.Info("removed a state that nobody used", zap.Any("state", i.Name), zap.Time("last_used", i.Opened))
+		s.log.Info("removed a state that was unused for the retention time", zap.Any("state", i.Name), zap.Time("last_used", i.Opened))
 	}
 }
 
-// start reads what there is.
+// start loads all namespaces after a restart, whether the previous process stopped or crashed.
+//
+// The disk is authoritative, and the arena is a cache of it. A commit reaches a table only after it is durable,
+// and the table's position advances only after the whole batch is applied. A surviving table is therefore never
+// ahead of the journal, and replay from its position completes it. The steps are:
+//
+//  1. Read the manifest, and open the journal, which must contain the manifest's position.
+//  2. Adopt the arena of the previous process, if it survived. Its tables need no loading, and clients that
+//     have mapped it keep reading throughout.
+//  3. Replay the journal over the manifest's metadata. This restores sessions and prepared batches, and
+//     collects the commits that the tables lack.
+//  4. Build the missing tables from their images, in parallel, and apply the collected commits. A table stays
+//     hidden while its images load, so a crash cannot leave a partial one for the next process to adopt.
+//  5. Remove the image files of unfinished snapshots.
+//
+// No step changes data that the next start needs, so after a crash during a start it simply begins again.
+// Damage that is confined to one namespace makes that namespace refuse requests, and does not fail the start.
 func (s *Store) start(ctx context.Context) error {
 	s.began = time.Now()
 	states, used := map[uint64]*saved{}, map[uint64]bool{}
@@ -119,13 +137,14 @@ func (s *Store) start(ctx context.Context) error {
 	}
 	s.number, s.taken = m.Number, m.Position
 	if !whole {
-		s.full <- struct{}{} // a new snapshot has a twin
+		s.snapshotDue <- struct{}{} // a new snapshot rewrites the manifest and its backup copy
 	}
 	if s.journal, err = journal.Open(s.config.Dir, journal.Options{Start: m.Position}, s.log); err != nil {
 		return err
 	}
 	if end := s.journal.End(); s.journal.Start() > m.Position || end < m.Position {
-		return fmt.Errorf("the journal in %s has %d to %d, the snapshot goes on at %d: %w", s.config.Dir, s.journal.Start(), end, m.Position, stateapi.ErrCorrupt)
+		return fmt.Errorf("the journal in %s covers positions %d to %d, but the snapshot needs it from %d: %w",
+			s.config.Dir, s.journal.Start(), end, m.Position, stateapi.ErrCorrupt)
 	}
 	adopted, err := s.openArena()
 	if err != nil {
@@ -145,7 +164,7 @@ func (s *Store) start(ctx context.Context) error {
 		n.table = adopted[id]
 		delete(adopted, id)
 	}
-	for _, t := range adopted { // of what was removed, or never opened
+	for _, t := range adopted { // tables of namespaces that were removed or never became durable
 		t.Free()
 	}
 	var building errgroup.Group
@@ -154,7 +173,7 @@ func (s *Store) start(ctx context.Context) error {
 		later := pending[n.id]
 		delete(pending, n.id)
 		building.Go(func() error {
-			s.bringUp(ctx, n, later)
+			s.loadTable(ctx, n, later)
 			return ctx.Err()
 		})
 	}
@@ -162,13 +181,14 @@ func (s *Store) start(ctx context.Context) error {
 		return err
 	}
 	s.sweepImages(used)
-	s.log.Info("states are open", zap.Int("states", len(s.names)), zap.Int("of_memory", inMemory), zap.Uint64("bytes", s.arena.InUse()),
-		zap.Duration("took", time.Since(s.began)))
+	s.log.Info("states are open", zap.Int("states", len(s.names)), zap.Int("of_memory", inMemory),
+		zap.Uint64("bytes", s.arena.InUse()), zap.Duration("took", time.Since(s.began)))
 	return nil
 }
 
-// bringUp makes a namespace's table what the snapshot and later commits say. Where there is no room, it is tried again.
-func (s *Store) bringUp(ctx context.Context, n *namespace, later []committed) {
+// loadTable builds a namespace's table from its images, unless it was adopted, and applies the later commits.
+// If memory is short, it leaves the applier to retry.
+func (s *Store) loadTable(ctx context.Context, n *namespace, later []committed) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.fault != nil {
@@ -177,26 +197,31 @@ func (s *Store) bringUp(ctx context.Context, n *namespace, later []committed) {
 	}
 	if n.table == nil {
 		t, err := s.build(ctx, &n.saved)
-		if n.fault = err; err != nil {
+		n.fault = err
+		if err != nil {
 			s.log.Error("a state cannot be used", zap.Any("state", n.saved.Def.Name), zap.Error(err))
-			if n.unbuilt = errors.Is(err, stateapi.ErrNoRoom); n.unbuilt {
-				n.work(s)
+			n.needsRebuild = errors.Is(err, stateapi.ErrNoRoom)
+			if n.needsRebuild {
+				n.startApplier(s)
 			}
 			return
 		}
-		n.show(t, 0)
+		n.publish(t, 0)
 	}
 	n.queue = later
-	if err := n.bring(s); err != nil {
-		n.work(s)
+	if err := n.applyQueue(s); err != nil {
+		n.startApplier(s)
 		return
 	}
 	n.table.SetApplied(n.saved.Commit)
 }
 
-// replay plays the journal from a position on over what a snapshot has: what each namespace is, and the commits since that are not in memory. only is a
-// namespace's id if others do not matter, else 0.
-func (s *Store) replay(ctx context.Context, from uint64, states map[uint64]*saved, inMemory map[uint64]*table.Table, only uint64) (map[uint64][]committed, error) {
+// replay applies the journal, from the position from, to the metadata in states. It returns, by namespace id,
+// the commits that the tables in inMemory lack. If only is not 0, it ignores the records of all other
+// namespaces.
+func (s *Store) replay(
+	ctx context.Context, from uint64, states map[uint64]*saved, inMemory map[uint64]*table.Table, only uint64,
+) (map[uint64][]committed, error) {
 	pending, lost := map[uint64][]committed{}, map[uint64]string{}
 	for r, err := range s.journal.Read(from) {
 		if damage, ok := errors.AsType[*journal.DamageError](err); ok {
@@ -225,15 +250,16 @@ func (s *Store) replay(ctx context.Context, from uint64, states map[uint64]*save
 		case one == nil && h.Kind == kindOpen && h.Def != nil:
 			one = &saved{ID: h.ID, Def: *h.Def, Position: r.Position, Damaged: lost[h.ID]}
 			states[h.ID] = one
-		case one == nil, r.Position < one.Position: // removed already when the snapshot was taken, or in it
+		case one == nil, r.Position < one.Position: // the snapshot already reflects the record, or a later removal
 			continue
 		}
 		t := inMemory[h.ID]
 		if h.Kind == KindCommit && !one.Prepared && (t == nil || t.Position() < r.End) {
 			one.Damaged = cmp.Or(one.Damaged, fmt.Sprintf("journal at %d: a commit without its batch", r.Position))
 		}
-		if c, ok := one.note(h, batch); ok {
-			if c.position = r.End; t != nil && c.position <= t.Position() {
+		if c, ok := one.applyRecord(h, batch); ok {
+			c.position = r.End
+			if t != nil && c.position <= t.Position() {
 				continue
 			}
 			pending[h.ID] = append(pending[h.ID], c)
@@ -242,8 +268,9 @@ func (s *Store) replay(ctx context.Context, from uint64, states map[uint64]*save
 	return pending, nil
 }
 
-// damaged notes what part of the journal is lost, with the namespace that it was about or, if that cannot be told, with all. One whose
-// table has later commits in memory has lost nothing but, perhaps, a batch that nobody committed.
+// damaged marks the namespace of an unreadable journal range as damaged, or all namespaces if the range's tag
+// is unknown. It spares a namespace whose snapshot or in-memory table is past the range. A table that is past
+// it has lost at most a prepared batch that was not committed.
 func (s *Store) damaged(states map[uint64]*saved, d *journal.DamageError, inMemory map[uint64]*table.Table, lost map[uint64]string) {
 	s.log.Error("the journal of keyed state is damaged", zap.Error(d))
 	if d.Known {
@@ -257,7 +284,9 @@ func (s *Store) damaged(states map[uint64]*saved, d *journal.DamageError, inMemo
 	}
 }
 
-// openArena takes over the tables that an earlier process left in memory, by namespace, or makes an arena without any.
+// openArena adopts the arena of the previous process and returns its tables by namespace id. If there is no
+// usable arena, it creates an empty one. It retires all others, which makes their readers open their states
+// again.
 func (s *Store) openArena() (map[uint64]*table.Table, error) {
 	if err := os.MkdirAll(s.config.ArenaDir, 0o700); err != nil {
 		return nil, err
@@ -273,7 +302,8 @@ func (s *Store) openArena() (map[uint64]*table.Table, error) {
 			return nil, err
 		}
 		if err != nil {
-			s.log.Warn("memory of an earlier process cannot be used, the disk is read", zap.String("file", path), zap.Error(err))
+			s.log.Warn("cannot reuse the previous process's shared memory; loading states from disk",
+				zap.String("file", path), zap.Error(err))
 			if err := arena.Discard(path); err != nil {
 				return nil, err
 			}
@@ -284,7 +314,8 @@ func (s *Store) openArena() (map[uint64]*table.Table, error) {
 				s.arena = a
 				continue
 			}
-			s.log.Warn("memory of an earlier process cannot be used, the disk is read", zap.String("file", path), zap.Error(err))
+			s.log.Warn("cannot reuse the previous process's shared memory; loading states from disk",
+				zap.String("file", path), zap.Error(err))
 		}
 		if err := errors.Join(a.Retire(), a.Close()); err != nil {
 			return nil, err
@@ -300,25 +331,26 @@ func (s *Store) openArena() (map[uint64]*table.Table, error) {
 	return tables, nil
 }
 
-// adopt opens the tables of an arena. One that is ahead of the journal belongs to another disk.
+// adopt opens the tables of an arena and drops the damaged ones. It rejects the whole arena if a table is ahead
+// of the journal, because the arena then belongs to other disk contents.
 func (s *Store) adopt(a *arena.Arena) (map[uint64]*table.Table, error) {
 	tables := map[uint64]*table.Table{}
 	for offset, id := range a.Descriptors() {
 		t, err := table.Open(a, offset, &s.config.Table)
 		if err != nil {
-			s.log.Warn("a state in memory is damaged, it is read from the disk", zap.Uint64("namespace", id), zap.Error(err))
+			s.log.Warn("a state is damaged in memory; reloading it from disk", zap.Uint64("namespace", id), zap.Error(err))
 			a.Drop(offset)
 			continue
 		}
 		if t.Position() > s.journal.End() {
-			return nil, fmt.Errorf("it knows of changes that the journal does not have: %w", stateapi.ErrCorrupt)
+			return nil, fmt.Errorf("shared memory contains changes that are not in the journal: %w", stateapi.ErrCorrupt)
 		}
 		tables[id] = t
 	}
 	return tables, a.Sweep()
 }
 
-// build makes a table of what a snapshot has. Nobody finds it yet.
+// build loads a namespace's images into a new table, which stays hidden from readers.
 func (s *Store) build(ctx context.Context, of *saved) (*table.Table, error) {
 	t, err := table.NewHidden(s.arena, of.ID, int(of.Def.Shards), &s.config.Table)
 	if err != nil {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the store's methods for sessions.
+// This file defines the Store, and the path that a client's change takes through it.
 
 package shard
 
@@ -28,32 +28,32 @@ import (
 
 // Store keeps the namespaces of one machine.
 type Store struct {
-	config Config
-	copies Copies // nil: none
-	log    *zap.Logger
-	ready  chan struct{}
-	full   chan struct{} // holds a mark when a snapshot is due
-	opens  atomic.Uint64 // counts the calls of Open
+	config      Config
+	replicator  Copies // nil without replication
+	log         *zap.Logger
+	ready       chan struct{}
+	snapshotDue chan struct{} // signals that a snapshot is due
+	opens       atomic.Uint64 // numbers the calls of Open
 
 	// Set before ready is closed.
 	arena   *arena.Arena
 	journal *journal.Journal
 	began   time.Time
 	group   *errgroup.Group
-	ctx     context.Context //nolint:containedctx // that of Run
+	ctx     context.Context //nolint:containedctx // Run's context, for the goroutines that spawn starts
 
-	snapshots sync.Mutex      // held while a snapshot is taken or read; guards what follows
-	number    uint64          // of the newest file of images
-	spoiled   map[uint64]bool // files of images that are damaged
+	snapshots  sync.Mutex      // held while a snapshot is taken or read; guards the next two fields
+	number     uint64          // number of the newest image file
+	staleFiles map[uint64]bool // image files that the next snapshot must replace
 
-	mu    sync.Mutex // guards all below
+	mu    sync.Mutex // guards the fields below
 	names map[stateapi.Name]*namespace
-	// sessions has those that opened a namespace last.
+	// sessions maps the newest session of each namespace to that namespace. Fenced sessions are absent.
 	sessions map[uint64]*namespace
-	taken    uint64 // position of the newest snapshot
+	taken    uint64 // journal position of the newest snapshot
 }
 
-// New makes a Store that nothing has opened yet.
+// New creates a Store. It opens nothing until Run.
 func New(config Config, log *zap.Logger) *Store {
 	if config.Capacity == 0 {
 		config.Capacity = DefaultCapacity
@@ -62,7 +62,7 @@ func New(config Config, log *zap.Logger) *Store {
 		config.SnapshotBytes = DefaultSnapshotBytes
 	}
 	return &Store{
-		config: config, log: log, ready: make(chan struct{}), full: make(chan struct{}, 1), spoiled: map[uint64]bool{},
+		config: config, log: log, ready: make(chan struct{}), snapshotDue: make(chan struct{}, 1), staleFiles: map[uint64]bool{},
 		names: map[stateapi.Name]*namespace{}, sessions: map[uint64]*namespace{},
 	}
 }
@@ -70,7 +70,7 @@ func New(config Config, log *zap.Logger) *Store {
 // Ready is closed when namespaces can be opened.
 func (s *Store) Ready() <-chan struct{} { return s.ready }
 
-// spawn runs something until Run ends.
+// spawn runs do in a goroutine that Run cancels and waits for.
 func (s *Store) spawn(do func(ctx context.Context)) {
 	s.group.Go(func() error {
 		do(s.ctx)
@@ -78,7 +78,7 @@ func (s *Store) spawn(do func(ctx context.Context)) {
 	})
 }
 
-// newID is a random number that is not 0.
+// newID returns a random number other than 0.
 func newID() uint64 {
 	var b [8]byte
 	for {
@@ -95,8 +95,21 @@ func (s *Store) find(name stateapi.Name) *namespace {
 	return s.names[name]
 }
 
-// Open begins a session and ends older ones; a namespace that is not there comes into being. resume names a session that goes on if no
-// newer one has begun.
+// Open begins a session on a namespace, and creates the namespace if it does not exist. If resume is not 0, it
+// continues that session instead, and fails with ErrFenced if a newer one has begun.
+//
+// The invariant is that only the newest session can change a namespace, also across restarts. The steps are:
+//
+//  1. Wait until replication allows this machine to serve the state. This comes first so that a state which
+//     exists elsewhere is recovered instead of being created empty.
+//  2. Take the namespace's change lock, which lets a change of the old session finish, and check that the task
+//     count and the encoder are unchanged.
+//  3. Journal and sync the new session. From then on, the old session's requests fail with ErrFenced.
+//  4. Return the table's location, the newest commit number and any prepared batch.
+//
+// A crash before step 3 completes may leave the old session in force, and a new namespace absent. A crash after
+// it leaves a session that no client knows; the client opens again and fences that one too. Sessions are local
+// to this machine and are not replicated.
 func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) (Opened, error) {
 	select {
 	case <-s.ready:
@@ -107,10 +120,10 @@ func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) 
 	if d.Shards == 0 {
 		d.Shards = stateapi.DefaultShards
 	}
-	if s.copies != nil {
-		was, err := s.copies.Ready(ctx, d)
+	if s.replicator != nil {
+		was, err := s.replicator.Ready(ctx, d)
 		if err != nil {
-			return Opened{}, fmt.Errorf("open %s: %w", called(d.Name), err)
+			return Opened{}, fmt.Errorf("open %s: %w", describe(d.Name), err)
 		}
 		d.Shards = was.Shards
 	}
@@ -122,21 +135,23 @@ func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) 
 	if err != nil {
 		return Opened{}, err
 	}
-	if err := n.begin(ctx); err != nil {
+	if err := n.lockChanges(ctx); err != nil {
 		return Opened{}, err
 	}
-	defer n.end()
+	defer n.unlockChanges()
 	n.mu.Lock()
-	err = n.admits(d, resume)
+	err = n.checkOpen(d, resume)
 	same := resume != 0 && n.saved.Session == resume
-	d.Shards, n.saved.Used = n.saved.Def.Shards, time.Now() // the table's stay what they were
+	d.Shards, n.saved.Used = n.saved.Def.Shards, time.Now() // the shard count is fixed at creation
 	n.mu.Unlock()
 	if err != nil {
 		return Opened{}, err
 	}
 	if !same {
-		if call < n.opener { // it has waited, and its client may be long gone; one that is not asks again
-			return Opened{}, fmt.Errorf("%s was opened meanwhile: %w", called(d.Name), stateapi.ErrNotReady)
+		// A later call overtook this one while it waited. Its client may be long gone and must not fence the
+		// newer session. A client that is still there retries.
+		if call < n.opener {
+			return Opened{}, fmt.Errorf("%s was opened by a later request: %w", describe(d.Name), stateapi.ErrNotReady)
 		}
 		n.opener = call
 		r := record{Kind: kindOpen, ID: n.id, Def: &d, Session: newID(), Time: time.Now()}
@@ -151,20 +166,21 @@ func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) 
 	}
 	n.table.SetSession(n.saved.Session)
 	return Opened{
-		Session: n.saved.Session, ArenaPath: s.arena.Path(), ArenaID: s.arena.ID(), Descriptor: n.table.Descriptor(), NamespaceID: n.id,
+		Session: n.saved.Session, ArenaPath: s.arena.Path(), ArenaID: s.arena.ID(),
+		Descriptor: n.table.Descriptor(), NamespaceID: n.id,
 		Commit: n.saved.Commit, Prepared: n.saved.Prepared, TxID: n.saved.TxID, Batch: n.saved.Batch,
 	}, nil
 }
 
-// admits says what speaks against a session. The caller holds mu.
-func (n *namespace) admits(d stateapi.Definition, resume uint64) error {
+// checkOpen returns the reason, if any, why a session cannot be opened or resumed. The caller holds mu.
+func (n *namespace) checkOpen(d stateapi.Definition, resume uint64) error {
 	was := n.saved.Def
-	name := called(d.Name)
+	name := describe(d.Name)
 	switch {
 	case n.gone:
 		return fmt.Errorf("%s: %w", name, stateapi.ErrNotReady)
 	case n.fault != nil:
-		return n.refusal()
+		return n.faultError()
 	case was.Tasks != d.Tasks:
 		return fmt.Errorf("%s: it has %d tasks now and had %d: %w", name, d.Tasks, was.Tasks, stateapi.ErrTasks)
 	case was.Encoder != d.Encoder:
@@ -175,7 +191,7 @@ func (n *namespace) admits(d stateapi.Definition, resume uint64) error {
 	return nil
 }
 
-// namespaceOf finds a namespace or makes an empty one. It is durable with its first session.
+// namespaceOf finds a namespace or creates an empty one, which becomes durable with its first session.
 func (s *Store) namespaceOf(d stateapi.Definition) (*namespace, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,7 +201,7 @@ func (s *Store) namespaceOf(d stateapi.Definition) (*namespace, error) {
 	n := newNamespace(saved{ID: newID(), Def: d, Used: time.Now()})
 	t, err := table.New(s.arena, n.id, int(d.Shards), &s.config.Table)
 	if err != nil {
-		return nil, fmt.Errorf("begin a state: %w", err)
+		return nil, fmt.Errorf("create a state: %w", err)
 	}
 	n.table, n.saved.Position = t, s.journal.End()
 	t.SetPosition(n.saved.Position)
@@ -193,7 +209,8 @@ func (s *Store) namespaceOf(d stateapi.Definition) (*namespace, error) {
 	return n, nil
 }
 
-// write journals a record, has it durable, and notes it.
+// write journals a record and syncs it. It then passes the record to running migrations, updates the metadata
+// and queues any commit for the table. A journal error other than a full disk ends Run.
 func (s *Store) write(ctx context.Context, n *namespace, r record, batch []byte) error {
 	parts, err := r.encode(batch)
 	if err != nil {
@@ -204,10 +221,11 @@ func (s *Store) write(ctx context.Context, n *namespace, r record, batch []byte)
 	n.mu.Unlock()
 	_, end, err := s.journal.Append(n.id, parts...)
 	if err == nil {
-		// The record is in the journal: whatever becomes of the caller, this process goes on from it as a start would.
+		// A restart may replay the record from now on, so this process must apply it too, even if the caller
+		// gives up.
 		err = s.journal.Sync(context.WithoutCancel(ctx), end)
 	}
-	if err != nil && !errors.Is(err, stateapi.ErrNoRoom) { // nobody knows what is on the disk
+	if err != nil && !errors.Is(err, stateapi.ErrNoRoom) { // the content of the disk is now unknown
 		s.group.Go(func() error { return fmt.Errorf("journal of keyed state: %w", err) })
 	}
 	n.mu.Lock()
@@ -220,7 +238,7 @@ func (s *Store) write(ctx context.Context, n *namespace, r record, batch []byte)
 		f.add(r, batch)
 	}
 	older := n.saved.Session
-	if c, ok := n.saved.note(r, batch); ok {
+	if c, ok := n.saved.applyRecord(r, batch); ok {
 		c.position = end
 		n.push(c, s)
 	}
@@ -231,12 +249,13 @@ func (s *Store) write(ctx context.Context, n *namespace, r record, batch []byte)
 		s.sessions[r.Session] = n
 		s.mu.Unlock()
 	}
-	s.due(end)
+	s.requestSnapshotIfDue(end)
 	return nil
 }
 
-// due asks for a snapshot when the journal has grown enough.
-func (s *Store) due(end uint64) {
+// requestSnapshotIfDue asks for a snapshot when the journal has grown by half the arena's size since the last
+// one. That threshold is kept between one and eight times Config.SnapshotBytes.
+func (s *Store) requestSnapshotIfDue(end uint64) {
 	s.mu.Lock()
 	taken, least := s.taken, uint64(s.config.SnapshotBytes)
 	s.mu.Unlock()
@@ -244,33 +263,53 @@ func (s *Store) due(end uint64) {
 		return
 	}
 	select {
-	case s.full <- struct{}{}:
+	case s.snapshotDue <- struct{}{}:
 	default:
 	}
 }
 
-// change makes a session's change. already says that it was made before.
-func (s *Store) change(ctx context.Context, session uint64, r record, batch []byte, check func(*saved) (already bool, err error)) (uint64, error) {
+// change carries out one change of a session and returns the newest commit number. check, if set, validates the
+// change against the metadata, and sets already if there is nothing to write.
+//
+// The invariant is that an answered change is durable on this machine and on every replica. The change lock is
+// held throughout, so a namespace has one change in progress at a time. The steps are:
+//
+//  1. Check that the session is the newest one, and have replication number the change. A crash leaves no
+//     trace.
+//  2. Journal and sync the change, together with its number. This precedes sending, so a replica is never ahead
+//     of its primary. After a crash from here on, the restart replays the change and hands it to replication
+//     through Resume.
+//  3. Wait until every replica has the change, and answer. If this fails, the change stays in the local store
+//     although the client sees an error.
+//
+// A client that got no answer repeats its request. A request that has nothing to write therefore waits for the
+// replicas too, since the first attempt may have stopped before step 3.
+//
+// The applier updates the table in the background, at any time after step 2. The client reads its own copy of
+// the batch until the table reports the commit as applied.
+func (s *Store) change(
+	ctx context.Context, session uint64, r record, batch []byte, check func(*saved) (already bool, err error),
+) (uint64, error) {
 	s.mu.Lock()
 	n := s.sessions[session]
 	s.mu.Unlock()
 	if n == nil {
 		return 0, stateapi.ErrFenced
 	}
-	if err := n.begin(ctx); err != nil {
+	if err := n.lockChanges(ctx); err != nil {
 		return 0, err
 	}
-	defer n.end()
-	if err := n.keepUp(ctx); err != nil {
+	defer n.unlockChanges()
+	if err := n.throttle(ctx); err != nil {
 		return 0, err
 	}
 	n.mu.Lock()
 	d := n.saved.Def
-	err := n.allows(session)
+	err := n.checkSession(session)
 	already := false
 	if err == nil && check != nil {
 		if already, err = check(&n.saved); err != nil {
-			err = fmt.Errorf("%s: %w", called(d.Name), err)
+			err = fmt.Errorf("%s: %w", describe(d.Name), err)
 		}
 	}
 	commit := n.saved.Commit
@@ -278,13 +317,13 @@ func (s *Store) change(ctx context.Context, session uint64, r record, batch []by
 	switch {
 	case err != nil:
 		return 0, err
-	case already && s.copies == nil:
+	case already && s.replicator == nil:
 		return commit, nil
 	case already:
-		return commit, s.copies.Spread(ctx, d)
+		return commit, s.replicator.Spread(ctx, d)
 	}
 	r.ID = n.id
-	defer n.answerFirst()()
+	defer n.delayApplier()()
 	if err := s.writeEverywhere(ctx, n, d, r, batch); err != nil {
 		return 0, err
 	}
@@ -293,33 +332,36 @@ func (s *Store) change(ctx context.Context, session uint64, r record, batch []by
 	return n.saved.Commit, nil
 }
 
-// writeEverywhere is write, here and on all copies.
+// writeEverywhere makes a change durable on this machine and then on all replicas.
 func (s *Store) writeEverywhere(ctx context.Context, n *namespace, d stateapi.Definition, r record, batch []byte) (err error) {
-	if s.copies == nil {
+	if s.replicator == nil {
 		return s.write(ctx, n, r, batch)
 	}
-	if r.Note, err = s.copies.Begin(ctx, d, r.Kind, r.TxID, batch); err != nil {
+	if r.Note, err = s.replicator.Begin(ctx, d, r.Kind, r.TxID, batch); err != nil {
 		return err
 	}
 	if err := s.write(ctx, n, r, batch); err != nil {
-		s.copies.Abandon(d.Name)
+		s.replicator.Abandon(d.Name)
 		return err
 	}
-	return s.copies.Spread(ctx, d)
+	return s.replicator.Spread(ctx, d)
 }
 
-// allows says whether a session may change the namespace. The caller holds mu.
-func (n *namespace) allows(session uint64) error {
+// checkSession returns the reason, if any, why a session may not use the namespace. The caller holds mu.
+func (n *namespace) checkSession(session uint64) error {
 	switch {
 	case n.gone, n.saved.Session != session:
 		return stateapi.ErrFenced
 	case n.fault != nil:
-		return n.refusal()
+		return n.faultError()
 	}
 	return nil
 }
 
-// Prepare makes a batch durable under txid, in place of what is prepared. The store keeps the batch's bytes.
+// Prepare is the first half of a checkpoint. It makes a batch durable under txid, replacing any batch that was
+// prepared before, and leaves the table unchanged. If the worker or the store crashes before the commit, the
+// next Open returns the batch, so that the bolt can still commit it or roll it back. The store keeps the slice,
+// which the caller must not modify.
 func (s *Store) Prepare(ctx context.Context, session uint64, txid int64, batch []byte) error {
 	if err := table.Check(batch); err != nil {
 		return err
@@ -328,11 +370,14 @@ func (s *Store) Prepare(ctx context.Context, session uint64, txid int64, batch [
 	return err
 }
 
-// AnyTx as the last committed txid stands for whichever comes: a state from another site may meet the second half of a checkpoint that it had no part in.
+// AnyTx, as the last committed txid, matches the txid of any commit while nothing is prepared. A state that
+// came from another site may receive the commit of a checkpoint whose prepare it never saw.
 const AnyTx = math.MinInt64
 
-// Commit makes what is prepared under txid visible for good and returns the commit's number, when the mark is durable; the table
-// follows. To commit the last committed txid again succeeds.
+// Commit is the second half of a checkpoint. It commits the batch that was prepared under txid, and returns the
+// commit number once the commit is durable; the table is updated in the background. The journal record only
+// refers to the prepare, so a crash leaves the batch either still prepared or wholly committed. Repeating the
+// commit of the last committed txid succeeds, which lets a client retry after a lost answer.
 func (s *Store) Commit(ctx context.Context, session uint64, txid int64) (uint64, error) {
 	return s.change(ctx, session, record{Kind: KindCommit, TxID: txid}, nil, func(have *saved) (bool, error) {
 		switch {
@@ -345,7 +390,8 @@ func (s *Store) Commit(ctx context.Context, session uint64, txid int64) (uint64,
 	})
 }
 
-// Write commits a batch without a txid; what is prepared stays so. The store keeps the batch's bytes.
+// Write commits a batch in one step, without a txid. It does not affect a prepared batch. The store keeps the
+// slice, which the caller must not modify.
 func (s *Store) Write(ctx context.Context, session uint64, batch []byte) (uint64, error) {
 	if err := table.Check(batch); err != nil {
 		return 0, err
@@ -354,30 +400,32 @@ func (s *Store) Write(ctx context.Context, session uint64, batch []byte) (uint64
 	return s.change(ctx, session, record{Kind: KindWrite}, batch, func(*saved) (bool, error) { return empty, nil })
 }
 
-// Rollback drops what is prepared.
+// Rollback drops the prepared batch, if there is one.
 func (s *Store) Rollback(ctx context.Context, session uint64) error {
-	_, err := s.change(ctx, session, record{Kind: KindRollback}, nil, func(have *saved) (bool, error) { return !have.Prepared, nil })
+	nothingPrepared := func(have *saved) (bool, error) { return !have.Prepared, nil }
+	_, err := s.change(ctx, session, record{Kind: KindRollback}, nil, nothingPrepared)
 	return err
 }
 
-// Drop removes all keys and what is prepared.
+// Drop removes all keys and the prepared batch.
 func (s *Store) Drop(ctx context.Context, session uint64) error {
 	_, err := s.change(ctx, session, record{Kind: KindDrop}, nil, nil)
 	return err
 }
 
-// reading finds a session's namespace, with everything committed in its table. It returns with the namespace's mu held.
-func (s *Store) reading(ctx context.Context, session uint64) (*namespace, error) {
+// lockForRead finds a session's namespace and waits until all commits are in its table. It returns with the
+// namespace's mu held, unless it returns an error.
+func (s *Store) lockForRead(ctx context.Context, session uint64) (*namespace, error) {
 	s.mu.Lock()
 	n := s.sessions[session]
 	s.mu.Unlock()
 	if n == nil {
 		return nil, stateapi.ErrFenced
 	}
-	if err := n.current(ctx); err != nil {
+	if err := n.lockCurrent(ctx); err != nil {
 		return nil, err
 	}
-	if err := n.allows(session); err != nil {
+	if err := n.checkSession(session); err != nil {
 		n.mu.Unlock()
 		return nil, err
 	}
@@ -386,13 +434,13 @@ func (s *Store) reading(ctx context.Context, session uint64) (*namespace, error)
 
 // Get appends the committed value of key to dst.
 func (s *Store) Get(ctx context.Context, session uint64, dst, key []byte) ([]byte, bool, error) {
-	n, err := s.reading(ctx, session)
+	n, err := s.lockForRead(ctx, session)
 	if err != nil {
 		return dst, false, err
 	}
 	defer n.mu.Unlock()
 	value, found, err := n.table.Get(dst, key)
-	return value, found, n.checked(s, err)
+	return value, found, n.repairIfDamaged(s, err)
 }
 
 func (s *Store) all() []*namespace {
@@ -401,7 +449,7 @@ func (s *Store) all() []*namespace {
 	return slices.Collect(maps.Values(s.names))
 }
 
-// Namespaces lists what there is, by name.
+// Namespaces describes all namespaces, sorted by name.
 func (s *Store) Namespaces() []Info {
 	all := s.all()
 	infos := make([]Info, len(all))
@@ -412,13 +460,14 @@ func (s *Store) Namespaces() []Info {
 	return infos
 }
 
-// Remove removes a namespace with all that is known of it, here and elsewhere; its sessions are fenced.
+// Remove removes a namespace for the whole cluster and fences its session. It deletes the local data last, so a
+// crash cannot leave replicas from which the state would be recovered as if it had been lost.
 func (s *Store) Remove(ctx context.Context, name stateapi.Name) error {
-	if err := s.opened(ctx); err != nil {
+	if err := s.waitReady(ctx); err != nil {
 		return err
 	}
-	if n := s.find(name); n != nil && s.copies != nil {
-		if err := s.copies.Forget(ctx, n.info().Definition); err != nil {
+	if n := s.find(name); n != nil && s.replicator != nil {
+		if err := s.replicator.Forget(ctx, n.info().Definition); err != nil {
 			return err
 		}
 	}
@@ -427,13 +476,14 @@ func (s *Store) Remove(ctx context.Context, name stateapi.Name) error {
 
 // Evict removes a namespace from this machine only.
 func (s *Store) Evict(ctx context.Context, name stateapi.Name) error {
-	if err := s.opened(ctx); err != nil {
+	if err := s.waitReady(ctx); err != nil {
 		return err
 	}
 	return s.remove(ctx, name)
 }
 
-func (s *Store) opened(ctx context.Context) error {
+// waitReady blocks until the store has loaded its namespaces.
+func (s *Store) waitReady(ctx context.Context) error {
 	select {
 	case <-s.ready:
 		return nil
@@ -447,10 +497,10 @@ func (s *Store) remove(ctx context.Context, name stateapi.Name) error {
 	if n == nil {
 		return nil
 	}
-	if err := n.begin(ctx); err != nil { // else a session that begins now would bring it back at the next start
+	if err := n.lockChanges(ctx); err != nil { // otherwise a concurrent Open would bring it back at the next start
 		return err
 	}
-	defer n.end()
+	defer n.unlockChanges()
 	if s.find(name) != n {
 		return nil
 	}
@@ -467,7 +517,7 @@ func (s *Store) remove(ctx context.Context, name stateapi.Name) error {
 	return nil
 }
 
-// forget has nobody find a namespace any more. The caller holds its mu.
+// forget drops a namespace from the store's maps. The caller holds the namespace's mu.
 func (s *Store) forget(n *namespace) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -20,7 +20,7 @@ import (
 // everything. Without Verify the start names it, unless the twin stands in.
 func TestDamageOnDisk(t *testing.T) {
 	t.Parallel()
-	for _, what := range []string{manifestFile, manifestTwin, imagesPrefix + "*", "journal-*"} {
+	for _, what := range []string{manifestFile, manifestBackup, imagesPrefix + "*", "journal-*"} {
 		for _, mended := range []bool{true, false} {
 			c := folders(t)
 			r := start(t, c)
@@ -38,7 +38,7 @@ func TestDamageOnDisk(t *testing.T) {
 			path := flip(t, filepath.Join(c.Dir, what))
 			if mended {
 				err := r.Verify(t.Context())
-				if what != manifestTwin && what != manifestFile && (!errors.Is(err, stateapi.ErrCorrupt) || !strings.Contains(err.Error(), path+", offset ") && !strings.Contains(err.Error(), path+": damaged at offset ")) {
+				if what != manifestBackup && what != manifestFile && (!errors.Is(err, stateapi.ErrCorrupt) || !strings.Contains(err.Error(), path+", offset ") && !strings.Contains(err.Error(), path+": damaged at offset ")) {
 					t.Errorf("%s: verify says %v", what, err)
 				}
 				if err := r.Verify(t.Context()); err != nil {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has a lock that is waited for as long as a context lasts, and the strings that many states share: there may be many thousands.
+// This file has a cancellable lock and string interning. Both keep a namespace small, since a machine may have
+// many thousands.
 
 package shard
 
@@ -13,14 +14,14 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// turn is had by one at a time. The zero value is free.
-type turn struct {
-	mu    sync.Mutex // guards all below
+// ctxMutex is a mutex for which a caller waits only until its context ends. The zero value is unlocked.
+type ctxMutex struct {
+	mu    sync.Mutex // guards the fields below
 	taken bool
-	given chan struct{} // closed by give; made by who waits
+	given chan struct{} // created by the first waiter and closed by unlock
 }
 
-func (t *turn) take(ctx context.Context) error {
+func (t *ctxMutex) lock(ctx context.Context) error {
 	for {
 		t.mu.Lock()
 		if !t.taken {
@@ -41,7 +42,7 @@ func (t *turn) take(ctx context.Context) error {
 	}
 }
 
-func (t *turn) give() {
+func (t *ctxMutex) unlock() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.taken = false
@@ -51,8 +52,8 @@ func (t *turn) give() {
 	}
 }
 
-// shared is a definition whose strings are those of all others like it.
-func shared(d stateapi.Definition) stateapi.Definition {
+// intern returns d with strings that are shared with other definitions.
+func intern(d stateapi.Definition) stateapi.Definition {
 	for _, s := range []*string{&d.Topology, &d.Owner, &d.Component, &d.Encoder} {
 		*s = unique.Make(*s).Value()
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file checks what there is, in memory and on the disk.
+// This file verifies the tables in memory and the files on disk.
 
 package shard
 
@@ -16,8 +16,9 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// Verify checks every table, the newest snapshot and the journal and reports all damage, joined. Where memory is whole, damage on the disk is
-// mended by a new snapshot; a table that is damaged in memory is read from the disk again.
+// Verify checks every table, the newest snapshot and the journal, and returns all damage as one joined error.
+// If the tables are intact, it repairs damage on disk by taking a snapshot. A damaged table is reloaded from
+// disk.
 func (s *Store) Verify(ctx context.Context) error {
 	var damage error
 	for _, n := range s.all() {
@@ -41,22 +42,23 @@ func (n *namespace) verify(s *Store) error {
 	}
 	if n.fault == nil {
 		if err := n.table.Verify(); err != nil {
-			n.spoil(s, err)
+			n.markDamaged(s, err)
 		}
 	}
 	if n.fault != nil {
-		return n.refusal()
+		return n.faultError()
 	}
 	return nil
 }
 
-// verifyDisk checks the newest snapshot and the journal behind it.
+// verifyDisk checks the newest snapshot and the journal after it, and marks damaged image files for
+// replacement.
 func (s *Store) verifyDisk(ctx context.Context) error {
 	s.snapshots.Lock()
 	defer s.snapshots.Unlock()
 	m, whole, damage := s.readManifest(func(*saved) {})
 	if damage == nil && !whole {
-		damage = fmt.Errorf("%s and %s are not the same: %w", manifestFile, manifestTwin, stateapi.ErrCorrupt)
+		damage = fmt.Errorf("%s and %s are not the same: %w", manifestFile, manifestBackup, stateapi.ErrCorrupt)
 	}
 	all := s.all()
 	for _, err := range s.journal.Read(m.Position) {
@@ -80,7 +82,7 @@ func (s *Store) verifyDisk(ctx context.Context) error {
 				return err
 			})
 			if err != nil {
-				s.spoiled[images[i].File] = true
+				s.staleFiles[images[i].File] = true
 				damage = errors.Join(damage, fmt.Errorf("%s: %w", n, err))
 			}
 		}
@@ -89,5 +91,10 @@ func (s *Store) verifyDisk(ctx context.Context) error {
 }
 
 func compareNames(a, b stateapi.Name) int {
-	return cmp.Or(cmp.Compare(a.Topology, b.Topology), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Component, b.Component), cmp.Compare(a.Task, b.Task))
+	return cmp.Or(
+		cmp.Compare(a.Topology, b.Topology),
+		cmp.Compare(a.Owner, b.Owner),
+		cmp.Compare(a.Component, b.Component),
+		cmp.Compare(a.Task, b.Task),
+	)
 }
