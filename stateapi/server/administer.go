@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file answers "gust state".
+// This file serves the administrative requests of "gust state".
 
 package server
 
@@ -13,12 +13,12 @@ import (
 	"github.com/gust-stream/gust/stateapi/wire"
 )
 
-// maxReport bounds the text that says what is damaged.
+// maxReport limits the length of a damage report, in bytes.
 const maxReport = 1 << 20
 
 func (c *client) administer(f *wire.Frame, fields *wire.Fields) error {
 	if !c.server.trusted(c.peer) {
-		return fmt.Errorf("%s looks after states: %w", c.peer, stateapi.ErrDenied)
+		return fmt.Errorf("%s may not administer states; only root and the state server's user may: %w", c.peer, stateapi.ErrDenied)
 	}
 	var name stateapi.Name
 	if f.Type == wire.Remove || f.Type == wire.Restore {
@@ -51,7 +51,7 @@ func (c *client) administer(f *wire.Frame, fields *wire.Fields) error {
 	return nil
 }
 
-// connected are the sessions that clients hold.
+// connected returns the sessions that clients have opened on their current connections.
 func (s *Server) connected() map[uint64]struct{} {
 	open := map[uint64]struct{}{}
 	for _, c := range s.all() {

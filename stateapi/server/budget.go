@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file bounds the memory of large requests.
+// This file limits the memory that large requests use.
 
 package server
 
@@ -9,12 +9,14 @@ import (
 	"time"
 )
 
-// budget bounds the bytes of large requests that are on their way in.
+// budget limits the total size of the large requests in progress, and decides when their memory should be
+// returned to the operating system.
 type budget struct {
-	mu   sync.Mutex // guards all below
-	left int64
-	huge time.Time     // when the last request ended that is worth freeing
-	rest time.Duration // how long after huge rests says yes next; 0: no more
+	mu sync.Mutex // guards the fields below
+	// left is the number of bytes that are still available.
+	left      int64
+	huge      time.Time     // when the last request of at least worthFreeing bytes ended
+	freeDelay time.Duration // how long after huge shouldFree next reports true; 0 means never
 }
 
 func (b *budget) take(n int64) bool {
@@ -35,20 +37,23 @@ func (b *budget) give(n int64) {
 	defer b.mu.Unlock()
 	b.left += n
 	if n >= worthFreeing {
-		b.huge, b.rest = time.Now(), restAfter
+		b.huge, b.freeDelay = time.Now(), firstFreeDelay
 	}
 }
 
-// rests says that a huge request has passed and no other comes: what it took, several times its size, would stay for minutes. It says so a few times, at
-// doubling distances, since a batch is garbage only when it is committed, applied and past the snapshot that it set off.
-func (b *budget) rests(now time.Time) bool {
+// shouldFree reports whether it is time to return memory to the operating system, because a huge request has
+// ended and no other has followed. Such a request uses several times its size, which the Go runtime would keep
+// for minutes. shouldFree reports true several times, at doubling intervals, because a batch becomes garbage
+// only after it has been committed and applied, and the snapshot that it triggered has finished.
+func (b *budget) shouldFree(now time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.rest == 0 || now.Sub(b.huge) < b.rest {
+	if b.freeDelay == 0 || now.Sub(b.huge) < b.freeDelay {
 		return false
 	}
-	if b.rest = 2 * now.Sub(b.huge); b.rest > lastRest {
-		b.rest = 0
+	b.freeDelay = 2 * now.Sub(b.huge)
+	if b.freeDelay > maxFreeDelay {
+		b.freeDelay = 0
 	}
 	return true
 }

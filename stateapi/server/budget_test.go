@@ -18,22 +18,22 @@ func TestMemoryOfHugeRequestsIsFreedOnceTheyRest(t *testing.T) {
 	}
 	later := time.Now().Add(time.Hour)
 	work(worthFreeing - 1)
-	if b.rests(later) {
+	if b.shouldFree(later) {
 		t.Error("after a request that is not huge")
 	}
 	work(worthFreeing)
 	work(worthFreeing - 1)
-	if b.rests(time.Now()) {
+	if b.shouldFree(time.Now()) {
 		t.Error("while more may come")
 	}
-	soon := time.Now().Add(restAfter)
-	if !b.rests(soon) || b.rests(soon) {
+	soon := time.Now().Add(firstFreeDelay)
+	if !b.shouldFree(soon) || b.shouldFree(soon) {
 		t.Error("not exactly once soon after a huge one")
 	}
-	if !b.rests(later) {
+	if !b.shouldFree(later) {
 		t.Error("not again when its batch has passed")
 	}
-	if b.rests(later.Add(24 * time.Hour)) {
+	if b.shouldFree(later.Add(24 * time.Hour)) {
 		t.Error("for ever")
 	}
 }

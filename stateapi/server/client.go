@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is one client's connection: its bounds and its end.
+// This file manages one client's connection: reading frames, enforcing limits, and closing it.
 
 package server
 
@@ -22,26 +22,27 @@ import (
 	"github.com/gust-stream/gust/stateapi/wire"
 )
 
-// smallFrame is up to where a frame does not count against the bound on large ones.
+// smallFrame is the size up to which a frame does not count against the budget for large requests.
 const smallFrame = 1 << 20
 
-// client is one connection. A request at a time is under way on it.
+// client is one connection. It has at most one request in progress.
 type client struct {
 	server *Server
 	conn   *net.UnixConn
 	peer   peer
-	ctx    context.Context //nolint:containedctx // of this connection's requests
+	ctx    context.Context //nolint:containedctx // the context of this connection's requests
 	stop   context.CancelFunc
 
 	in      *wire.Reader
 	out     wire.Builder
 	greeted bool
-	value   []byte // of the last get
-	taken   int64  // of the budget for large frames
+	value   []byte // buffer reused by get
+	taken   int64  // bytes that the current request has taken from the budget
 
+	// mu guards the fields below against the goroutines that watch and stop the server.
 	mu       sync.Mutex
-	sessions map[uint64]struct{} // opened here; changed by the client's own goroutine only
-	busy     time.Time           // since when a request is under way; zero: none
+	sessions map[uint64]struct{} // opened on this connection; only its own goroutine writes the map
+	busy     time.Time           // when the current request began; zero if there is none
 	closed   bool
 }
 
@@ -63,22 +64,22 @@ func (c *client) serve() {
 		if err == nil {
 			continue
 		}
-		if !ordinary(err) {
+		if !isNormalClose(err) {
 			c.server.log.Warn("closed the connection of a client of keyed state", zap.Stringer("client", c.peer), zap.Error(err))
 		}
 		return
 	}
 }
 
-// ordinary says whether an error is how connections end every day.
-func ordinary(err error) bool {
+// isNormalClose reports whether an error is an ordinary end of a connection, which is not worth logging.
+func isNormalClose(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) || errors.Is(err, unix.ECONNRESET) || errors.Is(err, unix.EPIPE) ||
 		errors.Is(err, errStopping) || errors.Is(err, context.Canceled)
 }
 
 // next reads a request and answers it. An error ends the connection.
 func (c *client) next() error {
-	var deadline time.Time // a client may rest between two requests
+	var deadline time.Time // none, because a client may be idle between requests
 	if !c.greeted {
 		deadline = time.Now().Add(c.server.limits.hello)
 	}
@@ -86,7 +87,7 @@ func (c *client) next() error {
 		return err
 	}
 	if err := c.in.Wait(); err != nil {
-		return c.late(err)
+		return c.explainTimeout(err)
 	}
 	if !c.begin() {
 		return errStopping
@@ -97,8 +98,8 @@ func (c *client) next() error {
 	}
 	frame, err := c.in.Next()
 	if err != nil {
-		err = c.late(err)
-		if !ordinary(err) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		err = c.explainTimeout(err)
+		if !isNormalClose(err) && !errors.Is(err, io.ErrUnexpectedEOF) {
 			c.answerError(frame.Request, err)
 		}
 		return err
@@ -106,8 +107,8 @@ func (c *client) next() error {
 	return c.handle(&frame)
 }
 
-// late says what a deadline that passed means.
-func (c *client) late(err error) error {
+// explainTimeout says which limit was exceeded if err is a timeout, and otherwise returns err.
+func (c *client) explainTimeout(err error) error {
 	switch {
 	case !errors.Is(err, os.ErrDeadlineExceeded):
 		return err
@@ -117,7 +118,7 @@ func (c *client) late(err error) error {
 	return fmt.Errorf("a request came too slowly: %w", err)
 }
 
-// admit bounds a frame before its body is read.
+// admit checks a frame's length before its body is read, and charges a large one to the budget.
 func (c *client) admit(length int) error {
 	if !c.greeted && length > 64 {
 		return malformed("a first message of %d bytes", length)
@@ -126,7 +127,8 @@ func (c *client) admit(length int) error {
 		return nil
 	}
 	if !c.server.pending.take(int64(length)) {
-		return fmt.Errorf("a request of %d bytes beside those of other clients, together at most %d: %w", length, c.server.cfg.MaxPending, stateapi.ErrNotReady)
+		return fmt.Errorf("a request of %d bytes does not fit beside those of other clients, which may total %d bytes: %w",
+			length, c.server.cfg.MaxPending, stateapi.ErrNotReady)
 	}
 	c.taken = int64(length)
 	return c.conn.SetReadDeadline(time.Now().Add(c.timeFor(length)))
@@ -136,7 +138,7 @@ func (c *client) timeFor(length int) time.Duration {
 	return c.server.limits.frame + time.Duration(length>>20)*time.Second
 }
 
-// send writes the answer that out holds.
+// send writes the answer that has been built in out.
 func (c *client) send() error {
 	frame, err := c.out.Frame()
 	if err != nil {
@@ -145,20 +147,21 @@ func (c *client) send() error {
 	if err := c.conn.SetWriteDeadline(time.Now().Add(c.timeFor(len(frame)))); err != nil {
 		return err
 	}
-	if _, err = c.conn.Write(frame); errors.Is(err, os.ErrDeadlineExceeded) {
+	_, err = c.conn.Write(frame)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
 		return fmt.Errorf("an answer of %d bytes was not taken: %w", len(frame), err)
 	}
 	return err
 }
 
-// answerError tells an error; that this may fail is of no interest any more.
+// answerError sends an error. It ignores a failure to send, because the connection is about to be closed.
 func (c *client) answerError(request uint32, err error) {
 	c.out.Begin(wire.Error, request)
 	wire.AppendError(&c.out, err)
 	_ = c.send()
 }
 
-// refuse says to a connection that never becomes a client why.
+// refuse tells a connection that was not admitted why, if that is possible without blocking.
 func (c *client) refuse(err error) {
 	c.out.Begin(wire.Error, 0)
 	wire.AppendError(&c.out, err)
@@ -167,7 +170,7 @@ func (c *client) refuse(err error) {
 	}
 }
 
-// begin notes that a request is under way, unless the connection is being closed.
+// begin marks the start of a request. It returns false if the connection has been closed.
 func (c *client) begin() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -184,13 +187,13 @@ func (c *client) end() {
 	c.busy = time.Time{}
 }
 
-// closeIdle closes the connection if no request is under way, and says whether it is closed.
+// closeIdle closes the connection if no request is in progress, and reports whether it is now closed.
 func (c *client) closeIdle() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.busy.IsZero() && !c.closed {
 		c.closed = true
-		_ = c.conn.Close() // nothing is under way
+		_ = c.conn.Close() // no request can be affected
 	}
 	return c.closed
 }
@@ -201,12 +204,12 @@ func (c *client) close() {
 	c.stop()
 	if !c.closed {
 		c.closed = true
-		_ = c.conn.Close() // the other end sees it
+		_ = c.conn.Close() // the client sees the connection end
 	}
 }
 
-// look ends a request that takes long if its client has gone.
-func (c *client) look() {
+// cancelIfHungUp cancels a long-running request whose client has disconnected.
+func (c *client) cancelIfHungUp() {
 	c.mu.Lock()
 	long := !c.closed && !c.busy.IsZero() && time.Since(c.busy) > watchEvery
 	c.mu.Unlock()

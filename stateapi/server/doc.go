@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package server answers clients of keyed state over a Unix socket: who may connect, who may open what, bounds on clients, frames and
-// time. What states are and how they last is the store's (stateapi/shard); the protocol's bytes are stateapi/wire's. The supervisor
-// runs one, and so does "gust state serve". It stands for the Redis server beside Storm's RedisKeyValueState.
+// Package server serves keyed state to clients over a Unix socket. It authenticates them, decides which states
+// they may open, and limits their number, their frames and their time. Storage belongs to stateapi/shard, and
+// the message format to stateapi/wire.
+//
+// A [Machine] combines the server with the store and its replication. [Machine.Run] describes how a new process
+// takes over from an old one. The supervisor runs a Machine, and so does "gust state serve". It plays the part
+// of the Redis server for Storm's RedisKeyValueState.
 package server

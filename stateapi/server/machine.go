@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file puts together what one machine has: folders, store, server.
+// This file assembles the keyed state of one machine: its directories, its store, its replication and its
+// server.
 
 package server
 
@@ -31,32 +32,34 @@ import (
 )
 
 const (
-	// SocketName is the socket's name in its folder.
+	// SocketName is the socket's file name.
 	SocketName = "state.sock"
-	// SocketVariable tells workers and their children the path of the socket.
+	// SocketVariable is the environment variable that gives workers and their child processes the socket's
+	// path.
 	SocketVariable = "GUST_STATE_SOCKET"
 
-	// ownerFile in a folder on tmpfs names the folder on the disk that it belongs to.
+	// ownerFile, in a memory directory, holds the path of the disk directory that it belongs to.
 	ownerFile = "owner"
 )
 
-// MachineConfig says where a machine's state lies.
+// MachineConfig configures a Machine.
 type MachineConfig struct {
-	Dir       string        // on the disk: journal and snapshots
-	Memory    string        // on tmpfs: the arena; "" is a folder below /dev/shm that belongs to Dir
-	Socket    string        // "" is SocketName in Memory
-	MemoryMax uint64        // bytes that all states together may take in Memory; 0: as many as there are
-	Retain    time.Duration // a state that nobody opened for so long goes; 0: never
-	Table     table.Options // of every state
-	NewArena  bool          // do not go on with the arena of an earlier process
-	Shared    bool          // users other than this process's have states of their own
-	// FreeOnStop gives the memory back at the end of Run; the next one reads the disk. Otherwise the next one finds all in place.
+	Dir       string        // disk directory for the journal and the snapshots
+	Memory    string        // tmpfs directory for the arena; "" means MemoryFolder(Dir)
+	Socket    string        // "" means SocketName in Memory
+	MemoryMax uint64        // bytes that all states together may use in Memory; 0 means no limit
+	Retain    time.Duration // a state that is unused for this long is removed; 0 means never
+	Table     table.Options // applies to every state
+	NewArena  bool          // do not adopt the arena of an earlier process
+	Shared    bool          // other users of the machine may connect and open their own states
+	// FreeOnStop releases the shared memory when Run ends, so the next Run loads the states from disk.
+	// Otherwise the next Run finds the tables in place.
 	FreeOnStop bool
 	Files      *openfiles.Share
 	Opened     func(d stateapi.Definition, o shard.Opened) // as in Config
 }
 
-// SocketPath is where the socket will be.
+// SocketPath returns the path at which the socket will be created.
 func (c MachineConfig) SocketPath() string {
 	if c.Socket != "" {
 		return c.Socket
@@ -68,7 +71,8 @@ func (c MachineConfig) SocketPath() string {
 	return filepath.Join(memory, SocketName)
 }
 
-// Copies take a machine's changes to other machines. Run works until its context ends.
+// Copies replicates a machine's changes to other machines; a "copy" is a replica. Run works until its context
+// ends.
 type Copies interface {
 	shard.Copies
 	Run(ctx context.Context) error
@@ -76,12 +80,12 @@ type Copies interface {
 
 // Machine is the keyed state of one machine.
 type Machine struct {
-	cfg    MachineConfig
-	log    *zap.Logger
-	store  *shard.Store
-	copies Copies // nil: none
-	server *Server
-	ready  chan struct{}
+	cfg        MachineConfig
+	log        *zap.Logger
+	store      *shard.Store
+	replicator Copies // nil without replication
+	server     *Server
+	ready      chan struct{}
 }
 
 // NewMachine makes a Machine; it opens nothing.
@@ -92,7 +96,7 @@ func NewMachine(cfg MachineConfig, log *zap.Logger) (*Machine, error) {
 		}
 		absolute, err := filepath.Abs(*path)
 		if err != nil {
-			return nil, fmt.Errorf("folder of states: %w", err)
+			return nil, fmt.Errorf("directory of keyed state: %w", err)
 		}
 		*path = absolute
 	}
@@ -101,18 +105,19 @@ func NewMachine(cfg MachineConfig, log *zap.Logger) (*Machine, error) {
 		cfg.Memory = MemoryFolder(cfg.Dir)
 	}
 	if cfg.Dir == "" {
-		return nil, errors.New("no folder for states is named")
+		return nil, errors.New("no directory is configured for keyed state")
 	}
 	m := &Machine{cfg: cfg, log: log, ready: make(chan struct{})}
 	m.store = shard.New(shard.Config{
-		Dir: cfg.Dir, ArenaDir: cfg.Memory, NewArena: cfg.NewArena, Retain: cfg.Retain, MemoryMax: cfg.MemoryMax, Table: cfg.Table,
+		Dir: cfg.Dir, ArenaDir: cfg.Memory, NewArena: cfg.NewArena,
+		Retain: cfg.Retain, MemoryMax: cfg.MemoryMax, Table: cfg.Table,
 		Connected: func() map[uint64]struct{} { return m.server.connected() },
 	}, log)
 	m.server = New(Config{Socket: cfg.Socket, Shared: cfg.Shared, Files: cfg.Files, Opened: cfg.Opened}, m.store, log)
 	return m, nil
 }
 
-// MemoryFolder is the folder on tmpfs that belongs to a folder on the disk where nothing else is said.
+// MemoryFolder returns the default tmpfs directory for the states whose disk directory is dir.
 func MemoryFolder(dir string) string {
 	sum := sha256.Sum256([]byte(dir))
 	return filepath.Join(platform.SharedMemory(), memoryPrefix()+hex.EncodeToString(sum[:8]))
@@ -123,60 +128,77 @@ func memoryPrefix() string { return "gust-" + strconv.Itoa(os.Geteuid()) + "-" }
 // Socket is the socket's path.
 func (m *Machine) Socket() string { return m.cfg.Socket }
 
-// Memory is the folder on tmpfs.
+// Memory returns the tmpfs directory.
 func (m *Machine) Memory() string { return m.cfg.Memory }
 
-// Store is the store, for those who spread its changes.
+// Store returns the store, on which replication is built.
 func (m *Machine) Store() *shard.Store { return m.store }
 
-// SetCopies names who takes changes to other machines; Run runs it. It must be called before Run.
+// SetCopies turns replication on, and makes Run run c. It must be called before Run.
 func (m *Machine) SetCopies(c Copies) {
-	m.copies = c
+	m.replicator = c
 	m.store.SetCopies(c)
 }
 
 // Ready is closed when states can be opened.
 func (m *Machine) Ready() <-chan struct{} { return m.ready }
 
-// Run keeps state until ctx ends or the disk fails. The server ends first, then the copies, then the store that both stand on. While
-// another process works in the same folder, it waits.
+// Run serves keyed state until ctx ends or the disk fails. It stops the server first, then replication, and
+// then the store, which both of them use.
+//
+// A new supervisor process takes over from an old one, after an upgrade or a crash, without restarting the
+// workers. The invariant is that one process at a time writes the journal and the arena. The steps are:
+//
+//  1. The old process stops accepting connections, gives running requests a moment to finish, syncs its journal
+//     and unmaps the arena, but leaves the file unless FreeOnStop is set. Clients keep reading their mapped
+//     tables, and retry their other requests.
+//  2. The old process releases the lock on the disk directory last. The new one waits for that lock before it
+//     touches any of the store's files, the arena or the socket.
+//  3. The new process replaces the socket, and answers ErrNotReady until its store has adopted the arena and
+//     replayed the journal.
+//  4. Each client reconnects, resumes its session, which is in the journal, and repeats its unanswered request.
+//
+// The processes exchange no messages, so a crash of either at any step is handled in the same way: the kernel
+// releases the lock, and the next process continues with step 3. If the arena is gone too, as after a reboot,
+// the store loads the tables from disk.
 func (m *Machine) Run(ctx context.Context) (err error) {
 	held, err := lock.Take(ctx, m.cfg.Dir, func(busy *lock.BusyError) {
-		m.log.Warn("another process keeps the states of this folder, waiting for its end", zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))
+		m.log.Warn("another process is serving the keyed state in this directory; waiting for it to exit",
+			zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))
 	})
 	if err != nil {
 		return fmt.Errorf("keep state: %w", err)
 	}
 	defer func() { err = errors.Join(err, held.Release()) }()
-	if err := m.folders(); err != nil {
+	if err := m.prepareMemoryDir(); err != nil {
 		return fmt.Errorf("keep state: %w", err)
 	}
 	if m.cfg.FreeOnStop {
 		defer func() { err = errors.Join(err, m.free()) }()
 	}
-	beside, stopCopies := context.WithCancel(context.WithoutCancel(ctx))
-	defer stopCopies()
-	below, stopStore := context.WithCancelCause(context.WithoutCancel(ctx))
+	replicationCtx, stopReplication := context.WithCancel(context.WithoutCancel(ctx))
+	defer stopReplication()
+	storeCtx, stopStore := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stopStore(nil)
-	group, above := errgroup.WithContext(ctx)
+	group, serverCtx := errgroup.WithContext(ctx)
 	served := make(chan struct{})
 	group.Go(func() error {
-		if err := m.store.Run(below); err != nil && below.Err() == nil {
+		if err := m.store.Run(storeCtx); err != nil && storeCtx.Err() == nil {
 			return fmt.Errorf("state in %s: %w", m.cfg.Dir, err)
 		}
 		return nil
 	})
 	group.Go(func() error {
 		defer close(served)
-		defer stopCopies()
-		return m.server.Run(above)
+		defer stopReplication()
+		return m.server.Run(serverCtx)
 	})
 	group.Go(func() error {
-		err := m.runCopies(beside)
-		group.Go(func() error { // a fault of the copies has to end the server first
+		err := m.runReplication(replicationCtx)
+		group.Go(func() error { // if replication fails, the server must still stop before the store
 			<-served
 			if ctx.Err() == nil {
-				stopStore(context.Cause(above)) // after a fault the store saves its states if their directory is gone
+				stopStore(context.Cause(serverCtx)) // after a fault the store saves its states if their directory is gone
 			}
 			stopStore(nil)
 			return nil
@@ -186,33 +208,34 @@ func (m *Machine) Run(ctx context.Context) (err error) {
 	group.Go(func() error {
 		select {
 		case <-m.store.Ready():
-		case <-above.Done():
+		case <-serverCtx.Done():
 			return nil
 		}
 		select {
 		case <-m.server.Ready():
 			close(m.ready)
-		case <-above.Done():
+		case <-serverCtx.Done():
 			return nil
 		}
-		return m.watchFiles(above)
+		return m.watchFiles(serverCtx)
 	})
 	return group.Wait()
 }
 
-func (m *Machine) runCopies(ctx context.Context) error {
-	if m.copies == nil {
+func (m *Machine) runReplication(ctx context.Context) error {
+	if m.replicator == nil {
 		<-ctx.Done()
 		return nil
 	}
-	if err := m.copies.Run(ctx); err != nil && ctx.Err() == nil {
-		return fmt.Errorf("copies of states: %w", err)
+	if err := m.replicator.Run(ctx); err != nil && ctx.Err() == nil {
+		return fmt.Errorf("replication of keyed state: %w", err)
 	}
 	return nil
 }
 
-// folders makes the folders, for this process's user alone; under Shared others may go through the one of the socket.
-func (m *Machine) folders() error {
+// prepareMemoryDir creates the tmpfs directory, or checks that an existing one belongs to this process's user.
+// Only that user has access, except that with Shared others may traverse it to reach the socket.
+func (m *Machine) prepareMemoryDir() error {
 	mode := os.FileMode(0o700)
 	if m.cfg.Shared {
 		mode = 0o711
@@ -230,7 +253,7 @@ func (m *Machine) folders() error {
 	owner, ok := info.Sys().(*syscall.Stat_t)
 	switch {
 	case !info.IsDir():
-		return fmt.Errorf("%s is no folder", m.cfg.Memory)
+		return fmt.Errorf("%s is not a directory", m.cfg.Memory)
 	case !ok || int(owner.Uid) != os.Geteuid():
 		return fmt.Errorf("%s belongs to another user", m.cfg.Memory)
 	}
@@ -238,9 +261,10 @@ func (m *Machine) folders() error {
 		return err
 	}
 	if platform.AvoidableDisk(m.cfg.Memory) {
-		m.log.Warn("the folder for states in memory is on no tmpfs: changes go to a disk and are slow", zap.String("dir", m.cfg.Memory))
+		m.log.Warn("the shared-memory directory of keyed state is not on a tmpfs, so changes are written to a disk and are slow",
+			zap.String("dir", m.cfg.Memory))
 	}
-	m.warnOfLittleRoom()
+	m.warnIfTmpfsSmall()
 	if filepath.Dir(m.cfg.Memory) == platform.SharedMemory() {
 		m.sweep()
 		return os.WriteFile(filepath.Join(m.cfg.Memory, ownerFile), []byte(m.cfg.Dir), 0o600)
@@ -248,7 +272,8 @@ func (m *Machine) folders() error {
 	return nil
 }
 
-// free gives the memory back.
+// free releases the shared memory by removing the arena, the socket and, if nothing else is in it, their
+// directory.
 func (m *Machine) free() error {
 	for _, pattern := range []string{"arena-*", SocketName, ownerFile} {
 		all, err := filepath.Glob(filepath.Join(m.cfg.Memory, pattern))
@@ -261,30 +286,32 @@ func (m *Machine) free() error {
 			}
 		}
 	}
-	_ = os.Remove(m.cfg.Memory) // unless there is something else in it
+	_ = os.Remove(m.cfg.Memory) // fails if the directory is not empty
 	return nil
 }
 
-// sweep removes memory of folders that were deleted, or it would stay taken until the machine starts anew.
+// sweep removes this user's memory directories whose disk directory has been deleted. They would otherwise
+// occupy memory until the next reboot.
 func (m *Machine) sweep() {
 	all, err := filepath.Glob(filepath.Join(platform.SharedMemory(), memoryPrefix()+"*"))
 	if err != nil {
 		return
 	}
-	for _, folder := range all {
+	for _, dir := range all {
 		var s unix.Stat_t
-		if unix.Lstat(folder, &s) != nil || int(s.Uid) != os.Geteuid() {
-			continue // anybody can make a folder of such a name, with a pipe in it
+		if unix.Lstat(dir, &s) != nil || int(s.Uid) != os.Geteuid() {
+			continue // any user can create a directory of this name, and put a blocking FIFO in it
 		}
-		of, err := os.ReadFile(filepath.Join(folder, ownerFile))
+		of, err := os.ReadFile(filepath.Join(dir, ownerFile))
 		if err != nil || !filepath.IsAbs(string(of)) || strings.ContainsRune(string(of), 0) {
 			continue
 		}
 		if _, err := os.Lstat(string(of)); !errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err := os.RemoveAll(folder); err == nil {
-			m.log.Info("freed the memory of states whose folder is gone", zap.String("dir", folder), zap.String("of", string(of)))
+		if err := os.RemoveAll(dir); err == nil {
+			m.log.Info("freed the shared memory of states whose directory was deleted",
+				zap.String("dir", dir), zap.String("of", string(of)))
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file says who a client is and what it may open.
+// This file identifies a client and decides which states it may open.
 
 package server
 
@@ -20,12 +20,12 @@ import (
 )
 
 const (
-	longestName    = 4 << 10
-	longestEncoder = 64 << 10
-	mostShards     = replica.MaxShards
+	maxName    = 4 << 10
+	maxEncoder = 64 << 10
+	maxShards  = replica.MaxShards
 )
 
-// peer is the process at a connection's other end, as the kernel knows it.
+// peer is the process at the other end of a connection, as reported by the kernel.
 type peer struct {
 	uid, pid int
 }
@@ -35,21 +35,21 @@ func (p peer) String() string { return fmt.Sprintf("process %d of user %d", p.pi
 func credentials(conn *net.UnixConn) (peer, error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {
-		return peer{}, fmt.Errorf("find out who connects: %w", err)
+		return peer{}, fmt.Errorf("read the client's credentials: %w", err)
 	}
 	var p peer
 	var fault error
 	err = raw.Control(func(fd uintptr) { p.uid, p.pid, fault = platform.Peer(fd) })
 	if err := errors.Join(err, fault); err != nil {
-		return peer{}, fmt.Errorf("find out who connects: %w", err)
+		return peer{}, fmt.Errorf("read the client's credentials: %w", err)
 	}
 	return p, nil
 }
 
-// trusted says whether a client may do everything: it is the user of this process, or root.
+// trusted reports whether a client has full access, which this process's user and root have.
 func (s *Server) trusted(p peer) bool { return p.uid == s.self || p.uid == 0 }
 
-// mayOpen refuses a state of somebody else. Who is not trusted connects under Config.Shared only.
+// mayOpen refuses access to another user's state. Untrusted clients can connect only if Config.Shared is set.
 func (s *Server) mayOpen(p peer, owner string) error {
 	if s.trusted(p) {
 		return nil
@@ -64,7 +64,7 @@ func (s *Server) mayOpen(p peer, owner string) error {
 	return nil
 }
 
-// checkDefinition refuses what cannot be a namespace.
+// checkDefinition rejects a definition whose names or numbers are invalid.
 func checkDefinition(d *stateapi.Definition) error {
 	if err := errors.Join(checkName("topology", d.Topology, false), checkName("owner", d.Owner, true),
 		checkName("component", d.Component, false)); err != nil {
@@ -73,10 +73,10 @@ func checkDefinition(d *stateapi.Definition) error {
 	switch {
 	case d.Task < 0 || d.Tasks < 1:
 		return malformed("task %d of %d tasks", d.Task, d.Tasks)
-	case d.Shards < 1 || d.Shards > mostShards || d.Shards&(d.Shards-1) != 0:
-		return malformed("%d shards, not a power of two up to %d", d.Shards, mostShards)
-	case len(d.Encoder) > longestEncoder:
-		return malformed("an encoder of %d bytes, at most %d", len(d.Encoder), longestEncoder)
+	case d.Shards < 1 || d.Shards > maxShards || d.Shards&(d.Shards-1) != 0:
+		return malformed("%d shards, not a power of two up to %d", d.Shards, maxShards)
+	case len(d.Encoder) > maxEncoder:
+		return malformed("an encoder of %d bytes, at most %d", len(d.Encoder), maxEncoder)
 	}
 	return nil
 }
@@ -85,8 +85,8 @@ func checkName(what, name string, mayBeEmpty bool) error {
 	switch {
 	case name == "" && !mayBeEmpty:
 		return malformed("no %s", what)
-	case len(name) > longestName:
-		return malformed("a %s of %d bytes, at most %d", what, len(name), longestName)
+	case len(name) > maxName:
+		return malformed("a %s of %d bytes, at most %d", what, len(name), maxName)
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
 		return malformed("%s %q", what, name)
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file carries out requests.
+// This file decodes requests and passes them to the store.
 
 package server
 
@@ -15,21 +15,23 @@ import (
 )
 
 const (
-	longestKey   = 32 << 10
-	longestValue = 64 << 20
-	// mostSessions is how many sessions may be opened on one connection.
-	mostSessions = 64 << 10
-	// largestPage bounds what an iteration may want at once.
-	largestPage = 4 << 20
-	keepValue   = 64 << 10
+	maxKey   = 32 << 10
+	maxValue = 64 << 20
+	// maxSessions limits the sessions that may be opened on one connection.
+	maxSessions = 64 << 10
+	// maxPage limits the bytes that one iteration request may ask for.
+	maxPage = 4 << 20
+	// keepValue is the largest value buffer that a connection keeps for reuse.
+	keepValue = 64 << 10
 )
 
 func malformed(format string, args ...any) error {
 	return fmt.Errorf(format+": %w", append(args, wire.ErrMalformed)...)
 }
 
-// handle carries out a request and answers it. An error ends the connection: it is one of the connection, or a message that makes no
-// sense, after which nothing can be made of what follows.
+// handle executes a request and answers it. It returns an error, which ends the connection, only if the
+// connection has failed, the server is stopping, or the stream cannot be trusted after a failed hello or a
+// malformed message.
 func (c *client) handle(f *wire.Frame) error {
 	fields := wire.NewFields(f.Body)
 	c.out.Begin(f.Type+wire.Answer, f.Request)
@@ -37,7 +39,7 @@ func (c *client) handle(f *wire.Frame) error {
 	if !c.greeted {
 		err = c.hello(f, fields)
 	} else {
-		err = c.carryOut(f, fields)
+		err = c.dispatch(f, fields)
 	}
 	if err == nil {
 		err = c.send()
@@ -46,12 +48,13 @@ func (c *client) handle(f *wire.Frame) error {
 		}
 	}
 	if c.ctx.Err() != nil && !errors.Is(err, stateapi.ErrFenced) {
-		err = errStopping // or the client has gone, and nobody hears it
+		err = errStopping // or the client has disconnected, and then the answer does not matter
 	}
 	fatal := !c.greeted || errors.Is(err, wire.ErrMalformed) || errors.Is(err, errStopping)
 	c.server.noteRefusal(err)
 	if wire.Code(err) == wire.CodeInternal {
-		c.server.log.Error("a request for keyed state failed", zap.Stringer("client", c.peer), zap.Uint8("type", uint8(f.Type)), zap.Error(err))
+		c.server.log.Error("a request for keyed state failed",
+			zap.Stringer("client", c.peer), zap.Uint8("type", uint8(f.Type)), zap.Error(err))
 	}
 	c.out.Begin(wire.Error, f.Request)
 	wire.AppendError(&c.out, err)
@@ -67,14 +70,15 @@ func (c *client) hello(f *wire.Frame, fields *wire.Fields) error {
 	case f.Type != wire.Hello || fields.Err() != nil || magic != wire.Magic:
 		return malformed("the first message is no hello of a client of keyed state")
 	case version != wire.Version:
-		return fmt.Errorf("the client speaks version %d of the state protocol, this server %d: %w", version, wire.Version, wire.ErrVersion)
+		return fmt.Errorf("the client speaks version %d of the state protocol, this server %d: %w",
+			version, wire.Version, wire.ErrVersion)
 	}
 	c.greeted = true
 	c.out.U16(wire.Version)
 	return nil
 }
 
-func (c *client) carryOut(f *wire.Frame, fields *wire.Fields) error {
+func (c *client) dispatch(f *wire.Frame, fields *wire.Fields) error {
 	select {
 	case <-c.server.store.Ready():
 	default:
@@ -127,7 +131,7 @@ func (c *client) open(fields *wire.Fields) error {
 	if err := c.server.mayOpen(c.peer, ask.Owner); err != nil {
 		return err
 	}
-	if len(c.sessions) >= mostSessions {
+	if len(c.sessions) >= maxSessions {
 		return fmt.Errorf("%d sessions on one connection: %w", len(c.sessions), stateapi.ErrTooLarge)
 	}
 	o, err := c.server.store.Open(c.ctx, ask.Definition, ask.Resume)
@@ -148,15 +152,16 @@ func (c *client) open(fields *wire.Fields) error {
 	return nil
 }
 
-// batch checks a request's batch, the last field, and makes it the store's.
+// batch reads and validates the batch in a request's last field, and returns a slice that the store may keep.
 func (c *client) batch(fields *wire.Fields) ([]byte, error) {
 	encoded := fields.Bytes()
 	if err := fields.End(); err != nil {
 		return nil, err
 	}
 	err := stateapi.Operations(encoded, func(_ byte, key, value []byte) error {
-		if len(key) > longestKey || len(value) > longestValue {
-			return fmt.Errorf("key of %d bytes, value of %d bytes, at most %d and %d: %w", len(key), len(value), longestKey, longestValue, stateapi.ErrTooLarge)
+		if len(key) > maxKey || len(value) > maxValue {
+			return fmt.Errorf("key of %d bytes, value of %d bytes, at most %d and %d: %w",
+				len(key), len(value), maxKey, maxValue, stateapi.ErrTooLarge)
 		}
 		return nil
 	})
@@ -206,7 +211,8 @@ func (c *client) get(fields *wire.Fields, session uint64) error {
 	}
 	c.out.Bool(found)
 	c.out.Bytes(value)
-	if c.value = value; cap(value) > keepValue {
+	c.value = value
+	if cap(value) > keepValue {
 		c.value = nil
 	}
 	return nil
@@ -217,7 +223,7 @@ func (c *client) iterate(fields *wire.Fields, session uint64) error {
 	if err := fields.End(); err != nil {
 		return err
 	}
-	entries, next, err := c.server.store.Iterate(c.ctx, session, cursor, int(min(want, largestPage)))
+	entries, next, err := c.server.store.Iterate(c.ctx, session, cursor, int(min(want, maxPage)))
 	if err != nil {
 		return err
 	}

@@ -12,15 +12,16 @@ import (
 // containerSharedMemory is the size of /dev/shm in Docker and Kubernetes unless another is asked for.
 const containerSharedMemory = 64 << 20
 
-// warnOfLittleRoom logs what to set if the file system of the states is smaller than their limit, or, without a limit, as small as
-// a container's default.
-func (m *Machine) warnOfLittleRoom() {
+// warnIfTmpfsSmall logs advice if the tmpfs is smaller than the states' memory limit or, without a limit, no
+// larger than a container's default.
+func (m *Machine) warnIfTmpfsSmall() {
 	var system unix.Statfs_t
 	if unix.Statfs(m.cfg.Memory, &system) != nil {
 		return
 	}
 	size, limit := system.Blocks*uint64(system.Bsize), m.cfg.MemoryMax
-	if size == 0 || limit > 0 && limit <= size || limit == 0 && size > containerSharedMemory { // a tmpfs without a limit has size 0
+	// A tmpfs without a limit reports the size 0.
+	if size == 0 || limit > 0 && limit <= size || limit == 0 && size > containerSharedMemory {
 		return
 	}
 	m.log.Warn("shared memory is small, and writes to keyed state fail when it is full",

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes a server, opens its socket and takes clients in.
+// This file creates the server, opens its socket and accepts clients.
 
 package server
 
@@ -26,7 +26,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// Store is what the server needs of a store; *shard.Store is one.
+// Store is what the server needs from a store. *shard.Store implements it.
 type Store interface {
 	Ready() <-chan struct{}
 	Open(ctx context.Context, d stateapi.Definition, resume uint64) (shard.Opened, error)
@@ -46,57 +46,62 @@ type Store interface {
 }
 
 const (
-	// DefaultMaxClients bounds connections where Config does not.
+	// DefaultMaxClients is the default limit on connections.
 	DefaultMaxClients = 32 << 10
-	// DefaultMaxPending bounds the bytes of large requests on their way in, all clients together.
+	// DefaultMaxPending is the default limit on the total bytes of all clients' large requests in progress.
 	DefaultMaxPending = 1 << 30
 
-	// stopTime is what requests that run have when the server stops.
+	// stopTime is how long running requests may continue when the server stops.
 	stopTime = 2 * time.Second
-	// watchEvery is how often clients whose request takes long are looked after.
+	// watchEvery is the interval between checks for disconnected clients and removed files.
 	watchEvery = time.Second
-	// worthFreeing is the size of a request after which it is worth while to give memory back, once no other such has come for restAfter.
-	worthFreeing = 8 << 20
-	restAfter    = 2 * time.Second
-	lastRest     = time.Minute
-	// acceptPause is the rest after a client could not be taken in.
+	// worthFreeing is the request size from which memory is returned to the operating system. That first
+	// happens after firstFreeDelay without another such request, and is repeated at intervals that grow up to
+	// maxFreeDelay.
+	worthFreeing   = 8 << 20
+	firstFreeDelay = 2 * time.Second
+	maxFreeDelay   = time.Minute
+	// acceptPause is the delay after a failed accept.
 	acceptPause = 50 * time.Millisecond
 )
 
-// Config is what a Server needs.
+// Config configures a Server.
 type Config struct {
-	// Socket is the path of the socket. Its folder must exist.
+	// Socket is the path of the socket. Its directory must exist.
 	Socket string
-	// Shared lets every user of the machine connect; each can then open states of its own name only. Otherwise the socket is the
-	// owner's alone.
+	// Shared lets every user of the machine connect and open the states that the user owns. Otherwise only the
+	// socket's owner and root can connect.
 	Shared bool
-	// MaxClients and MaxPending bound connections and bytes of large requests; 0 is the default.
+	// MaxClients limits the connections, and MaxPending the bytes of large requests in progress. 0 selects the
+	// default.
 	MaxClients int
 	MaxPending int64
-	// Files are those that connections may take; nil is no bound but that on their number.
+	// Files is the share of the open-file limit that connections may use. If it is nil, only MaxClients
+	// applies.
 	Files *openfiles.Share
-	// Opened, if set, is told of every session that begins.
+	// Opened, if set, is called for every session that is opened or resumed.
 	Opened func(d stateapi.Definition, o shard.Opened)
 }
 
-// limits bounds slow clients.
+// limits holds the timeouts for slow clients.
 type limits struct {
-	hello time.Duration // what a client has for its first message
-	frame time.Duration // what a frame may take on its way in or out once it has begun; each MiB has a second more
+	hello time.Duration // time allowed for a client's first message
+	frame time.Duration // time allowed to transfer a frame once it has begun, plus a second for each MiB
 }
 
-// Server serves a Store. Make it with New.
+// Server serves a Store. Create it with New.
 type Server struct {
-	refused atomic.Pointer[refusal] // the last request that found no room
+	refused atomic.Pointer[refusal] // the last request that failed for lack of memory or disk space
 
 	cfg     Config
 	limits  limits
 	store   Store
 	log     *zap.Logger
-	self    int // our user
+	self    int // this process's user id
 	ready   chan struct{}
 	pending budget
 
+	// mu guards the fields below.
 	mu       sync.Mutex
 	clients  map[*client]struct{}
 	stopping bool
@@ -111,15 +116,21 @@ func New(cfg Config, store Store, log *zap.Logger) *Server {
 		cfg.MaxPending = DefaultMaxPending
 	}
 	return &Server{
-		cfg: cfg, limits: limits{hello: 10 * time.Second, frame: 20 * time.Second}, store: store, log: log, self: os.Geteuid(), ready: make(chan struct{}),
-		pending: budget{left: cfg.MaxPending}, clients: map[*client]struct{}{},
+		cfg:     cfg,
+		limits:  limits{hello: 10 * time.Second, frame: 20 * time.Second},
+		store:   store,
+		log:     log,
+		self:    os.Geteuid(),
+		ready:   make(chan struct{}),
+		pending: budget{left: cfg.MaxPending},
+		clients: map[*client]struct{}{},
 	}
 }
 
-// Ready is closed when clients can connect. Until the store is ready they are told to come again.
+// Ready is closed when clients can connect. Until the store is ready too, their requests fail with ErrNotReady.
 func (s *Server) Ready() <-chan struct{} { return s.ready }
 
-// Run serves until ctx ends. Requests that run then have a moment to end.
+// Run serves until ctx ends. Requests that are running then get two seconds to finish.
 func (s *Server) Run(ctx context.Context) error {
 	listener, err := s.listen()
 	if err != nil {
@@ -131,7 +142,7 @@ func (s *Server) Run(ctx context.Context) error {
 	var group errgroup.Group
 	group.Go(func() error {
 		<-ctx.Done()
-		return s.end(listener, stop)
+		return s.shutdown(listener, stop)
 	})
 	group.Go(func() error { return s.accept(working, listener, &group) })
 	group.Go(func() error { return s.watch(working) })
@@ -142,23 +153,26 @@ func (s *Server) Run(ctx context.Context) error {
 	return err
 }
 
-// listen makes the socket beside its final place, so that nobody meets it with other rights than it shall have, and puts it in the
-// place of one that an earlier process left. That no such process lives is for the caller to know.
+// listen creates the socket in a private directory, sets its mode, and renames it into place, so that no client
+// ever sees it with other permissions. The rename replaces the socket of an earlier process. The caller must
+// ensure that this process has ended.
 func (s *Server) listen() (*net.UnixListener, error) {
 	if len(s.cfg.Socket) > platform.MaxSocketPath {
-		return nil, fmt.Errorf("%s is %d bytes long, a socket's path has at most %d", s.cfg.Socket, len(s.cfg.Socket), platform.MaxSocketPath)
+		return nil, fmt.Errorf("%s is %d bytes long, a socket's path has at most %d",
+			s.cfg.Socket, len(s.cfg.Socket), platform.MaxSocketPath)
 	}
-	folder, err := os.MkdirTemp(filepath.Dir(s.cfg.Socket), ".s")
+	dir, err := os.MkdirTemp(filepath.Dir(s.cfg.Socket), ".s")
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder) //nolint:errcheck // an empty folder at most
-	// The longer path of the new socket may not fit into an address; the folder's open descriptor leads there too.
-	held, err := os.Open(folder)
+	defer os.RemoveAll(dir) //nolint:errcheck // at worst an empty directory remains
+	// The temporary path may be too long for a socket address, so reach the directory through its file
+	// descriptor.
+	held, err := os.Open(dir)
 	if err != nil {
 		return nil, err
 	}
-	defer held.Close() //nolint:errcheck // only looked through
+	defer held.Close() //nolint:errcheck // never written to
 	fresh := filepath.Join(platform.ShortPath(held), "s")
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: fresh, Net: "unix"})
 	if err != nil {
@@ -182,7 +196,7 @@ func (s *Server) accept(ctx context.Context, listener *net.UnixListener, group *
 		case errors.Is(err, net.ErrClosed):
 			return nil
 		case err != nil:
-			s.log.Warn("could not take in a client of keyed state", zap.Error(err))
+			s.log.Warn("could not accept a client of keyed state", zap.Error(err))
 			if err := clock.Wait(ctx, acceptPause); err != nil {
 				return nil //nolint:nilerr // the server stops
 			}
@@ -202,7 +216,7 @@ func (s *Server) accept(ctx context.Context, listener *net.UnixListener, group *
 	}
 }
 
-// admit makes a client of a connection, if there is room for one more.
+// admit creates a client for a connection. If a limit is reached, it sends the reason and returns it.
 func (s *Server) admit(ctx context.Context, conn *net.UnixConn) (*client, error) {
 	peer, err := credentials(conn)
 	if err != nil {
@@ -215,7 +229,7 @@ func (s *Server) admit(ctx context.Context, conn *net.UnixConn) (*client, error)
 	case s.stopping:
 		err = errStopping
 	case len(s.clients) >= s.cfg.MaxClients:
-		err = fmt.Errorf("%d clients are connected, as many as may be: %w", len(s.clients), stateapi.ErrNotReady)
+		err = fmt.Errorf("%d clients are connected, which is the maximum: %w", len(s.clients), stateapi.ErrNotReady)
 	case !s.cfg.Files.Take():
 		err = fmt.Errorf("too many open files: %w", stateapi.ErrNotReady)
 	default:
@@ -244,8 +258,9 @@ func (s *Server) all() []*client {
 	return all
 }
 
-// end takes nobody in any more, closes idle connections at once and the others after their request.
-func (s *Server) end(listener *net.UnixListener, stop context.CancelFunc) error {
+// shutdown stops accepting clients. It closes idle connections at once, and the others after their current
+// request or after stopTime.
+func (s *Server) shutdown(listener *net.UnixListener, stop context.CancelFunc) error {
 	defer stop()
 	err := listener.Close()
 	s.mu.Lock()
@@ -274,13 +289,13 @@ func (s *Server) end(listener *net.UnixListener, stop context.CancelFunc) error 
 	return err
 }
 
-// watch ends the requests of clients that have hung up, and gives back the memory of huge ones.
+// watch cancels the requests of disconnected clients, and frees memory after huge requests.
 func (s *Server) watch(ctx context.Context) error {
 	for clock.Wait(ctx, watchEvery) == nil {
 		for _, c := range s.all() {
-			c.look()
+			c.cancelIfHungUp()
 		}
-		if s.pending.rests(time.Now()) {
+		if s.pending.shouldFree(time.Now()) {
 			debug.FreeOSMemory()
 		}
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file finds out whether a machine lacks room for keyed state.
+// This file detects that a machine is short of memory or disk space for keyed state.
 
 package server
 
@@ -15,32 +15,33 @@ import (
 )
 
 const (
-	// refusalKept is how long a request that found no room counts as a shortage. Clients repeat theirs.
+	// refusalKept is how long a refused request counts as a shortage. While one lasts, clients keep retrying.
 	refusalKept = time.Minute
-	// leastFree is the free space of the memory directory, in bytes, below which it counts as full. On a small file system it is a
-	// sixteenth of the size.
-	leastFree = 16 << 20
+	// minFree is the free space of the memory directory, in bytes, below which it counts as full. On a small
+	// file system the threshold is a sixteenth of its size.
+	minFree = 16 << 20
 )
 
-// refusal is a request that found no room. It is never changed.
+// refusal records a request that failed with ErrNoRoom. It is immutable.
 type refusal struct {
 	at  time.Time
 	err error
 }
 
-// noteRefusal remembers the error of a request if it is a lack of room.
+// noteRefusal remembers a request's error if it is ErrNoRoom.
 func (s *Server) noteRefusal(err error) {
 	if errors.Is(err, stateapi.ErrNoRoom) {
 		s.refused.Store(&refusal{time.Now(), err})
 	}
 }
 
-// Shortage says why keyed state has no room on this machine, or returns "" if it has. It waits for no state.
+// Shortage describes why this machine has no room for keyed state, or returns "" if it has room. It takes no
+// state's lock.
 func (m *Machine) Shortage() string {
 	var system unix.Statfs_t
 	if unix.Statfs(m.cfg.Memory, &system) == nil {
 		block := uint64(system.Bsize) //nolint:gosec // a size is not negative
-		if free, size := system.Bavail*block, system.Blocks*block; free < min(leastFree, size/16) {
+		if free, size := system.Bavail*block, system.Blocks*block; free < min(minFree, size/16) {
 			return fmt.Sprintf("the file system of %s is full: %d of %d KiB are free", m.cfg.Memory, free>>10, size>>10)
 		}
 	}

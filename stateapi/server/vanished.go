@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file notices when somebody removes the files of a running server.
+// This file detects the deletion of a running server's files.
 
 package server
 
