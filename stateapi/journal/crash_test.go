@@ -314,7 +314,7 @@ func FuzzOpen(f *testing.F) {
 	}
 	f.Add(content, newMark(100))
 	f.Add(content[:100], []byte{})
-	f.Add(newHeader(unbegun), newMark(1))
+	f.Add(newHeader(unused), newMark(1))
 	f.Fuzz(func(t *testing.T, content, mark []byte) {
 		dir := t.TempDir()
 		err := errors.Join(os.WriteFile(filepath.Join(dir, fileName(1)), content, 0o600), os.WriteFile(filepath.Join(dir, markName), mark, 0o600))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the bytes of headers, heads and the mark.
+// This file encodes and decodes file headers, record heads and the mark.
 
 package journal
 
@@ -18,7 +18,7 @@ const (
 	version    = 1
 	headerSize = 64
 	headSize   = 40
-	frameSize  = 2 * headSize // what a record takes beside its body
+	frameSize  = 2 * headSize // bytes that a record uses in addition to its body
 	markSize   = 24
 
 	headerMagic = "GUSTJRNL"
@@ -26,11 +26,11 @@ const (
 	markName    = "mark"
 	filePrefix  = "journal-"
 
-	// unbegun is the position in a file that was made ahead of its use.
-	unbegun = ^uint64(0)
+	// unused is the start position in the header of a file that was created in advance and has no records yet.
+	unused = ^uint64(0)
 )
 
-func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) } // made once by the library
+func castagnoli() *crc32.Table { return crc32.MakeTable(crc32.Castagnoli) } // the library caches the table
 
 func update(crc uint32, b []byte) uint32 { return crc32.Update(crc, castagnoli(), b) }
 
@@ -58,11 +58,12 @@ func newHeader(position uint64) []byte {
 	return b
 }
 
-// parseHeader returns the position of the first record. A file of a newer version is an error of its own: it is not damaged.
+// parseHeader returns the position of the file's first record. An unknown version gives a versionError and not
+// ErrCorrupt, because such a file is not damaged.
 func parseHeader(b []byte) (uint64, error) {
 	switch {
 	case len(b) < headerSize || string(b[:8]) != headerMagic:
-		return 0, fmt.Errorf("no journal's header: %w", stateapi.ErrCorrupt)
+		return 0, fmt.Errorf("not a journal header: %w", stateapi.ErrCorrupt)
 	case binary.LittleEndian.Uint32(b[60:]) != checksum(b[:60]):
 		return 0, fmt.Errorf("checksum of the header: %w", stateapi.ErrCorrupt)
 	}
@@ -80,7 +81,7 @@ func (e *versionError) Error() string {
 
 // head describes a record.
 type head struct {
-	body     uint32 // its checksum
+	body     uint32 // checksum of the body
 	position uint64
 	synced   uint64
 	tag      uint64
@@ -100,7 +101,8 @@ func (h head) encode() [headSize]byte {
 	return b
 }
 
-// parseHead reads the head of a record that begins at or after least and ends by limit.
+// parseHead decodes a record's head, and reports whether it is valid and describes a record between the
+// positions least and limit.
 func parseHead(b []byte, least, limit uint64) (head, bool) {
 	h := head{
 		body:     binary.LittleEndian.Uint32(b[4:]),
@@ -124,7 +126,7 @@ func newMark(position uint64) []byte {
 	return b
 }
 
-// parseMark reads a mark; one that is absent or torn says nothing.
+// parseMark returns the position in a mark, or 0 if the mark is missing or torn.
 func parseMark(b []byte) uint64 {
 	if len(b) != markSize || string(b[:8]) != markMagic || binary.LittleEndian.Uint32(b[20:]) != checksum(b[:20]) {
 		return 0

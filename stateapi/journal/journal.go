@@ -21,17 +21,17 @@ import (
 )
 
 const (
-	// DefaultFileSize is where a file ends and the next begins.
+	// DefaultFileSize is the size at which the journal moves on to a new file.
 	DefaultFileSize = 64 << 20
 
-	// allocation is how far ahead of the last record a file is allocated.
+	// allocation is how much disk space is reserved beyond the last record.
 	allocation = 4 << 20
 )
 
-// Options of a Journal.
+// Options configures a Journal.
 type Options struct {
-	FileSize int64  // 0: DefaultFileSize
-	Start    uint64 // position of the first record in a folder without journal
+	FileSize int64  // 0 means DefaultFileSize
+	Start    uint64 // position of the first record if the directory has no journal yet
 }
 
 // file is one file of the journal.
@@ -39,11 +39,11 @@ type file struct {
 	path      string
 	number    uint64
 	start     uint64
-	allocated int64    // bytes of the file that need no more room
-	f         *os.File // nil: finished
+	allocated int64    // size up to which disk space is reserved
+	f         *os.File // nil once the file is complete, synced and closed
 }
 
-// Journal is an open journal. All methods can be called by many goroutines.
+// Journal is an open journal. Its methods are safe for concurrent use.
 type Journal struct {
 	dir       string
 	fileSize  int64
@@ -51,21 +51,21 @@ type Journal struct {
 	mark      *os.File
 	fdatasync func(*os.File) error
 
-	making sync.WaitGroup // the goroutine that makes the next file
+	making sync.WaitGroup // the goroutine that creates the next file
 
-	mu     sync.Mutex // guards all below; not held while the disk works, except to write into its cache
-	files  []*file    // the last one is written to
-	next   *file      // made ahead
-	ahead  bool       // somebody makes it
-	end    uint64     // position behind the last record
-	synced uint64     // up to here all is durable
-	pieces [][]byte   // write's own
-	round  chan struct{}
-	broken error // sticky: after a failed fsync nobody knows what is on the disk
+	mu           sync.Mutex    // guards the fields below; held during writes, but not during an fsync
+	files        []*file       // records are appended to the last one
+	next         *file         // the next file, created in advance, or nil
+	creatingNext bool          // the next file is being created
+	end          uint64        // position after the last record
+	synced       uint64        // all records before this position are durable
+	pieces       [][]byte      // scratch space of write
+	round        chan struct{} // closed when the running sync ends; nil if none is running
+	broken       error         // permanent, because the disk's content is unknown after a failed fsync
 }
 
-// Append writes a record of all parts and returns its position and that behind it. It is durable when Sync of the latter has
-// returned; records become durable in order. An error means that nothing was appended.
+// Append writes one record whose body is the concatenation of parts, and returns its start and end positions.
+// The record is durable once Sync has returned for end. After an error, nothing was appended.
 func (j *Journal) Append(tag uint64, parts ...[]byte) (start, end uint64, err error) {
 	h := head{tag: tag}
 	for _, p := range parts {
@@ -77,7 +77,7 @@ func (j *Journal) Append(tag uint64, parts ...[]byte) (start, end uint64, err er
 	if j.broken != nil {
 		return 0, 0, j.broken
 	}
-	if err := j.turn(); err != nil {
+	if err := j.rotate(); err != nil {
 		return 0, 0, err
 	}
 	h.position, h.synced = j.end, j.synced
@@ -88,23 +88,25 @@ func (j *Journal) Append(tag uint64, parts ...[]byte) (start, end uint64, err er
 	return h.position, j.end, nil
 }
 
-// Fits says where a record of so many bytes would end if it were the next, and whether the disk has set aside the room for it.
+// Fits returns the position at which a record with a body of length bytes would end if it were appended next,
+// and reports whether disk space is already reserved for it.
 func (j *Journal) Fits(length int) (end uint64, fits bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	current := j.files[len(j.files)-1]
 	end = head{position: j.end, length: uint64(length)}.end()
-	return end, j.broken == nil && int64(j.end-current.start) < j.fileSize && int64(end-current.start)+headerSize <= current.allocated
+	used, needed := int64(j.end-current.start), int64(end-current.start)+headerSize
+	return end, j.broken == nil && used < j.fileSize && needed <= current.allocated
 }
 
-// turn goes over to the next file if it is time and there is one.
-func (j *Journal) turn() error {
+// rotate switches to the next file if the current one is full and the next one is ready. The caller holds mu.
+func (j *Journal) rotate() error {
 	current := j.files[len(j.files)-1]
 	if j.next == nil || int64(j.end-current.start) < j.fileSize {
 		return nil
 	}
 	if _, err := j.next.f.WriteAt(newHeader(j.end), 0); err != nil {
-		return fmt.Errorf("begin %s: %w", j.next.path, full(err))
+		return fmt.Errorf("begin %s: %w", j.next.path, wrapNoRoom(err))
 	}
 	j.next.start = j.end
 	j.files = append(j.files, j.next)
@@ -119,24 +121,26 @@ func (j *Journal) write(h head, parts [][]byte) error {
 		return err
 	}
 	raw := h.encode()
-	// One call: for a small record each costs as much as all else that Append does.
+	// Use a single system call. For a small record, each call costs as much as the rest of Append.
 	j.pieces = append(append(append(j.pieces[:0], raw[:]), parts...), raw[:])
 	defer clear(j.pieces)
 	if err := writeAll(current.f, j.pieces, at); err != nil {
-		return fmt.Errorf("write %s at %d: %w", current.path, at, full(err))
+		return fmt.Errorf("write %s at %d: %w", current.path, at, wrapNoRoom(err))
 	}
 	return nil
 }
 
-// writeAll writes pieces one behind the other, and changes the list.
+// writeAll writes pieces contiguously at an offset. It modifies the slice.
 func writeAll(f *os.File, pieces [][]byte, at int64) error {
 	for len(pieces) > 0 {
 		n, err := platform.WritePieces(f, pieces, at)
 		if err != nil {
 			return err
 		}
-		for at += int64(n); len(pieces) > 0 && n >= len(pieces[0]); pieces = pieces[1:] {
+		at += int64(n)
+		for len(pieces) > 0 && n >= len(pieces[0]) {
 			n -= len(pieces[0])
+			pieces = pieces[1:]
 		}
 		if n > 0 {
 			pieces[0] = pieces[0][n:]
@@ -145,7 +149,7 @@ func writeAll(f *os.File, pieces [][]byte, at int64) error {
 	return nil
 }
 
-// reserve makes sure that the file can grow to size.
+// reserve allocates disk space so that the file can grow to size.
 func (f *file) reserve(size int64) error {
 	if size <= f.allocated {
 		return nil
@@ -153,12 +157,12 @@ func (f *file) reserve(size int64) error {
 	want := size + allocation
 	err := allocate(f.f, want)
 	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
-		// Close to full: what is needed may fit where more does not.
+		// The disk is nearly full, but the record itself may still fit.
 		want = size
 		err = allocate(f.f, want)
 	}
 	if err != nil {
-		return fmt.Errorf("extend %s to %d bytes: %w", f.path, size, full(err))
+		return fmt.Errorf("extend %s to %d bytes: %w", f.path, size, wrapNoRoom(err))
 	}
 	f.allocated = want
 	return nil
@@ -167,20 +171,21 @@ func (f *file) reserve(size int64) error {
 func allocate(f *os.File, size int64) error {
 	err := platform.Allocate(f, size)
 	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
-		return nil // this file system cannot; then writes tell
+		return nil // the file system cannot preallocate, so a full disk shows up in the write
 	}
 	return err
 }
 
-// full says of a disk without room that there is none.
-func full(err error) error {
+// wrapNoRoom marks an error from a full disk or an exceeded quota as stateapi.ErrNoRoom.
+func wrapNoRoom(err error) error {
 	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
 		return fmt.Errorf("%w: %w", stateapi.ErrNoRoom, err)
 	}
 	return err
 }
 
-// Sync returns when all records before position are durable.
+// Sync blocks until all records before position are durable. If no sync is running, the caller performs one for
+// everything appended so far. Otherwise it waits for the running one and checks again.
 func (j *Journal) Sync(ctx context.Context, position uint64) error {
 	j.mu.Lock()
 	for {
@@ -193,7 +198,7 @@ func (j *Journal) Sync(ctx context.Context, position uint64) error {
 			return j.broken
 		}
 		if j.round == nil {
-			j.lead()
+			j.syncAll()
 			continue
 		}
 		round := j.round
@@ -207,8 +212,13 @@ func (j *Journal) Sync(ctx context.Context, position uint64) error {
 	}
 }
 
-// lead makes durable what there is, for all who wait. It is called and returns with the lock held, and works without.
-func (j *Journal) lead() {
+// syncAll makes all appended records durable on behalf of every waiting caller. It is called with mu held and
+// returns with it held, but releases it while it waits for the disk.
+//
+// It syncs the completed files before the current one, and advances the mark and synced only after all of them.
+// The mark therefore never claims a record that a crash could lose. A crash in between leaves an older mark,
+// and Open then keeps the records after it up to the first one that is incomplete.
+func (j *Journal) syncAll() {
 	round := make(chan struct{})
 	j.round = round
 	end := j.end
@@ -221,7 +231,7 @@ func (j *Journal) lead() {
 	current, starts := j.files[len(j.files)-1], j.starts(old)
 	j.mu.Unlock()
 	var err error
-	for i, f := range old { // before the records behind them count
+	for i, f := range old { // oldest first
 		if err == nil {
 			err = j.finish(f, starts[i])
 		}
@@ -230,7 +240,7 @@ func (j *Journal) lead() {
 		err = j.sync(current)
 	}
 	if err == nil {
-		_, _ = j.mark.WriteAt(newMark(end), 0) // an older mark is as good as a machine's crash
+		_, _ = j.mark.WriteAt(newMark(end), 0) // a failure leaves an older mark, which Open tolerates
 	}
 	j.mu.Lock()
 	j.round = nil
@@ -243,10 +253,10 @@ func (j *Journal) lead() {
 		f.f = nil
 	}
 	j.synced = end
-	j.prepare()
+	j.createNext()
 }
 
-// starts are the positions where the files after those of old begin.
+// starts returns, for each file in old, the position at which its successor begins.
 func (j *Journal) starts(old []*file) []uint64 {
 	if len(old) == 0 {
 		return nil
@@ -259,7 +269,7 @@ func (j *Journal) starts(old []*file) []uint64 {
 	return starts
 }
 
-// finish makes a file durable that ends where the next begins.
+// finish truncates a completed file to its end position, syncs it and closes it.
 func (j *Journal) finish(f *file, end uint64) error {
 	if err := f.f.Truncate(int64(end-f.start) + headerSize); err != nil {
 		return fmt.Errorf("finish %s: %w", f.path, err)
@@ -280,36 +290,38 @@ func (j *Journal) sync(f *file) error {
 	return nil
 }
 
-// prepare has the next file made before it is needed, beside all else.
-func (j *Journal) prepare() {
+// createNext starts creating the next file in the background once the current one is half full. The caller
+// holds mu.
+func (j *Journal) createNext() {
 	current := j.files[len(j.files)-1]
-	if j.next != nil || j.ahead || int64(j.end-current.start) < j.fileSize/2 {
+	if j.next != nil || j.creatingNext || int64(j.end-current.start) < j.fileSize/2 {
 		return
 	}
-	j.ahead = true
+	j.creatingNext = true
 	number := current.number + 1
 	j.making.Go(func() {
-		f, err := j.create(number, unbegun)
+		f, err := j.create(number, unused)
 		j.mu.Lock()
 		defer j.mu.Unlock()
-		j.ahead = false
+		j.creatingNext = false
 		if err != nil {
-			j.log.Warn("make the journal's next file; the present one goes on", zap.Error(err))
+			j.log.Warn("could not create the journal's next file; continuing in the current one", zap.Error(err))
 			return
 		}
 		j.next = f
 	})
 }
 
-// create makes a file, durable with its name.
+// create creates a journal file, and syncs it and its directory.
 func (j *Journal) create(number, start uint64) (*file, error) {
 	f := &file{path: filepath.Join(j.dir, fileName(number)), number: number, start: start}
 	opened, err := regular.OpenFile(f.path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("create journal: %w", full(err))
+		return nil, fmt.Errorf("create journal: %w", wrapNoRoom(err))
 	}
 	f.f = opened
-	if err = f.reserve(headerSize); err == nil {
+	err = f.reserve(headerSize)
+	if err == nil {
 		_, err = opened.WriteAt(newHeader(start), 0)
 	}
 	if err == nil {
@@ -319,7 +331,7 @@ func (j *Journal) create(number, start uint64) (*file, error) {
 		err = regular.SyncDir(j.dir)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("create %s: %w", f.path, full(err)), opened.Close(), os.Remove(f.path))
+		return nil, errors.Join(fmt.Errorf("create %s: %w", f.path, wrapNoRoom(err)), opened.Close(), os.Remove(f.path))
 	}
 	return f, nil
 }
@@ -333,7 +345,7 @@ func (j *Journal) Truncate(position uint64) error {
 		j.files = j.files[1:]
 	}
 	j.mu.Unlock()
-	for _, f := range old { // oldest first: what is left has no gap
+	for _, f := range old { // oldest first, so that a crash leaves no gap
 		if err := os.Remove(f.path); err != nil {
 			return fmt.Errorf("truncate journal: %w", err)
 		}
@@ -344,28 +356,28 @@ func (j *Journal) Truncate(position uint64) error {
 	return regular.SyncDir(j.dir)
 }
 
-// Start is the position of the first record that there is.
+// Start returns the position of the oldest record that has not been truncated.
 func (j *Journal) Start() uint64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.files[0].start
 }
 
-// End is the position behind the last record.
+// End returns the position after the last record.
 func (j *Journal) End() uint64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.end
 }
 
-// Synced is the position up to which all is durable.
+// Synced returns the position up to which all records are durable.
 func (j *Journal) Synced() uint64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.synced
 }
 
-// spans are the files that hold records from position on.
+// spans returns the files that hold records at or after the position from.
 func (j *Journal) spans(from uint64) []span {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -386,7 +398,7 @@ func spansOf(files []*file, from, end uint64) []span {
 	return spans
 }
 
-// Close makes all durable and gives back files. Nobody else may use the journal any more.
+// Close syncs the journal and closes its files. No other call may run during or after it.
 func (j *Journal) Close(ctx context.Context) error {
 	err := j.Sync(ctx, j.End())
 	j.making.Wait()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file opens a journal: it tells a tail that a crash tore from damage to what had been durable.
+// This file opens a journal, and distinguishes a tail that a crash has torn from damage to durable records.
 
 package journal
 
@@ -22,8 +22,12 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// Open opens the journal in dir, which is made where it is missing; the caller keeps other processes out. Records that were appended
-// and never became durable may be there or not; of the former all before one that is there are there.
+// Open opens the journal in dir, and creates the directory if necessary. The caller must keep other processes
+// out.
+//
+// Of the records that were appended but not synced before a crash, Open keeps a prefix, which may be empty. It
+// syncs that prefix before it returns, because the caller will act on those records and a second crash must not
+// lose them.
 func Open(dir string, o Options, log *zap.Logger) (*Journal, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open journal: %w", err)
@@ -72,11 +76,12 @@ func (j *Journal) open(start uint64) error {
 		return err
 	}
 	j.end, j.synced = end, end
-	_, _ = j.mark.WriteAt(newMark(end), 0) // an older one would do
+	_, _ = j.mark.WriteAt(newMark(end), 0) // a failure leaves an older mark, which is harmless
 	return nil
 }
 
-// Removed reports whether somebody has removed the file that is written to, or the mark. No later Open would find what is appended.
+// Removed reports whether the current file or the mark has been deleted. A later Open would then not find the
+// appended records.
 func (j *Journal) Removed() bool {
 	j.mu.Lock()
 	current := j.files[len(j.files)-1]
@@ -101,7 +106,7 @@ func (j *Journal) readMark() (uint64, error) {
 	return parseMark(b), nil
 }
 
-// list finds the files. One that was made ahead of its use goes.
+// list finds the journal's files, and removes one that was created in advance but never used.
 func (j *Journal) list() error {
 	entries, err := os.ReadDir(j.dir)
 	if err != nil {
@@ -116,7 +121,7 @@ func (j *Journal) list() error {
 		if f.start, err = readStart(f.path); err != nil {
 			return err
 		}
-		if f.start != unbegun {
+		if f.start != unused {
 			j.files = append(j.files, f)
 			continue
 		}
@@ -128,14 +133,15 @@ func (j *Journal) list() error {
 	for i := 1; i < len(j.files); i++ {
 		a, b := j.files[i-1], j.files[i]
 		if b.number != a.number+1 || b.start < a.start {
-			return fmt.Errorf("journal %s: %s does not follow %s: %w", j.dir, fileName(b.number), fileName(a.number), stateapi.ErrCorrupt)
+			return fmt.Errorf("journal %s: %s does not follow %s: %w",
+				j.dir, fileName(b.number), fileName(a.number), stateapi.ErrCorrupt)
 		}
 	}
 	return nil
 }
 
-// readStart finds the position of a file's first record. Where the header is damaged the first record says it; a file with neither was
-// not begun when the machine stopped.
+// readStart returns the position of a file's first record. If the header is damaged, it takes the position from
+// that record. A file that has neither, and is too short or all zeros, was still unused at the crash.
 func readStart(path string) (uint64, error) {
 	f, err := regular.Open(path)
 	if err != nil {
@@ -155,12 +161,12 @@ func readStart(path string) (uint64, error) {
 		return 0, fmt.Errorf("%s: %w", path, newer)
 	}
 	if n < len(b) {
-		return unbegun, nil
+		return unused, nil
 	}
-	h, ok := parseHead(b[headerSize:], 0, unbegun)
+	h, ok := parseHead(b[headerSize:], 0, unused)
 	if !ok {
 		if allZero(b) {
-			return unbegun, nil
+			return unused, nil
 		}
 		return 0, fmt.Errorf("%s, offset 0: %w", path, err)
 	}
@@ -169,8 +175,10 @@ func readStart(path string) (uint64, error) {
 
 func allZero(b []byte) bool { return bytes.Count(b, []byte{0}) == len(b) }
 
-// findEnd finds where the journal ends. Before the mark, and before where any record says that fsync had come, all had been durable:
-// what is damaged there is damage and stays. The first thing behind it that is not whole was torn by a crash and ends the journal.
+// findEnd returns the position at which the journal ends. The journal is known to have been durable up to the
+// mark, and up to the highest synced position in any record's head. An unreadable range before that point is
+// damage, and stays for Read to report. The first unreadable range after it was torn by a crash, and ends the
+// journal.
 func (j *Journal) findEnd(marked uint64) (uint64, error) {
 	first := 0
 	for i, f := range j.files {
@@ -211,7 +219,7 @@ func (j *Journal) findEnd(marked uint64) (uint64, error) {
 	}
 }
 
-// cut removes what lies behind end and leaves the last file open.
+// cut removes everything after end, syncs the remaining files, and leaves the last one open for writing.
 func (j *Journal) cut(end uint64) error {
 	for len(j.files) > 1 && j.files[len(j.files)-1].start > end {
 		last := j.files[len(j.files)-1]
@@ -233,13 +241,13 @@ func (j *Journal) cut(end uint64) error {
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}
-	if info.Size() > size { // what is behind could look like a record one day
+	if info.Size() > size { // leftover bytes could later be mistaken for a record
 		if err := last.f.Truncate(size); err != nil {
 			return fmt.Errorf("cut journal: %w", err)
 		}
 	}
 	last.allocated = min(info.Size(), size)
-	// Records that had not become durable are there: they count from now on, so they must be.
+	// Records that were never synced may have survived. The caller will act on them, so make them durable.
 	if err := errors.Join(last.f.Sync(), regular.SyncDir(j.dir)); err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads records, and finds the next one behind damage.
+// This file reads records, and finds the next valid one after damage.
 
 package journal
 
@@ -26,25 +26,26 @@ type Record struct {
 	Body     []byte
 }
 
-// DamageError is a part of the journal that had been durable and cannot be read. It is an stateapi.ErrCorrupt.
+// DamageError describes a range of the journal that was durable but cannot be read. It wraps
+// stateapi.ErrCorrupt.
 type DamageError struct {
 	File   string
 	Offset int64 // in File
 	Start  uint64
-	End    uint64 // reading goes on here
-	Tag    uint64 // whose record it was, if Known
+	End    uint64 // position at which reading continues
+	Tag    uint64 // tag of the damaged record, if Known is set
 	Known  bool
 }
 
-// Error names file and offset.
+// Error names the file and the offset.
 func (d *DamageError) Error() string {
 	return fmt.Sprintf("%s: damaged at offset %d, %d bytes", d.File, d.Offset, d.End-d.Start)
 }
 
-// Unwrap makes it an stateapi.ErrCorrupt.
+// Unwrap returns stateapi.ErrCorrupt.
 func (d *DamageError) Unwrap() error { return stateapi.ErrCorrupt }
 
-// span is a file and the positions that it holds.
+// span is a file and the range of positions that it holds.
 type span struct {
 	path  string
 	start uint64
@@ -53,13 +54,13 @@ type span struct {
 
 const readBuffer = 256 << 10
 
-// reader goes through files, from the position in its first one.
+// reader reads records from a sequence of files, starting at position in the first.
 type reader struct {
 	spans    []span
 	position uint64
 	file     *os.File
 	in       *bufio.Reader
-	synced   uint64 // of the record read last
+	synced   uint64 // the synced position in the head of the last record read
 	reuse    bool   // records share one buffer
 	buf      []byte
 }
@@ -71,11 +72,12 @@ func (r *reader) close() {
 	}
 }
 
-// next returns the next record, or damage and then goes on behind it, or io.EOF.
+// next returns the next record, a *DamageError for a range that it has skipped, or io.EOF at the end.
 func (r *reader) next() (Record, error) {
 	for len(r.spans) > 0 && r.position >= r.spans[0].end {
 		r.close()
-		if r.spans = r.spans[1:]; len(r.spans) > 0 {
+		r.spans = r.spans[1:]
+		if len(r.spans) > 0 {
 			r.position = r.spans[0].start
 		}
 	}
@@ -98,7 +100,7 @@ func (r *reader) next() (Record, error) {
 
 func (r *reader) offset(position uint64) int64 { return int64(position-r.spans[0].start) + headerSize }
 
-// seek makes position the next to read.
+// seek moves the reader to position in the current file.
 func (r *reader) seek(position uint64) {
 	r.position = position
 	r.in.Reset(io.NewSectionReader(r.file, r.offset(position), math.MaxInt64-r.offset(position)))
@@ -126,7 +128,8 @@ func (r *reader) record() (Record, error) {
 	return record, err
 }
 
-// body reads what lies between h and its twin. After damage reading goes on behind the record.
+// body reads and verifies the body of the record whose head is h. If it is damaged, the reader moves past the
+// record.
 func (r *reader) body(h head) (Record, error) {
 	if uint64(cap(r.buf)) < h.length || !r.reuse {
 		r.buf = make([]byte, h.length)
@@ -146,7 +149,8 @@ func (r *reader) body(h head) (Record, error) {
 	return Record{Position: h.position, End: h.end(), Tag: h.tag, Body: body}, nil
 }
 
-// resync goes on from a head that is no head: by its twin, else at the next record that can be found.
+// resync recovers from an invalid leading head. It uses the record's trailing head if that is intact, and
+// otherwise reports damage up to the next record that it can find.
 func (r *reader) resync() (Record, error) {
 	h, found, err := r.search()
 	if err != nil {
@@ -170,7 +174,7 @@ func (r *reader) resync() (Record, error) {
 	return Record{}, d
 }
 
-// search looks for the first whole head behind the current position, leading or trailing.
+// search finds the first valid head, leading or trailing, from the current position on.
 func (r *reader) search() (head, bool, error) {
 	from, limit := r.position, r.spans[0].end
 	buf := make([]byte, readBuffer)
@@ -180,7 +184,7 @@ func (r *reader) search() (head, bool, error) {
 			return head{}, false, r.failed(err)
 		}
 		last := n - headSize
-		if allZero(buf[:n]) { // allocated ahead
+		if allZero(buf[:n]) { // preallocated space
 			last = -1
 		}
 		for i := 0; i <= last; i++ {
@@ -213,8 +217,9 @@ func (r *reader) failed(err error) error {
 
 func short(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }
 
-// Read yields the records that begin at or after from, up to what has been appended when it begins. An error that is a *DamageError stands for the
-// records in it, and the next ones follow; after any other the sequence ends.
+// Read yields the records that begin at or after from, up to the end that the journal has when the iteration
+// starts. A *DamageError takes the place of the records in its range, and the iteration continues. Any other
+// error ends it.
 func (j *Journal) Read(from uint64) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		r := &reader{spans: j.spans(from), position: from}
@@ -235,7 +240,8 @@ func (j *Journal) Read(from uint64) iter.Seq2[Record, error] {
 	}
 }
 
-// ReadPart reads a part of the body of the record at position. It is not checked: whoever wants a part has a checksum of it.
+// ReadPart reads a part of the body of the record at position. It verifies no checksum, so the caller needs its
+// own for the part.
 func (j *Journal) ReadPart(position uint64, offset, size int) ([]byte, error) {
 	spans := j.spans(position)
 	if len(spans) == 0 || position < spans[0].start {
