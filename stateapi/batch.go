@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file writes and reads batches: puts and deletes in the order in which they were made.
+// This file encodes and decodes batches, which are ordered lists of puts and deletes.
 
 package stateapi
 
@@ -16,7 +16,7 @@ const (
 	OpDelete = 2
 )
 
-// batchHeader is the count's size at a batch's start.
+// batchHeader is the size of the operation count with which a batch begins.
 const batchHeader = 4
 
 // Batch collects operations in their encoded form. The zero value is an empty batch.
@@ -63,14 +63,15 @@ func (b *Batch) Bytes() []byte {
 	return b.encoded
 }
 
-// Grow makes room for so many more bytes.
+// Grow reserves space for the given number of additional bytes.
 func (b *Batch) Grow(bytes int) { b.encoded = slices.Grow(b.encoded, bytes) }
 
 // Reset empties the batch and keeps its memory.
 func (b *Batch) Reset() { b.encoded = b.encoded[:0] }
 
-// Operations calls each for every operation of an encoded batch; key and value lie in it. It checks as it goes: an operation before a
-// fault has been reported when the error comes, so call Check first where that matters.
+// Operations calls each for every operation of an encoded batch. The key and the value point into encoded. It
+// validates the batch as it goes, so each has already seen the operations before a malformed one. Call Check
+// first if that matters.
 func Operations(encoded []byte, each func(op byte, key, value []byte) error) error {
 	if len(encoded) < batchHeader {
 		return fmt.Errorf("batch of %d bytes: %w", len(encoded), ErrCorrupt)
@@ -93,7 +94,7 @@ func Operations(encoded []byte, each func(op byte, key, value []byte) error) err
 	return nil
 }
 
-// Check says whether encoded is a whole, well-formed batch.
+// Check returns an error unless encoded is a complete, well-formed batch.
 func Check(encoded []byte) error {
 	return Operations(encoded, func(byte, []byte, []byte) error { return nil })
 }
@@ -122,5 +123,6 @@ func operation(in []byte) (op byte, key, value, rest []byte, err error) {
 	if keyLength > uint64(len(in)) || valueLength > uint64(len(in))-keyLength {
 		return 0, nil, nil, nil, fmt.Errorf("longer than the batch: %w", ErrCorrupt)
 	}
-	return op, in[:keyLength:keyLength], in[keyLength : keyLength+valueLength : keyLength+valueLength], in[keyLength+valueLength:], nil
+	end := keyLength + valueLength
+	return op, in[:keyLength:keyLength], in[keyLength:end:end], in[end:], nil
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package stateapi is the contract of keyed state: who a state belongs to, what a client can do with it, and how a batch of
-// changes is written down. It holds types only; the engine is in its sub-packages and DESIGN.md tells the layout, the protocol
-// and the rooms. It stands for Storm's KeyValueState and StateProvider. Clients in Go, Java and Python pass the
-// same contract tests (statetest).
+// Package stateapi defines the contract of keyed state: how a state is named, what a client can do with it, and
+// how a batch of changes is encoded. It corresponds to Storm's KeyValueState and StateProvider. The
+// implementation is in the subpackages, which DESIGN.md lists together with the formats and the protocol. The
+// Go, Java and Python clients pass the same contract tests, which are in statetest.
 package stateapi

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the names of a state and what a client can do with it.
+// This file defines a state's name, the client interface and the errors.
 
 package stateapi
 
@@ -13,29 +13,35 @@ import (
 	"strings"
 )
 
-// DefaultShards is the number of shards of a task's state where the submit says nothing else; a power of two.
+// DefaultShards is the number of shards of a task's state unless the topology sets another. It is a power of
+// two.
 const DefaultShards = 32
 
-// Name says whose state it is. It outlives a topology's id: the next topology of the same name and owner finds it again.
+// Name identifies the state of one task. It does not include the topology's id, so a later topology with the
+// same name and owner finds the state again. Owner is the user who submitted the topology.
 type Name struct {
 	Topology  string
 	Owner     string
 	Component string
-	Task      int32 // which of the component's tasks, from 0 on; Storm's task ids shift when other components get more or fewer tasks
+	// Task is the task's index within its component, counted from 0. Storm's task id is not used, because it
+	// shifts when the task counts of other components change.
+	Task int32
 }
 
-// SiteOwner is the Name.Owner of the states of another site's topology, whose workers run as user here. No user has a slash in his name.
+// SiteOwner returns the Name.Owner for the states of a topology from the site home whose workers run as user in
+// this site. It cannot clash with a local owner, because user names contain no slash.
 func SiteOwner(home, user string) string { return home + "/" + user }
 
-// UserOf is the user of this site to whom the states of a Name.Owner belong.
+// UserOf returns the local user who owns the states of a Name.Owner.
 func UserOf(owner string) string { return owner[strings.IndexByte(owner, '/')+1:] }
 
-// Key is the name in one string, which no other name has and which can be a file's or a znode's name.
+// Key returns the name as a unique string that is valid as a file name and as a znode name.
 func (n Name) Key() string {
-	return url.QueryEscape(n.Topology) + "&" + url.QueryEscape(n.Owner) + "&" + url.QueryEscape(n.Component) + "&" + strconv.Itoa(int(n.Task))
+	return url.QueryEscape(n.Topology) + "&" + url.QueryEscape(n.Owner) + "&" +
+		url.QueryEscape(n.Component) + "&" + strconv.Itoa(int(n.Task))
 }
 
-// Definition is a Name with what must stay the same between two openings.
+// Definition is a Name together with the properties that stay the same each time the state is opened.
 type Definition struct {
 	Name
 	Tasks   int32  // tasks of the component
@@ -43,12 +49,14 @@ type Definition struct {
 	Encoder string // how clients encode keys and values: serializer, Kryo major version, registrations
 }
 
-// DropEntry stands, in the conf of a topology, for a component whose states begin anew unless they are of so many tasks.
+// DropEntry returns the entry for a topology's configuration which says that a component's states start empty
+// unless they were written by the given number of tasks.
 func DropEntry(component string, tasks int32) string {
 	return component + "=" + strconv.Itoa(int(tasks))
 }
 
-// Dropped says whether such entries are about this state. A task's further states go by the component's name, a slash and more.
+// Dropped reports whether one of the entries made by DropEntry discards this state. A task's additional states
+// are named by the component, a slash and a suffix, and are discarded with the component.
 func (d *Definition) Dropped(entries []string) bool {
 	component, _, _ := strings.Cut(d.Component, "/")
 	return slices.ContainsFunc(entries, func(e string) bool {
@@ -56,31 +64,37 @@ func (d *Definition) Dropped(entries []string) bool {
 	})
 }
 
-// State is one task's keyed state as its only writer sees it. Reads see changes not yet committed over prepared ones over committed
-// ones. Keys and values are copied at the call. A State is used by one goroutine at a time; other openings read through their own.
+// State is one task's keyed state, as seen by its only writer. A read sees unprepared changes first, then
+// prepared ones, and then committed data. Keys and values are copied during the call. A State is not safe for
+// concurrent use.
 type State interface {
-	// Get appends the value of key to dst and returns it, and whether there is one.
+	// Get appends the value of key to dst, and reports whether the key exists.
 	Get(dst, key []byte) ([]byte, bool, error)
-	// Put sets key to value, both of any length up to 64 MiB, also empty.
+	// Put sets key to value. Either may be empty. A key may have up to 32 KiB, and a value up to 64 MiB.
 	Put(key, value []byte) error
-	// Delete removes key; a key that is not there is no error.
+	// Delete removes key. It is not an error if the key does not exist.
 	Delete(key []byte) error
-	// All yields every key once with its value; the order is the hash's. Errors end the sequence and are found in the pointed-to error.
+	// All yields every key once with its value, in an order that depends on the keys' hashes. An error ends the
+	// sequence and is stored in *err.
 	All(err *error) iter.Seq2[[]byte, []byte]
-	// Prepare makes the changes since the last Prepare durable under txid, not yet visible to others, together with what was prepared and
-	// not committed before: only the newer txid can be committed then.
+	// Prepare makes the changes since the last Prepare durable under txid, without committing them. If an
+	// earlier prepare is still uncommitted, its changes are included, and only the newer txid can then be
+	// committed.
 	Prepare(txid int64) error
-	// Commit makes what was prepared under txid visible for good. Committing the last committed txid again succeeds.
+	// Commit commits the changes that were prepared under txid. Committing the last committed txid again
+	// succeeds.
 	Commit(txid int64) error
-	// CommitNow makes the changes since the last Prepare visible for good, without a txid. What is prepared stays so.
+	// CommitNow commits the changes since the last Prepare in one step, without a txid. It does not affect
+	// prepared changes.
 	CommitNow() error
-	// Rollback drops what is prepared and what is not yet prepared.
+	// Rollback drops all uncommitted changes, whether prepared or not.
 	Rollback() error
-	// Close ends the session; what is prepared stays for the next one.
+	// Close ends the session. Prepared changes are kept for the next session.
 	Close() error
 }
 
-// Errors that a caller decides on; what is returned wraps them with the namespace's name.
+// Errors for callers to test with errors.Is. They are usually wrapped with the state's name. Keep their texts
+// as they are: clients of earlier releases look for them in the server's messages.
 var (
 	ErrFenced         = errors.New("a newer session has opened this state")
 	ErrUnknownPrepare = errors.New("nothing was prepared under this txid")

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes over the arena of a writer that is gone.
+// This file takes over the arena of a writer that has exited or crashed.
 
 package arena
 
@@ -16,8 +16,13 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// Adopt takes over the arena at path. Then the tables of Descriptors claim what they reach, or are dropped, and Sweep gives back the rest; before that,
-// nothing can be taken.
+// Adopt takes over the arena at path, and fails with ErrInUse if its writer is still running.
+//
+// The allocator's state is not stored in the file, so a crash cannot leave it inconsistent. It is rebuilt in
+// the manner of mark and sweep: the caller opens or drops the table of each of the Descriptors, the tables
+// Claim every piece that they can reach, and Sweep frees the rest. Nothing can be allocated before Sweep,
+// because an unclaimed piece may still be in use. After a crash during an adoption, the next process starts it
+// again.
 func Adopt(path string) (*Arena, error) {
 	m, id, err := open(path, os.O_RDWR, unix.PROT_READ|unix.PROT_WRITE)
 	if err != nil {
@@ -86,7 +91,8 @@ func (a *Arena) adoptDescriptors(offset uint64) error {
 	return nil
 }
 
-// dataPages has a bit for each page of a slot that holds data: to look would fill the others.
+// dataPages returns a bit mask of the allocated pages of a slot. It asks the file system, because reading a
+// hole would allocate it.
 func (a *Arena) dataPages(offset uint64) (pages uint64, err error) {
 	fd, at, end := int(a.memory.file.Fd()), int64(offset), int64(offset+Slot)
 	for at < end {
@@ -107,7 +113,7 @@ func (a *Arena) dataPages(offset uint64) (pages uint64, err error) {
 	return pages, nil
 }
 
-// Peek is a part of the arena that nobody has claimed yet.
+// Peek returns a range of the arena that has not been claimed yet, after checking its bounds.
 func (a *Arena) Peek(offset, length uint64) ([]byte, error) {
 	if offset >= a.memory.capacity || length > Region-offset%Region {
 		return nil, fmt.Errorf("%d bytes at %x are outside: %w", length, offset, stateapi.ErrCorrupt)
@@ -118,7 +124,7 @@ func (a *Arena) Peek(offset, length uint64) ([]byte, error) {
 	return a.Bytes(offset, length), nil
 }
 
-// Claim says that a piece of this length is in use, while an arena is adopted. It is an error if somebody else has claimed a part of it.
+// Claim marks a piece as in use during an adoption. It fails if any part of the piece is already claimed.
 func (a *Arena) Claim(offset, length uint64) error {
 	length = max(length, 1)
 	if offset < Slot || offset >= a.memory.capacity || length > Region-offset%Region {
@@ -178,7 +184,7 @@ func (a *Arena) claimCell(offset uint64, n int) error {
 	return nil
 }
 
-// Sweep ends the adoption: it gives back the memory of all that was not claimed.
+// Sweep ends the adoption. It clears the undo records and frees all memory that was not claimed.
 func (a *Arena) Sweep() (err error) {
 	defer Catch(debug.SetPanicOnFault(true), &err)
 	a.mu.Lock()

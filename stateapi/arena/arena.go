@@ -20,23 +20,24 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// Arena is an arena that this process writes. Its methods may be called by several goroutines at once, except Retire and Close.
+// Arena is the writer's handle on an arena. Its methods are safe for concurrent use, except for Retire and
+// Close.
 type Arena struct {
 	memory *memory
 	path   string
 	id     uint64
 	header *region
 
-	mu       sync.Mutex // guards what follows
-	adopting bool       // until Sweep
-	used     []uint64   // a bit for each slot up to the highest that was taken
-	slots    []slot     // parallel to used's bits
-	lowest   int        // no slot below is free
-	shared   []int      // slots of cells
+	mu       sync.Mutex // guards the fields below, except undo
+	adopting bool       // set until Sweep and after Retire; allocation is refused meanwhile
+	used     []uint64   // one bit for each slot, up to the highest that was ever allocated
+	slots    []slot     // one element for each bit of used
+	lowest   int        // no slot below this index is free
+	shared   []int      // slots that are divided into cells
 	warm     []int      // free slots that keep their pages
-	idle     []uint64   // descriptors that are free
+	idle     []uint64   // offsets of free descriptors
 	chain    []int      // descriptor slots
-	inUse    uint64     // bytes of all pages
+	inUse    uint64     // total bytes of allocated pages
 	limit    uint64
 
 	undo chan *Undo
@@ -83,7 +84,7 @@ func (a *Arena) initialize(capacity uint64) error {
 	if err := a.mapHeader(); err != nil {
 		return err
 	}
-	a.Sequence() // 0 is what a hole has
+	a.Sequence() // skip 0, which is what a hole reads as
 	writeHeader(a.header[:headerSize], a.id, capacity)
 	return nil
 }
@@ -111,45 +112,48 @@ func lock(file *os.File) error {
 	return nil
 }
 
-// ID is the arena's id, random and never 0.
+// ID returns the arena's id, which is random and never 0.
 func (a *Arena) ID() uint64 { return a.id }
 
-// Path is where the file is.
+// Path returns the path of the arena's file.
 func (a *Arena) Path() string { return a.path }
 
 // Capacity is the size of the address space.
 func (a *Arena) Capacity() uint64 { return a.memory.capacity }
 
-// InUse is how many bytes of memory the file takes.
+// InUse returns the number of bytes of memory that the file occupies.
 func (a *Arena) InUse() uint64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.inUse
 }
 
-// SetLimit lets nothing be taken that would make InUse more than limit; 0 is no limit.
+// SetLimit makes allocations fail if they would raise InUse above limit. 0 means no limit.
 func (a *Arena) SetLimit(limit uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.limit = limit
 }
 
-// Bytes is a part of a piece that was taken or claimed.
+// Bytes returns a range within a piece that was allocated or claimed.
 func (a *Arena) Bytes(offset, length uint64) []byte {
 	at := offset % Region
 	return a.memory.regions[offset/Region].Load()[at : at+length : at+length]
 }
 
-// Word is the number of eight bytes at offset, a multiple of 8, in a piece that was taken or claimed.
+// Word returns the 64-bit word at offset, which must be a multiple of 8 within a piece that was allocated or
+// claimed.
 func (a *Arena) Word(offset uint64) *atomic.Uint64 {
 	return word(a.memory.regions[offset/Region].Load(), offset)
 }
 
-// Sequence returns an even number from which a segment's sequence numbers begin: it is above all that a piece of the arena has had, if
-// PastSequence was told of those.
+// Sequence returns an even starting value for a new segment's sequence number. It is higher than every number
+// that was reported to PastSequence, so a reader cannot mistake a new segment for an old one at the same
+// offset.
 func (a *Arena) Sequence() uint64 { return word(a.header, atSequence).Add(2) }
 
-// PastSequence says that a segment that is given back had the number n.
+// PastSequence records that a segment has had the sequence number n. It must be called before the segment is
+// freed.
 func (a *Arena) PastSequence(n uint64) {
 	counter := word(a.header, atSequence)
 	n = (n + 3) &^ 1
@@ -161,7 +165,8 @@ func (a *Arena) PastSequence(n uint64) {
 	}
 }
 
-// Retire gives the arena up: readers are told to open again, its memory is given back, and the file is removed. Nobody may use it any more.
+// Retire abandons the arena. It tells readers to open their states again, frees the memory and removes the
+// file. Only Close may be called afterwards.
 func (a *Arena) Retire() (err error) {
 	defer Catch(debug.SetPanicOnFault(true), &err)
 	word(a.header, atRetired).Store(1)
@@ -175,11 +180,11 @@ func (a *Arena) Retire() (err error) {
 	return err
 }
 
-// Discard removes an arena that cannot be adopted. Its readers are told to open again.
+// Discard removes an arena that cannot be adopted, and tells its readers to open their states again.
 func Discard(path string) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|unix.O_NONBLOCK|unix.O_NOFOLLOW, 0)
 	if err == nil {
-		_, err = file.WriteAt([]byte{1}, atRetired) // where the header is gone, its page comes back for this
+		_, err = file.WriteAt([]byte{1}, atRetired) // this also restores the header's page if the file was truncated
 		err = errors.Join(err, file.Close())
 	}
 	if err = errors.Join(err, os.Remove(path)); err != nil {
@@ -188,11 +193,11 @@ func Discard(path string) error {
 	return nil
 }
 
-// Intact says whether the file is as long as it was made. If it is not, whatever lay behind its end is gone.
+// Intact returns an error if the file has been truncated, which destroys the data beyond its new end.
 func (a *Arena) Intact() error {
 	info, err := a.memory.file.Stat()
 	if err != nil {
-		return fmt.Errorf("look at arena: %w", err)
+		return fmt.Errorf("stat arena: %w", err)
 	}
 	if uint64(info.Size()) < a.memory.capacity {
 		return fmt.Errorf("%s was shortened to %d of %d bytes: %w", a.path, info.Size(), a.memory.capacity, stateapi.ErrCorrupt)
@@ -200,5 +205,5 @@ func (a *Arena) Intact() error {
 	return nil
 }
 
-// Close unmaps the arena and leaves the file as it is, for Adopt. Nobody may use it any more.
+// Close unmaps the arena and leaves the file for a later Adopt. The Arena must not be used afterwards.
 func (a *Arena) Close() error { return a.memory.close() }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes and gives back pieces of up to 64 KiB, many in a slot.
+// This file allocates and frees cells, which are pieces of up to 64 KiB that share a slot.
 
 package arena
 
@@ -9,15 +9,15 @@ import (
 	"slices"
 )
 
-// cells says which units of a shared slot are taken. A page has as many units as a word has bits.
+// cells is the allocation bitmap of a shared slot. A page has 64 units, so each word covers one page.
 type cells struct {
 	used  [slotPages]uint64
-	bound int // no free piece is longer, in units
+	bound int // upper bound on the longest free range, in units
 }
 
 const slotUnits = Slot / cellUnit
 
-// find is the first of n neighbouring free units, or -1.
+// find returns the first unit of a free range of n units, or -1.
 func (c *cells) find(n int) int {
 	run, start := 0, 0
 	for page, taken := range c.used {
@@ -32,7 +32,8 @@ func (c *cells) find(n int) int {
 				start = page*64 + bit
 			}
 			free := min(bits.TrailingZeros64(rest), 64-bit)
-			if run += free; run >= n {
+			run += free
+			if run >= n {
 				return start
 			}
 			bit += free
@@ -56,7 +57,7 @@ func (c *cells) set(start, n int, taken bool) {
 	}
 }
 
-// anyUsed says whether one of n units from start on is taken.
+// anyUsed reports whether any of the n units from start on is allocated.
 func (c *cells) anyUsed(start, n int) bool {
 	for n > 0 {
 		bit := start % 64
@@ -79,8 +80,8 @@ func (c *cells) empty() bool {
 	return true
 }
 
-// takeCell takes n units.
-func (a *Arena) takeCell(n int) (uint64, error) {
+// allocCell allocates n contiguous units.
+func (a *Arena) allocCell(n int) (uint64, error) {
 	for _, index := range a.shared {
 		c := a.slots[index].cells
 		if c.bound < n {
@@ -93,7 +94,7 @@ func (a *Arena) takeCell(n int) (uint64, error) {
 		}
 		return a.fillCell(index, start, n)
 	}
-	index, err := a.takeSlots(1)
+	index, err := a.allocSlots(1)
 	if err != nil {
 		return 0, err
 	}
@@ -108,7 +109,7 @@ func (a *Arena) takeCell(n int) (uint64, error) {
 	return offset, nil
 }
 
-// fillCell gives memory to n units from start on and marks them.
+// fillCell allocates the pages under the n units from start on, and marks the units as used.
 func (a *Arena) fillCell(index, start, n int) (uint64, error) {
 	if err := a.commit(index, start/64, (start+n-1)/64+1); err != nil {
 		a.trim(index)
@@ -118,7 +119,7 @@ func (a *Arena) fillCell(index, start, n int) (uint64, error) {
 	return uint64(index)*Slot + uint64(start)*cellUnit, nil
 }
 
-func (a *Arena) giveCell(offset uint64, n int) {
+func (a *Arena) freeCell(offset uint64, n int) {
 	index := int(offset / Slot)
 	c := a.slots[index].cells
 	c.set(int(offset%Slot/cellUnit), n, false)
@@ -130,15 +131,15 @@ func (a *Arena) giveCell(offset uint64, n int) {
 	a.trim(index)
 }
 
-// unshare makes a shared slot free.
+// unshare frees an empty shared slot.
 func (a *Arena) unshare(index int) {
 	if i := slices.Index(a.shared, index); i >= 0 {
 		a.shared = slices.Delete(a.shared, i, i+1)
 	}
-	a.giveSlots(index, slotPages)
+	a.freeSlots(index, slotPages)
 }
 
-// trim gives back the memory of pages in a shared slot on which nothing lies.
+// trim releases the pages of a shared slot that hold no cells.
 func (a *Arena) trim(index int) {
 	s := &a.slots[index]
 	for page := 0; page < slotPages; page++ {

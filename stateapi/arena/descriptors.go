@@ -14,10 +14,11 @@ import (
 
 const perPage = Page / DescriptorSize
 
-// NamespaceAt is where a descriptor has its namespace's id; 0 there means that it is free.
+// NamespaceAt is the offset of the namespace id within a descriptor. An id of 0 marks the descriptor as free.
 const NamespaceAt = 8
 
-// NewDescriptor takes a descriptor. It is all zero and counts as free until somebody stores a namespace's id.
+// NewDescriptor allocates a zeroed descriptor. Readers and a later adoption treat it as free until a namespace
+// id is stored in it.
 func (a *Arena) NewDescriptor() (uint64, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -32,7 +33,8 @@ func (a *Arena) NewDescriptor() (uint64, error) {
 	return offset, nil
 }
 
-// FreeDescriptor gives a descriptor back. Readers of it are told to open again.
+// FreeDescriptor frees a descriptor. It clears the namespace id first, which makes readers open their state
+// again.
 func (a *Arena) FreeDescriptor(offset uint64) {
 	a.Word(offset + NamespaceAt).Store(0)
 	for at := uint64(0); at < DescriptorSize; at += 8 {
@@ -43,7 +45,8 @@ func (a *Arena) FreeDescriptor(offset uint64) {
 	a.idle = append(a.idle, offset)
 }
 
-// Drop forgets the namespace of a descriptor while an arena is adopted: Sweep gives back what it had.
+// Drop discards a descriptor's namespace during an adoption. Sweep then frees the pieces that it has not
+// claimed.
 func (a *Arena) Drop(descriptor uint64) { a.FreeDescriptor(descriptor) }
 
 // Descriptors yields the offset of each used descriptor and its namespace's id.
@@ -58,7 +61,7 @@ func (a *Arena) Descriptors() iter.Seq2[uint64, uint64] {
 	}
 }
 
-// usedDescriptors has offset and namespace of each in turn.
+// usedDescriptors returns the offset and the namespace id of each used descriptor, alternating in one slice.
 func (a *Arena) usedDescriptors() (all []uint64, err error) {
 	defer Catch(debug.SetPanicOnFault(true), &err)
 	a.mu.Lock()
@@ -82,14 +85,14 @@ func (a *Arena) usedDescriptors() (all []uint64, err error) {
 // appendPage appends the offsets of a page's descriptors.
 func (a *Arena) appendPage(to []uint64, index, page int) []uint64 {
 	for i := range perPage {
-		if page > 0 || i > 0 { // the slot's first piece is its link
+		if page > 0 || i > 0 { // the slot's first 64 bytes link to the next descriptor slot
 			to = append(to, uint64(index)*Slot+uint64(page)*Page+uint64(i)*DescriptorSize)
 		}
 	}
 	return to
 }
 
-// moreDescriptors takes one more page of them.
+// moreDescriptors allocates another page of descriptors.
 func (a *Arena) moreDescriptors() error {
 	for _, index := range a.chain {
 		for page := range slotPages {
@@ -102,12 +105,12 @@ func (a *Arena) moreDescriptors() error {
 			}
 		}
 	}
-	index, err := a.takeSlots(1)
+	index, err := a.allocSlots(1)
 	if err != nil {
 		return err
 	}
 	if err := a.commitRun(index, 1); err != nil {
-		a.giveSlots(index, slotPages)
+		a.freeSlots(index, slotPages)
 		return err
 	}
 	offset := uint64(index) * Slot
@@ -122,17 +125,18 @@ func (a *Arena) moreDescriptors() error {
 	return nil
 }
 
-// Undo is a place for bytes of a segment that are about to move: a writer that adopts the arena puts them back.
+// Undo is an undo record in shared memory. The writer saves a segment's bytes there before it shifts them, so
+// that the next writer can restore them if this one is killed halfway.
 type Undo struct {
 	record []byte
 	offset uint64
 	bytes  []byte
-	save   func(start, length int) // made once
+	save   func(start, length int) // the method value keep, stored to avoid an allocation for each use
 }
 
 const undoBytes = 16 // where a record's bytes begin
 
-// UndoLimit is how many bytes go into an undo record.
+// UndoLimit is the number of bytes that an undo record can hold.
 const UndoLimit = undoSize - undoBytes
 
 func newUndo(record []byte) *Undo {
@@ -141,17 +145,18 @@ func newUndo(record []byte) *Undo {
 	return u
 }
 
-// BorrowUndo waits for an undo record that nobody has.
+// BorrowUndo waits for a free undo record.
 func (a *Arena) BorrowUndo() *Undo { return <-a.undo }
 
-// ReturnUndo gives an undo record back, with nothing in it.
+// ReturnUndo clears an undo record and makes it available again.
 func (a *Arena) ReturnUndo(u *Undo) {
 	u.Drop()
 	u.bytes = nil
 	a.undo <- u
 }
 
-// Of returns a function that saves so many bytes of a segment, at most UndoLimit, and forgets them when it is called with length 0.
+// Of returns a function that saves a range of the segment at offset, of at most UndoLimit bytes. Calling that
+// function with length 0 discards the saved bytes.
 func (u *Undo) Of(offset uint64, segment []byte) func(start, length int) {
 	u.offset, u.bytes = offset, segment
 	return u.save
@@ -171,14 +176,15 @@ func (u *Undo) keep(start, length int) {
 	u.segment().Load() // after Store, a full barrier on every processor
 }
 
-// Drop forgets what was saved.
+// Drop discards the saved bytes.
 func (u *Undo) Drop() {
 	if u.segment().Load() != 0 {
 		u.segment().Store(0)
 	}
 }
 
-// Saved is what a writer that was killed had saved of the segment at offset.
+// Saved returns the bytes that a killed writer had saved from the segment at offset, and where they belong in
+// it.
 func (a *Arena) Saved(offset uint64) (start int, bytes []byte, ok bool) {
 	for i := range undoCount {
 		record := a.header[undoStart+i*undoSize : undoStart+(i+1)*undoSize]

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes errors of faults in mapped memory.
+// This file turns faults in mapped memory into errors.
 
 package arena
 
@@ -12,8 +12,9 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// Catch ends a function that touches an arena: `defer arena.Catch(debug.SetPanicOnFault(true), &err)`. A page that cannot be had, since the file was
-// shortened or memory is full, and bytes that lead out of bounds become an error.
+// Catch protects a function that accesses an arena: `defer arena.Catch(debug.SetPanicOnFault(true), &err)`. It
+// turns two kinds of panic into ErrCorrupt: a page fault, which occurs if the file was truncated or memory is
+// full, and an index out of range, which damaged data can cause.
 func Catch(before bool, err *error) {
 	debug.SetPanicOnFault(before)
 	caught := recover()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the sizes of the layout and the header.
+// This file defines the sizes of the layout, and reads and writes the header.
 
 package arena
 
@@ -15,7 +15,7 @@ import (
 
 // Sizes of the layout.
 const (
-	Region         = 1 << 30 // what is mapped at once; no piece crosses a region's end
+	Region         = 1 << 30 // unit of mapping; no piece crosses a region boundary
 	Slot           = 256 << 10
 	Page           = 4096
 	LargestCell    = 64 << 10 // longer pieces have slots of their own
@@ -31,10 +31,10 @@ const (
 	undoStart  = headerSize
 	undoSize   = 1024
 	undoCount  = 60
-	headerUsed = undoStart + undoCount*undoSize // of slot 0
+	headerUsed = undoStart + undoCount*undoSize // bytes of slot 0 that are in use
 )
 
-// Where the header's fields are.
+// Offsets of the header's fields.
 const (
 	atVersion     = 8
 	atHeaderSize  = 12
@@ -46,7 +46,7 @@ const (
 	atChecksum    = 56
 )
 
-// Errors that a caller decides on.
+// Errors for callers to test with errors.Is.
 var (
 	ErrRetired = errors.New("arena is retired")
 	ErrInUse   = errors.New("another process writes this arena")
@@ -65,10 +65,10 @@ func headerChecksum(header []byte) uint32 {
 	return crc32.Checksum(header[:atRetired], crc32.MakeTable(crc32.Castagnoli))
 }
 
-// readHeader checks a header of a file of size bytes and says whose it is.
+// readHeader validates the header of a file of size bytes, and returns the arena's id and capacity.
 func readHeader(header []byte, size int64) (id, capacity uint64, err error) {
 	if string(header[:len(magic)]) != magic {
-		return 0, 0, fmt.Errorf("no arena: %w", stateapi.ErrCorrupt)
+		return 0, 0, fmt.Errorf("not an arena: %w", stateapi.ErrCorrupt)
 	}
 	if v := binary.LittleEndian.Uint32(header[atVersion:]); v != version {
 		return 0, 0, fmt.Errorf("layout version %d, this program knows %d: %w", v, version, stateapi.ErrCorrupt)

@@ -20,13 +20,13 @@ import (
 
 type region = [Region]byte
 
-// memory is the file with what of it is mapped.
+// memory is an arena's file and those of its regions that are mapped.
 type memory struct {
 	file     *os.File
 	protect  int
 	capacity uint64
 	regions  []atomic.Pointer[region]
-	mu       sync.Mutex // held while a region is mapped
+	mu       sync.Mutex // held while regions are being mapped or unmapped
 }
 
 func newMemory(file *os.File, protect int, capacity uint64) *memory {
@@ -50,7 +50,7 @@ func open(path string, flag, protect int) (m *memory, id uint64, err error) {
 	}
 	var header [DescriptorSize]byte
 	if !info.Mode().IsRegular() || info.Size() < headerSize {
-		return nil, 0, fmt.Errorf("%s of %d bytes is no arena: %w", path, info.Size(), stateapi.ErrCorrupt)
+		return nil, 0, fmt.Errorf("%s of %d bytes is not an arena: %w", path, info.Size(), stateapi.ErrCorrupt)
 	}
 	if _, err = file.ReadAt(header[:], 0); err != nil {
 		return nil, 0, fmt.Errorf("read header of %s: %w", path, err)
@@ -65,7 +65,8 @@ func open(path string, flag, protect int) (m *memory, id uint64, err error) {
 	return newMemory(file, protect, capacity), id, nil
 }
 
-// need maps the region of an offset that is below the capacity.
+// need returns the region that contains offset, and maps it on first use. The offset must be below the
+// capacity.
 func (m *memory) need(offset uint64) (*region, error) {
 	r := &m.regions[offset/Region]
 	if mapped := r.Load(); mapped != nil {
@@ -108,13 +109,14 @@ func (m *memory) close() error {
 			all = errors.Join(all, unix.Munmap(mapped[:]))
 		}
 	}
-	// Closing alone would leave a writer's lock with any child that is just being forked.
+	// Unlock explicitly, because a child process that is being forked would otherwise keep the lock after
+	// Close.
 	all = errors.Join(all, unix.Flock(int(m.file.Fd()), unix.LOCK_UN), m.file.Close())
 	m.file = nil
 	return all
 }
 
-// word is the number of eight bytes at a place in a region; at is a multiple of 8.
+// word returns the 64-bit word at an offset in a region. The offset must be a multiple of 8.
 func word(r *region, at uint64) *atomic.Uint64 {
 	return (*atomic.Uint64)(unsafe.Pointer(&r[at%Region]))
 }

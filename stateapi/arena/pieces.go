@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes and gives back pieces: slots and runs of slots. Those that are smaller are in cells.go.
+// This file allocates and frees pieces that occupy one or more whole slots. Smaller pieces are in cells.go.
 
 package arena
 
@@ -15,28 +15,30 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// warmSlots is how many free slots keep their pages: a segment that grows takes a slot and gives one back.
+// warmSlots is the number of free slots that keep their pages. It saves system calls when a segment grows,
+// which allocates one slot and frees another.
 const warmSlots = 2
 
-// populateFrom is from how many pages on it is cheaper to have them all mapped at once than to fault on each.
+// populateFrom is the number of pages from which mapping them all at once is cheaper than a fault for each.
 const populateFrom = 4
 
-// slot is what the writer knows of a slot.
+// slot is the writer's bookkeeping for one slot.
 type slot struct {
-	pages uint64 // a bit for each page that has memory
-	cells *cells // if it is shared
+	pages uint64 // one bit for each allocated page
+	cells *cells // set if the slot is divided into cells
 }
 
-// Alloc takes a piece of at least length bytes. It lies in one region; its content is what was there before.
+// Alloc allocates a piece of at least length bytes within one region. Its content is undefined.
 func (a *Arena) Alloc(length uint64) (uint64, error) { return a.alloc(length, true) }
 
-// AllocUntouched is Alloc for a piece that Fill is to write.
+// AllocUntouched is like Alloc, but does not map the pages in advance. Use it for a piece that Fill will write.
 func (a *Arena) AllocUntouched(length uint64) (uint64, error) { return a.alloc(length, false) }
 
-// Fill writes into a piece. Whole pages go through the file, for which the kernel need neither clear nor map them.
+// Fill writes content into a piece. It writes all but the first page through the file, so that the kernel need
+// neither clear nor map those pages.
 func (a *Arena) Fill(offset uint64, content []byte) error {
 	head := min(uint64(len(content)), Page-offset%Page)
-	copy(a.Bytes(offset, head), content) // faults in a shortened file, which a write would lengthen
+	copy(a.Bytes(offset, head), content) // faults if the file was truncated, which WriteAt alone would hide
 	_, err := a.memory.file.WriteAt(content[head:], int64(offset+head))
 	return err
 }
@@ -56,7 +58,8 @@ func (a *Arena) alloc(length uint64, populate bool) (uint64, error) {
 	return offset, nil
 }
 
-// take also says how many bytes at the end of a piece of whole pages have never been touched.
+// take allocates a piece. For a piece of whole pages, fresh is the number of bytes at its end that were never
+// touched.
 func (a *Arena) take(length uint64) (offset, fresh uint64, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -64,17 +67,17 @@ func (a *Arena) take(length uint64) (offset, fresh uint64, err error) {
 		return 0, 0, errors.New("arena is not swept yet")
 	}
 	if length <= LargestCell {
-		offset, err = a.takeCell(int(length+cellUnit-1) / cellUnit)
+		offset, err = a.allocCell(int(length+cellUnit-1) / cellUnit)
 		return offset, 0, err
 	}
 	pages := int((length + Page - 1) / Page)
-	first, err := a.takeSlots((pages + slotPages - 1) / slotPages)
+	first, err := a.allocSlots((pages + slotPages - 1) / slotPages)
 	if err != nil {
 		return 0, 0, err
 	}
 	before := bits.OnesCount64(a.slots[first].pages)
 	if err := a.commitRun(first, pages); err != nil {
-		a.giveSlots(first, pages)
+		a.freeSlots(first, pages)
 		return 0, 0, err
 	}
 	if length%Page == 0 && pages > before {
@@ -83,13 +86,13 @@ func (a *Arena) take(length uint64) (offset, fresh uint64, err error) {
 	return uint64(first) * Slot, fresh, nil
 }
 
-// Free gives back a piece that was taken or claimed with this length.
+// Free frees a piece that was allocated or claimed with the same length.
 func (a *Arena) Free(offset, length uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	length = max(length, 1)
 	if length <= LargestCell {
-		a.giveCell(offset, int(length+cellUnit-1)/cellUnit)
+		a.freeCell(offset, int(length+cellUnit-1)/cellUnit)
 		return
 	}
 	first, pages := int(offset/Slot), int((length+Page-1)/Page)
@@ -97,10 +100,10 @@ func (a *Arena) Free(offset, length uint64) {
 		a.warm = append(a.warm, first)
 		return
 	}
-	a.giveSlots(first, pages)
+	a.freeSlots(first, pages)
 }
 
-// extend lets used and slots reach to a slot.
+// extend grows used and slots to include the slot at index.
 func (a *Arena) extend(index int) {
 	for len(a.slots) <= index {
 		a.used = append(a.used, 0)
@@ -112,8 +115,9 @@ func (a *Arena) isUsed(index int) bool {
 	return index < len(a.slots) && a.used[index/64]>>(index%64)&1 != 0
 }
 
-// takeSlots takes n neighbouring slots of one region. One slot may have pages of an earlier use.
-func (a *Arena) takeSlots(n int) (int, error) {
+// allocSlots allocates n adjacent slots within one region. A single slot may still have pages from an earlier
+// use.
+func (a *Arena) allocSlots(n int) (int, error) {
 	if n == 1 && len(a.warm) > 0 {
 		last := len(a.warm) - 1
 		index := a.warm[last]
@@ -163,8 +167,8 @@ func (a *Arena) firstFree(index int) int {
 	return index
 }
 
-// giveSlots makes the slots of a piece of so many pages free and gives their memory back.
-func (a *Arena) giveSlots(first, pages int) {
+// freeSlots frees the slots of a piece of the given number of pages, and releases their memory.
+func (a *Arena) freeSlots(first, pages int) {
 	n := (pages + slotPages - 1) / slotPages
 	for i := first; i < first+n; i++ {
 		a.inUse -= uint64(bits.OnesCount64(a.slots[i].pages)) * Page
@@ -172,11 +176,12 @@ func (a *Arena) giveSlots(first, pages int) {
 		a.used[i/64] &^= 1 << (i % 64)
 	}
 	a.lowest = min(a.lowest, first)
-	// What cannot be given back stays as memory until the slot is used again.
+	// If this fails, the memory stays allocated until the slot is reused.
 	_ = a.punch(uint64(first)*Slot, uint64(n)*Slot)
 }
 
-// commitRun gives memory to the first so many pages from a slot on, and takes it from the rest of the last slot.
+// commitRun allocates the given number of pages, starting at the slot first, and releases any other pages of
+// the last slot.
 func (a *Arena) commitRun(first, pages int) error {
 	for i := first; pages > 0; i++ {
 		n := min(pages, slotPages)
@@ -195,10 +200,10 @@ func (a *Arena) commitRun(first, pages int) error {
 	return nil
 }
 
-// mask has the bits from first to before last.
+// mask returns a word with the bits in the range [first, last) set.
 func mask(first, last int) uint64 { return ^uint64(0) << first & (^uint64(0) >> (64 - last)) }
 
-// commit gives memory to pages first to before last of a slot.
+// commit allocates memory for the pages [first, last) of a slot.
 func (a *Arena) commit(index, first, last int) error {
 	s := &a.slots[index]
 	missing := mask(first, last) &^ s.pages
@@ -207,8 +212,9 @@ func (a *Arena) commit(index, first, last int) error {
 	}
 	bytes := uint64(bits.OnesCount64(missing)) * Page
 	if a.limit > 0 && a.inUse+bytes > a.limit {
-		// Warm slots are the only memory that can be had without hurting anybody.
-		if a.cool(); a.inUse+bytes > a.limit {
+		// The warm slots are the only memory that can be reclaimed.
+		a.releaseWarm()
+		if a.inUse+bytes > a.limit {
 			return fmt.Errorf("%d bytes in use, limit %d: %w", a.inUse, a.limit, stateapi.ErrNoRoom)
 		}
 	}
@@ -224,25 +230,25 @@ func (a *Arena) commit(index, first, last int) error {
 			if len(a.warm) == 0 {
 				return fmt.Errorf("%w: %w", stateapi.ErrNoRoom, err)
 			}
-			a.cool()
+			a.releaseWarm()
 		default:
-			return fmt.Errorf("take memory: %w", err)
+			return fmt.Errorf("allocate shared memory: %w", err)
 		}
 	}
 }
 
-// cool gives the warm slots' memory back.
-func (a *Arena) cool() {
+// releaseWarm releases the memory of the warm slots.
+func (a *Arena) releaseWarm() {
 	for _, index := range a.warm {
-		a.giveSlots(index, slotPages)
+		a.freeSlots(index, slotPages)
 	}
 	a.warm = a.warm[:0]
 }
 
-// punch gives memory back.
+// punch releases memory by punching a hole into the file.
 func (a *Arena) punch(offset, length uint64) error {
 	if err := platform.PunchHole(a.memory.file, int64(offset), int64(length)); err != nil {
-		return fmt.Errorf("give memory back: %w", err)
+		return fmt.Errorf("release shared memory: %w", err)
 	}
 	return nil
 }

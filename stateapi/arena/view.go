@@ -15,16 +15,17 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// View is an arena that another process writes, mapped for reading. Its methods may be called by several goroutines at once, except Close.
+// View is a read-only mapping of an arena that another process writes. Its methods are safe for concurrent use,
+// except for Close.
 //
-// To touch what nobody told the reader of takes memory (reading a hole fills it), and fails with a fault when there is none left or the file was
-// shortened: guard with debug.SetPanicOnFault.
+// Reading a hole allocates memory, so a reader should access only offsets that it has found in the arena. An
+// access faults if memory is full or the file was truncated; protect it with Catch.
 type View struct {
 	memory  *memory
 	retired *atomic.Uint64
 }
 
-// Map opens the arena at path, which must have this id: an older file of the same name is somebody else's.
+// Map opens the arena at path, and checks that it has the expected id.
 func Map(path string, id uint64) (*View, error) {
 	m, found, err := open(path, os.O_RDONLY, unix.PROT_READ)
 	if err != nil {
@@ -40,10 +41,10 @@ func Map(path string, id uint64) (*View, error) {
 	return &View{memory: m, retired: word(first, atRetired)}, nil
 }
 
-// Retired says whether the arena was given up: what is read from it means nothing any more.
+// Retired reports whether the writer has abandoned the arena. Data read from a retired arena is meaningless.
 func (v *View) Retired() bool { return v.retired.Load() != 0 }
 
-// Bytes is a part of the arena, nil if it is not inside of one region of it or cannot be mapped.
+// Bytes returns a range of the arena, or nil if the range is not within one region or cannot be mapped.
 func (v *View) Bytes(offset, length uint64) []byte {
 	if offset >= v.memory.capacity || length > Region-offset%Region {
 		return nil
@@ -58,7 +59,8 @@ func (v *View) Bytes(offset, length uint64) []byte {
 	return r[offset%Region : offset%Region+length]
 }
 
-// Word is the number of eight bytes at offset, nil where Bytes would be or if offset is not a multiple of 8.
+// Word returns the 64-bit word at offset, or nil if offset is out of range, cannot be mapped or is not a
+// multiple of 8.
 func (v *View) Word(offset uint64) *atomic.Uint64 {
 	if offset >= v.memory.capacity || offset%8 != 0 {
 		return nil

@@ -2,19 +2,20 @@
 
 package client
 
-// This file holds changes that the arena does not have yet.
+// This file buffers changes that are not in the shared table yet.
 
 import "github.com/gust-stream/gust/stateapi"
 
-// chunkSize is the piece of memory that values are cut from; a value above a quarter of it is on its own.
+// chunkSize is the size of the blocks from which values are allocated. A value above a quarter of that is
+// allocated separately.
 const chunkSize = 16 << 10
 
-// changes are the last changes of some keys. The values are its own.
+// changes holds the latest change for each of a set of keys. It owns copies of the values.
 type changes struct {
 	index map[string]int
 	list  []change
 	chunk []byte
-	bytes int // of all keys and values
+	bytes int // total size of the keys and values
 }
 
 type change struct {
@@ -37,7 +38,7 @@ func (c *changes) get(key []byte) (*change, bool) {
 	return &c.list[i], true
 }
 
-// at is the change of a key, made if it is not there.
+// at returns the change of a key, and creates it if necessary.
 func (c *changes) at(key []byte) *change {
 	i, ok := c.index[string(key)]
 	if !ok {
@@ -65,7 +66,7 @@ func (c *changes) delete(key []byte) {
 	e.value, e.deleted = e.value[:0], true
 }
 
-// take is memory for a value.
+// take allocates an empty slice with room for n bytes.
 func (c *changes) take(n int) []byte {
 	if n > chunkSize/4 {
 		return make([]byte, 0, n)
@@ -78,7 +79,7 @@ func (c *changes) take(n int) []byte {
 	return c.chunk[start : start : start+n]
 }
 
-// merge makes later changes over these.
+// merge applies later changes on top of these.
 func (c *changes) merge(later *changes) {
 	for i := range later.list {
 		if e := &later.list[i]; e.deleted {

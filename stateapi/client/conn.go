@@ -2,7 +2,7 @@
 
 package client
 
-// This file is one connection to the server: requests, answers, and what a broken one is.
+// This file implements one connection to the server, and decides which of its errors are temporary.
 
 import (
 	"encoding/binary"
@@ -37,14 +37,14 @@ const (
 	answerError = 255
 	frameHead   = 9 // length, type, request number
 	maxFrame    = 256 << 20
-	// keepBuffer is the largest buffer that stays.
+	// keepBuffer is the largest buffer that a connection keeps for reuse.
 	keepBuffer = 1 << 20
 )
 
-// errProtocol is an answer that makes no sense.
+// errProtocol reports an answer that violates the protocol.
 var errProtocol = errors.New("the state server's answer is malformed")
 
-// conn is a connection. Errors of it that away tells make it useless.
+// conn is a connection to the server. It must be discarded after an error for which isUnavailable is true.
 type conn struct {
 	net     net.Conn
 	request uint32
@@ -84,7 +84,7 @@ func (c *conn) hello(deadline time.Time) error {
 	c.begin(askHello)
 	c.u32(magic)
 	c.out = binary.LittleEndian.AppendUint16(c.out, version)
-	answer, err := c.ask()
+	answer, err := c.roundTrip()
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (c *conn) close() error {
 	return nil
 }
 
-// begin begins a request, and ask sends it.
+// begin starts building a request, which roundTrip sends.
 func (c *conn) begin(kind byte) {
 	c.request++
 	c.out = append(c.out[:0], 0, 0, 0, 0, kind)
@@ -115,8 +115,8 @@ func (c *conn) u64(n uint64)   { c.out = binary.LittleEndian.AppendUint64(c.out,
 func (c *conn) bytes(b []byte) { c.out = append(binary.AppendUvarint(c.out, uint64(len(b))), b...) }
 func (c *conn) text(s string)  { c.out = append(binary.AppendUvarint(c.out, uint64(len(s))), s...) }
 
-// ask sends the request and reads its answer, valid until the next one.
-func (c *conn) ask() (*fields, error) {
+// roundTrip sends the request and reads its answer, which is valid until the next request.
+func (c *conn) roundTrip() (*fields, error) {
 	defer c.shrink()
 	if len(c.out)-4 > maxFrame {
 		return nil, fmt.Errorf("request of %d bytes: %w", len(c.out), stateapi.ErrTooLarge)
@@ -147,14 +147,14 @@ func (c *conn) ask() (*fields, error) {
 		if answer.err != nil {
 			return nil, answer.err
 		}
-		return nil, refusal(code, message)
+		return nil, serverError(code, message)
 	case head[4] != answerOf+kind:
 		return nil, fmt.Errorf("%w: type %d to request type %d", errProtocol, head[4], kind)
 	}
 	return answer, nil
 }
 
-// shrink lets go of what an unusually large message took; the answer keeps its own.
+// shrink releases the buffers of an unusually large message. An answer that was returned stays valid.
 func (c *conn) shrink() {
 	if cap(c.out) > keepBuffer {
 		c.out = nil
@@ -164,8 +164,8 @@ func (c *conn) shrink() {
 	}
 }
 
-// refusal is the error of a server's answer.
-func refusal(code uint16, message string) error {
+// serverError converts an error answer into an error that wraps the sentinel for its code.
+func serverError(code uint16, message string) error {
 	kinds := map[uint16]error{
 		1: stateapi.ErrFenced, 2: stateapi.ErrUnknownPrepare, 3: stateapi.ErrEncoder, 4: stateapi.ErrTasks, 5: stateapi.ErrNoRoom,
 		6: stateapi.ErrNotReady, 7: stateapi.ErrDenied, 8: stateapi.ErrTooLarge, 9: errProtocol, 10: errProtocol,
@@ -176,11 +176,17 @@ func refusal(code uint16, message string) error {
 	return errors.New(message)
 }
 
-// away says whether an error is one of a server that is on its way back.
-func away(err error) bool {
+// isUnavailable reports whether an error means that the server is temporarily unavailable, as during its
+// restart, so that the request should be retried.
+func isUnavailable(err error) bool {
+	if errors.Is(err, fs.ErrPermission) {
+		return false
+	}
 	var network net.Error
-	return !errors.Is(err, fs.ErrPermission) && (errors.Is(err, stateapi.ErrNotReady) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, fs.ErrNotExist) ||
-		errors.Is(err, os.ErrDeadlineExceeded) || errors.As(err, &network))
+	return errors.Is(err, stateapi.ErrNotReady) ||
+		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
+		errors.Is(err, fs.ErrNotExist) || errors.Is(err, os.ErrDeadlineExceeded) ||
+		errors.As(err, &network)
 }
 
 func (c *conn) open(d *stateapi.Definition, resume uint64) (opened, error) {
@@ -193,19 +199,20 @@ func (c *conn) open(d *stateapi.Definition, resume uint64) (opened, error) {
 	c.u32(uint32(d.Shards))
 	c.text(d.Encoder)
 	c.u64(resume)
-	a, err := c.ask()
+	a, err := c.roundTrip()
 	if err != nil {
 		return opened{}, err
 	}
 	o := opened{Session: a.u64(), Arena: a.text(), ArenaID: a.u64(), Descriptor: a.u64(), Namespace: a.u64(), Commit: a.u64()}
-	if o.Prepared = a.u8() != 0; o.Prepared {
+	o.Prepared = a.u8() != 0
+	if o.Prepared {
 		o.TxID = int64(a.u64())
 		o.Batch = slices.Clone(a.bytes())
 	}
 	return o, a.err
 }
 
-// fields reads the fields of an answer; err is the first fault.
+// fields decodes the fields of an answer, and keeps the first error in err.
 type fields struct {
 	rest []byte
 	err  error

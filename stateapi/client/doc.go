@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package client is the Go end of keyed state: it reads a task's state in place, in the arena that the state server fills, and sends
-// changes to that server through its socket.
+// Package client is the Go client of keyed state. It reads a task's state directly from the state server's
+// shared memory, and sends changes to the server over its socket. It is the Go counterpart of the Java
+// plug-in's KeyValueState.
 //
-// [Open] opens the state of a task, [ForTask] that of a component which is linked into a Go worker or runs as a child of any worker. Changes stay in
-// the [State] until Prepare or CommitNow, and those that were committed until the arena has them, so a Get sees them always. While the server is
-// away, calls wait for it, at most [Config].Wait, and say so in the log; then they go on in the same session.
+// [Open] opens any task's state. [ForTask] opens that of a bolt, whether the bolt is linked into a Go worker or
+// runs as a child process of any worker. A [State] buffers changes until Prepare or CommitNow. It also keeps
+// committed changes until the shared table has them, so Get always sees them.
 //
-// It does not start a server and keeps nothing on disk. It stands for what the Java plug-in's KeyValueState is for Java.
+// While the server is unavailable, calls log a warning and wait for at most [Config].Wait. They then continue
+// in the same session. The package starts no server and stores nothing on disk.
 package client

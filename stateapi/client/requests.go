@@ -2,7 +2,7 @@
 
 package client
 
-// This file holds what a state asks of its server.
+// This file encodes the requests of a session.
 
 import (
 	"context"
@@ -10,28 +10,28 @@ import (
 )
 
 func (s *session) prepare(txid int64, batch []byte) error {
-	return s.ask(askPrepare, func(c *conn) {
+	return s.request(askPrepare, func(c *conn) {
 		c.u64(uint64(txid))
 		c.bytes(batch)
 	}, nil)
 }
 
 func (s *session) commit(txid int64) (number uint64, err error) {
-	err = s.ask(askCommit, func(c *conn) { c.u64(uint64(txid)) }, func(a *fields) { number = a.u64() })
+	err = s.request(askCommit, func(c *conn) { c.u64(uint64(txid)) }, func(a *fields) { number = a.u64() })
 	return number, err
 }
 
 func (s *session) write(batch []byte) (number uint64, err error) {
-	err = s.ask(askWrite, func(c *conn) { c.bytes(batch) }, func(a *fields) { number = a.u64() })
+	err = s.request(askWrite, func(c *conn) { c.bytes(batch) }, func(a *fields) { number = a.u64() })
 	return number, err
 }
 
-func (s *session) rollback() error { return s.ask(askRollback, nil, nil) }
+func (s *session) rollback() error { return s.request(askRollback, nil, nil) }
 
 // get asks the server for a key.
 func (s *session) get(dst, key []byte) ([]byte, bool, error) {
 	found := false
-	err := s.ask(askGet, func(c *conn) { c.bytes(key) }, func(a *fields) {
+	err := s.request(askGet, func(c *conn) { c.bytes(key) }, func(a *fields) {
 		found = a.u8() != 0
 		if value := a.bytes(); found && a.err == nil {
 			dst = append(dst, value...)
@@ -40,9 +40,9 @@ func (s *session) get(dst, key []byte) ([]byte, bool, error) {
 	return dst, found, err
 }
 
-// iterate asks for entries from a cursor on, and where to go on; 0 is the end.
+// iterate fetches a page of entries from cursor on, and returns the next cursor, which is 0 at the end.
 func (s *session) iterate(cursor uint64) (page []pair, next uint64, err error) {
-	err = s.ask(askIterate, func(c *conn) {
+	err = s.request(askIterate, func(c *conn) {
 		c.u64(cursor)
 		c.u32(pageSize)
 	}, func(a *fields) {
@@ -61,15 +61,16 @@ func (s *session) iterate(cursor uint64) (page []pair, next uint64, err error) {
 	return page, next, err
 }
 
-// ask asks for something in this session. body and answer may run again if the server goes away.
-func (s *session) ask(kind byte, body func(*conn), answer func(*fields)) error {
+// request sends a request in this session. If the server becomes unavailable, body and answer may be called
+// again.
+func (s *session) request(kind byte, body func(*conn), answer func(*fields)) error {
 	return s.do(context.Background(), func(c *conn) error {
 		c.begin(kind)
 		c.u64(s.id)
 		if body != nil {
 			body(c)
 		}
-		a, err := c.ask()
+		a, err := c.roundTrip()
 		if err != nil {
 			return err
 		}

@@ -2,7 +2,7 @@
 
 package client
 
-// This file is the way to the server and back to it after it was away.
+// This file opens a session, and resumes it after the server was unavailable.
 
 import (
 	"context"
@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	firstPause   = 5 * time.Millisecond
-	longestPause = 200 * time.Millisecond
-	// quiet is how long the server may be away before that is worth a line.
-	quiet = 100 * time.Millisecond
+	firstPause = 5 * time.Millisecond
+	maxPause   = 200 * time.Millisecond
+	// warnAfter is how long the server may be unavailable before a warning is logged.
+	warnAfter = 100 * time.Millisecond
 )
 
-// session is one opening of a state, over as many connections as it takes.
+// session is one opening of a state. It outlives connections and restarts of the server.
 type session struct {
 	cfg        Config
 	definition stateapi.Definition
 
 	id     uint64
-	conn   *conn  // nil: not connected
-	table  *table // nil: reads go through the server
+	conn   *conn  // nil while not connected
+	table  *table // nil if reads go through the server
 	opened opened
 }
 
@@ -49,15 +49,15 @@ func (s *session) open(ctx context.Context) error {
 	if err != nil || s.table == nil {
 		return err
 	}
-	return s.settle(ctx)
+	return s.waitApplied(ctx)
 }
 
-// settle waits until the table has all that was committed before.
-func (s *session) settle(ctx context.Context) error {
+// waitApplied waits until the table has everything that was committed before the state was opened.
+func (s *session) waitApplied(ctx context.Context) error {
 	commit, deadline := s.opened.Commit, time.Now().Add(s.cfg.Wait)
 	for s.table != nil {
 		if s.table.Retired() {
-			if err := s.again(); err != nil {
+			if err := s.reopen(); err != nil {
 				return err
 			}
 			continue
@@ -75,25 +75,27 @@ func (s *session) settle(ctx context.Context) error {
 	return nil
 }
 
-// again opens the session anew, after its arena was retired.
-func (s *session) again() error {
+// reopen resumes the session and maps the table again, after the old one was retired.
+func (s *session) reopen() error {
 	s.drop()
 	return s.do(context.Background(), func(*conn) error { return nil })
 }
 
-// do has the server do something, and waits while it is away. What is asked for may be done twice.
+// do runs a request, reconnecting and retrying while the server is unavailable. A request whose answer was lost
+// is executed twice. That is safe because a session has one request in progress at a time, puts and deletes are
+// absolute, and the server accepts a repeated commit.
 func (s *session) do(ctx context.Context, ask func(*conn) error) error {
-	start, wait, told := time.Now(), firstPause, false
+	start, wait, warned := time.Now(), firstPause, false
 	deadline := start.Add(s.cfg.Wait)
 	for {
 		err := s.attempt(deadline, ask)
 		if err == nil {
-			if told {
+			if warned {
 				s.cfg.Log.Warn("state server is back", zap.Stringer("state", s), zap.Duration("after", time.Since(start)))
 			}
 			return nil
 		}
-		if !away(err) {
+		if !isUnavailable(err) {
 			return fmt.Errorf("%s: %w", s, err)
 		}
 		s.drop()
@@ -101,14 +103,14 @@ func (s *session) do(ctx context.Context, ask func(*conn) error) error {
 		if left <= 0 {
 			return fmt.Errorf("%s: no answer at %s within %v: %w: %w", s, s.cfg.Socket, s.cfg.Wait, ErrAway, err)
 		}
-		if !told && time.Since(start) > quiet {
+		if !warned && time.Since(start) > warnAfter {
 			s.cfg.Log.Warn("waiting for the state server", zap.Stringer("state", s), zap.String("socket", s.cfg.Socket), zap.Error(err))
-			told = true
+			warned = true
 		}
 		if err := clock.Wait(ctx, min(wait, left)); err != nil {
 			return fmt.Errorf("%s: %w", s, err)
 		}
-		wait = min(2*wait, longestPause)
+		wait = min(2*wait, maxPause)
 	}
 }
 
@@ -124,7 +126,8 @@ func (s *session) attempt(deadline time.Time, ask func(*conn) error) error {
 	return ask(s.conn)
 }
 
-// connect opens the state, the first time or again, and maps the arena.
+// connect opens or resumes the session on a new connection, and maps the arena. If the arena cannot be mapped,
+// the session falls back to reading through the server.
 func (s *session) connect(deadline time.Time) error {
 	c, err := dial(s.cfg.Socket, deadline)
 	if err != nil {
@@ -138,9 +141,10 @@ func (s *session) connect(deadline time.Time) error {
 	if s.cfg.Remote {
 		return nil
 	}
-	if s.table, err = mapTable(&o); err != nil {
-		if away(err) {
-			return err // the server is being started again
+	s.table, err = mapTable(&o)
+	if err != nil {
+		if isUnavailable(err) {
+			return err // the server is restarting
 		}
 		s.cfg.Log.Warn("reads go through the state server", zap.Stringer("state", s), zap.Error(err))
 		s.table, s.cfg.Remote = nil, true
@@ -148,14 +152,14 @@ func (s *session) connect(deadline time.Time) error {
 	return nil
 }
 
-// drop gives up the connection and the mapping.
+// drop discards the connection and the mapping.
 func (s *session) drop() {
 	if s.table != nil {
 		s.table.close()
 		s.table = nil
 	}
 	if s.conn != nil {
-		_ = s.conn.close() // it was of no use
+		_ = s.conn.close() // the connection is being abandoned anyway
 		s.conn = nil
 	}
 }

@@ -2,7 +2,7 @@
 
 package client
 
-// This file is the state of a task.
+// This file implements stateapi.State on top of a session.
 
 import (
 	"context"
@@ -18,20 +18,20 @@ import (
 )
 
 const (
-	// maxKey and maxValue are the longest ones.
+	// maxKey and maxValue limit the length of keys and values, in bytes.
 	maxKey   = 32 << 10
 	maxValue = 64 << 20
 	// pageSize is how many bytes of entries an iteration asks for at a time.
 	pageSize = 1 << 20
 )
 
-// Config says where the server is.
+// Config configures a client.
 type Config struct {
-	// Socket is the server's, see SocketVariable.
+	// Socket is the path of the server's socket; see SocketVariable.
 	Socket string
-	// Wait bounds how long a call waits while the server is away. 0 is DefaultWait.
+	// Wait limits how long a call waits for an unavailable server. 0 means DefaultWait.
 	Wait time.Duration
-	// Remote has all reads go through the server.
+	// Remote sends all reads to the server instead of mapping its shared memory.
 	Remote bool
 	Log    *zap.Logger
 }
@@ -39,32 +39,34 @@ type Config struct {
 // SocketVariable is the environment variable with the socket of the machine's state server.
 const SocketVariable = "GUST_STATE_SOCKET"
 
-// DefaultWait is shorter than Storm's time-outs of messages and of children are by default.
+// DefaultWait is shorter than Storm's default timeouts for messages and for child processes.
 const DefaultWait = 20 * time.Second
 
-// ErrAway is a server that did not answer within Config.Wait.
+// ErrAway reports that the server was unreachable, or did not answer, for all of Config.Wait.
 var ErrAway = errors.New("the state server is away")
 
 // State is an open state.
 type State struct {
 	session *session
 
+	// dirty holds the changes that have not been sent to the server.
 	dirty     *changes
-	prepared  *changes // nil: nothing is prepared
-	txid      int64    // of prepared
-	committed []commit // not yet seen in the table, oldest first
+	prepared  *changes // nil if nothing is prepared
+	txid      int64    // the txid of prepared
+	committed []commit // commits that the table may not have yet, oldest first
 	batch     stateapi.Batch
 }
 
 var _ stateapi.State = (*State)(nil)
 
-// commit is what a commit changed.
+// commit holds the changes of one commit.
 type commit struct {
 	number  uint64
 	changes *changes
 }
 
-// Open opens a state, which fences whoever has it open, and waits until the table shows all that was committed. ctx ends the waiting.
+// Open opens a state, which fences any other client that has it open, and waits until the table shows
+// everything that was committed. Cancelling ctx ends the wait.
 func Open(ctx context.Context, cfg Config, d stateapi.Definition) (*State, error) {
 	if cfg.Wait == 0 {
 		cfg.Wait = DefaultWait
@@ -101,7 +103,7 @@ func (s *State) Get(dst, key []byte) ([]byte, bool, error) {
 		if t == nil {
 			return s.session.get(dst, key)
 		}
-		s.forget()
+		s.dropApplied()
 		for _, c := range slices.Backward(s.committed) {
 			if e, ok := c.changes.get(key); ok {
 				return e.append(dst)
@@ -112,7 +114,7 @@ func (s *State) Get(dst, key []byte) ([]byte, bool, error) {
 		case err == nil:
 			return out, ok, nil
 		case t.gone(err):
-			if err := s.session.again(); err != nil {
+			if err := s.session.reopen(); err != nil {
 				return dst, false, err
 			}
 		default:
@@ -128,8 +130,8 @@ func (e *change) append(dst []byte) ([]byte, bool, error) {
 	return append(dst, e.value...), true, nil
 }
 
-// forget drops the commits that the table has by now.
-func (s *State) forget() {
+// dropApplied discards the commits that the table now has.
+func (s *State) dropApplied() {
 	if len(s.committed) == 0 {
 		return
 	}
@@ -154,7 +156,7 @@ func (s *State) Put(key, value []byte) error {
 
 // Delete removes key.
 func (s *State) Delete(key []byte) error {
-	if len(key) <= maxKey { // a longer one is not there
+	if len(key) <= maxKey { // a longer key cannot exist
 		s.dirty.delete(key)
 	}
 	return nil
@@ -167,13 +169,14 @@ func (s *State) fits(what string, n, limit int) error {
 	return fmt.Errorf("%s: %s of %d bytes, %d are allowed: %w", s.session, what, n, limit, stateapi.ErrTooLarge)
 }
 
-// All yields every key with its value, valid until the next one. The state must not be changed meanwhile.
+// All yields every key with its value. The slices are valid until the next step, and the state must not be
+// changed during the iteration.
 func (s *State) All(err *error) iter.Seq2[[]byte, []byte] {
 	return func(yield func([]byte, []byte) bool) { *err = s.each(yield) }
 }
 
 func (s *State) each(yield func([]byte, []byte) bool) error {
-	over := newChanges() // the server's answers have all that is committed
+	over := newChanges() // uncommitted changes, which override the server's entries
 	if s.prepared != nil {
 		over.merge(s.prepared)
 	}
@@ -188,7 +191,8 @@ func (s *State) each(yield func([]byte, []byte) bool) error {
 				return nil
 			}
 		}
-		if cursor = next; cursor == 0 {
+		cursor = next
+		if cursor == 0 {
 			break
 		}
 	}
@@ -218,7 +222,7 @@ func (s *State) Prepare(txid int64) error {
 	return nil
 }
 
-// Commit makes visible for good what was prepared under txid.
+// Commit commits the changes that were prepared under txid.
 func (s *State) Commit(txid int64) error {
 	number, err := s.session.commit(txid)
 	if err != nil {
@@ -231,7 +235,7 @@ func (s *State) Commit(txid int64) error {
 	return nil
 }
 
-// CommitNow makes the changes visible for good.
+// CommitNow commits the unprepared changes in one step.
 func (s *State) CommitNow() error {
 	s.batch.Reset()
 	s.dirty.into(&s.batch)
@@ -245,26 +249,27 @@ func (s *State) CommitNow() error {
 	return nil
 }
 
-// keep remembers changes until the table has them. The server itself has them at once.
+// keep remembers committed changes until the table has them. Reads through the server do not need that, because
+// the server waits for its table.
 func (s *State) keep(number uint64, c *changes) {
 	if s.session.table == nil {
 		s.committed = nil
 		return
 	}
-	s.forget() // here too: a bolt may never read
+	s.dropApplied() // also here, because a bolt may never read
 	if len(c.list) > 0 {
 		s.committed = append(s.committed, commit{number, c})
 	}
 }
 
-// shrink lets go of what an unusually large batch took.
+// shrink releases the buffer of an unusually large batch.
 func (s *State) shrink() {
 	if cap(s.batch.Bytes()) > 4<<20 {
 		s.batch = stateapi.Batch{}
 	}
 }
 
-// Rollback drops what is prepared and what is not yet prepared.
+// Rollback drops all uncommitted changes, whether prepared or not.
 func (s *State) Rollback() error {
 	if err := s.session.rollback(); err != nil {
 		return err

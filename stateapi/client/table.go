@@ -2,7 +2,7 @@
 
 package client
 
-// This file reads the arena in place.
+// This file reads the server's shared memory directly.
 
 import (
 	"errors"
@@ -13,13 +13,14 @@ import (
 	tables "github.com/gust-stream/gust/stateapi/table"
 )
 
-// table is the server's table of this state, mapped.
+// table is a read-only mapping of the server's table for one state.
 type table struct {
 	view   *arena.View
 	reader *tables.Reader
 }
 
-// mapTable maps what an opening named. An arena that has been retired meanwhile is a server that is being started again.
+// mapTable maps the table that the answer to an open refers to. If the arena has been retired since, the server
+// is restarting, and the error wraps ErrNotReady.
 func mapTable(o *opened) (*table, error) {
 	view, err := arena.Map(o.Arena, o.ArenaID)
 	if errors.Is(err, tables.ErrRetired) {
@@ -41,7 +42,7 @@ func (t *table) Get(dst, key []byte) ([]byte, bool, error) {
 	return value, found, err
 }
 
-// Applied is a commit that the table has, with all before it; 0 if the arena has been retired.
+// Applied returns the commit number up to which the table is complete, or 0 if the table has been retired.
 func (t *table) Applied() uint64 {
 	commit, err := t.reader.Applied()
 	if err != nil {
@@ -50,13 +51,14 @@ func (t *table) Applied() uint64 {
 	return commit
 }
 
-// Retired says whether the state must be opened again.
+// Retired reports whether the state must be opened again.
 func (t *table) Retired() bool {
 	_, err := t.reader.Applied()
 	return err != nil
 }
 
-// gone says whether a Get failed because the state must be opened again; else the server has to be asked.
+// gone reports whether Get failed because the state must be opened again. After any other error, the caller
+// asks the server for the key.
 func (t *table) gone(err error) bool { return errors.Is(err, tables.ErrRetired) }
 
 func (t *table) close() { _ = t.view.Close() }

@@ -2,7 +2,7 @@
 
 package client
 
-// This file is the state of a component's task.
+// This file ties a state to a bolt's task and to the acking of its tuples.
 
 import (
 	"cmp"
@@ -28,15 +28,18 @@ type Task struct {
 	held []*component.Tuple
 }
 
-// ForTask opens the state of a bolt that is being prepared, linked into a worker or as a child of one. Keys and values are bytes.
+// ForTask opens the state of a bolt that is being prepared, whether the bolt is linked into a worker or runs as
+// its child process. Keys and values are raw bytes.
 //
-// A tuple is acked after the state that it changed is committed, or a crash between the two loses its change. So a bolt gives each tuple to Hold where it
-// would ack it, and calls CommitAndAck at each tick. A tuple that is replayed after a crash changes the state again: counts are at least what they
-// should be, and exact where a change sets what it would set the second time.
+// A tuple must be acked only after its change is committed, or a crash between the two would lose the change. A
+// bolt therefore passes each tuple to Hold instead of acking it, and calls CommitAndAck on each tick. A tuple
+// that is replayed after a crash changes the state again. Counts can thus be too high but never too low, and
+// idempotent updates are exact.
 func ForTask(ctx *component.Context, out *component.Output) (*Task, error) {
 	socket := cmp.Or(ctx.StateSocket, os.Getenv(SocketVariable))
 	if socket == "" {
-		return nil, fmt.Errorf("state of task %d of %s: %s is not set: this worker's supervisor keeps no state", ctx.Task, ctx.Component, SocketVariable)
+		return nil, fmt.Errorf("state of task %d of %s: %s is not set: this worker's supervisor keeps no state",
+			ctx.Task, ctx.Component, SocketVariable)
 	}
 	d, err := DefinitionOf(ctx)
 	if err != nil {
@@ -49,7 +52,7 @@ func ForTask(ctx *component.Context, out *component.Output) (*Task, error) {
 	return &Task{State: s, out: out}, nil
 }
 
-// waitOf is two thirds of the shortest time after which Storm gives up what waits: a tuple, or a child that does not answer.
+// waitOf returns two thirds of the message timeout or of the child process timeout, whichever is shorter.
 func waitOf(conf map[string]any) time.Duration {
 	seconds := func(key string) time.Duration {
 		if n, ok := conf[key].(int64); ok && n > 0 {
@@ -61,7 +64,7 @@ func waitOf(conf map[string]any) time.Duration {
 	return min(cmp.Or(seconds("topology.message.timeout.secs"), DefaultWait*3/2), child) * 2 / 3
 }
 
-// DefinitionOf says whose state a task's is.
+// DefinitionOf returns the definition of a task's state.
 func DefinitionOf(ctx *component.Context) (stateapi.Definition, error) {
 	topology, _ := ctx.Conf["topology.name"].(string)
 	if topology == "" {
@@ -90,11 +93,11 @@ func DefinitionOf(ctx *component.Context) (stateapi.Definition, error) {
 // Hold keeps a tuple until the changes made so far are committed.
 func (t *Task) Hold(of *component.Tuple) { t.held = append(t.held, of) }
 
-// Held is how many tuples wait.
+// Held returns the number of tuples that wait for a commit.
 func (t *Task) Held() int { return len(t.held) }
 
-// CommitAndAck commits the changes and acks the tuples that wait. If that fails, it takes back the changes and fails the tuples, so that they are
-// replayed, and returns why.
+// CommitAndAck commits the changes and acks the held tuples. If the commit fails, it discards the buffered
+// changes, fails the tuples so that they are replayed, and returns the error.
 func (t *Task) CommitAndAck() error {
 	settle := t.out.Ack
 	err := t.CommitNow()
@@ -113,7 +116,7 @@ func (t *Task) CommitAndAck() error {
 // Close commits, acks and ends the session.
 func (t *Task) Close() error { return errors.Join(t.CommitAndAck(), t.State.Close()) }
 
-// loggerOf writes into the component's own log.
+// loggerOf returns a logger that writes warnings and errors to the component's log.
 func loggerOf(out *component.Output) *zap.Logger {
 	lines := zapcore.NewConsoleEncoder(zapcore.EncoderConfig{MessageKey: "M", EncodeDuration: zapcore.StringDurationEncoder, SkipLineEnding: true})
 	return zap.New(zapcore.NewCore(lines, zapcore.AddSync(logWriter{out}), zapcore.WarnLevel))

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file chooses a segment's kind and size for what it is to hold.
+// This file chooses the kind and the size of a segment for its entries.
 
 package segment
 
-// Stats says what a segment holds or is to hold. The zero value is nothing.
+// Stats summarizes a set of entries. The zero value is the empty set.
 type Stats struct {
 	Entries int
 
-	packed, records    int // bytes that the entries take in those kinds
+	packed, records    int // bytes that the entries would occupy in those kinds
 	largest            int // size of the largest entry in kind Packed
-	keySize, valueSize int // all entries', unless mixed
+	keySize, valueSize int // sizes common to all entries, unless mixed is set
 	mixed, flagged     bool
 }
 
@@ -19,7 +19,7 @@ func (s *Stats) Add(keyLength, valueLength int, flags byte) {
 	s.AddAll(statsOf(1, keyLength, valueLength, flags))
 }
 
-// statsOf is the sum of entries of one size.
+// statsOf returns the Stats of a number of entries that all have the same sizes.
 func statsOf(entries, keyLength, valueLength int, flags byte) Stats {
 	size := packedSize(keyLength, valueLength)
 	return Stats{
@@ -46,7 +46,7 @@ func (s *Stats) AddAll(o Stats) {
 	s.flagged = s.flagged || o.flagged
 }
 
-// Measure counts what a segment holds.
+// Measure returns the Stats of a segment's entries.
 func Measure(seg []byte) (Stats, error) {
 	if err := checkHeader(seg); err != nil {
 		return Stats{}, err
@@ -62,7 +62,7 @@ func Measure(seg []byte) (Stats, error) {
 	return s, err
 }
 
-// MeasureHalves counts what two segments would hold, into which the next bit of the hash divides this one.
+// MeasureHalves returns the Stats of the two segments into which the next hash bit would split this one.
 func MeasureHalves(seg []byte) (halves [2]Stats, err error) {
 	if err := checkHeader(seg); err != nil {
 		return halves, err
@@ -89,7 +89,7 @@ func MeasureHalves(seg []byte) (halves [2]Stats, err error) {
 	return halves, err
 }
 
-// Sizes of segments are multiples of the grain: of a page from wholePages on.
+// A segment's length is a multiple of grain, or of page once it reaches wholePages.
 const (
 	grain      = 64
 	page       = 4096
@@ -103,16 +103,17 @@ func roundLength(n int) uint32 {
 	return uint32((n + grain - 1) / grain * grain)
 }
 
-// grown is n with room to grow by a sixteenth; what rounding adds comes on top.
+// grown returns n plus a sixteenth as room to grow, before any rounding.
 func grown(n int) int { return n + n/16 + 1 }
 
 const (
-	fixedLeastSlots = 3  // with fewer slots a block, searches are long
-	fixedGrowth     = 10 // Fixed grows by a tenth, which keeps an entry of 24 bytes below 32
-	fixedWorth      = 20 // Fixed is faster than Packed: worth this part of the size
+	fixedMinSlots = 3  // with fewer slots in a block, searches get long
+	fixedGrowth   = 10 // Fixed grows by a tenth, which keeps an entry of 24 bytes below 32
+	fixedWorth    = 20 // Fixed is faster, so it may be a twentieth larger than the best other kind
 )
 
-// Choose is the kind and size for what Stats says, with room to grow. More than MaxEntries entries or a length above SlotSize ask for a split.
+// Choose returns the kind and the size for the given entries, with room to grow. If there are more than
+// MaxEntries, or the length exceeds SlotSize, the caller must split the segment.
 func Choose(s Stats) Shape {
 	best := chooseRecords(s)
 	if s.flagged {
@@ -123,7 +124,7 @@ func Choose(s Stats) Shape {
 			best = p
 		}
 	}
-	if s.Entries > 0 && !s.mixed && s.largest <= BlockSize/fixedLeastSlots && fixedSlots(uint8(s.keySize), uint8(s.valueSize)) >= fixedLeastSlots {
+	if s.Entries > 0 && !s.mixed && s.largest <= BlockSize/fixedMinSlots && fixedSlots(uint8(s.keySize), uint8(s.valueSize)) >= fixedMinSlots {
 		if f := chooseFixed(s); f.Length <= best.Length+best.Length/fixedWorth {
 			best = onLadder(f, s.Entries)
 		}
@@ -131,8 +132,9 @@ func Choose(s Stats) Shape {
 	return best
 }
 
-// onLadder gives a large segment of 8-byte keys and values one of four sizes, which lead evenly from a half to a whole of MaxEntries. By tenths it
-// takes seven rebuilds from split to split, the last for room that is never used; with four, fewer than one in a thousand inserts meet one.
+// onLadder gives a large segment of 8-byte keys and values one of four sizes, evenly spaced between half of
+// MaxEntries and all of it. Growing by tenths would take seven rebuilds between two splits, and the room from
+// the last would never be used. With four sizes, fewer than one insert in a thousand causes a rebuild.
 func onLadder(shape Shape, entries int) Shape {
 	if shape.KeySize != 8 || shape.ValueSize != 8 || grown(entries) < MaxEntries/2 || entries > MaxEntries {
 		return shape
@@ -148,7 +150,7 @@ func onLadder(shape Shape, entries int) Shape {
 
 const (
 	lowestRung  = 21 // pages
-	ladderSlack = 12 // in place of fixedSlack: after a longer step an entry still takes less than 22 bytes
+	ladderSlack = 12 // replaces fixedSlack, so that an entry still takes under 22 bytes after a large step
 )
 
 // limit8 is fixedLimit for keys and values of 8 bytes.
@@ -186,7 +188,7 @@ func chooseRecords(s Stats) Shape {
 
 func divideUp(a, b int) int { return (a + b - 1) / b }
 
-// Larger is a shape with a sixteenth more room: for a segment that has become Full while it was rebuilt.
+// Larger returns a shape with a sixteenth more room, for when a rebuild finds the current shape too small.
 func (s Shape) Larger() Shape {
 	if s.Kind == Records {
 		words := grown(int(s.Blocks)) + 1
@@ -199,7 +201,7 @@ func (s Shape) Larger() Shape {
 	return larger
 }
 
-// Sparse says whether a rebuild would give back a quarter of the segment or more.
+// Sparse reports whether a rebuild would free at least a quarter of the segment.
 func Sparse(seg []byte) bool {
 	var want Shape
 	s := Stats{Entries: Entries(seg), keySize: int(seg[atKeySize]), valueSize: int(seg[atValueSize])}

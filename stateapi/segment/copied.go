@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file looks for keys in a segment that another process may change at the same time.
+// This file searches a segment that another process may be changing concurrently.
 
 package segment
 
@@ -11,7 +11,8 @@ import (
 	"slices"
 )
 
-// Copy is what a reader copies of a segment before it looks at it. The zero value is ready; a Copy serves one goroutine.
+// Copy is a reader's scratch space, into which it copies parts of a segment before it interprets them. The zero
+// value is ready to use. It is not safe for concurrent use.
 type Copy struct {
 	header [HeaderSize]byte
 	block  block
@@ -21,8 +22,9 @@ type Copy struct {
 // firstOfRecord is how much of a record is copied before its length is known.
 const firstOfRecord = 256
 
-// FindCopied looks for a key in bytes that may change under it or be no segment any more: the answer, which lies in c until the next call, holds
-// only if the sequence number is then still what it was. ErrCorrupt holds on the same condition.
+// FindCopied looks up a key in memory that may change during the call, or may no longer be a segment. The value
+// points into c and is valid until the next call. The result, including ErrCorrupt, counts only if the
+// segment's sequence number is unchanged afterwards.
 func FindCopied(seg []byte, c *Copy, hash uint64, key []byte) (Value, bool, error) {
 	if len(seg) < HeaderSize {
 		return Value{}, false, fmt.Errorf("%d bytes: %w", len(seg), ErrCorrupt)
@@ -42,7 +44,7 @@ func FindCopied(seg []byte, c *Copy, hash uint64, key []byte) (Value, bool, erro
 	return Value{}, false, fmt.Errorf("kind %d: %w", c.header[atKind], ErrCorrupt)
 }
 
-// next copies block i and says which one follows.
+// next copies block i and returns the index of the next block.
 func (c *Copy) next(seg []byte, i, blocks uint32) (uint32, error) {
 	b := blockAt(seg, i)
 	if b == nil {
@@ -114,7 +116,7 @@ const wordsAtOnce = BlockSize / 4
 
 func (c *Copy) records(seg []byte, hash uint64, key []byte) (Value, bool, error) {
 	words, end := get32(c.header[:], atBlocks), get32(c.header[:], atUsed)
-	if words > mostWords || recordStart(words) > end || uint64(end) > uint64(len(seg)) {
+	if words > maxWords || recordStart(words) > end || uint64(end) > uint64(len(seg)) {
 		return Value{}, false, fmt.Errorf("%d index words, use up to %d of %d bytes: %w", words, end, len(seg), ErrCorrupt)
 	}
 	index := seg[HeaderSize:recordStart(words)]
@@ -145,7 +147,7 @@ func (c *Copy) records(seg []byte, hash uint64, key []byte) (Value, bool, error)
 	return Value{}, false, nil
 }
 
-// take copies the record that an index word leads to.
+// take copies the record that an index word points to.
 func (c *Copy) take(seg []byte, w, words, end uint32) (record, error) {
 	start := wordOffset(w)
 	if start < recordStart(words) || start >= end {
@@ -168,7 +170,7 @@ func (c *Copy) take(seg []byte, w, words, end uint32) (record, error) {
 	return r, nil
 }
 
-// recordLength reads how long the record at the start of b is, without padding; b may be a part of it.
+// recordLength returns the length, without padding, of the record at the start of b. b need not hold all of it.
 func recordLength(b []byte) (uint64, bool) {
 	keyLength, n := binary.Uvarint(b[1:])
 	if n <= 0 {

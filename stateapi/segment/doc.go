@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package segment is the inside of one segment of keyed state: up to 8 Ki entries in one piece of bytes, in one of three kinds
-// (fixed, packed, records) that ../DESIGN.md lays out byte by byte. It finds, puts, deletes and walks entries, chooses kind and size, rebuilds
-// and checks. It is not concerned with where segments lie, with locks, sequence numbers or long values: its user is stateapi/table. It
-// stands for the inside of Storm's InMemoryKeyValueState's HashMap.
+// Package segment implements one segment of a keyed-state table: up to 8,192 entries in a contiguous byte
+// slice. A segment has one of three kinds, fixed, packed or records, whose layouts ../DESIGN.md specifies. The
+// package finds, puts, deletes and iterates over entries, chooses a kind and a size, and rebuilds and verifies
+// segments. Its caller, stateapi/table, takes care of allocation, sequence numbers and long values.
 //
-// The stores of Put and Delete come in an order that keeps every other entry whole if the process dies between any two of them; where bytes must
-// shift, the caller is told before, so that it can save them (Undo).
+// Put and Delete order their writes so that all other entries stay intact if the process dies between any two
+// of them. Before they shift bytes, they let the caller save those bytes through [Undo].
 package segment

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is kind Fixed: blocks of one-byte tags and entries that are all of one size.
+// This file implements the kind Fixed, whose blocks hold one-byte tags and entries of a single size.
 
 package segment
 
@@ -12,7 +12,7 @@ import (
 
 type block = [BlockSize]byte
 
-// blockAt is block i, or nil if it is not all in seg.
+// blockAt returns block i, or nil if it is not entirely within seg.
 func blockAt(seg []byte, i uint32) *block {
 	start := HeaderSize + uint64(i)*BlockSize
 	if start+BlockSize > uint64(len(seg)) {
@@ -29,7 +29,7 @@ func fixedSlots(keySize, valueSize uint8) int {
 // fixedTag is the tag of a key in its block.
 func fixedTag(hash uint64) byte { return byte(1 + hash&255%255) }
 
-// fixedForm is what of a segment's shape a search needs.
+// fixedForm holds the parameters of a segment that a search needs.
 type fixedForm struct {
 	blocks     uint32
 	slots      int
@@ -55,14 +55,16 @@ const (
 	highBits = 0x8080808080808080
 )
 
-// zeroBytes has the high bit of each byte of w that is 0. Bits above the lowest one that is set may be wrong.
+// zeroBytes sets the high bit of each byte of w that is 0. Bits above the lowest set bit may be false
+// positives.
 func zeroBytes(w uint64) uint64 { return (w - lowBits) &^ w & highBits }
 
-// gather makes 8 bits of the high bits of 8 bytes.
+// gather packs the high bits of 8 bytes into 8 bits.
 func gather(m uint64) uint64 { return m >> 7 * 0x0102040810204080 >> 56 }
 
-// matches has a bit for each of 16 tags from first on (a multiple of 8) that is tag, and for some others: who searches compares tag and key. The lowest
-// bit is right. It does not branch: a wrong guess costs as much as the memory that it waits for.
+// matches compares tag with the 16 tags from first on, which must be a multiple of 8, and returns one bit for
+// each match. All but the lowest bit may be false positives, so the caller compares the tag and the key. It has
+// no branches, because a misprediction costs as much as the wait for memory.
 func matches(b *block, tag byte, first, slots int) uint64 {
 	all := uint64(tag) * lowBits
 	low := zeroBytes(binary.LittleEndian.Uint64(b[first&(BlockSize-8):]) ^ all)
@@ -70,13 +72,13 @@ func matches(b *block, tag byte, first, slots int) uint64 {
 	return (gather(low) | gather(high)<<8) & (1<<uint(slots-first) - 1)
 }
 
-// fixedSlot looks for a key in a block: its entry's slot, or -1.
+// fixedSlot returns the slot of a key in a block, or -1.
 func fixedSlot(b *block, f *fixedForm, tag byte, key []byte) int {
 	for first := 0; first < f.slots; first += 16 {
 		for m := matches(b, tag, first, f.slots); m != 0; m &= m - 1 {
 			slot := first + bits.TrailingZeros64(m)
 			start := f.entries + slot*(f.key+f.value)
-			// A bit may be wrong, and a free slot may have the key still.
+			// The match may be a false positive, and a free slot may still hold the key.
 			if end := start + f.key; end <= BlockSize && string(b[start:end]) == string(key) && b[slot] == tag {
 				return slot
 			}
@@ -123,13 +125,13 @@ func fixedFind(seg []byte, hash uint64, key []byte) (Value, bool) {
 	return Value{Bytes: f.valueAt(b, slot)}, true
 }
 
-// fixedLimit is how many entries n blocks take before they must become more.
+// fixedLimit returns how many entries the blocks may hold before the segment must grow.
 func fixedLimit(blocks uint32, slots int) uint32 {
 	all := blocks * uint32(slots)
 	return all - all*fixedSlack/256
 }
 
-// fixedSlack is the share of slots, of 256, that stays free so that searches stay short.
+// fixedSlack is the fraction of slots, in 256ths, that stays free to keep searches short.
 const fixedSlack = 20
 
 func fixedPut(seg []byte, hash uint64, key []byte, v Value) Result {
@@ -150,7 +152,7 @@ func fixedPut(seg []byte, hash uint64, key []byte, v Value) Result {
 	return Added
 }
 
-// store copies a value; eight bytes in one piece.
+// store copies a value. It copies one of eight bytes with a single write.
 func store(to, from []byte) {
 	if len(to) == 8 && len(from) == 8 {
 		binary.LittleEndian.PutUint64(to, binary.LittleEndian.Uint64(from))
@@ -200,7 +202,8 @@ func fixedFree(b *block, slots int) int {
 	return -1
 }
 
-// spill counts an entry that passed a full block. From 255 on nobody knows how many there are, and the count stays.
+// spill counts an entry that overflowed a full block. The counter saturates at 255 and is then never
+// decremented.
 func spill(b *block, at int) {
 	if b[at] < 255 {
 		b[at]++
@@ -213,7 +216,7 @@ func unspill(b *block, at int) {
 	}
 }
 
-// unspillRange takes back a count in the blocks from first to before last, where an entry has been that is gone.
+// unspillRange decrements the spill counters of the blocks [first, last), which a removed entry had overflowed.
 func unspillRange(seg []byte, first, last, blocks uint32, at int) {
 	for i := first; i != last; {
 		if b := blockAt(seg, i); b != nil {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is kind Fixed for keys and values of 8 bytes, which most memory is in: what fixed.go does, without what sizes cost.
+// This file specializes the kind Fixed for keys and values of 8 bytes. It does the same as fixed.go, with
+// constant sizes.
 
 package segment
 
@@ -10,7 +11,7 @@ import (
 	"unsafe"
 )
 
-// What a block of keys and values of 8 bytes holds.
+// The number of slots, and the offset of the first entry, in a block of 8-byte keys and values.
 const (
 	slots8   = (BlockSize - 1) / 17
 	entries8 = slots8 + 1
@@ -21,8 +22,9 @@ func isFixed8(seg []byte) bool {
 	return binary.LittleEndian.Uint32(seg[atDepth:])>>8 == want
 }
 
-// find8 is where in seg the value of a key is, or below 0. It is short, since the processor works on several searches at once, as far as its window
-// reaches. Where it looks is in bounds also while seg changes, so it serves all readers.
+// find8 returns the offset of a key's value in seg, or a negative number. It is kept short so that several
+// searches fit into the processor's out-of-order window. Its accesses stay in bounds even if seg changes, so
+// concurrent readers use it too.
 func find8(seg []byte, blocks uint32, depth uint8, hash, key uint64) int {
 	i, tag := Place(hash, depth, blocks), fixedTag(hash)
 	all := uint64(tag) * lowBits
@@ -31,15 +33,15 @@ func find8(seg []byte, blocks uint32, depth uint8, hash, key uint64) int {
 		if start+BlockSize > len(seg) {
 			break
 		}
-		b := (*block)(unsafe.Pointer(&seg[start])) // what it is all of has just been checked
+		b := (*block)(unsafe.Pointer(&seg[start])) // the bounds were checked just above
 		low := binary.LittleEndian.Uint64(b[0:8]) ^ all
 		high := binary.LittleEndian.Uint64(b[8:16]) ^ all
-		// The bit for slot s is 8*s of the first eight, 8*(s-8)+7 of the others; the spill byte has none.
+		// Slot s has bit 8*s if s < 8, and bit 8*(s-8)+7 otherwise. The spill byte has no bit.
 		for m := zeroBytes(low)>>7 | zeroBytes(high)&(highBits>>8); m != 0; m &= m - 1 {
 			bit := bits.TrailingZeros64(m)
 			slot := bit>>3 + bit&1<<3
 			entry := (entries8 + 16*slot) & (BlockSize - 16)
-			// A bit may be wrong, and a free slot may have the key still.
+			// The match may be a false positive, and a free slot may still hold the key.
 			if binary.LittleEndian.Uint64(b[entry:]) == key && b[slot&15] == tag {
 				return start + entry + 8
 			}
@@ -54,7 +56,7 @@ func find8(seg []byte, blocks uint32, depth uint8, hash, key uint64) int {
 	return -1
 }
 
-// put8 is Put for a segment and an entry of this form.
+// put8 is Put for keys and values of 8 bytes.
 func put8(seg []byte, hash, key, value uint64) Result {
 	blocks, depth := get32(seg, atBlocks), seg[atDepth]
 	if at := find8(seg, blocks, depth, hash, key); at >= 0 {
@@ -84,7 +86,8 @@ func free8(b *block) uint64 {
 	return (gather(low) | gather(high)<<8) & (1<<slots8 - 1)
 }
 
-// insertFixed8 adds an entry that is not there, from block at on. It does not count it.
+// insertFixed8 adds a new entry in the first block with room, starting at block at. The caller updates the
+// entry count.
 func insertFixed8(seg []byte, blocks, at uint32, hash, key, value uint64) bool {
 	for range blocks {
 		b := blockAt(seg, at)

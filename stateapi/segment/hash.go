@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the hash of keys and the place that it gives a key.
+// This file hashes keys, and maps a hash to its place in a segment.
 
 package segment
 
@@ -22,7 +22,7 @@ func Hash(key []byte) uint64 {
 	return xxhash.Sum64(key)
 }
 
-// The numbers of XXH64.
+// The constants of XXH64.
 const (
 	prime1 = 0x9E3779B185EBCA87
 	prime2 = 0xC2B2AE3D27D4EB4F
@@ -31,12 +31,13 @@ const (
 	prime5 = 0x27D4EB2F165667C5
 )
 
-// hash8 is XXH64 of the 8 bytes of a little-endian number. It is small enough to go into loops, where several run at once.
+// hash8 is XXH64 of the 8 bytes of a little-endian number. It is small enough to be inlined into loops, where
+// the processor overlaps several hashes.
 func hash8(key uint64) uint64 {
 	return avalanche(absorb(prime5+8, key))
 }
 
-// absorb takes in 8 bytes of a key of fewer than 32.
+// absorb mixes in 8 bytes of a key that is shorter than 32 bytes.
 func absorb(h, word uint64) uint64 {
 	return bits.RotateLeft64(h^bits.RotateLeft64(word*prime2, 31)*prime1, 27)*prime1 + prime4
 }
@@ -48,7 +49,7 @@ func avalanche(h uint64) uint64 {
 	return h ^ h>>32
 }
 
-// Place is where the search for a key begins, of n blocks or index words.
+// Place returns the index, among n blocks or index words, at which the search for a key begins.
 func Place(hash uint64, depth uint8, n uint32) uint32 {
 	return uint32((hash << depth >> 32) * uint64(n) >> 32)
 }

@@ -16,18 +16,18 @@ const (
 	BlockSize  = 256
 	SlotSize   = 256 << 10 // longest segment
 	MaxEntries = 8192
-	LongValue  = 32 << 10 // longer values lie outside of segments
-	MaxKey     = 32 << 10 // keys lie in segments
+	LongValue  = 32 << 10 // longer values are stored outside the segment
+	MaxKey     = 32 << 10 // keys are always stored in the segment
 )
 
-// A segment's kind says how its entries lie.
+// A segment's kind determines the layout of its entries.
 const (
 	Fixed   = 1 // all keys of one size and all values of one size
 	Packed  = 2 // small entries of any size
 	Records = 3 // anything
 )
 
-// Where the header's fields are.
+// Offsets of the header's fields.
 const (
 	atSequence  = 0
 	atNamespace = 8
@@ -53,7 +53,7 @@ type Shape struct {
 	Length                   uint32 // bytes, header included
 }
 
-// Sequence is the segment's sequence number in place, which is odd while the segment changes.
+// Sequence returns a pointer to the segment's sequence number, which is odd while the segment is being changed.
 func Sequence(seg []byte) *atomic.Uint64 {
 	return (*atomic.Uint64)(unsafe.Pointer(&seg[:HeaderSize][atSequence]))
 }
@@ -61,7 +61,7 @@ func Sequence(seg []byte) *atomic.Uint64 {
 // Namespace is the id of the namespace that the segment belongs to.
 func Namespace(seg []byte) uint64 { return binary.LittleEndian.Uint64(seg[atNamespace:]) }
 
-// Prefix has the hash bits that all the segment's keys share, from the top; Depth says how many.
+// Prefix returns the leading hash bits that all keys of the segment share. Depth gives their number.
 func Prefix(seg []byte) uint64 { return binary.LittleEndian.Uint64(seg[atPrefix:]) }
 
 // Depth is the number of bits of Prefix that count.
@@ -73,7 +73,8 @@ func Kind(seg []byte) uint8 { return seg[atKind] }
 // Entries is the number of entries.
 func Entries(seg []byte) int { return int(binary.LittleEndian.Uint32(seg[atEntries:])) }
 
-// Places is how many places a search may begin at, behind the header, and how many bytes lie from one to the next.
+// Places returns the number of places after the header at which a search may begin, and the distance between
+// them in bytes.
 func Places(seg []byte) (n uint32, stride uint16) {
 	header := (*[HeaderSize]byte)(seg)
 	if stride = BlockSize; header[atKind] == Records {
@@ -93,7 +94,7 @@ func SetPosition(seg []byte, position uint64) {
 	binary.LittleEndian.PutUint64(seg[atPosition:], position)
 }
 
-// SetNamespace sets the id of the namespace: an image gets that of the table in which it is installed.
+// SetNamespace sets the namespace id. An installed image gets the id of the table that receives it.
 func SetNamespace(seg []byte, id uint64) { binary.LittleEndian.PutUint64(seg[atNamespace:], id) }
 
 // ShapeOf is the segment's shape.
@@ -123,7 +124,7 @@ func Init(dst []byte, s Shape, namespace, prefix uint64, depth uint8) {
 	}
 }
 
-// belongs says whether a key with this hash is one of a segment of this prefix and depth.
+// belongs reports whether a hash is in the range of a segment with the given prefix and depth.
 func belongs(hash, prefix uint64, depth uint8) bool { return (hash^prefix)>>(64-depth) == 0 }
 
 func get32(seg []byte, at int) uint32 { return binary.LittleEndian.Uint32(seg[at:]) }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is kind Packed: blocks of small entries of any size, one behind the other.
+// This file implements the kind Packed, whose blocks hold small entries of varying size without gaps.
 
 package segment
 
@@ -11,12 +11,13 @@ import (
 const (
 	packedStart = 2                       // where a block's entries begin
 	packedRoom  = BlockSize - packedStart // bytes for entries
-	packedSpill = 1                       // where the block's spill is
-	inNextByte  = 15                      // as a length in an entry's first byte
+	packedSpill = 1                       // offset of the block's spill counter
+	inNextByte  = 15                      // as a length in an entry's first byte, means that the length follows
 
-	// packedLargest is the largest entry that is taken. Larger ones would pass many blocks and make searches long.
+	// packedLargest is the maximum size of an entry. Larger ones would overflow many blocks and make searches
+	// long.
 	packedLargest = 80
-	// packedReach is how many blocks an entry may pass before the segment must grow.
+	// packedReach is how many blocks an insert tries before the segment must grow.
 	packedReach = 64
 )
 
@@ -32,10 +33,10 @@ func packedSize(keyLength, valueLength int) int {
 	return size
 }
 
-// packedEntry is where an entry's parts are in its block.
+// packedEntry holds the offsets of an entry's parts in its block.
 type packedEntry struct{ start, key, value, end int }
 
-// parseEntry reads the entry at i of a block with entries up to end; ok says that it ends there or before.
+// parseEntry decodes the entry at offset i of a block, and reports whether it ends at or before end.
 func parseEntry(b *block, i, end int) (packedEntry, bool) {
 	e := packedEntry{start: i}
 	lengths := int(b[i&255])
@@ -61,7 +62,7 @@ func packedEnd(b *block) int { return packedStart + min(int(b[0]), packedRoom) }
 // packedIn looks for a key in a block.
 func packedIn(b *block, key []byte) (packedEntry, bool) {
 	end := packedEnd(b)
-	var last byte // most other keys differ in it, which spares a call for each
+	var last byte // most other keys differ in the last byte, which saves a full comparison
 	if len(key) > 0 {
 		last = key[len(key)-1]
 	}
@@ -122,7 +123,7 @@ func packedPut(seg []byte, hash uint64, key []byte, v Value, undo Undo) Result {
 		store(b[e.value:e.end], v.Bytes)
 		return Replaced
 	}
-	// The target is looked for first: nothing has changed when there is none.
+	// Check for room first, so that nothing has changed if there is none.
 	if grow := size - (e.end - e.start); packedEnd(b)+grow > BlockSize && !packedReachable(seg, hash, size) {
 		return Full
 	}
@@ -143,16 +144,17 @@ func packedPut(seg []byte, hash uint64, key []byte, v Value, undo Undo) Result {
 	return Replaced
 }
 
-// undoBlock has a block saved.
+// undoBlock saves a block through undo.
 func undoBlock(undo Undo, at uint32) { undo(int(HeaderSize+at*BlockSize), BlockSize) }
 
-// packedHasRoom says whether one more entry keeps the segment below its limit of use.
+// packedHasRoom reports whether one more entry keeps the segment within its load limit.
 func packedHasRoom(seg []byte, size int) bool {
 	entries, used, blocks := get32(seg, atEntries), get32(seg, atUsed), get32(seg, atBlocks)
 	return entries < MaxEntries && used+uint32(size) <= packedLimit(blocks, used+uint32(size), entries+1)
 }
 
-// packedLimit is how many bytes of entries go into blocks before they must become more: what is left when half an entry is lost at a block's end.
+// packedLimit returns how many bytes of entries the blocks may hold before the segment must grow. It assumes
+// that half an entry is wasted at the end of each block.
 func packedLimit(blocks, used, entries uint32) uint32 {
 	if blocks == 1 {
 		return packedRoom
@@ -161,10 +163,10 @@ func packedLimit(blocks, used, entries uint32) uint32 {
 	return all - all*packedSlack/256
 }
 
-// packedSlack is the share of a block's bytes, of 256, that stays free so that searches stay short.
+// packedSlack is the fraction of a block's bytes, in 256ths, that stays free to keep searches short.
 const packedSlack = 20
 
-// packedReachable says whether a block near a key's place has room for size bytes.
+// packedReachable reports whether a block near a key's place has room for size bytes.
 func packedReachable(seg []byte, hash uint64, size int) bool {
 	blocks := get32(seg, atBlocks)
 	at := Place(hash, seg[atDepth], blocks)
@@ -183,7 +185,8 @@ func packedReachable(seg []byte, hash uint64, size int) bool {
 	return false
 }
 
-// packedAppend adds a key that is not there behind the entries of the first block with room. What it writes counts only with its last store.
+// packedAppend appends a new key to the first block with room. The entry takes effect only when the block's
+// length byte is written, which happens after the entry's own bytes.
 func packedAppend(seg []byte, hash uint64, key, value []byte, size int) bool {
 	blocks := get32(seg, atBlocks)
 	home := Place(hash, seg[atDepth], blocks)
@@ -232,7 +235,7 @@ func packedWrite(b *block, i int, key, value []byte) {
 	copy(b[i:], value)
 }
 
-// packedCut takes an entry out of its block.
+// packedCut removes an entry from its block and closes the gap.
 func packedCut(seg []byte, b *block, e packedEntry) {
 	end, size := packedEnd(b), e.end-e.start
 	copy(b[e.start:], b[e.end:end])

@@ -9,9 +9,10 @@ import (
 	"unsafe"
 )
 
-// Rebuild adds the entries of from to the segments to, which do not have them yet: each goes to the first of them whose prefix is that of the
-// entry's hash. It says no when one of them is full, its kind does not fit, or nobody takes an entry; to is then of no more use. Entries come in the order
-// of places, so that memory is read and written from the left to the right.
+// Rebuild adds the entries of from to the segments in to, which must not contain them yet. Each entry goes to
+// the first segment whose prefix matches its hash. Rebuild returns false, and to must then be discarded, if a
+// segment is full, has an unsuitable kind, or none matches an entry. Entries are copied in the order of their
+// places, so memory is read and written sequentially.
 func Rebuild(to [][]byte, from []byte) (bool, error) {
 	if err := checkHeader(from); err != nil {
 		return false, err
@@ -29,7 +30,7 @@ func Rebuild(to [][]byte, from []byte) (bool, error) {
 	return ok && err == nil, err
 }
 
-// taker is the first segment whose prefix is that of a hash, or nil.
+// taker returns the first segment whose prefix matches hash, or nil.
 func taker(to [][]byte, hash uint64) []byte {
 	for _, seg := range to {
 		if belongs(hash, Prefix(seg), Depth(seg)) {
@@ -54,7 +55,7 @@ func insert(seg []byte, hash uint64, key []byte, v Value) bool {
 	}
 }
 
-// recordsFree is the first index word from the key's place on that leads nowhere.
+// recordsFree returns the first free or deleted index word from the key's place on.
 func recordsFree(seg []byte, hash uint64) uint32 {
 	words := get32(seg, atBlocks)
 	i := Place(hash, seg[atDepth], words)
@@ -69,7 +70,8 @@ func recordsFree(seg []byte, hash uint64) uint32 {
 	return words
 }
 
-// sameFixed says whether all are Fixed with entries of the same sizes, and to are one or two empty ones, as when a segment grows or splits.
+// sameFixed reports whether all segments are Fixed with the same entry sizes, and to consists of one or two
+// empty ones, as when a segment grows or splits.
 func sameFixed(to [][]byte, from []byte) bool {
 	form := [3]byte(from[atKind:])
 	for _, seg := range to {
@@ -80,7 +82,8 @@ func sameFixed(to [][]byte, from []byte) bool {
 	return form[0] == Fixed && (len(to) == 1 || len(to) == 2)
 }
 
-// filling is a segment of kind Fixed that is filled from nothing, so that a count tells each block's next free slot.
+// filling is an initially empty Fixed segment that is being filled, so a counter gives each block's next free
+// slot.
 type filling struct {
 	blocks       []block
 	prefix, mask uint64
@@ -88,7 +91,8 @@ type filling struct {
 	taken        [SlotSize / BlockSize]uint8
 }
 
-// rebuildFixed is Rebuild between such segments. An entry is moved some nine times in its life, so this is most of what inserts cost.
+// rebuildFixed is Rebuild for segments that satisfy sameFixed. An entry is moved about nine times in its life,
+// so this accounts for most of the cost of inserts.
 func rebuildFixed(to [][]byte, from []byte) bool {
 	var fillings [2]filling
 	for i, seg := range to {
@@ -114,7 +118,8 @@ func rebuildFixed(to [][]byte, from []byte) bool {
 	return moved == Entries(from)
 }
 
-// hashBlock hashes the key of each slot, free or not: without a branch between them the processor does several at once.
+// hashBlock hashes the key in every slot, including free ones. Without a branch between them, the processor
+// overlaps several hashes.
 func hashBlock(hashes []uint64, b *block, keySize, size int) {
 	entries := b[len(hashes)+1:]
 	if keySize == 8 {
@@ -157,5 +162,5 @@ func (t *filling) take(from *block, hashes []uint64, size int) {
 	}
 }
 
-// sixteenths is a block of entries of 16 bytes: tags, then the entries.
+// sixteenths views a block of 16-byte entries as 16 units, of which the first holds the tags.
 func sixteenths(b *block) *[16][2]uint64 { return (*[16][2]uint64)(unsafe.Pointer(b)) }

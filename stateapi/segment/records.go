@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is kind Records: an index of words that lead to records.
+// This file implements the kind Records, which has an index of words that point to variable-length records.
 
 package segment
 
@@ -10,7 +10,7 @@ import (
 	"fmt"
 )
 
-// Index words that do not lead to a record.
+// Index words that do not point to a record.
 const (
 	wordFree    = 0
 	wordDeleted = 1
@@ -19,8 +19,8 @@ const (
 // recordUnit is what records are padded to, and the unit of their offsets.
 const recordUnit = 4
 
-// mostWords is more index words than a segment can have. In numbers below it nothing overflows.
-const mostWords = SlotSize / 4
+// maxWords exceeds the number of index words of any segment. Calculations with counts up to it cannot overflow.
+const maxWords = SlotSize / 4
 
 func recordStart(words uint32) uint32 { return HeaderSize + 4*words }
 
@@ -28,7 +28,7 @@ func word(seg []byte, i uint32) uint32 { return binary.LittleEndian.Uint32(seg[H
 
 func setWord(seg []byte, i, w uint32) { binary.LittleEndian.PutUint32(seg[HeaderSize+4*i:], w) }
 
-// recordTag is what of an index word is the key's, in place.
+// recordTag returns the hash bits that an index word holds, at their position in the word.
 func recordTag(hash uint64) uint32 { return uint32(hash) << 16 }
 
 func wordOffset(w uint32) uint32 { return w & 0xffff * recordUnit }
@@ -93,11 +93,12 @@ func writeRecord(b, key []byte, v Value) {
 // recordsLimit is how many of n index words may be in use.
 func recordsLimit(words uint32) uint32 { return words - words/8 }
 
-// recordsSearch walks the index. Found or not, at is a word: the key's, or the one that it can get; a free word is nowhere if at is the number of words.
+// recordsSearch probes the index for a key. at is the key's index word if it was found, and otherwise the word
+// that it could use. If no word is available, at is the number of words.
 func recordsSearch(seg []byte, hash uint64, key []byte) (at uint32, r record, found bool) {
 	words, end := get32(seg, atBlocks), get32(seg, atUsed)
 	tag, i, free := recordTag(hash), Place(hash, seg[atDepth], words), words
-	if words > mostWords || recordStart(words) > uint32(len(seg)) || uint64(end) > uint64(len(seg)) {
+	if words > maxWords || recordStart(words) > uint32(len(seg)) || uint64(end) > uint64(len(seg)) {
 		return words, record{}, false
 	}
 	index := seg[HeaderSize:recordStart(words)]
@@ -151,13 +152,14 @@ func recordsPut(seg []byte, hash uint64, key []byte, v Value) Result {
 	return Added
 }
 
-// recordsRoom says whether the index can take one more word.
+// recordsRoom reports whether the index can take one more entry.
 func recordsRoom(seg []byte, at uint32) bool {
 	words, entries := get32(seg, atBlocks), get32(seg, atEntries)
 	return at < words && entries < MaxEntries && entries < recordsLimit(words) && entries+get32(seg, atDeleted) < words-words/16
 }
 
-// recordsAppend writes a record behind the others and then the index word at. It counts a new entry if that word led nowhere.
+// recordsAppend appends a record and then points the index word at to it, so that a crash in between leaves the
+// old value. It counts a new entry if that word was free or deleted.
 func recordsAppend(seg []byte, at uint32, hash uint64, key []byte, v Value) bool {
 	start, size := get32(seg, atUsed), recordSize(len(key), len(v.Bytes))
 	if int(start)+size > Length(seg) {
@@ -185,7 +187,7 @@ func recordsDelete(seg []byte, hash uint64, key []byte) bool {
 		next = 0
 	}
 	if word(seg, next) == wordFree {
-		// Nobody searches on from here, so this word and the deleted ones before it are free again.
+		// No search continues past this word, so it and the deleted words before it can become free.
 		setWord(seg, at, wordFree)
 		for {
 			if before--; before >= words {
@@ -224,7 +226,7 @@ func recordsEach(seg []byte, yield func(key []byte, v Value) bool) error {
 	return nil
 }
 
-// recordAt reads the record that an index word leads to and checks that it is inside of the records in use.
+// recordAt decodes the record that an index word points to, and checks that it is within the used record area.
 func recordAt(seg []byte, w, end uint32) (record, error) {
 	start := wordOffset(w)
 	if start < recordStart(get32(seg, atBlocks)) || start >= end {

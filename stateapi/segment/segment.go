@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the operations on a segment and hands them to the kinds.
+// This file has the operations on a segment, which dispatch on its kind.
 
 package segment
 
@@ -11,7 +11,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// ErrCorrupt says that a segment's bytes are not what a writer leaves behind.
+// ErrCorrupt reports that a segment's bytes are invalid.
 var ErrCorrupt = fmt.Errorf("damaged segment: %w", stateapi.ErrCorrupt)
 
 // Flags of a value. They need kind Records.
@@ -20,7 +20,7 @@ const (
 	Outside  = 2 // the bytes are a reference: u64 offset, u32 length, u32 CRC-32C
 )
 
-// Value is a value as it is stored.
+// Value is a value in its stored form.
 type Value struct {
 	Bytes []byte
 	Flags byte
@@ -29,19 +29,21 @@ type Value struct {
 // Result says what Put did.
 type Result uint8
 
-// What Put does.
+// The results of Put.
 const (
 	Added    Result = iota
 	Replaced        // the key was there
-	Full            // nothing; the segment must grow
-	Unfit           // nothing; another kind must take over
+	Full            // nothing changed; the segment must grow
+	Unfit           // nothing changed; the entry needs another kind of segment
 )
 
-// Undo is called before Put and Delete shift bytes, with their place in the segment: saved and put back, they undo a shift that was cut off. A call
-// with length 0 says that what was saved last is no longer to be put back. The caller drops what it saved when Put or Delete has returned.
+// Undo is called with a range of the segment before Put or Delete shifts the bytes in it. Restoring those bytes
+// undoes an interrupted shift. A call with length 0 means that the saved bytes must no longer be restored. The
+// caller also discards them when Put or Delete returns.
 type Undo func(start, length int)
 
-// Find looks for a key. The value lies in seg. On damaged bytes it answers anything that is in seg.
+// Find looks up a key. The value points into seg. If the segment is damaged, the result may be any bytes of
+// seg.
 func Find(seg []byte, hash uint64, key []byte) (Value, bool) {
 	if isFixed8(seg) && len(key) == 8 {
 		if at := find8(seg, get32(seg, atBlocks), seg[atDepth], hash, binary.LittleEndian.Uint64(key)); at >= 0 {
@@ -60,7 +62,7 @@ func Find(seg []byte, hash uint64, key []byte) (Value, bool) {
 	return Value{}, false
 }
 
-// Put sets a key's value. Key and value are not in seg.
+// Put sets a key's value. Neither the key nor the value may point into seg.
 func Put(seg []byte, hash uint64, key []byte, v Value, undo Undo) Result {
 	if isFixed8(seg) && len(key) == 8 && len(v.Bytes) == 8 && v.Flags == 0 {
 		return put8(seg, hash, binary.LittleEndian.Uint64(key), binary.LittleEndian.Uint64(v.Bytes))
@@ -76,7 +78,7 @@ func Put(seg []byte, hash uint64, key []byte, v Value, undo Undo) Result {
 	return Unfit
 }
 
-// Delete removes a key and says whether it was there.
+// Delete removes a key and reports whether it existed.
 func Delete(seg []byte, hash uint64, key []byte, undo Undo) bool {
 	switch seg[atKind] {
 	case Fixed:
@@ -89,8 +91,9 @@ func Delete(seg []byte, hash uint64, key []byte, undo Undo) bool {
 	return false
 }
 
-// Each yields every entry, in the order of places, until yield says false. Keys and values lie in seg. It ends with an error on damaged bytes; what it
-// has yielded before is in bounds, no more.
+// Each yields every entry, in the order of their places, until yield returns false. Keys and values point into
+// seg. If the segment is damaged, Each may return an error, and the entries that it has yielded are only known
+// to be within bounds.
 func Each(seg []byte, yield func(key []byte, v Value) bool) error {
 	if err := checkHeader(seg); err != nil {
 		return err
@@ -105,7 +108,7 @@ func Each(seg []byte, yield func(key []byte, v Value) bool) error {
 	}
 }
 
-// checkHeader says whether the parts that the header speaks of are inside of seg.
+// checkHeader returns an error unless the header is valid and everything that it describes is within seg.
 func checkHeader(seg []byte) error {
 	if len(seg) < HeaderSize {
 		return fmt.Errorf("%d bytes: %w", len(seg), ErrCorrupt)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file checks segments of unknown origin and mends what a killed writer leaves.
+// This file verifies segments of unknown origin, and repairs those that a killed writer has left.
 
 package segment
 
@@ -12,19 +12,19 @@ import (
 	"slices"
 )
 
-// Checksum is the CRC-32C of a segment without its own field, which has it in images.
+// Checksum returns the CRC-32C of a segment, excluding the header field in which images store it.
 func Checksum(seg []byte) uint32 {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	return crc32.Update(crc32.Checksum(seg[:atChecksum], table), table, seg[HeaderSize:Length(seg)])
 }
 
-// Seal makes seg an image: its sequence number is 0 and it has its checksum.
+// Seal turns seg into an image by clearing its sequence number and storing its checksum.
 func Seal(seg []byte) {
 	clear(seg[atSequence:atNamespace])
 	set32(seg, atChecksum, Checksum(seg))
 }
 
-// CheckSum says whether an image is as it was sealed.
+// CheckSum returns an error if an image has changed since Seal.
 func CheckSum(seg []byte) error {
 	if err := checkHeader(seg); err != nil {
 		return err
@@ -46,13 +46,15 @@ type verifier struct {
 	seg     []byte
 	blocks  uint32 // or index words
 	entries []found
-	// steps has at each block by how many more entries than its left neighbour it was passed; wrapped are those that passed the last one.
+	// steps holds, for each block, how many more entries overflowed it than overflowed the previous block.
+	// wrapped counts the entries that overflowed the last block.
 	steps   []int32
 	wrapped int32
 }
 
-// Verify checks everything in a segment but the checksum: each key belongs here, can be found and is there once, and what is counted is right, so that
-// Put and Delete may go on with it. The time it takes grows with the bytes, whatever they are.
+// Verify checks everything in a segment except the checksum. Each key must belong to the segment, be reachable
+// by a search and occur once, and the header's counts must be right, so that Put and Delete can safely use the
+// segment. Its running time is bounded by the segment's size, whatever the content.
 func Verify(seg []byte) error {
 	if err := checkHeader(seg); err != nil {
 		return err
@@ -68,7 +70,7 @@ func Verify(seg []byte) error {
 	if len(v.entries) != Entries(seg) {
 		return fmt.Errorf("%d entries, header says %d: %w", len(v.entries), Entries(seg), ErrCorrupt)
 	}
-	return v.once()
+	return v.checkUnique()
 }
 
 func (v *verifier) kind() error {
@@ -82,8 +84,8 @@ func (v *verifier) kind() error {
 	}
 }
 
-// see takes note of an entry in block (or at index word) at.
-func (v *verifier) see(at uint32, hash uint64, key []byte) error {
+// visit records an entry that is stored in the block or index word at.
+func (v *verifier) visit(at uint32, hash uint64, key []byte) error {
 	if prefix, depth := Prefix(v.seg), Depth(v.seg); !belongs(hash, prefix, depth) {
 		return fmt.Errorf("key with hash %016x in segment %x/%d: %w", hash, prefix, depth, ErrCorrupt)
 	}
@@ -100,7 +102,8 @@ func (v *verifier) see(at uint32, hash uint64, key []byte) error {
 	return nil
 }
 
-// passed says whether what searches need is there: lets is told how many entries passed a block.
+// passed checks that searches can reach all entries. For each block that entries have overflowed, it calls lets
+// with their number, and lets reports whether a search continues past that block.
 func (v *verifier) passed(lets func(i uint32, passed int32) bool) error {
 	passed := v.wrapped
 	for i := range v.blocks {
@@ -111,13 +114,13 @@ func (v *verifier) passed(lets func(i uint32, passed int32) bool) error {
 	return nil
 }
 
-// spills is passed for blocks whose spill byte is at an index.
+// spills runs passed for blocks whose spill counter is at the given offset.
 func (v *verifier) spills(at int) error {
 	return v.passed(func(i uint32, passed int32) bool { return int32(blockAt(v.seg, i)[at]) >= min(passed, 255) })
 }
 
-// once says whether all keys are different.
-func (v *verifier) once() error {
+// checkUnique returns an error if a key occurs twice.
+func (v *verifier) checkUnique() error {
 	slices.SortFunc(v.entries, func(a, b found) int {
 		return cmp.Or(cmp.Compare(a.hash, b.hash), bytes.Compare(a.key, b.key))
 	})
@@ -143,7 +146,7 @@ func (v *verifier) fixed() error {
 			if tag != fixedTag(hash) {
 				return fmt.Errorf("block %d slot %d: tag %d is not the key's: %w", i, slot, tag, ErrCorrupt)
 			}
-			if err := v.see(i, hash, key); err != nil {
+			if err := v.visit(i, hash, key); err != nil {
 				return err
 			}
 		}
@@ -166,7 +169,7 @@ func (v *verifier) packed() error {
 				return fmt.Errorf("block %d: entry at %d passes the end at %d or is longer than it need be: %w", i, at, end, ErrCorrupt)
 			}
 			key := b[e.key:e.value]
-			if err := v.see(i, Hash(key), key); err != nil {
+			if err := v.visit(i, Hash(key), key); err != nil {
 				return err
 			}
 			at = e.end
@@ -196,7 +199,7 @@ func (v *verifier) records() error {
 			return fmt.Errorf("index word %d: tag is not the key's or the record is longer than it need be: %w", i, ErrCorrupt)
 		}
 		live += r.size
-		if err := v.see(i, hash, r.key); err != nil {
+		if err := v.visit(i, hash, r.key); err != nil {
 			return err
 		}
 		pieces = append(pieces, [2]int{int(wordOffset(w)), r.size})
@@ -214,7 +217,8 @@ func (v *verifier) records() error {
 	return v.passed(func(i uint32, _ int32) bool { return word(v.seg, i) != wordFree })
 }
 
-// Repair counts anew what the header counts, after a writer was killed in a segment and what it had saved is put back.
+// Repair recomputes the header's counts after a writer was killed in a segment and any saved bytes have been
+// restored.
 func Repair(seg []byte) error {
 	if err := checkHeader(seg); err != nil {
 		return err

@@ -13,10 +13,10 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// change is one change or batch of changes.
+// change holds the context of one put or delete, or of a batch of them.
 type change struct {
 	t        *Table
-	position uint64 // 0: positions stay
+	position uint64 // journal position to store in changed segments; 0 leaves theirs as they are
 	undo     *arena.Undo
 }
 
@@ -26,7 +26,8 @@ func (c *change) close() {
 	}
 }
 
-// saver returns where a segment's bytes are saved before they move. Only packed segments move bytes.
+// saver returns the function that saves a segment's bytes before they are shifted. Only packed segments shift
+// bytes.
 func (c *change) saver(offset uint64, seg []byte) segment.Undo {
 	if segment.Kind(seg) != segment.Packed {
 		return func(int, int) {}
@@ -37,13 +38,14 @@ func (c *change) saver(offset uint64, seg []byte) segment.Undo {
 	return c.undo.Of(offset, seg)
 }
 
-// begin makes a segment's number odd, before anything else that readers could see.
+// begin makes a segment's sequence number odd before any change that readers could see. It is the write side of
+// the seqlock that Reader.try checks.
 func begin(seg []byte) {
 	n := segment.Sequence(seg)
 	store(n, n.Load()+1)
 }
 
-// end makes a segment's number even again.
+// end makes a segment's sequence number even again.
 func (c *change) end(seg []byte, changed bool) {
 	if changed && c.position != 0 {
 		segment.SetPosition(seg, c.position)
@@ -62,10 +64,10 @@ type operation struct {
 	kind       byte
 }
 
-// ahead is how many operations of a batch are on their way from memory while one is done.
+// ahead is how many operations of a batch are prefetched while one is applied.
 const ahead = 4
 
-// apply does the operations of a batch in their order.
+// apply applies the operations of a batch in order.
 func (c *change) apply(batch []byte) error {
 	var waiting [ahead]operation
 	var n uint
@@ -84,7 +86,7 @@ func (c *change) apply(batch []byte) error {
 	return err
 }
 
-// do does an operation; the zero value is none.
+// do applies one operation. The zero value does nothing.
 func (c *change) do(o *operation) error {
 	switch o.kind {
 	case stateapi.OpPut:
@@ -112,13 +114,13 @@ func (c *change) put(hash uint64, key, value []byte) error {
 	return err
 }
 
-// mostTries is more than segments split and grow for one entry.
-const mostTries = 200
+// maxTries exceeds the number of splits and rebuilds that one insert can need.
+const maxTries = 200
 
-// insert sets a key to a value as it is stored.
+// insert sets a key to a value that is already in its stored form.
 func (c *change) insert(hash uint64, key []byte, v segment.Value) error {
 	t := c.t
-	for tries := range mostTries {
+	for tries := range maxTries {
 		e := t.entry(hash)
 		if e == 0 {
 			if err := t.firstSegment(hash, key, v); err != nil {
@@ -163,7 +165,7 @@ func (c *change) delete(hash uint64, key []byte) error {
 	save := c.saver(offsetOf(e), seg)
 	begin(seg)
 	found := segment.Delete(seg, hash, key, save)
-	c.end(seg, true) // also if it is not there: a writer that was killed may have deleted it and not said so
+	c.end(seg, true) // even if the key is absent: a killed writer may have deleted it without storing the position
 	if !found {
 		return nil
 	}
@@ -177,7 +179,7 @@ func (c *change) delete(hash uint64, key []byte) error {
 	return nil
 }
 
-// run is the reference to a value outside: u64 offset, u32 length, u32 checksum.
+// run is a reference to a long value outside its segment: u64 offset, u32 length and u32 checksum.
 type run [16]byte
 
 func (r *run) offset() uint64 { return binary.LittleEndian.Uint64(r[:]) }
@@ -186,7 +188,7 @@ func (r *run) length() uint64 { return uint64(binary.LittleEndian.Uint32(r[8:]))
 
 func (r *run) checksum() uint32 { return binary.LittleEndian.Uint32(r[12:]) }
 
-// runOf is the reference that a key's value is in its segment; all zero if it is none.
+// runOf returns the reference to a key's long value, or zeros if the key has none.
 func (t *Table) runOf(seg []byte, hash uint64, key []byte) (r run) {
 	if t.long() == 0 || segment.Kind(seg) != segment.Records {
 		return r
@@ -197,7 +199,8 @@ func (t *Table) runOf(seg []byte, hash uint64, key []byte) (r run) {
 	return r
 }
 
-// stored is a value as it is stored: shorter if that can be, in a run if it is long.
+// stored converts a value to its stored form. It compresses the value if that is enabled and worthwhile, and
+// moves a long one to a run.
 func (t *Table) stored(value []byte) (segment.Value, error) {
 	v := segment.Value{Bytes: value}
 	if t.options.Compress > 0 && len(value) >= t.options.Compress {
@@ -215,7 +218,7 @@ func (t *Table) stored(value []byte) (segment.Value, error) {
 	return segment.Value{Bytes: r[:], Flags: v.Flags | segment.Outside}, nil
 }
 
-// takeRun copies bytes into a run.
+// takeRun copies bytes into a new run, and stores the reference in r.
 func (t *Table) takeRun(r *run, bytes []byte) error {
 	offset, err := t.take(uint64(len(bytes)))
 	if err != nil {
@@ -235,7 +238,7 @@ func (t *Table) giveRun(reference []byte) {
 	t.countLong(-1)
 }
 
-// plain appends a value as it was put to dst.
+// plain appends the original form of a stored value to dst.
 func (t *Table) plain(dst []byte, v segment.Value) ([]byte, error) {
 	b := v.Bytes
 	if v.Flags&segment.Outside != 0 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the directory: it leads from a hash to its segment.
+// This file implements the hash directory, which maps a key's hash to its segment.
 
 package table
 
@@ -17,18 +17,19 @@ const (
 	offsetBits = 56
 	offsetMask = 1<<offsetBits - 1
 
-	// maxDepth lets segments of a hundred kilobytes fill a terabyte. Keys that ask for more have been made to.
+	// maxDepth is enough for segments of 100 KB to fill a terabyte. Only deliberately colliding keys need more.
 	maxDepth = 24
 )
 
-// An entry is a depth and an offset in one word, as is the directory word.
+// entryOf packs a depth and an offset into a directory entry. The descriptor's directory word has the same
+// form.
 func entryOf(depth uint8, offset uint64) uint64 { return uint64(depth)<<offsetBits | offset }
 
 func depthOf(e uint64) uint8 { return uint8(e >> offsetBits) }
 
 func offsetOf(e uint64) uint64 { return e & offsetMask }
 
-// slotOf is where the entry for a hash is, in a directory.
+// slotOf returns the word of a directory that holds the entry for hash.
 func (t *Table) slotOf(directory, hash uint64) *atomic.Uint64 {
 	depth := depthOf(directory)
 	if depth == 0 {
@@ -37,7 +38,7 @@ func (t *Table) slotOf(directory, hash uint64) *atomic.Uint64 {
 	return t.arena.Word(offsetOf(directory) + 8*(hash>>(64-depth)))
 }
 
-// entry is the entry for a hash; 0 if nothing is there.
+// entry returns the directory entry for hash, or 0 if its range has no segment.
 func (t *Table) entry(hash uint64) uint64 {
 	d := t.words[wordDirectory].Load()
 	if depthOf(d) == 0 {
@@ -46,7 +47,7 @@ func (t *Table) entry(hash uint64) uint64 {
 	return t.slotOf(d, hash).Load()
 }
 
-// segment is the segment that an entry leads to.
+// segment returns the segment that an entry points to.
 func (t *Table) segment(e uint64) []byte {
 	offset := offsetOf(e)
 	return t.arena.Bytes(offset, uint64(segment.Length(t.arena.Bytes(offset, segment.HeaderSize))))
@@ -54,7 +55,7 @@ func (t *Table) segment(e uint64) []byte {
 
 func (t *Table) depth() uint8 { return depthOf(t.words[wordDirectory].Load()) }
 
-// set has all entries of a range lead to e.
+// set stores e in all directory entries of a hash range.
 func (t *Table) set(prefix uint64, depth uint8, e uint64) {
 	d := t.words[wordDirectory].Load()
 	own := depthOf(d)
@@ -68,7 +69,7 @@ func (t *Table) set(prefix uint64, depth uint8, e uint64) {
 	}
 }
 
-// same says whether all entries of a range are e.
+// same reports whether all directory entries of a hash range equal e.
 func (t *Table) same(prefix uint64, depth uint8, e uint64) bool {
 	d := t.words[wordDirectory].Load()
 	own := depthOf(d)
@@ -86,7 +87,7 @@ func (t *Table) same(prefix uint64, depth uint8, e uint64) bool {
 
 func directoryLength(depth uint8) uint64 { return 8 << depth }
 
-// double makes the directory one deeper.
+// double doubles the directory, which adds one to its depth.
 func (t *Table) double() error {
 	d := t.words[wordDirectory].Load()
 	depth := depthOf(d)
@@ -116,7 +117,8 @@ func (t *Table) moveDirectory(from, to uint64) {
 	}
 }
 
-// halve makes the directory as small as it can be. Where there is no room for a smaller one, it stays.
+// halve shrinks the directory as far as possible. If there is no memory for a smaller one, it keeps the current
+// one.
 func (t *Table) halve() error {
 	for {
 		d := t.words[wordDirectory].Load()
@@ -148,7 +150,8 @@ func (t *Table) halve() error {
 	}
 }
 
-// rangeOf is the range of hashes that an entry for hash stands for: its segment's, or the widest that holds nothing.
+// rangeOf returns the entry for hash and the hash range that it covers. That is its segment's range, or else
+// the widest empty range around hash.
 func (t *Table) rangeOf(hash uint64) (e, prefix uint64, depth uint8) {
 	e = t.entry(hash)
 	if e != 0 {
@@ -161,10 +164,10 @@ func (t *Table) rangeOf(hash uint64) (e, prefix uint64, depth uint8) {
 	return 0, prefixOf(hash, depth), depth
 }
 
-// prefixOf has the first depth bits of a hash.
+// prefixOf returns hash with all but its first depth bits cleared.
 func prefixOf(hash uint64, depth uint8) uint64 { return hash &^ (^uint64(0) >> depth) }
 
-// after is the first hash behind a range; 0 if it is the last.
+// after returns the first hash after a range, or 0 if the range is the last.
 func after(prefix uint64, depth uint8) uint64 {
 	if depth == 0 {
 		return 0
@@ -172,5 +175,5 @@ func after(prefix uint64, depth uint8) uint64 {
 	return prefix + 1<<(64-depth)
 }
 
-// within says whether a hash begins with the first depth bits of prefix.
+// within reports whether hash begins with the first depth bits of prefix.
 func within(hash, prefix uint64, depth uint8) bool { return (hash^prefix)>>(64-depth) == 0 }

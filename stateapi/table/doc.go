@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package table is the keyed state of one namespace in an arena: an extendible directory of segments, as ../DESIGN.md lays out. Table is the writer's
-// end: it applies batches, lets segments grow, split, merge and change their kind, and makes and takes in images of segments. Reader is the end of
-// other processes, which read without a lock: what was read holds only if nothing that led there has changed. How bytes lie in one segment
-// is stateapi/segment's concern, durability stateapi/shard's. It stands for Storm's InMemoryKeyValueState's HashMap.
+// Package table stores the keys and values of one namespace in an arena, as an extendible hash directory of
+// segments. ../DESIGN.md specifies the layout. It takes the place of the HashMap in Storm's
+// InMemoryKeyValueState.
+//
+// [Table] is the writer's side. It applies batches, resizes, splits and merges segments, and exports and
+// installs their images. [Reader] is the side of other processes, which take no lock: a reader copies what it
+// needs, and retries if the segment or the path to it has changed meanwhile. The inside of a segment belongs to
+// stateapi/segment, and durability to stateapi/shard.
 package table

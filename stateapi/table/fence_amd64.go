@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps the order of reads and writes where the processor keeps it.
+// This file has the memory barriers for amd64, where the processor itself keeps the required order.
 
 package table
 
@@ -9,14 +9,15 @@ import (
 	"unsafe"
 )
 
-// fence keeps reads before it from being done after it. This processor keeps their order.
+// fence keeps earlier reads from being reordered after later ones. amd64 never reorders reads.
 func fence() {}
 
-// store writes a word that other processes read, after all that was written before it and before all that is written after. This processor keeps
-// the order of writes, and a locked instruction would have the next operation's cache misses wait.
+// store writes a word that other processes read, ordered after all earlier writes and before all later ones.
+// amd64 keeps writes in order, so a plain store is enough. A locked instruction would stall the cache misses of
+// the next operation.
 //
 //go:noinline
 func store(word *atomic.Uint64, value uint64) { *(*uint64)(unsafe.Pointer(word)) = value }
 
-// prefetch asks for the cache lines of a segment's header and of a block. Any addresses will do.
+// prefetch loads the cache lines of a segment's header and of a block. The addresses need not be valid.
 func prefetch(header, block uintptr)

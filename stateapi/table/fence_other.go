@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps the order of reads and writes where the processor does not.
+// This file has the memory barriers for processors that may reorder reads and writes.
 
 //go:build !amd64
 
@@ -8,19 +8,20 @@ package table
 
 import "sync/atomic"
 
-// fence keeps reads before it from being done after it: the release in Add holds back those before, the acquire in Load those behind.
+// fence keeps earlier reads from being reordered after later ones. Add has release semantics, which orders the
+// earlier reads, and Load has acquire semantics, which orders the later ones.
 func fence() {
 	var n atomic.Uint32
 	n.Add(1)
 	n.Load()
 }
 
-// store writes a word that other processes read, after all that was written before it and before all that is written after: the acquire in Load, which
-// comes after the store, holds back those behind.
+// store writes a word that other processes read, ordered after all earlier writes and before all later ones.
+// The Load after the Store has acquire semantics, which holds back the later writes.
 func store(word *atomic.Uint64, value uint64) {
 	word.Store(value)
 	word.Load()
 }
 
-// prefetch does nothing here: searches wait for memory twice.
+// prefetch does nothing on these processors, so a search waits for memory twice.
 func prefetch(_, _ uintptr) {}

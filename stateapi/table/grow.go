@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file lets segments grow, shrink, split and merge: each time, new ones are built beside the old.
+// This file resizes, splits and merges segments. Each operation builds the new segments beside the old ones and
+// then updates the directory, so neither a reader nor a crash can meet a half-built segment.
 
 package table
 
@@ -12,13 +13,13 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// entrySize is what a segment must have room for besides what it holds.
+// entrySize describes the entry for which a segment needs additional room.
 type entrySize struct {
 	key, value int
 	flags      byte
 }
 
-// fresh makes an empty segment that nothing leads to yet; its number is odd.
+// fresh allocates an empty segment that is not in the directory yet. Its sequence number is odd.
 func (t *Table) fresh(s segment.Shape, prefix uint64, depth uint8) (offset uint64, seg []byte, err error) {
 	if offset, err = t.take(uint64(s.Length)); err != nil {
 		return 0, nil, fmt.Errorf("segment: %w", err)
@@ -28,7 +29,8 @@ func (t *Table) fresh(s segment.Shape, prefix uint64, depth uint8) (offset uint6
 	return offset, seg, nil
 }
 
-// unfinished gives a piece that is to be a segment an odd number, before anything else is written to it.
+// unfinished gives a newly allocated segment an odd sequence number before anything else is written to it. A
+// reader that still has its offset from an earlier use then retries.
 func (t *Table) unfinished(offset, length uint64) []byte {
 	seg := t.arena.Bytes(offset, length)
 	segment.Sequence(seg).Store(t.arena.Sequence() + 1)
@@ -36,15 +38,16 @@ func (t *Table) unfinished(offset, length uint64) []byte {
 	return seg
 }
 
-// finish makes the number of a new segment even.
+// finish makes a new segment's sequence number even.
 func finish(seg []byte) { segment.Sequence(seg).Add(1) }
 
-// leave says that a segment is about to be given back.
-func (t *Table) leave(seg []byte) { t.arena.PastSequence(segment.Sequence(seg).Load()) }
+// retireSequence records the sequence number of a segment that is about to be freed, so that it is never
+// reused.
+func (t *Table) retireSequence(seg []byte) { t.arena.PastSequence(segment.Sequence(seg).Load()) }
 
 func (t *Table) giveSegment(e uint64, seg []byte) { t.give(offsetOf(e), uint64(len(seg))) }
 
-// firstSegment makes a segment where there is none.
+// firstSegment creates a segment for a hash range that has none.
 func (t *Table) firstSegment(hash uint64, key []byte, v segment.Value) error {
 	_, prefix, depth := t.rangeOf(hash)
 	var s segment.Stats
@@ -58,7 +61,8 @@ func (t *Table) firstSegment(hash uint64, key []byte, v segment.Value) error {
 	return nil
 }
 
-// grow makes room for one more entry. again says that it was tried before and did not help.
+// grow makes room for one more entry by rebuilding or splitting a segment. again is set if an earlier attempt
+// for the same entry did not help.
 func (t *Table) grow(e uint64, seg []byte, more entrySize, again bool) error {
 	s, err := segment.Measure(seg)
 	if err != nil {
@@ -77,8 +81,9 @@ func (t *Table) grow(e uint64, seg []byte, more entrySize, again bool) error {
 	return t.split(e, seg)
 }
 
-// oneSided says whether a segment of several shards has many keys, all in one half, as when keys come shard by shard from copies. They crowd into
-// a few of its blocks, so it should split rather than grow.
+// oneSided reports whether a segment that covers several shards has many keys, all in one half of its range.
+// That happens when a recovery delivers keys shard by shard. They crowd into a few blocks, so the segment
+// should split rather than grow.
 func (t *Table) oneSided(seg []byte) bool {
 	const many = 256
 	if 1<<segment.Depth(seg) >= t.Shards() || segment.Entries(seg) < many {
@@ -88,7 +93,8 @@ func (t *Table) oneSided(seg []byte) bool {
 	return err == nil && min(halves[0].Entries, halves[1].Entries) == 0
 }
 
-// rebuild moves a segment's entries to a new one of at least this shape. It says no if that would be longer than a segment can be.
+// rebuild moves a segment's entries to a new segment of at least the given shape. It returns false if that
+// would exceed the maximum length of a segment.
 func (t *Table) rebuild(e uint64, seg []byte, shape segment.Shape) (bool, error) {
 	prefix, depth := segment.Prefix(seg), segment.Depth(seg)
 	for ; shape.Length <= segment.SlotSize; shape = shape.Larger() {
@@ -105,7 +111,7 @@ func (t *Table) rebuild(e uint64, seg []byte, shape segment.Shape) (bool, error)
 		}
 		segment.SetPosition(to, segment.Position(seg))
 		finish(to)
-		t.leave(seg)
+		t.retireSequence(seg)
 		t.set(prefix, depth, entryOf(depth, offset))
 		t.giveSegment(e, seg)
 		return true, nil
@@ -113,7 +119,7 @@ func (t *Table) rebuild(e uint64, seg []byte, shape segment.Shape) (bool, error)
 	return false, nil
 }
 
-// half is one of two segments that take the place of one.
+// half is one of the two segments that result from a split.
 type half struct {
 	prefix uint64
 	shape  segment.Shape
@@ -135,13 +141,13 @@ func (t *Table) split(e uint64, seg []byte) error {
 	}
 	halves := [2]half{{prefix: prefix}, {prefix: prefix | 1<<(64-depth)}}
 	for i := range halves {
-		// What was in one segment fits into one of that shape, if nothing goes to the other half.
+		// The old shape is always large enough, even if all entries go to one half.
 		if halves[i].shape = segment.Choose(stats[i]); halves[i].shape.Length > segment.SlotSize {
 			halves[i].shape = segment.ShapeOf(seg)
 		}
 	}
 	built, err := t.fitHalves(&halves, depth, seg)
-	if !built && err == nil { // keys that crowd fit no Packed of any size, but the kind that they are in
+	if !built && err == nil { // crowded keys may fit no Packed segment of any size, but they fit their current shape
 		halves[0].shape, halves[1].shape = segment.ShapeOf(seg), segment.ShapeOf(seg)
 		built, err = t.fitHalves(&halves, depth, seg)
 	}
@@ -151,12 +157,12 @@ func (t *Table) split(e uint64, seg []byte) error {
 	if !built {
 		return fmt.Errorf("a half of segment %x/%d does not fit into one: %w", prefix, depth-1, stateapi.ErrCorrupt)
 	}
-	t.leave(seg)
+	t.retireSequence(seg)
 	for i, h := range halves {
 		segment.SetPosition(h.seg, segment.Position(seg))
 		finish(h.seg)
 		if stats[i].Entries == 0 {
-			t.leave(h.seg)
+			t.retireSequence(h.seg)
 			t.set(h.prefix, depth, 0)
 			t.give(h.offset, uint64(len(h.seg)))
 			continue
@@ -167,13 +173,14 @@ func (t *Table) split(e uint64, seg []byte) error {
 	return nil
 }
 
-// fitHalves builds both halves, larger than their shapes if need be; it says no if the largest are too small.
+// fitHalves builds both halves, and enlarges their shapes as needed. It returns false if even the largest are
+// too small.
 func (t *Table) fitHalves(halves *[2]half, depth uint8, from []byte) (bool, error) {
 	for grown := true; grown; {
 		if built, err := t.buildHalves(halves, depth, from); built || err != nil {
 			return built, err
 		}
-		// Nobody says which half was too small, and the other one may have no room to grow.
+		// It is unknown which half was too small, so enlarge each one that can still grow.
 		grown = false
 		for i := range halves {
 			if larger := halves[i].shape.Larger(); larger.Length <= segment.SlotSize {
@@ -184,7 +191,7 @@ func (t *Table) fitHalves(halves *[2]half, depth uint8, from []byte) (bool, erro
 	return false, nil
 }
 
-// buildHalves fills both halves; it says no if one is too small.
+// buildHalves allocates and fills both halves. It returns false if one is too small.
 func (t *Table) buildHalves(halves *[2]half, depth uint8, from []byte) (ok bool, err error) {
 	defer func() {
 		for i := range halves {
@@ -206,13 +213,14 @@ func (t *Table) buildHalves(halves *[2]half, depth uint8, from []byte) (ok bool,
 	return ok, nil
 }
 
-// Two segments are merged when they have no more entries than this, so that they do not split again soon.
+// Two segments are merged only if the result stays within these limits, so that it does not soon split again.
 const (
 	mergedEntries = segment.MaxEntries / 2
 	mergedLength  = segment.SlotSize / 2
 )
 
-// shrink makes what is around a hash smaller, after deletes. Where there is no room to build what would be smaller, all stays as it is.
+// shrink merges or shrinks the segments around hash after a delete. If there is no memory for the smaller
+// segments, it keeps the current ones.
 func (t *Table) shrink(hash uint64) error {
 	err := t.shrinkNow(hash)
 	if errors.Is(err, stateapi.ErrNoRoom) {
@@ -258,14 +266,14 @@ func (t *Table) shrinkNow(hash uint64) error {
 	return nil
 }
 
-// drop gives an empty segment back.
+// drop removes a segment from the directory and frees it.
 func (t *Table) drop(e uint64, seg []byte) {
-	t.leave(seg)
+	t.retireSequence(seg)
 	t.set(segment.Prefix(seg), segment.Depth(seg), 0)
 	t.giveSegment(e, seg)
 }
 
-// merge makes one of the segment for a hash and its neighbour, if they are small.
+// merge combines the segment for hash with its sibling if both are small.
 func (t *Table) merge(hash uint64) (bool, error) {
 	e, prefix, depth := t.rangeOf(hash)
 	if e == 0 || depth == 0 {
@@ -319,7 +327,7 @@ func (t *Table) mergeInto(shape segment.Shape, prefix uint64, depth uint8, entri
 		segment.SetPosition(to, position)
 		finish(to)
 		for _, seg := range from {
-			t.leave(seg)
+			t.retireSequence(seg)
 		}
 		t.set(prefix, depth, entryOf(depth, offset))
 		for i, seg := range from {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file asks memory for a key's place before the search has come there.
+// This file prefetches the memory that a search for a key will read.
 
 package table
 
@@ -10,16 +10,18 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// Tables with a directory of less than leastHinted bits fit into the processor's cache; mostHinted bounds the hints at 4 MiB.
+// A table whose directory is shallower than minHintDepth fits into the processor's cache and needs no hints.
+// maxHintDepth limits the hints to 4 MiB.
 const (
-	leastHinted = 3
-	mostHinted  = 18
+	minHintDepth = 3
+	maxHintDepth = 18
 )
 
-// hints remember, by the top bits of a hash, where its segment was last seen.
+// hints remembers where the segment for each hash prefix was last seen.
 //
-// A search reads a segment's header to learn which block has the key, so in a large table it waits for memory twice. With a hint both are asked
-// for at once. Hints are only ever prefetched, which neither faults nor fills a hole: one that is out of date costs time and nothing else.
+// A search reads a segment's header to find the key's block, so in a large table it waits for memory twice. A
+// hint lets it request both at once. Hints are used only for prefetching, which neither faults nor allocates a
+// hole, so a stale hint costs only time.
 type hints struct {
 	seen  []hint
 	shift uint8 // hash >> shift is the index into seen
@@ -32,7 +34,7 @@ type hint struct {
 	depth  uint8
 }
 
-// fetch has the header and the block of a hash brought into the cache.
+// fetch prefetches the segment header and the block for hash.
 func (h *hints) fetch(hash uint64) {
 	if i := hash >> (h.shift & 63); i < uint64(len(h.seen)) {
 		s := &h.seen[i]
@@ -40,12 +42,12 @@ func (h *hints) fetch(hash uint64) {
 	}
 }
 
-// learn notes the segment to which a directory of this depth led a hash.
+// learn records the segment that a directory of the given depth returned for hash.
 func (h *hints) learn(depth uint8, hash uint64, seg []byte) {
-	if depth < leastHinted {
+	if depth < minHintDepth {
 		return
 	}
-	if depth = min(depth, mostHinted); h.shift != 64-depth {
+	if depth = min(depth, maxHintDepth); h.shift != 64-depth {
 		h.seen, h.shift = make([]hint, 1<<depth), 64-depth
 	}
 	places, stride := segment.Places(seg)

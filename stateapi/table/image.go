@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes images of segments and takes them in. An image is the segment's bytes with checksum, then the values outside of it, one behind the
-// other in the order of the entries; a reference has the value's place in the image instead of its offset in the arena.
+// This file exports and installs images of segments. An image consists of the segment's bytes with a checksum,
+// followed by its long values in the order of their entries. In an image, a reference to a long value holds its
+// offset in the image instead of that in the arena.
 
 package table
 
@@ -16,13 +17,14 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// Image is a segment as it goes into snapshots and to peers.
+// Image is a segment in the form in which it is stored in snapshots and sent to other machines.
 type Image struct {
 	Segment
 	Bytes []byte
 }
 
-// Image appends the image of the segment that has a hash to dst; not ok: there is none in the range around it.
+// Image appends the image of the segment for hash to dst. If the range around hash has no segment, ok is false
+// and the result only describes that range.
 func (t *Table) Image(dst []byte, hash uint64) (image Image, ok bool, err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	e, prefix, depth := t.rangeOf(hash)
@@ -51,7 +53,7 @@ func (t *Table) Image(dst []byte, hash uint64) (image Image, ok bool, err error)
 	return image, true, nil
 }
 
-// replace sets the places in a segment's references, in the order of entries.
+// replace sets the offsets in a segment's references to long values, in the order of the entries.
 func replace(seg []byte, places []uint64) error {
 	if len(places) == 0 {
 		return nil
@@ -65,13 +67,14 @@ func replace(seg []byte, places []uint64) error {
 	})
 }
 
-// CheckImage checks an image from anywhere and says what it is of.
+// CheckImage fully validates an image from any source, and describes its segment.
 func CheckImage(image []byte) (Segment, error) {
 	s, _, err := checkImage(image, false)
 	return s, err
 }
 
-// checkImage also returns the references, with places in the image. Of one that was checked before it was written, the checksums say enough.
+// checkImage is like CheckImage, and also returns the image's references to long values. If before is set, the
+// image was fully validated before it was written, and only its checksums are verified.
 func checkImage(image []byte, before bool) (s Segment, runs []run, err error) {
 	if err := segment.CheckSum(image); err != nil {
 		return s, nil, fmt.Errorf("image: %w: %w", err, stateapi.ErrCorrupt)
@@ -112,13 +115,15 @@ func checkImage(image []byte, before bool) (s Segment, runs []run, err error) {
 	return s, runs, nil
 }
 
-// Install takes in an image: as it is where the table has nothing in its range, else entry by entry.
+// Install adds the entries of an image to the table. It copies the segment as a whole if the table has nothing
+// in its range, and otherwise inserts the entries one by one.
 func (t *Table) Install(image []byte) error { return t.install(image, 0, 0, false) }
 
-// InstallOwn is Install for an image that CheckImage has seen before this program wrote it to its disk. It takes a fraction of the time.
+// InstallOwn is a much faster Install for an image that passed CheckImage before it was written to the local
+// disk.
 func (t *Table) InstallOwn(image []byte) error { return t.install(image, 0, 0, true) }
 
-// InstallIn is Install for those entries whose hash begins with the first depth bits of prefix.
+// InstallIn is like Install, but adds only the entries whose hash begins with the first depth bits of prefix.
 func (t *Table) InstallIn(image []byte, prefix uint64, depth uint8) error {
 	return t.install(image, prefix, depth, false)
 }
@@ -138,7 +143,7 @@ func (t *Table) install(image []byte, prefix uint64, depth uint8, before bool) (
 	return t.installEntries(image, prefix, depth)
 }
 
-// hasNone says whether a range is empty.
+// hasNone reports whether a hash range has no segments.
 func (t *Table) hasNone(prefix uint64, depth uint8) bool {
 	for e := range t.ranges(prefix, depth) {
 		if e != 0 {
@@ -148,7 +153,7 @@ func (t *Table) hasNone(prefix uint64, depth uint8) bool {
 	return true
 }
 
-// installWhole makes an image a segment of this table.
+// installWhole copies an image into the table as one segment.
 func (t *Table) installWhole(image []byte, s Segment, runs []run) error {
 	for t.depth() < s.Depth {
 		if err := t.double(); err != nil {
@@ -192,7 +197,7 @@ func (t *Table) installWhole(image []byte, s Segment, runs []run) error {
 	return nil
 }
 
-// installEntries puts the entries of an image.
+// installEntries inserts, one by one, the entries of an image that are in the given hash range.
 func (t *Table) installEntries(image []byte, prefix uint64, depth uint8) error {
 	c := change{t: t, position: segment.Position(image)}
 	defer c.close()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file opens the tables of an arena that was adopted, and mends what a killed writer left.
+// This file opens the tables of an adopted arena, and repairs what a killed writer has left unfinished.
 
 package table
 
@@ -13,8 +13,18 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// Open is the table of a descriptor in an arena that is being adopted and is not swept yet. It claims what the table has. What lies in segments that were
-// not in change is not checked: Verify does that.
+// Open opens the table at a descriptor of an arena that is being adopted, and claims its memory. It must be
+// called before the arena's Sweep.
+//
+// The previous writer may have been killed at any instruction, which can leave three things unfinished:
+//
+//  1. An update of several directory entries, in a split or a merge. Open completes or undoes it.
+//  2. A change within a segment, which shows as an odd sequence number. Open restores the bytes in the undo
+//     record, if there is one, and recounts the entries.
+//  3. A batch. The table's position advances only after a whole batch, so the store applies it again from the
+//     journal.
+//
+// Open does not validate the content of the other segments; Verify does.
 func Open(a *arena.Arena, offset uint64, options *Options) (t *Table, err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	t = newTable(a, offset, options)
@@ -37,7 +47,7 @@ func (t *Table) open() error {
 		if err := t.claim(offsetOf(d), directoryLength(depth)); err != nil {
 			return fmt.Errorf("directory: %w", err)
 		}
-		if err := t.mendDirectory(); err != nil {
+		if err := t.repairDirectory(); err != nil {
 			return fmt.Errorf("directory: %w", err)
 		}
 	}
@@ -64,9 +74,10 @@ func (t *Table) claim(offset, length uint64) error {
 	return nil
 }
 
-// mendDirectory ends or takes back a change of several entries that was cut off. Of segments whose ranges overlap, the one with the wider range has all that
-// the others have: the new one of a merge, the old one of a split.
-func (t *Table) mendDirectory() error {
+// repairDirectory completes or undoes an interrupted update of several directory entries. Where the ranges of
+// two segments overlap, it keeps the wider one, which has all the entries: that is the new segment of a merge,
+// or the old one of a split.
+func (t *Table) repairDirectory() error {
 	d := t.words[wordDirectory].Load()
 	depth, first := depthOf(d), offsetOf(d)
 	n, last := uint64(1)<<depth, uint64(0)
@@ -86,7 +97,7 @@ func (t *Table) mendDirectory() error {
 			word := t.arena.Word(first + 8*j)
 			other := word.Load()
 			if other != 0 && other != e && depthOf(other) < depthOf(e) {
-				break // the other one's turn is before or still to come
+				break // the wider segment wins, in an earlier or a later iteration
 			}
 			word.Store(e)
 		}
@@ -94,7 +105,7 @@ func (t *Table) mendDirectory() error {
 	return nil
 }
 
-// adoptSegment claims a segment and the values outside of it, of which it returns the number.
+// adoptSegment claims a segment and its long values, and returns the number of those values.
 func (t *Table) adoptSegment(e uint64, s Segment) (long int, err error) {
 	offset := offsetOf(e)
 	if offset%segment.HeaderSize != 0 {
@@ -116,7 +127,7 @@ func (t *Table) adoptSegment(e uint64, s Segment) (long int, err error) {
 		return 0, err
 	}
 	t.arena.PastSequence(segment.Sequence(seg).Load())
-	if err := t.mendSegment(offset, seg); err != nil {
+	if err := t.repairSegment(offset, seg); err != nil {
 		return 0, err
 	}
 	t.count(wordEntries, segment.Entries(seg))
@@ -132,8 +143,8 @@ func (t *Table) adoptSegment(e uint64, s Segment) (long int, err error) {
 	return len(runs), nil
 }
 
-// mendSegment makes a segment whole that a writer was killed in, and checks the header of any.
-func (t *Table) mendSegment(offset uint64, seg []byte) error {
+// repairSegment checks a segment's header, and repairs the segment if a writer was killed while changing it.
+func (t *Table) repairSegment(offset uint64, seg []byte) error {
 	number := segment.Sequence(seg)
 	if number.Load()%2 == 0 {
 		return segment.Each(seg, func([]byte, segment.Value) bool { return false })
@@ -145,7 +156,7 @@ func (t *Table) mendSegment(offset uint64, seg []byte) error {
 		copy(seg[start:], saved)
 	}
 	if err := segment.Repair(seg); err != nil {
-		return fmt.Errorf("mend: %w", err)
+		return fmt.Errorf("repair: %w", err)
 	}
 	number.Add(1)
 	return nil

@@ -17,10 +17,10 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// patience is how long a reader tries again.
-const patience = 10 * time.Millisecond
+// retryLimit is how long a reader retries before it gives up.
+const retryLimit = 10 * time.Millisecond
 
-// Reader reads a namespace that another process writes. A Reader serves one goroutine.
+// Reader reads a namespace that another process writes. It is not safe for concurrent use.
 type Reader struct {
 	view     *arena.View
 	words    *descriptor
@@ -31,7 +31,7 @@ type Reader struct {
 	hints    hints
 }
 
-// NewReader reads the namespace with this id at a descriptor.
+// NewReader returns a Reader for the namespace with the given id, whose descriptor is at offset.
 func NewReader(view *arena.View, offset, id uint64) (*Reader, error) {
 	if offset%arena.DescriptorSize != 0 || id == 0 || view.Bytes(offset, arena.DescriptorSize) == nil {
 		return nil, fmt.Errorf("namespace %x at %x: %w", id, offset, stateapi.ErrCorrupt)
@@ -39,7 +39,7 @@ func NewReader(view *arena.View, offset, id uint64) (*Reader, error) {
 	return &Reader{view: view, words: (*descriptor)(unsafe.Pointer(view.Word(offset))), id: id}, nil
 }
 
-// Applied is a commit: it and all before it are found by a Get that comes after.
+// Applied returns the commit number up to which the table is complete. A later Get sees all of those commits.
 func (r *Reader) Applied() (commit uint64, err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	commit = r.words[wordApplied].Load()
@@ -52,10 +52,11 @@ func (r *Reader) Applied() (commit uint64, err error) {
 
 func (r *Reader) gone() bool { return r.view.Retired() || r.words[wordID].Load() != r.id }
 
-// errTorn says that what was read does not fit together.
+// errTorn reports that the writer changed the data during a read.
 var errTorn = errors.New("changed while it was read")
 
-// Get appends the value of key to dst. After ErrRetired the namespace must be opened again; after ErrBusy its owner must be asked.
+// Get appends the value of key to dst. After ErrRetired, the caller must open the namespace again. After
+// ErrBusy, it should ask the state server for the key.
 func (r *Reader) Get(dst, key []byte) (value []byte, found bool, err error) {
 	hash := segment.Hash(key)
 	r.hints.fetch(hash)
@@ -63,11 +64,11 @@ func (r *Reader) Get(dst, key []byte) (value []byte, found bool, err error) {
 	if err == nil {
 		return value, found, nil
 	}
-	return r.insist(dst, hash, key)
+	return r.retry(dst, hash, key)
 }
 
-// insist tries again for a while.
-func (r *Reader) insist(dst []byte, hash uint64, key []byte) (value []byte, found bool, err error) {
+// retry repeats a failed read for up to retryLimit.
+func (r *Reader) retry(dst []byte, hash uint64, key []byte) (value []byte, found bool, err error) {
 	for begin := time.Now(); ; runtime.Gosched() {
 		if value, found, err = r.try(dst, hash, key); err == nil {
 			return value, found, nil
@@ -75,7 +76,7 @@ func (r *Reader) insist(dst []byte, hash uint64, key []byte) (value []byte, foun
 		if errors.Is(err, ErrRetired) {
 			return dst, false, err
 		}
-		if time.Since(begin) > patience {
+		if time.Since(begin) > retryLimit {
 			if errors.Is(err, errTorn) {
 				err = ErrBusy
 			}
@@ -84,7 +85,9 @@ func (r *Reader) insist(dst []byte, hash uint64, key []byte) (value []byte, foun
 	}
 }
 
-// try reads once.
+// try makes one attempt to read a key. It copies the value and then checks that the segment's sequence number,
+// the directory entry and the descriptor are unchanged. Only then is the copy valid, because the writer may
+// have changed or reused the memory at any time.
 func (r *Reader) try(dst []byte, hash uint64, key []byte) (value []byte, found bool, err error) {
 	value = dst
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
@@ -127,7 +130,7 @@ func (r *Reader) try(dst []byte, hash uint64, key []byte) (value []byte, found b
 		return dst, false, wrong
 	}
 	if v.Flags&segment.Outside != 0 {
-		// The reference is good until the number changes, and only then may the run be given back.
+		// The run can be freed only after the sequence number has changed, so copy it and check again.
 		if v.Bytes, wrong = r.copyRun(v.Bytes); wrong != nil {
 			return dst, false, wrong
 		}
@@ -145,7 +148,7 @@ func (r *Reader) try(dst []byte, hash uint64, key []byte) (value []byte, found b
 	return value, err == nil, err
 }
 
-// belongs says whether a segment can have a hash. It may change at the same time.
+// belongs reports whether a segment is this namespace's segment for hash. The segment may change concurrently.
 func (r *Reader) belongs(seg []byte, hash uint64, depth uint8) bool {
 	return segment.Namespace(seg) == r.id && segment.Depth(seg) == depth && within(hash, segment.Prefix(seg), depth)
 }

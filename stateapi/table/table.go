@@ -17,21 +17,22 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// MaxValue is the longest value.
+// MaxValue is the maximum length of a value, in bytes.
 const MaxValue = 64 << 20
 
-// Errors that a reader's user decides on.
+// Errors that the caller of a Reader must handle.
 var (
 	ErrRetired = arena.ErrRetired // open the namespace again
 	ErrBusy    = errors.New("state changed all the time while it was read")
 )
 
-// Options of a table.
+// Options configures a table.
 type Options struct {
-	Compress int // values of at least so many bytes are deflated where that makes them shorter; 0: none
+	Compress int // values of at least this many bytes are deflated if that saves space; 0 disables it
 }
 
-// Table is the writer's end of one namespace. One goroutine may use it at a time; tables of one arena go side by side.
+// Table is the writer's handle on one namespace. It is not safe for concurrent use, but different tables of one
+// arena can be used in parallel.
 type Table struct {
 	arena    *arena.Arena
 	id       uint64 // of the namespace
@@ -42,10 +43,10 @@ type Table struct {
 	hints    hints
 }
 
-// descriptor is a descriptor in place.
+// descriptor is a namespace's descriptor in shared memory.
 type descriptor [arena.DescriptorSize / 8]atomic.Uint64
 
-// What a descriptor's words are.
+// Indexes of a descriptor's words.
 const (
 	wordDirectory = iota
 	wordID
@@ -54,13 +55,13 @@ const (
 	wordSession
 	wordBytes
 	wordPosition
-	wordShards // lower half; upper half: values that lie in runs, or more
+	wordShards // low half: log2 of the shard count; high half: upper bound on the number of long values
 )
 
-// Stats says how much a table holds.
+// Stats describes the size of a table.
 type Stats struct {
 	Entries uint64
-	Bytes   uint64 // of the arena
+	Bytes   uint64 // size in the arena
 }
 
 // New makes an empty table for the namespace with this id, which is random and not 0.
@@ -73,8 +74,9 @@ func New(a *arena.Arena, id uint64, shards int, options *Options) (*Table, error
 	return t, nil
 }
 
-// NewHidden is New for a table that is to be filled first. Until Show nobody finds it: readers who were led to its descriptor before, when the
-// same namespace was there, must not miss what is still to come, and who adopts the arena must not take it for whole.
+// NewHidden is like New, but the table cannot be found until Show, so that it can be filled first. A reader
+// that still has the descriptor from an earlier table of this namespace would otherwise miss keys, and a
+// process that adopts the arena would take a partial table for complete.
 func NewHidden(a *arena.Arena, id uint64, shards int, options *Options) (t *Table, err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	if id == 0 || shards <= 0 || shards&(shards-1) != 0 {
@@ -90,7 +92,7 @@ func NewHidden(a *arena.Arena, id uint64, shards int, options *Options) (t *Tabl
 	return t, nil
 }
 
-// Show lets others find a table that was made hidden.
+// Show makes a table from NewHidden visible.
 func (t *Table) Show() { t.save(wordID, t.id) }
 
 func newTable(a *arena.Arena, offset uint64, options *Options) *Table {
@@ -101,14 +103,14 @@ func newTable(a *arena.Arena, offset uint64, options *Options) *Table {
 	return t
 }
 
-// load reads a word of the descriptor; 0 if it cannot be read.
+// load reads a word of the descriptor. It returns 0 if the access faults.
 func (t *Table) load(word int) (value uint64) {
 	var err error
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	return t.words[word].Load()
 }
 
-// save writes a word of the descriptor. If that cannot be done, the next Apply says so.
+// save writes a word of the descriptor. It ignores a fault, which the next Apply reports.
 func (t *Table) save(word int, value uint64) {
 	var err error
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
@@ -118,13 +120,13 @@ func (t *Table) save(word int, value uint64) {
 // ID is the namespace's id.
 func (t *Table) ID() uint64 { return t.id }
 
-// Descriptor is where in the arena readers begin.
+// Descriptor returns the offset in the arena at which readers find the table.
 func (t *Table) Descriptor() uint64 { return t.offset }
 
 // Shards is the number of shards.
 func (t *Table) Shards() int { return 1 << (t.load(wordShards) & 31) }
 
-// Applied is a commit: it and all before it are in the table.
+// Applied returns the commit number up to which the table is complete.
 func (t *Table) Applied() uint64 { return t.load(wordApplied) }
 
 // SetApplied tells readers which commits are in the table.
@@ -142,18 +144,18 @@ func (t *Table) Session() uint64 { return t.load(wordSession) }
 // SetSession sets Session.
 func (t *Table) SetSession(session uint64) { t.save(wordSession, session) }
 
-// Stats says how much the table holds.
+// Stats returns the size of the table.
 func (t *Table) Stats() Stats { return Stats{Entries: t.load(wordEntries), Bytes: t.load(wordBytes)} }
 
-// count is for numbers that only this process changes.
+// count adds to a counter in the descriptor. It is not atomic, since only this process writes the counter.
 func (t *Table) count(word, change int) { store(&t.words[word], t.words[word].Load()+uint64(change)) }
 
-// long is how many values lie in runs, or more.
+// long returns an upper bound on the number of values that are stored in runs.
 func (t *Table) long() uint32 { return uint32(t.words[wordShards].Load() >> 32) }
 
 func (t *Table) countLong(change int) { t.count(wordShards, change<<32) }
 
-// size is what a piece takes in the arena.
+// size returns the bytes that a piece of the given length occupies in the arena.
 func size(length uint64) int {
 	if length <= arena.LargestCell {
 		return int(length+63) &^ 63
@@ -196,7 +198,7 @@ func (t *Table) Get(dst, key []byte) (value []byte, found bool, err error) {
 	return dst, err == nil, err
 }
 
-// Put sets a key. Positions stay as they are.
+// Put sets a key, without changing any journal position.
 func (t *Table) Put(key, value []byte) (err error) {
 	hash := segment.Hash(key)
 	t.hints.fetch(hash)
@@ -206,7 +208,7 @@ func (t *Table) Put(key, value []byte) (err error) {
 	return c.put(hash, key, value)
 }
 
-// Delete removes a key. Positions stay as they are.
+// Delete removes a key, without changing any journal position.
 func (t *Table) Delete(key []byte) (err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	c := change{t: t}
@@ -214,8 +216,9 @@ func (t *Table) Delete(key []byte) (err error) {
 	return c.delete(segment.Hash(key), key)
 }
 
-// Apply does a batch. Segments that it changes get the journal position, and the table when it is complete. After an error a part may be done: the table is
-// whole, and to apply the batch again is right.
+// Apply applies a batch. It stores the journal position in each segment that it changes, and in the table once
+// the whole batch is applied. After an error, a part of the batch may have been applied. The table is still
+// consistent, and the batch can be applied again.
 func (t *Table) Apply(batch []byte, position uint64) (err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	if err := Check(batch); err != nil {
@@ -230,7 +233,7 @@ func (t *Table) Apply(batch []byte, position uint64) (err error) {
 	return nil
 }
 
-// Check says whether a batch can be applied: it is well-formed, and nothing in it is too large.
+// Check returns an error if a batch is malformed, or has a key or a value that is too large.
 func Check(batch []byte) error {
 	return stateapi.Operations(batch, func(_ byte, key, value []byte) error { return checkSizes(key, value) })
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes values shorter and plain again.
+// This file compresses and decompresses values.
 
 package table
 
@@ -19,10 +19,11 @@ import (
 
 func checksum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
 
-// deflateWorth is the part of a value that must be gained: what is less is not worth the time that every reader takes.
+// deflateWorth sets the least saving, one eighth, for which a value is stored compressed. A smaller saving is
+// not worth the time that every read takes.
 const deflateWorth = 8
 
-// deflate is a value's length and deflated bytes, or nil if that gains too little.
+// deflate returns a value's length followed by its deflated bytes, or nil if that saves too little.
 func deflate(value []byte) []byte {
 	out := bytes.NewBuffer(make([]byte, 0, len(value)))
 	out.Write(binary.AppendUvarint(nil, uint64(len(value))))
@@ -32,7 +33,7 @@ func deflate(value []byte) []byte {
 	return out.Bytes()
 }
 
-// inflater makes deflated values plain again, one at a time.
+// inflater decompresses values, one at a time.
 type inflater struct {
 	in  bytes.Reader
 	out io.ReadCloser

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file walks a table in the order of hashes, checks it, and clears parts of it.
+// This file iterates over a table in hash order, verifies it, and clears or frees it.
 
 package table
 
@@ -16,7 +16,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// Segment says which hashes a segment has and when it changed last. Next is the first hash behind it, 0 if it is the last.
+// Segment describes a segment's hash range and the journal position of its last change. Next is the first hash
+// after the range, or 0 if the range is the last.
 type Segment struct {
 	Prefix   uint64
 	Depth    uint8
@@ -24,7 +25,8 @@ type Segment struct {
 	Next     uint64
 }
 
-// Segment describes the segment that has a hash, or the range around it where there is none.
+// Segment describes the segment for hash. If there is none, it describes the empty range around hash, and ok is
+// false.
 func (t *Table) Segment(hash uint64) (s Segment, ok bool) {
 	var err error
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
@@ -36,8 +38,9 @@ func (t *Table) Segment(hash uint64) (s Segment, ok bool) {
 	return s, e != 0
 }
 
-// EachIn yields all entries of the segment that has a hash, until yield says false, and returns the first hash behind the segment, 0 if it is the last.
-// Key and value are valid during the call, in which the table must not change.
+// EachIn yields the entries of the segment for hash until yield returns false. It returns the first hash after
+// the segment, or 0 if the segment is the last. The key and the value are valid only during the call of yield,
+// which must not change the table.
 func (t *Table) EachIn(hash uint64, yield func(key, value []byte) bool) (next uint64, err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	e, prefix, depth := t.rangeOf(hash)
@@ -63,7 +66,8 @@ func (t *Table) EachIn(hash uint64, yield func(key, value []byte) bool) (next ui
 	return next, nil
 }
 
-// All yields every entry in the order of segments. Key and value are valid during the step, in which the table must not change.
+// All yields every entry, segment by segment. The key and the value are valid for one step, during which the
+// table must not change.
 func (t *Table) All(err *error) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
 		hash, more := uint64(0), true
@@ -82,7 +86,8 @@ func (t *Table) All(err *error) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// ranges yields each segment's entry, or 0 where there is none, with its range, in the part of the hashes that begins so.
+// ranges yields the directory entry and the hash range of each segment under a prefix. For an empty range, the
+// entry is 0.
 func (t *Table) ranges(prefix uint64, depth uint8) iter.Seq2[uint64, Segment] {
 	return func(yield func(uint64, Segment) bool) {
 		for hash := prefix; ; {
@@ -96,7 +101,8 @@ func (t *Table) ranges(prefix uint64, depth uint8) iter.Seq2[uint64, Segment] {
 	}
 }
 
-// Clear removes all keys whose hash begins with the first depth bits of prefix; depth 0: all keys.
+// Clear removes all keys whose hash begins with the first depth bits of prefix. With depth 0, it removes all
+// keys.
 func (t *Table) Clear(prefix uint64, depth uint8) (err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
 	prefix = prefixOf(prefix, depth)
@@ -121,7 +127,7 @@ func (t *Table) Clear(prefix uint64, depth uint8) (err error) {
 	return t.halve()
 }
 
-// clearPart deletes those keys of a segment that are in a part of its range.
+// clearPart deletes the keys of a segment that are in a subrange of its hashes.
 func (t *Table) clearPart(seg []byte, prefix uint64, depth uint8) error {
 	var keys [][]byte
 	err := segment.Each(seg, func(key []byte, _ segment.Value) bool {
@@ -143,7 +149,7 @@ func (t *Table) clearPart(seg []byte, prefix uint64, depth uint8) error {
 	return nil
 }
 
-// runsIn has the references to values outside of a segment.
+// runsIn returns a segment's references to long values.
 func (t *Table) runsIn(seg []byte) (runs []run, err error) {
 	if t.long() == 0 || segment.Kind(seg) != segment.Records {
 		return nil, nil
@@ -163,19 +169,19 @@ func (t *Table) runsIn(seg []byte) (runs []run, err error) {
 	return runs, errors.Join(err, wrong)
 }
 
-// Free gives back everything, the descriptor too. The table is of no more use.
+// Free frees the table and its descriptor. The table must not be used afterwards.
 func (t *Table) Free() {
 	var err error
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
-	// What a damaged segment leads to stays behind until the arena is adopted or retired.
+	// After damage, the remaining memory stays allocated until the arena is adopted or retired.
 	_ = t.Clear(0, 0)
 	t.arena.FreeDescriptor(t.offset)
 }
 
-// Abandon is Free for a table that is damaged. It gives back what is sound; where the rest leads to may be somebody else's, so that stays taken until
-// the arena is adopted or retired.
+// Abandon is like Free for a damaged table, but frees only the segments that pass verification. A damaged
+// segment may point into another table's memory, so it stays allocated until the arena is adopted or retired.
 func (t *Table) Abandon() {
-	t.save(wordID, 0) // readers open again
+	t.save(wordID, 0) // makes readers open the state again
 	if t.abandonSegments() {
 		t.Free()
 		return
@@ -185,7 +191,7 @@ func (t *Table) Abandon() {
 	t.arena.FreeDescriptor(t.offset)
 }
 
-// abandonSegments gives back all sound segments and says whether there were no others.
+// abandonSegments frees all intact segments, and reports whether there were no others.
 func (t *Table) abandonSegments() (sound bool) {
 	var err error
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
@@ -203,7 +209,7 @@ func (t *Table) abandonSegments() (sound bool) {
 	return sound
 }
 
-// abandonSegment gives back the segment for a hash, if it is sound.
+// abandonSegment frees the segment for hash if it is intact.
 func (t *Table) abandonSegment(hash uint64) (sound bool) {
 	var err error
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
@@ -255,7 +261,7 @@ func (t *Table) Verify() (err error) {
 	return nil
 }
 
-// verifySegment checks a segment and what it leads to, and says how much of the arena that takes.
+// verifySegment checks a segment and its long values, and returns the bytes that they occupy in the arena.
 func (t *Table) verifySegment(seg []byte, e uint64, s Segment) (bytes int, err error) {
 	if err := t.belongs(seg, s.Prefix, s.Depth); err != nil {
 		return 0, err
@@ -283,7 +289,7 @@ func (t *Table) verifySegment(seg []byte, e uint64, s Segment) (bytes int, err e
 	return bytes, nil
 }
 
-// belongs says whether a segment is one of this table with this range.
+// belongs returns an error unless a segment belongs to this table and has the given hash range.
 func (t *Table) belongs(seg []byte, prefix uint64, depth uint8) error {
 	if segment.Namespace(seg) != t.id || segment.Prefix(seg) != prefix || segment.Depth(seg) != depth {
 		return fmt.Errorf("segment of namespace %x, %x/%d: %w", segment.Namespace(seg), segment.Prefix(seg), segment.Depth(seg), stateapi.ErrCorrupt)

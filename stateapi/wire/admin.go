@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the requests of the people who look after states; they are answered to the server's own user and to root.
+// This file defines the administrative requests, which only the server's own user and root may make.
 
 package wire
 
@@ -8,25 +8,25 @@ import "github.com/gust-stream/gust/stateapi"
 
 // The requests of "gust state".
 const (
-	List     Type = 64 + iota // nothing; answer: u32 count, then Infos
-	Verify                    // nothing; answer: a string, what is damaged, "" if nothing
-	Remove                    // a name; answer: nothing
-	Snapshot                  // nothing; answer: nothing
-	Restore                   // a name; answer: nothing, when the state was read from the disk, or came from its copies
+	List     Type = 64 + iota // no body; the answer is a u32 count and that many Infos
+	Verify                    // no body; the answer is a string that describes the damage, or ""
+	Remove                    // the body is a name; the answer is empty
+	Snapshot                  // no body; the answer is empty
+	Restore                   // the body is a name; the empty answer follows the reload from disk or from replicas
 )
 
-// Info describes one state to people.
+// Info describes one state to an operator.
 type Info struct {
 	stateapi.Definition
 	Session   uint64
 	Commit    uint64
 	Applied   uint64
 	Prepared  bool
-	TxID      int64 // of what is prepared
+	TxID      int64 // the txid of the prepared batch
 	Entries   uint64
-	Bytes     uint64 // of memory
+	Bytes     uint64 // size in shared memory
 	Opened    int64  // milliseconds since 1970
-	Damage    string // why it does not work
+	Damage    string // why the state is unusable, or ""
 	Connected bool   // a client has it open
 }
 

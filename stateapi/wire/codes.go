@@ -27,13 +27,13 @@ const (
 	CodeInternal
 )
 
-// maxMessage bounds an error's text.
+// maxMessage limits the length of an error's text, in bytes.
 const maxMessage = 2048
 
-// ErrVersion is a peer that speaks another version.
+// ErrVersion reports that the other end uses a different protocol version.
 var ErrVersion = errors.New("other version of the state protocol")
 
-// kind is what a code stands for; nil: CodeInternal and what is unknown.
+// kind returns the sentinel error for a code, or nil for CodeInternal and unknown codes.
 func kind(code uint16) error {
 	switch code {
 	case CodeFenced:
@@ -80,7 +80,7 @@ func AppendError(b *Builder, err error) {
 	b.String(text)
 }
 
-// ReadError reads the body of an Error frame: the error that it tells.
+// ReadError decodes the body of an Error frame into an error that wraps the sentinel for its code.
 func ReadError(f *Fields) error {
 	code, text := f.U16(), f.String()
 	if f.Err() != nil {
@@ -96,7 +96,7 @@ func ReadError(f *Fields) error {
 	return fmt.Errorf("%s: %w", text, known)
 }
 
-// refusal has a text that names its kind already.
+// refusal is an error whose text already includes that of its sentinel.
 type refusal struct {
 	text string
 	kind error

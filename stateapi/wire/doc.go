@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package wire is the protocol between clients of keyed state and the state server: frames, requests and answers as bytes, and the
-// codes of errors. It knows no sockets and no state. stateapi/server and stateapi/client are its two ends in Go; the Java and Python
-// clients speak it on their own, by stateapi/DESIGN.md.
+// Package wire encodes the protocol between the state server and its clients: frames, requests, answers and
+// error codes. It opens no sockets and holds no state. stateapi/server and stateapi/client are the two ends in
+// Go. The Java and Python clients implement the protocol from its specification in ../DESIGN.md.
 package wire

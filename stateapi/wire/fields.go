@@ -9,8 +9,8 @@ import (
 	"fmt"
 )
 
-// Fields reads a body field by field. After the first fault every field is zero and Err tells the fault; so a reader of a message
-// looks once, at the end. Byte strings lie in the body.
+// Fields decodes a body field by field. After the first error, every field reads as zero and Err returns that
+// error, so a caller needs to check only once, at the end. Byte strings point into the body.
 type Fields struct {
 	rest []byte
 	err  error
@@ -19,10 +19,10 @@ type Fields struct {
 // NewFields reads body.
 func NewFields(body []byte) *Fields { return &Fields{rest: body} }
 
-// Err is the first fault.
+// Err returns the first decoding error.
 func (f *Fields) Err() error { return f.err }
 
-// End is Err, and that nothing is left.
+// End is like Err, but also fails if unread bytes remain.
 func (f *Fields) End() error {
 	if f.err == nil && len(f.rest) > 0 {
 		f.err = fmt.Errorf("%d bytes too many: %w", len(f.rest), ErrMalformed)
@@ -30,7 +30,7 @@ func (f *Fields) End() error {
 	return f.err
 }
 
-// Rest is what has not been read.
+// Rest returns the unread bytes.
 func (f *Fields) Rest() []byte { return f.rest }
 
 func (f *Fields) take(n uint64) []byte {

@@ -15,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// Type is what a frame is; the answer to a request has the request's Type plus Answer, or Error.
+// Type identifies the kind of a frame. An answer has the type of its request plus Answer, or the type Error.
 type Type byte
 
 // The requests.
@@ -44,22 +44,24 @@ const (
 	Version uint16 = 1
 	// MaxFrame is the largest length that a frame may announce.
 	MaxFrame = 256 << 20
-	// Overhead is what a frame's length counts beside the body: type and request number.
+	// Overhead is the size of the type and the request number, which a frame's length includes.
 	Overhead = 5
 
 	lengthSize = 4
-	// firstRead is the memory that a frame gets on its word alone; past it, memory follows the bytes that came.
+	// firstRead is the most memory that is allocated for a frame on its announced length alone. Beyond that,
+	// the buffer grows with the bytes that have actually arrived.
 	firstRead = 64 << 10
-	// keepBuffer is the largest buffer that stays between two frames.
+	// keepBuffer is the largest buffer that is kept between two frames.
 	keepBuffer = 64 << 10
-	// readAhead is the buffer that spares small frames a second read; a server has one for each idle client.
+	// readAhead is the size of the buffer that lets a small frame arrive in one read. It is small because the
+	// server has one for each idle client.
 	readAhead = 512
 )
 
 // ErrMalformed is a frame or body that does not follow the protocol.
 var ErrMalformed = errors.New("malformed message")
 
-// Frame is one message. Body is the Reader's until its next call of Next.
+// Frame is one message. Body is valid until the Reader's next call of Next or Wait.
 type Frame struct {
 	Type    Type
 	Request uint32
@@ -68,7 +70,7 @@ type Frame struct {
 
 // Reader reads frames.
 type Reader struct {
-	// Admit, if set, is asked before a frame's body is read and may refuse its length.
+	// Admit, if set, is called before a frame's body is read, and may reject its length.
 	Admit func(length int) error
 
 	in   *bufio.Reader
@@ -76,17 +78,18 @@ type Reader struct {
 	own  bool // body belongs to a caller of Keep
 }
 
-// NewReader makes a Reader of what in gives.
+// NewReader returns a Reader that reads from in.
 func NewReader(in io.Reader) *Reader { return &Reader{in: bufio.NewReaderSize(in, readAhead)} }
 
-// Wait returns when the first byte of a frame has come.
+// Wait blocks until the first byte of a frame has arrived.
 func (r *Reader) Wait() error {
 	r.shrink()
 	_, err := r.in.Peek(1)
 	return err
 }
 
-// Next reads a frame. The end of the input between two frames is io.EOF, inside a frame io.ErrUnexpectedEOF.
+// Next reads a frame. It returns io.EOF if the input ends between two frames, and io.ErrUnexpectedEOF if it
+// ends inside one.
 func (r *Reader) Next() (Frame, error) {
 	r.shrink()
 	var head [lengthSize + Overhead]byte
@@ -113,7 +116,9 @@ func (r *Reader) Next() (Frame, error) {
 func (r *Reader) read(length int) error {
 	body := r.body[:0]
 	for len(body) < length {
-		step := length // counted down from there, so that all steps before the last leave a third of it as garbage
+		// Derive the buffer sizes from the final length, in factors of four, so that the discarded buffers
+		// total a third of it.
+		step := length
 		for step > max(4*len(body), firstRead) {
 			step = (step + 3) / 4
 		}
@@ -133,7 +138,8 @@ func (r *Reader) read(length int) error {
 	return nil
 }
 
-// Keep makes a part of the last frame's body the caller's for good.
+// Keep returns a part of the last frame's body as a slice that the caller may keep. It copies a small part, and
+// gives up the Reader's buffer for a large one.
 func (r *Reader) Keep(part []byte) []byte {
 	if len(part) < cap(r.body)/4*3 {
 		return slices.Clone(part)
@@ -153,7 +159,7 @@ type Builder struct {
 	out []byte
 }
 
-// Begin begins a frame; what was built before is overwritten.
+// Begin starts a new frame and discards the previous one.
 func (b *Builder) Begin(t Type, request uint32) {
 	if cap(b.out) > keepBuffer {
 		b.out = nil
@@ -173,7 +179,7 @@ func (b *Builder) Frame() ([]byte, error) {
 	return b.out, nil
 }
 
-// U8 and the like append a field.
+// U8 appends one byte.
 func (b *Builder) U8(n uint8) { b.out = append(b.out, n) }
 
 // U16 appends two bytes.

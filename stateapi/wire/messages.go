@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the messages with more than a field or two.
+// This file encodes the request and the answer of Open.
 
 package wire
 
@@ -11,7 +11,7 @@ import (
 // OpenRequest asks for a session.
 type OpenRequest struct {
 	stateapi.Definition
-	Resume uint64 // the session to go on with, or 0
+	Resume uint64 // the session to resume, or 0
 }
 
 // Append appends the request's body.
@@ -64,10 +64,14 @@ func (o *Opened) Append(b *Builder) {
 	}
 }
 
-// ReadOpened reads the answer's body; Batch lies in it.
+// ReadOpened decodes the answer's body. Batch points into the body.
 func ReadOpened(f *Fields) Opened {
-	o := Opened{Session: f.U64(), ArenaPath: f.String(), ArenaID: f.U64(), Descriptor: f.U64(), NamespaceID: f.U64(), Commit: f.U64()}
-	if o.Prepared = f.Bool(); o.Prepared {
+	o := Opened{
+		Session: f.U64(), ArenaPath: f.String(), ArenaID: f.U64(),
+		Descriptor: f.U64(), NamespaceID: f.U64(), Commit: f.U64(),
+	}
+	o.Prepared = f.Bool()
+	if o.Prepared {
 		o.TxID, o.Batch = int64(f.U64()), f.Bytes()
 	}
 	return o
