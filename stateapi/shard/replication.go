@@ -8,9 +8,7 @@ package shard
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/bits"
-	"time"
 
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/table"
@@ -171,91 +169,4 @@ func shardRange(shard, shards int) (first, last uint64) {
 	depth := bits.TrailingZeros(uint(shards))
 	first = uint64(shard) << (63 - depth) << 1
 	return first, first | ^uint64(0)>>depth
-}
-
-// Adopting is a namespace that is being loaded from other machines, in a recovery or a migration. Nothing of it
-// is journaled. It becomes visible with Finish and durable with the next snapshot, so a crash before that
-// snapshot leaves no adopted namespace on disk.
-type Adopting struct {
-	store *Store
-	n     *namespace
-	done  bool
-}
-
-// Finish holds everything of an adopted namespace other than its keys and values.
-type Finish struct {
-	Commit      uint64 // not lower than any commit number that the state has had
-	Prepared    bool
-	TxID        int64
-	Pending     []byte
-	CommittedTx int64
-	// HasCommitted reports whether CommittedTx is valid.
-	HasCommitted bool
-	Mark         []byte
-}
-
-// BeginAdoption creates an empty namespace to be filled. It is not listed in the store until Finish.
-func (s *Store) BeginAdoption(def stateapi.Definition) (*Adopting, error) {
-	id := newID()
-	t, err := table.New(s.arena, id, int(def.Shards), &s.config.Table)
-	if err != nil {
-		return nil, err
-	}
-	n := newNamespace(saved{ID: id, Def: def, Used: time.Now()})
-	n.table = t
-	return &Adopting{store: s, n: n}, nil
-}
-
-// Install adds the keys of an image that belong to the given shard.
-func (a *Adopting) Install(shard int, image []byte) error {
-	first, _ := shardRange(shard, a.n.table.Shards())
-	a.n.mu.Lock()
-	defer a.n.mu.Unlock()
-	return a.n.table.InstallIn(image, first, uint8(bits.TrailingZeros(uint(a.n.table.Shards()))))
-}
-
-// Apply applies a batch to the namespace's table.
-func (a *Adopting) Apply(batch []byte) error {
-	a.n.mu.Lock()
-	defer a.n.mu.Unlock()
-	return a.n.table.Apply(batch, 0)
-}
-
-// Clear removes all keys of a shard.
-func (a *Adopting) Clear(shard int) error {
-	first, _ := shardRange(shard, a.n.table.Shards())
-	a.n.mu.Lock()
-	defer a.n.mu.Unlock()
-	return a.n.table.Clear(first, uint8(bits.TrailingZeros(uint(a.n.table.Shards()))))
-}
-
-// Unmarked records a change that the namespace contains but its replication mark does not account for.
-func (a *Adopting) Unmarked(c Change) { a.n.saved.Changes = append(a.n.saved.Changes, c) }
-
-// Finish publishes the namespace, replacing any other of the same name. The next snapshot makes it durable.
-func (a *Adopting) Finish(ctx context.Context, f Finish) error {
-	if err := a.store.remove(ctx, a.n.saved.Def.Name); err != nil {
-		return fmt.Errorf("remove the local state that an incoming one replaces: %w", err)
-	}
-	a.n.mu.Lock()
-	s := &a.n.saved
-	s.Commit, s.Prepared, s.TxID, s.Batch = f.Commit, f.Prepared, f.TxID, f.Pending
-	s.LastTx, s.HasLast, s.Mark = f.CommittedTx, f.HasCommitted, f.Mark
-	a.n.table.SetApplied(f.Commit)
-	s.Position = a.store.journal.End()
-	a.n.table.SetPosition(s.Position)
-	a.n.mu.Unlock()
-	a.store.mu.Lock()
-	a.store.names[s.Def.Name] = a.n
-	a.store.mu.Unlock()
-	a.done = true
-	return nil
-}
-
-// Cancel frees an unfinished adoption. It does nothing after Finish.
-func (a *Adopting) Cancel() {
-	if !a.done {
-		a.n.table.Free()
-		a.done = true
-	}
 }
