@@ -2,9 +2,10 @@
 
 // This file rebuilds a replica-set record from what the holders of a state report, and resolves conflicts between histories.
 //
-// A primary stores a record before it answers a change under it, and a replica host stores it before it takes a change under it. So the
-// newest record among those who report is one under which their data is consistent, and the usual rules can go on from it. If an absent
-// holder had gone further, the rebuilt record does not cover its stamp, and its data comes to light as a conflict when it returns.
+// A primary stores a record before it acknowledges a change under it, and a replica host stores it before it accepts a change under it. The
+// newest record among the holders that report is therefore one under which their data is consistent, and the usual rules can continue from
+// it. If an absent holder had advanced further, the rebuilt record does not cover its stamp, and its data shows up as a conflict when it
+// returns.
 
 package replica
 
@@ -14,11 +15,11 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// These stand in Report.Keep in place of a holder.
+// These values can stand in Report.Keep instead of the name of a holder.
 const (
 	// KeepCurrent chooses the history that the record names.
 	KeepCurrent = "current"
-	// KeepNone discards all that is claimed of a task without a record, so that its state can begin empty.
+	// KeepNone discards all claimed data of a task that has no record, so that its state can begin empty.
 	KeepNone = "none"
 )
 
@@ -32,7 +33,8 @@ type Claim struct {
 	// Record is the last one that the holder acted on. It is nil for data without an identity and for other sites.
 	Record *Word `json:"record,omitempty"`
 
-	// Primary reports that the holder has the whole state, with so many Entries, last opened at Used (milliseconds since 1970).
+	// Primary reports that the holder has the whole state. The state then has Entries keys, and was last opened at Used (milliseconds since
+	// 1970).
 	Primary bool   `json:"primary,omitempty"`
 	Entries uint64 `json:"entries,omitempty"`
 	Used    int64  `json:"used,omitempty"`
@@ -50,13 +52,13 @@ func (c Claim) HasData() bool { return c.Primary || c.Replica }
 
 func (c Claim) history() History {
 	if c.Record != nil {
-		return c.Record.Config.whole()
+		return c.Record.Config.fullHistory()
 	}
 	return upTo(c.Stamp)
 }
 
-// Accounts reports whether the record has settled a claim. A replica in another site holds up no state that is yet to begin, which will
-// ask for it.
+// Accounts reports whether the record has settled a claim. A replica in another site does not block a state that has yet to begin, because
+// that state will fetch it.
 func (w Word) Accounts(c Claim) bool {
 	return w.Judge(c.Stamp) != Unaccounted || c.Site != "" && (!w.Exists() || w.Fetch != "" || w.Fetched == c.Stamp)
 }
@@ -106,9 +108,11 @@ func newestRecord(claims []Claim, fits func(Word) bool) (newest Word, ok bool) {
 func (w Word) usable() bool { return w.Exists() && w.Def.Shards > 0 && w.Def.Shards <= MaxShards }
 
 // current reports whether the record's lists can be trusted. A primary of a release without identities sends no records, so its replicas
-// can have gone on without theirs.
+// may be ahead of the record that their hosts have stored.
 func (w Word) current(claims []Claim) bool {
-	ahead := slices.ContainsFunc(claims, func(c Claim) bool { return c.Replica && c.Epoch > w.Config.Epoch && w.Judge(c.Stamp) == Covered })
+	ahead := slices.ContainsFunc(claims, func(c Claim) bool {
+		return c.Replica && c.Epoch > w.Config.Epoch && w.Judge(c.Stamp) == Covered
+	})
 	return !ahead || slices.ContainsFunc(claims, func(c Claim) bool { return c.Primary && c.From == w.Config.Owner })
 }
 
@@ -121,12 +125,13 @@ func recordOf(primary Claim, claims []Claim) Word {
 	return Word{Def: primary.Def, Config: c}
 }
 
-// replacedBy goes on from a claimed record, in an epoch that no holder has seen. A migration that was under way is given up.
+// replacedBy continues from a claimed record, in an epoch that no holder has seen. A migration that was in progress is abandoned.
 func (w Word) replacedBy(base Word, v View) Word {
 	next := base.discarding(w.Discarded...)
 	next.Copies, next.Data = w.Copies, w.Data
 	next.Config = base.Config.sized(int(base.Def.Shards))
-	next.Config.Epoch, next.Config.Heir = max(w.newestEpoch(v), base.Config.Epoch)+1, Heir{}
+	next.Config.Epoch = max(w.newestEpoch(v), base.Config.Epoch) + 1
+	next.Config.Heir = Heir{}
 	return next.labelled(base, v)
 }
 
@@ -156,10 +161,12 @@ func (w Word) resolved(v View, keep Peer) Word {
 		next = w
 	case len(rivals) == 0, i < 0 && (keep != KeepCurrent || !w.Exists()):
 		return w
+	// The operator keeps the current history.
 	case i < 0:
 		next = w
 		next.Config.Epoch = w.newestEpoch(v) + 1
 		next = next.labelled(w, v)
+	// The operator keeps the replica in another site, from which a new history is filled.
 	case rivals[i].Site != "":
 		next = Word{Def: w.Def, Copies: w.Copies, Data: w.Data, Discarded: w.Discarded, Fetch: rivals[i].Site, Fetched: rivals[i].Stamp}
 		next.Config = First(next.site(View{Live: v.Live}), w.newestEpoch(v), w.Config.Owner)
@@ -172,13 +179,13 @@ func (w Word) resolved(v View, keep Peer) Word {
 		next = w.replacedBy(base, v)
 	}
 	if i >= 0 && w.Exists() {
-		next = next.discarding(w.Config.whole())
+		next = next.discarding(w.Config.fullHistory())
 	}
 	return next.discardingClaims(rivals)
 }
 
-// RecordFor finds the record under which the history of a supervisor's claim can go on. There is none for replicas without an identity
-// whose primary is absent, because nothing says whether their shards belong together.
+// RecordFor finds the record under which the history of a supervisor's claim can continue. There is none for replicas without an identity
+// whose primary is absent, because nothing shows whether their shards belong together.
 func RecordFor(chosen Claim, claims []Claim) (Word, bool) {
 	if chosen.Record == nil {
 		w := recordOf(chosen, claims)

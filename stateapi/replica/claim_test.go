@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests which record Nimbus makes of claims.
+// This file tests which record Nimbus rebuilds from claims.
 
 package replica_test
 
@@ -32,8 +32,8 @@ func unlabelled(p replica.Peer, primary bool, last uint64) replica.Claim {
 func TestNoStateBeginsEmptyBesideAClaim(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		claims []replica.Claim
-		owner  replica.Peer
+		claims  []replica.Claim
+		primary replica.Peer
 	}{
 		"no claim":                     {nil, "c"},
 		"one history":                  {[]replica.Claim{primaryOfNewHistory("a", 1)}, "a"},
@@ -45,7 +45,7 @@ func TestNoStateBeginsEmptyBesideAClaim(t *testing.T) {
 		"unlabelled beside labelled":   {[]replica.Claim{unlabelled("a", true, 9), primaryOfNewHistory("b", 2)}, ""},
 	} {
 		w := replica.Word{}.Decide(wantedBy("c", 3, c.claims...))
-		if w.Config.Owner != c.owner || len(w.Discarded) > 0 || (len(w.Rivals(c.claims)) == 0) != w.Exists() {
+		if w.Config.Owner != c.primary || len(w.Discarded) > 0 || (len(w.Rivals(c.claims)) == 0) != w.Exists() {
 			t.Errorf("%s: %+v", name, w)
 		}
 	}

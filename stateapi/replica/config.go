@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what Nimbus decides: a task's epoch, owner and copies, and how they change.
+// This file has the configuration in a replica-set record, and the transitions by which Nimbus changes it.
+//
+// A new replica passes through three lists, so that Nimbus never counts on one that lacks an acknowledged change:
+//
+//  1. In Learners it receives a snapshot and then every change. Commits do not wait for it.
+//  2. When it is in sync, the primary first starts to wait for it and only then reports it. Nimbus lists it in Joining (Reported). A
+//     primary that restarts after the report therefore finds it in the record, and keeps waiting for it.
+//  3. Nimbus moves it to Copies (Repair). From then on a recovery may use it.
 
 package replica
 
@@ -9,51 +16,64 @@ import (
 	"slices"
 )
 
-// Config is Nimbus's word on one task's state. Every change has a new epoch. Lists are by shard.
+// Config is the part of a replica-set record that names a state's primary and replica hosts. Every change has a new epoch, except that
+// Opened is set within one (see HasState). The lists are indexed by shard.
 type Config struct {
-	Epoch    uint64   `json:"epoch"`
-	Begun    uint64   `json:"begun"` // the epoch in which the state began with nothing; what is older on a disk is another state
-	Owner    Peer     `json:"owner"`
-	Opened   bool     `json:"opened"`             // the owner has the state: it says so before it answers for anything
-	Sources  [][]Peer `json:"sources,omitempty"`  // where an owner that begins finds the state; empty: it begins with nothing
-	Former   Peer     `json:"former,omitempty"`   // until Opened: the last owner that had the state, which keeps it on its disk so long
-	Doubted  bool     `json:"doubted,omitempty"`  // the state was given back, and the owner has not said yet that it still has it
-	Copies   [][]Peer `json:"copies,omitempty"`   // what every answer waits for
-	Joining  [][]Peer `json:"joining,omitempty"`  // learners that the owner reported to be in step: waited for too
-	Learners [][]Peer `json:"learners,omitempty"` // sent everything, not waited for
-	Data     int      `json:"data,omitempty"`     // the k with which the owner codes snapshots; 0: copies are whole
-	Need     int      `json:"need,omitempty"`     // the highest k that a copy may still have: a successor needs as many copies of each shard
+	Epoch uint64 `json:"epoch"`
+	// Begun is the epoch in which the state began empty. Older data on a disk belongs to an earlier state of the same name.
+	Begun uint64 `json:"begun"`
+	// Owner is the primary.
+	Owner Peer `json:"owner"`
+	// Opened is set once the primary has the state on its disk. The primary acknowledges no change before that.
+	Opened bool `json:"opened"`
+	// Sources are the replica hosts from which a new primary recovers the state. They matter only until Opened is set.
+	Sources [][]Peer `json:"sources,omitempty"`
+	// Former is the last primary that had the state. It keeps its data until Opened is set, in case the recovery fails.
+	Former Peer `json:"former,omitempty"`
+	// Doubted is set when the state was given back to Former, until that primary confirms that it still has the data.
+	Doubted bool `json:"doubted,omitempty"`
+	// Copies are the replica hosts that have every acknowledged change. Each commit waits for them.
+	Copies [][]Peer `json:"copies,omitempty"`
+	// Joining are the learners that the primary has reported to be in sync. Commits wait for them too.
+	Joining [][]Peer `json:"joining,omitempty"`
+	// Learners receive every change, but commits do not wait for them until they are in sync.
+	Learners [][]Peer `json:"learners,omitempty"`
+	// Data is the k with which the primary codes snapshots. It is 0 for full replicas.
+	Data int `json:"data,omitempty"`
+	// Need is the highest k that a replica may still have. A recovery needs that many replicas of each shard.
+	Need int `json:"need,omitempty"`
 
-	Heir    Heir    `json:"heir,omitzero"` // of a planned move
+	// Heir is the target of a migration, if there is one.
+	Heir    Heir    `json:"heir,omitzero"`
 	History History `json:"history,omitzero"`
 }
 
-// Site is what Nimbus knows when it decides.
+// Site is the input from which Nimbus places one task's replicas.
 type Site struct {
 	Task   string      // the task's name, for Place
-	Shards int         // of the task
-	Copies int         // wanted
-	Data   int         // wanted: how many of them make a snapshot; 0: each
-	Live   []Candidate // the peers that it takes to be alive
+	Shards int         // the task's number of shards
+	Copies int         // the wanted number of replicas of each shard
+	Data   int         // the wanted k of the erasure code; 0 means full replicas
+	Live   []Candidate // the supervisors that Nimbus considers alive
 }
 
 func (s Site) alive(p Peer) bool {
 	return slices.ContainsFunc(s.Live, func(c Candidate) bool { return c.Peer == p })
 }
 
-// keeps says whether a peer is alive and has room for copies.
-func (s Site) keeps(p Peer) bool {
+// canHost reports whether a supervisor is alive and has room for replicas.
+func (s Site) canHost(p Peer) bool {
 	return slices.ContainsFunc(s.Live, func(c Candidate) bool { return c.Peer == p && !c.Full })
 }
 
-// First is the word on a task that has no state: its owner begins with nothing. after is the newest epoch that a state of this name may have
-// had, so that nobody takes what is left of that for this one.
-func First(s Site, after uint64, owner Peer) Config {
-	c := Config{Epoch: after + 1, Begun: after + 1, Owner: owner, Opened: true}.sized(s.Shards)
+// First returns the configuration of a task whose state begins empty. after is the newest epoch that an earlier state of this name may have
+// had. The new state begins above it, so that leftovers of the earlier one are not mistaken for it.
+func First(s Site, after uint64, primary Peer) Config {
+	c := Config{Epoch: after + 1, Begun: after + 1, Owner: primary, Opened: true}.sized(s.Shards)
 	return c.withLearners(s)
 }
 
-// sized gives every list its length, in copies that nobody shares.
+// sized returns c with deep copies of all lists, each with one entry for each shard.
 func (c Config) sized(shards int) Config {
 	for _, lists := range []*[][]Peer{&c.Sources, &c.Copies, &c.Joining, &c.Learners} {
 		next := make([][]Peer, shards)
@@ -65,18 +85,19 @@ func (c Config) sized(shards int) Config {
 	return c
 }
 
-// withLearners names those who should keep a copy and do not yet. Who need not keep one any more goes when the others have theirs.
+// withLearners names as learners the hosts that should have a replica but do not. It removes a surplus replica only when its shard has no
+// learners left, and neither a change of code nor a migration is in progress.
 func (c Config) withLearners(s Site) Config {
 	kept := make([][]Peer, s.Shards)
 	for i := range kept {
 		kept[i] = slices.Concat(c.Copies[i], c.Joining[i], c.Learners[i])
 	}
-	placed := Place(s.Task, s.Shards, s.Copies, c.placedAround(), s.Live, kept)
+	placed := Place(s.Task, s.Shards, s.Copies, c.excludedHost(), s.Live, kept)
 	if len(placed) > 0 {
 		c = c.withCode(s, len(placed[0]))
 	}
 	for i, peers := range placed {
-		// Learners keep their order, on which Place goes next time.
+		// Learners keep their order, because the next call of Place depends on it.
 		slices.SortStableFunc(peers, func(a, b Peer) int {
 			return cmp.Compare(uint(slices.Index(kept[i], a)), uint(slices.Index(kept[i], b)))
 		})
@@ -90,9 +111,10 @@ func (c Config) withLearners(s Site) Config {
 	return c
 }
 
-// Reported notes that learners of an owner are in step, by shard. False: it is not the owner, or nothing changes.
-func (c Config) Reported(owner Peer, ready map[int][]Peer) (Config, bool) {
-	if c.Owner != owner {
+// Reported moves the learners that a primary has reported to be in sync to Joining. ready is indexed by shard. It returns false if the
+// sender is not the primary, or if nothing changes.
+func (c Config) Reported(primary Peer, ready map[int][]Peer) (Config, bool) {
+	if c.Owner != primary {
 		return c, false
 	}
 	next, changed := c.sized(len(c.Copies)), false
@@ -109,46 +131,52 @@ func (c Config) Reported(owner Peer, ready map[int][]Peer) (Config, bool) {
 	return next, changed
 }
 
-// HasState notes that the owner of an epoch has the state. False: the epoch has passed.
+// HasState applies the report that the primary of an epoch has the state on its disk. It returns false if that epoch has passed.
 func (c Config) HasState(epoch uint64) (Config, bool) {
 	if c.Epoch != epoch {
 		return c, false
 	}
 	if c.Doubted {
-		c.Epoch++ // within an epoch only Opened is news
+		c.Epoch++ // within one epoch, supervisors notice only a change of Opened
 	}
 	c.Opened, c.Former, c.Doubted = true, "", false
 	return c, true
 }
 
-// Repair makes copies of what has joined, takes dead ones out and names others in their place. It must not be asked while the owner is dead or
-// has not got the state: then the dead ones' disks may be needed. False: nothing changes.
+// Repair moves Joining to Copies, removes the hosts that are dead or full, and names learners in their place. It returns false if nothing
+// changes.
+//
+// The caller must not call it while the primary is dead, and it does nothing until the primary has the state. In both cases the disk of a
+// dead host may hold the only replica.
 func (c Config) Repair(s Site) (Config, bool) {
 	if !c.Opened || c.Doubted {
 		return c, false
 	}
 	next, changed := c.sized(s.Shards), false
-	dead := func(p Peer) bool { return !s.keeps(p) }
+	dead := func(p Peer) bool { return !s.canHost(p) }
 	for i := range next.Copies {
 		next.Copies[i] = slices.DeleteFunc(slices.Concat(next.Copies[i], next.Joining[i]), dead)
 		next.Learners[i] = slices.DeleteFunc(next.Learners[i], dead)
-		changed = changed || len(next.Joining[i]) > 0 // one that is dead shows in no other list
+		changed = changed || len(next.Joining[i]) > 0 // a joining host that has died appears in no other list
 		next.Joining[i] = nil
 	}
 	next = next.withLearners(s)
 	for i := range next.Copies {
-		changed = changed || i >= len(c.Copies) || !slices.Equal(next.Copies[i], c.Copies[i]) || !slices.Equal(next.Learners[i], c.Learners[i])
+		changed = changed || i >= len(c.Copies) ||
+			!slices.Equal(next.Copies[i], c.Copies[i]) || !slices.Equal(next.Learners[i], c.Learners[i])
 	}
 	next.Epoch++
 	return next, changed || next.Data != c.Data
 }
 
-// Succeed names another owner. False: of some shard the living peers do not have all that was answered for, so the task has to wait for one to come
-// back. An owner that never had the state leaves the sources as they were.
-func (c Config) Succeed(s Site, owner Peer) (Config, bool) {
+// Succeed names a new primary, which is to recover the state from the current replicas. If the previous primary never opened the state, the
+// sources stay as they were. Succeed returns false if some shard has too few live replicas, in which case the task has to wait for a host
+// to return.
+func (c Config) Succeed(s Site, primary Peer) (Config, bool) {
 	next := c.sized(s.Shards)
-	next.Epoch, next.Owner, next.Opened, next.Doubted = c.Epoch+1, owner, false, false
-	if c.Opened && c.Owner != owner {
+	next.Epoch, next.Owner = c.Epoch+1, primary
+	next.Opened, next.Doubted = false, false
+	if c.Opened && c.Owner != primary {
 		next.Former = c.Owner
 	}
 	next.Heir = c.Heir.failed("the source has lost the state or the task")
@@ -162,20 +190,22 @@ func (c Config) Succeed(s Site, owner Peer) (Config, bool) {
 		if !c.enough(s, sources) {
 			return c, false
 		}
-		next.Copies[i] = slices.DeleteFunc(next.Copies[i], func(p Peer) bool { return p == owner })
+		next.Copies[i] = slices.DeleteFunc(next.Copies[i], func(p Peer) bool { return p == primary })
 		next.Joining[i], next.Learners[i] = nil, nil
 	}
 	return next.withLearners(s), true
 }
 
-// giveBack names the former owner again if the task is back there, or if it lives and the sources that are sound do not make the state. A successor
-// has only sealed copies so far, so to them that is the same owner after a restart. False: the successor goes on.
-func (c Config) giveBack(s Site, home Peer, unsound map[int][]Peer) (Config, bool) {
+// revertToFormer makes the former primary the primary again. It does so if the task is assigned there again, or if the former primary is
+// alive and the undamaged sources cannot restore the state. The new primary has so far only sealed replicas, so to their hosts this is like
+// a restart of the former primary. It returns false if the recovery is to continue.
+func (c Config) revertToFormer(s Site, home Peer, unsound map[int][]Peer) (Config, bool) {
 	if c.Opened || c.Former == "" {
 		return c, false
 	}
 	next, lacks := c.sized(s.Shards), false
-	next.Epoch, next.Owner, next.Opened, next.Former, next.Doubted = c.Epoch+1, c.Former, true, "", true
+	next.Epoch, next.Owner, next.Former = c.Epoch+1, c.Former, ""
+	next.Opened, next.Doubted = true, true
 	for i, sources := range next.Sources {
 		next.Copies[i] = slices.DeleteFunc(sources, func(p Peer) bool { return slices.Contains(unsound[i], p) })
 		next.Sources[i], next.Learners[i] = nil, nil
@@ -184,7 +214,8 @@ func (c Config) giveBack(s Site, home Peer, unsound map[int][]Peer) (Config, boo
 	return next, home == c.Former || lacks && s.alive(c.Former)
 }
 
-// Names says whether a peer is to keep a copy of a shard, or may have the only one.
+// Names reports whether a supervisor must keep its replica of a shard: it is a replica host or a learner, or it is a source of a recovery
+// that has not finished. A host may delete a replica only if this is false.
 func (c Config) Names(p Peer, shard int) bool {
 	lists := [][][]Peer{c.Copies, c.Joining, c.Learners}
 	if !c.Opened {

@@ -1,26 +1,49 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package replica holds the rules by which a task's keyed state lives on several machines: what an owner sends and what it waits for
-// (Owner), what a copy accepts and refuses (Copy), what a successor makes of the copies that it finds (Resolve), and where copies go
-// (Place). It decides and never acts: messages, clocks and disks are the caller's (stateapi/peer), or a simulator's (internal/sim).
+// Package replica holds the rules by which a task's keyed state is replicated among the supervisors of a site. It makes decisions and
+// performs no I/O: stateapi/peer carries the rules out, and internal/sim tests them under random schedules.
+// docs/internals/state-replication.md describes the whole path.
 //
-// Nimbus alone names a shard's epoch, owner and copies; every change is a new epoch. An owner has a record on its own disk before it
-// sends it, so copies never know more than it does. It sends one record at a time, to the copies of the shards that the record touches
-// and always to those of shard 0, so that a record without keys leaves a trace too; it answers for a record when every copy of the
-// epoch has it on disk, and begins none before every copy was brought in step once (Sync). A copy that has seen a newer epoch refuses. So one
-// complete copy of each shard is enough for a successor: it has all that was ever answered for, and once it is sealed
-// with the successor's epoch the old owner can answer for nothing more.
+// # Names
 //
-// A new copy is first a learner: it is sent an image and then every record, and nobody waits for it. When it is in step it is
-// waited for like a copy, then it is reported, and only then Nimbus names it a copy. What was reported stays waited for, also after
-// the owner's process started anew, until Nimbus says otherwise.
+// Some exported names differ from the terms that the comments use:
 //
-// In a planned move the next owner is first an Heir, which mirrors the owner's store. It is named the owner only when the owner has stopped
-// and the mirror has its last change, and goes on as the owner itself would after a restart.
+//	Owner         the primary: the supervisor that accepts a state's changes
+//	Copy          a replica of one shard
+//	Word, Config  the replica-set record, and the configuration in it
+//	Record        a change: a numbered prepare, commit, rollback, write or clear
+//	Heir          the target of a migration
+//	Peer          a supervisor
 //
-// The cluster state can be wiped or restored from a backup, so a record names the History that it belongs to, and holders store the last one
-// that they acted on. A holder whose data the record does not account for keeps it and makes a Claim, from which Nimbus rebuilds the record.
+// # Replication
 //
-// With a k-of-n erasure code a shard has n copies of its batches, but each has only a piece of the snapshot that they go on from (Stripe, Shelf).
-// A successor then needs one complete copy and k pieces of its stripe (Ways); the owner replaces stripes so that any k copies have that (Round).
+// The invariant is that every replica in Config.Copies has every acknowledged change of its shard. There is no quorum, so one complete
+// replica of each shard is enough for a recovery.
+//
+// The primary has one change in progress at a time. It writes the change to its own disk, then sends it to the replicas of the shards that
+// the change touches, and acknowledges it when all of them have it on disk (primary.go). A new replica starts as a learner, for which
+// commits do not wait (config.go). place.go chooses the hosts.
+//
+// # Fencing and recovery
+//
+// Nimbus alone names the primary and the replica hosts, each time in a higher epoch (decide.go). A replica refuses changes from an epoch
+// below the highest that it has seen (replica.go). A new primary seals each replica that it reads with its own epoch, after which the old
+// primary can acknowledge nothing more. It then keeps or drops the change that was in progress, consistently for all shards (resolve.go).
+//
+// # Migration
+//
+// The target of a migration mirrors the store of a live primary. It becomes the primary only when the source has stopped and the mirror has
+// the last change (migration.go).
+//
+// # Deletion
+//
+// Only the supervisor that holds data deletes it, by comparing the current record with the last one that it acted on. The cluster state can
+// be wiped or restored from a backup, so each record also identifies its History (history.go). A holder whose data the record does not
+// account for keeps the data and makes a Claim, from which Nimbus rebuilds the record (claim.go).
+//
+// # Erasure codes
+//
+// With a k-of-n code, a shard has n replicas of its changes, but each has only one piece of the snapshot that precedes them (stripe.go). A
+// recovery then needs one complete replica and k pieces of its stripe. The primary replaces stripes in such a way that any k replicas
+// provide this (round.go).
 package replica

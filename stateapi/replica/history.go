@@ -2,10 +2,12 @@
 
 // This file gives the history of a state an identity, and decides whether a replica-set record accounts for the data on a disk.
 //
-// Epochs order the records of one history only as long as the cluster state remembers them. After it was wiped they begin again at 1,
-// and after it was restored from a backup they are given a second time. So every record also names its history, and the terms of Nimbus
-// in which it changed. Every holder of data stores the last record that it acted on. The invariant is that a holder deletes or replaces
-// its data only under a record that descends from the stored one, or that lists it as discarded.
+// Epochs order the records of one history only as long as the cluster state remembers them. After it is wiped they begin again at 1, and
+// after it is restored from a backup they repeat. Every record therefore also names its history, and the terms of Nimbus in which it
+// changed. Every holder of data stores the last record that it acted on.
+//
+// The invariant is that a record permits a holder to delete or replace its data only if it descends from the stored record, or lists that
+// record's history as discarded. A missing, older or unrelated record permits nothing. Word.Judge makes this decision.
 
 package replica
 
@@ -24,7 +26,7 @@ const (
 	maxDiscarded = 16
 )
 
-// History identifies the sequence of changes that made a state. The zero value stands in records written by a release without identities.
+// History identifies the sequence of changes that made a state. Records written by a release without identities have the zero value.
 type History struct {
 	ID uint64 `json:"id,omitempty"`
 	// Terms lists the terms of Nimbus in which the record changed, oldest first.
@@ -56,7 +58,7 @@ func (s Stamp) Compare(o Stamp) int {
 	return cmp.Or(cmp.Compare(s.Term, o.Term), cmp.Compare(s.Step, o.Step))
 }
 
-// Name is the identity of the stamp's history as people see it.
+// Name returns the identity of the stamp's history as it is shown to users.
 func (s Stamp) Name() string {
 	if s.History == 0 {
 		return "unlabelled"
@@ -76,6 +78,7 @@ func (c Config) Stamp() Stamp {
 	return s
 }
 
+// covers reports whether a stamp names a record of this history, up to and including its newest one.
 func (h History) covers(s Stamp) bool {
 	switch {
 	case s.History == 0:
@@ -96,8 +99,8 @@ func upTo(s Stamp) History {
 	return History{ID: s.History, Terms: []Term{{s.Term, s.Step}}}
 }
 
-// whole is the history that ends with this record.
-func (c Config) whole() History {
+// fullHistory returns the history that ends with this record.
+func (c Config) fullHistory() History {
 	if c.History.ID == 0 {
 		return upTo(c.Stamp())
 	}
@@ -120,7 +123,7 @@ const (
 // Exists reports whether the record is that of a state, as opposed to no record or the record of a removal.
 func (w Word) Exists() bool { return w.Config.Epoch != 0 && w.Config.Owner != "" }
 
-// Judge says how data with the given stamp stands to this record.
+// Judge classifies data with the given stamp against this record. A holder consults it before it uses or deletes the data.
 func (w Word) Judge(s Stamp) Standing {
 	c := w.Config
 	switch {
@@ -167,7 +170,7 @@ func (w Word) labelled(old Word, v View) Word {
 		return w
 	}
 	if c.History.ID == 0 && c.Opened && c.Epoch == old.Config.Epoch {
-		c.Epoch++ // holders look at a record only when its step is new
+		c.Epoch++ // holders act on a record only when its step is new
 	}
 	step := c.Stamp().Step
 	if step == old.Config.Stamp().Step {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file chooses the peers that keep copies of a task's shards.
+// This file chooses the replica hosts of a task's shards.
 
 package replica
 
@@ -13,36 +13,38 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// Candidate is a peer that could keep copies.
+// Candidate is a supervisor that could host replicas.
 type Candidate struct {
 	Peer   Peer
-	Domain string // what fails together, such as a rack; empty: itself
-	Full   bool   // its disk has no room: it gives what it has, and takes nothing
+	Domain string // its failure domain, such as a rack; if empty, the supervisor is a domain of its own
+	Full   bool   // its disk is full, so it serves the replicas that it has but gets no new ones
 }
 
-// Place names the copies of each of a task's shards, at most copies each, never on the owner: those that are kept already and still live, then
-// others by rendezvous hashing; both bounded so that no peer holds more than one shard above the task's mean, and from as many failure domains as there
-// are. With too few peers a shard has fewer copies. The result depends on the arguments only.
-func Place(task string, shards, copies int, owner Peer, live []Candidate, kept [][]Peer) [][]Peer {
+// Place chooses up to the given number of replica hosts for each of a task's shards, and never chooses the primary. It prefers the live
+// hosts in kept, which already have a replica, and picks the others by rendezvous hashing. It balances the task's replicas among the hosts,
+// and spreads those of a shard over as many failure domains as it can. With too few candidates, a shard gets fewer replicas. The result
+// depends only on the arguments.
+func Place(task string, shards, replicas int, primary Peer, live []Candidate, kept [][]Peer) [][]Peer {
 	domains := map[Peer]string{}
 	for _, c := range live {
-		if !c.Full || c.Peer == owner {
+		if !c.Full || c.Peer == primary {
 			domains[c.Peer] = cmp.Or(c.Domain, string(c.Peer))
 		}
 	}
-	peers := eligible(domains, owner, copies)
+	peers := eligible(domains, primary, replicas)
 	placed := make([][]Peer, shards)
 	if len(peers) == 0 {
 		return placed
 	}
-	copies = min(copies, len(peers))
+	replicas = min(replicas, len(peers))
 	held := map[Peer]int{}
-	mean := shards * copies / len(peers)
+	mean := shards * replicas / len(peers)
 	for i := range min(len(kept), shards) {
 		for _, p := range kept[i] {
-			// Who has too many gives some to peers that came later, or these would be no help when a state has to come back. With several copies that
-			// could go on for ever, since a shard's own peers are no choice for it: see level.
-			if slices.Contains(peers, p) && len(placed[i]) < copies && (copies > 1 || held[p] <= mean) {
+			// A host with too many replicas gives some up to hosts that joined later, which would otherwise not help in a recovery. With
+			// several replicas of a shard this might never converge, because a shard cannot move to a host that already has it. level
+			// handles that case.
+			if slices.Contains(peers, p) && len(placed[i]) < replicas && (replicas > 1 || held[p] <= mean) {
 				placed[i] = append(placed[i], p)
 				held[p]++
 			}
@@ -50,22 +52,23 @@ func Place(task string, shards, copies int, owner Peer, live []Candidate, kept [
 	}
 	for i := range placed {
 		ranked := rank(task, i, peers)
-		// The bound grows with the shards, or one peer that is seldom first leaves too little choice for the last of them.
-		most := (i+1)*copies/len(peers) + 1
-		for len(placed[i]) < copies {
-			p := best(ranked, placed[i], domains, held, most)
+		// The bound grows with the shard's index. Otherwise a host that rarely ranks first would leave too little choice for the last
+		// shards.
+		limit := (i+1)*replicas/len(peers) + 1
+		for len(placed[i]) < replicas {
+			p := best(ranked, placed[i], domains, held, limit)
 			placed[i] = append(placed[i], p)
 			held[p]++
 		}
 	}
-	if copies > 1 {
+	if replicas > 1 {
 		l := leveling{placed: placed, domains: domains, held: held, mean: mean}
 		l.level(task, peers, kept)
 	}
 	return placed
 }
 
-// leveling hands copies from peers with many to peers with few.
+// leveling moves replicas from hosts that have many to hosts that have few.
 type leveling struct {
 	placed  [][]Peer
 	domains map[Peer]string
@@ -73,44 +76,45 @@ type leveling struct {
 	mean    int // rounded down
 }
 
-// level first confirms the moves that are under way, then finds others. Each goes from above the mean to below, so they come to an end in whatever
-// order they are completed.
+// level first confirms the moves that are in progress, and then looks for others. Each move goes from a host above the mean to one that is
+// not, so the process ends in whatever order the moves complete.
 func (l leveling) level(task string, peers []Peer, kept [][]Peer) {
 	for i := range min(len(kept), len(l.placed)) {
 		for _, p := range kept[i] {
 			if slices.Contains(peers, p) {
-				l.hand(i, p)
+				l.reassign(i, p)
 			}
 		}
 	}
 	for i := range l.placed {
 		if slices.ContainsFunc(l.placed[i], func(p Peer) bool { return l.held[p] > l.mean }) {
 			for _, p := range rank(task, i, peers) {
-				l.hand(i, p)
+				l.reassign(i, p)
 			}
 		}
 	}
 }
 
-// hand gives a peer the copy of a shard whose keeper has most, if that is more even and leaves the shard in as many domains.
-func (l leveling) hand(shard int, to Peer) {
-	keepers := l.placed[shard]
-	if l.held[to] > l.mean || slices.Contains(keepers, to) {
+// reassign moves a shard's replica from its most loaded host to another host, if that improves the balance and leaves the shard in as many
+// failure domains.
+func (l leveling) reassign(shard int, to Peer) {
+	hosts := l.placed[shard]
+	if l.held[to] > l.mean || slices.Contains(hosts, to) {
 		return
 	}
 	beside := func(p Peer) int {
-		return len(slices.DeleteFunc(slices.Clone(keepers), func(o Peer) bool { return l.domains[o] != l.domains[p] }))
+		return len(slices.DeleteFunc(slices.Clone(hosts), func(o Peer) bool { return l.domains[o] != l.domains[p] }))
 	}
-	from, most := -1, max(l.mean, l.held[to]+1)
-	for i, p := range keepers {
-		if l.held[p] > most && (l.domains[p] == l.domains[to] || beside(to) < beside(p)) {
-			from, most = i, l.held[p]
+	from, limit := -1, max(l.mean, l.held[to]+1)
+	for i, p := range hosts {
+		if l.held[p] > limit && (l.domains[p] == l.domains[to] || beside(to) < beside(p)) {
+			from, limit = i, l.held[p]
 		}
 	}
 	if from >= 0 {
-		l.held[keepers[from]]--
+		l.held[hosts[from]]--
 		l.held[to]++
-		keepers[from] = to
+		hosts[from] = to
 	}
 }
 
@@ -125,34 +129,36 @@ func rank(task string, shard int, peers []Peer) []Peer {
 	return ranked
 }
 
-// eligible are the peers outside the owner's domain, where there are enough of them, else all but the owner; in order.
-func eligible(domains map[Peer]string, owner Peer, copies int) []Peer {
+// eligible returns the sorted hosts outside the primary's failure domain if there are enough of them, and otherwise all hosts but the
+// primary.
+func eligible(domains map[Peer]string, primary Peer, replicas int) []Peer {
 	var all, outside []Peer
 	for _, p := range slices.Sorted(maps.Keys(domains)) {
-		if p == owner {
+		if p == primary {
 			continue
 		}
 		all = append(all, p)
-		if domains[p] != domains[owner] {
+		if domains[p] != domains[primary] {
 			outside = append(outside, p)
 		}
 	}
-	if len(outside) >= copies {
+	if len(outside) >= replicas {
 		return outside
 	}
 	return all
 }
 
-// best is the first peer with room in a domain of its own, else the first with room, else the one that holds least.
-func best(ranked, taken []Peer, domains map[Peer]string, held map[Peer]int, most int) Peer {
+// best returns the first host that is below the limit and in a failure domain that the shard does not use yet. Failing that, it returns the
+// first host below the limit, or else the least loaded one.
+func best(ranked, taken []Peer, domains map[Peer]string, held map[Peer]int, limit int) Peer {
 	free := slices.DeleteFunc(slices.Clone(ranked), func(p Peer) bool { return slices.Contains(taken, p) })
 	apart := func(p Peer) bool {
 		return !slices.ContainsFunc(taken, func(t Peer) bool { return domains[t] == domains[p] })
 	}
-	if i := slices.IndexFunc(free, func(p Peer) bool { return held[p] < most && apart(p) }); i >= 0 {
+	if i := slices.IndexFunc(free, func(p Peer) bool { return held[p] < limit && apart(p) }); i >= 0 {
 		return free[i]
 	}
-	if i := slices.IndexFunc(free, func(p Peer) bool { return held[p] < most }); i >= 0 {
+	if i := slices.IndexFunc(free, func(p Peer) bool { return held[p] < limit }); i >= 0 {
 		return free[i]
 	}
 	return slices.MinFunc(free, func(a, b Peer) int { return cmp.Compare(held[a], held[b]) })

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests where copies go.
+// This file tests the placement of replicas.
 
 package replica_test
 
@@ -40,17 +40,17 @@ func loads(placed [][]replica.Peer) map[replica.Peer]int {
 func TestPlaceBounds(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		n, copies := rapid.IntRange(1, 20).Draw(t, "peers"), rapid.IntRange(0, 3).Draw(t, "copies")
+		n, replicas := rapid.IntRange(1, 20).Draw(t, "peers"), rapid.IntRange(0, 3).Draw(t, "copies")
 		live := candidates(n, 0)
-		placed := replica.Place(rapid.String().Draw(t, "task"), 32, copies, "s0", live, nil)
-		want := min(copies, n-1)
+		placed := replica.Place(rapid.String().Draw(t, "task"), 32, replicas, "s0", live, nil)
+		want := min(replicas, n-1)
 		for shard, peers := range placed {
 			if len(peers) != want || slices.Contains(peers, "s0") || len(slices.Compact(slices.Sorted(slices.Values(peers)))) != want {
-				t.Fatalf("shard %d has copies %v, want %d different ones without the owner", shard, peers, want)
+				t.Fatalf("shard %d has replicas %v, want %d different ones without the primary", shard, peers, want)
 			}
 		}
 		for p, held := range loads(placed) {
-			// With several copies a shard's own peers are no choice for it, which can cost one more.
+			// With several replicas, a shard cannot move to a host that already has it, which can cost one more.
 			if slack := max(want-1, 0); held > 32*want/(n-1)+1+slack {
 				t.Fatalf("%s holds %d of %d x 32 shards over %d peers", p, held, want, n-1)
 			}
@@ -73,23 +73,23 @@ func TestPlaceUsesOtherDomains(t *testing.T) {
 			racks[live[slices.IndexFunc(live, func(c replica.Candidate) bool { return c.Peer == p })].Domain] = true
 		}
 		if len(racks) != 3 {
-			t.Errorf("shard %d: %v are not in two racks apart from the owner's", shard, peers)
+			t.Errorf("shard %d: %v are not in two racks apart from the primary's", shard, peers)
 		}
 	}
 }
 
-// TestPlaceOutlivesTheOwnersDomain has fewer other domains than copies, and most peers beside the owner.
-func TestPlaceOutlivesTheOwnersDomain(t *testing.T) {
+// TestPlaceOutlivesThePrimarysDomain has fewer other domains than replicas, and most hosts in the primary's domain.
+func TestPlaceOutlivesThePrimarysDomain(t *testing.T) {
 	t.Parallel()
 	live := append(candidates(8, 1), replica.Candidate{Peer: "x", Domain: "small"}, replica.Candidate{Peer: "y", Domain: "small"})
 	for shard, peers := range replica.Place("t", 32, 2, "s0", live, nil) {
 		if !slices.Contains(peers, "x") && !slices.Contains(peers, "y") {
-			t.Errorf("shard %d is on %v, all in the owner's rack", shard, peers)
+			t.Errorf("shard %d is on %v, all in the primary's rack", shard, peers)
 		}
 	}
 }
 
-// TestPlaceUsesNewPeers has peers join: they get shards, and then nothing moves any more.
+// TestPlaceUsesNewPeers adds hosts. They get shards, and then nothing moves any more.
 func TestPlaceUsesNewPeers(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -103,7 +103,7 @@ func TestPlaceUsesNewPeers(t *testing.T) {
 			}
 		}
 		if again := replica.Place("t", 32, 1, "s0", candidates(many, 0), placed); !cmp.Equal(placed, again) {
-			t.Fatalf("copies move for nothing: %s", cmp.Diff(placed, again))
+			t.Fatalf("replicas move for nothing: %s", cmp.Diff(placed, again))
 		}
 	})
 }

@@ -1,30 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file says what a successor makes of the copies that it finds, one of each shard.
+// This file decides what a new primary makes of the replicas that it has fetched, one of each shard.
 
 package replica
 
 import "fmt"
 
-// Decision is what a task's state is after the loss of its owner.
+// Decision is the outcome of a recovery for the changes that were undecided when the primary was lost.
 type Decision struct {
-	At       []Position // by shard, after the steps
-	Writing  []Step     // by shard, for the Write that did not count yet; it comes first
-	Pending  []Step     // by shard, for what was prepared
-	Prepared Record     // what the bolt is handed at open; Number 0: nothing
-	Current  Record     // a Write that the steps apply and At has not: the successor's record under way; Number 0: none
+	At       []Position // each shard's position after the steps
+	Writing  []Step     // each shard's step for the Write that was not final; it is applied first
+	Pending  []Step     // each shard's step for the pending Prepare
+	Prepared Record     // the Prepare that the bolt receives when it opens the state; its Number is 0 if there is none
+	// Current is a Write that the steps apply but At does not include. It becomes the new primary's change in progress. Its Number is 0 if
+	// there is none.
+	Current Record
 }
 
-// Resolve looks at one sealed, complete copy of every shard. What some shard has committed is committed in all. A Write after which the owner
-// went on counts. One that all its shards have is sent again, since copies that were not read may lack it. A Prepare that all its shards have stays
-// prepared. What only some have was never answered for, or was replaced, and is dropped.
+// Resolve takes one sealed, complete replica of every shard, and settles their undecided changes in the same way for all shards:
+//
+//   - A Prepare that any shard has committed is committed in all.
+//   - A Write is final if any shard has it as final, or has a later change.
+//   - Any other Write that all its shards have is applied and sent again, because replicas that were not read may lack it.
+//   - A Prepare that all its shards have stays prepared.
+//   - A change that only some of its shards have was never acknowledged, or has been superseded, and is dropped.
 func Resolve(found []Copy) (Decision, error) {
 	d := Decision{At: make([]Position, len(found)), Writing: make([]Step, len(found)), Pending: make([]Step, len(found))}
 	var newest uint64
 	done := map[uint64]bool{}
 	for i, c := range found {
 		if !c.Complete {
-			return Decision{}, fmt.Errorf("shard %d: the copy is not complete", i)
+			return Decision{}, fmt.Errorf("shard %d: the replica is incomplete", i)
 		}
 		newest = max(newest, c.Last)
 		done[c.Committed], done[c.Written] = true, true
@@ -39,7 +45,7 @@ func Resolve(found []Copy) (Decision, error) {
 		case everywhere(found, w, func(c Copy) Record { return c.Writing }):
 			d.Writing[i], p.Writing, p.Last = Apply, Record{}, w.Number-1
 			d.Current = w
-		default: // Last goes back here too: the next successor may send it again
+		default: // Last goes back here too, because a later primary may send this Write again
 			d.Writing[i], p.Writing, p.Last = Forget, Record{}, w.Number-1
 		}
 		switch r := p.Pending; {
@@ -55,7 +61,7 @@ func Resolve(found []Copy) (Decision, error) {
 	return d, nil
 }
 
-// everywhere says whether every shard of a record has it kept aside.
+// everywhere reports whether every shard that a change touches has it as an undecided part.
 func everywhere(found []Copy, r Record, kept func(Copy) Record) bool {
 	for i, c := range found {
 		if r.Touches(i) && kept(c).Number != r.Number {

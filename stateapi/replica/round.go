@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the rules by which an owner codes a shard anew. A round stages a piece with every member, and only then anchors any of them. So
-// among any k copies, the one with the newest anchor finds a piece of it at all the others, wherever a round is cut short.
+// This file has the rules for a round, in which the primary replaces a shard's erasure-coded snapshot with a new stripe.
+//
+// A round first stages a piece on every replica host, next to the pieces that the host already has. Only when all are staged does it anchor
+// the replicas, which makes each of them drop its other pieces. Wherever a crash interrupts a round, among any k replicas the one with the
+// newest anchor therefore finds a piece of its stripe on all the others.
 
 package replica
 
@@ -10,53 +13,54 @@ import (
 	"slices"
 )
 
-// coding is what an owner knows of a shard's stripes.
+// coding is the primary's view of a shard's stripes.
 type coding struct {
-	stripe  Stripe // in which this owner anchored copies last, as they name it
-	series  uint64 // of the attempts since
-	running bool
-	renew   bool
+	stripe  Stripe // the stripe in which this primary last anchored replicas, as they name it
+	series  uint64 // the Piece.Series of the attempts since then
+	running bool   // a round is in progress
+	renew   bool   // a replica host has asked for a round
 }
 
-// holding is what an owner knows of one member's snapshot.
+// holding is the primary's view of one member's snapshot.
 type holding struct {
-	heard  bool // since the connection was lost last
-	gap    bool // it waits for a round to get the shard
+	heard  bool // the member has reported its stripe since the connection was last lost
+	gap    bool // the member has no usable data, and waits for a round to get the shard
 	stripe Stripe
 }
 
-// Round is one coding of a shard.
+// Round is one attempt to code a shard into a new stripe.
 type Round struct {
 	Shard  int
-	Epoch  uint64 // at the beginning
-	Stripe Stripe // Bytes is the caller's to fill in
+	Epoch  uint64 // the epoch in which the round began
+	Stripe Stripe // the caller fills in Bytes
 	Series uint64
-	At     Position // the snapshot has at least this
-	Peers  []Peer   // by the index of their piece
-	Gaps   []Peer   // those of them whose copy is replaced by one at At; the others keep their batches above its level
+	At     Position // the snapshot contains at least the changes up to this position
+	Peers  []Peer   // the replica hosts, by the index of their piece
+	Gaps   []Peer   // the hosts whose replica is replaced with one at At; the others keep their later batches
 }
 
-// Piece is the one that goes to Peers[i].
+// Piece returns the piece that goes to Peers[i].
 func (r Round) Piece(i int) Piece { return Piece{Stripe: r.Stripe, Index: i, Series: r.Series} }
 
-// Code tells the owner Config.Data.
+// Code sets the k with which snapshots are coded, which is Config.Data.
 func (o *Owner) Code(data int) {
 	o.data = data
-	o.each("", func(_ int, _ *ownedShard, m *member) {
+	o.each("", func(_ int, _ *primaryShard, m *member) {
 		if m.gap && data == 0 {
 			m.holding = holding{}
 		}
 	})
 }
 
-// Holds takes note of the stripe in which a copy that follows this owner is anchored.
+// Holds records the stripe in which a replica of this primary is anchored.
 func (o *Owner) Holds(from Peer, shard int, s Stripe) {
 	if m := o.shards[shard].member(from); m != nil {
 		m.holding = holding{heard: true, stripe: s}
 	}
 }
 
-// Lacks takes note that a Sync was answered with Gap. True: a round brings the shard. False: the caller sends an image.
+// Lacks records that a replica has answered a Sync with Gap. It returns true if a round will bring it the shard, and false if the caller
+// must send a full snapshot.
 func (o *Owner) Lacks(from Peer, shard int) bool {
 	coded := o.data > 0
 	if m := o.shards[shard].member(from); m != nil {
@@ -65,7 +69,7 @@ func (o *Owner) Lacks(from Peer, shard int) bool {
 	return coded
 }
 
-// Renew asks for a round, for a copy of a stripe whose piece is damaged or has too many batches behind it.
+// Renew asks for a round on behalf of a replica whose piece of a stripe is damaged, or is followed by too many batches.
 func (o *Owner) Renew(from Peer, shard int, of Stripe) {
 	s := &o.shards[shard]
 	if m := s.member(from); m != nil && m.stripe == of && !s.running {
@@ -73,22 +77,24 @@ func (o *Owner) Renew(from Peer, shard int, of Stripe) {
 	}
 }
 
-// Due says whether a shard needs a round and can have one now.
+// Due reports whether a shard needs a round and can have one now.
 func (o *Owner) Due(shard int) bool {
 	s := &o.shards[shard]
 	return s.known() && len(s.members) >= max(o.data, 1) && (s.renew || !s.uniform(o.data))
 }
 
-// Coded says whether all copies are known to be of the code that the owner was told last.
+// Coded reports whether all replicas are known to use the code that was last passed to Code.
 func (o *Owner) Coded() bool {
-	return !slices.ContainsFunc(o.shards, func(s ownedShard) bool { return !s.known() || !s.uniform(o.data) })
+	return !slices.ContainsFunc(o.shards, func(s primaryShard) bool { return !s.known() || !s.uniform(o.data) })
 }
 
-// BeginRound begins one that is Due, with a snapshot at a position (see Ahead); id is random and not 0. EndRound must follow.
+// BeginRound begins a round that is Due, with a snapshot at a position (see Ahead). id must be random and not 0. The caller must call
+// EndRound afterwards.
 func (o *Owner) BeginRound(shard int, id uint64, at Position) Round {
 	s := &o.shards[shard]
 	s.running, s.series = true, cmp.Or(s.series, id)
-	r := Round{Shard: shard, Epoch: s.epoch, Stripe: Stripe{ID: id, Data: max(o.data, 1), Pieces: len(s.members)}, Series: s.series, At: at}
+	stripe := Stripe{ID: id, Data: max(o.data, 1), Pieces: len(s.members)}
+	r := Round{Shard: shard, Epoch: s.epoch, Stripe: stripe, Series: s.series, At: at}
 	for _, m := range s.members {
 		r.Peers = append(r.Peers, m.peer)
 		if m.gap {
@@ -98,13 +104,14 @@ func (o *Owner) BeginRound(shard int, id uint64, at Position) Round {
 	return r
 }
 
-// Outdated says whether Nimbus has named another code, or a member that gets no piece, since a round began.
+// Outdated reports whether Nimbus has changed the code, or added a host that gets no piece, since the round began.
 func (o *Owner) Outdated(r Round) bool {
-	return r.Stripe.Data != max(o.data, 1) || slices.ContainsFunc(o.shards[r.Shard].members, func(m *member) bool { return !slices.Contains(r.Peers, m.peer) })
+	return r.Stripe.Data != max(o.data, 1) ||
+		slices.ContainsFunc(o.shards[r.Shard].members, func(m *member) bool { return !slices.Contains(r.Peers, m.peer) })
 }
 
-// Staged takes note that all peers of a round have their pieces on their disks, and says whether copies may be anchored in them. The caller has
-// waited for Certain.
+// Staged records that all hosts of a round have their pieces on disk, and reports whether the replicas may be anchored in them. The caller
+// has waited for Certain.
 func (o *Owner) Staged(r Round) bool {
 	if o.Outdated(r) || !o.Release(r.Shard, r.At, r.Gaps...) {
 		return false
@@ -113,27 +120,28 @@ func (o *Owner) Staged(r Round) bool {
 	return true
 }
 
-// EndRound ends a round, however far it came. The caller has called Holds or Lost for each peer that it tried to anchor.
+// EndRound ends a round, whether or not it succeeded. The caller has called Holds or Lost for each host that it tried to anchor.
 func (o *Owner) EndRound(r Round) { o.shards[r.Shard].running = false }
 
-// known says whether the owner knows what each member has.
-func (s *ownedShard) known() bool {
+// known reports whether the primary knows which stripe each member has.
+func (s *primaryShard) known() bool {
 	return !s.running && !slices.ContainsFunc(s.members, func(m *member) bool { return !m.heard })
 }
 
-// uniform says whether all members are anchored in one stripe of a code.
-func (s *ownedShard) uniform(data int) bool {
+// uniform reports whether all members are anchored in the same stripe, with the given k.
+func (s *primaryShard) uniform(data int) bool {
 	return !slices.ContainsFunc(s.members, func(m *member) bool {
 		return m.gap || m.stripe.Data != data || m.stripe != s.members[0].stripe || m.learner && !s.fits(m, data)
 	})
 }
 
-// fits says whether a learner's snapshot is of use. One that comes back with an old copy may be in step, with a piece that has no fellows any more.
-func (s *ownedShard) fits(m *member, data int) bool {
+// fits reports whether a learner's snapshot is usable. A host that returns with an old replica can be in sync, yet hold a piece of a stripe
+// whose other pieces are gone.
+func (s *primaryShard) fits(m *member, data int) bool {
 	return !m.stripe.Coded() || m.stripe == s.stripe && m.stripe.Data == data
 }
 
-func (s *ownedShard) member(p Peer) *member {
+func (s *primaryShard) member(p Peer) *member {
 	if i := slices.IndexFunc(s.members, func(m *member) bool { return m.peer == p }); i >= 0 {
 		return s.members[i]
 	}

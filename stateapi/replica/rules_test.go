@@ -16,7 +16,7 @@ func complete(epoch uint64, p replica.Position) replica.Copy {
 	return replica.Copy{Epoch: epoch, Complete: true, Position: p}
 }
 
-func TestCopyRefusesAnOldEpochAndAGap(t *testing.T) {
+func TestReplicaRefusesAnOldEpochAndAGap(t *testing.T) {
 	t.Parallel()
 	c := complete(3, replica.Position{Last: 7})
 	if v, _ := c.Append(2, replica.Record{Number: 8, Kind: replica.Prepare, Shards: 1}, 7); v != replica.Refused {
@@ -36,7 +36,7 @@ func TestCopyRefusesAnOldEpochAndAGap(t *testing.T) {
 	}
 }
 
-func TestOwnerWaitsForEveryCopyAndNotForLearners(t *testing.T) {
+func TestPrimaryWaitsForEveryReplicaAndNotForLearners(t *testing.T) {
 	t.Parallel()
 	o := replica.NewOwner(make([]replica.Position, 2), replica.FirstNumber(1), replica.Record{})
 	o.Configure(0, 1, []replica.Peer{"a"}, nil, []replica.Peer{"l"})
@@ -46,7 +46,7 @@ func TestOwnerWaitsForEveryCopyAndNotForLearners(t *testing.T) {
 	o.Synced("a", 0, 1, replica.Position{})
 	o.Answered("a", 0, 1, o.Current().Number, replica.Taken)
 	if o.Done() {
-		t.Error("done before Nimbus named the copies of shard 1")
+		t.Error("done before Nimbus named the replicas of shard 1")
 	}
 	o.Configure(1, 1, []replica.Peer{"b"}, nil, nil)
 	if diff := cmp.Diff([]replica.Peer{"b"}, o.Waiting()); diff != "" || o.Done() {
@@ -107,12 +107,12 @@ func TestResolve(t *testing.T) {
 		})
 	}
 	if _, err := replica.Resolve([]replica.Copy{{}}); err == nil {
-		t.Error("an incomplete copy made a state")
+		t.Error("an incomplete replica made a state")
 	}
 }
 
-// The owner has missed the word that dropped the copy, which may be forgotten by now.
-func TestACopyThatIsALearnerAgainIsAskedAndReportedAgain(t *testing.T) {
+// The primary has missed the record that dropped the replica, which its host may have deleted by now.
+func TestAReplicaThatIsALearnerAgainIsAskedAndReportedAgain(t *testing.T) {
 	t.Parallel()
 	o := replica.NewOwner(make([]replica.Position, 1), 0, replica.Record{})
 	for _, epoch := range []uint64{1, 4} {

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file says when a snapshot of a shard, whole or coded, may become a copy's. It is taken while records go on: it has all up to the position
-// at its beginning, and any part of later ones.
+// This file decides when a snapshot of a shard, full or coded, may replace a replica's data.
+//
+// The primary exports a snapshot while changes continue. The snapshot therefore contains everything up to the position at which it began,
+// and an arbitrary part of the later changes. Applying those changes again is harmless, but they cannot be taken out. Certain and Release
+// keep a recovery from finding half of a change in such a snapshot.
 
 package replica
 
 import "slices"
 
-// Ahead is how far a shard has come with the record under way. Once that is on the owner's disk, snapshots begin here: after a restart it may be
-// one that was answered for.
+// Ahead returns a shard's position after the change in progress. Once that change is on the primary's disk, snapshots begin here, because
+// after a restart it may be a change that was already acknowledged.
 func (o *Owner) Ahead(shard int) Position {
 	at := o.shards[shard].at
 	if o.current.Touches(shard) {
@@ -18,20 +21,22 @@ func (o *Owner) Ahead(shard int) Position {
 	return at
 }
 
-// Certain says whether every successor will find a record, if it touches the shard. A snapshot waits for this of the record that was under way at
-// its end, whose keys nobody could take out again. Copies that wait for a snapshot themselves get the record with theirs.
+// Certain reports whether a change, if it touches the shard, will be found by any recovery. A snapshot waits until this holds for the
+// change that was in progress when its export ended, because it may contain that change's keys. Replicas that are waiting for a snapshot
+// themselves are not counted, since they get the change with it.
 func (o *Owner) Certain(shard int, r Record) bool {
 	certain := true
 	if r.Touches(shard) && r.Number == o.current.Number {
-		o.each("", func(i int, _ *ownedShard, m *member) {
+		o.each("", func(i int, _ *primaryShard, m *member) {
 			certain = certain && (!m.awaited || m.lacks || !r.Touches(i) || m.taken >= r.Number)
 		})
 	}
 	return certain
 }
 
-// Release says whether a snapshot that began at a position may replace what some peers have, and if so expects that. A successor may read a copy
-// that counts the moment after, so it gets none that keys have changed behind. The change waits for that copy, so the next snapshot will do.
+// Release reports whether a snapshot that began at a position may replace the replicas on some hosts, and if so records that it will. A
+// recovery may read an awaited replica at any moment, so such a replica gets no snapshot during which keys have changed. The change in
+// progress waits for that replica, so the next snapshot will succeed.
 func (o *Owner) Release(shard int, at Position, to ...Peer) bool {
 	members := slices.DeleteFunc(slices.Clone(o.shards[shard].members), func(m *member) bool { return !slices.Contains(to, m.peer) })
 	if at.Level() != o.Ahead(shard).Level() && slices.ContainsFunc(members, func(m *member) bool { return m.awaited }) {

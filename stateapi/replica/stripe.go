@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the rules of erasure-coded snapshots for keepers and successors: which pieces a copy keeps, and which make a shard again.
+// This file has the rules of erasure-coded snapshots for replica hosts and recoveries: which pieces a replica keeps, and which pieces
+// restore a shard.
 
 package replica
 
@@ -9,21 +10,21 @@ import (
 	"slices"
 )
 
-// MaxPieces bounds the pieces of a stripe. While copies change machines a stripe has more pieces than its code names.
+// MaxPieces bounds the pieces of a stripe. While replicas move between hosts, a stripe has more pieces than the n of its code.
 const MaxPieces = 128
 
-// Stripe is one snapshot of a shard, coded into pieces. It never changes. The zero value stands for a snapshot that is kept whole.
+// Stripe is one snapshot of a shard, coded into pieces. It never changes. The zero value stands for a full snapshot.
 type Stripe struct {
 	ID     uint64 // random, not 0
-	Data   int    // how many pieces make the snapshot; with 1 each piece is the snapshot
-	Pieces int    // how many were made
-	Bytes  int64  // of the snapshot
+	Data   int    // the number of pieces that restore the snapshot; with 1, each piece is the snapshot
+	Pieces int    // the number of pieces that were made
+	Bytes  int64  // the size of the snapshot
 }
 
-// Coded says whether it takes several pieces to make the snapshot.
+// Coded reports whether it takes several pieces to restore the snapshot.
 func (s Stripe) Coded() bool { return s.Data > 1 }
 
-// Kept is what a copy names as its stripe once it is anchored in s.
+// Kept returns the stripe that a replica reports once it is anchored in s.
 func (s Stripe) Kept() Stripe {
 	if !s.Coded() {
 		return Stripe{}
@@ -31,36 +32,39 @@ func (s Stripe) Kept() Stripe {
 	return s
 }
 
-// Piece is one keeper's share of a stripe.
+// Piece is the part of a stripe that one replica host stores.
 type Piece struct {
 	Stripe
-	Index  int    // from 0 to Pieces - 1
-	Series uint64 // the same for an owner's attempts until one is staged everywhere: no copy is anchored in any but the last of them
-	File   string `json:",omitempty"` // where the keeper has it
+	Index int // from 0 to Pieces - 1
+	// Series is the same for all attempts of a primary until one is staged on every host. No replica can be anchored in any but the last
+	// attempt of a series, so a host may drop the earlier ones.
+	Series uint64
+	File   string `json:",omitempty"` // the name of the file on the replica host
 }
 
-// Level says which batches are part of some keys: Prepares up to one record number, Writes up to another.
+// Level identifies the batches that a set of keys includes: the Prepares up to one change number, and the Writes up to another.
 type Level struct {
 	Committed uint64 `json:",omitempty"`
 	Written   uint64 `json:",omitempty"`
 }
 
-// Level is that of a shard's keys at the position.
+// Level returns the level of a shard's keys at the position.
 func (p Position) Level() Level { return Level{p.Committed, p.Written} }
 
-// Covers says whether l has every batch of o.
+// Covers reports whether l includes every batch of o.
 func (l Level) Covers(o Level) bool { return l.Committed >= o.Committed && l.Written >= o.Written }
 
-// With has the batches of both.
+// With returns the level that includes the batches of both.
 func (l Level) With(o Level) Level {
 	return Level{max(l.Committed, o.Committed), max(l.Written, o.Written)}
 }
 
-// Shelf is what a copy knows of the snapshot that its batches go on from. Its methods never write into the memory of Pieces, so a Shelf can be copied.
+// Shelf describes the snapshot that precedes a replica's batches, and the pieces that the replica holds. Its methods never write into the
+// array behind Pieces, so a Shelf can be copied.
 type Shelf struct {
-	Stripe Stripe  `json:",omitzero"`  // in which the copy is anchored; zero: it has the snapshot whole
-	Floor  Level   `json:",omitzero"`  // the batches that the copy has in the snapshot only
-	Pieces []Piece `json:",omitempty"` // of Stripe, and of newer ones in which other copies may be anchored
+	Stripe Stripe  `json:",omitzero"`  // the stripe in which the replica is anchored; zero for a full snapshot
+	Floor  Level   `json:",omitzero"`  // the batches that the replica has only as part of the snapshot
+	Pieces []Piece `json:",omitempty"` // the piece of Stripe, and of newer stripes in which other replicas may be anchored
 }
 
 // Piece finds the piece of a stripe.
@@ -71,19 +75,20 @@ func (s *Shelf) Piece(id uint64) (Piece, bool) {
 	return Piece{}, false
 }
 
-// Stage keeps a piece beside the others, in the place of earlier attempts of its series.
+// Stage adds a piece, and drops the earlier attempts of its series.
 func (s *Shelf) Stage(p Piece) {
 	s.Drop(func(o Piece) bool { return o.Series == p.Series })
 	s.Pieces = append(s.Pieces, p)
 }
 
-// Drop gives up pieces. The copy stays anchored: its batches are of use with other keepers' pieces.
+// Drop removes pieces. The replica stays anchored, because its batches are still usable with the pieces of other hosts.
 func (s *Shelf) Drop(which func(Piece) bool) {
 	s.Pieces = slices.DeleteFunc(slices.Clone(s.Pieces), which)
 }
 
-// Anchor has the copy go on from a staged stripe, whose snapshot has the batches up to a level, and gives up all other pieces. The caller drops
-// the batches that the level covers; a piece that is not Coded becomes its whole snapshot. False: the piece is not here, or batches would be lost.
+// Anchor makes a staged stripe, which includes the batches up to a level, the replica's snapshot, and drops all other pieces. The caller
+// drops the batches that the level covers, and uses a piece that is not Coded as the full snapshot. Anchor returns false if the piece is
+// missing, or if batches would be lost.
 func (s *Shelf) Anchor(id uint64, at Level) (Piece, bool) {
 	p, ok := s.Piece(id)
 	if !ok || !at.Covers(s.Floor) {
@@ -96,21 +101,21 @@ func (s *Shelf) Anchor(id uint64, at Level) (Piece, bool) {
 	return p, true
 }
 
-// Offer is what a sealed keeper has of a shard.
+// Offer is what a replica host has of a shard after a new primary has sealed it.
 type Offer struct {
 	From Peer
 	Copy
 	Shelf
 }
 
-// Way is one way to get a shard: the batches of one copy, on top of its snapshot.
+// Way is one way to recover a shard: the batches of one replica, applied on top of its snapshot.
 type Way struct {
 	Offer
-	Holders []Peer // by index, who has the piece of the offer's Stripe, "" if nobody; nil where the snapshot is whole
+	Holders []Peer // the host of each piece of the offer's Stripe, or ""; nil for a full snapshot
 }
 
-// Ways lists how a shard can be made of offers. Each has all that was answered for. The first lacks a last Write or Prepare if any does, so
-// that it is dropped: the other copies can follow that without being sent keys.
+// Ways lists the ways in which the offers can restore a shard. Each includes every acknowledged change. If some lack the last Write or
+// Prepare, one of those comes first. The change is then dropped, which the other replicas can follow without being sent any keys.
 func Ways(offers []Offer) []Way {
 	var ways []Way
 	for _, o := range offers {
@@ -124,7 +129,7 @@ func Ways(offers []Offer) []Way {
 	return ways
 }
 
-// holders is nil where there are too few.
+// holders returns the host of each piece of a coded stripe, or nil if there are too few pieces.
 func holders(offers []Offer, s Stripe) []Peer {
 	if !s.Coded() {
 		return nil
@@ -143,7 +148,8 @@ func holders(offers []Offer, s Stripe) []Peer {
 	return peers[:s.Pieces]
 }
 
-// Valid says whether the numbers are such as an owner makes.
+// Valid reports whether the piece's numbers are ones that a primary can produce.
 func (p Piece) Valid() bool {
-	return p.ID != 0 && p.Data >= 1 && p.Data <= p.Pieces && p.Pieces <= MaxPieces && p.Index >= 0 && p.Index < p.Pieces && p.Bytes >= 0 && p.Bytes < 1<<48
+	return p.ID != 0 && p.Data >= 1 && p.Data <= p.Pieces && p.Pieces <= MaxPieces &&
+		p.Index >= 0 && p.Index < p.Pieces && p.Bytes >= 0 && p.Bytes < 1<<48
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests how Nimbus's word follows the code and the machines.
+// This file tests how the record follows the configured erasure code and the live machines.
 
 package replica_test
 
@@ -20,14 +20,14 @@ func TestParseRedundancy(t *testing.T) {
 			t.Errorf("%q is %+v", text, r)
 		}
 	}
-	for copies, want := range []replica.Redundancy{{}, {Copies: 6, Data: 4}} {
-		if r, err := replica.ParseRedundancy(copies, "4-of-6"); r != want || err != nil {
-			t.Errorf("with %d copies: %+v, %v", copies, r, err)
+	for replicas, want := range []replica.Redundancy{{}, {Copies: 6, Data: 4}} {
+		if r, err := replica.ParseRedundancy(replicas, "4-of-6"); r != want || err != nil {
+			t.Errorf("with %d replicas: %+v, %v", replicas, r, err)
 		}
 	}
 }
 
-// settle has learners get in step one at a time, in any order, and returns how many did.
+// settle brings learners in sync one at a time, in any order, and returns how many there were.
 func settle(t *rapid.T, c *replica.Config, s replica.Site) (made int) {
 	for range 5000 {
 		next, changed := c.Repair(s)
@@ -37,7 +37,7 @@ func settle(t *rapid.T, c *replica.Config, s replica.Site) (made int) {
 				waiting = append(waiting, shard)
 			}
 		}
-		if *c = next; len(waiting) > 0 && !changed { // the word comes to rest without them, too
+		if *c = next; len(waiting) > 0 && !changed { // the record also stabilizes without them
 			shard := rapid.SampledFrom(waiting).Draw(t, "shard")
 			*c, _ = c.Reported("s0", map[int][]replica.Peer{shard: c.Learners[shard][:1]})
 			made++
@@ -45,22 +45,22 @@ func settle(t *rapid.T, c *replica.Config, s replica.Site) (made int) {
 			return made
 		}
 	}
-	t.Fatalf("copies never come to rest: %+v", c)
+	t.Fatalf("the placement never converges: %+v", c)
 	return made
 }
 
-func TestSeveralCopiesGoToMachinesThatJoin(t *testing.T) {
+func TestSeveralReplicasGoToMachinesThatJoin(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		copies, racks := rapid.IntRange(2, 5).Draw(t, "copies"), rapid.SampledFrom([]int{0, 0, 2, 4}).Draw(t, "racks")
-		few := copies + rapid.IntRange(1, 3).Draw(t, "few")
+		replicas, racks := rapid.IntRange(2, 5).Draw(t, "copies"), rapid.SampledFrom([]int{0, 0, 2, 4}).Draw(t, "racks")
+		few := replicas + rapid.IntRange(1, 3).Draw(t, "few")
 		many := few + rapid.IntRange(1, 8).Draw(t, "more")
-		s := replica.Site{Task: "t", Shards: 16, Copies: copies, Live: candidates(few, racks)}
+		s := replica.Site{Task: "t", Shards: 16, Copies: replicas, Live: candidates(few, racks)}
 		c := replica.First(s, 0, "s0")
 		settle(t, &c, s)
 		s.Live = candidates(many, racks)
-		made, held, mean := settle(t, &c, s), loads(c.Copies), 16*copies/(many-1)
-		if racks > 0 { // they come first; that all comes to rest is what counts
+		made, held, mean := settle(t, &c, s), loads(c.Copies), 16*replicas/(many-1)
+		if racks > 0 { // failure domains take priority over balance, so only convergence is checked
 			return
 		}
 		for _, m := range s.Live[1:] {
@@ -69,7 +69,7 @@ func TestSeveralCopiesGoToMachinesThatJoin(t *testing.T) {
 			}
 		}
 		if made > (many-few)*(mean+1)*3/2 {
-			t.Fatalf("%d copies were made for %v", made, held)
+			t.Fatalf("%d replicas were made for %v", made, held)
 		}
 	})
 }

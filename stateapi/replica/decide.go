@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the decision by which Nimbus derives the next replica-set record of a state.
+
+package replica
+
+import "slices"
+
+// Decide returns the next record, given Nimbus's view and the reports that have arrived since the last decision. It returns the same record
+// if nothing changes.
+//
+// It first rebuilds a lost or outdated record from the holders' claims, and applies an operator's choice between histories. It then applies
+// the other reports, follows the assignment and the live supervisors, and enters the result in the record's history.
+func (w Word) Decide(v View, reports []Report) Word {
+	w.Copies, w.Data = v.Copies, v.Data
+	w = w.rebuilt(v)
+	for _, r := range reports {
+		if r.Keep != "" && w.continues(r.Seen) {
+			w = w.resolved(v, r.Keep)
+		}
+	}
+	return w.advanced(v.withoutRivals(w.Rivals(v.Claims)), reports).labelled(w, v)
+}
+
+// advanced applies the reports, and lets the primary and the replicas follow the task and the supervisors.
+func (w Word) advanced(v View, reports []Report) Word {
+	for _, r := range reports {
+		if r.Wanted && v.Home == "" {
+			v.Home = r.From // the task has no known assignment, so only the sender can be meant
+		}
+	}
+	for _, r := range reports {
+		w = w.applyReport(v, r)
+	}
+	w.Missing = nil
+	if w.Config.Epoch == 0 || w.Config.Owner == "" {
+		return w
+	}
+	if next, ok := w.Config.revertToFormer(w.site(v), v.Home, nil); ok {
+		w.Config = next
+	}
+	w.Config = w.Config.advanceMigration(v)
+	s := w.site(v)
+	if s.alive(w.Config.Owner) {
+		if next, ok := w.Config.Repair(s); ok {
+			w.Config = next
+		}
+	}
+	if w.Config.needsRecoveryAt(v.Home) {
+		w = w.move(s, v)
+	}
+	w.Missing = w.missing(s, v.Home)
+	return w
+}
+
+// site returns the input for placing this task's replicas.
+func (w Word) site(v View) Site {
+	s := Site{Task: w.Def.Key(), Shards: int(w.Def.Shards), Copies: w.Copies, Data: w.Data, Live: v.Live}
+	if w.Config.needsRecoveryAt(v.Home) {
+		s.Copies = max(s.Copies, 1) // the state needs a replica to reach the task's supervisor
+	}
+	return s
+}
+
+// applyReport applies one report. Apart from removals and a migration target's reports, it ignores those that do not come from the primary
+// in the current epoch.
+func (w Word) applyReport(v View, r Report) Word {
+	c := w.Config
+	if c.Epoch == 0 || c.Owner == "" {
+		if r.Wanted && !v.disputed && r.From == v.Home && r.Def.Shards > 0 && r.Def.Shards <= MaxShards {
+			w.Def = r.Def
+			w = w.withNewHistory(w.site(View{Live: v.Live}), v, r.From)
+		}
+		return w
+	}
+	next, ok := c, false
+	switch {
+	case r.Gone && r.Epoch == c.Epoch && r.From != c.Owner && v.Fetch != "" && v.Home != "" && len(w.Missing) > 0:
+		return w.withNewHistory(w.site(v), v, v.Home) // an operator gives up the lost supervisors, but not the replica in the standby site
+	case r.Gone:
+		if w.Fetched != (Stamp{}) {
+			w = w.discarding(upTo(w.Fetched))
+		}
+		w = w.discarding(c.fullHistory())
+		next, ok = Config{Epoch: c.Epoch + 1}, true
+	case r.Heir.Stage != 0:
+		next, ok = c.applyMigrationReport(r.From, r.Heir)
+	case r.Epoch != c.Epoch || r.From != c.Owner: // the report is out of date
+	case (r.Came != "" || r.Fetched != nil) && c.Opened:
+		return w.filled(r)
+	case r.HasState:
+		next, ok = c.HasState(r.Epoch)
+	case r.Newer > c.Epoch:
+		next.Epoch, ok = r.Newer+1, true
+	case r.Recoded:
+		next, ok = c.Recoded(r.Epoch)
+	case r.Lost:
+		s := w.site(v)
+		if next, ok = c.Succeed(s, r.From); !ok && !c.hasReplicas() && !v.disputed {
+			return w.withNewHistory(s, v, r.From) // no supervisor of this site has the state, or ever will
+		}
+	case len(r.Unsound) > 0:
+		next, ok = c.revertToFormer(w.site(v), v.Home, r.Unsound)
+	case len(r.Ready) > 0:
+		next, ok = c.Reported(r.From, r.Ready)
+	}
+	if ok {
+		w.Config = next
+	}
+	return w
+}
+
+// withNewHistory starts an empty state. That does not discard an earlier history: if its data turns up again, it is a conflict.
+func (w Word) withNewHistory(s Site, v View, primary Peer) Word {
+	w.Config = First(s, w.newestEpoch(v), primary)
+	w.Fetch, w.Fetched = v.Fetch, Stamp{}
+	return w
+}
+
+// filled notes that the state has all keys that came from another site. The epoch rises, so that the holders store the note.
+func (w Word) filled(r Report) Word {
+	if r.Came != "" {
+		w.Came = r.Came
+	}
+	if r.Fetched != nil {
+		w.Fetched = *r.Fetched
+	}
+	w.Fetch = ""
+	w.Config.Epoch++
+	return w
+}
+
+// WithLeft notes the site to which the task has gone. The epoch rises where that costs no recovery, so that the holders store the note.
+func (w Word) WithLeft(site string, v View) Word {
+	next := w
+	next.Left = site
+	if site != w.Left && w.Config.Opened {
+		next.Config.Epoch++
+	}
+	return next.labelled(w, v)
+}
+
+// hasReplicas reports whether any shard has a replica that a recovery could use.
+func (c Config) hasReplicas() bool {
+	return slices.ContainsFunc(c.sources(), func(peers []Peer) bool { return len(peers) > 0 })
+}
+
+// move makes the task's supervisor the primary, if the state can be recovered there. A state that was configured without replicas and has
+// lost its primary begins empty, as Redundancy.Warning told its submitter.
+func (w Word) move(s Site, v View) Word {
+	next, ok := w.Config.Succeed(s, v.Home)
+	if !ok && w.Copies == 0 && !w.Config.hasReplicas() && !s.alive(w.Config.Owner) && !v.disputed {
+		return w.withNewHistory(s, v, v.Home)
+	}
+	if ok {
+		w.Config = next
+	}
+	return w
+}
+
+// missing lists the unreachable supervisors that have data which the task needs.
+func (w Word) missing(s Site, home Peer) []Peer {
+	c := w.Config
+	var unreachable []Peer
+	switch {
+	case c.Opened && (home == "" || home == c.Owner || s.alive(c.Owner)):
+		return nil // the state is where the task is, or gets there once its replicas are made
+	case c.Opened:
+		unreachable = append(unreachable, c.Owner)
+	}
+	for _, peers := range c.sources() {
+		if !c.enough(s, peers) {
+			unreachable = append(unreachable, slices.DeleteFunc(slices.Clone(peers), s.alive)...)
+		}
+	}
+	if len(unreachable) > 0 && c.Former != "" {
+		unreachable = append(unreachable, c.Former)
+	}
+	slices.Sort(unreachable)
+	return slices.Compact(unreachable)
+}
+
+// sources returns, by shard, the replica hosts that have every acknowledged change.
+func (c Config) sources() [][]Peer {
+	if c.Opened {
+		return c.Copies
+	}
+	return c.Sources
+}

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the rules for the primary: which replicas receive a change, and when the change may be acknowledged.
+//
+// The caller takes each change through these steps:
+//
+//  1. It waits until the primary is Idle, and numbers the change with Propose.
+//  2. It writes the change to its own disk. This comes first so that no replica knows more than its primary, which can therefore resend the
+//     change after a restart (see NewOwner).
+//  3. It sends what Sends lists, and passes each verdict to Answered. Shard 0 receives every change, so that a change without keys is
+//     replicated too.
+//  4. It acknowledges the change when Done returns true.
+//
+// If the primary is lost during step 3, the change is unacknowledged and may be on only some replicas. Resolve then decides whether it is
+// kept.
+
+package replica
+
+import (
+	"cmp"
+	"slices"
+)
+
+// numberBits is the number of low bits of a change's number that count changes. The bits above hold an epoch; see FirstNumber.
+const numberBits = 40
+
+// FirstNumber returns the number after which a primary that begins in an epoch numbers its changes. The number contains the epoch, so that
+// no two primaries use the same one.
+func FirstNumber(epoch uint64) uint64 { return epoch << numberBits }
+
+// EpochOf returns the epoch that FirstNumber put into a change's number.
+func EpochOf(number uint64) uint64 { return number >> numberBits }
+
+// Send is the part of a change that is to be sent to one replica of one shard.
+type Send struct {
+	To       Peer
+	Shard    int
+	Epoch    uint64
+	Record   Record
+	Previous uint64 // the number of the shard's preceding change
+}
+
+// Sync is a request to bring one replica in sync: first with Copy.Sync, and with a snapshot if that answers Gap.
+type Sync struct {
+	To       Peer
+	Shard    int
+	Epoch    uint64
+	Position Position
+	Current  uint64 // the number of the change in progress if it touches the shard, or 0
+}
+
+// Owner is the primary's view of a state's shards and their replicas. It has at most one change in progress, which the caller writes to its
+// own disk before sending it. An Owner is not safe for concurrent use.
+type Owner struct {
+	shards     []primaryShard
+	number     uint64 // the number of the newest change
+	current    Record // the change in progress; its Number is 0 if there is none
+	syncedOnce bool   // every awaited replica has been in sync once; see Idle
+	fenced     bool   // a replica has seen a newer epoch, so nothing is acknowledged any more
+	data       int    // Config.Data
+}
+
+type primaryShard struct {
+	epoch   uint64
+	at      Position // the position before the change in progress
+	members []*member
+	coding
+}
+
+// member is the primary's view of one replica or learner of a shard.
+type member struct {
+	peer    Peer
+	learner bool   // the record lists it in Learners
+	awaited bool   // commits wait for it; false only for a learner that was never in sync
+	synced  bool   // it is in sync in this epoch and on this connection, so it is sent changes
+	lacks   bool   // it has answered Gap, and no snapshot has been released for it since
+	taken   uint64 // the number of the newest change that it has confirmed
+	due     uint64 // the number of the change that was in progress when it came in sync
+	holding
+}
+
+// NewOwner returns the primary of a task whose shards are at the given positions. It numbers its changes from number + 1. current is a
+// change that may not be on all replicas yet: the last one that an earlier process of this primary wrote to its disk, or Decision.Current.
+func NewOwner(at []Position, number uint64, current Record) *Owner {
+	o := &Owner{shards: make([]primaryShard, len(at)), number: max(number, current.Number), current: current}
+	for i := range at {
+		o.shards[i].at = at[i]
+	}
+	return o
+}
+
+// Configure sets a shard's epoch and replica hosts from the replica-set record. It ignores an epoch that is not newer. Afterwards every
+// host needs a Sync; see Syncs.
+func (o *Owner) Configure(shard int, epoch uint64, replicas, joining, learners []Peer) {
+	s := &o.shards[shard]
+	if epoch <= s.epoch {
+		return
+	}
+	s.epoch = epoch
+	old := s.members
+	s.members = nil
+	add := func(names []Peer, learner bool) {
+		for _, name := range names {
+			m := &member{peer: name}
+			if i := slices.IndexFunc(old, func(m *member) bool { return m.peer == name }); i >= 0 {
+				m = old[i]
+			}
+			// A learner that is awaited stays awaited, because it may have been reported to Nimbus a moment ago.
+			m.learner, m.awaited = learner, m.awaited || !learner
+			// The next Sync carries the new record, which a replica host must have before any change made under it. It also detects a
+			// learner that has deleted its replica under a record in between.
+			m.synced = false
+			s.members = append(s.members, m)
+		}
+	}
+	add(replicas, false)
+	add(joining, false)
+	add(learners, true)
+}
+
+// Syncs lists the replicas on a host that must be brought in sync. An empty name stands for all hosts.
+func (o *Owner) Syncs(to Peer) []Sync {
+	var out []Sync
+	o.each(to, func(shard int, s *primaryShard, m *member) {
+		if !m.synced && !m.gap {
+			y := Sync{To: m.peer, Shard: shard, Epoch: s.epoch, Position: s.at}
+			if o.current.Touches(shard) {
+				y.Current = o.current.Number
+			}
+			out = append(out, y)
+		}
+	})
+	return out
+}
+
+// Synced records that a replica has reached position at through a Sync or a snapshot. From now on, commits wait for it.
+func (o *Owner) Synced(from Peer, shard int, epoch uint64, at Position) {
+	s := &o.shards[shard]
+	if epoch != s.epoch || at.Last != s.at.Last {
+		return // the shard has advanced in the meantime, so another Sync is needed
+	}
+	if m := s.member(from); m != nil {
+		m.synced, m.awaited, m.lacks = true, true, false
+		m.taken, m.due = at.Last, o.current.Number
+	}
+}
+
+// Lost records that the connection to a host is gone, so that its replicas need a Sync. An empty name stands for all hosts.
+func (o *Owner) Lost(peer Peer) {
+	o.each(peer, func(_ int, _ *primaryShard, m *member) { m.synced, m.heard, m.gap = false, false, false })
+}
+
+// Idle reports whether a change may begin: none is in progress, and every awaited replica has been in sync once. Until then, replicas may
+// differ in a change that an earlier primary left unacknowledged. A new change would settle that difference wrongly, because a recovery
+// takes it as proof that every earlier Write is final.
+func (o *Owner) Idle() bool {
+	if o.current.Number != 0 {
+		return false
+	}
+	o.syncedOnce = o.syncedOnce || len(o.Waiting()) == 0
+	return o.syncedOnce
+}
+
+// Propose numbers a new change for the shards that its keys touch, and for shard 0. The primary must be Idle. The caller writes the change
+// to its own disk before it sends what Sends lists.
+func (o *Owner) Propose(kind Kind, txid int64, shards, prepares uint64) Record {
+	o.number++
+	o.current = Record{Number: o.number, Kind: kind, TxID: txid, Shards: shards | 1, Prepares: prepares}
+	return o.current
+}
+
+// Abandon forgets the change in progress. No part of it may have been sent, or be on the primary's disk.
+func (o *Owner) Abandon() { o.current = Record{} }
+
+// Sends lists the parts of the change in progress that a host has not confirmed, for its replicas that are in sync. An empty name stands
+// for all hosts.
+func (o *Owner) Sends(to Peer) []Send {
+	var out []Send
+	o.each(to, func(shard int, s *primaryShard, m *member) {
+		if m.synced && o.current.Touches(shard) && m.taken < o.current.Number {
+			out = append(out, Send{To: m.peer, Shard: shard, Epoch: s.epoch, Record: o.current, Previous: s.at.Last})
+		}
+	})
+	return out
+}
+
+// Answered records a replica's verdict on a change. A refusal in the current epoch fences this Owner permanently, because a newer epoch has
+// begun.
+func (o *Owner) Answered(from Peer, shard int, epoch, number uint64, v Verdict) {
+	if v == Refused {
+		o.fenced = o.fenced || epoch == o.shards[shard].epoch
+		return
+	}
+	o.each(from, func(i int, s *primaryShard, m *member) {
+		switch {
+		case i != shard || epoch != s.epoch:
+		case v == Gap:
+			m.synced = false
+		default:
+			m.taken = max(m.taken, number)
+		}
+	})
+}
+
+// Done reports whether the change in progress is on every awaited replica, and so may be acknowledged. If it is, Done advances the shards'
+// positions and ends the change. It returns false for a fenced primary, and until Configure has been called for every shard.
+func (o *Owner) Done() bool {
+	unnamed := slices.ContainsFunc(o.shards, func(s primaryShard) bool { return s.epoch == 0 })
+	if o.fenced || unnamed || o.current.Number == 0 || len(o.Waiting()) > 0 {
+		return false
+	}
+	o.syncedOnce = true
+	for i := range o.shards {
+		o.shards[i].at = o.Ahead(i)
+	}
+	o.current = Record{}
+	return true
+}
+
+// Waiting returns the sorted hosts for which the change in progress is waiting. Before the first change, it also returns the awaited hosts
+// that are not in sync.
+func (o *Owner) Waiting() []Peer {
+	var names []Peer
+	o.each("", func(shard int, _ *primaryShard, m *member) {
+		lacks := o.current.Touches(shard) && m.taken < o.current.Number
+		if m.awaited && (lacks || !o.syncedOnce && !m.synced) {
+			names = append(names, m.peer)
+		}
+	})
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Ready lists, by shard, the learners that have everything that a recovery needs. The caller reports them to Nimbus under the newest epoch.
+func (o *Owner) Ready() map[int][]Peer {
+	ready := map[int][]Peer{}
+	o.each("", func(shard int, s *primaryShard, m *member) {
+		behind := o.current.Touches(shard) && o.current.Number == m.due && m.taken < m.due
+		if m.learner && m.synced && !behind && s.fits(m, o.data) {
+			ready[shard] = append(ready[shard], m.peer)
+		}
+	})
+	return ready
+}
+
+// Fenced reports whether a replica has refused this primary.
+func (o *Owner) Fenced() bool { return o.fenced }
+
+// Current returns the change in progress. Its Number is 0 if there is none.
+func (o *Owner) Current() Record { return o.current }
+
+// Number returns the number after which the next change is numbered.
+func (o *Owner) Number() uint64 { return o.number }
+
+// Position returns a shard's position before the change in progress.
+func (o *Owner) Position(shard int) Position { return o.shards[shard].at }
+
+// each calls do for every replica on a host. An empty name stands for all hosts.
+func (o *Owner) each(peer Peer, do func(shard int, s *primaryShard, m *member)) {
+	for i := range o.shards {
+		s := &o.shards[i]
+		for _, m := range s.members {
+			if cmp.Or(peer, m.peer) == m.peer {
+				do(i, s, m)
+			}
+		}
+	}
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file defines the replica-set record, and the reports and the view from which Nimbus decides on the next one.
+
+package replica
+
+import (
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// Word is the replica-set record of one task's state. Only Nimbus writes it.
+type Word struct {
+	Def    stateapi.Definition `json:"def"`
+	Copies int                 `json:"copies"`         // the wanted number of replicas of each shard
+	Data   int                 `json:"data,omitempty"` // the wanted k of the erasure code; 0 means full replicas
+	Config Config              `json:"config"`         // Epoch is 0 if there is no state, and Owner is empty if it was removed
+	// Missing lists the unreachable supervisors for which the task is waiting, because some shard cannot be recovered without them.
+	Missing []Peer `json:"missing,omitempty"`
+	// Came names the last arrival from another site whose keys are all in the state.
+	Came string `json:"came,omitempty"`
+	// Left names the site to which the task has gone with its state, so that this one is stale.
+	Left string `json:"left,omitempty"`
+	// Discarded lists the histories of this task that were explicitly removed. Whoever holds data of one may delete it.
+	Discarded []History `json:"discarded,omitempty"`
+	// Fetch names a site whose gateway may hold a replica of this state. The state is not used before it was filled from there.
+	Fetch string `json:"fetch,omitempty"`
+	// Fetched is the stamp of the replica that it was filled from, which it may therefore replace. While Fetch is set, it is
+	// the replica that an operator has chosen, if any.
+	Fetched Stamp `json:"fetched,omitzero"`
+}
+
+// Same reports whether two records of one task are equivalent. It need not compare the lists, because an epoch has only one Config, apart
+// from what HasState changes.
+func (w Word) Same(o Word) bool {
+	return w.Def == o.Def && w.Copies == o.Copies && w.Data == o.Data &&
+		w.Config.Epoch == o.Config.Epoch && w.Config.Opened == o.Config.Opened &&
+		w.Came == o.Came && w.Left == o.Left && w.Fetch == o.Fetch && slices.Equal(w.Missing, o.Missing) &&
+		slices.EqualFunc(w.Discarded, o.Discarded, History.equal)
+}
+
+// Report is a message to Nimbus about one state. It comes from the primary, from a supervisor that is to become the primary, or from an
+// operator.
+type Report struct {
+	Def      stateapi.Definition `json:"def"`
+	From     Peer                `json:"from"`
+	Epoch    uint64              `json:"epoch"`              // the newest epoch that the sender has seen, or 0
+	Wanted   bool                `json:"wanted,omitempty"`   // a client on the sender has asked for the state
+	HasState bool                `json:"hasState,omitempty"` // the primary of this epoch has the state on its disk
+	Ready    map[int][]Peer      `json:"ready,omitempty"`    // the learners that are in sync, by shard
+	Unsound  map[int][]Peer      `json:"unsound,omitempty"`  // the sources in which a recovery found damage, by shard
+	Recoded  bool                `json:"recoded,omitempty"`  // all replicas use this epoch's code
+	Newer    uint64              `json:"newer,omitempty"`    // a replica has seen this epoch, which is above the record's
+	Lost     bool                `json:"lost,omitempty"`     // the primary's disk has lost the state
+	Gone     bool                `json:"gone,omitempty"`     // the state is to be removed from all supervisors
+	Came     string              `json:"came,omitempty"`     // the primary has imported the keys of this arrival from another site
+	Fetched  *Stamp              `json:"fetched,omitempty"`  // the primary has asked the site in Word.Fetch, and imported this replica
+	Keep     Peer                `json:"keep,omitempty"`     // an operator keeps the history that this holder claims, or KeepCurrent
+	Seen     Stamp               `json:"seen,omitzero"`      // the record that the operator looked at
+
+	Heir Heir `json:"heir,omitzero"` // the sender's progress as a migration target
+}
+
+// View is what Nimbus knows about a task and its site when it decides.
+type View struct {
+	Live   []Candidate // the supervisors that Nimbus considers alive
+	Home   Peer        // the supervisor to which the task is assigned, or ""
+	Copies int         // the wanted number of replicas of each shard
+	Data   int         // the wanted k of the erasure code; 0 means full replicas
+	After  uint64      // the newest epoch that a removed state has had
+	Heir   Peer        // the target of the task's announced migration, or ""
+
+	Term   uint64  // Nimbus's current term; with 0, records get no identity
+	Mixed  bool    // a live peer runs a release that writes data without an identity
+	Claims []Claim // the claims on this task
+	Fetch  string  // the Word.Fetch of a state that begins now
+
+	disputed bool // somebody holds a history that the record does not account for
+}
+
+// Equal reports whether two views call for the same record.
+func (v View) Equal(o View) bool {
+	return v.Home == o.Home && v.Heir == o.Heir && v.Copies == o.Copies && v.Data == o.Data && v.Term == o.Term && slices.Equal(v.Live, o.Live) &&
+		slices.EqualFunc(v.Claims, o.Claims, func(a, b Claim) bool {
+			return a.From == b.From && a.Stamp == b.Stamp && a.HasData() == b.HasData()
+		})
+}
+
+// Concerns returns the supervisors to notify when this record replaces old: the primary and the migration target of both records.
+func (w Word) Concerns(old Word) []Peer {
+	var all []Peer
+	for _, p := range []Peer{w.Config.Owner, old.Config.Owner, w.Config.Heir.Peer, old.Config.Heir.Peer} {
+		if p != "" && !slices.Contains(all, p) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// Peers returns all supervisors that the configuration names, sorted.
+func (c Config) Peers() []Peer {
+	all := []Peer{c.Owner, c.excludedHost()}
+	for _, lists := range [][][]Peer{c.Sources, c.Copies, c.Joining, c.Learners} {
+		all = append(all, slices.Concat(lists...)...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
