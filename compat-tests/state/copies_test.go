@@ -126,7 +126,7 @@ func TestCopiesOutliveEverybody(t *testing.T) {
 		}
 	}
 	w.check()
-	const fetched = "state has come from its copies"
+	const fetched = "state was recovered from its replicas"
 	if log, err := os.ReadFile(w.site.Daemon("one").Log); err != nil || strings.Contains(string(log), fetched) {
 		t.Errorf("the loss of a process had something fetched: %v\n%s", err, log)
 	}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file lets two peers prove to each other that they know the site's key, before anything else is read.
+// This file has the handshake in which two supervisors prove to each other that they know the site's key. Nothing else is read before it
+// succeeds.
 
 package peer
 
@@ -23,7 +24,8 @@ const (
 
 var errKey = errors.New("the peer does not know this site's key")
 
-// Greet runs the handshake on either side: both send a nonce, both answer the other's with a code over both, marked with who speaks.
+// Greet runs the handshake on either side of a connection. Both sides send a nonce, and then an HMAC over both greetings. The HMAC also
+// covers the sender's role, so that it cannot be reflected back.
 func Greet(rw io.ReadWriter, key []byte, dialed bool) error {
 	mine := make([]byte, 0, helloSize)
 	mine = append(mine, magic...)
@@ -39,7 +41,7 @@ func Greet(rw io.ReadWriter, key []byte, dialed bool) error {
 		return fmt.Errorf("greet: %w", err)
 	}
 	if string(theirs[:len(magic)]) != magic {
-		return errors.New("greet: not a peer")
+		return errors.New("greet: the other side does not speak the replication protocol")
 	}
 	if v := binary.LittleEndian.Uint32(theirs[len(magic):]); v != Version {
 		return fmt.Errorf("greet: the peer speaks version %d, this is %d", v, Version)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file times commits with one copy, and how a state comes back, all in one process.
+// This file benchmarks commits with one replica, and a recovery, all in one process.
 
 package peer_test
 
@@ -19,7 +19,7 @@ func BenchmarkCommit(b *testing.B) {
 	c := &bolt{t: b, def: definition(), truth: map[string]string{}}
 	c.def.Shards = stateapi.DefaultShards
 	c.open(s.machines["m0"])
-	s.whole(c.def)
+	s.awaitReplicated(c.def)
 	txid := int64(0)
 	for b.Loop() {
 		b.StopTimer()
@@ -35,7 +35,7 @@ func BenchmarkCommit(b *testing.B) {
 	}
 }
 
-// BenchmarkRecover brings 256 MB to another machine.
+// BenchmarkRecover recovers 256 MB on another machine.
 func BenchmarkRecover(b *testing.B) {
 	s := newSite(b, 1, 5)
 	c := &bolt{t: b, def: definition(), truth: map[string]string{}}
@@ -52,7 +52,7 @@ func BenchmarkRecover(b *testing.B) {
 			batch = stateapi.Batch{}
 		}
 	}
-	s.whole(c.def)
+	s.awaitReplicated(c.def)
 	b.SetBytes(size)
 	b.ResetTimer()
 	for i := range b.N {
@@ -63,19 +63,20 @@ func BenchmarkRecover(b *testing.B) {
 		s.move(c.def, next.id)
 		c.open(next)
 		b.StopTimer()
-		s.whole(c.def)
+		s.awaitReplicated(c.def)
 		b.StartTimer()
 	}
 }
 
-// BenchmarkSmallCommits changes 20 entries of 1 KB at a time in 512 MB. It takes 15,000 of them to meet merges of the copy and a snapshot.
+// BenchmarkSmallCommits changes 20 entries of 1 KB at a time in a state of 512 MB. It takes 15,000 commits to include compactions of the
+// replica and a snapshot.
 func BenchmarkSmallCommits(b *testing.B) {
 	const entries = 512 << 10
 	s := newSite(b, 1, 2)
 	c := &bolt{t: b, def: definition()}
 	c.def.Shards = stateapi.DefaultShards
 	c.open(s.machines["m0"])
-	s.whole(c.def)
+	s.awaitReplicated(c.def)
 	value, next := make([]byte, 1016), 0
 	write := func(n int) {
 		var batch stateapi.Batch

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file writes down what a keeper has, so that its journal can be cut, and removes files that nothing names.
+// This file writes a replica host's checkpoint, which lets its journal be truncated, and removes the files that no replica uses any more.
+//
+// Both follow the same rule: nothing is removed until whatever replaces it is durable. A crash therefore leaves at worst some surplus
+// files, which sweep removes at the next start.
 
 package peer
 
@@ -27,14 +30,15 @@ import (
 const (
 	checkpointFile = "checkpoint.json"
 	basePrefix     = "base-"
-	// layout is the version of a keeper's folder. 2 has pieces, 3 a checksum behind the checkpoint; older ones are read as they are.
+	// layout is the version of a Keeper's directory. Version 2 added pieces, and version 3 a checksum after the checkpoint. Older versions
+	// are read as they are.
 	layout = 3
 )
 
-// checkpoint is the file: all copies as of a position of the journal.
+// checkpoint is the content of the checkpoint file: the metadata of all replicas as of one position in the journal.
 type checkpoint struct {
 	Version  int
-	From     uint64 // the journal is played from here
+	From     uint64 // the journal is replayed from here
 	BaseFile uint64
 	Tasks    []savedTask
 	Records  []*replica.Word `json:",omitempty"`
@@ -47,11 +51,12 @@ type savedTask struct {
 }
 
 type savedShard struct {
-	heldShard
-	LastWrite uint64 `json:",omitempty"` // Position.Written, which the part of that name hides from JSON
+	hostedShard
+	LastWrite uint64 `json:",omitempty"` // Position.Written, which the field hostedShard.Written hides from JSON
 }
 
-// loadCheckpoint reads the file and returns where the journal goes on. One that is damaged counts as none.
+// loadCheckpoint reads the checkpoint, and returns the position from which to replay the journal. It treats a damaged checkpoint as a
+// missing one.
 func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 	path := filepath.Join(k.dir, checkpointFile)
 	data, err := regular.ReadFile(path)
@@ -64,18 +69,19 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 	var c checkpoint
 	text, _, summed := bytes.Cut(data, []byte("\n"))
 	if summed && !bytes.Equal(data, withSum(text)) || json.Unmarshal(text, &c) != nil {
-		k.log.Error("the list of copies is damaged", zap.String("file", path))
-		return 0, nil //nolint:nilerr // their owners make the copies again
+		k.log.Error("the checkpoint of the replica store is damaged and is ignored", zap.String("file", path))
+		return 0, nil //nolint:nilerr // the primaries send the replicas again
 	}
 	if c.Version < 1 || c.Version > layout {
-		return 0, fmt.Errorf("%s has layout version %d, this is %d: remove %s, its copies are made again", path, c.Version, layout, k.dir)
+		return 0, fmt.Errorf("%s has layout version %d, but this release reads only up to %d; remove %s to have its replicas rebuilt",
+			path, c.Version, layout, k.dir)
 	}
 	k.baseFile, k.saved = c.BaseFile, c.From
 	for _, saved := range c.Tasks {
-		t := &heldTask{def: saved.Task, fence: saved.Fence, shards: map[int]*heldShard{}}
+		t := &hostedTask{def: saved.Task, fence: saved.Fence, shards: map[int]*hostedShard{}}
 		for i, s := range saved.Shards {
 			s.Position.Written = s.LastWrite
-			t.shards[i] = &s.heldShard
+			t.shards[i] = &s.hostedShard
 		}
 		k.tasks[saved.Task.Name] = t
 	}
@@ -87,10 +93,10 @@ func (k *Keeper) loadCheckpoint() (from uint64, err error) {
 	return c.From, nil
 }
 
-// withSum adds a line with the CRC-32C.
+// withSum appends a line with the CRC-32C.
 func withSum(text []byte) []byte { return fmt.Appendf(nil, "%s\n%08x", text, sum(text)) }
 
-// saveCheckpoint writes the file and cuts the journal to what it still needs.
+// saveCheckpoint writes the checkpoint, and truncates the journal to the parts that are still needed.
 func (k *Keeper) saveCheckpoint(ctx context.Context) error {
 	k.mu.Lock()
 	c := checkpoint{Version: layout, From: k.journal.End(), BaseFile: k.baseFile}
@@ -105,45 +111,46 @@ func (k *Keeper) saveCheckpoint(ctx context.Context) error {
 		c.Tasks = append(c.Tasks, saved)
 	}
 	k.mu.Unlock()
-	// There may be 100,000 parts, and commits want mu. Tails and pieces are never changed in place.
+	// Encoding happens outside mu, because there may be 100,000 parts and commits need the lock. That is safe because tails and pieces are
+	// never changed in place.
 	data, err := json.Marshal(c)
-	if err == nil { // a machine that fails may not lose what is written down as kept
+	if err == nil { // the checkpoint must not refer to journal entries that a power loss could take away
 		err = k.journal.Sync(ctx, c.From)
 	}
 	if err != nil {
-		return fmt.Errorf("write down copies: %w", err)
+		return fmt.Errorf("write the checkpoint of the replica store: %w", err)
 	}
 	if err := writeDurably(filepath.Join(k.dir, checkpointFile), withSum(data)); err != nil {
-		return fmt.Errorf("write down copies: %w", err)
+		return fmt.Errorf("write the checkpoint of the replica store: %w", err)
 	}
 	k.mu.Lock()
 	k.saved = c.From
 	k.mu.Unlock()
-	if !k.using.TryLock() { // see removeUnnamed; the next one cuts it
+	if !k.filesMu.TryLock() { // see removeObsolete; the next checkpoint truncates the journal
 		return nil
 	}
-	defer k.using.Unlock()
+	defer k.filesMu.Unlock()
 	return k.journal.Truncate(keep)
 }
 
-// oldest is the position of the oldest part that a shard needs, or none.
-func (s *heldShard) oldest(none uint64) uint64 {
+// oldest returns the journal position of the oldest part that a shard needs, or none if that is lower.
+func (s *hostedShard) oldest(none uint64) uint64 {
 	if first := s.spilled(); first < len(s.Tail) {
 		none = min(none, s.Tail[first].Position)
 	}
-	for _, x := range s.aside() {
+	for _, x := range s.undecided() {
 		none = min(none, x.part.Position)
 	}
 	return none
 }
 
-// sweep removes base files that no shard names, and marks shards whose file is missing as incomplete.
+// sweep runs at startup. It removes the files that no replica uses, and tells each replica which of its files are missing.
 func (k *Keeper) sweep() error {
 	entries, err := os.ReadDir(k.dir)
 	if err != nil {
-		return fmt.Errorf("open copies: %w", err)
+		return fmt.Errorf("open the replica store: %w", err)
 	}
-	k.unnamed = nil // of the journal's past: the folder says what there is
+	k.obsolete = nil // the replay has filled it with past files; the directory shows which exist
 	there := map[string]bool{}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), basePrefix) {
@@ -154,7 +161,8 @@ func (k *Keeper) sweep() error {
 		for i, s := range t.shards {
 			for _, file := range s.files() {
 				if !there[file] {
-					k.log.Error("a file of a copy is missing, its owner has to send it again", zap.String("file", file), zap.Int("shard", i), zap.Any("state", name))
+					k.log.Error("a file of a replica is missing; its primary has to send it again",
+						zap.String("file", file), zap.Int("shard", i), zap.Any("state", name))
 					s.lose(file)
 				}
 				delete(there, file)
@@ -162,25 +170,25 @@ func (k *Keeper) sweep() error {
 		}
 	}
 	for name := range there {
-		k.unnamed = append(k.unnamed, name)
+		k.obsolete = append(k.obsolete, name)
 	}
-	k.removeUnnamed()
+	k.removeObsolete()
 	return nil
 }
 
-// unname has Run remove a base file that no shard names any more. The caller does not hold mu.
-func (k *Keeper) unname(name string) {
+// scheduleRemoval asks Run to remove a file that no replica uses any more. The caller must not hold mu.
+func (k *Keeper) scheduleRemoval(name string) {
 	if name == "" {
 		return
 	}
 	k.mu.Lock()
-	k.unnamed = append(k.unnamed, name)
+	k.obsolete = append(k.obsolete, name)
 	k.mu.Unlock()
-	k.tidy()
+	k.wakeCompactor()
 }
 
-// unnameUntaken has Run remove the new base file of a request if the shard did not take it, for whatever reason.
-func (k *Keeper) unnameUntaken(h head) {
+// removeIfUnused schedules the removal of a request's new file, unless a replica now uses it.
+func (k *Keeper) removeIfUnused(h head) {
 	k.mu.Lock()
 	t := k.tasks[h.Task.Name]
 	taken := t != nil && slices.ContainsFunc(h.Items, func(it item) bool {
@@ -188,34 +196,36 @@ func (k *Keeper) unnameUntaken(h head) {
 	})
 	k.mu.Unlock()
 	if !taken {
-		k.unname(h.Base)
+		k.scheduleRemoval(h.Base)
 	}
 }
 
-// removeUnnamed deletes those files, unless somebody reads: whoever else wants to read would have to wait for both. One that stays is found by the next start.
-func (k *Keeper) removeUnnamed() {
-	if !k.using.TryLock() {
+// removeObsolete deletes the files that are scheduled for removal. It does nothing while files are being read, because waiting for the lock
+// would block all new readers too. A file that is left behind is found at the next start.
+func (k *Keeper) removeObsolete() {
+	if !k.filesMu.TryLock() {
 		return
 	}
-	defer k.using.Unlock()
+	defer k.filesMu.Unlock()
 	k.mu.Lock()
-	names := k.unnamed
-	k.unnamed = nil
+	names := k.obsolete
+	k.obsolete = nil
 	k.mu.Unlock()
 	if len(names) == 0 || k.journal.Sync(context.Background(), k.journal.End()) != nil {
-		return // until the records that replace them are durable, a start would look for them
+		return // until the journal entries that replace these files are durable, a restart would need them
 	}
 	for _, name := range names {
-		if name == "" { // a shard without a key
+		if name == "" { // a shard without keys has no file
 			continue
 		}
 		if err := os.Remove(filepath.Join(k.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			k.log.Warn("file of a copy is not removed", zap.Error(err))
+			k.log.Warn("cannot remove an obsolete file of a replica", zap.Error(err))
 		}
 	}
 }
 
-// newBase opens a new base file. The numbers of files that were never named may come again after a start, when sweep has removed them.
+// newBase creates a new base file. After a restart it may reuse the number of a file that no journal entry names, but sweep has removed
+// that file by then.
 func (k *Keeper) newBase() (*os.File, error) {
 	k.mu.Lock()
 	k.baseFile++
@@ -224,7 +234,7 @@ func (k *Keeper) newBase() (*os.File, error) {
 	return os.OpenFile(filepath.Join(k.dir, name), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 }
 
-// writeDurably puts data in a file's place.
+// writeDurably replaces a file atomically and durably.
 func writeDurably(path string, data []byte) error {
 	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -30,8 +30,8 @@ func newKeeper(t *testing.T) *Keeper {
 	return k
 }
 
-// TestCheckpointNamesOnlyWhatIsDurable writes down what there is while a record waits for the disk: a machine that fails then must not count a part
-// that its journal does not have.
+// TestCheckpointNamesOnlyWhatIsDurable writes a checkpoint while a journal entry is not synced yet. After a power loss, the checkpoint must
+// not refer to a part that the journal lacks.
 func TestCheckpointNamesOnlyWhatIsDurable(t *testing.T) {
 	t.Parallel()
 	k := newKeeper(t)
@@ -55,7 +55,7 @@ func (k *Keeper) bases(t *testing.T) []string {
 	return all
 }
 
-// TestImagesThatAreNotTakenGo has images come whose record finds no room, and others that belong to no shard.
+// TestImagesThatAreNotTakenGo sends images whose journal entry finds no space, and others that belong to no shard.
 func TestImagesThatAreNotTakenGo(t *testing.T) {
 	t.Parallel()
 	k := newKeeper(t)
@@ -81,14 +81,14 @@ func TestImagesThatAreNotTakenGo(t *testing.T) {
 		if err := f.Close(); !errors.Is(err, os.ErrClosed) {
 			t.Errorf("%d shards: the file was still open: %v", len(items), err)
 		}
-		k.removeUnnamed()
+		k.removeObsolete()
 		if left := k.bases(t); len(left) > 0 {
 			t.Errorf("%d shards: %v are left", len(items), left)
 		}
 	}
 }
 
-// TestTidyingHoldsUpNoReaders tidies up while a successor reads copies, and lets another one begin.
+// TestTidyingHoldsUpNoReaders removes obsolete files while one recovery reads replicas, and lets another recovery begin.
 func TestTidyingHoldsUpNoReaders(t *testing.T) {
 	t.Parallel()
 	k := newKeeper(t)
@@ -99,11 +99,11 @@ func TestTidyingHoldsUpNoReaders(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k.unname(filepath.Base(f.Name()))
-	k.using.RLock()
+	k.scheduleRemoval(filepath.Base(f.Name()))
+	k.filesMu.RLock()
 	tidied := make(chan error, 1)
 	go func() {
-		k.removeUnnamed()
+		k.removeObsolete()
 		tidied <- k.saveCheckpoint(t.Context())
 	}()
 	select {
@@ -117,8 +117,8 @@ func TestTidyingHoldsUpNoReaders(t *testing.T) {
 	if left := k.bases(t); len(left) != 1 {
 		t.Errorf("while somebody reads there are %v", left)
 	}
-	k.using.RUnlock()
-	k.removeUnnamed()
+	k.filesMu.RUnlock()
+	k.removeObsolete()
 	if left := k.bases(t); len(left) > 0 {
 		t.Errorf("%v are left", left)
 	}
@@ -128,13 +128,13 @@ func TestNoFlippedBitOfACheckpointIsBelieved(t *testing.T) {
 	t.Parallel()
 	k := newKeeper(t)
 	k.replaceBase(t)
-	noFault(t, k.saveCheckpoint(t.Context()))
+	noError(t, k.saveCheckpoint(t.Context()))
 	path := filepath.Join(k.dir, checkpointFile)
 	text, err := os.ReadFile(path)
-	noFault(t, err)
+	noError(t, err)
 	for i := range text {
 		text[i] ^= 1
-		noFault(t, errors.Join(os.Remove(path), os.WriteFile(path, text, 0o600)))
+		noError(t, errors.Join(os.Remove(path), os.WriteFile(path, text, 0o600)))
 		next := NewKeeper(k.dir, zap.NewNop())
 		if from, err := next.loadCheckpoint(); from != 0 || err != nil || len(next.tasks) > 0 {
 			t.Fatalf("%s: goes on at %d, %v", text, from, err)
@@ -143,23 +143,23 @@ func TestNoFlippedBitOfACheckpointIsBelieved(t *testing.T) {
 	}
 }
 
-// The journal's rest cannot say what came before it. Copies that are made again count at the next start.
-func TestAKeeperGoesOnWithoutItsCheckpoint(t *testing.T) {
+// The rest of the journal cannot show what preceded it. Replicas that are sent again must be trusted at the next start.
+func TestAHostGoesOnWithoutItsCheckpoint(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	j, err := journal.Open(filepath.Join(dir, "journal"), journal.Options{Start: 1 << 20}, zap.NewNop())
-	noFault(t, err)
-	noFault(t, j.Close(t.Context()))
+	noError(t, err)
+	noError(t, j.Close(t.Context()))
 	for start, damaged := range []bool{true, false, true, false} {
 		if damaged {
-			noFault(t, os.WriteFile(filepath.Join(dir, checkpointFile), []byte(`{"Vers`), 0o600))
+			noError(t, os.WriteFile(filepath.Join(dir, checkpointFile), []byte(`{"Vers`), 0o600))
 		}
 		k := NewKeeper(dir, zap.NewNop())
-		noFault(t, k.Open())
-		if held := k.held(); start > 0 && held[0].held.Complete == damaged {
+		noError(t, k.Open())
+		if held := k.allShards(); start > 0 && held[0].held.Complete == damaged {
 			t.Errorf("start %d has %+v", start, held)
 		}
 		k.replaceBase(t)
-		noFault(t, k.Close(t.Context()))
+		noError(t, k.Close(t.Context()))
 	}
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tidies up a keeper's folder: parts of batches are merged into new base files, so that the journal can be cut.
+// This file compacts a replica host's directory. It merges the parts in a replica's tail into a new base file, so that the journal can be
+// truncated and a recovery has less to apply.
+//
+// The new file is synced before the journal entry that switches to it is written, and the old file is removed only after that entry is
+// durable. A crash therefore leaves the replica with either its old base and tail, or the new ones.
 
 package peer
 
@@ -25,19 +29,19 @@ import (
 )
 
 const (
-	// tailLeast is how many bytes of parts a shard may have behind its base in any case; else it is a quarter of the base.
-	tailLeast = 1 << 20
-	// spareTail is the part of its base that a shard may have behind it when the machine has nothing else to do: the less there is, the sooner the
-	// shard is elsewhere. idlePause is how long nobody must have wanted anything.
-	spareTail = 1.0 / 64
-	idlePause = 2 * time.Second
-	// lookPause is the least time between two looks for work: each goes through all parts, with commits held up.
-	lookPause = 100 * time.Millisecond
-	// mergePause is the wait after a shard could not be merged, such as for want of room.
+	// A tail is merged when it exceeds both minTailBytes and a quarter of its base.
+	minTailBytes = 1 << 20
+	// idleTailRatio replaces that limit, as a fraction of the base, when no peer has made a request for idlePause. A shorter tail makes a
+	// recovery faster.
+	idleTailRatio = 1.0 / 64
+	idlePause     = 2 * time.Second
+	// scanPause is the minimum time between two scans for work. Each scan visits all parts and blocks commits meanwhile.
+	scanPause = 100 * time.Millisecond
+	// mergePause is the wait after a merge has failed, for example because the disk is full.
 	mergePause = 10 * time.Second
-	// journalMost is how much of the journal is kept before shards that rarely change are merged too.
-	journalMost = 256 << 20
-	// checkpointEvery is after how many bytes of journal the copies are written down.
+	// maxJournalBytes is how long the journal may grow before shards that rarely change are merged too.
+	maxJournalBytes = 256 << 20
+	// checkpointEvery is the number of journal bytes between two checkpoints.
 	checkpointEvery = 32 << 20
 	// scratchCapacity is the address space in which one shard is merged.
 	scratchCapacity = 64 << 30
@@ -46,11 +50,11 @@ const (
 // Removed reports whether somebody has removed the journal of an open Keeper.
 func (k *Keeper) Removed() bool { return k.journal.Removed() }
 
-// Run tidies up whenever there is something to tidy up, until ctx ends.
+// Run merges tails, writes checkpoints and removes obsolete files, until ctx ends.
 func (k *Keeper) Run(ctx context.Context, arenaDir string) error {
 	idle := time.NewTimer(idlePause)
 	defer idle.Stop()
-	var failed time.Time // when a shard could not be merged last
+	var failed time.Time // when a merge last failed
 	for {
 		select {
 		case <-ctx.Done():
@@ -59,19 +63,19 @@ func (k *Keeper) Run(ctx context.Context, arenaDir string) error {
 			idle.Reset(idlePause + idlePause/10)
 		case <-idle.C:
 		}
-		k.removeUnnamed()
+		k.removeObsolete()
 		for {
 			w, ok := k.nextMerge()
 			if !ok || ctx.Err() != nil || time.Since(failed) < mergePause {
 				break
 			}
-			if err := k.noted(k.merge(ctx, w, arenaDir)); err != nil {
+			if err := k.signalIfFull(k.merge(ctx, w, arenaDir)); err != nil {
 				failed = time.Now()
 				if ctx.Err() == nil {
-					k.log.Error("a copy cannot be merged", zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
+					k.log.Error("cannot compact a replica", zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
 				}
 				if errors.Is(err, stateapi.ErrCorrupt) {
-					k.spoil(w)
+					k.markIncomplete(w)
 				}
 				break
 			}
@@ -81,61 +85,61 @@ func (k *Keeper) Run(ctx context.Context, arenaDir string) error {
 		due := k.journal.End()-k.saved > checkpointEvery
 		k.mu.Unlock()
 		var err error
-		if k.forgot.Swap(false) {
-			k.removeUnnamed()
-			err = k.draw(func() error { return k.saveCheckpoint(ctx) })
+		if k.deleted.Swap(false) {
+			k.removeObsolete()
+			err = k.withReserve(func() error { return k.saveCheckpoint(ctx) })
 		} else if due {
 			err = k.saveCheckpoint(ctx)
 		}
 		if err != nil {
-			k.log.Warn("copies are not written down, their journal grows", zap.Error(err))
+			k.log.Warn("cannot write the checkpoint of the replica store, so its journal keeps growing", zap.Error(err))
 		}
-		_ = clock.Wait(ctx, lookPause) // the end of ctx is seen above
+		_ = clock.Wait(ctx, scanPause) // the select above notices the end of ctx
 	}
 }
 
-// merging is a shard to be merged, as it was when it was chosen.
-type merging struct {
+// shardView is a replica's metadata as it was at one moment, for use outside mu.
+type shardView struct {
 	task  stateapi.Definition
 	shard int
-	held  heldShard
+	held  hostedShard
 }
 
-// nextMerge finds a shard with too many bytes behind its base, or one that holds up the end of the journal.
-func (k *Keeper) nextMerge() (merging, bool) {
+// nextMerge finds a replica whose tail is too long, or that keeps the journal from being truncated.
+func (k *Keeper) nextMerge() (shardView, bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	end, idle := k.journal.End(), time.Since(k.asked) > idlePause
 	for _, t := range k.tasks {
 		for i, s := range t.shards {
-			most := max(tailLeast, s.BaseBytes/4)
+			maxTail := max(minTailBytes, s.BaseBytes/4)
 			if idle {
-				most = int64(spareTail * float64(s.BaseBytes))
+				maxTail = int64(idleTailRatio * float64(s.BaseBytes))
 			}
 			first := s.spilled()
-			holdsUp := first < len(s.Tail) && end-s.Tail[first].Position > journalMost
-			if s.Complete && (holdsUp || !s.Stripe.Coded() && s.tailBytes() > most) {
-				return merging{t.def, i, *s}, true
+			holdsUp := first < len(s.Tail) && end-s.Tail[first].Position > maxJournalBytes
+			if s.Complete && (holdsUp || !s.Stripe.Coded() && s.tailBytes() > maxTail) {
+				return shardView{t.def, i, *s}, true
 			}
 		}
 	}
-	return merging{}, false
+	return shardView{}, false
 }
 
-// carry writes parts that do not count yet, and hold up the end of the journal, into it again.
+// carry appends old undecided parts to the journal again, so that they do not keep it from being truncated.
 func (k *Keeper) carry(ctx context.Context) {
 	type old struct {
 		task  stateapi.Definition
 		shard int
-		held
+		undecidedPart
 	}
 	var all []old
 	k.mu.Lock()
 	end := k.journal.End()
 	for _, t := range k.tasks {
 		for i, s := range t.shards {
-			for _, x := range s.aside() {
-				if end-x.part.Position > journalMost {
+			for _, x := range s.undecided() {
+				if end-x.part.Position > maxJournalBytes {
 					all = append(all, old{t.def, i, x})
 				}
 			}
@@ -143,20 +147,23 @@ func (k *Keeper) carry(ctx context.Context) {
 	}
 	k.mu.Unlock()
 	for _, w := range all {
-		k.using.RLock()
+		k.filesMu.RLock()
 		body, err := k.readPart(w.part)
-		k.using.RUnlock()
+		k.filesMu.RUnlock()
 		if err == nil {
-			_, err = k.durable(ctx, head{Kind: kindCarry, Task: w.task, Record: w.record, Items: []item{{Shard: w.shard, Size: len(body)}}}, body, nil)
+			h := head{Kind: kindCarry, Task: w.task, Record: w.record, Items: []item{{Shard: w.shard, Size: len(body)}}}
+			_, err = k.applyDurably(ctx, h, body, nil)
 		}
 		if err != nil && ctx.Err() == nil {
-			k.log.Error("a pending part of a copy cannot be kept", zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
+			k.log.Error("cannot move a replica's uncommitted batch to the end of the journal",
+				zap.Any("state", w.task.Name), zap.Int("shard", w.shard), zap.Error(err))
 		}
 	}
 }
 
-// merge makes a new base file of a shard's base and the parts behind it.
-func (k *Keeper) merge(ctx context.Context, w merging, arenaDir string) error {
+// merge combines a replica's base and tail into a new base file. A piece cannot be merged, so the tail of a coded replica is spilled to a
+// file instead.
+func (k *Keeper) merge(ctx context.Context, w shardView, arenaDir string) error {
 	if w.held.Stripe.Coded() {
 		return k.spill(ctx, w)
 	}
@@ -164,16 +171,17 @@ func (k *Keeper) merge(ctx context.Context, w merging, arenaDir string) error {
 	if err != nil {
 		return err
 	}
-	h := head{Kind: kindCompact, Task: w.task, Base: name, Old: w.held.Base, Items: []item{{Shard: w.shard, Bytes: size, Parts: len(w.held.Tail)}}}
-	_, err = k.durable(ctx, h, nil, nil)
-	k.unnameUntaken(h)
+	it := item{Shard: w.shard, Bytes: size, Parts: len(w.held.Tail)}
+	h := head{Kind: kindCompact, Task: w.task, Base: name, Old: w.held.Base, Items: []item{it}}
+	_, err = k.applyDurably(ctx, h, nil, nil)
+	k.removeIfUnused(h)
 	return err
 }
 
-// mergeFiles writes the new file. An empty name stands for no key.
-func (k *Keeper) mergeFiles(ctx context.Context, w merging, arenaDir string) (name string, size int64, err error) {
-	k.using.RLock()
-	defer k.using.RUnlock()
+// mergeFiles applies the tail to the base in a scratch table, and writes the result to a new file.
+func (k *Keeper) mergeFiles(ctx context.Context, w shardView, arenaDir string) (name string, size int64, err error) {
+	k.filesMu.RLock()
+	defer k.filesMu.RUnlock()
 	a, err := arena.Create(arenaDir, scratchCapacity)
 	if err != nil {
 		return "", 0, err
@@ -200,7 +208,8 @@ func (k *Keeper) writeBase(t *table.Table) (name string, size int64, err error) 
 	out := bufio.NewWriterSize(f, chunk)
 	var image table.Image
 	for there, hash := false, uint64(0); err == nil; hash = image.Next {
-		if image, there, err = t.Image(image.Bytes[:0], hash); there && err == nil {
+		image, there, err = t.Image(image.Bytes[:0], hash)
+		if there && err == nil {
 			size += writeImage(out, image.Bytes)
 		}
 		if image.Next == 0 {
@@ -208,13 +217,13 @@ func (k *Keeper) writeBase(t *table.Table) (name string, size int64, err error) 
 		}
 	}
 	if err = errors.Join(err, out.Flush(), f.Sync(), f.Close(), regular.SyncDir(k.dir)); err != nil {
-		k.unname(name)
+		k.scheduleRemoval(name)
 		return "", 0, err
 	}
 	return name, size, nil
 }
 
-// writeImage writes an image as base files and frames have it: u64 length, bytes. Errors are the writer's to remember.
+// writeImage writes an image in the format of base files and frames: a u64 length and the bytes. The writer remembers any error.
 func writeImage(w *bufio.Writer, image []byte) int64 {
 	n, _ := w.Write(appendImage(nil, image))
 	return int64(n)
@@ -224,7 +233,7 @@ func appendImage(dst, image []byte) []byte {
 	return append(binary.LittleEndian.AppendUint64(dst, uint64(len(image))), image...)
 }
 
-// eachImage reads what writeImage wrote, which must fill r. The image is overwritten by the next.
+// eachImage reads images that writeImage wrote, up to the end of r. Each image is overwritten by the next.
 func eachImage(r *io.LimitedReader, do func(image []byte) error) error {
 	var length [8]byte
 	var image []byte
@@ -247,7 +256,7 @@ func eachImage(r *io.LimitedReader, do func(image []byte) error) error {
 	return nil
 }
 
-// clearPart is the part that stands for the removal of all keys: no batch is one byte long.
+// clearPart is the single byte of a part that removes all keys. No real batch is one byte long.
 const clearPart = 0xff
 
 func isClear(body []byte) bool { return len(body) == 1 && body[0] == clearPart }
@@ -258,13 +267,13 @@ func shardRange(shard, shards int) (prefix uint64, depth uint8) {
 	return uint64(shard) << (63 - depth) << 1, depth
 }
 
-// installShard takes a shard's keys out of an image.
+// installShard copies a shard's keys from an image into a table.
 func installShard(t *table.Table, shard int, image []byte) error {
 	prefix, depth := shardRange(shard, t.Shards())
 	return t.InstallIn(image, prefix, depth)
 }
 
-// applyPart does what a part says.
+// applyPart applies one shard's part of a batch to a table.
 func applyPart(t *table.Table, shard int, body []byte) error {
 	if isClear(body) {
 		prefix, depth := shardRange(shard, t.Shards())

@@ -34,8 +34,8 @@ func (m *machine) damage(t *testing.T) {
 	}
 }
 
-// TestDamagedStateComesFromItsCopies damages the owner's disk, and has it read while it runs, or by the next process.
-func TestDamagedStateComesFromItsCopies(t *testing.T) {
+// TestDamagedStateComesFromItsReplicas damages the primary's disk, which is then read either by the running process or by the next one.
+func TestDamagedStateComesFromItsReplicas(t *testing.T) {
 	t.Parallel()
 	for name, read := range map[string]func(s *site, b *bolt){
 		"running": func(_ *site, b *bolt) { b.must(b.m.store.Restore(b.t.Context(), b.def.Name)) },
@@ -51,7 +51,7 @@ func TestDamagedStateComesFromItsCopies(t *testing.T) {
 			b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 			b.open(s.machines["m0"])
 			b.commit(1, values(1, 300))
-			s.whole(b.def)
+			s.awaitReplicated(b.def)
 			b.commit(2, values(2, 300))
 			for txid := range int64(2) {
 				b.m.damage(t)
@@ -59,14 +59,14 @@ func TestDamagedStateComesFromItsCopies(t *testing.T) {
 				b.open(s.machines["m0"])
 				b.check()
 				b.commit(3+txid, values(int(3+txid), 300))
-				s.whole(b.def)
+				s.awaitReplicated(b.def)
 			}
 		})
 	}
 }
 
-// TestDamagedStateWithoutCopies is named, and stays so until somebody removes it.
-func TestDamagedStateWithoutCopies(t *testing.T) {
+// TestDamagedStateWithoutReplicas checks that such a state is reported as damaged until somebody removes it.
+func TestDamagedStateWithoutReplicas(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 0, 1)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
@@ -91,9 +91,9 @@ func TestDamagedStateWithoutCopies(t *testing.T) {
 	b.check()
 }
 
-// harms are what may become of a file from outside.
+// harms are the ways in which something outside gust can damage a file.
 var harms = map[string]func(path string) error{
-	"Emptied":   func(path string) error { return os.Truncate(path, 0) }, // it ends where an image does
+	"Emptied":   func(path string) error { return os.Truncate(path, 0) }, // the file then ends on an image boundary
 	"Shortened": func(path string) error { return os.Truncate(path, 1000) },
 	"Removed":   os.Remove,
 	"Flipped": func(path string) error {
@@ -106,8 +106,8 @@ var harms = map[string]func(path string) error{
 	},
 }
 
-// copied is a site with a small state of one shard on m0, and its copy in a file on m1.
-func copied(t *testing.T) (s *site, b *bolt, file string) {
+// replicatedSite returns a site with a small state of one shard on m0, and the file of its replica on m1.
+func replicatedSite(t *testing.T) (s *site, b *bolt, file string) {
 	t.Helper()
 	s, b = newSite(t, 0, 2), &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.def.Shards = 1
@@ -119,16 +119,16 @@ func copied(t *testing.T) (s *site, b *bolt, file string) {
 	return s, b, s.machines["m1"].kept()[0]
 }
 
-func TestADamagedCopyIsMadeAgain(t *testing.T) {
+func TestADamagedReplicaIsMadeAgain(t *testing.T) {
 	t.Parallel()
 	for name, harm := range harms {
 		for by, find := range map[string]func(*machine, *bolt){
-			"Scrub": func(m *machine, b *bolt) { m.keeper.Scrub(b.t.Context()) },
+			"Scrub": func(m *machine, b *bolt) { m.host.Scrub(b.t.Context()) },
 			"Merge": func(_ *machine, b *bolt) { b.commit(2, bulky(200, 1100)) },
 		} {
 			t.Run(name+by, func(t *testing.T) {
 				t.Parallel()
-				s, b, file := copied(t)
+				s, b, file := replicatedSite(t)
 				b.must(harm(file))
 				find(s.machines["m1"], b)
 				s.until("another file has taken its place", func() bool {
@@ -143,13 +143,13 @@ func TestADamagedCopyIsMadeAgain(t *testing.T) {
 	}
 }
 
-// A rebalance takes a state by way of its copies, though its owner lives.
-func TestAStateLeavesALivingOwnerDespiteItsOnlyCopy(t *testing.T) {
+// A rebalance moves a state through its replicas, although its primary is alive.
+func TestAStateLeavesALivingPrimaryDespiteItsOnlyReplica(t *testing.T) {
 	t.Parallel()
 	for _, fault := range []string{"Lost", "Flipped", "Shortened"} {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
-			s, b, file := copied(t)
+			s, b, file := replicatedSite(t)
 			m := moving{s, b}
 			s.start("m2")
 			if harm := harms[fault]; harm != nil {

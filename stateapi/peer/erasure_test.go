@@ -2,7 +2,7 @@
 
 package peer_test
 
-// This file has states whose snapshots are erasure-coded.
+// This file tests states whose snapshots are erasure-coded.
 
 import (
 	"context"
@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// bulky are values of 1 KB.
+// bulky returns values of 1 KB.
 func bulky(txid, count int) map[string]string {
 	v := values(txid, count)
 	for key := range v {
@@ -29,37 +29,37 @@ func bulky(txid, count int) map[string]string {
 	return v
 }
 
-// want changes the conf to a code, with k = 0 to whole copies.
+// want configures a k-of-n code, or full replicas if k is 0.
 func (s *site) want(k, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.data, s.copies = k, n
+	s.data, s.replicas = k, n
 }
 
-func (s *site) word(def stateapi.Definition) replica.Word {
+func (s *site) recordOf(def stateapi.Definition) replica.Word {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.words[def.Name]
+	return s.records[def.Name]
 }
 
-// coded waits until each shard has n copies that count, all of one stripe of k, and no others.
+// coded waits until each shard has exactly n replicas in Copies, all of one stripe with the given k.
 func (s *site) coded(def stateapi.Definition, k, n int) {
 	s.t.Helper()
-	s.until(fmt.Sprintf("copies are %d-of-%d", k, n), func() bool {
+	s.until(fmt.Sprintf("replicas are %d-of-%d", k, n), func() bool {
 		s.repair()
-		c := s.word(def).Config
+		c := s.recordOf(def).Config
 		return c.Opened && c.Data == k && c.Need == k && len(slices.Concat(c.Learners...)) == 0 && s.machines[c.Owner].peers.AtRest(def) &&
 			!slices.ContainsFunc(c.Copies, func(peers []replica.Peer) bool { return len(peers) != n })
 	})
 }
 
-// kept are the files with snapshots and pieces that a machine keeps for others.
+// kept returns the snapshot and piece files that a machine stores as a replica host.
 func (m *machine) kept() []string {
 	paths, _ := filepath.Glob(filepath.Join(m.dir, "copies", "base-*")) // the pattern is good
 	return paths
 }
 
-// disk waits until the site keeps so many such files, and gives their size.
+// disk waits until the site has the given number of such files, and returns their total size.
 func (s *site) disk(files int) (bytes int64) {
 	s.t.Helper()
 	s.until("old files are removed", func() bool {
@@ -78,7 +78,7 @@ func (s *site) disk(files int) (bytes int64) {
 	return bytes
 }
 
-// filled is a site with a state of 4 MB in two shards on m0, without copies.
+// filled returns a site with a state of 4 MB in two shards on m0, without replicas.
 func filled(t *testing.T, machines int) (*site, *bolt) {
 	t.Helper()
 	s := newSite(t, 0, machines)
@@ -90,7 +90,7 @@ func filled(t *testing.T, machines int) (*site, *bolt) {
 	return s, b
 }
 
-// succeed loses the owner together with others, and checks the state on another machine.
+// succeed loses the primary together with other machines, and checks the state on a new primary.
 func (b *bolt) succeed(s *site, next replica.Peer, lost ...replica.Peer) {
 	b.t.Helper()
 	for _, p := range append(lost, b.m.id) {
@@ -101,7 +101,7 @@ func (b *bolt) succeed(s *site, next replica.Peer, lost ...replica.Peer) {
 	b.check()
 }
 
-// TestCodedStateTakesHalfTheDisk compares 4-of-6 with three whole copies: both outlive the owner and two keepers.
+// TestCodedStateTakesHalfTheDisk compares 4-of-6 with three full replicas. Both survive the loss of the primary and two replica hosts.
 func TestCodedStateTakesHalfTheDisk(t *testing.T) {
 	t.Parallel()
 	s, b := filled(t, 7)
@@ -111,7 +111,7 @@ func TestCodedStateTakesHalfTheDisk(t *testing.T) {
 	s.want(4, 6)
 	s.coded(b.def, 4, 6)
 	coded := s.disk(2 * 6)
-	t.Logf("three copies: %d bytes, 4-of-6: %d", whole, coded)
+	t.Logf("three full replicas: %d bytes, 4-of-6: %d", whole, coded)
 	if whole < 3*4e6 || coded > whole*53/100 {
 		t.Error("4-of-6 should take half")
 	}
@@ -121,12 +121,12 @@ func TestCodedStateTakesHalfTheDisk(t *testing.T) {
 	b.succeed(s, "m1", "m2", "m5")
 	b.commitPrepared(4)
 	maps.Copy(b.truth, prepared)
-	s.coded(b.def, 0, 3) // three machines are left for copies, two of which may still be lost
+	s.coded(b.def, 0, 3) // three machines are left to host replicas, and two of them may still be lost
 	b.succeed(s, "m6", "m3", "m4")
 }
 
-// TestKeepersAreReplacedWhileCommitsGoOn ends with none of the machines that had the first pieces.
-func TestKeepersAreReplacedWhileCommitsGoOn(t *testing.T) {
+// TestHostsAreReplacedWhileCommitsGoOn ends with none of the machines that had the first pieces.
+func TestHostsAreReplacedWhileCommitsGoOn(t *testing.T) {
 	t.Parallel()
 	s, b := filled(t, 4)
 	s.want(2, 3)
@@ -135,17 +135,17 @@ func TestKeepersAreReplacedWhileCommitsGoOn(t *testing.T) {
 	for old, next := range map[replica.Peer]replica.Peer{"m1": "m4", "m2": "m5", "m3": "m6"} {
 		s.start(next)
 		s.lose(old)
-		s.until("the new keeper counts", func() bool {
+		s.until("the new host has its replicas", func() bool {
 			s.repair()
 			txid++
 			b.commit(int64(txid), bulky(txid*10, 60))
-			return len(slices.Concat(s.word(b.def).Config.Copies...)) == 2*3
+			return len(slices.Concat(s.recordOf(b.def).Config.Copies...)) == 2*3
 		})
 	}
 	b.succeed(s, "m4", "m6")
 }
 
-// TestBatchesBehindPiecesStayFew writes a state over and over, with all processes started anew in between.
+// TestBatchesBehindPiecesStayFew overwrites a state repeatedly, and restarts all processes in between.
 func TestBatchesBehindPiecesStayFew(t *testing.T) {
 	t.Parallel()
 	s, b := filled(t, 4)
@@ -156,12 +156,12 @@ func TestBatchesBehindPiecesStayFew(t *testing.T) {
 		s.until("the batch is in new pieces", func() bool {
 			b.m.peers.Audit()
 			s.coded(b.def, 2, 3)
-			return s.machines["m1"].keeper.TailBytes() == 0
+			return s.machines["m1"].host.TailBytes() == 0
 		})
 		b.commit(int64(txid+10), values(txid*100, 50))
 		for _, id := range []replica.Peer{"m0", "m1", "m2", "m3"} {
-			if id != "m3" { // which plays its journal instead
-				b.must(s.machines[id].keeper.LeaveJournal(t.Context()))
+			if id != "m3" { // m3 replays its journal instead
+				b.must(s.machines[id].host.LeaveJournal(t.Context()))
 			}
 			s.machines[id].stop()
 			s.start(id)
@@ -171,7 +171,7 @@ func TestBatchesBehindPiecesStayFew(t *testing.T) {
 	b.succeed(s, "m1", "m3")
 }
 
-// flip changes a byte of each piece that a machine keeps.
+// flip changes a byte of each piece that a machine stores.
 func (m *machine) flip(t *testing.T, at int) {
 	t.Helper()
 	for _, path := range m.kept() {
@@ -201,7 +201,7 @@ func TestDamagedPieces(t *testing.T) {
 			s.machines["m1"].flip(t, 100)
 			b.must(os.Truncate(s.machines["m2"].kept()[0], 1000))
 			for _, m := range s.machines {
-				m.keeper.Scrub(t.Context())
+				m.host.Scrub(t.Context())
 			}
 			b.m.peers.Audit()
 			s.coded(b.def, 2, 3)
@@ -220,7 +220,7 @@ func TestDamagedPieces(t *testing.T) {
 				if !errors.Is(err, stateapi.ErrNotReady) {
 					t.Fatalf("open: %v", err)
 				}
-				return strings.Contains(err.Error(), "too few sound pieces") && strings.Contains(err.Error(), "peer m2")
+				return strings.Contains(err.Error(), "too few intact pieces") && strings.Contains(err.Error(), "peer m2")
 			})
 		},
 	} {
@@ -245,7 +245,7 @@ func TestTooFewPiecesAreWaitedFor(t *testing.T) {
 		s.lose(id)
 	}
 	s.decide(b.def.Name, replica.Report{Def: b.def, From: "m1", Wanted: true})
-	if w := s.word(b.def); w.Config.Owner != "m0" || !slices.Equal(w.Missing, []replica.Peer{"m0", "m2", "m3"}) {
+	if w := s.recordOf(b.def); w.Config.Owner != "m0" || !slices.Equal(w.Missing, []replica.Peer{"m0", "m2", "m3"}) {
 		t.Fatalf("with one piece: %+v", w)
 	}
 	s.mu.Lock()
@@ -257,22 +257,22 @@ func TestTooFewPiecesAreWaitedFor(t *testing.T) {
 	b.check()
 }
 
-// TestMissedWordsAreReadAgain has an owner miss that its keeper was replaced: its commits would wait for that one for ever.
-func TestMissedWordsAreReadAgain(t *testing.T) {
+// TestMissedRecordsAreReadAgain lets a primary miss the record that replaces its replica host. Its commits would wait for that host forever.
+func TestMissedRecordsAreReadAgain(t *testing.T) {
 	t.Parallel()
 	s, b := filled(t, 2)
 	s.want(0, 1)
 	s.coded(b.def, 0, 1)
 	s.lose("m1")
 	s.mu.Lock()
-	s.words[b.def.Name] = s.words[b.def.Name].Decide(replica.View{Copies: 1, Live: []replica.Candidate{{Peer: "m0"}}}, nil)
+	s.records[b.def.Name] = s.records[b.def.Name].Decide(replica.View{Copies: 1, Live: []replica.Candidate{{Peer: "m0"}}}, nil)
 	s.mu.Unlock()
 	b.must(b.m.peers.Reread(t.Context()))
 	b.commit(3, values(3, 10))
 }
 
-// TestCodedStateMovesToOneOfItsKeepers has the old owner take the heir's place among the keepers.
-func TestCodedStateMovesToOneOfItsKeepers(t *testing.T) {
+// TestCodedStateMovesToOneOfItsHosts checks that the source replaces the migration target as a replica host.
+func TestCodedStateMovesToOneOfItsHosts(t *testing.T) {
 	t.Parallel()
 	m := newMoving(t, 0, 4)
 	m.want(2, 3)
@@ -284,7 +284,7 @@ func TestCodedStateMovesToOneOfItsKeepers(t *testing.T) {
 	m.bolt.succeed(m.site, "m0", "m2")
 }
 
-// TestAStateThatNobodyOpensIsCoded has an owner start anew: its last change counts as under way until a client comes.
+// TestAStateThatNobodyOpensIsCoded restarts a primary. Its last change counts as in progress until a client opens the state.
 func TestAStateThatNobodyOpensIsCoded(t *testing.T) {
 	t.Parallel()
 	s, b := filled(t, 4)

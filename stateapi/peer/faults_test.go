@@ -2,7 +2,7 @@
 
 package peer_test
 
-// This file loses and fills disks, and brings back machines that have missed much.
+// This file tests lost and full disks, and machines that return after a long absence.
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// images counts the files with images of shards that a machine keeps for others.
+// images counts the base files that a machine stores as a replica host.
 func (m *machine) images(tb testing.TB) (n int) {
 	tb.Helper()
 	all, err := os.ReadDir(filepath.Join(m.dir, "copies"))
@@ -34,40 +34,40 @@ func (m *machine) images(tb testing.TB) (n int) {
 	return n
 }
 
-// forget has all machines look for copies that nobody needs.
+// forget makes all machines check for obsolete replicas.
 func (s *site) forget() {
 	s.t.Helper()
 	s.mu.Lock()
 	machines := maps.Clone(s.machines)
 	s.mu.Unlock()
 	for id, m := range machines {
-		if err := m.keeper.Forget(s.t.Context(), id, 0, control{s}.Word); err != nil {
+		if err := m.host.Forget(s.t.Context(), id, 0, control{s}.Word); err != nil {
 			s.t.Errorf("%s: %v", id, err)
 		}
 	}
 }
 
-func TestAMachineReturnsWithOldCopies(t *testing.T) {
+func TestAMachineReturnsWithOldReplicas(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 4)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m0"])
 	b.commit(1, values(1, 2000))
-	s.whole(b.def)
-	away := s.machines["m1"] // it has copies, of which others take the place while it is away
+	s.awaitReplicated(b.def)
+	away := s.machines["m1"] // its replicas are replaced while it is down
 	s.lose("m1")
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	b.commit(2, values(2, 2000))
 	s.move(b.def, "m2")
 	b.open(s.machines["m2"])
 	b.commit(3, values(3, 2000))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	s.mu.Lock()
 	s.machines["m1"] = away // with the disk that it had
 	s.mu.Unlock()
 	s.start("m1")
-	s.whole(b.def)
-	s.until("no machine has copies that nobody needs", func() bool {
+	s.awaitReplicated(b.def)
+	s.until("no machine has obsolete replicas", func() bool {
 		s.forget()
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -84,17 +84,17 @@ func TestAMachineReturnsWithOldCopies(t *testing.T) {
 	b.check()
 }
 
-// TestTheClusterStateIsLost has Nimbus begin with nothing while owner and copies are on their disks.
+// TestTheClusterStateIsLost starts Nimbus without records while the primary and the replica hosts still have their data.
 func TestTheClusterStateIsLost(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 3)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m1"])
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	s.move(b.def, "m0")
 	b.open(s.machines["m0"])
 	b.commit(1, values(1, 300))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	for _, id := range []replica.Peer{"m0", "m1", "m2"} {
 		s.machines[id].stop()
 	}
@@ -112,7 +112,7 @@ func TestTheClusterStateIsLost(t *testing.T) {
 	b.truth["plain"] = "a"
 	b.check()
 	for i, next := range []replica.Peer{"m1", "m2"} {
-		s.whole(b.def)
+		s.awaitReplicated(b.def)
 		b.commit(int64(i+2), values(i+2, 300))
 		s.lose(b.m.id)
 		s.move(b.def, next)
@@ -121,7 +121,7 @@ func TestTheClusterStateIsLost(t *testing.T) {
 	}
 }
 
-func TestADiskWithoutRoomForCopies(t *testing.T) {
+func TestADiskWithoutRoomForReplicas(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 2)
 	small := filepath.Join(t.TempDir(), "small")
@@ -141,10 +141,10 @@ func TestADiskWithoutRoomForCopies(t *testing.T) {
 	b.def.Shards = 1
 	b.open(s.machines["m0"])
 	b.commit(1, values(1, 100))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	value := strings.Repeat("x", 100_000)
-	crowded, written := s.machines["m1"].keeper.Crowded(), 0
-	s.until("a write waits for a keeper that says that it has no room", func() bool {
+	crowded, written := s.machines["m1"].host.Crowded(), 0
+	s.until("a write waits for a host that says that it has no room", func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), patience/30)
 		defer cancel()
 		large := map[string]string{}
@@ -152,25 +152,25 @@ func TestADiskWithoutRoomForCopies(t *testing.T) {
 			large[key+strings.Repeat("y", written)] = value
 		}
 		_, err := b.m.store.Write(ctx, b.session, batchOf(large))
-		maps.Copy(b.truth, large) // it is on the owner's disk whatever the copies say
+		maps.Copy(b.truth, large) // the change is on the primary's disk, whatever the replicas answer
 		if err == nil {
 			written++
 		} else if !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("a change that finds no room at a copy: %v", err)
+			t.Fatalf("a change that finds no room at a replica: %v", err)
 		}
-		return errors.Is(err, stateapi.ErrNotReady) && len(crowded) > 0 // one that was only slow is made again
+		return errors.Is(err, stateapi.ErrNotReady) && len(crowded) > 0 // an attempt that was merely slow is repeated
 	})
-	// Nimbus takes a machine without room for one that is away, and names another one.
+	// Nimbus treats a machine with a full disk as unreachable, and names another host.
 	s.start("m2")
 	s.mu.Lock()
 	full := s.machines["m1"]
 	delete(s.machines, "m1")
 	s.mu.Unlock()
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	b.open(b.m) // as clients do after they were told that the state is not ready
 	b.commit(2, values(2, 100))
-	if err := full.keeper.Forget(t.Context(), "m1", 0, control{s}.Word); err != nil {
-		t.Errorf("to forget copies on a full disk: %v", err)
+	if err := full.host.Forget(t.Context(), "m1", 0, control{s}.Word); err != nil {
+		t.Errorf("deleting replicas on a full disk: %v", err)
 	}
 	s.lose("m0")
 	s.move(b.def, "m2")
@@ -179,7 +179,7 @@ func TestADiskWithoutRoomForCopies(t *testing.T) {
 }
 
 // No checksum covers the length before an image.
-func TestACopyWithAWrongLengthIsPassedOver(t *testing.T) {
+func TestAReplicaWithAWrongLengthIsPassedOver(t *testing.T) {
 	t.Parallel()
 	s, b := filled(t, 3)
 	b.must(b.m.store.Prepare(t.Context(), b.session, 3, batchOf(nil)))
@@ -191,23 +191,23 @@ func TestACopyWithAWrongLengthIsPassedOver(t *testing.T) {
 	b.succeed(s, "m1")
 }
 
-// The successor's own keeper was its source, and has heard of nothing since.
-func TestAnOldLetterBringsNoOldState(t *testing.T) {
+// The new primary recovered from its own replica, which has not been updated since.
+func TestAnOldNotificationBringsNoOldState(t *testing.T) {
 	t.Parallel()
 	m := newMoving(t, 1, 2)
 	m.lose("m0")
 	m.assign("m1")
-	letter := m.word(m.bolt.def)
+	letter := m.recordOf(m.bolt.def)
 	letter.Config.Opened = false
 	m.worksOn("m1")
-	m.letters = []replica.Word{letter}
+	m.notifications = []replica.Word{letter}
 	m.reboot("m1")
 	m.bolt.open(m.machines["m1"])
 	m.bolt.check()
 }
 
-// A keeper hangs up on more than 64 shards at once.
-func TestManyShardsGoToOneKeeper(t *testing.T) {
+// A replica host closes a connection that sends more than 64 shards at once.
+func TestManyShardsGoToOneHost(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 0)
 	s.pace = 20 << 20
@@ -222,14 +222,14 @@ func TestManyShardsGoToOneKeeper(t *testing.T) {
 	}
 	s.start("m1")
 	for _, def := range all {
-		s.whole(def)
+		s.awaitReplicated(def)
 	}
-	if begun := s.machines["m1"].keeper.FilesBegun(); begun != len(all) {
+	if begun := s.machines["m1"].host.FilesBegun(); begun != len(all) {
 		t.Errorf("%d transfers for %d shards", begun, len(all))
 	}
 }
 
-func TestALostCopyOfAStateThatNeverChangesIsMadeAgain(t *testing.T) {
+func TestALostReplicaOfAStateThatNeverChangesIsMadeAgain(t *testing.T) {
 	t.Parallel()
 	s, b := filled(t, 2)
 	s.want(0, 1)

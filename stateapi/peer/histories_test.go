@@ -16,17 +16,17 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// replaceClusterState starts a Nimbus on a cluster state with one record, or with none. It decides nothing before survey.
+// replaceClusterState starts a Nimbus on a cluster state with one record, or with none. It decides nothing until survey is called.
 func (s *site) replaceClusterState(w replica.Word) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.homes)
 	clear(s.claims)
-	s.words = map[stateapi.Name]replica.Word{definition().Name: w}
-	s.term, s.deaf = s.term+1, true
+	s.records = map[stateapi.Name]replica.Word{definition().Name: w}
+	s.term, s.surveying = s.term+1, true
 }
 
-// survey has every machine compare its disk with the records, and lets Nimbus go on.
+// survey makes every machine audit its data, and then lets Nimbus decide again.
 func (s *site) survey() {
 	s.t.Helper()
 	s.mu.Lock()
@@ -38,7 +38,7 @@ func (s *site) survey() {
 		}
 	}
 	s.mu.Lock()
-	s.deaf = false
+	s.surveying = false
 	s.mu.Unlock()
 	s.decide(definition().Name)
 }
@@ -46,13 +46,13 @@ func (s *site) survey() {
 func (s *site) record() replica.Word {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.words[definition().Name]
+	return s.records[definition().Name]
 }
 
 func (s *site) rivals() []replica.Claim {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.words[definition().Name].Rivals(slices.Collect(maps.Values(s.claims)))
+	return s.records[definition().Name].Rivals(slices.Collect(maps.Values(s.claims)))
 }
 
 // leave takes machines away, and returns a function that brings them back with their disks.
@@ -73,14 +73,14 @@ func (s *site) leave(ids ...replica.Peer) (back func()) {
 	}
 }
 
-// written is a site whose state has its primary on m0, and all its replicas.
+// written returns a site whose state has its primary on m0, and all its replicas.
 func written(t *testing.T, machines int) (*site, *bolt) {
 	t.Helper()
 	s := newSite(t, 1, machines)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m0"])
 	b.commit(1, values(1, 500))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	b.commit(2, values(2, 500))
 	return s, b
 }
@@ -139,9 +139,9 @@ func TestAnOlderBackupIsBroughtUpToDate(t *testing.T) {
 	s.move(b.def, "m3")
 	b.open(s.machines["m3"])
 	b.commit(3, values(3, 500))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	s.replaceClusterState(backup)
-	for _, m := range s.machines { // as the letters in the backup would
+	for _, m := range s.machines { // as the notifications in the backup would
 		m.peers.Configure(backup)
 	}
 	s.forget()
@@ -150,14 +150,14 @@ func TestAnOlderBackupIsBroughtUpToDate(t *testing.T) {
 		t.Fatalf("the record is %+v, with the rivals %+v", w, s.rivals())
 	}
 	b.commit(4, values(4, 500))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	s.lose("m3")
 	s.move(b.def, "m0")
 	b.open(s.machines["m0"])
 	b.check()
 }
 
-// twoHistories has the task begin again on m2 and m3 while m0 and m1 are away with its first history.
+// twoHistories lets the task begin again on m2 and m3 while m0 and m1, which hold its first history, are down.
 func twoHistories(t *testing.T) (s *site, first, second *bolt) {
 	t.Helper()
 	s, first = written(t, 2)
@@ -171,9 +171,9 @@ func twoHistories(t *testing.T) (s *site, first, second *bolt) {
 	for txid := range 5 { // further than the first
 		second.commit(int64(txid+1), map[string]string{"second": "history"})
 	}
-	s.whole(second.def)
+	s.awaitReplicated(second.def)
 	back()
-	s.whole(second.def)
+	s.awaitReplicated(second.def)
 	s.forget()
 	second.commit(6, map[string]string{"still": "works"})
 	if rivals := s.rivals(); len(rivals) != 2 {
@@ -194,7 +194,7 @@ func TestTheOtherHistoryCanBeChosen(t *testing.T) {
 	first.open(s.machines["m0"])
 	first.check()
 	first.commit(3, values(3, 10))
-	s.whole(first.def)
+	s.awaitReplicated(first.def)
 	s.lose("m0")
 	s.move(first.def, "m2")
 	first.open(s.machines["m2"])
@@ -218,7 +218,7 @@ func TestTheCurrentHistoryCanBeChosen(t *testing.T) {
 	}
 }
 
-// TestALateHolderOfNewerChangesIsAConflict restores a backup while all who know better are away.
+// TestALateHolderOfNewerChangesIsAConflict restores a backup while all holders of newer data are down.
 func TestALateHolderOfNewerChangesIsAConflict(t *testing.T) {
 	t.Parallel()
 	s, b := written(t, 2)
@@ -235,7 +235,7 @@ func TestALateHolderOfNewerChangesIsAConflict(t *testing.T) {
 	fork.check()
 	for _, id := range []replica.Peer{"m2", "m3"} { // the epochs pass those of the other branch
 		s.start(id)
-		s.whole(b.def)
+		s.awaitReplicated(b.def)
 		fork.commit(4, values(4, 5))
 	}
 	primaryBack()
@@ -267,7 +267,7 @@ func TestUnaccountedDataGoesAfterTheRetentionTime(t *testing.T) {
 	t.Parallel()
 	s, _, second := twoHistories(t)
 	s.retain = time.Millisecond
-	s.copies = 0 // or they would get replicas of the current history
+	s.replicas = 0 // or they would get replicas of the current history
 	s.leave("m0", "m1")()
 	s.holdNothing("m0", "m1")
 	second.check()

@@ -2,7 +2,7 @@
 
 package peer
 
-// This file is others at the listener for copies who send anything but what they should.
+// This file tests a replica host's listener against invalid and unauthenticated input.
 
 import (
 	"bytes"
@@ -27,7 +27,7 @@ import (
 
 var siteKey = []byte("the key of this site")
 
-// listening is a keeper with its listener.
+// listening starts a replica host, and returns it with its address.
 func listening(t *testing.T) (*Keeper, string) {
 	t.Helper()
 	k := NewKeeper(t.TempDir(), zap.NewNop())
@@ -63,7 +63,7 @@ func dialed(t *testing.T, addr string) net.Conn {
 	return c
 }
 
-// greeted is a connection of one who knows the key.
+// greeted returns an authenticated connection.
 func greeted(t *testing.T, addr string, from replica.Peer) net.Conn {
 	t.Helper()
 	c := dialed(t, addr)
@@ -73,7 +73,7 @@ func greeted(t *testing.T, addr string, from replica.Peer) net.Conn {
 	return c
 }
 
-// ended waits until the other side has closed the connection, and gives what came before.
+// ended waits until the other side has closed the connection, and returns what it had sent.
 func ended(t *testing.T, c net.Conn) []byte {
 	t.Helper()
 	got, err := io.ReadAll(c)
@@ -83,7 +83,7 @@ func ended(t *testing.T, c net.Conn) []byte {
 	return got
 }
 
-// works sees to it that a good peer is served.
+// works checks that a well-behaved peer is served.
 func works(t *testing.T, addr string) {
 	t.Helper()
 	l := &link{key: siteKey, addr: func(context.Context) (string, error) { return addr, nil }, hello: head{Kind: kindHello, From: "good", Generation: time.Now().UnixNano()}}
@@ -108,7 +108,7 @@ func TestStrangersAreToldNothing(t *testing.T) {
 	if got := ended(t, c); len(got) > 0 {
 		t.Errorf("one who does not know the key is sent %q", got)
 	}
-	// Who sends back what he gets, which is all that he can without the key.
+	// This client reflects what it receives, which is the best that it can do without the key.
 	c = dialed(t, addr)
 	theirs := make([]byte, helloSize+32)
 	if _, err := io.ReadFull(c, theirs[:helloSize]); err != nil {
@@ -141,16 +141,16 @@ func TestStrangersAreToldNothing(t *testing.T) {
 	works(t, addr)
 }
 
-func TestIdleStrangersKeepNoPeerOut(t *testing.T) {
+func TestIdleUnauthenticatedClientsKeepNoPeerOut(t *testing.T) {
 	t.Parallel()
 	_, addr := listening(t)
-	for range mostConns + 10 {
+	for range maxConns + 10 {
 		dialed(t, addr)
 	}
 	works(t, addr)
 }
 
-// It runs alone, for it looks at the heap.
+// This test does not run in parallel, because it measures the heap.
 func TestPeersWithNonsense(t *testing.T) {
 	k, addr := listening(t)
 	announce := func(headSize, size uint32) []byte {
@@ -158,18 +158,18 @@ func TestPeersWithNonsense(t *testing.T) {
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	for name, sent := range map[string][]byte{
+	for name, currentRecord := range map[string][]byte{
 		"LongHead": announce(math.MaxUint32, 0),
 		"LongBody": append(append(announce(2, math.MaxUint32), "{}"...), make([]byte, 100)...),
 		"NoJSON":   append(announce(5, 0), "hello"...),
 	} {
 		c := greeted(t, addr, replica.Peer(name))
-		if _, err := c.Write(sent); err != nil {
+		if _, err := c.Write(currentRecord); err != nil {
 			t.Fatal(err)
 		}
 		ended(t, c)
 	}
-	for i := range 20 { // half a frame: memory follows what has come
+	for i := range 20 { // half a frame must cost only the memory of the bytes that have arrived
 		c := greeted(t, addr, replica.Peer("half"+string(rune('a'+i))))
 		if _, err := c.Write(append(append(announce(2, maxBody), "{}"...), make([]byte, 1000)...)); err != nil {
 			t.Fatal(err)
@@ -186,7 +186,7 @@ func TestPeersWithNonsense(t *testing.T) {
 	defer l.close()
 	for name, h := range map[string]head{
 		"Unknown":      {Kind: "format", Task: task1()},
-		"OfTheKeeper":  {Kind: kindForget, Task: task1(), Items: []item{{Shard: 1}}},
+		"OfTheHost":    {Kind: kindForget, Task: task1(), Items: []item{{Shard: 1}}},
 		"File":         {Kind: kindCompact, Task: task1(), Base: "../../etc/passwd", Items: []item{{Shard: 1}}},
 		"ManyShards":   {Kind: kindSync, Task: huge, Items: []item{{Shard: 1}}},
 		"OddShards":    {Kind: kindSync, Task: odd, Items: []item{{Shard: 1}}},
@@ -201,8 +201,8 @@ func TestPeersWithNonsense(t *testing.T) {
 			t.Errorf("%s is answered %+v, %v", name, answer, err)
 		}
 	}
-	named := head{Kind: kindInstall, Last: true, Task: task1(), Base: "../checkpoint.json", Items: []item{{Shard: 2, Epoch: 9, Bytes: 100}}}
-	if answer, err := l.call(t.Context(), named); err != nil || verdictOf(answer, 0, 2) != replica.Taken {
+	hasRecord := head{Kind: kindInstall, Last: true, Task: task1(), Base: "../checkpoint.json", Items: []item{{Shard: 2, Epoch: 9, Bytes: 100}}}
+	if answer, err := l.call(t.Context(), hasRecord); err != nil || verdictOf(answer, 0, 2) != replica.Taken {
 		t.Errorf("a shard without keys: %+v, %v", answer, err)
 	}
 	works(t, addr)

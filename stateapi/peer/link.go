@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the connections to other peers: requests go out as they come, answers are told apart by their number.
+// This file has an outgoing connection to a peer. Requests are sent as they arise, and answers are matched to them by their ID.
 
 package peer
 
@@ -16,27 +16,27 @@ import (
 
 const dialTimeout = 5 * time.Second
 
-// errAway means that a peer cannot be reached now.
-var errAway = errors.New("the peer cannot be reached")
+// errUnreachable means that a peer cannot be reached at the moment.
+var errUnreachable = errors.New("the peer cannot be reached")
 
-// errRefused means that a peer has answered, and what it says is no.
-var errRefused = errors.New("the peer refuses")
+// errRefused means that a peer has answered with an error. The connection is still usable.
+var errRefused = errors.New("the peer refused the request")
 
-// link is one connection to a peer. It is made by the first request; once broken it stays so.
+// link is one connection to a peer. The first request dials it. Once it is broken, it stays broken.
 type link struct {
-	key   []byte
-	addr  func(context.Context) (string, error)
-	hello head
-	spare chan []byte // memory of pieces that were used
+	key     []byte
+	addr    func(context.Context) (string, error)
+	hello   head
+	buffers chan []byte // the buffers of chunks that have been consumed
 
 	writing sync.Mutex // held while a frame is written, and while the connection is made
 
 	mu      sync.Mutex // guards all below
 	conn    net.Conn
 	out     *bufio.Writer
-	last    uint64
+	last    uint64 // the ID of the newest request
 	waiting map[uint64]*exchange
-	closed  bool // it is not made anew
+	closed  bool // the link is not dialed again
 }
 
 // exchange is one request and the frames that answer it.
@@ -44,7 +44,7 @@ type exchange struct {
 	link   *link
 	id     uint64
 	frames chan frame    // closed when the connection is gone
-	done   chan struct{} // closed when nobody wants frames any more
+	done   chan struct{} // closed when the caller wants no more frames
 }
 
 type frame struct {
@@ -62,7 +62,7 @@ func (l *link) begin(ctx context.Context, h head, body ...[]byte) (*exchange, er
 	l.mu.Lock()
 	if l.closed {
 		l.mu.Unlock()
-		return nil, errAway
+		return nil, errUnreachable
 	}
 	l.last++
 	x := &exchange{link: l, id: l.last, frames: make(chan frame, 4), done: make(chan struct{})}
@@ -89,7 +89,7 @@ func (x *exchange) next(ctx context.Context) (head, []byte, error) {
 	select {
 	case f, ok := <-x.frames:
 		if !ok {
-			return head{}, nil, fmt.Errorf("the connection broke: %w", errAway)
+			return head{}, nil, fmt.Errorf("the connection broke: %w", errUnreachable)
 		}
 		if f.head.Error != "" {
 			return head{}, nil, fmt.Errorf("%w: %s", errRefused, f.head.Error)
@@ -100,15 +100,15 @@ func (x *exchange) next(ctx context.Context) (head, []byte, error) {
 	}
 }
 
-// used gives back the memory of a frame's body that nobody needs any more.
+// used returns the buffer of a frame's body for reuse.
 func (x *exchange) used(body []byte) {
 	select {
-	case x.link.spare <- body:
+	case x.link.buffers <- body:
 	default:
 	}
 }
 
-// end gives up what is still to come.
+// end abandons the rest of the answer.
 func (x *exchange) end() {
 	x.link.mu.Lock()
 	defer x.link.mu.Unlock()
@@ -129,13 +129,13 @@ func (l *link) call(ctx context.Context, h head, body ...[]byte) (head, error) {
 	return answer, err
 }
 
-// connect makes the connection if there is none. The caller holds writing.
+// connect dials the peer if there is no connection yet. The caller holds writing.
 func (l *link) connect(ctx context.Context) error {
 	l.mu.Lock()
 	there, closed := l.conn != nil, l.closed
 	l.mu.Unlock()
 	if there || closed {
-		return nil // a write tells if it is broken
+		return nil // a write will detect a broken connection
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -145,7 +145,7 @@ func (l *link) connect(ctx context.Context) error {
 	}
 	c, err := (&net.Dialer{KeepAlive: 5 * time.Second}).DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errAway, err)
+		return fmt.Errorf("%w: %w", errUnreachable, err)
 	}
 	deadline, _ := ctx.Deadline()
 	if err := errors.Join(c.SetDeadline(deadline), Greet(c, l.key, true), c.SetDeadline(time.Time{})); err != nil {
@@ -153,12 +153,12 @@ func (l *link) connect(ctx context.Context) error {
 	}
 	out := bufio.NewWriterSize(c, 64<<10)
 	if err := errors.Join(WriteFrame(out, l.hello), out.Flush()); err != nil {
-		return errors.Join(fmt.Errorf("%w: %w", errAway, err), c.Close())
+		return errors.Join(fmt.Errorf("%w: %w", errUnreachable, err), c.Close())
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
-		return errors.Join(errAway, c.Close())
+		return errors.Join(errUnreachable, c.Close())
 	}
 	l.conn, l.out, l.waiting = c, out, map[uint64]*exchange{}
 	go l.read(c) // ends when the connection does: see close
@@ -171,7 +171,7 @@ func (l *link) write(h head, body ...[]byte) error {
 	c, out, closed := l.conn, l.out, l.closed
 	l.mu.Unlock()
 	if c == nil || closed {
-		return errAway
+		return errUnreachable
 	}
 	err := c.SetWriteDeadline(time.Now().Add(writeTimeout))
 	if err == nil {
@@ -182,18 +182,18 @@ func (l *link) write(h head, body ...[]byte) error {
 	}
 	if err != nil {
 		_ = c.Close()
-		return fmt.Errorf("%w: %w", errAway, err)
+		return fmt.Errorf("%w: %w", errUnreachable, err)
 	}
 	return nil
 }
 
-// read hands on answers until the connection ends.
+// read dispatches answers until the connection ends.
 func (l *link) read(c net.Conn) {
 	in := bufio.NewReaderSize(c, 64<<10)
 	for {
 		var spare []byte
 		select {
-		case spare = <-l.spare:
+		case spare = <-l.buffers:
 		default:
 		}
 		h, body, err := ReadFrame[head](in, spare)
@@ -224,7 +224,7 @@ func (l *link) read(c net.Conn) {
 	}
 }
 
-// close ends the connection; requests under way fail.
+// close ends the connection, which fails the requests in progress.
 func (l *link) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -2,7 +2,8 @@
 
 package peer_test
 
-// This file has machines in one process, each with a store, copies and a socket, and a Nimbus of replica's rules.
+// This file has the test site: several machines in one process, each with a store, a replica host and a socket, and a Nimbus that applies
+// the rules of package replica.
 
 import (
 	"context"
@@ -31,33 +32,33 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// patience is how long a test waits for what must come.
+// patience is how long a test waits for a condition.
 const patience = time.Minute
 
 // site is Nimbus and the machines.
 type site struct {
-	t       testing.TB
-	copies  int
-	data    int            // the k of an erasure code
-	pace    int            // Config.CopyBytes of machines that start
-	letters []replica.Word // what a machine that starts finds
-	retain  time.Duration  // Config.Retain of machines that start
+	t             testing.TB
+	replicas      int
+	data          int            // the k of an erasure code
+	pace          int            // Config.CopyBytes of machines that start
+	notifications []replica.Word // the records that a machine finds when it starts
+	retain        time.Duration  // Config.Retain of machines that start
 
-	mu       sync.Mutex
-	words    map[stateapi.Name]replica.Word
-	homes    map[stateapi.Name]replica.Peer // where the scheduler has a task; none: where it is asked for
-	machines map[replica.Peer]*machine
-	heir     replica.Peer        // where all tasks are announced to move
-	complete chan replica.Report // if not nil it gets, in place of Nimbus, the report that an heir has all
-	term     uint64
-	claims   map[replica.Peer]replica.Claim // on the only task
-	deaf     bool                           // Nimbus is waiting for a survey, and decides nothing
+	mu        sync.Mutex
+	records   map[stateapi.Name]replica.Word
+	homes     map[stateapi.Name]replica.Peer // each task's assignment; without one, it runs where it is asked for
+	machines  map[replica.Peer]*machine
+	target    replica.Peer        // the announced migration target of all tasks
+	complete  chan replica.Report // if not nil, it receives a target's report of Complete instead of Nimbus
+	term      uint64
+	claims    map[replica.Peer]replica.Claim // on the only task
+	surveying bool                           // Nimbus is waiting for a survey, and decides nothing
 }
 
-func newSite(tb testing.TB, copies, machines int) *site {
+func newSite(tb testing.TB, replicas, machines int) *site {
 	tb.Helper()
 	s := &site{
-		t: tb, copies: copies, words: map[stateapi.Name]replica.Word{}, homes: map[stateapi.Name]replica.Peer{},
+		t: tb, replicas: replicas, records: map[stateapi.Name]replica.Word{}, homes: map[stateapi.Name]replica.Peer{},
 		machines: map[replica.Peer]*machine{}, term: 1, claims: map[replica.Peer]replica.Claim{},
 	}
 	for i := range machines {
@@ -66,14 +67,14 @@ func newSite(tb testing.TB, copies, machines int) *site {
 	return s
 }
 
-// machine is one supervisor's share.
+// machine is the part of one supervisor that handles keyed state.
 type machine struct {
 	id     replica.Peer
 	dir    string
 	memory string
 	addr   string
 	store  *shard.Store
-	keeper *peer.Keeper
+	host   *peer.Keeper
 	peers  *peer.Peers
 	stop   func()
 }
@@ -97,11 +98,12 @@ func (s *site) start(id replica.Peer) {
 	}
 	log := zaptest.NewLogger(s.t, zaptest.Level(zap.ErrorLevel)).Named(string(id))
 	m.store = shard.New(shard.Config{Dir: filepath.Join(m.dir, "own"), ArenaDir: m.memory, Capacity: 1 << 33}, log)
-	m.keeper = peer.NewKeeper(filepath.Join(m.dir, "copies"), log)
-	if err := m.keeper.Open(); err != nil {
+	m.host = peer.NewKeeper(filepath.Join(m.dir, "copies"), log)
+	if err := m.host.Open(); err != nil {
 		s.t.Fatal(err)
 	}
-	l, err := (&net.ListenConfig{}).Listen(s.t.Context(), "tcp", testbed.Addr(s.t)) // it is called when it has stopped, and all sites have one key
+	// Peers keep dialing a machine that has stopped, and all test sites share one key, so no other test may get this port.
+	l, err := (&net.ListenConfig{}).Listen(s.t.Context(), "tcp", testbed.Addr(s.t))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -109,8 +111,8 @@ func (s *site) start(id replica.Peer) {
 	key := []byte("the key of this site")
 	m.peers = peer.New(peer.Config{Self: id, Key: key, Store: m.store, Control: control{s}, CopyBytes: s.pace, Claims: claimant{s, id}, Retain: s.retain}, log)
 	m.store.SetCopies(m.peers)
-	m.keeper.FeedFrom(m.peers)
-	for _, w := range s.letters {
+	m.host.FeedFrom(m.peers)
+	for _, w := range s.notifications {
 		m.peers.Configure(w)
 	}
 	below, stopStore := context.WithCancel(context.WithoutCancel(s.t.Context()))
@@ -118,19 +120,19 @@ func (s *site) start(id replica.Peer) {
 	go func() { stored <- m.store.Run(below) }()
 	ctx, cancel := context.WithCancel(below)
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return m.keeper.Serve(ctx, l, key) })
-	group.Go(func() error { return m.keeper.Run(ctx, m.memory) })
+	group.Go(func() error { return m.host.Serve(ctx, l, key) })
+	group.Go(func() error { return m.host.Run(ctx, m.memory) })
 	group.Go(func() error { return m.peers.Run(ctx) })
 	var once sync.Once
 	m.stop = func() {
 		once.Do(func() {
 			cancel()
 			err := group.Wait()
-			stopStore() // as server.Machine does: copies read from it
+			stopStore() // last, as in server.Machine, because replication reads from the store
 			if err = errors.Join(err, <-stored); err != nil && !errors.Is(err, context.Canceled) {
 				s.t.Errorf("%s: %v", id, err)
 			}
-			if err := m.keeper.Close(context.WithoutCancel(s.t.Context())); err != nil {
+			if err := m.host.Close(context.WithoutCancel(s.t.Context())); err != nil {
 				s.t.Errorf("%s: %v", id, err)
 			}
 		})
@@ -151,47 +153,47 @@ func (s *site) lose(id replica.Peer) {
 	m.stop()
 }
 
-// decide has Nimbus look at a task, with reports or without, and tells everybody.
+// decide lets Nimbus decide on a task, with or without reports, and notifies every machine.
 func (s *site) decide(name stateapi.Name, reports ...replica.Report) {
 	s.mu.Lock()
-	if s.deaf {
+	if s.surveying {
 		s.mu.Unlock()
 		return
 	}
-	v := replica.View{Home: s.homes[name], Copies: s.copies, Data: s.data, Term: s.term, Claims: slices.Collect(maps.Values(s.claims))}
-	v.Heir = s.heir
+	v := replica.View{Home: s.homes[name], Copies: s.replicas, Data: s.data, Term: s.term, Claims: slices.Collect(maps.Values(s.claims))}
+	v.Heir = s.target
 	for id := range s.machines {
 		v.Live = append(v.Live, replica.Candidate{Peer: id})
 	}
-	w := s.words[name].Decide(v, reports)
-	s.words[name] = w
-	told := slices.Collect(maps.Values(s.machines))
+	w := s.records[name].Decide(v, reports)
+	s.records[name] = w
+	notified := slices.Collect(maps.Values(s.machines))
 	s.mu.Unlock()
-	for _, m := range told {
+	for _, m := range notified {
 		m.peers.Configure(w)
 	}
 }
 
-// repair lets Nimbus look after the copies of all tasks.
+// repair lets Nimbus repair the replica sets of all tasks.
 func (s *site) repair() {
 	s.mu.Lock()
-	names := slices.Collect(maps.Keys(s.words))
+	names := slices.Collect(maps.Keys(s.records))
 	s.mu.Unlock()
 	for _, name := range names {
 		s.decide(name)
 	}
 }
 
-// whole waits until every shard of a task has its copies.
-func (s *site) whole(def stateapi.Definition) {
+// awaitReplicated waits until every shard of a task has its replicas.
+func (s *site) awaitReplicated(def stateapi.Definition) {
 	s.t.Helper()
-	s.until("the state has its copies", func() bool {
+	s.until("the state has its replicas", func() bool {
 		s.repair()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		c := s.words[def.Name].Config
+		c := s.records[def.Name].Config
 		for i := range def.Shards {
-			if len(c.Copies) <= int(i) || len(c.Copies[i]) < s.copies {
+			if len(c.Copies) <= int(i) || len(c.Copies[i]) < s.replicas {
 				return false
 			}
 		}
@@ -209,19 +211,19 @@ func (s *site) until(what string, done func() bool) {
 		case <-deadline:
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			s.t.Fatalf("not within %v: %s; %+v", patience, what, s.words)
+			s.t.Fatalf("not within %v: %s; %+v", patience, what, s.records)
 		case <-tick.C:
 		}
 	}
 }
 
-// control is the way to Nimbus.
+// control implements peer.Control on the site's Nimbus.
 type control struct{ *site }
 
 func (c control) Word(_ context.Context, name stateapi.Name) (replica.Word, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.words[name], nil
+	return c.records[name], nil
 }
 
 func (c control) Report(_ context.Context, r replica.Report) error {
@@ -236,7 +238,7 @@ func (c control) Addr(_ context.Context, p replica.Peer) (string, error) {
 	defer c.mu.Unlock()
 	m := c.machines[p]
 	if m == nil {
-		return "", fmt.Errorf("%s is away", p)
+		return "", fmt.Errorf("%s is unreachable", p)
 	}
 	return m.addr, nil
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what peers say to each other: frames of a JSON head and raw bytes.
+// This file defines the messages between supervisors. Each is a frame with a JSON head and a raw body. A replica host's journal stores
+// requests with the same head.
 
 package peer
 
@@ -14,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// Version is that of the protocol and of the layout of the images in it; peers of another do not talk.
+// Version is the version of the protocol, and of the layout of the images in it. Peers of different versions refuse each other.
 const Version = 1
 
 const (
@@ -26,34 +27,34 @@ const (
 
 // The kinds of requests.
 const (
-	kindHello   = "hello"   // the first frame: who dials, and which generation of its connections this is
-	kindSync    = "sync"    // bring shards in step without keys
-	kindAppend  = "append"  // a record; the body has the shards' parts of its batch, one behind the other
-	kindInstall = "install" // replace a shard: frames of images, then a last one with the pending part
-	kindFetch   = "fetch"   // seal shards and send them: a head with what there is, frames of each shard, a last frame
-	kindCheck   = "check"   // survey, after reading the shards through; what is damaged is not complete
+	kindHello   = "hello"   // the first frame, which names the dialer and the generation of its connections
+	kindSync    = "sync"    // bring replicas in sync without sending keys
+	kindAppend  = "append"  // append a change; the body has the shards' parts of its batch, in order
+	kindInstall = "install" // replace a replica: frames of images, then a last frame with the prepared part
+	kindFetch   = "fetch"   // seal replicas and send them: their metadata, frames of each shard, a last frame
+	kindCheck   = "check"   // like kindSurvey, but verify the replicas first; a damaged one is not Complete
 
-	// These are about coded snapshots.
-	kindStage   = "stage"   // keep a piece: frames of its bytes, then a last one that says what it is
-	kindAnchor  = "anchor"  // let a copy go on from a staged piece
-	kindReplace = "replace" // install, with a staged piece in the place of images
-	kindSurvey  = "survey"  // seal shards and say what there is of them
+	// These concern erasure-coded snapshots.
+	kindStage   = "stage"   // store a piece: frames of its bytes, then a last frame that describes it
+	kindAnchor  = "anchor"  // make a staged piece the replica's snapshot
+	kindReplace = "replace" // like kindInstall, but with a staged piece instead of images
+	kindSurvey  = "survey"  // seal replicas and describe them
 	kindBlock   = "block"   // send a piece's block of one row
 
-	// These are in a keeper's journal only.
-	kindCompact = "compact" // a base file took the place of another and of some parts behind it
-	kindCarry   = "carry"   // a pending part, again, because the journal is cut before it
-	kindSpill   = "spill"   // parts behind a piece went from the journal into a file
-	kindForget  = "forget"  // shards that no word names any more
+	// These appear only in a replica host's own journal.
+	kindCompact = "compact" // a new base file replaces the old one and the start of the tail
+	kindCarry   = "carry"   // an undecided part is written again, so that the journal can be truncated
+	kindSpill   = "spill"   // the tail of a coded replica was moved from the journal to a file
+	kindForget  = "forget"  // replicas were deleted
 	kindRecord  = "record"  // the stored replica-set record of a task was replaced, or removed
 )
 
-// head is a request's or an answer's first part.
+// head is the JSON part of a request or an answer. A field's comment begins with the kinds that use it.
 type head struct {
 	ID    uint64 `json:"id,omitempty"`
 	Kind  string `json:"kind,omitempty"`
 	Error string `json:"error,omitempty"`
-	Last  bool   `json:"last,omitempty"` // of several frames
+	Last  bool   `json:"last,omitempty"` // marks the last of several frames
 
 	Task   stateapi.Definition `json:"task,omitzero"`
 	Record replica.Record      `json:"record,omitzero"` // append, carry
@@ -64,34 +65,36 @@ type head struct {
 	From       replica.Peer `json:"from,omitempty"`       // hello
 	Generation int64        `json:"generation,omitempty"` // hello
 
-	Fed fed `json:"fed,omitzero"` // follow, tail
+	Migration migrationHead `json:"fed,omitzero"` // follow, tail
 
-	Base string `json:"base,omitempty"` // journal: the file that has the images
-	Old  string `json:"old,omitempty"`  // compact: the file in whose place it comes
+	Base string `json:"base,omitempty"` // in the journal: the request's new file
+	Old  string `json:"old,omitempty"`  // compact: the file that Base replaces
 }
 
-// item is about one shard.
+// item is the part of a head that concerns one shard.
 type item struct {
 	Shard    int              `json:"shard"`
 	Epoch    uint64           `json:"epoch,omitempty"`
-	Previous uint64           `json:"previous,omitempty"` // append: the record that the shard got before
-	Current  uint64           `json:"current,omitempty"`  // sync: the record under way
+	Previous uint64           `json:"previous,omitempty"` // append: the number of the shard's preceding change
+	Current  uint64           `json:"current,omitempty"`  // sync: the number of the change in progress
 	Position replica.Position `json:"position,omitzero"`  // sync, install
-	Size     int              `json:"size,omitempty"`     // of the shard's part in the body
+	Size     int              `json:"size,omitempty"`     // the size of the shard's part in the body
 	What     string           `json:"what,omitempty"`     // fetch: what the body is
 	Verdict  replica.Verdict  `json:"verdict,omitempty"`  // in answers
-	Copy     replica.Copy     `json:"copy,omitzero"`      // fetch: what the keeper has
-	Bytes    int64            `json:"bytes,omitempty"`    // size of a base file
-	Parts    int              `json:"parts,omitempty"`    // compact: how many parts it took in
+	Copy     replica.Copy     `json:"copy,omitzero"`      // fetch, survey: the replica's metadata
+	Bytes    int64            `json:"bytes,omitempty"`    // the size of the base file or piece
+	Parts    int              `json:"parts,omitempty"`    // compact, spill: how many parts of the tail it covers
 
-	Stripe replica.Stripe  `json:"stripe,omitzero"`  // that is meant; fetch: that the successor has; in answers: in which the copy is anchored
-	Stale  bool            `json:"stale,omitempty"`  // in answers: the keeper wants the shard coded anew
+	// Stripe is the stripe that a request concerns. In kindFetch it is the one that the new primary has already decoded, and in answers the
+	// one in which the replica is anchored.
+	Stripe replica.Stripe  `json:"stripe,omitzero"`
+	Stale  bool            `json:"stale,omitempty"`  // in answers: the host asks for the shard to be coded again
 	Piece  replica.Piece   `json:"piece,omitzero"`   // stage
-	Pieces []replica.Piece `json:"pieces,omitempty"` // survey: what the keeper has
+	Pieces []replica.Piece `json:"pieces,omitempty"` // survey: the pieces that the host has
 	Row    int64           `json:"row,omitempty"`    // block
 }
 
-// What a frame of a fetched shard is.
+// The values of item.What, which say what the body of a fetched frame is.
 const (
 	whatImages   = "images"
 	whatPart     = "part"
@@ -99,7 +102,8 @@ const (
 	whatPrepared = "prepared"
 )
 
-// WriteFrame writes u32 length of the head, u32 length of the body, the head as JSON, and the body: at most 1 and 300 MiB.
+// WriteFrame writes one frame: the lengths of the head and of the body as u32, the head as JSON, and the body. The head may have up to 1
+// MiB, and the body up to 300 MiB.
 func WriteFrame(w io.Writer, h any, body ...[]byte) error {
 	encoded, err := json.Marshal(h)
 	if err != nil {
@@ -123,7 +127,8 @@ func WriteFrame(w io.Writer, h any, body ...[]byte) error {
 	return nil
 }
 
-// ReadFrame reads one frame, the body into spare if that fits. Memory follows what has come, not what is announced.
+// ReadFrame reads one frame. It reads the body into spare if that is a suitable size. Its memory use grows with the bytes that have
+// arrived, not with the announced length.
 func ReadFrame[Head any](r io.Reader, spare []byte) (none Head, _ []byte, _ error) {
 	var lengths [8]byte
 	if _, err := io.ReadFull(r, lengths[:]); err != nil {
@@ -145,11 +150,11 @@ func ReadFrame[Head any](r io.Reader, spare []byte) (none Head, _ []byte, _ erro
 	return h, body, err
 }
 
-// readExactly takes the memory of small pieces at once, that of large ones as they come.
+// readExactly reads n bytes. It allocates a small buffer at once, and a large one as the bytes arrive.
 func readExactly(r io.Reader, n int, spare []byte) ([]byte, error) {
 	if n <= maxHead || n <= cap(spare) {
 		b := spare[:min(n, cap(spare))]
-		if len(b) < n || cap(b) > 2*n { // the latter would hold up much memory for a small body
+		if len(b) < n || cap(b) > 2*n { // a small body should not pin a large buffer
 			b = make([]byte, n)
 		}
 		_, err := io.ReadFull(r, b)
@@ -177,25 +182,26 @@ func split(items []item, body []byte) ([][]byte, error) {
 	return parts, nil
 }
 
-// hasParts says whether the body has a part for each item.
+// hasParts reports whether the body has a part for each item.
 func (h head) hasParts() bool {
 	return h.Kind == kindAppend || h.Kind == kindInstall || h.Kind == kindReplace || h.Kind == kindCarry
 }
 
-// hasFile says whether frames before the request's last one have the bytes of a file.
+// hasFile reports whether the frames before the request's last one carry the bytes of a file.
 func (h head) hasFile() bool { return h.Kind == kindInstall || h.Kind == kindStage }
 
-// beginsEpoch reports whether the request can be the first that a replica host gets from a primary or a successor in an epoch.
+// beginsEpoch reports whether the request can be the first that a replica host gets from a primary in an epoch. Such a request carries the
+// replica-set record.
 func (h head) beginsEpoch() bool {
 	return h.Kind == kindSync || h.Kind == kindFetch || h.Kind == kindSurvey || h.Kind == kindCheck
 }
 
-// isOwn says whether the keeper says it to itself.
+// isOwn reports whether the request comes from the replica host itself, not from a peer.
 func (h head) isOwn() bool {
 	return h.Kind == kindCompact || h.Kind == kindSpill || h.Kind == kindCarry || h.Kind == kindForget
 }
 
-// check sees to it that what a peer says of shards cannot reach outside.
+// check validates the shard numbers and pieces in a request, so that they can be used as indexes.
 func (h head) check() error {
 	if h.Task.Shards < 1 || h.Task.Shards > replica.MaxShards || h.Task.Shards&(h.Task.Shards-1) != 0 {
 		return fmt.Errorf("a task of %d shards: %w", h.Task.Shards, stateapi.ErrCorrupt)

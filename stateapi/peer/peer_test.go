@@ -24,7 +24,7 @@ func definition() stateapi.Definition {
 	}
 }
 
-// bolt is a client of a store, with the truth.
+// bolt is a client of a store. It remembers what the state should contain.
 type bolt struct {
 	t       testing.TB
 	m       *machine
@@ -33,7 +33,7 @@ type bolt struct {
 	truth   map[string]string
 }
 
-// open opens the state on a machine, and answers what is prepared.
+// open opens the state on a machine, and returns what is prepared.
 func (b *bolt) open(m *machine) (prepared bool, txid int64) {
 	b.t.Helper()
 	b.m = m
@@ -66,7 +66,7 @@ func (b *bolt) must(err error) {
 	}
 }
 
-// change makes a change as clients do: while a state that has come from its copies is not yet on the disk, it is tried again.
+// change makes a change as clients do: it retries while a recovered state is not on disk yet.
 func (b *bolt) change(do func(ctx context.Context) error) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.t.Context(), patience)
@@ -94,7 +94,7 @@ func (b *bolt) commitPrepared(txid int64) {
 	})
 }
 
-// check compares all keys with the truth.
+// check compares all keys with the expected content.
 func (b *bolt) check() {
 	b.t.Helper()
 	got := map[string]string{}
@@ -128,7 +128,7 @@ func (s *site) move(def stateapi.Definition, to replica.Peer) {
 	s.decide(def.Name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if w := s.words[def.Name]; w.Config.Owner != to {
+	if w := s.records[def.Name]; w.Config.Owner != to {
 		s.t.Fatalf("no machine has all shards: %+v", w)
 	}
 }
@@ -141,7 +141,7 @@ func TestALostMachineLosesNothing(t *testing.T) {
 	for txid := range 20 {
 		b.commit(int64(txid+1), values(txid, 300))
 	}
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	for txid := 20; txid < 40; txid++ {
 		b.commit(int64(txid+1), values(txid, 300))
 	}
@@ -164,18 +164,18 @@ func TestALostMachineLosesNothing(t *testing.T) {
 			b.check()
 		}
 		b.commit(int64(200+i), values(200+i, 50))
-		s.whole(b.def)
+		s.awaitReplicated(b.def)
 	}
 }
 
-// TestTheFirstCommitIsKnownElsewhere has Storm's first txid, 0, committed again after the machine that did it was lost.
+// TestTheFirstCommitIsKnownElsewhere commits Storm's first txid, 0, again after the machine that committed it was lost.
 func TestTheFirstCommitIsKnownElsewhere(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 2)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m0"])
 	b.commit(0, values(1, 10))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	s.lose("m0")
 	s.move(b.def, "m1")
 	b.open(s.machines["m1"])
@@ -189,7 +189,7 @@ func TestTheFetchBeginsWithTheDecision(t *testing.T) {
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m0"])
 	b.commit(1, values(1, 10))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	s.lose("m0")
 	s.move(b.def, "m1")
 	s.until("the state is there though nobody has opened it", func() bool {
@@ -198,16 +198,16 @@ func TestTheFetchBeginsWithTheDecision(t *testing.T) {
 	})
 }
 
-func TestAnOldOwnerIsFenced(t *testing.T) {
+func TestAnOldPrimaryIsFenced(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 3)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	old := s.machines["m0"]
 	b.open(old)
 	b.commit(1, values(1, 100))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	session := b.session
-	// The old owner does not hear of the succession: it is taken out of those who are told.
+	// The old primary must not hear of its replacement, so it is removed from the machines that are notified.
 	s.mu.Lock()
 	delete(s.machines, "m0")
 	s.mu.Unlock()
@@ -217,19 +217,19 @@ func TestAnOldOwnerIsFenced(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	if err := old.store.Prepare(ctx, session, 2, batchOf(values(2, 10))); !errors.Is(err, stateapi.ErrFenced) {
-		t.Errorf("the old owner answered: %v", err)
+		t.Errorf("the old primary answered: %v", err)
 	}
 	b.commit(2, values(3, 10))
 	b.check()
 }
 
-func TestProcessesStartAnew(t *testing.T) {
+func TestProcessesRestart(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1, 3)
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m0"])
 	b.commit(1, values(1, 100))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	for i := range 4 {
 		for _, id := range []replica.Peer{"m0", "m1", "m2"} {
 			if id == "m0" || i%2 == 0 {
@@ -244,7 +244,7 @@ func TestProcessesStartAnew(t *testing.T) {
 		b.must(err)
 		b.truth["plain"] = strconv.Itoa(i)
 	}
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	s.lose("m0")
 	s.move(b.def, "m2")
 	b.open(s.machines["m2"])

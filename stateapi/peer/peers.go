@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has this machine among the others: which tasks' states it owns, what Nimbus said of them, and the ways to all peers.
+// This file has Peers, this machine's role as a primary. It passes replica-set records on to the tasks, and owns their goroutines and their
+// connections to other supervisors.
 
 package peer
 
@@ -26,62 +27,63 @@ import (
 const (
 	// retryPause is the wait before something that failed is tried again.
 	retryPause = 300 * time.Millisecond
-	// reportPause is the wait before Nimbus is told again what it has not yet answered.
+	// reportPause is the wait before a report that Nimbus has not acted on is sent again.
 	reportPause = 2 * time.Second
-	// leavePause is the wait before a look whether another machine has taken over what lies here.
-	leavePause = 10 * time.Second
-	// forgetPause is the wait between two looks whether Nimbus has forgotten a state.
+	// relinquishPause is how often a former primary checks whether the new one has opened the state.
+	relinquishPause = 10 * time.Second
+	// forgetPause is how often Peers.Forget checks whether Nimbus has removed the state.
 	forgetPause = 20 * time.Millisecond
 )
 
-// Control is the way to Nimbus and to what it has decided.
+// Control gives access to Nimbus and to its decisions.
 type Control interface {
-	// Word reads Nimbus's newest word on a task, not one that was read before; its Epoch is 0 if there is none.
+	// Word reads a task's current replica-set record from the cluster state, never from a cache. Its Epoch is 0 if there is none.
 	Word(ctx context.Context, name stateapi.Name) (replica.Word, error)
-	// Report tells Nimbus something; it comes to pass as a new word.
+	// Report sends a report to Nimbus. If Nimbus acts on it, the result is a new record.
 	Report(ctx context.Context, r replica.Report) error
-	// Addr is where a peer listens.
+	// Addr returns the address on which a peer listens.
 	Addr(ctx context.Context, p replica.Peer) (string, error)
 }
 
-// Config is what Peers are made of.
+// Config configures Peers.
 type Config struct {
 	Self    replica.Peer
 	Key     []byte // known to all peers of the site and to nobody else
 	Store   *shard.Store
 	Control Control
-	// CopyBytes bounds the bytes a second in which copies are made anew, so that streams do not suffer; 0: no bound. Recovery is not bounded.
+	// CopyBytes limits the bytes per second for new replicas and migrations, so that they do not starve the topologies' streams. 0 means no
+	// limit. Recovery is never limited.
 	CopyBytes int
 	// Claims may be nil. Data that no record accounts for is then kept without a report.
 	Claims Claims
-	// Retain is how long such data is kept; 0 is for ever.
+	// Retain is how long such data is kept. 0 means forever.
 	Retain time.Duration
 }
 
-// Peers is this machine as an owner of states. It is the store's shard.Copies.
+// Peers is this machine in its role as a primary. It implements the store's shard.Copies.
 type Peers struct {
 	Config
 	log    *zap.Logger
-	limit  *rate.Limiter // nil: none
-	rounds chan struct{} // holds a mark for each round under way
-	keeper *Keeper       // stores the records that this machine acts on; see Keeper.FeedFrom
+	limit  *rate.Limiter // enforces CopyBytes; nil if there is no limit
+	rounds chan struct{} // a semaphore with one entry for each round in progress
+	host   *Keeper       // stores the records that this machine acts on; see Keeper.FeedFrom
 
 	auditing  sync.Mutex    // held while tasks are compared with their records
-	suspected chan struct{} // holds a mark when keepAuditing has work
+	auditWake chan struct{} // signals runAudits that there is work
 
 	mu      sync.Mutex      // guards all below
-	ctx     context.Context //nolint:containedctx // that of Run
+	ctx     context.Context //nolint:containedctx // Run's context; nil unless Run is active
 	group   *errgroup.Group
 	remotes map[replica.Peer]*remote
 	tasks   map[stateapi.Name]*task
 
-	suspects map[stateapi.Name]bool // tasks that are to be audited
+	pendingAudits map[stateapi.Name]bool // the tasks that are waiting for an audit
 }
 
-// New makes Peers.
+// New returns Peers, which do nothing until Run is called.
 func New(c Config, log *zap.Logger) *Peers {
 	p := &Peers{Config: c, log: log.Named("peers"), remotes: map[replica.Peer]*remote{}, tasks: map[stateapi.Name]*task{}}
-	p.suspected, p.suspects = make(chan struct{}, 1), map[stateapi.Name]bool{}
+	p.auditWake, p.pendingAudits = make(chan struct{}, 1), map[stateapi.Name]bool{}
 	p.rounds = make(chan struct{}, roundsAtOnce)
 	if c.CopyBytes > 0 {
 		p.limit = rate.NewLimiter(rate.Limit(c.CopyBytes), max(c.CopyBytes/10, chunk))
@@ -89,7 +91,7 @@ func New(c Config, log *zap.Logger) *Peers {
 	return p
 }
 
-// Run works until ctx ends: nothing of Peers works before.
+// Run runs the tasks and the audits until ctx ends.
 func (p *Peers) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	p.mu.Lock()
@@ -98,9 +100,9 @@ func (p *Peers) Run(ctx context.Context) error {
 		p.start(t)
 	}
 	p.mu.Unlock()
-	group.Go(func() error { return p.takeUp(ctx) })
+	group.Go(func() error { return p.loadLocalStates(ctx) })
 	group.Go(func() error {
-		p.keepAuditing(ctx)
+		p.runAudits(ctx)
 		return nil
 	})
 	group.Go(func() error {
@@ -117,8 +119,9 @@ func (p *Peers) Run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// takeUp begins with the states that are on this machine's disk: those that it owns get their copies in step, the others go.
-func (p *Peers) takeUp(ctx context.Context) error {
+// loadLocalStates starts a task for each state on this machine's disk. The task then reads the state's record, and either resumes as its
+// primary or relinquishes it.
+func (p *Peers) loadLocalStates(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return nil
@@ -130,19 +133,19 @@ func (p *Peers) takeUp(ctx context.Context) error {
 	return nil
 }
 
-// Configure hands on Nimbus's word on a task.
+// Configure applies a task's replica-set record, usually from a notification.
 func (p *Peers) Configure(w replica.Word) { p.configure(w) }
 
-// configure returns false if the record is not acted on, because it does not cover the data here.
+// configure returns false if it ignores the record because that does not cover the data here.
 func (p *Peers) configure(w replica.Word) bool {
 	for {
 		t := p.find(w.Def.Name)
 		switch {
 		case t == nil && w.Config.Owner != p.Self && !w.Config.Heir.Is(p.Self):
 			return true
-		case w.Exists() && !p.admits(w): // a removal only ends the task; see leave
+		case w.Exists() && !p.admits(w): // a removal only ends the task; see relinquish
 			return false
-		case t != nil && t.def != w.Def: // it was what a client said of the state, or what was before a removal
+		case t != nil && t.def != w.Def: // the old definition came from a client, or from before a removal
 			t.retire()
 		case p.task(w.Def).configure(w):
 			return true
@@ -152,39 +155,39 @@ func (p *Peers) configure(w replica.Word) bool {
 
 // admits reports whether a record covers the data here, and stores it if so. If not, an audit follows.
 func (p *Peers) admits(w replica.Word) bool {
-	if p.keeper == nil {
+	if p.host == nil {
 		return true
 	}
-	return w.Exists() && p.keeper.admit(w) == admitted
+	return w.Exists() && p.host.admit(w) == admitted
 }
 
 // saveRecords returns when the records that this machine has acted on are durable.
 func (p *Peers) saveRecords(ctx context.Context) error {
-	if p.keeper == nil {
+	if p.host == nil {
 		return nil
 	}
-	return p.keeper.saveRecords(ctx)
+	return p.host.saveRecords(ctx)
 }
 
-// Reread reads Nimbus's words on all tasks that are known here, for a machine that was away and may have missed some.
+// Reread reads the records of all known tasks again. It is for a machine that was disconnected and may have missed notifications.
 func (p *Peers) Reread(ctx context.Context) error {
 	for _, t := range p.all() {
 		t.mu.Lock()
-		named := t.config.Epoch != 0
-		if t.owner != nil { // a word that was missed may have let a keeper forget its copy
-			t.owner.Lost("")
-			t.pump()
+		hasRecord := t.config.Epoch != 0
+		if t.primary != nil { // a missed record may have let a host delete its replica
+			t.primary.Lost("")
+			t.sendDue()
 		}
 		t.mu.Unlock()
-		if !named { // it asks by itself
+		if !hasRecord { // such a task reads its record itself
 			continue
 		}
 		switch w, err := p.Control.Word(ctx, t.def.Name); {
 		case err != nil:
 			return err
-		case w.Config.Epoch == 0: // removed, or the cluster state was lost: the disk is left as a start would leave it
+		case w.Config.Epoch == 0: // the state was removed or the cluster state lost; an audit decides about the data
 			t.retire()
-			p.suspect(t.def.Name)
+			p.requestAudit(t.def.Name)
 		default:
 			p.Configure(w)
 		}
@@ -192,27 +195,30 @@ func (p *Peers) Reread(ctx context.Context) error {
 	return nil
 }
 
-// task finds what is known of a task, or begins with it.
+// task finds or starts the task of a state.
 func (p *Peers) task(def stateapi.Definition) *task {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t := p.tasks[def.Name]
 	if t == nil {
-		t = &task{peers: p, def: def, wake: make(chan struct{}, 1), changed: make(chan struct{}), busy: map[replica.Peer]bool{}, installs: map[target]*install{}}
+		t = &task{
+			peers: p, def: def, wake: make(chan struct{}, 1), changed: make(chan struct{}),
+			busy: map[replica.Peer]bool{}, installs: map[replicaID]*install{},
+		}
 		p.tasks[def.Name] = t
 		p.start(t)
 	}
 	return t
 }
 
-// all are the tasks that are known now.
+// all returns the tasks that are currently known.
 func (p *Peers) all() []*task {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Collect(maps.Values(p.tasks))
 }
 
-// pace waits until so many bytes of new copies, at most a chunk, may be sent.
+// pace waits until the bandwidth limit allows the given number of bytes, which must not exceed a chunk.
 func (p *Peers) pace(ctx context.Context, bytes int) error {
 	if p.limit == nil {
 		return nil
@@ -231,7 +237,7 @@ func (p *Peers) start(t *task) {
 	}
 }
 
-// spawn runs a request beside everything else; it ends with Run.
+// spawn runs do in a goroutine that Run owns. It does nothing unless Run is active.
 func (p *Peers) spawn(do func(ctx context.Context)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -256,7 +262,7 @@ func (p *Peers) remote(peer replica.Peer) *remote {
 	return r
 }
 
-// Ready returns when this machine may answer for a task's state, with the state's definition.
+// Ready waits until this machine may serve a task's state, and returns the state's definition.
 func (p *Peers) Ready(ctx context.Context, def stateapi.Definition) (stateapi.Definition, error) {
 	for {
 		t := p.task(def)
@@ -267,14 +273,15 @@ func (p *Peers) Ready(ctx context.Context, def stateapi.Definition) (stateapi.De
 	}
 }
 
-// Forget returns when Nimbus has forgotten a state that this machine owns: its copies go, and nobody brings it back.
+// Forget asks Nimbus to remove a state of which this machine is the primary, and returns when the record has changed. It deletes nothing
+// itself: the new record discards the state's history, which lets each holder delete its data (see delete.go).
 func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	for {
 		w, err := p.Control.Word(ctx, def.Name)
 		if err == nil && (w.Config.Owner != p.Self || p.holdsOther(w)) {
-			p.suspect(def.Name)
+			p.requestAudit(def.Name)
 			return nil
 		}
 		if err == nil {
@@ -284,24 +291,24 @@ func (p *Peers) Forget(ctx context.Context, def stateapi.Definition) error {
 			err = errors.New("nimbus does not answer")
 		}
 		if err != nil {
-			return fmt.Errorf("have nimbus forget a state: %w", err)
+			return fmt.Errorf("ask Nimbus to remove a state: %w", err)
 		}
 	}
 }
 
-// holdsOther reports whether the data here is of another history than a record's.
+// holdsOther reports whether the data here belongs to a different history than the record.
 func (p *Peers) holdsOther(w replica.Word) bool {
-	return p.keeper != nil && p.keeper.admit(w) == unsettled
+	return p.host != nil && p.host.admit(w) == unsettled
 }
 
-// find is the task of a name, or nil.
+// find returns the task of a name, or nil.
 func (p *Peers) find(name stateapi.Name) *task {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.tasks[name]
 }
 
-// Damaged has a state come from its copies; see shard.Copies.
+// Damaged closes a state that the store has found damaged, so that it is recovered from its replicas; see shard.Copies.
 func (p *Peers) Damaged(name stateapi.Name) {
 	t := p.find(name)
 	if t == nil {
@@ -309,7 +316,7 @@ func (p *Peers) Damaged(name stateapi.Name) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.giveUp()
-	t.adopted = 0 // what came then is lost too
+	t.stepDown()
+	t.adopted = 0 // the data of an earlier recovery is lost too
 	t.notify()
 }

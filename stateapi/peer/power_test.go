@@ -27,7 +27,7 @@ func TestReplicasSurvivePowerLoss(t *testing.T) {
 			s.machines["m1"].stop()
 			s.machines["m1"].dir = disk.Dir
 			s.start("m1")
-			s.whole(b.def)
+			s.awaitReplicated(b.def)
 			for txid := 2; txid < 2+laterCommits; txid++ {
 				b.commit(int64(txid), values(txid, 300))
 			}
@@ -39,7 +39,7 @@ func TestReplicasSurvivePowerLoss(t *testing.T) {
 			disk.Reboot()
 
 			s.start("m1")
-			if laterCommits > 0 { // a commit is not answered before the host has the record too
+			if laterCommits > 0 { // a commit is not acknowledged before the host has the record too
 				s.replaceClusterState(replica.Word{})
 				s.survey()
 			}

@@ -23,7 +23,7 @@ type records struct {
 	// These are guarded by Keeper.mu. A stored record is replaced, never changed.
 	byName   map[stateapi.Name]*replica.Word
 	unsaved  map[stateapi.Name]stateapi.Definition // changed since they were last journaled
-	disputed map[stateapi.Name]int64               // since when the cluster state's record does not account for the data here
+	disputed map[stateapi.Name]int64               // since when (Unix milliseconds) no record accounts for the data
 
 	saving         sync.Mutex    // held by saveRecords; taken before Keeper.mu
 	changes, saved atomic.Uint64 // counts of the changes, and of those that are durable
@@ -37,16 +37,17 @@ func newRecords() *records {
 
 // put replaces a record; nil removes it.
 func (r *records) put(name stateapi.Name, w *replica.Word) {
-	if r.byName[name] = w; w == nil {
+	r.byName[name] = w
+	if w == nil {
 		delete(r.byName, name)
 	}
 }
 
-// admission is what a machine makes of a record that it is shown.
+// admission is the result of comparing a record with the data on this machine.
 type admission uint8
 
 const (
-	unsettled admission = iota // it does not account for the data here, or that cannot be told yet; an audit has to look
+	unsettled admission = iota // it does not account for the data here, or that is not known yet; an audit must decide
 	admitted                   // it is the stored record now
 	outdated                   // the stored record supersedes it
 )
@@ -54,13 +55,15 @@ const (
 // errOtherHistory refuses a peer whose record does not account for the data here.
 var errOtherHistory = errors.New("this supervisor may hold another history of the state")
 
+// stored returns the last record that this machine acted on for a task, or nil.
 func (k *Keeper) stored(name stateapi.Name) *replica.Word {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return k.records.byName[name]
 }
 
-// admit stores a record if it covers the data here. It neither waits nor deletes; whatever needs either is left to an audit.
+// admit stores a record if it covers the data here. It neither waits nor deletes, and leaves whatever needs either to an audit. The record
+// becomes durable with the next saveRecords.
 func (k *Keeper) admit(w replica.Word) admission {
 	for {
 		stored := k.stored(w.Def.Name)
@@ -70,7 +73,7 @@ func (k *Keeper) admit(w replica.Word) admission {
 		case stored != nil && stored.Supersedes(w):
 			return outdated
 		case stored != nil && w.Judge(stored.Config.Stamp()) != replica.Covered, stored == nil && !k.coversUnlabelled(w):
-			k.suspect(w.Def.Name)
+			k.requestAudit(w.Def.Name)
 			return unsettled
 		}
 		if k.replaceRecord(w.Def, stored, &w) {
@@ -80,7 +83,7 @@ func (k *Keeper) admit(w replica.Word) admission {
 	}
 }
 
-// coversUnlabelled reports whether a record covers what is here of a task for which no record is stored.
+// coversUnlabelled reports whether a record covers the local data of a task that has no stored record.
 func (k *Keeper) coversUnlabelled(w replica.Word) bool {
 	held, known := k.holding(w.Def.Name)
 	switch {
@@ -88,7 +91,7 @@ func (k *Keeper) coversUnlabelled(w replica.Word) bool {
 		return false
 	case !held.HasData():
 		return true
-	case held.Primary && k.owned.Self == w.Config.Owner && w.Config.Opened:
+	case held.Primary && k.local.Self == w.Config.Owner && w.Config.Opened:
 		return true // only the stored record was lost, since Nimbus makes no holder of unaccounted data the primary
 	}
 	return w.Judge(held.Stamp) == replica.Covered
@@ -122,10 +125,10 @@ func (k *Keeper) undispute(name stateapi.Name) {
 	delete(k.records.disputed, name)
 }
 
-// suspect asks for an audit of a task.
-func (k *Keeper) suspect(name stateapi.Name) {
-	if k.owned != nil {
-		k.owned.suspect(name)
+// requestAudit asks for an audit of a task.
+func (k *Keeper) requestAudit(name stateapi.Name) {
+	if k.local != nil {
+		k.local.requestAudit(name)
 	}
 }
 
@@ -155,6 +158,7 @@ func (k *Keeper) saveRecords(ctx context.Context) error {
 	return nil
 }
 
+// journalRecords appends the unsaved records to the journal. It returns the count of changes that this covers, and the position to sync.
 func (k *Keeper) journalRecords() (changes, end uint64, _ error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -171,8 +175,8 @@ func (k *Keeper) journalRecords() (changes, end uint64, _ error) {
 	return k.records.changes.Load(), k.journal.End(), nil
 }
 
-// admitRequest checks the record that a peer sends with the first request of an epoch, and takes it off the request. A peer of a release
-// without identities sends none, and is judged by its epoch alone unless the data here is disputed.
+// admitRequest checks and stores the record that a peer sends with the first request of an epoch, and removes it from the request. A peer
+// of a release without identities sends none, and is judged by its epoch alone unless the data here is disputed.
 func (k *Keeper) admitRequest(ctx context.Context, h *head) error {
 	w := h.Word
 	h.Word = nil
@@ -203,9 +207,9 @@ func (k *Keeper) admitRequest(ctx context.Context, h *head) error {
 	return k.saveRecords(ctx)
 }
 
-// holding describes what this machine has of a task. It returns false while the store is still being read.
+// holding describes what this machine has of a task, as primary and as replica host. It returns false while the store is still loading.
 func (k *Keeper) holding(name stateapi.Name) (c replica.Claim, known bool) {
-	if p := k.owned; p != nil {
+	if p := k.local; p != nil {
 		select {
 		case <-p.Store.Ready():
 			c = p.primaryHolding(name)
@@ -226,7 +230,8 @@ func (k *Keeper) holding(name stateapi.Name) (c replica.Claim, known bool) {
 		}
 	}
 	c.Stamp = replica.UnlabelledAt(c.Epoch)
-	if c.Record = k.records.byName[name]; c.Record != nil {
+	c.Record = k.records.byName[name]
+	if c.Record != nil {
 		c.Def, c.Stamp = c.Record.Def, c.Record.Config.Stamp()
 	}
 	return c, true
@@ -241,12 +246,12 @@ func (p *Peers) primaryHolding(name stateapi.Name) replica.Claim {
 	}
 	c.Def, c.Entries, c.Used = info.Definition, info.Entries, info.Opened.UnixMilli()
 	c.Primary = info.Commit > 0 || info.Prepared || info.Entries > 0 || info.Damage != nil
-	var m mark
+	var m progressMark
 	if json.Unmarshal(resumed.Mark, &m) == nil {
 		c.Epoch, c.Last = m.Epoch, m.Number
 	}
 	for _, change := range resumed.Changes {
-		var n note
+		var n changeNote
 		if json.Unmarshal(change.Note, &n) == nil {
 			c.Epoch, c.Last = max(c.Epoch, replica.EpochOf(n.Record.Number)), max(c.Last, n.Record.Number)
 		}

@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file brings the state of a lost owner here, from all who have copies of its shards at once.
+// This file recovers a state on a new primary, from the replicas that the record lists as sources.
+//
+//  1. The new primary fetches one replica of each shard, from all hosts in parallel. A host seals the replica with the new epoch before it
+//     sends it. The old primary needs an answer from every replica, so it can no longer acknowledge a change that the fetched data lacks.
+//  2. replica.Resolve keeps or drops the change that was in progress, in all shards alike. The state is now in memory, and clients may read
+//     it.
+//  3. The store writes a snapshot, and the task reports HasState.
+//  4. Nimbus marks the record Opened. The task opens the state as after a restart (open.go), and only then accepts changes.
+//
+// The invariant is that the sealed replicas are the authoritative state until the record is Opened. If the new primary crashes before that,
+// it or another supervisor starts again from the same sources. That is why it must not accept a change any earlier.
 
 package peer
 
@@ -22,20 +32,20 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// recovery is a state on its way here.
+// recovery is one attempt to fetch a state from its replicas.
 type recovery struct {
 	task  *task
 	epoch uint64
 	store *shard.Adopting
 
-	mu    sync.Mutex // guards all below
-	left  [][]replica.Peer
-	found []replica.Copy
-	aside map[string][][]byte // by what they are, then shard: parts that do not count yet
-	bytes int64
+	mu        sync.Mutex          // guards all below
+	sources   [][]replica.Peer    // the replica hosts to ask, by shard
+	found     []replica.Copy      // the metadata of each shard; Complete once the shard has arrived
+	undecided map[string][][]byte // the undecided parts, by item.What and then by shard
+	bytes     int64
 }
 
-// recover brings the state here. Clients can read it as soon as it is in memory; changes are taken once it is on the disk and Nimbus knows.
+// recover fetches the state into memory, unless an earlier call for this epoch has done so, and then writes it to disk.
 func (t *task) recover(ctx context.Context, c replica.Config) error {
 	select {
 	case <-t.peers.Store.Ready():
@@ -47,7 +57,7 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 	there := t.adopted == c.Epoch
 	t.mu.Unlock()
 	if !there {
-		// A letter may be older than this process, and the state here newer than its sources.
+		// The notification may be older than this process, and the state here newer than its sources.
 		w, err := t.peers.Control.Word(ctx, t.def.Name)
 		if err != nil {
 			return err
@@ -61,18 +71,19 @@ func (t *task) recover(ctx context.Context, c replica.Config) error {
 		}
 		t.mu.Lock()
 		t.adopted = c.Epoch
-		t.rouse()
+		t.wakeWaiters()
 		t.mu.Unlock()
 	}
 	if err := t.peers.Store.Snapshot(ctx); err != nil {
-		return fmt.Errorf("write down what has come from copies: %w", err)
+		return fmt.Errorf("write the recovered state to disk: %w", err)
 	}
 	t.recovered = c.Epoch
-	t.peers.log.Info("state is on the disk", zap.Any("state", t.def.Name), zap.Duration("took", time.Since(began)), zap.Uint64("epoch", c.Epoch))
+	t.peers.log.Info("recovered state is on disk", zap.Any("state", t.def.Name),
+		zap.Duration("took", time.Since(began)), zap.Uint64("epoch", c.Epoch))
 	return nil
 }
 
-// adopt brings the state into memory.
+// adopt fetches the state into memory.
 func (t *task) adopt(ctx context.Context, c replica.Config) error {
 	began := time.Now()
 	store, err := t.peers.Store.BeginAdoption(t.def)
@@ -81,19 +92,19 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 	}
 	defer store.Cancel()
 	shards := int(t.def.Shards)
-	r := &recovery{task: t, epoch: c.Epoch, store: store, left: make([][]replica.Peer, shards), found: make([]replica.Copy, shards)}
-	r.aside = map[string][][]byte{whatWriting: make([][]byte, shards), whatPrepared: make([][]byte, shards)}
-	for i := range r.left {
-		r.left[i] = slices.Clone(of(c.Sources, i))
+	r := &recovery{task: t, epoch: c.Epoch, store: store, sources: make([][]replica.Peer, shards), found: make([]replica.Copy, shards)}
+	r.undecided = map[string][][]byte{whatWriting: make([][]byte, shards), whatPrepared: make([][]byte, shards)}
+	for i := range r.sources {
+		r.sources[i] = slices.Clone(forShard(c.Sources, i))
 	}
-	if slices.ContainsFunc(r.left, func(sources []replica.Peer) bool { return len(sources) > 1 }) {
+	if slices.ContainsFunc(r.sources, func(sources []replica.Peer) bool { return len(sources) > 1 }) {
 		err = r.gather(ctx, c)
 	} else {
 		err = r.fetch(ctx)
 	}
 	if err != nil {
-		if c.Former != "" && !errors.Is(err, stateapi.ErrNoRoom) && !errors.Is(err, errNewer) { // which are no fault of a source
-			r.blame(ctx)
+		if c.Former != "" && !errors.Is(err, stateapi.ErrNoRoom) && !errors.Is(err, errNewer) { // neither error is the fault of a source
+			r.reportDamage(ctx)
 		}
 		return err
 	}
@@ -101,15 +112,15 @@ func (t *task) adopt(ctx context.Context, c replica.Config) error {
 	if err := r.finish(ctx); err != nil {
 		return err
 	}
-	t.peers.log.Info("state has come from its copies", zap.Any("state", t.def.Name), zap.Int64("bytes", r.bytes), zap.Duration("fetched_in", fetched.Sub(began)),
-		zap.Duration("took", time.Since(began)), zap.Uint64("epoch", c.Epoch))
+	t.peers.log.Info("state was recovered from its replicas", zap.Any("state", t.def.Name), zap.Int64("bytes", r.bytes),
+		zap.Duration("fetched_in", fetched.Sub(began)), zap.Duration("took", time.Since(began)), zap.Uint64("epoch", c.Epoch))
 	return nil
 }
 
-// fetch gets the only copy of each shard, from all peers at once.
+// fetch gets the only replica of each shard, from all hosts in parallel.
 func (r *recovery) fetch(ctx context.Context) error {
 	plan := map[replica.Peer][]int{}
-	for i, sources := range r.left {
+	for i, sources := range r.sources {
 		for _, p := range sources {
 			plan[p] = append(plan[p], i)
 		}
@@ -125,15 +136,16 @@ func (r *recovery) fetch(ctx context.Context) error {
 	}
 	err := group.Wait()
 	if i := slices.IndexFunc(r.found, func(c replica.Copy) bool { return !c.Complete }); i >= 0 {
-		return errors.Join(fmt.Errorf("no peer has shard %d whole: %w", i, stateapi.ErrNotReady), err)
+		return errors.Join(fmt.Errorf("no replica host has a complete replica of shard %d: %w", i, stateapi.ErrNotReady), err)
 	}
 	return err
 }
 
-// errNewer means that a copy has seen a newer epoch: another machine is to have the state.
+// errNewer means that a replica has seen a newer epoch, so this recovery is out of date.
 var errNewer = errors.New("a newer epoch has begun")
 
-// from fetches shards from one peer; with a stripe that is here already, what comes behind it. After an error the store may have some of it.
+// from fetches shards from one host. If the snapshot of the stripe have is already installed, it fetches only what follows that. After an
+// error, the store may hold some of the data.
 func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe, shards []int) error {
 	remote := r.task.peers.remote(p)
 	_, bulk := remote.links()
@@ -144,8 +156,9 @@ func (r *recovery) from(ctx context.Context, p replica.Peer, have replica.Stripe
 	return err
 }
 
+// stream sends kindFetch and installs the answer. It counts a shard as found only after the last frame.
 func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, shards []int) error {
-	h := head{Kind: kindFetch, Task: r.task.def, Word: r.task.sent()}
+	h := head{Kind: kindFetch, Task: r.task.def, Word: r.task.currentRecord()}
 	for _, i := range shards {
 		h.Items = append(h.Items, item{Shard: i, Epoch: r.epoch, Stripe: have})
 	}
@@ -195,7 +208,7 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 }
 
 func (r *recovery) next(ctx context.Context, x *exchange) (head, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
+	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
 	defer cancel()
 	return x.next(ctx)
 }
@@ -206,14 +219,14 @@ func (r *recovery) have(shard int, c replica.Copy) {
 	r.found[shard] = c
 }
 
-// incomingShard is the shard whose frames come in now.
+// incomingShard is the shard whose frames are currently arriving.
 type incomingShard struct {
 	recovery *recovery
 	shard    int
-	rest     []byte // of an image whose end has not come
+	rest     []byte // the start of an image whose end has not arrived
 }
 
-// frame takes a piece of a shard. Frames of one shard come together: another one's end it.
+// frame handles one frame of a shard. The frames of a shard are contiguous, so a frame of another shard ends it.
 func (in *incomingShard) frame(it item, body []byte) error {
 	if it.Shard != in.shard || it.What != whatImages {
 		if err := in.end(); err != nil {
@@ -228,9 +241,9 @@ func (in *incomingShard) frame(it item, body []byte) error {
 	switch {
 	case it.What == whatImages:
 		return in.images(body)
-	case r.aside[it.What] != nil:
+	case r.undecided[it.What] != nil:
 		r.mu.Lock()
-		r.aside[it.What][it.Shard] = body
+		r.undecided[it.What][it.Shard] = body
 		r.mu.Unlock()
 		return nil
 	case it.What == whatPart && isClear(body):
@@ -238,10 +251,10 @@ func (in *incomingShard) frame(it item, body []byte) error {
 	case it.What == whatPart:
 		return r.store.Apply(body)
 	}
-	return fmt.Errorf("a piece %q: %w", it.What, stateapi.ErrCorrupt)
+	return fmt.Errorf("a frame with the unknown content %q: %w", it.What, stateapi.ErrCorrupt)
 }
 
-// images installs every image that is whole.
+// images installs every image that is complete, and keeps the rest for the next call.
 func (in *incomingShard) images(piece []byte) error {
 	if len(in.rest) > 0 {
 		in.rest = append(in.rest, piece...)
@@ -257,27 +270,29 @@ func (in *incomingShard) images(piece []byte) error {
 		}
 		piece = piece[8+n:]
 	}
-	if len(piece) != len(in.rest) { // else it is all there; a long image would be copied once for each of its pieces
+	if len(piece) != len(in.rest) { // otherwise rest is up to date, and a long image would be copied once for each chunk
 		in.rest = slices.Clone(piece)
 	}
 	return nil
 }
 
-// end checks that no image has begun. No checksum covers an image's length, so this is where a wrong one shows.
+// end checks that no partial image is left. No checksum covers an image's length, so this is where a wrong one shows.
 func (in *incomingShard) end() error {
 	if len(in.rest) > 0 {
-		return fmt.Errorf("half an image of shard %d: %w", in.shard, stateapi.ErrCorrupt)
+		return fmt.Errorf("an image of shard %d is truncated: %w", in.shard, stateapi.ErrCorrupt)
 	}
 	return nil
 }
 
-// finish decides what becomes of parts that do not count yet, and lets others see the state.
+// finish resolves the undecided parts, and makes the state visible to clients.
 func (r *recovery) finish(ctx context.Context) error {
 	d, err := replica.Resolve(r.found)
 	if err != nil {
 		return err
 	}
-	above := r.epoch // all that numbers were made of; after a loss of the cluster state an epoch may be below
+	// New numbers must exceed all earlier ones. After a loss of the cluster state, the record's epoch can be lower than the epochs in
+	// those.
+	above := r.epoch
 	for _, at := range d.At {
 		above = max(above, replica.EpochOf(at.Last)+1)
 	}
@@ -288,15 +303,15 @@ func (r *recovery) finish(ctx context.Context) error {
 		if at.Committed > newest {
 			newest, f.CommittedTx, f.HasCommitted = at.Committed, at.CommittedTx, true
 		}
-		err := r.settle(i, r.aside[whatWriting][i], d.Writing[i])
+		err := r.settle(i, r.undecided[whatWriting][i], d.Writing[i])
 		if err == nil {
-			err = r.settle(i, r.aside[whatPrepared][i], d.Pending[i])
+			err = r.settle(i, r.undecided[whatPrepared][i], d.Pending[i])
 		}
 		if err == nil && at.Pending.Number != 0 {
-			err = join(&prepared, r.aside[whatPrepared][i])
+			err = join(&prepared, r.undecided[whatPrepared][i])
 		}
 		if err == nil && d.Current.Kind == replica.Write && d.Current.Touches(i) {
-			err = join(&current, r.aside[whatWriting][i])
+			err = join(&current, r.undecided[whatWriting][i])
 		}
 		if err != nil {
 			return fmt.Errorf("pending parts of shard %d: %w", i, err)
@@ -305,23 +320,23 @@ func (r *recovery) finish(ctx context.Context) error {
 	if f.Prepared {
 		f.Pending = prepared.Bytes()
 	}
-	if d.Current.Number != 0 { // open takes it up as after a restart
+	if d.Current.Number != 0 { // open resends it, as it would after a restart
 		c := shard.Change{Kind: shard.KindWrite, Batch: current.Bytes()}
 		if d.Current.Kind == replica.Clear {
 			c = shard.Change{Kind: shard.KindDrop}
 		}
-		if c.Note, err = json.Marshal(note{d.Current}); err != nil {
+		if c.Note, err = json.Marshal(changeNote{d.Current}); err != nil {
 			return err
 		}
 		r.store.Unmarked(c)
 	}
-	if f.Mark, err = json.Marshal(mark{Number: replica.FirstNumber(above), Epoch: r.epoch, At: d.At}); err != nil {
+	if f.Mark, err = json.Marshal(progressMark{Number: replica.FirstNumber(above), Epoch: r.epoch, At: d.At}); err != nil {
 		return err
 	}
 	return r.store.Finish(ctx, f)
 }
 
-// join adds a shard's part to the batch that it was cut from.
+// join adds a shard's part to the batch from which it was split.
 func join(whole *stateapi.Batch, part []byte) error {
 	if part == nil {
 		return nil
@@ -336,7 +351,7 @@ func join(whole *stateapi.Batch, part []byte) error {
 	})
 }
 
-// settle brings a part in that counts after all.
+// settle applies an undecided part if the recovery has decided to keep it.
 func (r *recovery) settle(shard int, body []byte, s replica.Step) error {
 	switch {
 	case s != replica.Apply || body == nil:

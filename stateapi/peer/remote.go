@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has another machine as an owner or successor sees it: two connections of one generation.
+// This file manages a primary's two connections to another supervisor.
 
 package peer
 
@@ -14,31 +14,33 @@ import (
 )
 
 const (
-	// callTimeout is how long a peer may take for a record; then the connections to it are given up.
+	// callTimeout is how long a peer may take to confirm a change. After that, the connections to it are closed.
 	callTimeout = 15 * time.Second
-	// pieceTimeout is how long it may take until the next piece of a shard comes or goes.
-	pieceTimeout = time.Minute
-	// installsAtOnce is how many whole shards go to one peer at the same time. With roundsAtOnce it must stay below mostRequests.
+	// chunkTimeout is how long the transfer of a shard may wait for its next chunk.
+	chunkTimeout = time.Minute
+	// installsAtOnce is how many full snapshots are sent to one peer at the same time. Together with roundsAtOnce it must stay below
+	// maxRequests.
 	installsAtOnce = 16
 )
 
-// remote is a peer with the connections to it. A failure of any request ends both: requests of the next generation are served after all earlier
-// ones have ended, so none can arrive late.
+// remote is a peer and the connections to it. Both connections belong to one generation, and a request that gets no answer ends both. The
+// peer serves the next generation only after all requests of earlier ones have ended (Keeper.enter), so an abandoned request cannot take
+// effect after a later one.
 type remote struct {
 	peer replica.Peer
 	self replica.Peer
 	key  []byte
 	addr func(context.Context, replica.Peer) (string, error)
 
-	installs chan struct{} // holds a mark for each whole shard on its way
+	installs chan struct{} // a semaphore with one entry for each full snapshot being sent
 
 	mu      sync.Mutex // guards all below
-	control *link      // records
-	bulk    *link      // shards
-	newest  int64      // generation
+	control *link      // carries changes and syncs
+	bulk    *link      // carries snapshots, so that they do not delay commits
+	newest  int64      // the current generation
 }
 
-// links are the connections of the current generation.
+// links returns the connections of the current generation, and starts a new generation if there is none.
 func (r *remote) links() (control, bulk *link) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -47,12 +49,12 @@ func (r *remote) links() (control, bulk *link) {
 		hello := head{Kind: kindHello, From: r.self, Generation: r.newest}
 		addr := func(ctx context.Context) (string, error) { return r.addr(ctx, r.peer) }
 		r.control = &link{key: r.key, addr: addr, hello: hello}
-		r.bulk = &link{key: r.key, addr: addr, hello: hello, spare: make(chan []byte, 4)}
+		r.bulk = &link{key: r.key, addr: addr, hello: hello, buffers: make(chan []byte, 4)}
 	}
 	return r.control, r.bulk
 }
 
-// reset ends the generation that l is of; requests under way on its connections fail.
+// reset ends the generation to which l belongs, which fails the requests in progress on both its connections.
 func (r *remote) reset(l *link) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -64,7 +66,7 @@ func (r *remote) reset(l *link) {
 	r.control, r.bulk = nil, nil
 }
 
-// call sends a record or a sync and waits for its answer.
+// call sends a request on the control connection, and waits for its answer.
 func (r *remote) call(ctx context.Context, h head, body ...[]byte) (head, error) {
 	control, _ := r.links()
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file codes an owner's shards anew: pieces go to all members, then their copies are anchored in them. Commits go on meanwhile.
+// This file runs the rounds in which a primary erasure-codes a shard, while commits continue. A round stages a piece on every replica host,
+// waits until the snapshot may be used (task.release), and then anchors each replica in the new stripe. stateapi/replica/round.go explains
+// why this order is safe against a crash at any point.
 
 package peer
 
@@ -21,32 +23,33 @@ import (
 // roundsAtOnce is how many shards a machine codes at the same time.
 const roundsAtOnce = 4
 
-// round is a replica.Round under way.
+// round is a replica.Round in progress.
 type round struct {
 	replica.Round
 	task     *task
-	owner    *replica.Owner
-	links    []*link                   // by index
-	installs map[replica.Peer]*install // of Gaps
+	primary  *replica.Owner
+	links    []*link                   // by the index of the piece
+	installs map[replica.Peer]*install // for the hosts in Gaps
 }
 
 // recode begins the rounds that are due. The caller holds mu.
 func (t *task) recode() {
 	for shard := range int(t.def.Shards) {
-		if t.coding>>shard&1 == 1 || !t.owner.Due(shard) {
+		if t.coding>>shard&1 == 1 || !t.primary.Due(shard) {
 			continue
 		}
 		t.coding |= 1 << shard
 		t.peers.spawn(func(ctx context.Context) {
 			if err := t.code(ctx, shard); err != nil && ctx.Err() == nil {
-				t.peers.log.Info("a shard was not coded", zap.Any("state", t.def.Name), zap.Int("shard", shard), zap.Error(err))
+				t.peers.log.Info("erasure coding of a shard failed; trying again",
+					zap.Any("state", t.def.Name), zap.Int("shard", shard), zap.Error(err))
 				_ = clock.Wait(ctx, retryPause)
 			}
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			t.coding &^= 1 << shard
 			if ctx.Err() == nil {
-				t.pump()
+				t.sendDue()
 				t.notify()
 			}
 		})
@@ -71,27 +74,28 @@ func (t *task) code(ctx context.Context, shard int) error {
 	if err := r.stage(ctx); err != nil {
 		return err
 	}
-	if err := t.release(ctx, r.owner, shard, func() bool { return r.owner.Staged(r.Round) }); err != nil {
+	if err := t.release(ctx, r.primary, shard, func() bool { return r.primary.Staged(r.Round) }); err != nil {
 		return err
 	}
-	faults := make([]error, len(r.Peers))
+	errs := make([]error, len(r.Peers))
 	var all sync.WaitGroup
 	for i := range r.Peers {
-		all.Go(func() { faults[i] = r.failed(i, r.anchor(ctx, i)) })
+		all.Go(func() { errs[i] = r.failed(i, r.anchor(ctx, i)) })
 	}
 	all.Wait()
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 func (t *task) beginRound(shard int, cancel context.CancelFunc) *round {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.owner == nil || !t.owner.Due(shard) {
+	if t.primary == nil || !t.primary.Due(shard) {
 		return nil
 	}
-	r := &round{Round: t.owner.BeginRound(shard, rand.Uint64()|1, t.stored(shard)), task: t, owner: t.owner, installs: map[replica.Peer]*install{}}
+	begun := t.primary.BeginRound(shard, rand.Uint64()|1, t.stored(shard))
+	r := &round{Round: begun, task: t, primary: t.primary, installs: map[replica.Peer]*install{}}
 	for _, p := range r.Gaps {
-		r.installs[p] = t.newInstall(target{p, shard}, cancel)
+		r.installs[p] = t.newInstall(replicaID{p, shard}, cancel)
 	}
 	for _, p := range r.Peers {
 		_, bulk := t.peers.remote(p).links()
@@ -105,33 +109,34 @@ func (r *round) end() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for p, in := range r.installs {
-		t.endInstall(target{p, r.Shard}, in)
+		t.endInstall(replicaID{p, r.Shard}, in)
 	}
-	r.owner.EndRound(r.Round)
+	r.primary.EndRound(r.Round)
 }
 
-// failed has the peer of a piece asked what it has after an error, which it returns.
+// failed handles the result of a request to the host of piece i. After an error it schedules a sync, to learn what the host has, and
+// returns the error.
 func (r *round) failed(i int, err error) error {
 	if err == nil {
 		return nil
 	}
-	if breaks(err) {
+	if needsReset(err) {
 		r.task.peers.remote(r.Peers[i]).reset(r.links[i])
 	}
 	r.task.mu.Lock()
 	defer r.task.mu.Unlock()
-	r.owner.Lost(r.Peers[i])
-	r.task.pump()
+	r.primary.Lost(r.Peers[i])
+	r.task.sendDue()
 	return fmt.Errorf("peer %s: %w", r.Peers[i], err)
 }
 
-// stage returns when each peer has its piece on its disk.
+// stage returns when every host has its piece on disk.
 func (r *round) stage(ctx context.Context) error {
 	var streams []*exchange
 	whole := false
 	defer func() {
 		for _, x := range streams {
-			if !whole { // a last frame that names no shard has the keeper drop what came; so does a broken connection
+			if !whole { // a last frame without a shard makes the host drop what it received, as does a broken connection
 				_ = x.more(head{Kind: kindStage, Last: true})
 			}
 			x.end()
@@ -148,12 +153,13 @@ func (r *round) stage(ctx context.Context) error {
 		return err
 	}
 	whole = true
-	ctx, cancel := context.WithTimeout(ctx, pieceTimeout)
+	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
 	defer cancel()
 	var group errgroup.Group
 	for i, x := range streams {
 		group.Go(func() error {
-			err := x.more(head{Kind: kindStage, Task: r.task.def, Last: true, Items: []item{{Shard: r.Shard, Epoch: r.Epoch, Piece: r.Piece(i)}}})
+			it := item{Shard: r.Shard, Epoch: r.Epoch, Piece: r.Piece(i)}
+			err := x.more(head{Kind: kindStage, Task: r.task.def, Last: true, Items: []item{it}})
 			if err == nil {
 				_, _, err = x.next(ctx)
 			}
@@ -163,12 +169,12 @@ func (r *round) stage(ctx context.Context) error {
 	return group.Wait()
 }
 
-// export codes the shard as the store has it, and sends the blocks.
+// export codes the shard's current content, and sends each block to its host.
 func (r *round) export(ctx context.Context, streams []*exchange) error {
 	t := r.task
 	w, err := newStriper(r.Stripe, func(i int, block []byte) error {
 		t.mu.Lock()
-		outdated := t.owner != r.owner || r.owner.Outdated(r.Round)
+		outdated := t.primary != r.primary || r.primary.Outdated(r.Round)
 		t.mu.Unlock()
 		if outdated {
 			return errNotMember
@@ -188,35 +194,38 @@ func (r *round) export(ctx context.Context, streams []*exchange) error {
 	return err
 }
 
-// anchor has one peer's copy go on from the stripe.
+// anchor makes the new stripe the snapshot of one host's replica. A replica that had a gap is replaced, and then caught up.
 func (r *round) anchor(ctx context.Context, i int) error {
-	t, at := r.task, target{r.Peers[i], r.Shard}
+	t, at := r.task, replicaID{r.Peers[i], r.Shard}
 	h := head{Kind: kindAnchor, Task: t.def, Items: []item{{Shard: r.Shard, Position: r.At, Stripe: r.Stripe}}}
 	var pending []byte
 	in := r.installs[at.peer]
 	if in != nil {
-		h.Kind, h.Items[0].Size, pending = kindReplace, len(in.pending), in.pending
+		h.Kind = kindReplace
+		h.Items[0].Size = len(in.pending)
+		pending = in.pending
 	}
-	if _, err := t.insist(ctx, r.owner, at, r.links[i], h, pending); err != nil {
+	if _, err := t.callInEpoch(ctx, r.primary, at, r.links[i], h, pending); err != nil {
 		return err
 	}
 	if in != nil {
 		in.stripe = r.Stripe.Kept()
-		return t.catchUp(ctx, r.owner, r.links[i], at, in)
+		return t.catchUp(ctx, r.primary, r.links[i], at, in)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r.owner.Holds(at.peer, r.Shard, r.Stripe.Kept())
+	r.primary.Holds(at.peer, r.Shard, r.Stripe.Kept())
 	return nil
 }
 
-// Audit asks the keepers of all states what they have. It finds copies and pieces that were lost from shards which never change.
+// Audit syncs with the replica hosts of all states. That detects lost replicas and pieces of shards which never change. It is unrelated to
+// the comparison of data with records in audit.go.
 func (p *Peers) Audit() {
 	for _, t := range p.all() {
 		t.mu.Lock()
-		if t.owner != nil {
-			t.owner.Lost("")
-			t.pump()
+		if t.primary != nil {
+			t.primary.Lost("")
+			t.sendDue()
 		}
 		t.mu.Unlock()
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads a keeper's copies through, so that damage is found while their owners can still send them again.
+// This file verifies a replica host's replicas, so that damage is found while their primaries can still send them again.
 
 package peer
 
@@ -21,9 +21,9 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// Scrub reads all copies. Owners hear of damage with the next answer about its shard.
+// Scrub reads and verifies all replicas. A primary learns of damage from the next answer about that shard.
 func (k *Keeper) Scrub(ctx context.Context) {
-	for _, w := range k.held() {
+	for _, w := range k.allShards() {
 		k.scrub(ctx, w.task, w.shard)
 	}
 }
@@ -43,26 +43,26 @@ func (k *Keeper) check(ctx context.Context, h head) ([]item, error) {
 	return items, err
 }
 
-// held lists all shards as they are now.
-func (k *Keeper) held() (all []merging) {
+// allShards returns the current metadata of all replicas.
+func (k *Keeper) allShards() (all []shardView) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, t := range k.tasks {
 		for i, s := range t.shards {
-			all = append(all, merging{t.def, i, *s})
+			all = append(all, shardView{t.def, i, *s})
 		}
 	}
 	return all
 }
 
-// scrub reads all that a successor would get of one shard.
+// scrub verifies everything that a recovery would read of one replica.
 func (k *Keeper) scrub(ctx context.Context, task stateapi.Definition, shard int) {
-	k.using.RLock()
+	k.filesMu.RLock()
 	defer func() {
-		k.using.RUnlock()
-		k.tidy() // what could not be removed meanwhile
+		k.filesMu.RUnlock()
+		k.wakeCompactor() // to remove the files that could not be removed meanwhile
 	}()
-	w := merging{task: task, shard: shard}
+	w := shardView{task: task, shard: shard}
 	k.mu.Lock()
 	if s := k.shard(task.Name, shard); s != nil && s.Complete && ctx.Err() == nil {
 		w.held = *s
@@ -79,19 +79,20 @@ func (k *Keeper) scrub(ctx context.Context, task stateapi.Definition, shard int)
 		_, err := table.CheckImage(image)
 		return err
 	}, func([]byte) error { return nil })
-	for _, x := range w.held.aside() {
+	for _, x := range w.held.undecided() {
 		if err == nil {
 			_, err = k.readPart(x.part)
 		}
 	}
 	if errors.Is(err, stateapi.ErrCorrupt) {
-		k.log.Error("a copy is damaged, its owner has to send it again", zap.Any("state", task.Name), zap.Int("shard", shard), zap.Error(err))
-		k.spoil(w)
+		k.log.Error("a replica is damaged; its primary has to send it again",
+			zap.Any("state", task.Name), zap.Int("shard", shard), zap.Error(err))
+		k.markIncomplete(w)
 	}
 }
 
-// readShard hands on the images of a shard's base, then the parts behind it. The caller holds using.
-func (k *Keeper) readShard(ctx context.Context, s heldShard, image, part func([]byte) error) error {
+// readShard passes on the images of a replica's base, and then the parts of its tail. The caller holds filesMu.
+func (k *Keeper) readShard(ctx context.Context, s hostedShard, image, part func([]byte) error) error {
 	if s.Base != "" {
 		f, err := os.Open(filepath.Join(k.dir, s.Base))
 		if err == nil {
@@ -113,7 +114,7 @@ func (k *Keeper) readShard(ctx context.Context, s heldShard, image, part func([]
 	return nil
 }
 
-// asDamage makes stateapi.ErrCorrupt of a file that is missing, too short or unreadable.
+// asDamage turns the error for a missing, truncated or unreadable file into stateapi.ErrCorrupt.
 func asDamage(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, unix.EIO) {
 		return fmt.Errorf("%w: %w", stateapi.ErrCorrupt, err)
@@ -121,8 +122,9 @@ func asDamage(err error) error {
 	return err
 }
 
-// spoil makes a copy that cannot be read incomplete: its owner sends it again with the next record.
-func (k *Keeper) spoil(w merging) {
+// markIncomplete marks an unreadable replica, unless its snapshot has been replaced meanwhile. It then answers the next change with Gap,
+// and its primary sends it again.
+func (k *Keeper) markIncomplete(w shardView) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if s := k.shard(w.task.Name, w.shard); s != nil && s.Base == w.held.Base && s.Stripe == w.held.Stripe {

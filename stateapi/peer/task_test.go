@@ -13,22 +13,22 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// silent is a Nimbus that knows of no state. asked has a mark for each question.
-type silent struct{ asked chan struct{} }
+// emptyControl is a Nimbus that knows of no state. asked receives a value for each read of a record.
+type emptyControl struct{ asked chan struct{} }
 
-func (s silent) Word(context.Context, stateapi.Name) (replica.Word, error) {
+func (s emptyControl) Word(context.Context, stateapi.Name) (replica.Word, error) {
 	s.asked <- struct{}{}
 	return replica.Word{}, nil
 }
 
-func (silent) Report(context.Context, replica.Report) error { return nil }
+func (emptyControl) Report(context.Context, replica.Report) error { return nil }
 
-func (silent) Addr(context.Context, replica.Peer) (string, error) { return "", nil }
+func (emptyControl) Addr(context.Context, replica.Peer) (string, error) { return "", nil }
 
-// TestRetiredTaskEnds defines a state anew while nothing happens to it.
+// TestRetiredTaskEnds redefines an idle state.
 func TestRetiredTaskEnds(t *testing.T) {
 	t.Parallel()
-	nimbus := silent{make(chan struct{})}
+	nimbus := emptyControl{make(chan struct{})}
 	state := New(Config{Self: "a", Control: nimbus}, zap.NewNop()).task(stateapi.Definition{Shards: 1})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -2,7 +2,7 @@
 
 package peer_test
 
-// This file has changes that fail or are never answered: a successor finds them whole or not at all.
+// This file tests changes that fail or are never acknowledged. A new primary must find each either completely or not at all.
 
 import (
 	"context"
@@ -17,7 +17,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// stall has a write wait for one machine only.
+// stall makes a write wait for exactly one machine.
 func (b *bolt) stall(s *site, v map[string]string, machine string) {
 	b.t.Helper()
 	s.until("a write waits for "+machine, func() bool {
@@ -31,7 +31,7 @@ func (b *bolt) stall(s *site, v map[string]string, machine string) {
 	})
 }
 
-// The first successor finds the write in every shard, since it cannot read m2, which lacks it.
+// The first new primary finds the write in every shard, since it cannot read m2, which lacks it.
 func TestAnUnansweredWriteIsNotTorn(t *testing.T) {
 	t.Parallel()
 	for name, finished := range map[string]bool{"SuccessorIsLost": false, "SuccessorFinishesIt": true} {
@@ -61,7 +61,7 @@ func TestAnUnansweredWriteIsNotTorn(t *testing.T) {
 	}
 }
 
-func TestAWriteWithoutRoomReachesNoCopy(t *testing.T) {
+func TestAWriteWithoutRoomReachesNoReplica(t *testing.T) {
 	t.Parallel()
 	small := t.TempDir()
 	if err := unix.Mount("gust-test", small, "tmpfs", 0, "size=8m"); err != nil {
@@ -74,7 +74,7 @@ func TestAWriteWithoutRoomReachesNoCopy(t *testing.T) {
 	b := &bolt{t: t, def: definition(), truth: map[string]string{}}
 	b.open(s.machines["m1"])
 	b.commit(1, values(1, 10))
-	s.whole(b.def)
+	s.awaitReplicated(b.def)
 	_, err := b.m.store.Write(t.Context(), b.session, batchOf(map[string]string{"refused": strings.Repeat("x", 8<<20)}))
 	if !errors.Is(err, stateapi.ErrNoRoom) {
 		t.Fatalf("write: %v", err)

@@ -14,8 +14,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestPiecesEndWithImages cuts images of all sizes: joined again they are the same, and only one that is larger than a piece is cut.
-func TestPiecesEndWithImages(t *testing.T) {
+// TestChunksEndWithImages cuts images of all sizes into chunks. Joined again they are the same, and only an image that is larger than a
+// chunk is split.
+func TestChunksEndWithImages(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var all []byte
@@ -25,7 +26,7 @@ func TestPiecesEndWithImages(t *testing.T) {
 			ends = append(ends, len(all))
 		}
 		var joined []byte
-		size, err := eachPiece(bytes.NewReader(all), func(piece []byte) error {
+		size, err := eachChunk(bytes.NewReader(all), func(piece []byte) error {
 			joined = append(joined, piece...)
 			if len(piece) < chunk && !slices.Contains(ends, len(joined)) {
 				t.Errorf("a piece of %d bytes ends at %d, images at %v", len(piece), len(joined), ends)
@@ -38,10 +39,10 @@ func TestPiecesEndWithImages(t *testing.T) {
 	})
 }
 
-func TestCopiesKeepToTheirBandwidth(t *testing.T) {
+func TestReplicasKeepToTheirBandwidth(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		p := pieces{ctx: t.Context(), peers: New(Config{CopyBytes: 1 << 20}, zap.NewNop()), send: func([]byte) error { return nil }}
+		p := chunkWriter{ctx: t.Context(), peers: New(Config{CopyBytes: 1 << 20}, zap.NewNop()), send: func([]byte) error { return nil }}
 		began := time.Now()
 		if err := errors.Join(p.image(make([]byte, 4<<20)), p.flush()); err != nil {
 			t.Fatal(err)

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the form of a stripe's pieces. A snapshot is cut into rows of k blocks, Reed-Solomon adds the others, and piece i is block i of
-// every row, each with a checksum. Blocks of the last row are as short as they can be. One row is in memory at a time.
+// This file defines the format of a stripe's pieces. A snapshot is cut into rows of k blocks, and Reed-Solomon coding adds the parity
+// blocks. Piece i consists of block i of every row, each with a checksum. The blocks of the last row are as short as possible. Only one row
+// is in memory at a time.
 
 package peer
 
@@ -17,22 +18,22 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// blockSize is that of all blocks but the last row's, without the checksum. It is part of the layout on the disk.
+// blockSize is the size of a block without its checksum, in all rows but the last. It is part of the disk format.
 const blockSize = 256<<10 - crc32.Size
 
-// rowsOf is how many rows a stripe has.
+// rowsOf returns the number of rows in a stripe.
 func rowsOf(s replica.Stripe) int64 {
 	row := int64(s.Data) * blockSize
 	return (s.Bytes + row - 1) / row
 }
 
-// rowBytes is how much of the snapshot a row has.
+// rowBytes returns how many bytes of the snapshot a row holds.
 func rowBytes(s replica.Stripe, row int64) int {
 	whole := int64(s.Data) * blockSize
 	return int(min(whole, s.Bytes-row*whole))
 }
 
-// blockAt is where a piece has its block of a row, checksum included.
+// blockAt returns where a piece stores its block of a row, including the checksum.
 func blockAt(s replica.Stripe, row int64) (offset int64, size int) {
 	return row * (blockSize + crc32.Size), (rowBytes(s, row)+s.Data-1)/s.Data + crc32.Size
 }
@@ -46,7 +47,7 @@ func pieceBytes(s replica.Stripe) int64 {
 	return offset + int64(size)
 }
 
-// blockSum covers a block's place too: a sound block of another stripe, piece or row would decode to rubbish.
+// blockSum also covers a block's position, because an intact block of another stripe, piece or row would decode to garbage.
 func blockSum(id uint64, index int, row int64, block []byte) uint32 {
 	var place []byte
 	for _, n := range []uint64{id, uint64(index), uint64(row)} {
@@ -66,14 +67,14 @@ func checkBlock(s replica.Stripe, index int, row int64, stored []byte) ([]byte, 
 }
 
 func codeOf(s replica.Stripe) (reedsolomon.Encoder, error) {
-	return reedsolomon.New(s.Data, s.Pieces-s.Data, reedsolomon.WithMaxGoroutines(1)) // shards are coded side by side
+	return reedsolomon.New(s.Data, s.Pieces-s.Data, reedsolomon.WithMaxGoroutines(1)) // shards are already coded in parallel
 }
 
-// striper codes the images of a shard as they come.
+// striper codes the images of a shard as they are exported.
 type striper struct {
-	stripe replica.Stripe // Bytes counts what was coded
+	stripe replica.Stripe // Bytes counts what has been coded so far
 	code   reedsolomon.Encoder
-	send   func(index int, stored []byte) error // may not keep the bytes
+	send   func(index int, stored []byte) error // must not retain the bytes
 	rest   []byte                               // less than a row
 	blocks [][]byte
 }
@@ -83,7 +84,7 @@ func newStriper(s replica.Stripe, send func(index int, stored []byte) error) (*s
 	return &striper{stripe: s, code: code, send: send, blocks: make([][]byte, s.Pieces)}, err
 }
 
-// image adds an image, as base files have it.
+// image adds an image in the format of a base file.
 func (w *striper) image(image []byte) error {
 	w.rest = appendImage(w.rest, image)
 	left := w.rest
@@ -139,7 +140,7 @@ func (w *striper) encode(data []byte) error {
 	return nil
 }
 
-// decodeRow gives a row's bytes of the snapshot. blocks are by index, checked, nil where one is missing.
+// decodeRow returns a row's bytes of the snapshot. blocks holds the checked blocks by index, with nil for a missing one.
 func decodeRow(code reedsolomon.Encoder, s replica.Stripe, row int64, blocks [][]byte) ([]byte, error) {
 	if err := code.ReconstructData(blocks); err != nil {
 		return nil, fmt.Errorf("decode row %d: %w", row, err)

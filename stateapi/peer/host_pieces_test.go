@@ -2,7 +2,7 @@
 
 package peer
 
-// This file tests the form of pieces and a keeper's folder, and lets the tests of whole sites look inside.
+// This file tests the format of pieces and of a replica host's directory, and exports some internals to the tests of whole sites.
 
 import (
 	"bytes"
@@ -21,31 +21,31 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// AtRest says whether all copies of a state are of its code, and no round is due.
+// AtRest reports whether all replicas of a state use its code, and no round is due.
 func (p *Peers) AtRest(def stateapi.Definition) bool {
 	t := p.task(def)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	w, _ := p.Control.Word(context.Background(), def.Name)
-	return t.owner != nil && t.config.Epoch == w.Config.Epoch && t.owner.Coded() && t.coding == 0
+	return t.primary != nil && t.config.Epoch == w.Config.Epoch && t.primary.Coded() && t.coding == 0
 }
 
-// TailBytes is what all batches behind snapshots take.
+// TailBytes returns the total size of all tails.
 func (k *Keeper) TailBytes() (n int64) {
-	for _, w := range k.held() {
+	for _, w := range k.allShards() {
 		n += w.held.tailBytes()
 	}
 	return n
 }
 
-// LeaveJournal does what Run does with coded shards once the journal is long.
+// LeaveJournal spills the tails of coded replicas, as Run does once the journal is long.
 func (k *Keeper) LeaveJournal(ctx context.Context) error {
-	for _, w := range k.held() {
+	for _, w := range k.allShards() {
 		if err := k.merge(ctx, w, ""); err != nil {
 			return err
 		}
 	}
-	for _, w := range k.held() {
+	for _, w := range k.allShards() {
 		if len(w.held.Tail) == 0 || w.held.oldest(k.journal.End()) < k.journal.End() {
 			return errors.New("a shard has no batches, or needs the journal for them")
 		}
@@ -53,7 +53,7 @@ func (k *Keeper) LeaveJournal(ctx context.Context) error {
 	return k.saveCheckpoint(ctx)
 }
 
-func noFault(t *testing.T, err error) {
+func noError(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -71,21 +71,21 @@ func TestAnyKPiecesMakeTheSnapshot(t *testing.T) {
 				pieces[i] = append(pieces[i], b...)
 				return nil
 			})
-			noFault(t, err)
-			noFault(t, errors.Join(w.image(image), w.flush()))
+			noError(t, err)
+			noError(t, errors.Join(w.image(image), w.flush()))
 			var got []byte
 			for row := range rowsOf(w.stripe) {
 				blocks := make([][]byte, s.Pieces)
 				offset, n := blockAt(w.stripe, row)
 				for _, i := range rand.Perm(s.Pieces)[:s.Data] {
 					blocks[i], err = checkBlock(w.stripe, i, row, pieces[i][offset:][:n])
-					noFault(t, err)
+					noError(t, err)
 					if _, err := checkBlock(w.stripe, i+1, row, pieces[i][offset:][:n]); err == nil {
 						t.Error("a block passes for another piece's")
 					}
 				}
 				data, err := decodeRow(w.code, w.stripe, row, blocks)
-				noFault(t, err)
+				noError(t, err)
 				got = append(got, data...)
 			}
 			if !bytes.Equal(got, appendImage(nil, image)) || int64(len(pieces[0])) != pieceBytes(w.stripe) {
@@ -102,9 +102,9 @@ func TestPiecesWithNonsense(t *testing.T) {
 	defer l.close()
 	stage := func(p replica.Piece) error {
 		x, err := l.begin(t.Context(), head{Kind: kindStage}, make([]byte, 9))
-		noFault(t, err)
+		noError(t, err)
 		defer x.end()
-		noFault(t, x.more(head{Kind: kindStage, Last: true, Task: task1(), Items: []item{{Piece: p}}}))
+		noError(t, x.more(head{Kind: kindStage, Last: true, Task: task1(), Items: []item{{Piece: p}}}))
 		_, _, err = x.next(t.Context())
 		return err
 	}
@@ -120,10 +120,10 @@ func TestPiecesWithNonsense(t *testing.T) {
 			t.Errorf("%+v: %v", p, err)
 		}
 	}
-	noFault(t, stage(replica.Piece{Stripe: good, File: "../secret"}))
-	k.removeUnnamed()
-	if files := k.bases(t); len(files) != 1 || filepath.Base(files[0]) != k.held()[0].held.Pieces[0].File {
-		t.Errorf("files %v for %+v", files, k.held())
+	noError(t, stage(replica.Piece{Stripe: good, File: "../secret"}))
+	k.removeObsolete()
+	if files := k.bases(t); len(files) != 1 || filepath.Base(files[0]) != k.allShards()[0].held.Pieces[0].File {
+		t.Errorf("files %v for %+v", files, k.allShards())
 	}
 	for _, items := range [][]item{nil, {{Shard: -1}}, {{}}, {{Stripe: good, Row: -1}}, {{Stripe: good, Row: 1 << 60}}, {{Stripe: good}}} {
 		for _, kind := range []string{kindBlock, kindSpill} {
@@ -132,12 +132,12 @@ func TestPiecesWithNonsense(t *testing.T) {
 			}
 		}
 	}
-	if err := expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: replica.Stripe{ID: 2}}}}); !errors.Is(err, errVerdict) {
-		t.Errorf("a copy of a piece that is not there: %v", err)
+	if err := expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: replica.Stripe{ID: 2}}}}); !errors.Is(err, errNotTaken) {
+		t.Errorf("a replica of a piece that is not there: %v", err)
 	}
-	noFault(t, expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: good}}}))
+	noError(t, expect(t.Context(), l, head{Kind: kindReplace, Task: task1(), Items: []item{{Stripe: good}}}))
 	if answer, err := l.call(t.Context(), head{Kind: kindFetch, Task: task1(), Items: []item{{}}}); err != nil || answer.Items[0].Copy.Complete {
-		t.Errorf("a successor that knows of no pieces is answered %+v, %v", answer, err)
+		t.Errorf("a new primary that knows of no pieces is answered %+v, %v", answer, err)
 	}
 }
 
@@ -145,20 +145,20 @@ func TestCheckpointsOfEachLayout(t *testing.T) {
 	t.Parallel()
 	k, at := newKeeper(t), replica.Position{Last: 7, Committed: 5, Written: 7}
 	_, err := k.install(t.Context(), head{Kind: kindInstall, Task: task1(), Items: []item{{Position: at}}}, nil, nil)
-	noFault(t, errors.Join(err, k.saveCheckpoint(t.Context())))
+	noError(t, errors.Join(err, k.saveCheckpoint(t.Context())))
 	path := filepath.Join(k.dir, checkpointFile)
 	text, err := os.ReadFile(path)
-	noFault(t, err)
+	noError(t, err)
 	text, _, _ = bytes.Cut(text, []byte("\n"))
 	for number, known := range map[string]bool{"1": true, "2": true, "3": true, "4": false} {
 		file := []byte(strings.Replace(string(text), `"Version":3`, `"Version":`+number, 1))
 		if number >= "3" {
 			file = withSum(file)
 		}
-		noFault(t, os.WriteFile(path, file, 0o600))
+		noError(t, os.WriteFile(path, file, 0o600))
 		next := NewKeeper(k.dir, zap.NewNop())
-		if _, err := next.loadCheckpoint(); (err == nil) != known || known && next.held()[0].held.Position != at {
-			t.Errorf("layout %s: %+v, %v", number, next.held(), err)
+		if _, err := next.loadCheckpoint(); (err == nil) != known || known && next.allShards()[0].held.Position != at {
+			t.Errorf("layout %s: %+v, %v", number, next.allShards(), err)
 		}
 	}
 }
@@ -172,13 +172,13 @@ func TestAFullDiskSealsAndForgets(t *testing.T) {
 	}
 	defer func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }()
 	k := NewKeeper(dir, zap.NewNop())
-	noFault(t, k.Open())
-	defer func() { noFault(t, k.Close(t.Context())) }()
+	noError(t, k.Open())
+	defer func() { noError(t, k.Close(t.Context())) }()
 	f, err := k.newBase()
-	noFault(t, err)
+	noError(t, err)
 	h := head{Kind: kindInstall, Task: task1(), Items: []item{{Epoch: 1}}}
 	_, err = k.install(t.Context(), h, nil, &incoming{file: f})
-	noFault(t, err)
+	noError(t, err)
 	fill := func() {
 		for size := 1 << 20; size > 0; {
 			if _, _, err := k.journal.Append(1, make([]byte, size)); err != nil {
@@ -188,11 +188,11 @@ func TestAFullDiskSealsAndForgets(t *testing.T) {
 	}
 	fill()
 	_, _, err = k.seal(t.Context(), h)
-	noFault(t, err)
+	noError(t, err)
 	fill()
-	elsewhere := replica.Word{Def: task1(), Config: replica.Config{Epoch: 2, Owner: "other", Opened: true}}
-	noFault(t, k.Forget(t.Context(), "me", 0, func(context.Context, stateapi.Name) (replica.Word, error) { return elsewhere, nil }))
-	k.removeUnnamed()
+	requestState := replica.Word{Def: task1(), Config: replica.Config{Epoch: 2, Owner: "other", Opened: true}}
+	noError(t, k.Forget(t.Context(), "me", 0, func(context.Context, stateapi.Name) (replica.Word, error) { return requestState, nil }))
+	k.removeObsolete()
 	if left := k.bases(t); len(left) > 0 {
 		t.Errorf("%v are left", left)
 	}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file brings a state here that has several copies. All are asked what they have; then each shard comes from one of them, its snapshot, if that
-// is coded, from the pieces of k.
+// This file recovers a state whose shards have several replicas. The new primary first seals the replicas and asks their hosts what they
+// have. It then fetches each shard from one of them, and an erasure-coded snapshot from the pieces of k hosts.
 
 package peer
 
@@ -18,23 +18,26 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// gatherAtOnce is how many shards of a task come at the same time, each with a row in memory.
+// gatherAtOnce is how many shards of a task are fetched at the same time. Each has one row in memory.
 const gatherAtOnce = 16
 
-// gather is fetch where there is a choice. Sources that Nimbus took for dead are asked only if the others do not do: each costs a time-out.
+// gather replaces fetch where there is a choice of sources. It asks the sources that Nimbus considers dead only if the others are not
+// enough, because each of them costs a timeout.
 func (r *recovery) gather(ctx context.Context, c replica.Config) error {
-	err := r.gatherFrom(ctx, func(p replica.Peer, shard int) bool { return p == c.Owner || slices.Contains(of(c.Copies, shard), p) })
+	err := r.gatherFrom(ctx, func(p replica.Peer, shard int) bool {
+		return p == c.Owner || slices.Contains(forShard(c.Copies, shard), p)
+	})
 	if err == nil || errors.Is(err, errNewer) {
 		return err
 	}
 	return r.gatherFrom(ctx, func(replica.Peer, int) bool { return true })
 }
 
-// gatherFrom gets the shards that are not here yet from some of their sources.
+// gatherFrom fetches the shards that are still missing, from the sources for which ask returns true.
 func (r *recovery) gatherFrom(ctx context.Context, ask func(p replica.Peer, shard int) bool) error {
-	offers, away := r.survey(ctx, kindSurvey, ask)
-	if errors.Is(away, errNewer) {
-		return away
+	offers, unreachable := r.sealSources(ctx, kindSurvey, ask)
+	if errors.Is(unreachable, errNewer) {
+		return unreachable
 	}
 	var group errgroup.Group
 	group.SetLimit(gatherAtOnce)
@@ -44,14 +47,15 @@ func (r *recovery) gatherFrom(ctx context.Context, ask func(p replica.Peer, shar
 		}
 	}
 	if err := group.Wait(); err != nil {
-		return errors.Join(err, away)
+		return errors.Join(err, unreachable)
 	}
 	return nil
 }
 
-// blame has the sources of shards that did not come read them through, and tells Nimbus who has damage: the former owner may still have all.
-func (r *recovery) blame(ctx context.Context) {
-	offers, _ := r.survey(ctx, kindCheck, func(replica.Peer, int) bool { return true }) // who is away is for Nimbus to see
+// reportDamage asks the sources of the missing shards to verify their replicas, and reports the damaged ones to Nimbus. Nimbus can then
+// give the state back to the former primary, which may still have all of it.
+func (r *recovery) reportDamage(ctx context.Context) {
+	offers, _ := r.sealSources(ctx, kindCheck, func(replica.Peer, int) bool { return true }) // Nimbus detects unreachable hosts itself
 	unsound := map[int][]replica.Peer{}
 	for shard := range offers {
 		for _, o := range offers[shard] {
@@ -61,25 +65,28 @@ func (r *recovery) blame(ctx context.Context) {
 		}
 	}
 	if len(unsound) > 0 {
-		r.task.tell(ctx, replica.Report{Epoch: r.epoch, Unsound: unsound})
+		r.task.report(ctx, replica.Report{Epoch: r.epoch, Unsound: unsound})
 	}
 }
 
-// survey seals copies of the shards that are not here yet and returns what they have, by shard, together with what went wrong at the others.
-func (r *recovery) survey(ctx context.Context, kind string, ask func(p replica.Peer, shard int) bool) (offers [][]replica.Offer, faults error) {
+// sealSources seals the replicas of the shards that are still missing. It returns what each has, by shard, and the errors of the hosts that
+// failed.
+func (r *recovery) sealSources(
+	ctx context.Context, kind string, ask func(p replica.Peer, shard int) bool,
+) (offers [][]replica.Offer, errs error) {
 	plan := map[replica.Peer][]item{}
-	for i, sources := range r.left {
+	for i, sources := range r.sources {
 		for _, p := range sources {
 			if !r.found[i].Complete && ask(p, i) {
 				plan[p] = append(plan[p], item{Shard: i, Epoch: r.epoch})
 			}
 		}
 	}
-	offers = make([][]replica.Offer, len(r.left))
+	offers = make([][]replica.Offer, len(r.sources))
 	var all sync.WaitGroup
 	for p, items := range plan {
 		all.Go(func() {
-			answer, err := r.task.peers.remote(p).call(ctx, head{Kind: kind, Task: r.task.def, Word: r.task.sent(), Items: items})
+			answer, err := r.task.peers.remote(p).call(ctx, head{Kind: kind, Task: r.task.def, Word: r.task.currentRecord(), Items: items})
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			for i, asked := range items {
@@ -87,24 +94,26 @@ func (r *recovery) survey(ctx context.Context, kind string, ask func(p replica.P
 					err = errNewer
 				} else if v == replica.Taken {
 					it := answer.Items[i]
-					offers[it.Shard] = append(offers[it.Shard], replica.Offer{From: p, Copy: it.Copy, Shelf: replica.Shelf{Stripe: it.Stripe, Pieces: it.Pieces}})
+					shelf := replica.Shelf{Stripe: it.Stripe, Pieces: it.Pieces}
+					offers[it.Shard] = append(offers[it.Shard], replica.Offer{From: p, Copy: it.Copy, Shelf: shelf})
 				}
 			}
 			if err != nil {
-				faults = errors.Join(faults, fmt.Errorf("peer %s: %w", p, err))
+				errs = errors.Join(errs, fmt.Errorf("peer %s: %w", p, err))
 			}
 		})
 	}
 	all.Wait()
-	return offers, faults
+	return offers, errs
 }
 
-// gatherShard tries one way after the other.
+// gatherShard tries each way to recover a shard until one succeeds.
 func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.Offer) error {
-	turn := shard % max(len(offers), 1) // or the quickest keeper would send the batches of all shards
+	turn := shard % max(len(offers), 1) // otherwise the fastest host would send the batches of all shards
 	var err error
 	for _, w := range replica.Ways(slices.Concat(offers[turn:], offers[:turn])) {
-		if err = r.decode(ctx, shard, w); err == nil {
+		err = r.decode(ctx, shard, w)
+		if err == nil {
 			err = r.from(ctx, w.From, w.Stripe, []int{shard})
 		}
 		if err == nil && r.found[shard].Complete || errors.Is(err, errNewer) {
@@ -115,10 +124,12 @@ func (r *recovery) gatherShard(ctx context.Context, shard int, offers []replica.
 			return err
 		}
 	}
-	return errors.Join(fmt.Errorf("the %d keepers that answer have no sound copy and too few sound pieces of shard %d: %w", len(offers), shard, stateapi.ErrNotReady), err)
+	lacking := fmt.Errorf("the %d replica hosts that answered have no intact replica and too few intact pieces of shard %d: %w",
+		len(offers), shard, stateapi.ErrNotReady)
+	return errors.Join(lacking, err)
 }
 
-// decode installs the snapshot of a way, if it is coded.
+// decode restores and installs the snapshot of a way, if it is erasure-coded.
 func (r *recovery) decode(ctx context.Context, shard int, w replica.Way) error {
 	if !w.Stripe.Coded() {
 		return nil
@@ -147,12 +158,13 @@ func (r *recovery) decode(ctx context.Context, shard int, w replica.Way) error {
 	return in.end()
 }
 
-// blocks gets k sound blocks of a row at once, by index. Who cannot be reached is struck from the way's holders.
+// blocks fetches k intact blocks of a row in parallel, and returns them by index. It removes unreachable hosts from the way's holders.
 func (r *recovery) blocks(ctx context.Context, shard int, w replica.Way, row int64) ([][]byte, error) {
-	blocks, faults := make([][]byte, len(w.Holders)), make([]error, len(w.Holders))
+	blocks, errs := make([][]byte, len(w.Holders)), make([]error, len(w.Holders))
 	untried := make(chan int, len(w.Holders))
 	for i := range w.Holders {
-		if i = (i + shard + int(row)) % len(w.Holders); w.Holders[i] != "" { // all links carry alike
+		i = (i + shard + int(row)) % len(w.Holders) // spreads the load evenly over the hosts
+		if w.Holders[i] != "" {
 			untried <- i
 		}
 	}
@@ -162,22 +174,22 @@ func (r *recovery) blocks(ctx context.Context, shard int, w replica.Way, row int
 		group.Go(func() error {
 			for i := range untried {
 				stored, err := r.block(ctx, w.Holders[i], item{Shard: shard, Stripe: w.Stripe, Row: row})
-				away := err != nil && !errors.Is(err, errRefused)
+				unreachable := err != nil && !errors.Is(err, errRefused)
 				if err == nil {
 					if blocks[i], err = checkBlock(w.Stripe, i, row, stored); err == nil {
 						return nil
 					}
 				}
-				faults[i] = fmt.Errorf("peer %s: %w", w.Holders[i], err)
-				if away {
+				errs[i] = fmt.Errorf("peer %s: %w", w.Holders[i], err)
+				if unreachable {
 					w.Holders[i] = ""
 				}
 			}
-			return fmt.Errorf("row %d has fewer than %d sound blocks", row, w.Stripe.Data)
+			return fmt.Errorf("row %d has fewer than %d intact blocks", row, w.Stripe.Data)
 		})
 	}
 	if err := group.Wait(); err != nil {
-		return nil, errors.Join(err, errors.Join(faults...))
+		return nil, errors.Join(err, errors.Join(errs...))
 	}
 	return blocks, nil
 }

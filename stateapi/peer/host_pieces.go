@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has a keeper's pieces of coded snapshots: they are staged, anchored in, read, and checked. A keeper cannot merge batches into a piece, so
-// it asks the owner for a new one, and until then moves old batches out of the journal's way.
+// This file stages, anchors, reads and verifies a replica host's pieces of erasure-coded snapshots. A host cannot merge a tail into a
+// piece, so it asks the primary for a new piece. Until that arrives, it spills old parts from the journal to files.
 
 package peer
 
@@ -21,14 +21,15 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// A piece may have half its size in batches behind it, codedTailLeast bytes in any case, and never more than codedPartsMost batches.
+// A host asks for a new piece when the tail exceeds both half the piece's size and minCodedTailBytes, or when it has more than
+// maxCodedParts parts.
 const (
-	codedTailLeast = 256 << 10
-	codedPartsMost = 4096
+	minCodedTailBytes = 256 << 10
+	maxCodedParts     = 4096
 )
 
 // anchor applies kindAnchor.
-func (s *heldShard) anchor(it item) replica.Verdict {
+func (s *hostedShard) anchor(it item) replica.Verdict {
 	if !s.Seal(it.Epoch) {
 		return replica.Refused
 	}
@@ -50,33 +51,34 @@ func (s *heldShard) anchor(it item) replica.Verdict {
 }
 
 // replace applies kindReplace.
-func (s *heldShard) replace(it item, pending part) replica.Verdict {
+func (s *hostedShard) replace(it item, pending part) replica.Verdict {
 	if _, ok := s.Piece(it.Stripe.ID); !ok {
 		return replica.Gap
 	}
 	if !s.Install(it.Epoch, it.Position) {
 		return replica.Refused
 	}
-	*s = heldShard{Copy: s.Copy, Shelf: replica.Shelf{Pieces: s.Pieces}}
+	*s = hostedShard{Copy: s.Copy, Shelf: replica.Shelf{Pieces: s.Pieces}}
 	if it.Position.Pending.Number != 0 {
 		s.Prepared = pending
 	}
 	return s.anchor(it)
 }
 
-// stale says whether the owner should code the shard anew.
-func (s *heldShard) stale() bool {
-	return s.lacksPiece() || s.Stripe.Coded() && (len(s.Tail) > codedPartsMost || s.tailBytes() > max(codedTailLeast, pieceBytes(s.Stripe)/2))
+// stale reports whether the primary should code the shard again.
+func (s *hostedShard) stale() bool {
+	return s.lacksPiece() ||
+		s.Stripe.Coded() && (len(s.Tail) > maxCodedParts || s.tailBytes() > max(minCodedTailBytes, pieceBytes(s.Stripe)/2))
 }
 
-// lacksPiece says whether the copy is anchored in a piece that is missing or damaged.
-func (s *heldShard) lacksPiece() bool {
+// lacksPiece reports whether the replica is anchored in a stripe whose piece is missing or damaged here.
+func (s *hostedShard) lacksPiece() bool {
 	_, there := s.Piece(s.Stripe.ID)
 	return s.Stripe.Coded() && (!there || s.damaged == s.Stripe.ID)
 }
 
-// files names all that the shard has outside the journal.
-func (s *heldShard) files() []string {
+// files returns the names of all files that the replica uses, apart from the journal.
+func (s *hostedShard) files() []string {
 	names := []string{s.Base}
 	for _, p := range s.Pieces {
 		names = append(names, p.File)
@@ -87,27 +89,27 @@ func (s *heldShard) files() []string {
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
 }
 
-// lose takes note that one of the shard's files is missing.
-func (s *heldShard) lose(file string) {
+// lose records that one of the replica's files is missing. Unless that file is a piece, the replica becomes incomplete.
+func (s *hostedShard) lose(file string) {
 	pieces := len(s.Pieces)
 	s.Drop(func(p replica.Piece) bool { return p.File == file })
 	s.Complete = s.Complete && len(s.Pieces) < pieces
 }
 
-// spilled is how many parts, from the first on, lie in files.
-func (s *heldShard) spilled() int {
+// spilled returns how many parts at the start of the tail are in files instead of the journal.
+func (s *hostedShard) spilled() int {
 	if i := slices.IndexFunc(s.Tail, func(p part) bool { return p.File == "" }); i >= 0 {
 		return i
 	}
 	return len(s.Tail)
 }
 
-// spill applies kindSpill, unless the shard was anchored anew meanwhile.
-func (s *heldShard) spill(file string, it item) replica.Verdict {
+// spill applies kindSpill, unless the replica has been anchored in another stripe meanwhile.
+func (s *hostedShard) spill(file string, it item) replica.Verdict {
 	if s.Stripe != it.Stripe || it.Parts > len(s.Tail) {
 		return replica.Refused
 	}
-	s.Tail = slices.Clone(s.Tail) // a successor may be reading the old one
+	s.Tail = slices.Clone(s.Tail) // a recovery may be reading the old slice
 	for i, offset := s.spilled(), 0; i < it.Parts; i++ {
 		s.Tail[i].File, s.Tail[i].Offset = file, offset
 		offset += s.Tail[i].Size
@@ -115,30 +117,32 @@ func (s *heldShard) spill(file string, it item) replica.Verdict {
 	return replica.Taken
 }
 
-// spill moves the parts of a coded shard from the journal into a file, one behind the other. Only Run calls it, so nothing is removed meanwhile.
-func (k *Keeper) spill(ctx context.Context, w merging) error {
+// spill moves the tail of a coded replica from the journal to a file. It need not hold filesMu, because it runs in Run, which is also what
+// removes files.
+func (k *Keeper) spill(ctx context.Context, w shardView) error {
 	f, err := k.newBase()
 	if err != nil {
 		return err
 	}
-	h := head{Kind: kindSpill, Task: w.task, Base: filepath.Base(f.Name()), Items: []item{{Shard: w.shard, Stripe: w.held.Stripe, Parts: len(w.held.Tail)}}}
-	defer k.unnameUntaken(h)
+	it := item{Shard: w.shard, Stripe: w.held.Stripe, Parts: len(w.held.Tail)}
+	h := head{Kind: kindSpill, Task: w.task, Base: filepath.Base(f.Name()), Items: []item{it}}
+	defer k.removeIfUnused(h)
 	out := bufio.NewWriterSize(f, chunk)
 	for _, p := range w.held.Tail[w.held.spilled():] {
 		var body []byte
 		if body, err = k.readPart(p); err != nil {
 			break
 		}
-		_, _ = out.Write(body) // Flush tells
+		_, _ = out.Write(body) // Flush reports any error
 	}
 	if err := errors.Join(err, out.Flush(), f.Sync(), f.Close(), regular.SyncDir(k.dir)); err != nil {
 		return err
 	}
-	_, err = k.durable(ctx, h, nil, nil)
+	_, err = k.applyDurably(ctx, h, nil, nil)
 	return err
 }
 
-// readAt reads a stretch of one of the keeper's files. One that is missing, too short or unreadable is stateapi.ErrCorrupt.
+// readAt reads a range of one of the Keeper's files. A missing, truncated or unreadable file gives stateapi.ErrCorrupt.
 func (k *Keeper) readAt(file string, offset int64, size int) ([]byte, error) {
 	b := make([]byte, size)
 	f, err := os.Open(filepath.Join(k.dir, file))
@@ -149,15 +153,15 @@ func (k *Keeper) readAt(file string, offset int64, size int) ([]byte, error) {
 	return b, asDamage(err)
 }
 
-// shard finds a shard, or nil. The caller holds mu.
-func (k *Keeper) shard(name stateapi.Name, shard int) *heldShard {
+// shard returns the replica of a shard, or nil. The caller holds mu.
+func (k *Keeper) shard(name stateapi.Name, shard int) *hostedShard {
 	if t := k.tasks[name]; t != nil {
 		return t.shards[shard]
 	}
 	return nil
 }
 
-// block answers kindBlock. A piece with a bad block stays, since the successor may need its other rows.
+// block answers kindBlock. A piece with a bad block is kept, since the recovery may need its other rows.
 func (k *Keeper) block(h head) ([]byte, error) {
 	if len(h.Items) != 1 {
 		return nil, fmt.Errorf("a block of %d shards: %w", len(h.Items), stateapi.ErrCorrupt)
@@ -175,7 +179,7 @@ func (k *Keeper) block(h head) ([]byte, error) {
 	return k.readBlock(h.Task.Name, it.Shard, p, it.Row)
 }
 
-// readBlock reads a block with its checksum. Damage is logged and remembered, so that the owner is asked for another piece.
+// readBlock reads a block with its checksum. It logs and remembers damage, so that the primary is asked for a new piece.
 func (k *Keeper) readBlock(name stateapi.Name, shard int, p replica.Piece, row int64) ([]byte, error) {
 	offset, size := blockAt(p.Stripe, row)
 	stored, err := k.readAt(p.File, offset, size)
@@ -188,7 +192,8 @@ func (k *Keeper) readBlock(name stateapi.Name, shard int, p replica.Piece, row i
 	defer k.mu.Unlock()
 	if s := k.shard(name, shard); errors.Is(err, stateapi.ErrCorrupt) && s != nil && s.Stripe == p.Stripe && s.damaged != p.ID {
 		s.damaged = p.ID
-		k.log.Error("a piece of a copy is damaged, its owner has to send another", zap.Any("state", name), zap.Int("shard", shard), zap.String("file", p.File), zap.Error(err))
+		k.log.Error("an erasure-coded piece of a replica is damaged; its primary has to send a new one",
+			zap.Any("state", name), zap.Int("shard", shard), zap.String("file", p.File), zap.Error(err))
 	}
 	return nil, err
 }

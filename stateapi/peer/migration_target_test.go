@@ -2,7 +2,7 @@
 
 package peer_test
 
-// This file has planned moves, and machines that fail in the middle of them.
+// This file tests migrations, including machines that fail in the middle of one.
 
 import (
 	"errors"
@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// withhold keeps from Nimbus that an heir has all, where a test wants to act at that point.
+// withhold keeps a target's report of Complete from Nimbus, if the test wants to act at that point.
 func (s *site) withhold(r replica.Report) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -30,26 +30,26 @@ func (s *site) withhold(r replica.Report) bool {
 	return true
 }
 
-// moving is a task on m0 that is to go to m1.
+// moving is a task on m0 that is to migrate to m1.
 type moving struct {
 	*site
 	bolt *bolt
 }
 
-func newMoving(t *testing.T, copies, machines int) moving {
+func newMoving(t *testing.T, replicas, machines int) moving {
 	t.Helper()
-	m := moving{newSite(t, copies, machines), &bolt{t: t, def: definition(), truth: map[string]string{}}}
+	m := moving{newSite(t, replicas, machines), &bolt{t: t, def: definition(), truth: map[string]string{}}}
 	m.assign("m0")
 	m.bolt.open(m.machines["m0"])
 	m.bolt.commit(1, values(1, 5000))
-	m.whole(m.bolt.def)
+	m.awaitReplicated(m.bolt.def)
 	return m
 }
 
 func (m moving) config() replica.Config {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.words[m.bolt.def.Name].Config
+	return m.records[m.bolt.def.Name].Config
 }
 
 func (m moving) assign(to replica.Peer) {
@@ -61,17 +61,17 @@ func (m moving) assign(to replica.Peer) {
 
 func (m moving) announce(to replica.Peer) {
 	m.mu.Lock()
-	m.heir = to
+	m.target = to
 	m.mu.Unlock()
 	m.repair()
 }
 
 func (m moving) ready(to replica.Peer) {
 	m.t.Helper()
-	m.until("the heir is ready", func() bool { return m.config().ReadyFor(to) })
+	m.until("the target is ready", func() bool { return m.config().ReadyFor(to) })
 }
 
-// yield switches, and returns the heir's last report, which Nimbus has not heard.
+// yield assigns the task to the target, and returns the target's last report, which Nimbus has not received.
 func (m moving) yield() (r replica.Report) {
 	m.t.Helper()
 	m.mu.Lock()
@@ -81,7 +81,7 @@ func (m moving) yield() (r replica.Report) {
 	select {
 	case r = <-m.complete:
 	case <-time.After(patience):
-		m.t.Fatalf("the heir never has all: %+v", m.config())
+		m.t.Fatalf("the target never has all: %+v", m.config())
 	}
 	return r
 }
@@ -94,7 +94,7 @@ func (m moving) reboot(id replica.Peer) {
 	m.start(id)
 }
 
-// worksOn checks that the state is whole on a machine and takes changes there.
+// worksOn checks that a machine has the complete state and accepts changes to it.
 func (m moving) worksOn(id replica.Peer) {
 	m.t.Helper()
 	m.assign(id)
@@ -104,7 +104,7 @@ func (m moving) worksOn(id replica.Peer) {
 	m.bolt.check()
 }
 
-// writeUntilFenced commits new keys, as a task that does not know of its move.
+// writeUntilFenced commits new keys, like a task that does not know that it is being moved.
 func (b *bolt) writeUntilFenced() error {
 	for {
 		v := map[string]string{fmt.Sprintf("new-%d", len(b.truth)): "x", "key-1": fmt.Sprint("at ", len(b.truth))}
@@ -116,9 +116,9 @@ func (b *bolt) writeUntilFenced() error {
 }
 
 func TestMoveWhileWriting(t *testing.T) {
-	for _, c := range []struct{ copies, machines int }{{0, 2}, {1, 2}, {1, 3}, {2, 4}} {
+	for _, c := range []struct{ replicas, machines int }{{0, 2}, {1, 2}, {1, 3}, {2, 4}} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
-			m := newMoving(t, c.copies, c.machines)
+			m := newMoving(t, c.replicas, c.machines)
 			b := m.bolt
 			for i, to := range []replica.Peer{"m1", "m0", "m1"} {
 				txid, aside, old := int64(i+2), values(i+100, 20), b.m
@@ -129,23 +129,23 @@ func TestMoveWhileWriting(t *testing.T) {
 				m.ready(to)
 				m.assign(to)
 				if err := <-ended; !errors.Is(err, stateapi.ErrFenced) {
-					t.Fatalf("the old owner says %v", err)
+					t.Fatalf("the old primary says %v", err)
 				}
 				if prepared, got := b.open(m.machines[to]); !prepared || got != txid {
 					t.Fatalf("prepared %v under %d", prepared, got)
 				}
 				if now := m.config(); now.Heir != (replica.Heir{}) || len(now.Sources[0]) > 0 {
-					t.Fatalf("the state came from its copies: %+v", now)
+					t.Fatalf("the state came from its replicas: %+v", now)
 				}
 				b.check()
 				b.commitPrepared(txid)
 				maps.Copy(b.truth, aside)
-				m.until("the old owner has let go", func() bool { return len(old.store.Namespaces()) == 0 })
+				m.until("the old primary has let go", func() bool { return len(old.store.Namespaces()) == 0 })
 			}
 			m.announce("")
 			m.reboot("m1")
 			m.worksOn("m1")
-			if c.copies > 0 {
+			if c.replicas > 0 {
 				m.lose("m1")
 				m.worksOn("m0")
 			}
@@ -160,9 +160,9 @@ func TestMoveWithFaults(t *testing.T) {
 		"yielded":   func(m moving) { m.ready("m1"); m.bolt.commit(2, values(2, 50)); m.yield() },
 	}
 	faults := map[string]struct {
-		copies int
-		strike func(moving)
-		home   replica.Peer
+		replicas int
+		strike   func(moving)
+		home     replica.Peer
 	}{
 		"target lost":     {0, func(m moving) { m.lose("m1") }, "m0"},
 		"target restarts": {0, func(m moving) { m.reboot("m1") }, "m1"},
@@ -173,7 +173,7 @@ func TestMoveWithFaults(t *testing.T) {
 	}
 	for point, reach := range points {
 		for _, lost := range [][]replica.Peer{{"m2"}, {"m2", "m3"}} {
-			t.Run(fmt.Sprint(point, "/", len(lost), " keepers lost"), func(t *testing.T) {
+			t.Run(fmt.Sprint(point, "/", len(lost), " hosts lost"), func(t *testing.T) {
 				t.Parallel()
 				m := newMoving(t, 1, 4)
 				m.announce("m1")
@@ -186,14 +186,14 @@ func TestMoveWithFaults(t *testing.T) {
 				m.mu.Unlock()
 				m.worksOn("m1")
 				m.announce("")
-				m.whole(m.bolt.def)
+				m.awaitReplicated(m.bolt.def)
 				m.bolt.succeed(m.site, "m0")
 			})
 		}
 		for name, fault := range faults {
 			t.Run(point+"/"+name, func(t *testing.T) {
 				t.Parallel()
-				m := newMoving(t, fault.copies, 2)
+				m := newMoving(t, fault.replicas, 2)
 				m.announce("m1")
 				reach(m)
 				fault.strike(m)
@@ -209,8 +209,8 @@ func TestMoveWithFaults(t *testing.T) {
 	}
 }
 
-// What an heir reports to have is on its disk, also where nothing has changed since the images.
-func TestHeirIsDurable(t *testing.T) {
+// What a target reports to have is on its disk, even if nothing has changed since the snapshot.
+func TestTargetIsDurable(t *testing.T) {
 	m := newMoving(t, 0, 2)
 	m.announce("m1")
 	m.ready("m1")
@@ -222,7 +222,7 @@ func TestHeirIsDurable(t *testing.T) {
 	m.worksOn("m1")
 }
 
-// The only copy was on the target; the source has one by the time of the switch.
+// The only replica was on the target, so the source must have one by the time of the switch.
 func TestTargetLostRightAfterMove(t *testing.T) {
 	m := newMoving(t, 1, 2)
 	m.announce("m1")
@@ -241,7 +241,7 @@ func TestRecoveredStateIsDurable(t *testing.T) {
 	m := newMoving(t, 1, 2)
 	m.lose("m0")
 	m.assign("m1")
-	m.until("the successor has the state", func() bool { return m.config().Opened })
+	m.until("the new primary has the state", func() bool { return m.config().Opened })
 	m.reboot("m1")
 	m.worksOn("m1")
 }

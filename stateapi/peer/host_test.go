@@ -2,7 +2,7 @@
 
 package peer
 
-// This file has what must not cost a keeper its copies, nor a successor its life.
+// This file tests that restarts and outdated requests cost a host no replicas, and that invalid answers do not crash a recovery.
 
 import (
 	"errors"
@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// FilesBegun counts the files of images that were ever made.
+// FilesBegun counts the base files that were ever created.
 func (k *Keeper) FilesBegun() int {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -27,9 +27,9 @@ func (k *Keeper) FilesBegun() int {
 func (k *Keeper) replaceBase(t *testing.T) {
 	t.Helper()
 	f, err := k.newBase()
-	noFault(t, err)
+	noError(t, err)
 	_, err = k.install(t.Context(), head{Kind: kindInstall, Task: task1(), Items: []item{{Epoch: 5}}}, nil, &incoming{file: f})
-	noFault(t, err)
+	noError(t, err)
 }
 
 func TestFilesOutliveStartsWithoutACheckpoint(t *testing.T) {
@@ -37,37 +37,37 @@ func TestFilesOutliveStartsWithoutACheckpoint(t *testing.T) {
 	dir := t.TempDir()
 	for start, installs := range []int{2, 1, 3, 0} {
 		k := NewKeeper(dir, zap.NewNop())
-		noFault(t, k.Open())
+		noError(t, k.Open())
 		if files := k.bases(t); start > 0 && len(files) != 1 {
-			t.Errorf("start %d leaves the files %v for %+v", start, files, k.held())
+			t.Errorf("start %d leaves the files %v for %+v", start, files, k.allShards())
 		}
 		for range installs {
 			k.replaceBase(t)
 		}
-		noFault(t, k.Close(t.Context()))
+		noError(t, k.Close(t.Context()))
 	}
 }
 
-func TestTheOwnerOfARemovedStateRemovesNoCopies(t *testing.T) {
+func TestThePrimaryOfARemovedStateRemovesNoReplicas(t *testing.T) {
 	t.Parallel()
 	k := newKeeper(t)
 	k.replaceBase(t)
 	other := task1()
 	other.Shards = 16
 	items, _, err := k.seal(t.Context(), head{Task: other, Items: []item{{Shard: 9, Epoch: 4}}})
-	if held := k.held(); err != nil || items[0].Verdict != replica.Refused || items[0].Epoch != 5 || !held[0].held.Complete {
+	if held := k.allShards(); err != nil || items[0].Verdict != replica.Refused || items[0].Epoch != 5 || !held[0].held.Complete {
 		t.Errorf("an older state: %+v, %v; left is %+v", items, err, held)
 	}
 	items, _, err = k.seal(t.Context(), head{Task: other, Items: []item{{Shard: 9, Epoch: 6}}})
-	if held := k.held(); err != nil || items[0].Verdict != replica.Taken || held[0].task != other {
+	if held := k.allShards(); err != nil || items[0].Verdict != replica.Taken || held[0].task != other {
 		t.Errorf("a newer state: %+v, %v; left is %+v", items, err, held)
 	}
 }
 
-func TestKeepersWithNonsense(t *testing.T) {
+func TestHostsWithInvalidInput(t *testing.T) {
 	t.Parallel()
 	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	noFault(t, err)
+	noError(t, err)
 	var group errgroup.Group
 	for _, shard := range []int{1, -1, 8} {
 		answer := head{Last: true, Items: []item{{Shard: shard, Verdict: replica.Taken, Copy: replica.Copy{Complete: true}}}}
@@ -78,5 +78,5 @@ func TestKeepersWithNonsense(t *testing.T) {
 		}
 		l.close()
 	}
-	noFault(t, errors.Join(group.Wait(), listener.Close()))
+	noError(t, errors.Join(group.Wait(), listener.Close()))
 }

@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file compares what this machine holds with the records in the cluster state. It is the only place that deletes the data of one
-// history in favour of another, and it does so only on a record that was just read and that discards the data. Everything else that a
-// record does not account for is kept, and reported to Nimbus as a claim.
+// This file audits the data on this machine, by comparing it with the replica-set records in the cluster state. An audit has three
+// outcomes:
+//
+//   - The record covers the data. It becomes the stored record, and the usual rules apply.
+//   - The record lists the data's history as discarded. The data is deleted.
+//   - The record is missing, older than the data, or of another history. The data is kept, and reported to Nimbus in a claim. It is deleted
+//     only if no record accounts for it during the retention time.
+//
+// This is the only place that deletes the data of one history in favour of another, and it does so only on a record that it has just read.
+// delete.go lists all cases of deletion.
 
 package peer
 
@@ -25,7 +32,8 @@ import (
 const (
 	// auditsAtOnce is how many tasks are compared with their records at the same time.
 	auditsAtOnce = 16
-	// disputePause is the wait before the records of claimed states are read again, surveyPause the wait before all are.
+	// disputePause is the wait before the records of claimed states are read again. surveyPause is the time between two audits of all
+	// states.
 	disputePause = 5 * time.Second
 	surveyPause  = time.Hour
 )
@@ -38,13 +46,13 @@ type Claims interface {
 	Withdraw(ctx context.Context, name stateapi.Name) error
 }
 
-// errDisputed is why a task waits whose record does not account for the data here.
+// errDisputed is the error of a task whose record does not account for the data here.
 var errDisputed = fmt.Errorf("this supervisor holds another history of the state; see gust state conflicts: %w", stateapi.ErrNotReady)
 
-// Survey returns when every state on this machine is either accounted for by its record or claimed. The error joins those
-// of all states for which that failed; they are tried again.
+// Survey audits every state on this machine, and returns when each is either accounted for by its record or claimed. The error joins the
+// errors of the audits that failed, which are retried in the background.
 func (p *Peers) Survey(ctx context.Context) error {
-	if p.keeper == nil {
+	if p.host == nil {
 		return nil
 	}
 	if err := p.storeReady(ctx); err != nil {
@@ -54,7 +62,7 @@ func (p *Peers) Survey(ctx context.Context) error {
 	for _, n := range p.Store.Namespaces() {
 		names[n.Name] = true
 	}
-	k := p.keeper
+	k := p.host
 	k.mu.Lock()
 	for name, t := range k.tasks {
 		if len(t.shards) > 0 {
@@ -77,24 +85,24 @@ func (p *Peers) storeReady(ctx context.Context) error {
 	}
 }
 
-// suspect asks for an audit of one task.
-func (p *Peers) suspect(name stateapi.Name) {
+// requestAudit asks for an audit of one task.
+func (p *Peers) requestAudit(name stateapi.Name) {
 	p.mu.Lock()
-	p.suspects[name] = true
+	p.pendingAudits[name] = true
 	p.mu.Unlock()
 	p.wakeAuditor()
 }
 
 func (p *Peers) wakeAuditor() {
 	select {
-	case p.suspected <- struct{}{}:
+	case p.auditWake <- struct{}{}:
 	default:
 	}
 }
 
-// keepAuditing audits the tasks that are suspected or disputed, and now and then all, until ctx ends.
-func (p *Peers) keepAuditing(ctx context.Context) {
-	if p.keeper == nil || p.storeReady(ctx) != nil {
+// runAudits audits the tasks that are disputed or for which an audit was requested, and periodically all tasks, until ctx ends.
+func (p *Peers) runAudits(ctx context.Context) {
+	if p.host == nil || p.storeReady(ctx) != nil {
 		return
 	}
 	everything := time.NewTicker(surveyPause)
@@ -106,19 +114,20 @@ func (p *Peers) keepAuditing(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-everything.C:
-			_ = p.Survey(ctx) // what fails is suspected
+			_ = p.Survey(ctx) // each failed audit has been requested again
 		case <-again:
-			names, again = p.keeper.disputes(), nil
-		case <-p.suspected:
+			names, again = p.host.disputes(), nil
+		case <-p.auditWake:
 		}
 		p.mu.Lock()
-		maps.Copy(names, p.suspects)
-		clear(p.suspects)
+		maps.Copy(names, p.pendingAudits)
+		clear(p.pendingAudits)
 		p.mu.Unlock()
 		if err := p.auditAll(ctx, names); err != nil && clock.Wait(ctx, reportPause) == nil {
-			p.log.Warn("keyed states could not be compared with their records; trying again", zap.String("error", fmt.Sprintf("%.1000s", err)))
+			p.log.Warn("keyed states could not be compared with their records; trying again",
+				zap.String("error", fmt.Sprintf("%.1000s", err)))
 		}
-		if again == nil && len(p.keeper.disputes()) > 0 {
+		if again == nil && len(p.host.disputes()) > 0 {
 			again = time.After(disputePause)
 		}
 	}
@@ -139,29 +148,29 @@ func (p *Peers) auditAll(ctx context.Context, names map[stateapi.Name]bool) erro
 	defer p.auditing.Unlock()
 	var group errgroup.Group
 	group.SetLimit(auditsAtOnce)
-	faults := make([]error, len(names))
+	errs := make([]error, len(names))
 	for i, name := range slices.Collect(maps.Keys(names)) {
 		group.Go(func() error {
-			faults[i] = p.audit(ctx, name)
-			for errors.Is(faults[i], errOvertaken) && ctx.Err() == nil {
-				faults[i] = p.audit(ctx, name)
+			errs[i] = p.audit(ctx, name)
+			for errors.Is(errs[i], errAuditRace) && ctx.Err() == nil {
+				errs[i] = p.audit(ctx, name)
 			}
-			if faults[i] != nil {
-				p.suspect(name)
+			if errs[i] != nil {
+				p.requestAudit(name)
 			}
 			return nil
 		})
 	}
-	return errors.Join(group.Wait(), errors.Join(faults...), p.keeper.saveRecords(ctx))
+	return errors.Join(group.Wait(), errors.Join(errs...), p.host.saveRecords(ctx))
 }
 
-// errOvertaken means that the data or the stored record changed during an audit.
-var errOvertaken = errors.New("the state changed while it was compared with its record")
+// errAuditRace means that the data or the stored record changed during an audit, which must therefore be repeated.
+var errAuditRace = errors.New("the state changed while it was compared with its record")
 
-// audit compares one task with its record. The stored record is read first, so a record in the cluster state that is older than that one
-// has really gone back.
+// audit compares one task's data with its record. It reads the stored record first. If the record in the cluster state is older than that,
+// the cluster state has therefore really been rolled back.
 func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
-	k := p.keeper
+	k := p.host
 	stored := k.stored(name)
 	w, err := p.Control.Word(ctx, name)
 	if err != nil {
@@ -169,7 +178,7 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	}
 	held, _ := k.holding(name)
 	if held.Record != stored {
-		return errOvertaken
+		return errAuditRace
 	}
 	standing := w.Judge(held.Stamp)
 	behind := !w.Exists() || stored != nil && stored.Supersedes(w)
@@ -178,7 +187,7 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 		return p.withdraw(ctx, name)
 	case standing == replica.Covered, stored == nil && k.coversUnlabelled(w):
 		if !k.replaceRecord(w.Def, stored, newer(stored, w)) {
-			return errOvertaken
+			return errAuditRace
 		}
 	case standing == replica.Unaccounted && (held.HasData() || behind):
 		return p.dispute(ctx, held, w)
@@ -193,7 +202,7 @@ func (p *Peers) audit(ctx context.Context, name stateapi.Name) error {
 	return p.withdraw(ctx, name)
 }
 
-// newer keeps the stored record where the other one is the same, so that nothing is written.
+// newer returns the record to store. That is stored itself if w has the same stamp, so that nothing is written.
 func newer(stored *replica.Word, w replica.Word) *replica.Word {
 	if stored != nil && stored.Config.Stamp() == w.Config.Stamp() {
 		return stored
@@ -201,18 +210,18 @@ func newer(stored *replica.Word, w replica.Word) *replica.Word {
 	return &w
 }
 
-// discard deletes what this machine has of a history that the record w has discarded, or of which nothing was ever written. The stored
-// record goes last, so a crash in between leaves data that the next audit discards again.
+// discard deletes this machine's data of a history that the record w has discarded, whose retention time has passed, or in which nothing
+// was ever written. It replaces the stored record last, so a crash in between leaves data that the next audit discards again.
 func (p *Peers) discard(ctx context.Context, held replica.Claim, w replica.Word) error {
-	k, name := p.keeper, held.Def.Name
+	k, name := p.host, held.Def.Name
 	p.retire(name)
 	if now, _ := k.holding(name); now.HasData() && !held.HasData() {
-		return errOvertaken
+		return errAuditRace
 	}
 	if err := p.Store.Evict(ctx, name); err != nil {
 		return fmt.Errorf("delete a discarded state: %w", err)
 	}
-	if err := k.dropShards(ctx, name, func(int, *heldShard) bool { return true }); err != nil {
+	if err := k.dropShards(ctx, name, func(int, *hostedShard) bool { return true }); err != nil {
 		return err
 	}
 	if held.HasData() {
@@ -223,7 +232,7 @@ func (p *Peers) discard(ctx context.Context, held replica.Claim, w replica.Word)
 		next = nil
 	}
 	if !k.replaceRecord(held.Def, held.Record, next) {
-		return errOvertaken
+		return errAuditRace
 	}
 	return nil
 }
@@ -234,10 +243,10 @@ func (p *Peers) retire(name stateapi.Name) {
 	}
 }
 
-// dispute keeps and claims what the record w does not account for, until the retention time has passed. A primary whose record has only gone
-// back keeps working, because its replicas still fence it; any other one stops.
+// dispute keeps and claims the data that the record w does not account for, until the retention time has passed. A primary whose record has
+// merely been rolled back keeps working, because its replicas still fence it. Any other primary stops.
 func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.Word) error {
-	k, name, now := p.keeper, held.Def.Name, time.Now()
+	k, name, now := p.host, held.Def.Name, time.Now()
 	k.mu.Lock()
 	since, known := k.records.disputed[name]
 	if !known {
@@ -245,7 +254,7 @@ func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.Word)
 		k.records.disputed[name] = since
 	}
 	k.mu.Unlock()
-	if t := p.find(name); t != nil && t.named() && (held.Record == nil || !w.Exists() || !held.Record.Supersedes(w)) {
+	if t := p.find(name); t != nil && t.hasRecord() && (held.Record == nil || !w.Exists() || !held.Record.Supersedes(w)) {
 		t.retire()
 	}
 	if p.Retain > 0 && now.Sub(time.UnixMilli(max(since, held.Used))) > p.Retain {
@@ -260,14 +269,16 @@ func (p *Peers) dispute(ctx context.Context, held replica.Claim, w replica.Word)
 			zap.Any("state", name), zap.String("history", held.Stamp.Name()), zap.Bool("primary", held.Primary))
 	}
 	p.wakeAuditor() // which then reads the record again after disputePause
-	if held.Since = since; p.Claims == nil {
+	held.Since = since
+	if p.Claims == nil {
 		return nil
 	}
 	return p.Claims.Claim(ctx, held)
 }
 
+// withdraw ends the dispute about a task, if there is one, and removes its claim.
 func (p *Peers) withdraw(ctx context.Context, name stateapi.Name) error {
-	if !p.keeper.isDisputed(name) {
+	if !p.host.isDisputed(name) {
 		return nil
 	}
 	if p.Claims != nil {
@@ -275,6 +286,6 @@ func (p *Peers) withdraw(ctx context.Context, name stateapi.Name) error {
 			return err
 		}
 	}
-	p.keeper.undispute(name)
+	p.host.undispute(name)
 	return nil
 }

@@ -2,7 +2,7 @@
 
 package peer
 
-// This file has heirs and owners that know the site's key and talk nonsense.
+// This file tests migration targets and sources that know the site's key but send invalid messages.
 
 import (
 	"context"
@@ -28,23 +28,24 @@ func TestHeirsWithNonsense(t *testing.T) {
 	l := linkTo(addr)
 	defer l.close()
 	for _, kind := range []string{kindTail, kindFollow} {
-		if _, err := askOwner(t.Context(), l, head{Kind: kind, Task: task1()}, nil); !errors.Is(err, errRefused) {
+		if _, err := askSource(t.Context(), l, head{Kind: kind, Task: task1()}, nil); !errors.Is(err, errRefused) {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
 	works(t, addr)
 	p := New(Config{Self: "owner"}, zap.NewNop())
-	owned := p.task(task1())
-	owned.owner = replica.NewOwner(nil, 0, replica.Record{})
-	owned.config = replica.Config{Epoch: 5, Owner: "owner", Heir: replica.Heir{Peer: "heir", Since: 5, Stage: replica.Copying}}
-	for _, h := range []head{{Fed: fed{Since: 5}}, {Task: task1(), Fed: fed{Since: 4}}} {
-		if err := new(feeding).begin(t.Context(), p, h, nil); !errors.Is(err, errNoHeir) {
+	local := p.task(task1())
+	local.primary = replica.NewOwner(nil, 0, replica.Record{})
+	local.config = replica.Config{Epoch: 5, Owner: "owner", Heir: replica.Heir{Peer: "heir", Since: 5, Stage: replica.Copying}}
+	for _, h := range []head{{Migration: migrationHead{Since: 5}}, {Task: task1(), Migration: migrationHead{Since: 4}}} {
+		if err := new(migrationSource).begin(t.Context(), p, h, nil); !errors.Is(err, errNoMigration) {
 			t.Errorf("%+v: %v", h, err)
 		}
 	}
 }
 
-// scripted is an owner that answers requests with the next of these frames, up to a last one. Each has three bytes of noise as its body.
+// scripted is a source that answers each request with the next of these frames, up to one marked Last. Each frame's body is three bytes of
+// noise.
 func scripted(l net.Listener, frames []head) error {
 	c, err := l.Accept()
 	if err != nil {
@@ -61,7 +62,7 @@ func scripted(l net.Listener, frames []head) error {
 			err = WriteFrame(c, frames[0], []byte{9, 9, 9})
 		}
 		if err != nil {
-			return nil // the heir hangs up
+			return nil // the target has closed the connection
 		}
 	}
 }
@@ -78,19 +79,19 @@ func TestOwnersWithNonsense(t *testing.T) {
 		t.Fatal(err)
 	}
 	heir := New(Config{Store: store}, zap.NewNop()).task(task1())
-	base, end := head{Fed: fed{Base: &shard.Finish{}}, Last: true}, head{Last: true}
-	change := func(kind shard.Kind) head { return head{Fed: fed{Change: &shard.Change{Kind: kind}}} }
+	base, end := head{Migration: migrationHead{Base: &shard.Finish{}}, Last: true}, head{Last: true}
+	change := func(kind shard.Kind) head { return head{Migration: migrationHead{Change: &shard.Change{Kind: kind}}} }
 	for name, frames := range map[string][]head{
-		"no such shard":       {{Fed: fed{Shard: 8}}},
-		"noise as an image":   {{Fed: fed{Whole: true}}},
+		"no such shard":       {{Migration: migrationHead{Shard: 8}}},
+		"noise as an image":   {{Migration: migrationHead{Whole: true}}},
 		"half an image":       {{}, base},
 		"no base":             {end},
-		"noise as prepared":   {{Fed: fed{Base: &shard.Finish{Prepared: true}}, Last: true}, end},
+		"noise as prepared":   {{Migration: migrationHead{Base: &shard.Finish{Prepared: true}}, Last: true}, end},
 		"an image in a tail":  {base, {}},
 		"noise as a batch":    {base, change(shard.KindWrite), end},
 		"commit of nothing":   {base, change(shard.KindCommit), end},
 		"no client's change":  {base, change(shard.KindDrop + 2), end},
-		"mark before changes": {base, {Fed: fed{Unmarked: 1}, Last: true}},
+		"mark before changes": {base, {Migration: migrationHead{Unmarked: 1}, Last: true}},
 	} {
 		group.Go(func() error { return scripted(listener, frames) })
 		l := linkTo(listener.Addr().String())

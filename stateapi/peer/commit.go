@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has the primary's side of a commit, and of every other change. The store (stateapi/shard) drives these steps, for one change of
+// a state at a time:
+//
+//  1. Begin waits until the previous change is on all replicas, splits the batch by shard, and numbers the change.
+//  2. The store writes the change to its journal, together with that number, and syncs it. If that fails, it calls Abandon.
+//  3. Spread sends each shard's part to that shard's replica hosts (send.go). Each host journals its part before it answers
+//     (Keeper.applyDurably in host.go).
+//  4. Spread returns when all replicas have confirmed the change and the replica-set record is on this disk. Only then does the store
+//     acknowledge the change to the client.
+//
+// The invariant is that an acknowledged change is on the disk of the primary and of every replica. The primary's journal comes first, so
+// that a replica never knows more than its primary.
+//
+// A crash before step 2 completes leaves the change on no replica. After a later crash, the restarted primary finds the change in its
+// journal and sends it again before the state can be used (open.go). If the primary's machine is lost during step 3, the client has no
+// answer, and the recovery keeps or drops the change in all shards (recover.go). If a replica host is lost, step 3 blocks until Nimbus
+// removes that host from the record.
+
+package peer
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/segment"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+// Begin numbers a change, once the replicas have all earlier ones. It returns the note that the store journals with the change; see
+// shard.Copies.
+func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.Kind, txid int64, batch []byte) ([]byte, error) {
+	t := p.task(def)
+	parts, touched, err := t.split(kind, batch)
+	if err != nil {
+		return nil, err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case t.config.Heir.Stage == replica.Yielding, t.config.Epoch != 0 && t.config.Owner != p.Self:
+		return nil, fmt.Errorf("the task has moved: %w", stateapi.ErrFenced)
+	case t.primary == nil:
+		return nil, fmt.Errorf("the state was recovered from its replicas and is still being written to disk: %w", stateapi.ErrNotReady)
+	}
+	// If this primary yields to a migration target during the wait, the target's last request waits for this change.
+	if err := t.awaitReplicas(ctx); err != nil {
+		return nil, err
+	}
+	pending := t.primary.Position(0).Pending
+	n := changeNote{}
+	switch kind {
+	case shard.KindPrepare:
+		n.Record = t.primary.Propose(replica.Prepare, txid, touched|pending.Shards, 0)
+	case shard.KindWrite:
+		n.Record = t.primary.Propose(replica.Write, txid, touched, 0)
+	case shard.KindDrop:
+		n.Record = t.primary.Propose(replica.Clear, txid, touched, 0)
+	case shard.KindCommit:
+		n.Record = t.primary.Propose(replica.Commit, txid, pending.Shards, pending.Number)
+	case shard.KindRollback:
+		n.Record = t.primary.Propose(replica.Rollback, txid, pending.Shards, pending.Number)
+	}
+	t.parts, t.writing = parts, true
+	return json.Marshal(n)
+}
+
+// Abandon forgets the change that Begin numbered; see shard.Copies.
+func (p *Peers) Abandon(name stateapi.Name) {
+	t := p.find(name)
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.writing {
+		t.primary.Abandon()
+		t.parts, t.writing = nil, false
+		t.notify()
+	}
+}
+
+// Spread returns when the change that the store has journaled is on all replicas; see shard.Copies.
+func (p *Peers) Spread(ctx context.Context, def stateapi.Definition) error {
+	if err := p.replicate(ctx, def); err != nil {
+		return err
+	}
+	// The record may have changed in the meantime. No change is acknowledged under a record that is not on this disk.
+	return p.saveRecords(ctx)
+}
+
+// replicate starts to send the journaled change, and waits for the replicas.
+func (p *Peers) replicate(ctx context.Context, def stateapi.Definition) error {
+	t := p.find(def.Name)
+	if t == nil {
+		return stateapi.ErrFenced
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.primary == nil && t.config.Owner == p.Self {
+		return stateapi.ErrNotReady
+	}
+	if t.writing {
+		t.journaled()
+	}
+	return t.awaitReplicas(ctx)
+}
+
+// journaled notes that the change in progress is on this machine's disk, and starts to send it. The caller holds mu.
+func (t *task) journaled() {
+	r := t.primary.Current()
+	t.writing = false
+	if r.Kind == replica.Prepare {
+		t.prepared = t.parts
+	} else if r.Kind != replica.Write {
+		t.prepared = nil
+	}
+	for at, in := range t.installs {
+		in.add(r, t.primary.Position(at.shard).Last, t.parts[at.shard], at.shard)
+	}
+	t.sendDue()
+}
+
+// awaitReplicas returns when every change on this machine's disk is on all replicas. The caller holds mu, which is released during the
+// wait.
+func (t *task) awaitReplicas(ctx context.Context) error {
+	for {
+		switch {
+		case t.primary == nil || t.primary.Fenced():
+			return stateapi.ErrFenced
+		case t.writing || t.primary.Idle():
+			return nil
+		case t.primary.Done():
+			return t.finish()
+		case ctx.Err() != nil:
+			return fmt.Errorf("a change is still waiting for the replica hosts %v: %w: %w", t.primary.Waiting(), stateapi.ErrNotReady, ctx.Err())
+		}
+		changed := t.changed
+		t.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+		t.mu.Lock()
+	}
+}
+
+// finish gives the store the new progressMark after a change has reached all replicas. The caller holds mu.
+func (t *task) finish() error {
+	m := progressMark{Number: t.primary.Number(), Epoch: t.config.Epoch, At: make([]replica.Position, t.def.Shards)}
+	for i := range m.At {
+		m.At[i] = t.primary.Position(i)
+	}
+	data, err := json.Marshal(m)
+	if err != nil {
+		return fmt.Errorf("encode the replication progress: %w", err)
+	}
+	t.peers.Store.SetMark(t.def.Name, data)
+	t.parts = nil
+	t.notify()
+	return nil
+}
+
+// split divides a batch into one part for each shard. touched has a bit for each shard whose part is not empty.
+func (t *task) split(kind shard.Kind, batch []byte) (parts [][]byte, touched uint64, err error) {
+	parts = make([][]byte, t.def.Shards)
+	if kind == shard.KindDrop {
+		for i := range parts {
+			parts[i] = []byte{clearPart}
+		}
+		return parts, ^uint64(0) >> (64 - len(parts)), nil
+	}
+	batches := make([]stateapi.Batch, t.def.Shards)
+	if len(batch) > 0 {
+		err = stateapi.Operations(batch, func(op byte, key, value []byte) error {
+			b := &batches[shardOf(key, len(parts))]
+			if b.Len() == 0 { // growing step by step would leave several times the batch as garbage
+				b.Grow((len(batch) + len(batch)/16) / len(parts))
+			}
+			if op == stateapi.OpDelete {
+				b.Delete(key)
+			} else {
+				b.Put(key, value)
+			}
+			return nil
+		})
+	}
+	for i := range batches {
+		parts[i] = batches[i].Bytes()
+		if batches[i].Len() > 0 {
+			touched |= 1 << i
+		}
+	}
+	return parts, touched, err
+}
+
+// shardOf returns the shard that a key belongs to.
+func shardOf(key []byte, shards int) int {
+	_, depth := shardRange(0, shards)
+	return int(segment.Hash(key) >> 1 >> (63 - depth))
+}

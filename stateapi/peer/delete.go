@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file deletes replicas, and the data of a former primary.
+//
+// Only the supervisor that holds data deletes it. There is no delete request in the protocol: Nimbus only writes replica-set records, and
+// each holder compares a freshly read record with the last one that it acted on (replica.Word.Judge). A record that is missing, older or of
+// another history permits nothing. A holder deletes data when:
+//
+//   - a record that covers the data no longer names this host for the shard (Keeper.Forget);
+//   - a record that covers the data says that another primary has opened the state (task.relinquish);
+//   - a record lists the data's history as discarded (Peers.discard in audit.go); or
+//   - no record has accounted for the data during the retention time (Peers.dispute in audit.go).
+//
+// In the first two cases, the holder makes the permitting record durable before it deletes. A record that Nimbus later rebuilds from this
+// holder therefore does not count on the deleted data. A crash in between leaves data that the next check deletes. A host also remembers
+// the highest epoch of the replicas that it has deleted, so that an old primary cannot write to them again.
+//
+// On a full disk the record may stay in memory (Keeper.saveRecords), so that a deletion can still free space.
+//
+// Apart from these cases, data is removed only to make way for newer data of the same task: by a snapshot from the primary (resync.go), at
+// the start of a migration to this machine (task.mayFollow), and when the state has begun again (task.resume and Keeper.define).
+
+package peer
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// newest returns the highest epoch that any replica of a task has seen on this host.
+func (t *hostedTask) newest() uint64 {
+	newest := t.fence
+	for _, s := range t.shards {
+		newest = max(newest, s.Epoch)
+	}
+	return newest
+}
+
+// Forget deletes the replicas that their record no longer places on this machine. readRecord must read the current record from the cluster
+// state. Forget skips the tasks for which a peer has made a request within quietFor, because their primary may know a newer record than
+// this machine.
+func (k *Keeper) Forget(
+	ctx context.Context, self replica.Peer, quietFor time.Duration, readRecord func(context.Context, stateapi.Name) (replica.Word, error),
+) error {
+	k.reserve()
+	began := time.Now()
+	k.mu.Lock()
+	var quiet []stateapi.Definition
+	for _, t := range k.tasks {
+		if len(t.shards) > 0 && began.Sub(t.asked) >= quietFor && began.Sub(t.checked) >= recheckFactor*quietFor {
+			t.checked = began
+			quiet = append(quiet, t.def)
+		}
+	}
+	k.mu.Unlock()
+	for _, def := range quiet {
+		w, err := readRecord(ctx, def.Name)
+		if err != nil {
+			return fmt.Errorf("check for obsolete replicas: %w", err)
+		}
+		if !w.Exists() || k.admit(w) != admitted { // a record that is missing, old or unrelated permits nothing
+			k.requestAudit(def.Name)
+			continue
+		}
+		err = k.dropShards(ctx, def.Name, func(i int, s *hostedShard) bool {
+			t := k.tasks[def.Name]
+			return t.def == def && !t.asked.After(began) && !w.Config.Names(self, i) && w.Config.Epoch >= s.Epoch
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return k.saveRecords(ctx)
+}
+
+// dropShards deletes a task's replicas of the shards for which unneeded returns true. It calls unneeded with mu held.
+func (k *Keeper) dropShards(ctx context.Context, name stateapi.Name, unneeded func(shard int, s *hostedShard) bool) error {
+	h := head{Kind: kindForget}
+	k.mu.Lock()
+	if t := k.tasks[name]; t != nil {
+		h.Task = t.def
+		for i, s := range t.shards {
+			if unneeded(i, s) {
+				h.Items = append(h.Items, item{Shard: i})
+			}
+		}
+	}
+	k.mu.Unlock()
+	if len(h.Items) == 0 {
+		return nil
+	}
+	if err := k.saveRecords(ctx); err != nil { // so that no record rebuilt from this machine's counts on the shards
+		return err
+	}
+	// If a primary starts to use the replicas at this very moment, it is told that they are incomplete, and sends them again.
+	if _, err := k.applyWithReserve(ctx, h, nil); err != nil {
+		return err
+	}
+	k.deleted.Store(true)
+	k.wakeCompactor()
+	k.log.Info("deleted obsolete replicas", zap.Any("state", name), zap.Int("shards", len(h.Items)))
+	return nil
+}
+
+// recheckFactor is the minimum time between two checks of one task by Forget, as a multiple of its quietFor.
+const recheckFactor = 10
+
+// relinquish gives up a state of which this machine is not the primary. It deletes the local data once a record that covers it says that
+// another primary has opened the state. Until then Nimbus may give the state back. Under any other record, the data is left to an audit.
+func (t *task) relinquish(ctx context.Context, c replica.Config) <-chan time.Time {
+	t.mu.Lock()
+	t.stepDown()
+	t.mu.Unlock()
+	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	if err != nil || w.Config.Epoch >= c.Epoch && w.Config.Owner != "" && !w.Config.Opened {
+		return time.After(relinquishPause)
+	}
+	switch {
+	case !t.peers.admits(w):
+		t.peers.requestAudit(t.def.Name)
+	case w.Config.Owner == t.peers.Self:
+		t.peers.Configure(w)
+		return nil
+	default:
+		if err := t.evict(ctx); err != nil {
+			t.peers.log.Warn("cannot delete the local data of a state that has moved to another supervisor",
+				zap.Any("state", t.def.Name), zap.Error(err))
+			return time.After(relinquishPause)
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.config.Epoch == c.Epoch {
+		t.end()
+	}
+	return nil
+}
+
+// evict deletes the state from this machine, after the record that permits it is durable here.
+func (t *task) evict(ctx context.Context) error {
+	if err := t.peers.saveRecords(ctx); err != nil {
+		return err
+	}
+	return t.peers.Store.Evict(ctx, t.def.Name)
+}

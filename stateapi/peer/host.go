@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has a replica host's store of replicas.
+//
+// Every request that changes a replica takes one path, applyDurably: it is appended to the journal, applied to the metadata in memory, and
+// answered once the journal is synced. The invariant is that whatever a host has confirmed survives its crash, including the epoch that
+// fences an old primary. A request that was journaled but not answered may survive too. That is harmless, because a replica recognizes a
+// change that the primary sends again.
+//
+// At startup, Open replays the journal on top of the last checkpoint through the same apply function. A replica whose data is damaged
+// becomes incomplete, so that it answers Gap and its primary sends it again.
+
+package peer
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/journal"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/table"
+)
+
+// Keeper is a replica host: it stores replicas of other machines' shards. Their keys are only on disk, and their metadata is also in
+// memory.
+type Keeper struct {
+	// Table configures the table in which tails are merged. A new primary uses the resulting images as they are. It must be set before Run.
+	Table table.Options
+
+	dir   string
+	log   *zap.Logger
+	dirty chan struct{} // signals Run that there may be something to compact or remove
+
+	crowded chan struct{} // see Crowded
+	local   *Peers        // this machine as a primary, or nil; see FeedFrom
+	deleted atomic.Bool   // replicas were deleted, so a checkpoint can free their part of the journal
+
+	filesMu sync.RWMutex // held for reading while files are read, for writing while they are removed
+
+	mu       sync.Mutex // guards all below; not held while the journal is synced
+	journal  *journal.Journal
+	tasks    map[stateapi.Name]*hostedTask
+	records  *records
+	baseFile uint64                      // the number of the newest base file
+	obsolete []string                    // the files that are scheduled for removal
+	saved    uint64                      // the journal's position at the newest checkpoint
+	asked    time.Time                   // when a peer last made a request
+	sessions map[replica.Peer][]*session // the open connections of each peer
+}
+
+// hostedTask holds the replicas of one task's shards on this host.
+type hostedTask struct {
+	def     stateapi.Definition
+	fence   uint64 // the highest epoch of its deleted replicas; a new replica starts with it, which fences older primaries
+	shards  map[int]*hostedShard
+	asked   time.Time // when a peer last made a request for it; zero if none has since the start
+	checked time.Time // when Forget last checked it
+}
+
+// hostedShard is one replica: a base file or an erasure-coded piece, followed by a tail of parts. The exported fields are stored in the
+// checkpoint.
+type hostedShard struct {
+	replica.Copy
+	replica.Shelf
+	Base      string `json:",omitempty"` // the file's name in the Keeper's directory; empty if there is no full snapshot
+	BaseBytes int64  `json:",omitempty"`
+	Tail      []part `json:",omitempty"` // the committed parts that follow the base
+	Prepared  part   `json:",omitzero"`  // the part of the change Pending
+	Written   part   `json:",omitzero"`  // the part of the change Writing
+
+	damaged uint64 // the stripe whose piece was found to have a bad block
+}
+
+// part locates one shard's part of a batch in the journal.
+type part struct {
+	Position uint64 // the position of the journal entry
+	Offset   int    // the offset in the entry's body
+	Size     int
+	Sum      uint32        // CRC-32C
+	Level    replica.Level `json:",omitzero"`  // in a tail, the level from which a snapshot includes this part
+	File     string        `json:",omitempty"` // if set, the part was spilled to this file, at Offset
+}
+
+// emptyPart is the size of a batch without operations. Shard 0 gets one when a change has no keys for it.
+const emptyPart = 4
+
+// NewKeeper returns a Keeper that stores its replicas in dir.
+func NewKeeper(dir string, log *zap.Logger) *Keeper {
+	return &Keeper{
+		dir: dir, log: log.Named("copies"), dirty: make(chan struct{}, 1), crowded: make(chan struct{}, 1),
+		tasks: map[stateapi.Name]*hostedTask{}, records: newRecords(), sessions: map[replica.Peer][]*session{},
+	}
+}
+
+// Open loads the replicas that an earlier process has left. The caller must keep other processes out of the directory.
+func (k *Keeper) Open() error {
+	if err := os.MkdirAll(k.dir, 0o700); err != nil {
+		return fmt.Errorf("open the replica store: %w", err)
+	}
+	from, err := k.loadCheckpoint()
+	if err != nil {
+		return err
+	}
+	j, err := journal.Open(filepath.Join(k.dir, "journal"), journal.Options{Start: from}, k.log)
+	if err != nil {
+		return fmt.Errorf("open the replica store: %w", err)
+	}
+	k.journal = j
+	for r, err := range j.Read(max(from, j.Start())) {
+		if damage, ok := errors.AsType[*journal.DamageError](err); ok {
+			k.damaged(damage)
+			continue
+		}
+		if err != nil {
+			return fmt.Errorf("read the journal of the replica store: %w", err)
+		}
+		h, body, err := readEntry(r.Body)
+		if err != nil {
+			return fmt.Errorf("read the journal of the replica store at %d: %w", r.Position, err)
+		}
+		if n, err := strconv.ParseUint(strings.TrimPrefix(h.Base, basePrefix), 16, 64); err == nil {
+			k.baseFile = max(k.baseFile, n)
+		}
+		if _, err := k.apply(h, body, part{Position: r.Position, Offset: len(r.Body) - len(body)}); err != nil {
+			return fmt.Errorf("read the journal of the replica store at %d: %w", r.Position, err)
+		}
+	}
+	if j.Start() > from { // the checkpoint is lost; without a new one, the next start would distrust all replicas again
+		k.damaged(&journal.DamageError{File: filepath.Join(k.dir, checkpointFile), End: j.Start()})
+		if err := k.withReserve(func() error { return k.saveCheckpoint(context.Background()) }); err != nil {
+			return err
+		}
+	}
+	k.reserve()
+	return k.sweep()
+}
+
+// Close makes the replicas and the stored records durable, and closes the journal.
+func (k *Keeper) Close(ctx context.Context) error {
+	return errors.Join(k.saveRecords(ctx), k.journal.Close(ctx))
+}
+
+// damaged marks as incomplete the replicas that a damaged stretch of the journal may have concerned. Their primaries send them again.
+func (k *Keeper) damaged(d *journal.DamageError) {
+	k.log.Error("replicas are damaged; their primaries have to send them again", zap.Error(d))
+	for name, t := range k.tasks {
+		if d.Known && d.Tag != tagOf(name) {
+			continue
+		}
+		for _, s := range t.shards {
+			*s = hostedShard{Copy: replica.Copy{Epoch: s.Epoch}, Shelf: replica.Shelf{Pieces: s.Pieces}}
+		}
+	}
+}
+
+// tagOf returns the tag of a task's journal entries, by which damage is attributed to that task alone.
+func tagOf(n stateapi.Name) uint64 {
+	return xxhash.Sum64String(fmt.Sprintf("%q %q %q %d", n.Topology, n.Owner, n.Component, n.Task))
+}
+
+// apply applies a journaled request to the replicas, both while serving and during the replay at startup. at is the position of the body in
+// the journal. The caller holds mu, or is Open.
+func (k *Keeper) apply(h head, body []byte, at part) ([]item, error) {
+	if err := h.check(); err != nil {
+		return nil, err
+	}
+	if h.Kind == kindRecord {
+		k.records.put(h.Task.Name, h.Word)
+		return nil, nil
+	}
+	own := make([]part, len(h.Items))
+	if h.hasParts() {
+		parts, err := split(h.Items, body)
+		if err != nil {
+			return nil, err
+		}
+		for i, p := range parts {
+			own[i] = part{Position: at.Position, Offset: at.Offset, Size: len(p), Sum: sum(p)}
+			at.Offset += len(p)
+		}
+	}
+	t := k.define(h)
+	answers := make([]item, len(h.Items))
+	for i, it := range h.Items {
+		if t.def != h.Task {
+			answers[i] = item{Shard: it.Shard, Epoch: t.newest(), Verdict: replica.Refused}
+			continue
+		}
+		s := t.shards[it.Shard]
+		if h.Kind == kindForget {
+			if s != nil {
+				t.fence = max(t.fence, s.Epoch)
+				k.obsolete = append(k.obsolete, s.files()...)
+				delete(t.shards, it.Shard)
+			}
+			continue
+		}
+		if s == nil {
+			s = &hostedShard{Copy: replica.Copy{Epoch: t.fence}}
+			t.shards[it.Shard] = s
+		}
+		old := *s
+		v, err := s.apply(h, it, own[i])
+		if err != nil {
+			return nil, err
+		}
+		if h.Kind != kindAppend { // appends are frequent, and never free a file
+			kept := s.files()
+			freed := slices.DeleteFunc(old.files(), func(name string) bool { return slices.Contains(kept, name) })
+			k.obsolete = append(k.obsolete, freed...)
+		}
+		answers[i] = item{Shard: it.Shard, Epoch: s.Epoch, Verdict: v, Stripe: s.Stripe, Stale: s.stale()}
+	}
+	return answers, nil
+}
+
+// define finds or creates the task of a request, and gives it the request's definition. It leaves the task unchanged if the request comes
+// from an earlier state with a different number of shards.
+func (k *Keeper) define(h head) *hostedTask {
+	t := k.tasks[h.Task.Name]
+	switch {
+	case t == nil:
+		t = &hostedTask{shards: map[int]*hostedShard{}}
+	case t.def.Shards == h.Task.Shards:
+	case len(h.Items) == 0 || h.Items[0].Epoch < t.newest():
+		return t
+	default: // the state was removed, and has begun again with a different number of shards
+		for _, s := range t.shards {
+			k.obsolete = append(k.obsolete, s.files()...)
+		}
+		t = &hostedTask{fence: t.newest(), shards: map[int]*hostedShard{}}
+	}
+	t.def, k.tasks[h.Task.Name] = h.Task, t
+	return t
+}
+
+func sum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
+
+// applyDurably journals and applies a request, and returns when it is on disk. If also is not nil, it runs under mu directly after the
+// request is applied, before any other request.
+func (k *Keeper) applyDurably(ctx context.Context, h head, body []byte, also func()) ([]item, error) {
+	h.ID = 0
+	encoded, err := json.Marshal(h)
+	if err != nil {
+		return nil, fmt.Errorf("encode a journal entry of a replica: %w", err)
+	}
+	if err := h.check(); err != nil {
+		return nil, err
+	}
+	if h.hasParts() {
+		if _, err := split(h.Items, body); err != nil {
+			return nil, err
+		}
+	}
+	k.mu.Lock()
+	start, end, err := k.journal.Append(tagOf(h.Task.Name), binary.LittleEndian.AppendUint32(nil, uint32(len(encoded))), encoded, body)
+	if err != nil {
+		k.mu.Unlock()
+		return nil, fmt.Errorf("write to the journal of the replica store: %w", k.signalIfFull(err))
+	}
+	answers, err := k.apply(h, body, part{Position: start, Offset: 4 + len(encoded)})
+	if t := k.tasks[h.Task.Name]; t != nil && !h.isOwn() {
+		t.asked = time.Now()
+		k.asked = t.asked
+	}
+	if err == nil && also != nil {
+		also()
+	}
+	k.mu.Unlock()
+	if err != nil {
+		return nil, err
+	}
+	if err := k.journal.Sync(ctx, end); err != nil {
+		return nil, fmt.Errorf("sync the journal of the replica store: %w", err)
+	}
+	k.wakeCompactor()
+	return answers, nil
+}
+
+// readEntry splits a journal entry into its head and its body.
+func readEntry(entry []byte) (head, []byte, error) {
+	if len(entry) < 4 {
+		return head{}, nil, stateapi.ErrCorrupt
+	}
+	n := uint64(binary.LittleEndian.Uint32(entry))
+	if n > uint64(len(entry)-4) {
+		return head{}, nil, stateapi.ErrCorrupt
+	}
+	var h head
+	if err := json.Unmarshal(entry[4:4+n], &h); err != nil {
+		return head{}, nil, fmt.Errorf("%w: %w", stateapi.ErrCorrupt, err)
+	}
+	return h, entry[4+n:], nil
+}
+
+// readPart reads a part and verifies its checksum. The caller holds filesMu.
+func (k *Keeper) readPart(p part) (body []byte, err error) {
+	if p.File != "" {
+		body, err = k.readAt(p.File, int64(p.Offset), p.Size)
+	} else {
+		body, err = k.journal.ReadPart(p.Position, p.Offset, p.Size)
+	}
+	if err == nil && sum(body) != p.Sum {
+		err = stateapi.ErrCorrupt
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read a batch of the journal entry at %d: %w", p.Position, asDamage(err))
+	}
+	return body, nil
+}
+
+// wakeCompactor asks Run to check for something to compact or remove.
+func (k *Keeper) wakeCompactor() {
+	select {
+	case k.dirty <- struct{}{}:
+	default:
+	}
+}

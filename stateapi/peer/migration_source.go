@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is the source's side of a migration. It sends the target a snapshot of the state, and then the new changes each time that the
+// target asks. migration_target.go describes the protocol.
+
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+// The requests of a migration target, which uses a connection of its own.
+const (
+	kindFollow = "follow" // answered with all images, the changes since the mark, and a last frame with Base
+	kindTail   = "tail"   // answered with the changes since the last answer, and a last frame with the mark
+)
+
+// tailWait is how long the source holds a kindTail request while there is no new change.
+const tailWait = time.Second
+
+// migrationHead holds the fields of a frame's head that only migrations use.
+type migrationHead struct {
+	Since uint64 `json:"since,omitempty"` // in kindFollow, identifies the attempt
+
+	Shard int  `json:"shard,omitempty"` // the body is a chunk of an image of this shard
+	Whole bool `json:"whole,omitempty"` // the chunk is the last of its image
+
+	Change *shard.Change `json:"change,omitempty"` // the body is this change's batch
+	Base   *shard.Finish `json:"base,omitempty"`   // the body is the prepared batch
+
+	Mark     []byte `json:"mark,omitempty"`
+	Unmarked int    `json:"unmarked,omitempty"`
+	Yielded  bool   `json:"yielded,omitempty"` // the source has stopped, so no change follows
+}
+
+// FeedFrom connects the Keeper with the Peers of the same machine. The Keeper then serves migrations of the states for which p is the
+// primary, and stores p's replica-set records. It must be called before Serve.
+func (k *Keeper) FeedFrom(p *Peers) { k.local, p.host = p, k }
+
+// migrationSource is the state of the migration that one connection serves.
+type migrationSource struct {
+	mu    sync.Mutex // held while a request is answered; guards all below
+	task  *task
+	since uint64
+	feed  *shard.Feed // nil until kindFollow has opened it
+}
+
+// close must be called only after all requests have ended.
+func (f *migrationSource) close() {
+	if f.feed != nil {
+		f.feed.Close()
+	}
+}
+
+// serveMigration answers a request of a migration target. It returns an error only if the connection has failed.
+func (v *serverConn) serveMigration(ctx context.Context, h head) error {
+	f := &v.source
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	send := func(answer head, body []byte) error {
+		answer.ID = h.ID
+		return v.write(answer, body)
+	}
+	var err error
+	switch {
+	case h.Kind == kindFollow && f.feed == nil && v.host.local != nil:
+		err = f.begin(ctx, v.host.local, h, send)
+	case h.Kind == kindTail && f.feed != nil:
+		err = f.tail(ctx, send)
+	default:
+		err = fmt.Errorf("request %q is out of turn", h.Kind)
+	}
+	if err != nil {
+		return send(head{Error: err.Error(), Last: true}, nil)
+	}
+	return nil
+}
+
+var errNoMigration = errors.New("this supervisor is not the source of an active migration of the state")
+
+// begin answers kindFollow. It starts to collect changes before it exports the images, so that no change falls between the two.
+func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func(head, []byte) error) error {
+	t := p.find(h.Task.Name)
+	if t == nil || t.def != h.Task {
+		return errNoMigration
+	}
+	f.task, f.since = t, h.Migration.Since
+	waiting, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	// The target may have received its notification before this machine did.
+	t.await(waiting, func() bool { return t.config.Epoch >= f.since && t.primary != nil })
+	if _, _, err := f.stage(); err != nil {
+		return err
+	}
+	feed, base, unmarked, err := p.Store.Feed(t.def.Name, "heir")
+	if err != nil {
+		return err
+	}
+	f.feed = feed
+	for i := range int(t.def.Shards) {
+		err := p.Store.ExportShard(ctx, t.def.Name, i, func(image []byte) error { return p.feedImage(ctx, i, image, send) })
+		if err != nil {
+			return err
+		}
+	}
+	if err := feedChanges(unmarked, send); err != nil {
+		return err
+	}
+	pending := base.Pending
+	base.Pending = nil
+	return send(head{Migration: migrationHead{Base: &base}, Last: true}, pending)
+}
+
+// feedImage sends an image in chunks, within the bandwidth limit for new replicas.
+func (p *Peers) feedImage(ctx context.Context, shard int, image []byte, send func(head, []byte) error) error {
+	left := len(image)
+	out := chunkWriter{ctx: ctx, peers: p, send: func(piece []byte) error {
+		left -= len(piece)
+		return send(head{Migration: migrationHead{Shard: shard, Whole: left == 0}}, piece)
+	}}
+	for piece := range slices.Chunk(image, chunk) {
+		if err := out.piece(piece); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func feedChanges(changes []shard.Change, send func(head, []byte) error) error {
+	for _, c := range changes {
+		batch := c.Batch
+		c.Batch = nil
+		if err := send(head{Migration: migrationHead{Change: &c}}, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stage reports whether the source has stopped accepting changes. The channel is closed when that may have changed.
+func (f *migrationSource) stage() (yielded bool, changed <-chan struct{}, err error) {
+	t := f.task
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	h := t.config.Heir
+	if t.primary == nil || t.config.Owner != t.peers.Self || !h.Active() || h.Since != f.since {
+		return false, nil, errNoMigration
+	}
+	return h.Stage == replica.Yielding, t.changed, nil
+}
+
+// tail answers kindTail as soon as there is a new change, the source yields, or tailWait has passed.
+func (f *migrationSource) tail(ctx context.Context, send func(head, []byte) error) error {
+	yielded, changed, err := f.stage()
+	if err == nil && !yielded {
+		select {
+		case <-f.feed.More():
+		case <-changed:
+		case <-time.After(tailWait):
+		case <-ctx.Done():
+		}
+		yielded, _, err = f.stage()
+	}
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	tail, err := f.feed.Take(ctx, yielded)
+	if err == nil {
+		err = feedChanges(tail.Changes, send)
+	}
+	if err != nil {
+		return err
+	}
+	return send(head{Migration: migrationHead{Mark: tail.Mark, Unmarked: tail.Unmarked, Yielded: yielded}, Last: true}, nil)
+}
+
+// await returns when done reports true, the task is retired, or ctx ends. It calls done with mu held.
+func (t *task) await(ctx context.Context, done func() bool) {
+	for ctx.Err() == nil {
+		t.mu.Lock()
+		over, changed := t.retired || done(), t.changed
+		t.mu.Unlock()
+		if over {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}

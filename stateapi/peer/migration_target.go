@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is the target's side of a migration, which moves a state away from a live primary, the source, without using its replicas.
+// replica.Stage lists the stages.
+//
+//  1. The target checks in a freshly read record that the attempt is still at its start, and deletes whatever its store has under the
+//     state's name.
+//  2. It fetches a snapshot with kindFollow, and writes it to its disk.
+//  3. It fetches and journals the new changes with kindTail, again and again. The source never waits for it. Once it has nearly caught up,
+//     it reports Following.
+//  4. When the task is assigned to the target, the source yields: it refuses new changes, and marks its next answer as the last.
+//  5. The target reports Complete, and Nimbus makes it the primary. It then opens the state as after a restart (open.go).
+//
+// The invariant is that the target reports Complete only when its disk has every change that the source has acknowledged, and the source
+// can acknowledge no more. Until the switch the source remains the primary and keeps all its data, so a failure of the target loses
+// nothing. A target that restarts after the stage Copying does not resume, but reports the attempt as failed.
+
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+const (
+	// A target has caught up when an answer has no more changes than one Storm checkpoint makes, or is small enough to be applied in a few
+	// milliseconds.
+	shortTail      = 2
+	shortTailBytes = 1 << 20
+	// maxImageBytes bounds an image, which includes the long values of its segment.
+	maxImageBytes = 1 << 30
+)
+
+// runMigration is the step of a migration target. It makes each attempt only once, and afterwards repeats its report. After a report of
+// Complete, Nimbus may make this machine the primary at any moment, so the mirror must stay as it is until a record shows the outcome.
+func (t *task) runMigration(ctx context.Context, c replica.Config) <-chan time.Time {
+	if t.migration.Since != c.Heir.Since {
+		t.migration = c.Heir
+		t.migration.Stage = replica.Complete
+		if err := t.follow(ctx, c); err != nil {
+			t.migration.Stage, t.migration.Why = replica.Failed, fmt.Sprintf("%.300s", err)
+			t.peers.log.Info("migration of a state to this supervisor failed", zap.Any("state", t.def.Name), zap.Error(err))
+		}
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	return t.report(ctx, replica.Report{Heir: t.migration})
+}
+
+// follow mirrors the state until the source yields. It returns nil when this machine's disk has every change that the source will ever
+// have.
+func (t *task) follow(ctx context.Context, c replica.Config) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watching.Go(func() {
+		t.await(ctx, func() bool { return t.config.Heir.Since != c.Heir.Since || !t.config.Heir.Active() })
+		cancel()
+	})
+	if err := t.mayFollow(ctx, c.Heir); err != nil {
+		return err
+	}
+	p, began := t.peers, time.Now()
+	// The link uses a name of its own, because a newer generation would end this machine's other connections to the source.
+	l := &link{
+		key:     p.Key,
+		addr:    func(ctx context.Context) (string, error) { return p.Control.Addr(ctx, c.Owner) },
+		buffers: make(chan []byte, 4),
+		hello:   head{Kind: kindHello, From: p.Self + replica.Peer("/"+t.def.Key()), Generation: began.UnixNano()},
+	}
+	defer l.close()
+	mirror, err := t.mirror(ctx, l, c.Heir.Since)
+	if err != nil {
+		return fmt.Errorf("copy from the source: %w", err)
+	}
+	p.log.Info("state is mirrored for a move", zap.Any("state", t.def.Name), zap.Duration("took", time.Since(began)))
+	for reported := false; ; {
+		a, err := takeTail(ctx, l, mirror)
+		switch {
+		case err != nil:
+			return fmt.Errorf("follow the source: %w", err)
+		case a.Yielded:
+			return nil
+		case !reported && (len(a.changes) <= shortTail || a.bytes <= shortTailBytes):
+			h := replica.Heir{Since: c.Heir.Since, Stage: replica.Following}
+			reported = p.Control.Report(ctx, replica.Report{Def: t.def, From: p.Self, Heir: h}) == nil
+		}
+	}
+}
+
+// mayFollow checks that the store's data under the state's name may be replaced, and deletes it. It reads the record again because the
+// notification may be older than this process, and this machine may be the primary by now.
+func (t *task) mayFollow(ctx context.Context, h replica.Heir) error {
+	select {
+	case <-t.peers.Store.Ready():
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	if err != nil {
+		return err
+	}
+	if now := w.Config.Heir; now.Since != h.Since || now.Stage != replica.Copying {
+		return errors.New("the target has restarted, or was notified of the migration too late")
+	}
+	t.mu.Lock()
+	t.stepDown() // the state may be returning before this machine has stepped down as its primary
+	t.mu.Unlock()
+	return t.peers.Store.Evict(ctx, t.def.Name)
+}
+
+// mirror fetches the source's snapshot into memory, and writes it to disk.
+func (t *task) mirror(ctx context.Context, l *link, since uint64) (*shard.Mirror, error) {
+	store, err := t.peers.Store.BeginAdoption(t.def)
+	if err != nil {
+		return nil, err
+	}
+	defer store.Cancel()
+	var image []byte
+	request := head{Kind: kindFollow, Task: t.def, Migration: migrationHead{Since: since}}
+	a, err := askSource(ctx, l, request, func(f migrationHead, piece []byte) error {
+		if f.Shard < 0 || f.Shard >= int(t.def.Shards) || len(image) > maxImageBytes {
+			return fmt.Errorf("the source sent an invalid image (shard %d, %d bytes so far): %w", f.Shard, len(image), stateapi.ErrCorrupt)
+		}
+		image = append(image, piece...)
+		if !f.Whole {
+			return nil
+		}
+		err := store.Install(f.Shard, image)
+		image = image[:0]
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if a.Base == nil || len(image) > 0 {
+		return nil, fmt.Errorf("the source's snapshot is truncated: %w", stateapi.ErrCorrupt)
+	}
+	if a.Base.Prepared {
+		a.Base.Pending = a.body
+	}
+	return store.Mirror(ctx, *a.Base, a.changes)
+}
+
+// takeTail fetches the source's next changes, and applies them to the mirror.
+func takeTail(ctx context.Context, l *link, mirror *shard.Mirror) (sourceAnswer, error) {
+	a, err := askSource(ctx, l, head{Kind: kindTail}, nil)
+	if err != nil {
+		return a, err
+	}
+	return a, mirror.Apply(ctx, shard.Tail{Changes: a.changes, Mark: a.Mark, Unmarked: a.Unmarked})
+}
+
+// sourceAnswer holds the changes of one answer, and its last frame.
+type sourceAnswer struct {
+	migrationHead
+	body    []byte
+	changes []shard.Change
+	bytes   int // the total cost of changes
+}
+
+// askSource sends a request to the source and reads the whole answer. It passes chunks of images to piece, which must not retain them. If
+// piece is nil, the answer must have none.
+func askSource(ctx context.Context, l *link, request head, piece func(migrationHead, []byte) error) (a sourceAnswer, err error) {
+	x, err := l.begin(ctx, request)
+	if err != nil {
+		return a, err
+	}
+	defer x.end()
+	for {
+		waiting, cancel := context.WithTimeout(ctx, chunkTimeout)
+		h, body, err := x.next(waiting)
+		cancel()
+		switch {
+		case err != nil:
+			return a, err
+		case h.Last:
+			a.migrationHead, a.body = h.Migration, body
+			return a, nil
+		case h.Migration.Change != nil && a.bytes <= shard.MostFed:
+			h.Migration.Change.Batch = body
+			a.changes = append(a.changes, *h.Migration.Change)
+			a.bytes += h.Migration.Change.Cost()
+		case h.Migration.Change == nil && piece != nil:
+			if err := piece(h.Migration, body); err != nil {
+				return a, err
+			}
+			x.used(body)
+		default:
+			return a, fmt.Errorf("the source sent more data than was requested: %w", stateapi.ErrCorrupt)
+		}
+	}
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file opens a state on its primary: at its creation, and after a restart, a recovery or a migration.
+//
+// The store keeps a progressMark, which says how far the replicas had come, and the changes that it journaled after that mark. A primary
+// begins a change only when the previous one is on all replicas, so only the last of them can be missing anywhere. The primary resends that
+// change before clients can use the state. A crash during this changes nothing, because the replicas recognize a change that they already
+// have.
+
+package peer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+// resume opens a state that the record says is on this machine's disk. If the data is missing, or is damaged and has replicas, it reports
+// the loss so that Nimbus starts a recovery.
+func (t *task) resume(ctx context.Context) error {
+	// The record is read again, because Nimbus may have acted on a report of an earlier process. The primary must know the result, such as
+	// a learner that it now has to wait for, before it acknowledges anything.
+	w, err := t.peers.Control.Word(ctx, t.def.Name)
+	if err != nil {
+		return err
+	}
+	c := w.Config
+	if w.Def != t.def || c.Owner != t.peers.Self || !c.Opened || !t.peers.admits(w) {
+		t.mu.Lock()
+		t.config = replica.Config{}
+		t.mu.Unlock()
+		return nil
+	}
+	select {
+	case <-t.peers.Store.Ready():
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	r, err := t.peers.Store.Resume(ctx, t.def.Name)
+	if err != nil {
+		return err
+	}
+	if began := beganIn(r); began != 0 && began < c.Begun {
+		if err := t.peers.Store.Evict(ctx, t.def.Name); err != nil {
+			return fmt.Errorf("remove what an earlier state has left: %w", err)
+		}
+		r = shard.Resumed{}
+	}
+	lost := !r.Found && c.Epoch > c.Begun
+	// A damaged state without replicas is kept, and the store refuses to open it. An operator may have a better remedy than to begin empty.
+	if r.Damaged {
+		lost = slices.ContainsFunc(c.Copies, func(p []replica.Peer) bool { return len(p) > 0 })
+	}
+	if lost {
+		if err := t.peers.Control.Report(ctx, replica.Report{Def: t.def, From: t.peers.Self, Epoch: c.Epoch, Lost: true}); err != nil {
+			return err
+		}
+		return fmt.Errorf("the state is missing or damaged on this supervisor's disk; recovering it from its replicas: %w", stateapi.ErrNotReady)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case t.retired:
+		return errRetired
+	case t.config.Epoch > c.Epoch: // a newer record has arrived meanwhile and must not be overwritten; step runs again
+		return nil
+	}
+	t.record = &w
+	return t.open(c, r)
+}
+
+// beganIn returns an epoch in which the store's data was written, or 0 if it has never been replicated.
+func beganIn(r shard.Resumed) uint64 {
+	var m progressMark
+	var n changeNote
+	switch {
+	case json.Unmarshal(r.Mark, &m) == nil:
+		return m.Epoch
+	case len(r.Changes) > 0 && json.Unmarshal(r.Changes[0].Note, &n) == nil:
+		return replica.EpochOf(n.Record.Number)
+	}
+	return 0
+}
+
+// open rebuilds the primary from the store's mark and the changes journaled after it. The last of those becomes the change in progress. The
+// caller holds mu.
+func (t *task) open(c replica.Config, r shard.Resumed) error {
+	m := progressMark{Number: replica.FirstNumber(c.Epoch), Epoch: c.Epoch, At: make([]replica.Position, t.def.Shards)}
+	if len(r.Mark) > 0 {
+		if err := json.Unmarshal(r.Mark, &m); err != nil || len(m.At) != int(t.def.Shards) {
+			return fmt.Errorf("decode the replication progress: %w", stateapi.ErrCorrupt)
+		}
+	}
+	var last changeNote
+	var change shard.Change
+	for _, change = range r.Changes {
+		advance(m.At, last.Record)
+		if err := json.Unmarshal(change.Note, &last); err != nil {
+			return fmt.Errorf("decode the number of a journaled change: %w: %w", stateapi.ErrCorrupt, err)
+		}
+	}
+	var err error
+	if t.parts, _, err = t.split(change.Kind, change.Batch); err != nil {
+		return err
+	}
+	if t.prepared, _, err = t.split(shard.KindPrepare, r.Pending); err != nil {
+		return err
+	}
+	t.primary = replica.NewOwner(m.At, m.Number, last.Record)
+	t.config = c
+	t.apply()
+	t.sendDue()
+	return nil
+}
+
+// advance moves the shards' positions past a change that is known to be on all replicas.
+func advance(at []replica.Position, r replica.Record) {
+	for i := range at {
+		if r.Touches(i) {
+			at[i].Advance(r)
+			at[i].Settle() // the primary began another change, so this one is final
+		}
+	}
+}
+
+// stepDown closes the state on this machine. Whoever is waiting for a change gets stateapi.ErrFenced. The caller holds mu.
+func (t *task) stepDown() {
+	t.primary, t.parts, t.prepared, t.writing = nil, nil, nil, false
+	for _, in := range t.installs {
+		in.cancel()
+	}
+	t.wakeWaiters()
+}
+
+// ready waits until the state can be read here, and any change that an earlier process left in progress is on all replicas.
+func (t *task) ready(ctx context.Context) error {
+	t.mu.Lock()
+	if !t.asked {
+		t.asked = true
+		t.notify()
+	}
+	t.mu.Unlock()
+	for {
+		t.mu.Lock()
+		switch {
+		case t.retired:
+			t.mu.Unlock()
+			return errRetired
+		case t.primary != nil && t.primary.Fenced():
+			t.mu.Unlock()
+			return stateapi.ErrFenced
+		case t.primary != nil && (t.primary.Current().Number == 0 || t.writing):
+			t.mu.Unlock()
+			return nil
+		case t.primary != nil:
+			err := t.awaitReplicas(ctx)
+			t.mu.Unlock()
+			return err
+		case t.config.Epoch != 0 && t.config.Owner == t.peers.Self && t.config.Epoch == t.adopted:
+			t.mu.Unlock()
+			return nil // it can be read, but Begin accepts no change yet
+		case t.config.Epoch != 0 && t.config.Owner != t.peers.Self && !t.config.Heir.Is(t.peers.Self):
+			primary, epoch := t.config.Owner, t.config.Epoch
+			t.mu.Unlock()
+			return t.requestState(ctx, primary, epoch)
+		}
+		changed, fault := t.changed, t.fault
+		t.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return errors.Join(stateapi.ErrNotReady, fault)
+		}
+	}
+}
+
+// requestState tells Nimbus that a client here wants a state whose primary is another supervisor. Nimbus decides according to the task's
+// assignment.
+func (t *task) requestState(ctx context.Context, primary replica.Peer, epoch uint64) error {
+	if err := t.peers.Control.Report(ctx, replica.Report{Def: t.def, From: t.peers.Self, Epoch: epoch, Wanted: true}); err != nil {
+		return errors.Join(stateapi.ErrNotReady, err)
+	}
+	return fmt.Errorf("the state's primary is supervisor %q: %w", primary, stateapi.ErrNotReady)
+}

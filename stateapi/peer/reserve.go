@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps a replica host working on a full disk, and signals that the disk is full.
+
+package peer
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// The reserve is a file that holds space for what a replica host must journal even on a full disk: that it has sealed replicas, and that it
+// has deleted them.
+const (
+	reserveFile  = "reserve"
+	reserveBytes = 1 << 20
+	// reserveStep is how much is released at a time, since other writers may take whatever is free.
+	reserveStep = 32 << 10
+)
+
+// reserve refills the reserve. If there is no space for that, the next call tries again.
+func (k *Keeper) reserve() {
+	if f, err := os.OpenFile(filepath.Join(k.dir, reserveFile), os.O_CREATE|os.O_WRONLY, 0o600); err == nil {
+		_ = platform.Allocate(f, reserveBytes)
+		_ = f.Close()
+	}
+}
+
+// withReserve runs a write. As long as that fails for lack of space, it releases more of the reserve and tries again.
+func (k *Keeper) withReserve(write func() error) error {
+	path := filepath.Join(k.dir, reserveFile)
+	for {
+		err := write()
+		if !noRoom(err) {
+			return err
+		}
+		left, fault := os.Stat(path)
+		if fault != nil || left.Size() == 0 || os.Truncate(path, max(left.Size()-reserveStep, 0)) != nil {
+			return err
+		}
+	}
+}
+
+// applyWithReserve is applyDurably for a request without a body that may use the reserve.
+func (k *Keeper) applyWithReserve(ctx context.Context, h head, also func()) (items []item, err error) {
+	err = k.withReserve(func() (err error) {
+		items, err = k.applyDurably(ctx, h, nil, also)
+		return err
+	})
+	return items, err
+}
+
+func noRoom(err error) bool {
+	return errors.Is(err, stateapi.ErrNoRoom) || errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
+}
+
+// signalIfFull signals Crowded if err means that the disk is full. It returns err.
+func (k *Keeper) signalIfFull(err error) error {
+	if noRoom(err) {
+		select {
+		case k.crowded <- struct{}{}:
+		default:
+		}
+	}
+	return err
+}
+
+// Crowded receives a value when a replica could not be written because the disk is full.
+func (k *Keeper) Crowded() <-chan struct{} { return k.crowded }

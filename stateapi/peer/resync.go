@@ -1,0 +1,348 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file sends a snapshot to a replica that is new, damaged or too far behind, while commits continue.
+//
+//  1. The primary starts to queue the shard's changes, and then exports and sends its images.
+//  2. It waits until the change that was in progress at the end of the export is certain to survive, because the images may contain some of
+//     its keys (stateapi/replica/snapshot.go).
+//  3. It sends the last frame, on which the host replaces its replica in one journal entry.
+//  4. It sends the queued changes and a sync. From then on, commits wait for this replica.
+//
+// A failure before step 3 leaves the host's old replica untouched. A later one leaves a replica that is behind, which the next sync
+// detects.
+
+package peer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// install is the transfer of one shard to a host: a snapshot, and then the changes that were made meanwhile.
+type install struct {
+	cancel  context.CancelFunc
+	waits   bool           // it is waiting for its turn, so there is no snapshot yet
+	stripe  replica.Stripe // the stripe of the snapshot, if that is coded
+	pending []byte         // the part that is prepared at the snapshot's position
+	queue   []queued       // the changes since the snapshot began that are still to be sent
+	bytes   int            // the size of the parts in queue
+}
+
+type queued struct {
+	record   replica.Record
+	previous uint64
+	part     []byte
+}
+
+// maxQueuedBytes bounds the changes that may queue up behind a snapshot. Beyond it, the transfer is cancelled.
+const maxQueuedBytes = 128 << 20
+
+// add queues a change behind the snapshot, if it touches the shard.
+func (in *install) add(r replica.Record, previous uint64, part []byte, shard int) {
+	if in.waits || !r.Touches(shard) {
+		return
+	}
+	if !hasBatch(r) {
+		part = nil
+	}
+	in.queue = append(in.queue, queued{record: r, previous: previous, part: part})
+	in.bytes += len(part)
+	if in.bytes > maxQueuedBytes {
+		in.cancel()
+	}
+}
+
+// stored returns the position of a snapshot that begins now. It includes the change in progress once that is journaled. The caller holds
+// mu.
+func (t *task) stored(shard int) replica.Position {
+	if t.writing {
+		return t.primary.Position(shard)
+	}
+	return t.primary.Ahead(shard)
+}
+
+// newInstall starts to collect the changes that a replica needs after a snapshot that begins now. The caller holds mu.
+func (t *task) newInstall(at replicaID, cancel context.CancelFunc) *install {
+	in := &install{cancel: cancel}
+	t.installs[at] = in
+	if t.stored(at.shard).Pending.Number != 0 {
+		in.pending = t.prepared[at.shard]
+	}
+	return in
+}
+
+// endInstall forgets an install, unless another has taken its place. The caller holds mu.
+func (t *task) endInstall(at replicaID, in *install) {
+	if t.installs[at] == in {
+		delete(t.installs, at)
+	}
+}
+
+// install starts to send a full snapshot of a shard to a host. The caller holds mu.
+func (t *task) install(at replicaID) {
+	if t.installs[at] != nil {
+		return
+	}
+	primary, in := t.primary, &install{cancel: func() {}, waits: true}
+	t.installs[at] = in
+	t.peers.spawn(func(ctx context.Context) {
+		turns := t.peers.remote(at.peer).installs
+		select {
+		case turns <- struct{}{}:
+			defer func() { <-turns }()
+		case <-ctx.Done():
+			return
+		}
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		began := time.Now()
+		var err error
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.primary == primary && t.config.Names(at.peer, at.shard) {
+			in = t.newInstall(at, cancel)
+			position := t.stored(at.shard)
+			t.mu.Unlock()
+			err = t.transfer(ctx, primary, at, position, in)
+			t.mu.Lock()
+		}
+		t.endInstall(at, in)
+		if err != nil && t.primary == primary {
+			t.peers.log.Info("cannot send a snapshot to a replica host; trying again",
+				zap.Any("state", t.def.Name), zap.Int("shard", at.shard), zap.String("peer", string(at.peer)),
+				zap.Duration("after", time.Since(began)), zap.Error(err))
+			t.pause(at.peer)
+		}
+		t.sendDue()
+		t.notify()
+	})
+}
+
+// transfer sends a snapshot that includes at least position, and then all later changes, until the replica is in sync.
+func (t *task) transfer(ctx context.Context, primary *replica.Owner, at replicaID, position replica.Position, in *install) error {
+	r := t.peers.remote(at.peer)
+	_, bulk := r.links()
+	err := t.sendImages(ctx, primary, bulk, at, position, in.pending)
+	if err == nil {
+		err = t.catchUp(ctx, primary, bulk, at, in)
+	}
+	if needsReset(err) {
+		r.reset(bulk)
+	}
+	return err
+}
+
+// needsReset reports whether a request may still be in flight after an error, so that the connection must be reset.
+func needsReset(err error) bool {
+	return err != nil && !errors.Is(err, errRefused) && !errors.Is(err, errNotTaken) &&
+		!errors.Is(err, errNotMember) && !errors.Is(err, errWithheld)
+}
+
+var errWithheld = errors.New("the snapshot is out of date, or may contain a change that is not on all replicas")
+
+// release waits until replicas may use a snapshot that has been exported; see replica.Owner.Certain. allow makes the final decision, with
+// mu held.
+func (t *task) release(ctx context.Context, primary *replica.Owner, shard int, allow func() bool) error {
+	t.mu.Lock()
+	under := primary.Current()
+	t.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	t.await(ctx, func() bool { return t.primary != primary || primary.Certain(shard, under) })
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if ctx.Err() != nil || t.primary != primary || !allow() {
+		return errWithheld
+	}
+	return nil
+}
+
+// catchUp sends the changes that were made since a replica's snapshot began, until the replica is in sync.
+func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, in *install) error {
+	for {
+		t.mu.Lock()
+		queue := in.queue
+		in.queue, in.bytes = nil, 0
+		it := item{Shard: at.shard, Position: primary.Position(at.shard)}
+		if current := primary.Current(); !t.writing && current.Touches(at.shard) {
+			it.Current = current.Number
+		}
+		t.mu.Unlock()
+		for _, q := range queue {
+			it := item{Shard: at.shard, Previous: q.previous, Size: len(q.part)}
+			h := head{Kind: kindAppend, Task: t.def, Record: q.record, Items: []item{it}}
+			if _, err := t.callInEpoch(ctx, primary, at, bulk, h, q.part); err != nil {
+				return err
+			}
+		}
+		epoch, err := t.callInEpoch(ctx, primary, at, bulk, head{Kind: kindSync, Task: t.def, Items: []item{it}}, nil)
+		if err != nil {
+			return err
+		}
+		t.mu.Lock()
+		there := len(in.queue) == 0 && primary.Position(at.shard).Last == it.Position.Last
+		if there && t.primary == primary {
+			primary.Holds(at.peer, at.shard, in.stripe)
+			primary.Synced(at.peer, at.shard, epoch, it.Position)
+			delete(t.installs, at)
+			t.sendDue()
+			t.notify()
+		}
+		t.mu.Unlock()
+		if there {
+			return nil
+		}
+	}
+}
+
+// callInEpoch sends a request about one shard under the newest epoch, and returns that epoch. If the replica does not accept the request
+// and a newer epoch has begun meanwhile, it tries again.
+func (t *task) callInEpoch(
+	ctx context.Context, primary *replica.Owner, at replicaID, l *link, h head, body []byte,
+) (epoch uint64, err error) {
+	for {
+		newest, ok := t.epochOf(primary, at)
+		switch {
+		case !ok:
+			return 0, errNotMember
+		case newest == epoch:
+			return 0, err
+		}
+		epoch, h.Items[0].Epoch = newest, newest
+		if h.beginsEpoch() {
+			h.Word = t.currentRecord()
+		}
+		if err = expect(ctx, l, h, body); !errors.Is(err, errNotTaken) {
+			return epoch, err
+		}
+	}
+}
+
+// epochOf returns the current epoch, and whether this machine is still to send the shard to the host. Nimbus may change the record while a
+// snapshot is in transit.
+func (t *task) epochOf(primary *replica.Owner, at replicaID) (epoch uint64, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := &t.config
+	hosts := slices.Concat(forShard(c.Copies, at.shard), forShard(c.Joining, at.shard), forShard(c.Learners, at.shard))
+	member := slices.Contains(hosts, at.peer)
+	return t.config.Epoch, member && t.primary == primary && t.config.Owner == t.peers.Self
+}
+
+var errNotMember = errors.New("the replica set has changed during the transfer")
+
+var errNotTaken = errors.New("the replica did not accept the request")
+
+// expect sends a request about one shard, and returns errNotTaken unless the replica accepts it.
+func expect(ctx context.Context, l *link, h head, body ...[]byte) error {
+	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
+	defer cancel()
+	answer, err := l.call(ctx, h, body...)
+	if err != nil {
+		return err
+	}
+	if v := verdictOf(answer, 0, h.Items[0].Shard); v != replica.Taken {
+		return fmt.Errorf("%s: %w: %d", h.Kind, errNotTaken, v)
+	}
+	return nil
+}
+
+// sendImages replaces a host's replica with a full snapshot. The host switches to it only on the last frame, which is withheld until the
+// snapshot is released.
+func (t *task) sendImages(
+	ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, position replica.Position, pending []byte,
+) error {
+	last := head{Kind: kindInstall, Task: t.def, Last: true, Items: []item{{Shard: at.shard, Position: position, Size: len(pending)}}}
+	var x *exchange
+	t.mu.Lock()
+	awaited := slices.Contains(forShard(t.config.Copies, at.shard), at.peer)
+	t.mu.Unlock()
+	out := &chunkWriter{ctx: ctx, peers: t.peers, urgent: awaited, send: func(piece []byte) (err error) {
+		if x == nil {
+			x, err = bulk.begin(ctx, head{Kind: kindInstall}, piece)
+			return err
+		}
+		return x.more(head{Kind: kindInstall}, piece)
+	}}
+	err := t.peers.Store.ExportShard(ctx, t.def.Name, at.shard, out.image)
+	if err == nil {
+		err = out.flush()
+	}
+	if err == nil {
+		err = t.release(ctx, primary, at.shard, func() bool { return primary.Release(at.shard, position, at.peer) })
+	}
+	epoch, member := t.epochOf(primary, at)
+	last.Items[0].Epoch = epoch
+	if err == nil && !member {
+		err = errNotMember
+	}
+	switch {
+	case x == nil && err != nil:
+		return err
+	case x == nil:
+		return expect(ctx, bulk, last, pending)
+	}
+	defer x.end()
+	if err != nil {
+		// A last frame without a shard makes the host drop what it received, as does a broken connection.
+		_ = x.more(head{Kind: kindInstall, Last: true})
+		return err
+	}
+	if err := x.more(last, pending); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
+	defer cancel()
+	answer, _, err := x.next(ctx)
+	if err == nil && verdictOf(answer, 0, at.shard) != replica.Taken {
+		err = errNotTaken
+	}
+	return err
+}
+
+// chunkWriter cuts images into frames, and observes the bandwidth limit.
+type chunkWriter struct {
+	ctx   context.Context //nolint:containedctx // a chunkWriter serves a single transfer
+	peers *Peers
+	send  func(piece []byte) error
+	buf   []byte
+
+	urgent bool // commits are waiting for this replica, so throttling it would only slow the streams
+}
+
+// image adds an image, preceded by its length as a u64.
+func (p *chunkWriter) image(image []byte) error {
+	p.buf = appendImage(p.buf, image)
+	left := p.buf
+	for ; len(left) >= chunk; left = left[chunk:] {
+		if err := p.piece(left[:chunk]); err != nil {
+			return err
+		}
+	}
+	p.buf = p.buf[:copy(p.buf, left)]
+	return nil
+}
+
+func (p *chunkWriter) flush() error {
+	if len(p.buf) == 0 {
+		return nil
+	}
+	return p.piece(p.buf)
+}
+
+func (p *chunkWriter) piece(b []byte) error {
+	if p.urgent {
+		return p.send(b)
+	}
+	if err := p.peers.pace(p.ctx, len(b)); err != nil {
+		return err
+	}
+	return p.send(b)
+}
