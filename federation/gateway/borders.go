@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps a border running for each topology that spans sites.
+// This file runs one border for each multi-site topology, and replaces it when a placement changes the routes.
+//
+// The invariant is that only one border at a time uses a topology's ports and buffers. The old border is first retired, which
+// hands its workers' connections to the new one, and the new one starts only after the old one has ended. Buffers hold tuples
+// that have already been acked to their spouts, so they are deleted only when the topology is known to have ended. A crash at
+// any point leaves them on the disk, where the next border finds them.
 
 package gateway
 
@@ -26,78 +31,82 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// retryPause is the wait before spans are read again, or a border is started again.
+// retryPause is the wait before a failed operation is tried again.
 const retryPause = 2 * time.Second
 
-// post is one topology's border under one placement, over all its starts.
-type post struct {
-	version string
+// borderRunner runs a topology's border for one version of the routes, and outlives the restarts of that border.
+type borderRunner struct {
+	version string // Placement.Routes
 	stop    context.CancelFunc
-	ended   chan struct{}
+	ended   chan struct{} // closed when the runner has stopped and released the ports and buffers
 
-	border *border.Border // guarded by Gateway.mu
-	fault  string         // why it has ended, guarded by Gateway.mu
+	// Gateway.mu guards the fields below.
+	border *border.Border // replaced at each restart
+	fault  string         // why the border has failed, until it is restarted
 }
 
-// spansNow is nil until the spans are read.
-func (g *Gateway) spansNow() []span.Span {
+// topologies returns the site's multi-site topologies, or nil until they have been read.
+func (g *Gateway) topologies() []span.Span {
 	if spans := g.spans.Load(); spans != nil {
 		return *spans
 	}
 	return nil
 }
 
-// followSpans reads the spans, and stops and starts borders to match.
-func (g *Gateway) followSpans(ctx context.Context, parts *sync.WaitGroup) {
+// syncBorders reads the multi-site topologies from the cluster state, and starts, replaces and stops borders to match them.
+func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
 	spans, err := g.Cluster.Spans(ctx)
 	for ; err != nil; spans, err = g.Cluster.Spans(ctx) {
 		if clock.Wait(ctx, retryPause) != nil {
 			return
 		}
-		g.Log.Error("topologies that span sites are not readable, tried again", zap.Error(err))
+		g.Log.Error("cannot read the multi-site topologies from the cluster state; retrying", zap.Error(err))
 	}
 	g.mu.Lock()
-	before := g.spansNow()
+	before := g.topologies()
 	g.spans.Store(&spans)
-	over := maps.Clone(g.posts)
+	obsolete := maps.Clone(g.borders)
 	for _, s := range spans {
 		if s.Ended {
 			continue
 		}
-		old, version := g.posts[s.ID], s.Plan.Placement.Routes()
-		if delete(over, s.ID); old != nil && old.version == version {
+		old, version := g.borders[s.ID], s.Plan.Placement.Routes()
+		delete(obsolete, s.ID)
+		if old != nil && old.version == version {
 			continue
 		}
 		running, stop := context.WithCancel(ctx)
-		p := &post{version: version, stop: stop, ended: make(chan struct{}), border: g.newBorder(s)}
-		g.posts[s.ID] = p
+		p := &borderRunner{version: version, stop: stop, ended: make(chan struct{}), border: g.newBorder(s)}
+		g.borders[s.ID] = p
 		parts.Go(func() {
-			if old != nil { // it has the ports and the buffers
+			if old != nil { // the old border still holds the ports and the buffers
 				g.mu.Lock()
-				before := old.border
+				retiring := old.border
 				g.mu.Unlock()
-				before.Retire(ctx, p.border)
+				retiring.Retire(ctx, p.border)
 				old.stop()
 				<-old.ended
 			}
-			g.keepBorder(running, s, p)
+			g.superviseBorder(running, s, p)
 		})
 	}
-	maps.DeleteFunc(g.posts, func(id string, _ *post) bool { return over[id] != nil })
+	maps.DeleteFunc(g.borders, func(id string, _ *borderRunner) bool { return obsolete[id] != nil })
 	g.mu.Unlock()
 	for _, s := range before {
-		if p := over[s.ID]; p != nil {
-			g.end(s, p, s.Home == g.cfg.Site.Name || s.Order.Kill != nil || slices.ContainsFunc(spans, func(o span.Span) bool { return o.ID == s.ID }))
+		if p := obsolete[s.ID]; p != nil {
+			markedEnded := slices.ContainsFunc(spans, func(o span.Span) bool { return o.ID == s.ID })
+			g.stopBorder(s, p, s.Home == g.cfg.Site.Name || s.Order.Kill != nil || markedEnded)
 		}
 	}
 	if before == nil {
-		g.nameOrphans()
+		g.warnOfOrphanedBuffers()
 	}
 }
 
-// end stops the border of a topology that was removed, and removes its buffers if it has really ended. A member's record that is
-// just gone was lost with the cluster state: the home sends the topology again, and the buffers hold tuples that were acked.
-func (g *Gateway) end(s span.Span, p *post, ended bool) {
+// stopBorder stops the border of a topology that no longer runs here, and deletes its buffers if ended is set. If a member's
+// record has merely disappeared, it was lost with the cluster state. The home then sends the topology again, and the buffered
+// tuples, which were acked, must still be delivered.
+func (g *Gateway) stopBorder(s span.Span, p *borderRunner, ended bool) {
 	p.stop()
 	<-p.ended
 	if !ended {
@@ -105,20 +114,23 @@ func (g *Gateway) end(s span.Span, p *post, ended bool) {
 	}
 	for site := range s.Ports {
 		if waiting := p.border.Flow(site).Waiting; waiting > 0 {
-			g.Log.Warn("tuples of a killed topology never reached their site", zap.String("topology_id", s.ID), zap.String("site", site), zap.Int64("bytes", waiting))
+			g.Log.Warn("discarding buffered tuples of a killed topology that never reached their site",
+				zap.String("topology_id", s.ID), zap.String("site", site), zap.Int64("bytes", waiting))
 		}
 	}
 	if err := os.RemoveAll(filepath.Join(g.cfg.Dir, s.ID)); err != nil {
-		g.Log.Warn("buffers of an ended topology are not removed", zap.Error(err))
+		g.Log.Warn("cannot delete the buffers of an ended topology", zap.Error(err))
 	}
 }
 
-// nameOrphans tells of buffers without a topology. They stay, since the gateway may have been started against the wrong cluster state.
-func (g *Gateway) nameOrphans() {
-	entries, _ := os.ReadDir(g.cfg.Dir) // borders tell of a folder that is not readable
+// warnOfOrphanedBuffers logs the buffers that belong to no topology. It does not delete them, because the gateway may have been
+// started against the wrong cluster state.
+func (g *Gateway) warnOfOrphanedBuffers() {
+	entries, _ := os.ReadDir(g.cfg.Dir) // the borders report an unreadable directory
 	for _, e := range entries {
 		if e.IsDir() && g.borderOf(e.Name()) == nil {
-			g.Log.Warn("buffers belong to no topology; remove them if it has ended", zap.String("dir", filepath.Join(g.cfg.Dir, e.Name())))
+			g.Log.Warn("found tuple buffers of an unknown topology; delete the directory if that topology has ended",
+				zap.String("dir", filepath.Join(g.cfg.Dir, e.Name())))
 		}
 	}
 }
@@ -136,21 +148,22 @@ func (g *Gateway) newBorder(s span.Span) *border.Border {
 func (g *Gateway) borderOf(id string) *border.Border {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if p := g.posts[id]; p != nil {
+	if p := g.borders[id]; p != nil {
 		return p.border
 	}
 	return nil
 }
 
-// keepBorder runs a border, and another when its port or its disk has failed: that is no reason to stop the other topologies.
-func (g *Gateway) keepBorder(ctx context.Context, s span.Span, p *post) {
+// superviseBorder runs a border, and restarts it if its port or disk fails. Such a failure does not affect the other
+// topologies.
+func (g *Gateway) superviseBorder(ctx context.Context, s span.Span, p *borderRunner) {
 	defer close(p.ended)
 	for {
 		err := g.runBorder(ctx, s.ID, p.border)
 		if ctx.Err() != nil {
 			return
 		}
-		g.Log.Error("border failed, started again", zap.String("topology_id", s.ID), zap.Error(err))
+		g.Log.Error("the border of a multi-site topology failed; restarting it", zap.String("topology_id", s.ID), zap.Error(err))
 		g.mu.Lock()
 		p.fault = err.Error()
 		g.mu.Unlock()
@@ -163,18 +176,20 @@ func (g *Gateway) keepBorder(ctx context.Context, s span.Span, p *post) {
 	}
 }
 
+// runBorder runs a border once, and passes it each new assignment of the topology.
 func (g *Gateway) runBorder(ctx context.Context, id string, b *border.Border) error {
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	watcher.Go(func() {
-		_ = g.Cluster.WatchAssignment(ctx, id, func(a *storm.Assignment) { b.Assign(addressesOf(a)) }) // what ends it ends Run too
+		// Whatever ends this watch also ends Gateway.Run.
+		_ = g.Cluster.WatchAssignment(ctx, id, func(a *storm.Assignment) { b.Assign(addressesOf(a)) })
 	})
 	return b.Run(ctx)
 }
 
-// addressesOf is host:port of each task on a worker of this site.
+// addressesOf returns the host:port of the worker of each task that runs in this site.
 func addressesOf(a *storm.Assignment) map[int32]string {
 	if a == nil {
 		return nil
@@ -192,8 +207,8 @@ func addressesOf(a *storm.Assignment) map[int32]string {
 	return addresses
 }
 
-// takeTuples hands another site's stream to its topology's border.
-func (g *Gateway) takeTuples(ctx context.Context, c *sites.Call) error {
+// receiveTuples hands a peer's stream of tuples to the border of its topology.
+func (g *Gateway) receiveTuples(ctx context.Context, c *sites.Call) error {
 	var hello border.Hello
 	if err := c.Question(&hello); err != nil {
 		return err

@@ -1,8 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package gateway is a site's door to the others: the daemon that holds the connections (federation/sites), runs a federation/border for each
-// topology that spans sites, and carries shares, orders and statistics between the sites. It also runs the site's federation/depot and federation/stream.
+// Package gateway is the daemon that connects a site to its peers. "gust gateway" and "gust dev" run it, and Storm has no
+// counterpart.
 //
-// Packages span and balance decide for it, and its disk has only upstream buffers, copies of states and named streams. What it needs it reads from
-// the cluster state, so tuples cross while Nimbus is down. "gust gateway" and "gust dev" run it. It stands for nothing in Storm.
+// The gateway holds the connections to the peers (federation/sites), and runs a federation/border for each multi-site topology,
+// the remote replica store (federation/depot) and the named streams (federation/stream). Packages span and balance make its
+// decisions, and the site's Nimbus stores them. The gateway reads what it needs from the cluster state, so tuples keep crossing
+// between sites while Nimbus is down. Its own disk holds only outbound tuple buffers, remote replicas and named streams.
+//
+// Each protocol is described at the top of its file:
+//
+//   - views.go: how sites learn of each other's topologies, orders and placements.
+//   - siteparts.go: how a topology gets from its home site to another member.
+//   - slide.go: what happens, step by step, in a slide.
+//   - failover.go: how a standby site takes over the tasks of a lost site.
+//   - borders.go: how tuples are re-routed when the placement changes.
+//   - conflicts.go: how a conflict between a keyed state and its remote replica is reported.
+//
+// Names from other packages use these spellings: a Span is a multi-site topology, a Share is a site part, the Depot is the
+// remote replica store, a span.Copy is a remote replica, and the Deputy is the standby of the home site.
 package gateway

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the gateway as a whole: what it is made of, its start and stop.
+// This file defines the Gateway and its settings, and starts and stops its loops.
 
 package gateway
 
@@ -31,109 +31,136 @@ import (
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
-// The kinds of streams between gateways.
+// These name the kinds of streams between gateways. They are sent over the network and must not change.
 const (
-	viewKind   = "view"
-	shareKind  = "share"
-	tuplesKind = "tuples"
+	viewKind     = "view"
+	sitePartKind = "share"
+	tuplesKind   = "tuples"
 )
 
-// Config is a gateway's settings.
+// Config holds the settings of a gateway.
 type Config struct {
 	Site    sites.Config
 	Streams stream.Config
-	// Bind is the address of all ports, "" for every one; Port is that for other sites.
+	// Bind is the address on which all ports listen, or "" for every interface. Port is the port for other sites.
 	Bind string
 	Port int
-	// Dir holds the upstream buffers, of Buffer bytes each.
+	// Dir holds the outbound tuple buffers, each of which is limited to Buffer bytes.
 	Dir    string
 	Buffer int64
-	// StatePort is for supervisors' keyed states, and StateBytes bounds those of other sites; 0 is any, and no bound.
+	// StatePort is where the site's supervisors reach the remote replica store; 0 picks a free port. StateBytes limits the
+	// replicas that are stored for other sites; 0 means no limit.
 	StatePort  int
 	StateBytes uint64
-	// Retain is how long the replica of a keyed state outlasts its topology at most; 0 is for ever.
+	// Retain is the longest time that a remote replica is kept after its topology has ended; 0 means no limit.
 	Retain time.Duration
-	// Standby is this site's, or "". Failover is how long another may be away before its own takes over.
+	// Standby names the standby of this site, or is "". Failover is how long another site may be unreachable before its standby
+	// takes over its tasks.
 	Standby  string
 	Failover time.Duration
 	Balance  balance.Config
 }
 
-// ConfigFrom reads the settings from a conf. stormHome is what relative folders are relative to.
+// ConfigFrom reads the settings from conf. Relative directories are resolved against stormHome.
 func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 	site, err := sites.ConfigFrom(conf)
 	if err == nil && site.Name == "" {
 		err = fmt.Errorf("a gateway needs %s; gust site init NAME prints what goes into storm.yaml", config.GustSiteName)
 	}
-	contracts, fault := balance.ConfigFrom(conf)
+	contracts, peersErr := balance.ConfigFrom(conf)
 	standby := conf.String(config.GustSiteStandby, "")
 	for _, name := range slices.AppendSeq([]string{standby}, maps.Keys(contracts.Contracts)) {
 		if _, known := site.Peers[name]; !known && name != "" {
-			fault = fmt.Errorf("site %s is a standby or has a contract, but is none of %s", name, config.GustFederationPeers)
+			peersErr = fmt.Errorf("site %s is named as the standby or in a contract, but is not listed in %s", name, config.GustFederationPeers)
 		}
 	}
 	return Config{
-		Standby: standby, Failover: time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second, Balance: contracts,
-		Site: site, Bind: bind, Port: int(conf.Int(config.GustFederationPort, 0)),
-		Dir: filepath.Join(config.LocalDir(conf, stormHome), "gateway"), Buffer: conf.Int(config.GustGatewayBufferMb, 0) << 20,
-		StatePort: int(conf.Int(config.GustGatewayStatesPort, 0)), StateBytes: uint64(max(conf.Int(config.GustGatewayStatesMaxMb, 0), 0)) << 20,
-		Retain:  time.Duration(conf.Int(config.GustStateRetainSecs, 0)) * time.Second,
-		Streams: stream.ConfigFrom(conf, stormHome, bind),
-	}, errors.Join(err, fault)
+		Standby:    standby,
+		Failover:   time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second,
+		Balance:    contracts,
+		Site:       site,
+		Bind:       bind,
+		Port:       int(conf.Int(config.GustFederationPort, 0)),
+		Dir:        filepath.Join(config.LocalDir(conf, stormHome), "gateway"),
+		Buffer:     conf.Int(config.GustGatewayBufferMb, 0) << 20,
+		StatePort:  int(conf.Int(config.GustGatewayStatesPort, 0)),
+		StateBytes: uint64(max(conf.Int(config.GustGatewayStatesMaxMb, 0), 0)) << 20,
+		Retain:     time.Duration(conf.Int(config.GustStateRetainSecs, 0)) * time.Second,
+		Streams:    stream.ConfigFrom(conf, stormHome, bind),
+	}, errors.Join(err, peersErr)
 }
 
-// Deps are what a gateway works with.
+// Deps holds the dependencies of a gateway.
 type Deps struct {
 	Identity *sites.Identity
 	Cluster  *cluster.State
-	// Nimbus connects to the site's own.
+	// Nimbus connects to the leading Nimbus of this site.
 	Nimbus func(context.Context) (*leader.Nimbus, error)
 	Log    *zap.Logger
 }
 
-// Gateway is one site's.
+// Gateway connects one site to its peers.
 type Gateway struct {
 	Deps
 	cfg  Config
 	mesh *sites.Mesh
 	hub  *stream.Hub
 	// stats has its own locks.
-	stats exchange
-	// shipping has room for one share that is being fetched, by peer.
-	shipping map[string]chan struct{}
-	// depot is nil until a topology needs one.
-	depot atomic.Pointer[depot.Depot]
-	// spans are nil until they are read, and never changed in place. They are replaced under mu, so who holds that has the posts that go with them.
-	// The depot reads them without.
+	stats statsExchange
+	// shipping has one semaphore for each peer, so that a peer fetches only one site part at a time.
+	transfers map[string]chan struct{}
+	// replicaStore is nil until the site first needs a remote replica store.
+	replicaStore atomic.Pointer[depot.Depot]
+	// spans holds the site's multi-site topologies, and is nil until they have been read. The slice is never changed in place.
+	// It is replaced under mu, so a holder of mu finds an entry in borders for each running topology. The remote replica
+	// store reads it without mu.
 	spans atomic.Pointer[[]span.Span]
 
-	mu      sync.Mutex                   // guards all below
-	posts   map[string]*post             // by topology id
-	load    *balance.Site                // as last measured, or nil; never changed in place
-	slots   *int                         // the free ones, or nil; never changed in place
-	heard   map[string]span.View         // the last of each peer
-	refused map[string]map[string]string // by peer and topology id, why a step was not taken; the inner maps are never changed in place
-
-	holdings map[string]depot.Reported // by site: what each peer last said, and what this site's Nimbus last wrote
+	// mu guards the fields below. The values behind load and slots and the inner maps of refused are replaced and never
+	// changed in place, so they remain usable after mu is released.
+	mu sync.Mutex
+	// borders has the border of each running multi-site topology, by topology id.
+	borders map[string]*borderRunner
+	// load is the last measurement of the site's load. It is nil if balancing is off or the measurement failed.
+	load *balance.Site
+	// slots is the number of free slots, or nil while it is not needed or not known.
+	slots *int
+	// peerViews has the last view of each peer. It is kept when the peer becomes unreachable.
+	peerViews map[string]span.View
+	// refused says, by peer and topology id, why a step that the peer's view called for was not taken.
+	refused map[string]map[string]string
+	// holdings lists the keyed states of each site, as the peer or this site's Nimbus last reported them.
+	holdings map[string]depot.Reported
 }
 
-// New makes a Gateway; it opens and starts nothing.
+// New returns a Gateway. It opens and starts nothing.
 func New(cfg Config, deps Deps) *Gateway {
 	deps.Log = deps.Log.Named("gateway")
-	g := &Gateway{Deps: deps, cfg: cfg, posts: map[string]*post{}, heard: map[string]span.View{}, refused: map[string]map[string]string{}}
-	g.shipping, g.holdings = map[string]chan struct{}{}, map[string]depot.Reported{}
+	g := &Gateway{
+		Deps:      deps,
+		cfg:       cfg,
+		transfers: map[string]chan struct{}{},
+		borders:   map[string]*borderRunner{},
+		peerViews: map[string]span.View{},
+		refused:   map[string]map[string]string{},
+		holdings:  map[string]depot.Reported{},
+	}
 	for name := range cfg.Site.Peers {
-		g.shipping[name] = make(chan struct{}, 1)
+		g.transfers[name] = make(chan struct{}, 1)
 	}
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
-		viewKind: g.tellView, shareKind: g.ship, tuplesKind: g.takeTuples, stream.Kind: g.hub.Answer,
-		depot.Kind: g.takeState, statsKind: g.tellStats,
+		viewKind:     g.serveView,
+		sitePartKind: g.serveSitePart,
+		tuplesKind:   g.receiveTuples,
+		stream.Kind:  g.hub.Answer,
+		depot.Kind:   g.receiveState,
+		statsKind:    g.serveStats,
 	}, deps.Log)
 	return g
 }
 
-// Run serves until ctx ends or the cluster state is closed. It may be called once.
+// Run serves until ctx ends or the cluster state is closed. It may be called only once.
 func (g *Gateway) Run(ctx context.Context) (err error) {
 	if err := os.MkdirAll(g.cfg.Dir, 0o700); err != nil {
 		return fmt.Errorf("gateway: %w", err)
@@ -154,17 +181,17 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 	defer stop()
 	parts.Go(func() { g.mesh.Run(ctx, ln) })
 	parts.Go(func() { g.serveStreams(ctx) })
-	parts.Go(func() { g.keepReporting(ctx) })
-	parts.Go(func() { g.mindAbsence(ctx) })
-	parts.Go(func() { g.keepDepot(ctx) })
-	parts.Go(func() { g.mindStates(ctx) })
-	parts.Go(func() { g.mindSlots(ctx) })
+	parts.Go(func() { g.reportLoop(ctx) })
+	parts.Go(func() { g.failoverLoop(ctx) })
+	parts.Go(func() { g.runReplicaStore(ctx) })
+	parts.Go(func() { g.driveSlides(ctx) })
+	parts.Go(func() { g.pollFreeSlots(ctx) })
 	if g.cfg.Balance.Cores > 0 {
-		parts.Go(func() { g.mindLoad(ctx) })
+		parts.Go(func() { g.balanceLoop(ctx) })
 	}
 	for _, peer := range g.cfg.Site.Peers {
-		parts.Go(func() { g.keepUpWith(ctx, peer) })
-		parts.Go(func() { g.keepStatsOf(ctx, peer.Name) })
+		parts.Go(func() { g.pollViews(ctx, peer) })
+		parts.Go(func() { g.pollStats(ctx, peer.Name) })
 	}
-	return g.Cluster.WatchSpans(ctx, func() { g.followSpans(ctx, &parts) })
+	return g.Cluster.WatchSpans(ctx, func() { g.syncBorders(ctx, &parts) })
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has two real Nimbuses share topologies through their gateways.
+// This file tests multi-site topologies between two real Nimbuses and their gateways, and has the helpers that start such
+// sites.
 
 package gateway
 
@@ -33,13 +34,13 @@ type site struct {
 	stop    func()
 }
 
-// pair starts eu and us, which grant each other the same, with a quota of two workers.
-func pair(t *testing.T, grants ...any) (eu, us *site) {
+// startPair starts the sites eu and us. Each gives the other the same grants and a quota of two workers.
+func startPair(t *testing.T, grants ...any) (eu, us *site) {
 	t.Helper()
-	return pairWithQuota(t, 2, grants...)
+	return startPairWithQuota(t, 2, grants...)
 }
 
-func pairWithQuota(t *testing.T, workers int64, grants ...any) (eu, us *site) {
+func startPairWithQuota(t *testing.T, workers int64, grants ...any) (eu, us *site) {
 	t.Helper()
 	dir, names, both := t.TempDir(), []string{"eu", "us"}, [2]*site{}
 	ports, err := testbed.Ports(4)
@@ -59,7 +60,7 @@ func pairWithQuota(t *testing.T, workers int64, grants ...any) (eu, us *site) {
 		}})}
 		both[i].start(t, nil)
 	}
-	// Else a report could be written, and count for 2 s, in which a topology's member is away.
+	// Without this wait, a site report that lists a member as unreachable could be written, and would be valid for 2 s.
 	nimbustest.Until(t, "the sites to meet", func() bool { return both[0].gateway.mesh.Status()[0].Up && both[1].gateway.mesh.Status()[0].Up })
 	return both[0], both[1]
 }
@@ -92,8 +93,8 @@ func (s *site) submit(t *testing.T, workersInUS int64) string {
 	}, nimbustest.WordCount(1, 2, 4))
 }
 
-// await waits for a topology's status, 0 for its end.
-func (s *site) await(t *testing.T, id string, want storm.TopologyStatus) {
+// awaitStatus waits until a topology has the given status. A status of 0 waits until it is removed.
+func (s *site) awaitStatus(t *testing.T, id string, want storm.TopologyStatus) {
 	t.Helper()
 	nimbustest.Until(t, fmt.Sprint("status ", want), func() bool {
 		base, err := s.State.Storm(t.Context(), id)
@@ -102,13 +103,14 @@ func (s *site) await(t *testing.T, id string, want storm.TopologyStatus) {
 	})
 }
 
-func (s *site) hears(t *testing.T, why string) {
+// awaitFlowReason waits until a flow in the site's report has the given reason.
+func (s *site) awaitFlowReason(t *testing.T, why string) {
 	t.Helper()
 	nimbustest.Until(t, why, func() bool { return strings.Contains(fmt.Sprint(s.gateway.report().Flows), why) })
 }
 
 func TestASiteThatWasAwayCatchesUp(t *testing.T) {
-	eu, us := pair(t, "run", "steer")
+	eu, us := startPair(t, "run", "steer")
 	ctx, home, machine := t.Context(), eu.Client(t), us.Supervisor(t, "m", 6700, 6701)
 	id := eu.submit(t, 2)
 	nimbustest.Until(t, "an acker, a splitter and four counters", func() bool { return machine.Executors(id) == 6 })
@@ -124,7 +126,7 @@ func TestASiteThatWasAwayCatchesUp(t *testing.T) {
 	us.StartNimbus(t, nil)
 	us.start(t, nil)
 	nimbustest.Until(t, "one counter", func() bool { return machine.Executors(id) == 3 })
-	us.await(t, id, storm.TopologyStatus_INACTIVE)
+	us.awaitStatus(t, id, storm.TopologyStatus_INACTIVE)
 	if a := machine.Pushed()[id]; len(a.ExecutorNodePort) != 6 || a.NodeHost["site:eu"] == "" {
 		t.Errorf("the border's spout, the spout and a splitter belong at the gateway: %v", a)
 	}
@@ -132,7 +134,7 @@ func TestASiteThatWasAwayCatchesUp(t *testing.T) {
 		t.Errorf("levels: %v, %v", got, err)
 	}
 	must(t, us.Client(t).KillTopologyWithOpts(ctx, "eu/words", &storm.KillOptions{WaitSecs: new(int32)}))
-	eu.await(t, id, 0)
+	eu.awaitStatus(t, id, 0)
 	nimbustest.Until(t, "no record is left", func() bool {
 		spans, err := us.State.Spans(ctx)
 		return err == nil && len(spans) == 0
@@ -141,7 +143,7 @@ func TestASiteThatWasAwayCatchesUp(t *testing.T) {
 
 func TestARebalanceNamesTheComponentOfOneSite(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	home, inEU, inUS := eu.Client(t), eu.Supervisor(t, "e", 6700), us.Supervisor(t, "u", 6700)
 	id := nimbustest.Submit(t, home, "words", config.Conf{config.GustTopologySites: map[string]any{"count": []any{"eu", "us"}}}, nimbustest.WordCount(1, 1, 6))
 	rebalance := func(key string, count int32) error {
@@ -149,7 +151,7 @@ func TestARebalanceNamesTheComponentOfOneSite(t *testing.T) {
 	}
 	counters := func(ofEU, ofUS int) {
 		nimbustest.Until(t, fmt.Sprint("counters: ", ofEU, ofUS), func() bool { return inEU.Executors(id) == 3+ofEU && inUS.Executors(id) == 1+ofUS })
-		eu.await(t, id, storm.TopologyStatus_ACTIVE)
+		eu.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 	}
 	counters(3, 3)
 	for key, want := range map[string]string{"us/split": "runs no task", "us/cuont": "runs no task", "mars/count": "Invalid component", "us/count": "greater than 0"} {
@@ -164,7 +166,7 @@ func TestARebalanceNamesTheComponentOfOneSite(t *testing.T) {
 }
 
 func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	ctx, now := t.Context(), &storm.KillOptions{WaitSecs: new(int32)}
 	home := eu.Client(t)
 	next := func() string {
@@ -174,13 +176,13 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 			return err == nil && free
 		})
 		id := eu.submit(t, 1)
-		us.await(t, id, storm.TopologyStatus_ACTIVE)
+		us.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 		return id
 	}
 	id := eu.submit(t, 3)
-	eu.hears(t, "which grants it 2")
+	eu.awaitFlowReason(t, "which grants it 2")
 	if _, err := span.ShareCall().Ask(ctx, eu.Client(t), span.Proved[span.Addressee]{Request: span.Addressee{ID: id, Site: "us"}}); !strings.Contains(fmt.Sprint(err), "Only the site's gateway") {
-		t.Errorf("a client asks for a share: %v", err)
+		t.Errorf("a client asks for a site part: %v", err)
 	}
 
 	id = next()
@@ -190,8 +192,8 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 		return err == nil && summary.ID == id
 	})
 	must(t, member.KillTopologyWithOpts(ctx, "words", now))
-	eu.hears(t, "killed there")
-	eu.await(t, id, storm.TopologyStatus_ACTIVE)
+	eu.awaitFlowReason(t, "killed there")
+	eu.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 
 	id = next()
 	us.stop()
@@ -200,12 +202,12 @@ func TestASiteDoesOnlyWhatItGrants(t *testing.T) {
 		revoked.Grants = nil
 		cfg.Site.Peers["eu"] = revoked
 	})
-	us.await(t, id, 0)
-	eu.hears(t, "may not run")
+	us.awaitStatus(t, id, 0)
+	eu.awaitFlowReason(t, "may not run")
 }
 
 func TestTasksSlideToANewSiteAndBack(t *testing.T) {
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	inEU, inUS := eu.Supervisor(t, "e", 6700, 6701), us.Supervisor(t, "u", 6700, 6701)
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
 		config.GustTopologySites: map[string]any{"*": "eu"}, config.GustTopologySplitHeadroom: int64(2),
@@ -242,21 +244,21 @@ func TestTasksSlideToANewSiteAndBack(t *testing.T) {
 	})
 }
 
-func TestALeaseEndsAShareUntilItsHomeIsBack(t *testing.T) {
-	eu, us := pair(t, "run", "steer")
+func TestALeaseEndsASitePartUntilItsHomeIsBack(t *testing.T) {
+	eu, us := startPair(t, "run", "steer")
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
 		config.GustTopologySites: map[string]any{"count": "@far"}, config.GustTopologyLeaseSecs: int64(1),
 	}, nimbustest.WordCount(1, 1, 1))
-	us.await(t, id, storm.TopologyStatus_ACTIVE)
+	us.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 	eu.stop()
-	us.await(t, id, 0)
+	us.awaitStatus(t, id, 0)
 	eu.start(t, nil)
-	us.await(t, id, storm.TopologyStatus_ACTIVE)
-	eu.await(t, id, storm.TopologyStatus_ACTIVE)
+	us.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
+	eu.awaitStatus(t, id, storm.TopologyStatus_ACTIVE)
 }
 
 func TestWhatCannotSpanSitesIsRefused(t *testing.T) {
-	eu, _ := pair(t)
+	eu, _ := startPair(t)
 	client := eu.Client(t)
 	for _, c := range []struct{ conf, spout, want string }{
 		{`{"cuont": "us"}`, "", "the components are count, split, spout"},

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tells peers which keyed states this site holds, and tells this site's Nimbus what the peers hold.
+// This file exchanges holdings, which are the lists of the keyed states that each site has, whether or not their topologies
+// run.
+//
+// The gateway reports this site's holdings to the peers in its views, and the peers' holdings to Nimbus in the site report.
+// Nimbus checks submits against them, and the remote replica store uses them to decide whether a replica without a topology may
+// be deleted.
 
 package gateway
 
@@ -16,23 +21,22 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/stateapi"
-	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// maxHoldingBytes bounds what the site's report quotes of all peers' holdings, so that no peer can make it too large to be stored.
+// maxHoldingBytes limits the holdings of all peers in the site report, so that no peer can make the report too large to store.
 const maxHoldingBytes = 1 << 20
 
-// recallHoldings starts from what the peers said before this gateway started, which is all that is known of one that is away.
-func (g *Gateway) recallHoldings(ctx context.Context) error {
+// restoreHoldings loads the peers' holdings from the site report that the previous gateway process wrote. Nothing else is known
+// about a peer that is unreachable.
+func (g *Gateway) restoreHoldings(ctx context.Context) error {
 	report, err := g.Cluster.SiteReport(ctx)
-	if err != nil && !cluster.Damaged(err) { // a damaged one is replaced by the next
+	if err != nil && !cluster.Damaged(err) { // the next report replaces a damaged one
 		return err
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for name := range g.cfg.Site.Peers {
-		if _, heard := g.holdings[name]; !heard {
+		if _, known := g.holdings[name]; !known {
 			others := func(h span.Holding) bool { return h.Site != name }
 			g.holdings[name] = depot.Reported{Holdings: slices.DeleteFunc(slices.Clone(report.Holdings), others)}
 		}
@@ -40,7 +44,7 @@ func (g *Gateway) recallHoldings(ctx context.Context) error {
 	return nil
 }
 
-// readHoldings reads which states this site's supervisors hold, as its Nimbus last wrote.
+// readHoldings reads which states this site's supervisors hold, as Nimbus last recorded them.
 func (g *Gateway) readHoldings(ctx context.Context) {
 	began := time.Now()
 	own, err := g.Cluster.SiteHoldings(ctx)
@@ -48,7 +52,8 @@ func (g *Gateway) readHoldings(ctx context.Context) {
 		g.Log.Debug("the site's keyed states could not be read", zap.Error(err))
 		return
 	}
-	if g.askedForReplica() && !g.nimbusAnswers(ctx) { // the supervisors may have been lost since it last wrote
+	if g.peerHoldsOurReplicas() && !g.nimbusAnswers(ctx) {
+		// Without a Nimbus the record is not updated, and the supervisors may have been lost since it was written.
 		for i := range own {
 			own[i].Unreachable = true
 		}
@@ -58,26 +63,29 @@ func (g *Gateway) readHoldings(ctx context.Context) {
 	g.holdings[g.cfg.Site.Name] = depot.Reported{Holdings: own, Time: began}
 }
 
-// nimbusAnswers reports whether this site has a Nimbus that leads.
+// nimbusAnswers reports whether this site has a leading Nimbus that answers calls.
 func (g *Gateway) nimbusAnswers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, cluster.SiteReportEvery/2)
 	defer cancel()
-	return g.askNimbus(ctx, func(nimbus ownNimbus) error {
+	return g.withNimbus(ctx, func(nimbus localNimbus) error {
 		_, err := nimbus.IsTopologyNameAllowed(ctx, "any")
 		return err
 	}) == nil
 }
 
-// addHoldings completes the view for a peer, unless the site's own have not been read lately. The caller holds mu.
+// addHoldings adds the holdings that concern a peer to its view, provided that this site's holdings were read recently. The
+// caller holds mu.
 func (g *Gateway) addHoldings(view *span.View, peer string) {
 	own := g.holdings[g.cfg.Site.Name]
-	if view.HoldingsKnown = time.Since(own.Time) < 2*cluster.SiteReportEvery; view.HoldingsKnown {
-		view.Holdings = span.HoldingsFor(peer, slices.Concat(own.Holdings, g.depot.Load().Holdings()), g.holdings[peer].Holdings)
+	view.HoldingsKnown = time.Since(own.Time) < 2*cluster.SiteReportEvery
+	if view.HoldingsKnown {
+		local := slices.Concat(own.Holdings, g.replicaStore.Load().Holdings())
+		view.Holdings = span.HoldingsFor(peer, local, g.holdings[peer].Holdings)
 	}
 }
 
-// noteHoldings keeps what a peer says of itself, within its share of the bound.
-func (g *Gateway) noteHoldings(peer string, theirs span.View) {
+// recordHoldings keeps the holdings that a peer reports about itself, up to the peer's part of maxHoldingBytes.
+func (g *Gateway) recordHoldings(peer string, theirs span.View) {
 	if !theirs.HoldingsKnown {
 		return
 	}
@@ -85,7 +93,8 @@ func (g *Gateway) noteHoldings(peer string, theirs span.View) {
 	room := maxHoldingBytes / max(len(g.cfg.Site.Peers), 1)
 	for _, h := range theirs.Holdings {
 		text, _ := json.Marshal(h) // it was decoded from JSON
-		if room -= len(text); room < 0 {
+		room -= len(text)
+		if room < 0 {
 			break
 		}
 		if h.Site == peer {
@@ -97,55 +106,19 @@ func (g *Gateway) noteHoldings(peer string, theirs span.View) {
 	g.holdings[peer] = depot.Reported{Holdings: kept, Time: time.Now()}
 }
 
-// allHoldings are those of all sites' supervisors and of the peers' gateways.
+// allHoldings returns, by site, the states on each site's supervisors and the replicas in the peers' gateways.
 func (g *Gateway) allHoldings() map[string]depot.Reported {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return maps.Clone(g.holdings)
 }
 
-// reportedHoldings are those that this site's Nimbus does not know by itself. The caller holds mu.
+// reportedHoldings returns the holdings that Nimbus can learn only from the gateway: those of the remote replica store and
+// those of the peers. The caller holds mu.
 func (g *Gateway) reportedHoldings() []span.Holding {
-	all := g.depot.Load().Holdings()
+	all := g.replicaStore.Load().Holdings()
 	for _, name := range slices.Sorted(maps.Keys(g.cfg.Site.Peers)) {
 		all = append(all, g.holdings[name].Holdings...)
 	}
 	return all
-}
-
-// rivalsIn lists the replicas that a peer keeps of this site's tasks and will not let them replace. The caller holds mu.
-func (g *Gateway) rivalsIn(peer string, s span.Span) (claims []replica.Claim) {
-	for task, c := range g.heard[peer].Keeping[s.ID].Copies {
-		for _, r := range c.Rivals[:min(len(c.Rivals), span.MostStates)] {
-			component, ok := s.Plan.Holder(task, r.State)
-			if !ok || len(r.State) > span.MostStateName || s.Plan.Placement.SiteOf(component, task) != g.cfg.Site.Name ||
-				!slices.ContainsFunc(s.Wants(component, task), func(w span.Want) bool { return w.Site == peer }) {
-				continue
-			}
-			name := stateapi.Name{Topology: s.Name, Owner: s.Owner, Component: r.State, Task: task - component.First}
-			claims = append(claims, replica.Claim{
-				Def: stateapi.Definition{Name: name, Tasks: int32(component.Tasks())}, From: replica.Peer(span.NodePrefix + peer), Site: peer,
-				Stamp: r.Stamp, Replica: true, Since: time.Now().Truncate(time.Hour).UnixMilli(), // so that it is rewritten only once an hour
-			})
-		}
-	}
-	return claims
-}
-
-// claimRivals reports the conflicts with the peers' replicas to Nimbus.
-func (g *Gateway) claimRivals(ctx context.Context) {
-	var claims []replica.Claim
-	g.mu.Lock()
-	for _, s := range g.spansNow() {
-		for _, peer := range s.Plan.Placement.Neighbours(g.cfg.Site.Name) {
-			claims = append(claims, g.rivalsIn(peer, s)...)
-		}
-	}
-	g.mu.Unlock()
-	for _, claim := range claims {
-		if err := g.Cluster.SetStateClaim(ctx, claim); err != nil {
-			g.Log.Warn("a conflict of keyed state could not be reported; trying again", zap.Any("state", claim.Def.Name), zap.Error(err))
-			return
-		}
-	}
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has targets that cannot take a slide, names with a site, the hidden spout, and a site that returns with a topology that was replaced.
+// This file tests targets that cannot accept a slide, names that are qualified with a site, the hidden spout, and a site that
+// returns with a topology that has been replaced.
 
 package gateway
 
@@ -19,16 +20,16 @@ import (
 
 func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	ctx, inEU := t.Context(), eu.Supervisor(t, "e", 6700)
 	nimbustest.Submit(t, us.Client(t), "words", nil, nimbustest.WordCount(1, 1, 1))
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"*": "eu"}}, nimbustest.WordCount(1, 1, 1))
 	r := span.Slide{Topology: "eu/words", Component: "eu/count", To: "us", DryRun: true}
-	nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.slide(ctx, r) == nil })
+	nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.requestSlide(ctx, r) == nil })
 	r.DryRun = false
 	stays := func(why string) {
 		t.Helper()
-		err := eu.gateway.slide(ctx, r)
+		err := eu.gateway.requestSlide(ctx, r)
 		record, err2 := eu.State.Span(ctx, id)
 		if must(t, err2); !strings.Contains(fmt.Sprint(err), why) || record.Plan.Placement.Runs("us") || inEU.Executors(id) != 4 {
 			t.Fatalf("%s: %v, with %+v", why, err, record.Plan.Placement)
@@ -38,15 +39,15 @@ func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 
 	must(t, us.Client(t).KillTopologyWithOpts(ctx, "us/words", &storm.KillOptions{WaitSecs: new(int32)}))
 	nimbustest.Until(t, "us to take it back", func() bool {
-		return eu.gateway.slide(ctx, span.Slide{Topology: id, From: "eu", To: "us", DryRun: true}) == nil
+		return eu.gateway.requestSlide(ctx, span.Slide{Topology: id, From: "eu", To: "us", DryRun: true}) == nil
 	})
 	stays("no free slot")
 
 	inUS := us.Supervisor(t, "u", 6700)
-	must(t, eu.gateway.slide(ctx, r))
+	must(t, eu.gateway.requestSlide(ctx, r))
 	nimbustest.Until(t, "a counter and an acker in us", func() bool { return inEU.Executors(id) == 3 && inUS.Executors(id) == 2 })
 	r.Component, r.To = "us/split", "eu"
-	eu.refuses(t, r, "no such task")
+	eu.requireRefusal(t, r, "no such task")
 	for component, want := range map[string]string{"us/count": "site us moves its own tasks", "eu/count": `runs no component "count"`} {
 		if _, err := move.Ask(ctx, eu.Client(t), move.Request{Topology: "eu/words", Component: component}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("move %s: %v", component, err)
@@ -56,9 +57,9 @@ func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 
 func TestASiteThatReturnsWithAnOldTopologyTakesTheNewOne(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	old := eu.submit(t, 1)
-	us.admitted(t, old)
+	us.awaitSitePart(t, old)
 	us.stop()
 	must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
 	home := eu.Client(t)
@@ -68,13 +69,13 @@ func TestASiteThatReturnsWithAnOldTopologyTakesTheNewOne(t *testing.T) {
 	})
 	next := eu.submit(t, 1)
 	us.start(t, nil)
-	us.await(t, old, 0)
-	us.await(t, next, storm.TopologyStatus_ACTIVE)
+	us.awaitStatus(t, old, 0)
+	us.awaitStatus(t, next, storm.TopologyStatus_ACTIVE)
 }
 
 func TestTheBordersSpoutIsInNoList(t *testing.T) {
 	t.Parallel()
-	eu, _ := pair(t, "run")
+	eu, _ := startPair(t, "run")
 	machine, ctx, home := eu.Supervisor(t, "e", 6700), t.Context(), eu.Client(t)
 	id := eu.submit(t, 1)
 	nimbustest.Until(t, "executors", func() bool { return machine.Executors(id) > 0 })

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tells the own site how the gateway sees the others.
+// This file writes the site report, through which the rest of the site learns what the gateway knows of the peers and of each
+// multi-site topology.
 
 package gateway
 
@@ -17,21 +18,23 @@ import (
 	"github.com/gust-stream/gust/internal/clock"
 )
 
-// killedThere is said of a member that has ended its share of a topology that runs on.
+// killedThere is the status of a member that has killed its site part while the topology continues elsewhere.
 const killedThere = "killed there"
 
-func (g *Gateway) keepReporting(ctx context.Context) {
-	for !g.Started() || g.recallHoldings(ctx) != nil { // a report without the spans would say that all topologies have ended
-		if clock.Wait(ctx, statesEvery) != nil {
+// reportLoop periodically writes the site report, reads this site's holdings, and reports conflicts.
+func (g *Gateway) reportLoop(ctx context.Context) {
+	// A report from before the topologies are read would say that all of them have ended.
+	for !g.Started() || g.restoreHoldings(ctx) != nil {
+		if clock.Wait(ctx, statesPollInterval) != nil {
 			return
 		}
 	}
 	for again := true; again; again = clock.Wait(ctx, cluster.SiteReportEvery) == nil {
 		if err := g.Cluster.SetSiteReport(ctx, g.report()); err != nil {
-			g.Log.Debug("report not written", zap.Error(err))
+			g.Log.Debug("cannot write the site report", zap.Error(err))
 		}
 		g.readHoldings(ctx)
-		g.claimRivals(ctx)
+		g.reportConflicts(ctx)
 	}
 }
 
@@ -44,23 +47,26 @@ func (g *Gateway) report() cluster.SiteReport {
 	defer g.mu.Unlock()
 	for _, peer := range r.Peers {
 		if peer.Heard() {
-			r.Terms[peer.Name] = g.heard[peer.Name].Terms
+			r.Terms[peer.Name] = g.peerViews[peer.Name].Terms
 		}
 	}
 	r.Holdings = g.reportedHoldings()
 	if g.load != nil {
 		r.Advice = new(g.load.Advise())
 	}
-	for _, s := range g.spansNow() {
+	for _, s := range g.topologies() {
 		if s.Ended {
 			continue
 		}
 		flows := g.flows(s)
 		r.Flows = append(r.Flows, flows...)
 		for _, site := range s.Plan.Placement.Members {
-			view := g.heard[site]
+			view := g.peerViews[site]
 			_, up := r.Terms[site]
-			part := span.Part{Topology: s.ID, Home: s.Home, Site: site, Tasks: s.Plan.TasksIn(site), Flows: view.Flows[s.ID], Stale: !up, Refused: view.Refused[s.ID]}
+			part := span.Part{
+				Topology: s.ID, Home: s.Home, Site: site, Tasks: s.Plan.TasksIn(site),
+				Flows: view.Flows[s.ID], Stale: !up, Refused: view.Refused[s.ID],
+			}
 			if site == r.Site {
 				part.Placement, part.Flows, part.Stale = s.Plan.Placement.Version(), flows, false
 			} else if view.Held[s.ID].Kill != nil && s.Order.Kill == nil {
@@ -68,44 +74,47 @@ func (g *Gateway) report() cluster.SiteReport {
 			} else if theirs, held := view.Placements[s.ID]; held {
 				part.Placement = theirs.Version()
 			}
-			part.Stats = g.stats.heardOf(site, s.ID)
-			g.addCopies(s, &part)
+			part.Stats = g.stats.freshnessOf(site, s.ID)
+			g.addReplicaStatus(s, &part)
 			r.Parts = append(r.Parts, part)
 		}
 	}
 	return r
 }
 
-// flows has one for each other member of a running topology, also where no tuples pass: that site may have refused its share. This site has one
-// while tuples wait for a task that has come here. The caller holds mu.
+// flows describes the tuple traffic of a running topology to each other member. It includes members to which no tuples are
+// sent, because the flow also says why a member has refused its site part. It includes this site only while buffered tuples
+// wait for a task that has slid here. The caller holds mu.
 func (g *Gateway) flows(s span.Span) (all []span.Flow) {
-	p := g.posts[s.ID]
+	p := g.borders[s.ID]
 	for _, site := range s.Plan.Placement.Members {
-		f, view := p.border.Flow(site), g.heard[site]
+		f, view := p.border.Flow(site), g.peerViews[site]
 		if why := view.Refused[s.ID]; why != "" {
 			f.Why = fmt.Sprintf("refused: %q", why)
 		} else if view.Held[s.ID].Kill != nil && s.Order.Kill == nil {
 			f.Why = killedThere
-		} else if len(g.rivalsIn(site, s)) > 0 {
+		} else if len(g.conflictsIn(site, s)) > 0 {
 			f.Why = "keyed state conflicts with its replica there; see gust state conflicts"
 		}
-		if f.Why = cmp.Or(p.fault, f.Why); site != g.cfg.Site.Name || f.Waiting > 0 {
+		f.Why = cmp.Or(p.fault, f.Why)
+		if site != g.cfg.Site.Name || f.Waiting > 0 {
 			all = append(all, f)
 		}
 	}
 	return all
 }
 
-// shortened cuts what the report quotes of a peer's view to what an honest one has, so that no peer can make it too large to be stored.
-func shortened(v span.View, spans []span.Span) span.View {
+// truncateView limits the parts of a peer's view that the site report quotes to the size that a correct peer would send, so
+// that no peer can make the report too large to store.
+func truncateView(v span.View, spans []span.Span) span.View {
 	short := func(text string) string { return fmt.Sprintf("%.500s", text) }
 	v.Terms.Standby = short(v.Terms.Standby)
-	told := v
+	original := v
 	v.Refused, v.Flows = map[string]string{}, map[string][]span.Flow{}
 	for _, s := range spans {
-		flows := told.Flows[s.ID]
+		flows := original.Flows[s.ID]
 		flows = flows[:min(len(flows), len(s.Plan.Placement.Members))]
-		v.Refused[s.ID], v.Flows[s.ID] = short(told.Refused[s.ID]), flows
+		v.Refused[s.ID], v.Flows[s.ID] = short(original.Refused[s.ID]), flows
 		for i := range flows {
 			f, shed := &flows[i], map[string]int64{}
 			for _, rule := range s.Plan.Shed {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the slides and placements that a site refuses.
+// This file tests the slides and placements that a site refuses.
 
 package gateway
 
@@ -22,13 +22,14 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// refuses waits until the rehearsal of a slide is refused for a reason, and then asks in earnest.
-func (s *site) refuses(t *testing.T, r span.Slide, why string) {
+// requireRefusal waits until the dry run of a slide is refused for the given reason, and then checks that the real slide fails
+// too.
+func (s *site) requireRefusal(t *testing.T, r span.Slide, why string) {
 	t.Helper()
 	r.Topology, r.DryRun = "words", true
-	nimbustest.Until(t, why, func() bool { return strings.Contains(fmt.Sprint(s.gateway.slide(t.Context(), r)), why) })
+	nimbustest.Until(t, why, func() bool { return strings.Contains(fmt.Sprint(s.gateway.requestSlide(t.Context(), r)), why) })
 	r.DryRun = false
-	if s.gateway.slide(t.Context(), r) == nil {
+	if s.gateway.requestSlide(t.Context(), r) == nil {
 		t.Fatalf("%+v is done", r)
 	}
 }
@@ -43,64 +44,64 @@ func (s *site) openState(t *testing.T, id, component string) {
 	conf, err := config.ParseJSON([]byte(text))
 	name := stateapi.Name{Topology: "words", Owner: conf.String(config.TopologySubmitterUser, ""), Component: component}
 	must(t, err)
-	c, _ := s.admitted(t, id).Plan.Component(strings.Split(component, "/")[0])
+	c, _ := s.awaitSitePart(t, id).Plan.Component(strings.Split(component, "/")[0])
 	must(t, s.State.SetStatePeer(t.Context(), "m", cluster.StatePeer{Addr: "m:1"}),
 		s.State.ReportCopies(t.Context(), replica.Report{Def: stateapi.Definition{Name: name, Tasks: int32(c.Tasks()), Shards: 1}, From: "m", Wanted: true}))
 }
 
-func TestAComponentStaysWhileItsStateIsNotCopied(t *testing.T) {
-	eu, us := pair(t, "run")
+func TestAComponentStaysWhileItsStateIsNotReplicated(t *testing.T) {
+	eu, us := startPair(t, "run")
 	id := eu.submit(t, 1)
 	eu.openState(t, id, "split")
 	us.openState(t, id, "count/further")
 	nimbustest.Until(t, "both states to be known", func() bool {
-		keyed := eu.admitted(t, id).Keyed
+		keyed := eu.awaitSitePart(t, id).Keyed
 		return len(keyed["eu"]) > 0 && len(keyed["us"]) > 0
 	})
-	before := eu.admitted(t, id).Plan.Placement.Sites
-	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "count", To: "eu"}))
-	nimbustest.Until(t, "us to list a state that no supervisor sends", func() bool { return len(eu.gateway.viewsOfAll()["us"].Keeping[id].Leaving) == 1 })
+	before := eu.awaitSitePart(t, id).Plan.Placement.Sites
+	must(t, eu.gateway.requestSlide(t.Context(), span.Slide{Topology: id, Component: "count", To: "eu"}))
+	nimbustest.Until(t, "us to list a state that no supervisor sends", func() bool { return len(eu.gateway.reachableViews()["us"].Keeping[id].Leaving) == 1 })
 	us.stop()
-	nimbustest.Until(t, "the slide to be given up", func() bool { return eu.admitted(t, id).Plan.Placement.Bringing == nil })
-	if at := eu.admitted(t, id).Plan.Placement; !maps.EqualFunc(at.Sites, before, slices.Equal) || !strings.Contains(at.Why, "site us is away") {
+	nimbustest.Until(t, "the slide to be given up", func() bool { return eu.awaitSitePart(t, id).Plan.Placement.Bringing == nil })
+	if at := eu.awaitSitePart(t, id).Plan.Placement; !maps.EqualFunc(at.Sites, before, slices.Equal) || !strings.Contains(at.Why, "site us is away") {
 		t.Errorf("afterwards: %+v", at)
 	}
 	eu.stop()
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
 	eu.start(t, nil)
-	eu.refuses(t, span.Slide{From: "us", To: "eu"}, "site eu has no whole copy")
-	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // it has none in us
+	eu.requireRefusal(t, span.Slide{From: "us", To: "eu"}, "site eu has no whole copy")
+	must(t, eu.gateway.requestSlide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // split has no state in us
 }
 
 func TestASlideWaitsForTheNewsOfAState(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	words := nimbustest.WordCount(1, 1, 1)
 	words.Bolts["count"].BoltObject = &storm.ComponentObject{SerializedJava: []byte("org.apache.storm.topology.StatefulBoltExecutor")}
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, words)
 	us.openState(t, id, "count")
-	must(t, eu.gateway.slide(t.Context(), span.Slide{Topology: id, Component: "count", To: "eu"}))
-	if at := eu.admitted(t, id).Plan.Placement; at.Bringing == nil {
+	must(t, eu.gateway.requestSlide(t.Context(), span.Slide{Topology: id, Component: "count", To: "eu"}))
+	if at := eu.awaitSitePart(t, id).Plan.Placement; at.Bringing == nil {
 		t.Errorf("its state is not copied: %+v", at)
 	}
 }
 
 func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	ctx, home := t.Context(), eu.Client(t)
 	id := eu.submit(t, 1)
 	us.openState(t, id, "count")
-	// Nimbus must still note where states have gone after a time in which it was not ready.
+	// Nimbus must still record where states have gone after a period in which it was not ready.
 	us.StopZooKeeper()
 	nimbustest.Until(t, "Nimbus not to be ready", func() bool { return !us.Ready() })
 	us.StartZooKeeper(t)
 	nimbustest.Until(t, "Nimbus to be ready again", us.Ready)
-	slid := us.admitted(t, id).Plan.Placement
-	c, _ := us.admitted(t, id).Plan.Component("count")
+	slid := us.awaitSitePart(t, id).Plan.Placement
+	c, _ := us.awaitSitePart(t, id).Plan.Component("count")
 	slid.Number, slid.Sites["count"], slid.Came = 1, []string{"eu"}, map[int32]span.Arrival{c.First: {Version: "0.1"}}
-	must(t, us.follow(t, id, slid))
+	must(t, us.adoptPlacement(t, id, slid))
 	left := func(site string) {
 		nimbustest.Until(t, "a state that has left for "+site, func() bool {
 			words, _, err := us.State.StateWords(ctx)
@@ -119,7 +120,7 @@ func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	}
 	kill(id)
 	id = eu.submit(t, 1)
-	eu.hears(t, "has gone to site eu")
+	eu.awaitFlowReason(t, "has gone to site eu")
 	kill(id)
 	nimbustest.Submit(t, home, "words", config.Conf{
 		config.GustTopologySites: map[string]any{"count": "us"}, config.GustStateTakeStale: true,
@@ -128,9 +129,9 @@ func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	left("")
 }
 
-func TestAShareMeetsOnlyTheStatesOfItsHome(t *testing.T) {
+func TestASitePartFindsOnlyTheStatesOfItsHome(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	own, err := us.State.Storm(t.Context(), nimbustest.Submit(t, us.Client(t), "own", nil, nimbustest.WordCount(1, 1, 1)))
 	must(t, err)
 	user := own.GetOwner()
@@ -141,24 +142,24 @@ func TestAShareMeetsOnlyTheStatesOfItsHome(t *testing.T) {
 	}
 	must(t, us.State.SetStateReport(t.Context(), "m", report))
 	id := nimbustest.Submit(t, eu.Client(t), "other", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
-	eu.hears(t, "has keyed state of 9 tasks")
+	eu.awaitFlowReason(t, "has keyed state of 9 tasks")
 	must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "other", &storm.KillOptions{WaitSecs: new(int32)}))
-	eu.await(t, id, 0) // it has the gateway's one port
+	eu.awaitStatus(t, id, 0) // the topology holds the gateway's only port until it ends
 
 	id = nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
 		config.GustTopologySites: map[string]any{"count": "us"}, config.TopologySubmitterUser: "asia/" + user,
 	}, nimbustest.WordCount(1, 1, 1))
-	owner := us.admitted(t, id).Owner
+	owner := us.awaitSitePart(t, id).Owner
 	if base, err := us.State.Storm(t.Context(), id); err != nil || owner != "eu/"+user || base.GetOwner() != user {
 		t.Errorf("its states are of %s, its workers of %v: %v", owner, base, err)
 	}
 }
 
-// admitted waits until Nimbus has a share, and gives its record.
-func (s *site) admitted(t *testing.T, id string) *span.Span {
+// awaitSitePart waits until Nimbus has stored its site part of the topology "words", and returns the record.
+func (s *site) awaitSitePart(t *testing.T, id string) *span.Span {
 	t.Helper()
 	client := s.Client(t)
-	nimbustest.Until(t, "the share", func() bool {
+	nimbustest.Until(t, "the site part", func() bool {
 		_, err := client.GetTopologySummaryByName(t.Context(), "words")
 		return err == nil
 	})
@@ -167,46 +168,46 @@ func (s *site) admitted(t *testing.T, id string) *span.Span {
 	return record
 }
 
-// follow hands Nimbus a placement as if eu had told it.
-func (s *site) follow(t *testing.T, id string, p span.Placement) error {
+// adoptPlacement gives Nimbus a placement as if it had come in the view of eu.
+func (s *site) adoptPlacement(t *testing.T, id string, p span.Placement) error {
 	t.Helper()
-	return s.gateway.askNimbus(t.Context(), func(own ownNimbus) error {
-		return own.take(t.Context(), span.Step{Do: span.Follow, Peer: "eu", ID: id, Placement: p})
+	return s.gateway.withNimbus(t.Context(), func(own localNimbus) error {
+		return own.applyStep(t.Context(), span.Step{Do: span.Follow, Peer: "eu", ID: id, Placement: p})
 	})
 }
 
 func TestNothingSlidesToASiteWhoseQuotaIsUsed(t *testing.T) {
-	eu, _ := pair(t, "run")
+	eu, _ := startPair(t, "run")
 	for name, site := range map[string]string{"other": "us", "words": "eu"} {
 		conf := config.Conf{config.GustTopologySites: map[string]any{"*": site}, config.TopologyWorkers: int64(2)}
 		nimbustest.Submit(t, eu.Client(t), name, conf, nimbustest.WordCount(1, 1, 1))
 	}
-	eu.refuses(t, span.Slide{Component: "count", To: "us"}, "4 workers in site us, which grants it 2")
+	eu.requireRefusal(t, span.Slide{Component: "count", To: "us"}, "4 workers in site us, which grants it 2")
 }
 
 func TestASecondEngineCountsAgainstTheQuota(t *testing.T) {
-	eu, us := pairWithQuota(t, 1, "run")
+	eu, us := startPairWithQuota(t, 1, "run")
 	words := nimbustest.WordCount(1, 1, 1)
 	words.Bolts["count"].BoltObject = &storm.ComponentObject{Shell: &storm.ShellComponent{ExecutionCommand: "python3", Script: "count.py"}}
-	words.Bolts["count"].Common.JSONConf = new(`{"gust.topology.worker.engine": "go"}`) // auto would take no second worker
+	words.Bolts["count"].Common.JSONConf = new(`{"gust.topology.worker.engine": "go"}`) // the automatic choice would not use a second worker
 	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
 		config.GustTopologySites: map[string]any{"split": "us"}, config.TopologyAckerExecutors: int64(0),
 	}, words)
 	r := span.Slide{Component: "count", To: "us"}
-	forced, err := us.admitted(t, id).Slide("eu", r)
+	forced, err := us.awaitSitePart(t, id).Slide("eu", r)
 	must(t, err)
-	eu.refuses(t, r, "which grants it 1")
-	if err := us.follow(t, id, forced); !strings.Contains(fmt.Sprint(err), "which grants it 1") {
+	eu.requireRefusal(t, r, "which grants it 1")
+	if err := us.adoptPlacement(t, id, forced); !strings.Contains(fmt.Sprint(err), "which grants it 1") {
 		t.Errorf("a home that does not care: %v", err)
 	}
 	must(t, us.Client(t).KillTopologyWithOpts(t.Context(), "words", &storm.KillOptions{WaitSecs: new(int32)}))
-	eu.refuses(t, span.Slide{Component: "spout", To: "us"}, killedThere)
+	eu.requireRefusal(t, span.Slide{Component: "spout", To: "us"}, killedThere)
 }
 
 func TestInventedMembersTakeOnePort(t *testing.T) {
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	id := eu.submit(t, 1)
-	p := us.admitted(t, id).Plan.Placement
+	p := us.awaitSitePart(t, id).Plan.Placement
 	us.stop() // so nobody opens these ports
 	for round := range 2 {
 		us.StopNimbus()
@@ -215,9 +216,9 @@ func TestInventedMembersTakeOnePort(t *testing.T) {
 			p.Members = append(p.Members, fmt.Sprintf("x%d%d", round, i))
 		}
 		p.Number++
-		must(t, us.follow(t, id, p))
+		must(t, us.adoptPlacement(t, id, p))
 	}
-	ports := us.admitted(t, id).Ports
+	ports := us.awaitSitePart(t, id).Ports
 	if taken := slices.Compact(slices.Sorted(maps.Values(ports))); len(ports) != 21 || len(taken) != 2 || taken[0] == 0 {
 		t.Errorf("ports: %v", ports)
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file counts the site's free slots while it has a share without tasks, for the home that may want to slide some here.
+// This file counts the site's free slots, which a home checks before it slides tasks to a member that runs none yet.
 
 package gateway
 
@@ -14,12 +14,17 @@ import (
 	"github.com/gust-stream/gust/internal/clock"
 )
 
-func (g *Gateway) mindSlots(ctx context.Context) {
+// pollFreeSlots keeps g.slots current while this site is a member without tasks of some other site's topology. At other times
+// it does not call Nimbus.
+func (g *Gateway) pollFreeSlots(ctx context.Context) {
 	here := g.cfg.Site.Name
 	for pause := time.Duration(0); clock.Wait(ctx, pause) == nil; {
-		idle := slices.ContainsFunc(g.spansNow(), func(s span.Span) bool { return s.Home != here && !s.Ended && !s.Plan.Placement.Runs(here) })
+		idle := slices.ContainsFunc(g.topologies(), func(s span.Span) bool {
+			return s.Home != here && !s.Ended && !s.Plan.Placement.Runs(here)
+		})
 		var slots *int
-		if pause = viewEvery; idle {
+		pause = viewInterval
+		if idle {
 			pause, slots = cluster.SiteReportEvery, g.freeSlots(ctx)
 		}
 		g.mu.Lock()
@@ -28,9 +33,9 @@ func (g *Gateway) mindSlots(ctx context.Context) {
 	}
 }
 
-// freeSlots is nil while Nimbus does not answer.
+// freeSlots asks Nimbus for the number of free slots. It returns nil if Nimbus does not answer.
 func (g *Gateway) freeSlots(ctx context.Context) (free *int) {
-	_ = g.askNimbus(ctx, func(nimbus ownNimbus) error {
+	_ = g.withNimbus(ctx, func(nimbus localNimbus) error {
 		info, err := nimbus.GetClusterInfo(ctx)
 		if err != nil {
 			return err

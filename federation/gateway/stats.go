@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file exchanges the statistics of topologies with their other members, from cluster state to cluster state. No Nimbus takes part.
+// This file exchanges the statistics of multi-site topologies between their members. The gateways read them from one cluster
+// state and write them to the other, so no Nimbus takes part.
 
 package gateway
 
@@ -28,32 +29,35 @@ import (
 
 const (
 	statsKind = "stats"
-	// statsEvery is how often a member is asked. The own cluster state is read at most twice in that time, however often peers ask.
-	statsEvery = 2 * time.Second
+	// statsInterval is how often each member is polled. However often peers ask, a topology's statistics are read from the cluster
+	// state at most twice in that time.
+	statsInterval = 2 * time.Second
 )
 
-// exchange is what the gateway keeps of statistics. The zero value is ready.
-type exchange struct {
-	// gathering is held while the own are read, and guards them. They are by topology id.
-	gathering sync.Mutex
-	own       map[string]span.Stats
-	// heard has a map[string]span.Heard by topology id for each peer's name; those are never changed in place.
-	heard sync.Map
+// statsExchange is the state of the exchange of statistics. The zero value is ready to use.
+type statsExchange struct {
+	// ownMu guards own, which caches this site's statistics by topology id. It is held while they are read from the cluster state,
+	// so that concurrent requests share one read.
+	ownMu sync.Mutex
+	own   map[string]span.Stats
+	// freshness maps a peer's name to a map[string]span.Heard by topology id. The inner maps are never changed in place.
+	freshness sync.Map
 }
 
-// heardOf says how current the statistics are that this site has of a peer.
-func (x *exchange) heardOf(peer, id string) span.Heard {
-	all, _ := x.heard.Load(peer)
+// freshnessOf reports when a peer's statistics of a topology were last confirmed, and whether they are partial.
+func (x *statsExchange) freshnessOf(peer, id string) span.Heard {
+	all, _ := x.freshness.Load(peer)
 	byID, _ := all.(map[string]span.Heard)
 	return byID[id]
 }
 
-// sharedWith are the running topologies of which a peer is a member.
+// sharedWith returns the running topologies of which peer is a member.
 func (g *Gateway) sharedWith(peer string) []span.Span {
-	return slices.DeleteFunc(slices.Clone(g.spansNow()), func(s span.Span) bool { return s.Ended || !s.Plan.Placement.Has(peer) })
+	return slices.DeleteFunc(slices.Clone(g.topologies()), func(s span.Span) bool { return s.Ended || !s.Plan.Placement.Has(peer) })
 }
 
-func (g *Gateway) tellStats(ctx context.Context, c *sites.Call) error {
+// serveStats answers a member's request with the statistics that it does not have yet.
+func (g *Gateway) serveStats(ctx context.Context, c *sites.Call) error {
 	var q span.StatsQuestion
 	if err := c.Question(&q); err != nil {
 		return err
@@ -64,7 +68,7 @@ func (g *Gateway) tellStats(ctx context.Context, c *sites.Call) error {
 		}
 		own, err := g.ownStats(ctx, s)
 		if err != nil {
-			g.Log.Debug("statistics not read", zap.String("topology_id", s.ID), zap.Error(err))
+			g.Log.Debug("cannot read the statistics for another site", zap.String("topology_id", s.ID), zap.Error(err))
 			return fmt.Errorf("site %s cannot read its statistics", g.cfg.Site.Name)
 		}
 		return c.Answer(own.Answer(q))
@@ -72,11 +76,15 @@ func (g *Gateway) tellStats(ctx context.Context, c *sites.Call) error {
 	return fmt.Errorf("site %s shares no topology %s with site %s", g.cfg.Site.Name, q.ID, c.From.Name)
 }
 
+// ownStats returns this site's statistics of a topology. Their version is a hash of the content, so a peer can tell that
+// nothing has changed.
 func (g *Gateway) ownStats(ctx context.Context, s span.Span) (span.Stats, error) {
 	x := &g.stats
-	x.gathering.Lock()
-	defer x.gathering.Unlock()
-	maps.DeleteFunc(x.own, func(_ string, old span.Stats) bool { return time.Since(time.UnixMilli(old.Taken)).Abs() > statsEvery/2 })
+	x.ownMu.Lock()
+	defer x.ownMu.Unlock()
+	maps.DeleteFunc(x.own, func(_ string, old span.Stats) bool {
+		return time.Since(time.UnixMilli(old.Taken)).Abs() > statsInterval/2
+	})
 	if own, ok := x.own[s.ID]; ok {
 		return own, nil
 	}
@@ -84,11 +92,11 @@ func (g *Gateway) ownStats(ctx context.Context, s span.Span) (span.Stats, error)
 	if err != nil {
 		return span.Stats{}, err
 	}
-	faults, err := g.ownErrors(ctx, s)
+	componentErrors, err := g.ownErrors(ctx, s)
 	if err != nil {
 		return span.Stats{}, err
 	}
-	own := s.Plan.Believe(g.cfg.Site.Name, span.Stats{Workers: workers, Errors: faults, Taken: time.Now().UnixMilli()})
+	own := s.Plan.Believe(g.cfg.Site.Name, span.Stats{Workers: workers, Errors: componentErrors, Taken: time.Now().UnixMilli()})
 	digest := sha256.New()
 	if err := json.NewEncoder(digest).Encode([]any{own.Workers, own.Errors, own.Partial}); err != nil {
 		return span.Stats{}, err
@@ -101,7 +109,8 @@ func (g *Gateway) ownStats(ctx context.Context, s span.Span) (span.Stats, error)
 	return own, nil
 }
 
-// ownWorkers lists those of this site with their heartbeats, always in the same order.
+// ownWorkers lists the topology's workers in this site with their heartbeats. The order is stable, because it affects the
+// version.
 func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker, error) {
 	a, err := g.Cluster.Assignment(ctx, id)
 	if a == nil || err != nil {
@@ -126,10 +135,16 @@ func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker,
 		slices.SortFunc(list, func(a, b [2]int32) int { return cmp.Compare(a[0], b[0]) })
 		r := given[at]
 		w := span.SiteWorker{
-			Supervisor: at.node, Host: a.NodeHost[at.node], Port: uint16(at.port), Executors: list, //nolint:gosec // a port
-			OnHeap: r.GetMemOnHeap(), OffHeap: r.GetMemOffHeap(), CPU: r.GetCPU(),
+			Supervisor: at.node,
+			Host:       a.NodeHost[at.node],
+			Port:       uint16(at.port), //nolint:gosec // a port
+			Executors:  list,
+			OnHeap:     r.GetMemOnHeap(),
+			OffHeap:    r.GetMemOffHeap(),
+			CPU:        r.GetCPU(),
 		}
-		if w.Beat, w.Written, err = g.Cluster.WorkerBeatSince(ctx, id, at.node, at.port, 0); err != nil {
+		w.Beat, w.Written, err = g.Cluster.WorkerBeatSince(ctx, id, at.node, at.port, 0)
+		if err != nil {
 			return nil, err
 		}
 		if len(w.Beat) == 0 {
@@ -141,7 +156,8 @@ func (g *Gateway) ownWorkers(ctx context.Context, id string) ([]span.SiteWorker,
 	return workers, nil
 }
 
-// ownErrors has those that workers of this site reported. Any that is not readable is left out: users' code writes them.
+// ownErrors returns the errors that this site's workers have reported, by component. Users' code writes them, so it skips those
+// that it cannot read.
 func (g *Gateway) ownErrors(ctx context.Context, s span.Span) (map[string][]*storm.ErrorInfo, error) {
 	faulty, err := g.Cluster.Faulty(ctx, s.ID)
 	if err != nil {
@@ -152,46 +168,49 @@ func (g *Gateway) ownErrors(ctx context.Context, s span.Span) (map[string][]*sto
 		if !faulty[c.ID] {
 			continue
 		}
-		if all[c.ID], _ = g.Cluster.Errors(ctx, s.ID, c.ID); len(all[c.ID]) > 0 {
+		all[c.ID], _ = g.Cluster.Errors(ctx, s.ID, c.ID)
+		if len(all[c.ID]) > 0 {
 			continue
 		}
-		if last, _ := g.Cluster.LastError(ctx, s.ID, c.ID); last != nil { // it alone outlasts its worker
+		if last, _ := g.Cluster.LastError(ctx, s.ID, c.ID); last != nil { // only the last error outlives its worker
 			all[c.ID] = []*storm.ErrorInfo{last}
 		}
 	}
 	return all, nil
 }
 
-// keepStatsOf stores a peer's statistics of all common topologies again and again.
-func (g *Gateway) keepStatsOf(ctx context.Context, peer string) {
-	complaints := rate.Sometimes{Interval: time.Minute}
+// pollStats periodically fetches and stores a peer's statistics of every topology that both sites are members of.
+func (g *Gateway) pollStats(ctx context.Context, peer string) {
+	logLimit := rate.Sometimes{Interval: time.Minute}
 	var stored map[string]span.Stats
-	for clock.Wait(ctx, statsEvery) == nil {
-		next, heard := map[string]span.Stats{}, map[string]span.Heard{}
+	for clock.Wait(ctx, statsInterval) == nil {
+		next, freshness := map[string]span.Stats{}, map[string]span.Heard{}
 		for _, s := range g.sharedWith(peer) {
 			have, known := stored[s.ID]
-			if !known { // what the gateway before this one has stored; without it all is asked for
+			if !known {
+				// Continue from what the previous gateway process stored. If that cannot be read, everything is requested.
 				have, _, _ = g.Cluster.SiteStatsSince(ctx, s.ID, peer, 0)
 			}
-			at := max(have.Taken, g.stats.heardOf(peer, s.ID).Time)
+			at := max(have.Taken, g.stats.freshnessOf(peer, s.ID).Time)
 			if fresh, err := g.fetchStats(ctx, peer, s, have); err == nil {
 				have, at = fresh, time.Now().UnixMilli()
 			} else if at != 0 && !errors.Is(err, sites.ErrAway) && ctx.Err() == nil {
-				complaints.Do(func() {
-					g.Log.Warn("statistics of another site not taken", zap.String("site", peer), zap.String("topology_id", s.ID), zap.Error(err))
+				logLimit.Do(func() {
+					g.Log.Warn("cannot update the statistics of another site; retrying",
+						zap.String("site", peer), zap.String("topology_id", s.ID), zap.Error(err))
 				})
 			}
-			next[s.ID], heard[s.ID] = have, span.Heard{Time: at, Partial: have.Partial}
+			next[s.ID], freshness[s.ID] = have, span.Heard{Time: at, Partial: have.Partial}
 		}
 		stored = next
-		g.stats.heard.Store(peer, heard)
+		g.stats.freshness.Store(peer, freshness)
 	}
 }
 
-// fetchStats asks a peer what has changed since have, and stores that.
+// fetchStats asks a peer for what has changed since have, validates the result against the placement, and stores it.
 func (g *Gateway) fetchStats(ctx context.Context, peer string, s span.Span, have span.Stats) (span.Stats, error) {
 	placement := s.Plan.Placement.Version()
-	if have.Placement != placement { // what was not believed then may be true now
+	if have.Placement != placement { // entries that the old placement ruled out may be valid now
 		have.Version = ""
 	}
 	var answer span.Stats
@@ -203,14 +222,14 @@ func (g *Gateway) fetchStats(ctx context.Context, peer string, s span.Span, have
 	if have.Version != "" && answer.Version == have.Version {
 		return have, nil
 	}
-	whole, ok := have.Complete(answer)
+	merged, ok := have.Complete(answer)
 	switch {
 	case !ok && len(have.Workers) > 0:
 		return g.fetchStats(ctx, peer, s, span.Stats{})
 	case !ok:
-		return have, errors.New("they lack a heartbeat that they name")
+		return have, errors.New("the site's statistics refer to a heartbeat that it did not send")
 	}
-	whole.Taken = time.Now().UnixMilli()
-	whole = s.Plan.Believe(peer, whole)
-	return whole, g.Cluster.SetSiteStats(ctx, s.ID, peer, whole)
+	merged.Taken = time.Now().UnixMilli()
+	merged = s.Plan.Believe(peer, merged)
+	return merged, g.Cluster.SetSiteStats(ctx, s.ID, peer, merged)
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has each member show the whole of a topology.
+// This file tests that each member shows the statistics of the whole topology.
 
 package gateway
 
@@ -23,10 +23,10 @@ import (
 	"github.com/gust-stream/gust/ui"
 )
 
-// wordsInBoth has the spout and a splitter in eu, a splitter and four counters on two workers in us.
+// wordsInBoth runs a topology with the spout and a splitter in eu, and a splitter and four counters on two workers in us.
 func wordsInBoth(t *testing.T) (eu, us *site, id string) {
 	t.Helper()
-	eu, us = pair(t, "run")
+	eu, us = startPair(t, "run")
 	inEU, inUS := eu.Supervisor(t, "e", 6700), us.Supervisor(t, "u", 6710, 6711)
 	id = eu.submit(t, 2)
 	nimbustest.Until(t, "executors in both", func() bool { return inEU.Executors(id) == 3 && inUS.Executors(id) == 6 })
@@ -71,11 +71,11 @@ func TestEachMemberShowsTheWholeTopology(t *testing.T) {
 		t.Errorf("counters: %v", count)
 	}
 
-	// What has not changed is confirmed, and neither sent nor stored again.
+	// Unchanged statistics are confirmed, but neither sent nor stored again.
 	stored, version, err := eu.State.SiteStatsSince(ctx, id, "us", 0)
 	must(t, err)
 	now := time.Now().UnixMilli()
-	nimbustest.Until(t, "a later word of us", func() bool { return eu.gateway.stats.heardOf("us", id).Time > now })
+	nimbustest.Until(t, "a later answer from us", func() bool { return eu.gateway.stats.freshnessOf("us", id).Time > now })
 	if _, later, err := eu.State.SiteStatsSince(ctx, id, "us", 0); later != version || err != nil {
 		t.Errorf("stored again: %v", err)
 	}
@@ -94,7 +94,7 @@ func TestEachMemberShowsTheWholeTopology(t *testing.T) {
 		t.Errorf("asked for another topology: %v", err)
 	}
 
-	// The numbers of a site that is away stay, also over a start of Nimbus, and catch up afterwards.
+	// The statistics of an unreachable site are kept, even across a restart of Nimbus, and catch up when the site returns.
 	us.Tell(t, id, 200)
 	eu.awaitEmitted(t, id, 2*1+5*200)
 	us.stop()
@@ -126,7 +126,7 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 	bomb, err2 := cluster.Pack(make([]byte, 65<<20))
 	must(t, err, err2)
 	one := func(task int32) [2]int32 { return [2]int32{task, task} }
-	eu.stop() // so that what is stored is this alone, and has passed no gateway's check
+	eu.stop() // so that only the following is stored, without any gateway having validated it
 	must(t, eu.State.SetSiteStats(ctx, id, "us", span.Stats{
 		Workers: []span.SiteWorker{
 			{Host: "evil/<script>", Beat: beat, CPU: -5, Executors: [][2]int32{
@@ -155,7 +155,7 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 	}
 }
 
-// restPage is a part of what /api/v1/topology/ID answers.
+// restPage is the part of the response of /api/v1/topology/ID that the tests check.
 type restPage struct {
 	ExecutorsTotal int
 	SitesError     string
@@ -168,8 +168,8 @@ type restPage struct {
 	}
 }
 
-// rest starts the site's UI, and gives a function that waits until the page of a topology is as wanted.
-func (s *site) rest(t *testing.T, id string) func(what string, wanted func(restPage) bool) restPage {
+// startUI starts the site's UI. It returns a function that waits until the topology's page satisfies a condition.
+func (s *site) startUI(t *testing.T, id string) func(what string, wanted func(restPage) bool) restPage {
 	t.Helper()
 	cfg, err := ui.ConfigFrom(s.Conf)
 	must(t, err)
@@ -204,7 +204,7 @@ func TestRESTSaysWhoseNumbersAreStale(t *testing.T) {
 	eu, us, id := wordsInBoth(t)
 	eu.Tell(t, id, 1)
 	us.Tell(t, id, 100)
-	await := us.rest(t, id)
+	await := us.startUI(t, id)
 	whole := func(p restPage) bool { return len(p.TopologyStats) > 0 && p.TopologyStats[0].Emitted == 2*1+5*100 }
 	page := await("fresh numbers of eu", func(p restPage) bool { return whole(p) && !p.Sites[0].Stale })
 	if far, own := page.Sites[0], page.Sites[1]; far.Name != "eu" || !far.Home || far.Local || far.AgeSecs == nil || far.Tasks["spout"] != 1 ||

@@ -13,11 +13,12 @@ import (
 	"github.com/gust-stream/gust/internal/clock"
 )
 
-// serveStreams keeps trying where the hub's port or folder cannot be had: topologies that span sites need neither.
+// serveStreams runs the hub of the named streams, and retries if its port or directory is unavailable. That does not stop the
+// gateway, because multi-site topologies need neither.
 func (g *Gateway) serveStreams(ctx context.Context) {
 	for again := true; again; again = clock.Wait(ctx, sites.Patience) == nil {
 		if err := g.hub.Run(ctx, g.mesh); err != nil {
-			g.Log.Error("named streams are not served", zap.Error(err))
+			g.Log.Error("cannot serve named streams; retrying", zap.Error(err))
 		}
 	}
 }

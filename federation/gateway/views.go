@@ -1,6 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps a site up with what its peers want: it compares views, and has Nimbus take the steps.
+// This file keeps the members of a multi-site topology in agreement by exchanging views.
+//
+// Sites send each other no commands. Each gateway polls every peer for its view, which lists the topologies that the two sites
+// share, with their orders (activate, kill and so on), placements and replica status. span.Reconcile compares that view with
+// the local topologies and returns steps, such as fetching a site part or adopting a newer placement. The local Nimbus carries
+// out each step and stores the result in the cluster state.
+//
+// The invariant is that a view describes the whole current state and not a change, so the steps depend only on the two sites'
+// present states. A step that fails or is cut short by a crash is therefore derived again from the next view, and a site that
+// was unreachable catches up in the same way. The reason for a refused step goes back to the peer in this site's view.
+//
+// A topology that is missing from its home's view has ended. A gateway must therefore not serve a view before it has read the
+// cluster state.
 
 package gateway
 
@@ -15,17 +27,18 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/thrift/leader"
 )
 
-// viewEvery is how often a peer is asked for its view. Both ends have theirs in memory, so no Nimbus hears of it while they agree.
-const viewEvery = 500 * time.Millisecond
+// viewInterval is how often each peer is polled. Both gateways build their views from memory, so a poll involves no Nimbus
+// while the sites agree.
+const viewInterval = 500 * time.Millisecond
 
-// viewFor is what this site tells a peer, and the spans that it is made of. An empty view ends all shares, so there is none before they are read.
+// viewFor returns this site's view for a peer, and the topologies from which it was built. It fails until the topologies have
+// been read, because an empty view would end all of this site's topologies in the peer.
 func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	spans := g.spansNow()
+	spans := g.topologies()
 	if spans == nil {
 		return span.View{}, nil, errors.New("the gateway has not read its cluster state yet")
 	}
@@ -34,12 +47,17 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	view.Keeping = map[string]span.Keeping{}
 	for _, s := range spans {
 		if _, shared := view.Placements[s.ID]; shared {
-			view.Flows[s.ID], view.Keeping[s.ID] = g.flows(s), g.keeping(s)
+			view.Flows[s.ID], view.Keeping[s.ID] = g.flows(s), g.replicaStatus(s)
 		}
 	}
 	g.addHoldings(&view, peer)
 	granted := g.cfg.Site.Peers[peer]
-	view.Terms = span.Terms{Run: granted.May(sites.Run), Workers: granted.Workers, Standby: g.cfg.Standby, Price: g.cfg.Balance.Contracts[peer].Price}
+	view.Terms = span.Terms{
+		Run:     granted.May(sites.Run),
+		Workers: granted.Workers,
+		Standby: g.cfg.Standby,
+		Price:   g.cfg.Balance.Contracts[peer].Price,
+	}
 	if view.Terms.Run {
 		view.Terms.Slots = g.slots
 	}
@@ -49,7 +67,7 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 	return view, spans, nil
 }
 
-func (g *Gateway) tellView(_ context.Context, c *sites.Call) error {
+func (g *Gateway) serveView(_ context.Context, c *sites.Call) error {
 	view, _, err := g.viewFor(c.From.Name)
 	if err != nil {
 		return err
@@ -57,74 +75,55 @@ func (g *Gateway) tellView(_ context.Context, c *sites.Call) error {
 	return c.Answer(view)
 }
 
-func (g *Gateway) keepUpWith(ctx context.Context, peer sites.Peer) {
-	for pause := viewEvery; clock.Wait(ctx, pause) == nil; {
+// pollViews fetches and reconciles a peer's view until ctx ends. It polls more slowly while a step is being refused.
+func (g *Gateway) pollViews(ctx context.Context, peer sites.Peer) {
+	for pause := viewInterval; clock.Wait(ctx, pause) == nil; {
 		var theirs span.View
 		stream, err := g.mesh.Open(ctx, peer.Name, viewKind, nil, &theirs)
 		if err != nil {
-			continue // it is away, which the mesh tells
+			continue // the mesh reports an unreachable peer
 		}
 		stream.End()
-		if pause = viewEvery; !g.reconcile(ctx, peer, theirs) {
+		pause = viewInterval
+		if !g.reconcile(ctx, peer, theirs) {
 			pause = retryPause
 		}
 	}
 }
 
-// reconcile takes the steps that a peer's view calls for, and says whether all went well.
+// reconcile takes the steps that a peer's view calls for, records the view, and reports whether all steps succeeded.
 func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.View) bool {
 	ours, spans, err := g.viewFor(peer.Name)
 	if err != nil {
 		return false
 	}
-	g.noteHoldings(peer.Name, theirs)
+	g.recordHoldings(peer.Name, theirs)
 	refused := map[string]string{}
-	if !peer.May(sites.Run) { // also ends what was admitted while it might
+	if !peer.May(sites.Run) {
+		// Ignoring the offers also ends the site parts that were admitted before the grant was revoked.
 		for id := range theirs.Offered {
 			refused[id] = fmt.Sprintf("site %s may not run topologies in site %s", peer.Name, g.cfg.Site.Name)
 		}
 		theirs.Offered = nil
 	}
 	for _, step := range span.Reconcile(g.cfg.Site.Name, peer.Name, spans, theirs, peer.May(sites.Steer)) {
-		err := g.askNimbus(ctx, func(nimbus ownNimbus) error {
+		err := g.withNimbus(ctx, func(nimbus localNimbus) error {
 			if step.Do == span.Admit || step.Do == span.Renew {
-				return g.fetch(ctx, nimbus, step)
+				return g.fetchSitePart(ctx, nimbus, step)
 			}
-			return nimbus.take(ctx, step)
+			return nimbus.applyStep(ctx, step)
 		})
 		if err == nil || ctx.Err() != nil {
 			continue
 		}
-		if refused[step.ID] = err.Error(); ours.Refused[step.ID] != err.Error() {
-			g.Log.Warn("wish of another site is not met", zap.String("site", peer.Name), zap.String("topology_id", step.ID), zap.Error(err))
+		refused[step.ID] = err.Error()
+		if ours.Refused[step.ID] != err.Error() {
+			g.Log.Warn("cannot apply another site's change to a multi-site topology; retrying",
+				zap.String("site", peer.Name), zap.String("topology_id", step.ID), zap.Error(err))
 		}
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.heard[peer.Name], g.refused[peer.Name] = shortened(theirs, spans), refused
+	g.peerViews[peer.Name], g.refused[peer.Name] = truncateView(theirs, spans), refused
 	return len(refused) == 0
-}
-
-// ownNimbus is a connection to this site's.
-type ownNimbus struct {
-	*leader.Nimbus
-	proof []byte
-}
-
-func (n ownNimbus) take(ctx context.Context, step span.Step) error {
-	_, err := span.StepCall().Ask(ctx, n.NimbusClient, span.Proved[span.Step]{Proof: n.proof, Request: step})
-	return err
-}
-
-func (g *Gateway) askNimbus(ctx context.Context, do func(ownNimbus) error) error {
-	proof, err := g.Cluster.GatewayProof(ctx)
-	if err != nil {
-		return err
-	}
-	nimbus, err := g.Nimbus(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = nimbus.Close() }() // it has answered, or never will
-	return do(ownNimbus{nimbus, proof})
 }

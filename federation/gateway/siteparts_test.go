@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file ships blobs, dependencies and credentials, and has a home that lies about them.
+// This file tests the transfer of blobs, dependencies and credentials, also from a home that describes them falsely.
 
 package gateway
 
@@ -23,8 +23,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// put makes or updates a blob.
-func put(t *testing.T, c *storm.NimbusClient, key, content string) {
+// putBlob creates or updates a blob.
+func putBlob(t *testing.T, c *storm.NimbusClient, key, content string) {
 	t.Helper()
 	session, err := c.BeginUpdateBlob(t.Context(), key)
 	if err != nil {
@@ -47,7 +47,7 @@ func download(ctx context.Context, t *testing.T, c *storm.NimbusClient, session 
 	}
 }
 
-func get(t *testing.T, c *storm.NimbusClient, key string) string {
+func getBlob(t *testing.T, c *storm.NimbusClient, key string) string {
 	t.Helper()
 	begun, err := c.BeginBlobDownload(t.Context(), key)
 	must(t, err)
@@ -64,13 +64,13 @@ func (s *site) awaitEmptyInbox(t *testing.T) {
 
 func TestBlobsAndDependenciesAreShippedUnderKeysOfTheirOwn(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	ctx, home, member := t.Context(), eu.Client(t), us.Client(t)
-	put(t, member, "model", "of us")
-	put(t, member, "my.shipped.model", "of us")
-	put(t, home, "model", "of eu")
-	put(t, home, "dep-a.jar", "a")
-	put(t, home, "dep-b.jar", "")
+	putBlob(t, member, "model", "of us")
+	putBlob(t, member, "my.shipped.model", "of us")
+	putBlob(t, home, "model", "of eu")
+	putBlob(t, home, "dep-a.jar", "a")
+	putBlob(t, home, "dep-b.jar", "")
 	words := nimbustest.WordCount(1, 1, 1)
 	words.DependencyJars, words.DependencyArtifacts = []string{"dep-b.jar"}, []string{"dep-a.jar"}
 	large := make([]byte, 900<<10) // as base64 it would not fit into a frame
@@ -79,33 +79,33 @@ func TestBlobsAndDependenciesAreShippedUnderKeysOfTheirOwn(t *testing.T) {
 	id := nimbustest.Submit(t, home, "words", config.Conf{
 		config.GustTopologySites: map[string]any{"count": "us"}, config.TopologyBlobstoreMap: map[string]any{"model": map[string]any{"workerRestart": true}},
 	}, words)
-	us.admitted(t, id)
+	us.awaitSitePart(t, id)
 	code, model := storm.NewStormTopology(), id+".shipped.model"
 	text, err := member.GetTopologyConf(ctx, id)
 	conf, err2 := config.ParseJSON([]byte(text))
-	must(t, err, err2, cluster.Decode(ctx, []byte(get(t, member, id+"-stormcode.ser")), code))
-	got := fmt.Sprint(conf[config.TopologyBlobstoreMap], []string{get(t, member, model), get(t, member, code.DependencyArtifacts[0]), get(t, member, code.DependencyJars[0])})
+	must(t, err, err2, cluster.Decode(ctx, []byte(getBlob(t, member, id+"-stormcode.ser")), code))
+	got := fmt.Sprint(conf[config.TopologyBlobstoreMap], []string{getBlob(t, member, model), getBlob(t, member, code.DependencyArtifacts[0]), getBlob(t, member, code.DependencyJars[0])})
 	if want := "map[" + model + ":map[localname:model workerRestart:true]] [of eu a ]"; got != want {
 		t.Errorf("have %s, want %s", got, want)
 	}
 
-	put(t, home, "model", strings.Repeat("x", 3<<20))
-	eu.hears(t, "4 MB of JARs and blobs in site us, which grants it 3")
-	put(t, home, "model", "newer")
-	nimbustest.Until(t, "the update", func() bool { return get(t, member, model) == "newer" })
+	putBlob(t, home, "model", strings.Repeat("x", 3<<20))
+	eu.awaitFlowReason(t, "4 MB of JARs and blobs in site us, which grants it 3")
+	putBlob(t, home, "model", "newer")
+	nimbustest.Until(t, "the update", func() bool { return getBlob(t, member, model) == "newer" })
 	us.awaitEmptyInbox(t)
 
 	must(t, home.KillTopologyWithOpts(ctx, "words", &storm.KillOptions{WaitSecs: new(int32)}))
 	nimbustest.Until(t, "us has its own blobs, and no others", func() bool {
 		list, err := member.ListBlobs(ctx, "")
-		return err == nil && slices.Equal(list.Keys, []string{"model", "my.shipped.model"}) && get(t, member, "model") == "of us"
+		return err == nil && slices.Equal(list.Keys, []string{"model", "my.shipped.model"}) && getBlob(t, member, "model") == "of us"
 	})
 }
 
 func TestCredentialsGoOnlyToTrustedSites(t *testing.T) {
 	t.Parallel()
 	for trusted, want := range map[string]string{"[]": "map[]", `["us"]`: "map[first:1 second:2]"} {
-		eu, us := pair(t, "run")
+		eu, us := startPair(t, "run")
 		ctx, home := t.Context(), eu.Client(t)
 		submit := func(more string) error {
 			return home.SubmitTopologyWithOpts(ctx, "words", nimbustest.Upload(t, home), `{"gust.topology.sites": {"count": "us"}`+more+"}", nimbustest.WordCount(1, 1, 1),
@@ -117,9 +117,9 @@ func TestCredentialsGoOnlyToTrustedSites(t *testing.T) {
 		must(t, submit(`, "gust.topology.trusted.sites": `+trusted))
 		summary, err := home.GetTopologySummaryByName(ctx, "eu/words")
 		must(t, err)
-		us.admitted(t, summary.ID)
+		us.awaitSitePart(t, summary.ID)
 		must(t, home.UploadNewCredentials(ctx, "eu/words", &storm.Credentials{Creds: map[string]string{"second": "2"}}))
-		nimbustest.Until(t, "the renewal", func() bool { return us.admitted(t, summary.ID).Revision == 1 })
+		nimbustest.Until(t, "the renewal", func() bool { return us.awaitSitePart(t, summary.ID).Revision == 1 })
 		creds, err := us.State.Credentials(ctx, summary.ID)
 		if must(t, err); creds == nil {
 			creds = &storm.Credentials{}
@@ -133,7 +133,7 @@ func TestCredentialsGoOnlyToTrustedSites(t *testing.T) {
 
 func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, "run")
+	eu, us := startPair(t, "run")
 	us.stop()
 	ctx, member := t.Context(), us.Client(t)
 	id := eu.submit(t, 1)
@@ -150,7 +150,7 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 		must(t, member.FinishFileUpload(ctx, location))
 		return location
 	}
-	code := upload([]byte(get(t, eu.Client(t), parcel.Keys[span.CodeFile])))
+	code := upload([]byte(getBlob(t, eu.Client(t), parcel.Keys[span.CodeFile])))
 	names := func(blobs string, files int) func(*span.Share) {
 		return func(s *span.Share) {
 			var conf map[string]json.RawMessage
@@ -160,7 +160,7 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 			s.Files = append(s.Files, make([]span.File, files)...)
 		}
 	}
-	put(t, member, "secret", "of us")
+	putBlob(t, member, "secret", "of us")
 	for want, lie := range map[string]func(*span.Share){
 		"names 1 blobs, and its share has 0": names(`{"secret": {}}`, 0),
 		"is not a plain file name":           names(`{"a": {"localname": "../../x"}}`, 1),

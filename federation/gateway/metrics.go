@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is what the gateway tells of itself, for monitoring.
+// This file provides the gateway's metrics snapshot.
 
 package gateway
 
@@ -11,29 +11,29 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 )
 
-// Facts is the gateway at one moment.
+// Facts is a snapshot of the gateway's metrics.
 type Facts struct {
 	Peers []sites.Status
-	// Flows have the name of their topology in this site in place of its id.
+	// Flows describe the tuple traffic to each site. Their Topology is the topology's name in this site, not its id.
 	Flows []span.Flow
 }
 
-// Started says that the gateway listens and has read which topologies span sites.
+// Started reports whether the gateway is listening and has read the site's multi-site topologies.
 func (g *Gateway) Started() bool { return g.spans.Load() != nil }
 
-// Facts may be called at any time.
+// Facts returns a metrics snapshot. It may be called at any time, also before Run.
 func (g *Gateway) Facts() Facts {
 	f := Facts{Peers: g.mesh.Status()}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, s := range g.spansNow() {
+	for _, s := range g.topologies() {
 		if s.Ended {
 			continue
 		}
 		for _, flow := range g.flows(s) {
 			flow.Topology = cmp.Or(s.Name, s.ID)
 			for _, rule := range s.Plan.Shed {
-				flow.Shed[rule.Name()] += 0 // so that the first loss is a rise
+				flow.Shed[rule.Name()] += 0 // export a zero, so that the first shed tuple shows as an increase
 			}
 			f.Flows = append(f.Flows, flow)
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the bolts that Nimbus does not copy, or not any longer.
+// This file tests the cases in which Nimbus refuses or ends the scale-out of a bolt.
 
 package gateway
 
@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-func TestCopiesEndWhereTheyWouldDoHarm(t *testing.T) {
+func TestScaleOutEndsWhereItWouldDoHarm(t *testing.T) {
 	t.Parallel()
 	for why, spoil := range map[string]func(t *testing.T, eu *site, id string){
 		"it has keyed state": func(t *testing.T, eu *site, id string) {
@@ -26,14 +26,14 @@ func TestCopiesEndWhereTheyWouldDoHarm(t *testing.T) {
 		"behind the tuples of split": func(t *testing.T, eu *site, id string) {
 			t.Helper()
 			r := span.Slide{Topology: id, Component: "split", To: "us", DryRun: true}
-			nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.slide(t.Context(), r) == nil })
+			nimbustest.Until(t, "the terms of us", func() bool { return eu.gateway.requestSlide(t.Context(), r) == nil })
 			r.DryRun = false
-			must(t, eu.gateway.slide(t.Context(), r))
+			must(t, eu.gateway.requestSlide(t.Context(), r))
 		},
 	} {
 		t.Run(why, func(t *testing.T) {
 			t.Parallel()
-			eu, _ := pairWithQuota(t, 0, "run")
+			eu, _ := startPairWithQuota(t, 0, "run")
 			ctx, home, words := t.Context(), eu.Client(t), nimbustest.WordCount(1, 1, 1)
 			words.Bolts["count"].BoltObject = &storm.ComponentObject{Shell: &storm.ShellComponent{ExecutionCommand: "python3", Script: "count.py"}}
 			id := nimbustest.Submit(t, home, "words", config.Conf{

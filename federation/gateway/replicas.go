@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file runs the site's remote replica store, and reports the status of its replicas to the peers and to Nimbus.
+
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/clock"
+)
+
+const (
+	// statesPollInterval is the pause between two checks of the topologies and views. Both are in memory, so a check is cheap.
+	statesPollInterval = viewInterval / 4
+	// maxReplicaStatusBytes limits the size of one peer's replica status in the site report.
+	maxReplicaStatusBytes = 128 << 10
+)
+
+// runReplicaStore starts the remote replica store once it is needed or if its directory already exists. It starts a new one
+// whenever the store's port or disk has failed.
+func (g *Gateway) runReplicaStore(ctx context.Context) {
+	cfg := depot.Config{
+		Site:     g.cfg.Site.Name,
+		Dir:      g.replicaStoreDir(),
+		Most:     g.cfg.StateBytes,
+		Listen:   net.JoinHostPort(g.cfg.Bind, strconv.Itoa(g.cfg.StatePort)),
+		Spans:    g.topologies,
+		Holdings: g.allHoldings,
+		Retain:   g.cfg.Retain,
+		Open: func(ctx context.Context, site string, hello depot.Hello) (net.Conn, error) {
+			return g.mesh.Open(ctx, site, depot.Kind, hello, new(struct{}))
+		},
+	}
+	_, statErr := os.Stat(cfg.Dir)
+	usedBefore := statErr == nil
+	for pause := statesPollInterval; clock.Wait(ctx, pause) == nil; {
+		if !g.Started() {
+			continue
+		}
+		if !usedBefore && !slices.ContainsFunc(g.topologies(), needsReplicaStore) && !g.peerHoldsOurReplicas() {
+			continue
+		}
+		d := depot.New(cfg, g.Cluster, g.Log)
+		g.replicaStore.Store(d)
+		if err := d.Run(ctx); ctx.Err() == nil {
+			g.Log.Error("keyed states do not pass between sites because the remote replica store has failed; restarting it", zap.Error(err))
+		}
+		pause = sites.Patience
+	}
+}
+
+func needsReplicaStore(s span.Span) bool { return s.Plan.Placement.MovesStates() }
+
+// peerHoldsOurReplicas reports whether a peer stores replicas of this site's states. Supervisors can fetch those only through
+// the port of the local remote replica store.
+func (g *Gateway) peerHoldsOurReplicas() bool {
+	for _, reported := range g.allHoldings() {
+		if slices.ContainsFunc(reported.Holdings, func(h span.Holding) bool { return h.For == g.cfg.Site.Name }) {
+			return true
+		}
+	}
+	return false
+}
+
+func (g *Gateway) replicaStoreDir() string { return g.cfg.Dir + "-states" }
+
+// receiveState hands a peer's replication stream, or its request to restore a state, to the remote replica store.
+func (g *Gateway) receiveState(ctx context.Context, c *sites.Call) error {
+	var hello depot.Hello
+	if err := c.Question(&hello); err != nil {
+		return err
+	}
+	if hello.Restore != (depot.Origin{}) {
+		// Without the directory, no store has ever run here and none may ever start. The peer must not wait for one.
+		if _, err := os.Stat(g.replicaStoreDir()); errors.Is(err, fs.ErrNotExist) {
+			return depot.ErrNoReplica
+		}
+	}
+	return g.replicaStore.Load().Receive(ctx, c.From.Name, hello, c, func() error { return c.Answer(struct{}{}) })
+}
+
+// replicaStatus returns what this site reports about a topology's keyed states: the replicas that it stores, the states that
+// are leaving in a slide, and whether it wants replicas in its standby site.
+func (g *Gateway) replicaStatus(s span.Span) span.Keeping {
+	k := g.replicaStore.Load().Keeping(s)
+	k.Wish = s.Copy != "" && len(s.Keyed[g.cfg.Site.Name]) > 0
+	return k
+}
+
+// addReplicaStatus adds the status of a member's replicas to its entry in the site report. A peer's status is limited in size,
+// and to states that the topology can have. The caller holds mu.
+func (g *Gateway) addReplicaStatus(s span.Span, part *span.Part) {
+	if at := s.Plan.Placement; part.Site == g.cfg.Site.Name {
+		part.Copies = g.replicaStatus(s).Copies
+		part.Bringing, part.Brought, part.Why = at.Bringing != nil, at.Brought, at.Why
+		if part.Bringing {
+			part.Copied = at.Bringing.Copied
+		}
+		return
+	}
+	replicas, size := map[int32]span.Copy{}, 0
+	for task, c := range g.peerViews[part.Site].Keeping[s.ID].Copies {
+		size += len(fmt.Sprintf("%+q", []any{c.Tenure, c.States, c.Promised, c.Why})) + 80
+		if size > maxReplicaStatusBytes/len(g.topologies()) {
+			break
+		}
+		c.Rivals = nil // conflicts reach Nimbus as claims
+		if len(c.States) > 0 && s.Plan.CanHave(task, c.States) {
+			replicas[task] = c
+		}
+	}
+	part.Copies = replicas
+}

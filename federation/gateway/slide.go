@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file drives a slide, which is the transfer of running tasks to another site, in the gateway of the topology's home.
+//
+// A slide is a sequence of placements. The home's Nimbus stores each one, and the other members adopt it from the home's view
+// (views.go). Tasks without keyed state skip steps 3, 4, 5 and 8.
+//
+//  1. Request. The home's Nimbus computes the new placement (Span.Slide), and checks the target's grant and quota.
+//  2. Invitation. A target that is not yet a member becomes one, fetches its site part (siteparts.go) and reports its free
+//     slots (slots.go).
+//  3. Announcement. Nimbus stores a placement with Bringing. The tasks keep running, and the primary of each of their states
+//     replicates it to the target's remote replica store (send.go in federation/depot). A replica that is in sync under the
+//     current placement is reported as promised, but may still fall behind.
+//  4. Last step. When the target reports a promise for every state that the source lists, driveSlides has a placement with
+//     Bringing.Copied stored. Commits now wait for the replicas without a time limit.
+//  5. Decision. When every state is promised again under that placement and the home's standby has it, driveSlides has a
+//     placement with Bringing.Came stored. The home can no longer abandon the slide. A home that is the target and has no
+//     standby skips this step.
+//  6. Switch. When the home's standby has the decision, driveSlides has the placement stored that moves the tasks. Each Nimbus
+//     reschedules, and the target's replica store refuses further changes, which fences the old primaries.
+//  7. Re-routing. Each gateway replaces the topology's border, which moves the buffered tuples to their new channels
+//     (borders.go).
+//  8. Arrival. Each new primary fills its state from the replica before the task may open it (arrive.go in federation/depot).
+//
+// The invariant is that a state never has two primaries that can answer commits, and that the new primary has every commit that
+// the old one answered. The order matters for three reasons. The long transfer happens in step 3, where a slow or lost target
+// holds up commits only briefly. The second promise shows that each primary has seen step 4 and will answer no commit that the
+// replica lacks. The decision precedes the switch so that the standby of a lost home knows what to do: without the decision the
+// tasks cannot have moved, so it undoes the slide, and with the decision the home cannot have abandoned the slide, so it
+// completes it.
+//
+// The stored placement is the only record of a slide's progress, so a restarted gateway or Nimbus continues from it. The loss
+// of a whole site has these results:
+//
+//   - In steps 1 and 2, no task has stopped, and the command fails.
+//   - In steps 3 and 4, the slide is abandoned, by the home or by the standby of a lost home. The tasks stay in the source.
+//   - From step 5 on, the target has every answered commit, and the source is no longer needed. The tasks wait for a lost
+//     target, and the switch waits for a lost standby that is not known to have the decision.
+//
+// docs/internals/federation.md has the complete table of failures.
+
+package gateway
+
+import (
+	"context"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/time/rate"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/clock"
+)
+
+// startupGrace is how long a new gateway stores no placement. It has not reached any peer yet, and would otherwise abandon
+// a running slide because the target seems unreachable.
+const startupGrace = 3 * time.Second
+
+// driveSlides advances the slides of the topologies whose home is this site. It asks Span.Next whether the members' views allow
+// the next placement, and has Nimbus store it. Span.Next also names the standby sites that are to store replicas.
+func (g *Gateway) driveSlides(ctx context.Context) {
+	logLimit := rate.Sometimes{Interval: time.Minute}
+	// since records when each placement was first seen, by topology id and version. A restart resets a slide's time limits.
+	since := map[[2]string]time.Time{}
+	began := time.Now()
+	for clock.Wait(ctx, statesPollInterval) == nil {
+		seen := map[[2]string]time.Time{}
+		var views map[string]span.View
+		for _, s := range g.topologies() {
+			if s.Home != g.cfg.Site.Name || s.Plan.Placement.Bringing == nil && len(s.Keyed) == 0 {
+				continue
+			}
+			key := [2]string{s.ID, s.Plan.Placement.Version()}
+			seen[key] = since[key]
+			if seen[key].IsZero() {
+				seen[key] = time.Now()
+			}
+			if views == nil {
+				views = g.reachableViews()
+			}
+			next, due := s.Next(views, time.Since(seen[key]))
+			if !due || time.Since(began) < startupGrace {
+				continue
+			}
+			err := g.storePlacement(ctx, s, next)
+			if err != nil && clock.Wait(ctx, retryPause) == nil {
+				logLimit.Do(func() {
+					g.Log.Error("cannot store the next placement of a multi-site topology; retrying",
+						zap.String("topology_id", s.ID), zap.Error(err))
+				})
+			}
+		}
+		since = seen
+	}
+}
+
+// storePlacement has Nimbus store the next placement of s. If that fails, it abandons a slide that is not yet decided.
+func (g *Gateway) storePlacement(ctx context.Context, s span.Span, next span.Placement) error {
+	return g.withNimbus(ctx, func(nimbus localNimbus) error {
+		err := nimbus.applyStep(ctx, span.Step{Do: span.Place, ID: s.ID, Placement: next})
+		if at := s.Plan.Placement; err != nil && at.Bringing != nil && !at.Decided() {
+			return nimbus.applyStep(ctx, span.Step{Do: span.Place, ID: s.ID, Placement: s.GiveUp(err.Error())})
+		}
+		return err
+	})
+}
+
+// reachableViews returns the last view of each reachable peer, and as much of this site's own view as Span.Next needs.
+func (g *Gateway) reachableViews() map[string]span.View {
+	own := span.View{Placements: map[string]span.Placement{}, Keeping: map[string]span.Keeping{}, Terms: span.Terms{Standby: g.cfg.Standby}}
+	for _, s := range g.topologies() {
+		own.Placements[s.ID], own.Keeping[s.ID] = s.Plan.Placement, g.replicaStatus(s)
+	}
+	views := map[string]span.View{g.cfg.Site.Name: own}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for _, peer := range g.mesh.Status() {
+		if peer.Up {
+			views[peer.Name] = g.peerViews[peer.Name]
+		}
+	}
+	return views
+}
