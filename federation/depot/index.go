@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps a Depot's entries on the disk: one line of JSON, then its CRC-32C in hex.
+// This file stores the index of a Depot's replicas. The index is one line of JSON, followed by a line with its CRC-32C in hex.
 
 package depot
 
@@ -36,7 +36,8 @@ func checksum(text []byte) []byte {
 	return fmt.Appendf(nil, "%08x\n", crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)))
 }
 
-// readIndex refuses what it cannot read: to go on without would remove all copies.
+// readIndex loads the entries. It fails on an index that it cannot read, because with an empty index removeLeftovers would
+// delete every replica.
 func (d *Depot) readIndex() error {
 	if err := os.MkdirAll(d.cfg.Dir, 0o700); err != nil {
 		return err
@@ -51,12 +52,13 @@ func (d *Depot) readIndex() error {
 	var x index
 	text, sum, _ := bytes.Cut(data, []byte("\n"))
 	if !bytes.Equal(sum, checksum(text)) || json.Unmarshal(text, &x) != nil || x.Version != indexVersion || slices.Contains(x.Entries, nil) {
-		return fmt.Errorf("%s is damaged or of a newer gust; without its folder, sites that are up send their states again", path)
+		return fmt.Errorf("%s is damaged or of a newer gust; run that release, or move its directory aside and keep it, "+
+			"because only reachable sites send their states again", path)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, e := range x.Entries {
-		if e.Stamp == (replica.Stamp{}) { // written by a release without identities
+		if e.Stamp == (replica.Stamp{}) { // written by a release without history identities
 			e.Stamp = e.Hello.stamp()
 		}
 		d.entries[e.Hello.key()] = e
@@ -64,7 +66,7 @@ func (d *Depot) readIndex() error {
 	return nil
 }
 
-// writeIndex returns when the entries are durable. The caller holds mu.
+// writeIndex replaces the index atomically, and returns when it is durable. The caller holds mu.
 func (d *Depot) writeIndex() error {
 	text, err := json.Marshal(index{indexVersion, slices.Collect(maps.Values(d.entries))})
 	if err != nil {
@@ -73,25 +75,26 @@ func (d *Depot) writeIndex() error {
 	return localstate.WriteFile(filepath.Join(d.cfg.Dir, indexFile), slices.Concat(text, []byte("\n"), checksum(text)), 0o600)
 }
 
-// sweep removes what an earlier process has left half done, and forgets copies that the store has lost.
-func (d *Depot) sweep(ctx context.Context) error {
+// removeLeftovers deletes the temporary files and the unindexed or damaged namespaces that an earlier process left behind. It
+// marks an entry as incomplete if its namespace is missing or damaged.
+func (d *Depot) removeLeftovers(ctx context.Context) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	unnamed, sound := map[stateapi.Name]bool{}, map[stateapi.Name]bool{}
+	unindexed, intact := map[stateapi.Name]bool{}, map[stateapi.Name]bool{}
 	for _, n := range d.store.Namespaces() {
-		unnamed[n.Name], sound[n.Name] = true, !errors.Is(n.Damage, stateapi.ErrCorrupt)
+		unindexed[n.Name], intact[n.Name] = true, !errors.Is(n.Damage, stateapi.ErrCorrupt)
 	}
 	for _, e := range d.entries {
-		if !sound[e.Whole.Name] {
+		if !intact[e.Whole.Name] {
 			e.Whole = stateapi.Definition{}
 		}
-		delete(unnamed, e.Whole.Name)
+		delete(unindexed, e.Whole.Name)
 	}
-	halves, err := filepath.Glob(filepath.Join(d.cfg.Dir, localstate.TempPrefix+indexFile+".*"))
-	for _, path := range halves {
+	tempFiles, err := filepath.Glob(filepath.Join(d.cfg.Dir, localstate.TempPrefix+indexFile+".*"))
+	for _, path := range tempFiles {
 		err = errors.Join(err, os.Remove(path))
 	}
-	for name := range unnamed {
+	for name := range unindexed {
 		err = errors.Join(err, d.store.Evict(ctx, name))
 	}
 	return err

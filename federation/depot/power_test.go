@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// This file tests that a remote replica survives a power loss.
+
 package depot
 
 import (
@@ -14,7 +16,7 @@ import (
 func TestAStandbysReplicaSurvivesPowerLoss(t *testing.T) {
 	t.Parallel()
 	disk := testbed.NewPowerDisk(t)
-	eu, us := pair(t, withStandby(span.Wait))
+	eu, us := startPair(t, withStandby(span.Wait))
 	us.stopDepot()
 	us.dir = disk.Dir
 	doomed := us.newDepot(1 << 28)
@@ -27,18 +29,18 @@ func TestAStandbysReplicaSurvivesPowerLoss(t *testing.T) {
 		_ = doomed.Run(ctx) // it ends with an error, since it cannot write any more
 	}()
 	session := eu.open(t, "count")
-	until(t, "a whole replica", func() bool { return us.copy().Whole })
+	until(t, "a whole replica", func() bool { return us.replicaStatus().Whole })
 	must(t, eu.write(t.Context(), session, put("a", "1")))
-	reported := us.copy()
+	reported := us.replicaStatus()
 	disk.Cut()
 	stop()
 	<-ended
 	disk.Reboot()
 
 	// The takeover comes first, so that the primary cannot send the state again.
-	next, err := us.now().Slide("eu", span.Slide{From: "eu", To: "us", Away: []string{"eu"}, Copies: map[int32]span.Copy{1: reported}})
+	next, err := us.topology().Slide("eu", span.Slide{From: "eu", To: "us", Away: []string{"eu"}, Copies: map[int32]span.Copy{1: reported}})
 	must(t, err)
-	us.place(next)
+	us.setPlacement(next)
 	us.startDepot(t, 1<<28)
 	if got := us.get(t, us.open(t, "count"), "a"); got != "1" {
 		t.Errorf("the committed value is %q after the power loss", got)

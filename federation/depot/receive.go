@@ -1,6 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes in a copy from another site.
+// This file is the receiving end of cross-site replication, in the remote replica store. send.go describes the stream.
+//
+//  1. registerStream checks that the placement allows the sending site to write this replica, that the histories do not
+//     conflict, and that no newer primary has been accepted. It writes a new entry to the index before any key arrives, so that
+//     the state is known to exist and its task cannot start without it.
+//  2. storeStream writes the keys, and then each round, into a new namespace.
+//  3. At the first round that is in sync, acceptRound makes the new namespace the entry's replica, writes the index, and only
+//     then deletes the previous namespace.
+//
+// The invariant is that a complete replica is replaced only by another complete one, and that a round is answered only when it
+// is durable. A crash in step 2, or in step 3 before the index is written, leaves the previous replica in force. A crash after
+// that leaves the new one. Either way, removeLeftovers deletes the other namespace at the next start.
+//
+// acceptRound also checks the placement again after each round is durable and before it is answered. This is the fence of a
+// slide or failover. Once the placement has moved the task, the old primary gets no more answers, so it cannot answer a commit
+// that waits for this replica, even if it never learns of the move.
 
 package depot
 
@@ -19,26 +34,28 @@ import (
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// stream is what changes an entry.
+// stream is an incoming stream that writes a replica. A new stream for the same replica cancels the previous one and waits for
+// it.
 type stream struct {
 	cancel context.CancelFunc
-	done   chan struct{} // closed when neither it nor an earlier one changes anything any more
+	done   chan struct{} // closed when this stream and all earlier ones have stopped writing
 }
 
-var errShut = errors.New("the gateway does not keep states at the moment")
+var errNotRunning = errors.New("the gateway's remote replica store is not running")
 
-// Receive keeps a copy for the site from, until the stream or the state's tenure ends. taken is called when the hello is; d may be nil.
-func (d *Depot) Receive(ctx context.Context, from string, hello Hello, conn net.Conn, taken func() error) error {
+// Receive stores the replica that the site from sends over conn, until the stream or the task's placement epoch ends. If
+// hello.Restore is set, it sends a replica back instead. It calls acknowledge when it has accepted the hello. d may be nil.
+func (d *Depot) Receive(ctx context.Context, from string, hello Hello, conn net.Conn, acknowledge func() error) error {
 	if d == nil {
-		return errShut
+		return errNotRunning
 	}
 	if hello.Restore != (Origin{}) {
-		return d.giveBack(ctx, from, hello, conn, taken)
+		return d.serveRestore(ctx, from, hello, conn, acknowledge)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	mine := &stream{cancel: cancel, done: make(chan struct{})}
-	e, older, err := d.enter(from, hello, mine)
+	e, older, err := d.registerStream(from, hello, mine)
 	if err != nil {
 		return err
 	}
@@ -48,9 +65,10 @@ func (d *Depot) Receive(ctx context.Context, from string, hello Hello, conn net.
 		older.cancel()
 		<-older.done
 	}
-	if err = taken(); err == nil {
+	err = acknowledge()
+	if err == nil {
 		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-		err = d.keep(ctx, from, e, hello, newLine(conn))
+		err = d.storeStream(ctx, from, e, hello, newFrameConn(conn))
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -64,30 +82,37 @@ func (d *Depot) Receive(ctx context.Context, from string, hello Hello, conn net.
 	return nil // the sender tries again
 }
 
-// enter makes a stream the one of its entry.
-func (d *Depot) enter(from string, hello Hello, mine *stream) (_ *entry, older *stream, _ error) {
+// registerStream validates a hello, and makes mine the stream that writes its replica. It returns the previous stream, if any.
+// On success it has added one to d.users.
+func (d *Depot) registerStream(from string, hello Hello, mine *stream) (_ *entry, older *stream, _ error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	k, siblings := hello.key(), 0
 	for other := range d.entries {
-		if other.State = k.State; other == k {
+		other.State = k.State // to count all states of the same task and placement epoch
+		if other == k {
 			siblings++
 		}
 	}
-	e, s, kept := d.entries[k], d.standingOf(d.cfg.Spans(), k), hello
-	kept.Record = nil // the index has only the stamp
+	e := d.entries[k]
+	s := d.roleOf(d.cfg.Spans(), k)
+	kept := hello
+	kept.Record = nil // the index stores only the stamp
 	switch {
 	case !d.open:
-		return nil, nil, errShut
+		return nil, nil, errNotRunning
 	case s.from != from:
-		return nil, nil, fmt.Errorf("site %s keeps no copy of task %d of topology %.200s for site %s", d.cfg.Site, k.Task, k.Topology, from)
+		return nil, nil, fmt.Errorf("the placement in site %s calls for no replica of task %d of topology %.200s from site %s",
+			d.cfg.Site, k.Task, k.Topology, from)
 	case hello.Shards < 1 || hello.Shards > replica.MaxShards || hello.Shards&(hello.Shards-1) != 0:
+		// A replicator takes this text from an older release as "cannot restore"; see tooOldToRestore.
 		return nil, nil, fmt.Errorf("a state of %d shards", hello.Shards)
 	case len(k.State) > span.MostStateName || e == nil && siblings >= span.MostStates:
-		return nil, nil, fmt.Errorf("a task may have %d states with names of %d bytes", span.MostStates, span.MostStateName)
-	case e == nil: // it is known before it is whole, so that no task begins without it
+		return nil, nil, fmt.Errorf("a task that is replicated to another site may have at most %d states, with names of at most %d bytes",
+			span.MostStates, span.MostStateName)
+	case e == nil: // the entry is stored before the replica is complete, so that the task cannot start without it
 		e = &entry{Hello: kept}
-		e.follow(s, k, time.Now())
+		e.trackPlacement(s, k, time.Now())
 		d.entries[k] = e
 		if err := d.writeIndex(); err != nil {
 			e.fault = fmt.Sprintf("%.300s", err)
@@ -98,24 +123,30 @@ func (d *Depot) enter(from string, hello Hello, mine *stream) (_ *entry, older *
 		return nil, nil, err
 	}
 	if e.fences(hello) {
-		return nil, nil, errors.New("the state has a newer owner")
+		return nil, nil, errors.New("the state has a newer primary")
 	}
-	older, e.stream, e.Hello, e.Sender, e.sealed = e.stream, mine, kept, hello.stamp().History, false
+	older = e.stream
+	e.stream = mine
+	e.Hello, e.Sender = kept, hello.stamp().History
+	e.sealed = false
 	d.users.Add(1)
 	return e, older, nil
 }
 
-// keep fills a namespace of its own, which takes the place of the entry's once it is in step.
-func (d *Depot) keep(ctx context.Context, from string, e *entry, hello Hello, l line) (err error) {
+// storeStream writes a stream into a new namespace, which replaces the entry's replica once it is in sync. If the stream ends
+// before that, the namespace is deleted.
+func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello Hello, l frameConn) (err error) {
 	def := stateapi.Definition{
-		Name: stateapi.Name{Topology: hello.Topology, Owner: rand.Text(), Component: hello.State, Task: hello.Task}, Shards: hello.Shards, Encoder: hello.Encoder,
+		Name:    stateapi.Name{Topology: hello.Topology, Owner: rand.Text(), Component: hello.State, Task: hello.Task},
+		Shards:  hello.Shards,
+		Encoder: hello.Encoder,
 	}
 	adopting, err := d.store.BeginAdoption(def)
 	if err != nil {
 		return err
 	}
 	defer adopting.Cancel()
-	base, err := l.hearBase(0, func(batch []byte) error { // the sender may wait long for its turn
+	base, err := l.receiveBase(0, func(batch []byte) error { // no time limit, because the sender may wait long for its turn
 		if err := table.Check(batch); err != nil {
 			return err
 		}
@@ -124,60 +155,67 @@ func (d *Depot) keep(ctx context.Context, from string, e *entry, hello Hello, l 
 	if err != nil {
 		return err
 	}
-	whole, steady := false, context.WithoutCancel(ctx) // what is begun on the disk is ended
+	complete := false
+	diskCtx := context.WithoutCancel(ctx) // a write to the disk is finished even if the stream is cancelled
 	defer func() {
-		if !whole {
-			err = errors.Join(err, d.store.Evict(steady, def.Name))
+		if !complete {
+			err = errors.Join(err, d.store.Evict(diskCtx, def.Name))
 		}
 	}()
 	mirror, err := adopting.Mirror(ctx, base, nil)
 	for err == nil {
-		var last head
+		var last frameHeader
 		var tail shard.Tail
-		if last, tail.Changes, err = hearRound(l); err != nil {
+		last, tail.Changes, err = receiveRound(l)
+		if err != nil {
 			break
 		}
-		if err = mirror.Apply(steady, tail); err == nil {
-			err = d.noteRound(steady, from, e, hello, def, last, &whole)
+		if err = mirror.Apply(diskCtx, tail); err == nil {
+			err = d.acceptRound(diskCtx, from, e, hello, def, last, &complete)
 		}
-		if l.refuse(err) == nil {
-			err = l.say(head{Kind: kindDone}, nil)
+		if l.sendError(err) == nil {
+			err = l.send(frameHeader{Kind: kindDone}, nil)
 		}
 	}
 	return err
 }
 
-// hearRound reads changes up to a sync.
-func hearRound(l line) (last head, changes []shard.Change, _ error) {
+// receiveRound reads the changes of one round, and the sync that ends it.
+func receiveRound(l frameConn) (last frameHeader, changes []shard.Change, _ error) {
 	for bytes := 0; bytes <= shard.MostFed; {
-		h, body, err := l.hear(frameTime)
+		h, body, err := l.receive(frameTimeout)
 		if err != nil || h.Kind == kindSync {
 			return h, changes, err
 		}
 		if h.Kind != kindChange {
-			return h, nil, outOfTurn(h)
+			return h, nil, unexpectedFrame(h)
 		}
 		c := shard.Change{Kind: h.Change, TxID: h.TxID, Batch: body}
 		changes, bytes = append(changes, c), bytes+c.Cost()
 	}
-	return head{}, nil, fmt.Errorf("more than %d MB of changes at once: %w", shard.MostFed>>20, stateapi.ErrTooLarge)
+	return frameHeader{}, nil, fmt.Errorf("a replication round has more than %d MB of changes: %w", shard.MostFed>>20, stateapi.ErrTooLarge)
 }
 
-// noteRound says whether a round may be answered, and makes its namespace the entry's if it is in step.
-func (d *Depot) noteRound(ctx context.Context, from string, e *entry, hello Hello, def stateapi.Definition, last head, whole *bool) (err error) {
+// acceptRound returns an error if a durable round must not be answered. If the round is in sync, it records the promise. At the
+// first such round it also makes def the entry's replica, and sets *complete.
+func (d *Depot) acceptRound(
+	ctx context.Context, from string, e *entry, hello Hello, def stateapi.Definition, last frameHeader, complete *bool,
+) (err error) {
 	d.mu.Lock()
 	old, stamp := e.Whole, e.Stamp
 	switch {
-	case d.standingOf(d.cfg.Spans(), e.Hello.key()).from != from:
-		err = fmt.Errorf("the task has left site %s, or needs no copy in site %s any more", from, d.cfg.Site)
-	case last.Step:
+	case d.roleOf(d.cfg.Spans(), e.Hello.key()).from != from:
+		err = fmt.Errorf("the task has left site %s, or no longer needs a replica in site %s", from, d.cfg.Site)
+	case last.InSync:
 		e.Step, e.promised, e.fault = time.Now(), fmt.Sprintf("%.30s", last.Promise), ""
-		if e.Whole, e.Stamp = def, hello.stamp(); !*whole {
+		e.Whole, e.Stamp = def, hello.stamp()
+		if !*complete {
 			if err = d.writeIndex(); err != nil {
-				e.Whole, e.Stamp, e.promised, e.fault = old, stamp, "", fmt.Sprintf("%.300s", err)
+				e.Whole, e.Stamp = old, stamp
+				e.promised, e.fault = "", fmt.Sprintf("%.300s", err)
 				break
 			}
-			*whole = true
+			*complete = true
 			d.supersedeOrphans(e, hello.Record)
 		}
 	}

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+// This file tests restores, conflicting histories, and the retention of replicas whose topology has ended.
+
 package depot
 
 import (
@@ -11,10 +13,10 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// replicated has a state in eu whose replica is in us.
+// replicated returns two sites, with a state in eu whose replica is in us.
 func replicated(t *testing.T, mode span.CopyMode) (eu, us *site) {
 	t.Helper()
-	eu, us = pair(t, withStandby(span.Wait))
+	eu, us = startPair(t, withStandby(span.Wait))
 	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
 	eu.change(func() { eu.span.Copy = mode })
 	return eu, us
@@ -24,14 +26,15 @@ func (s *site) change(do func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	do()
-	mark(s.changed)
+	notify(s.changed)
 }
 
-// wipe loses the state and its record. The next history asks the given site, if any, and is in a higher epoch than the replica.
+// wipe deletes the state and its record. The next history asks the site fetch, if any, for its replica, and has a higher epoch
+// than the replica.
 func (s *site) wipe(t *testing.T, fetch string) {
 	t.Helper()
 	name := definition("count").Name
-	s.change(func() { s.fetch, s.words[name] = fetch, replica.Word{Config: replica.Config{Epoch: 50}} })
+	s.change(func() { s.fetch, s.records[name] = fetch, replica.Word{Config: replica.Config{Epoch: 50}} })
 	must(t, s.store.Evict(t.Context(), name))
 }
 
@@ -74,7 +77,7 @@ func TestAnUnrelatedStateReplacesNoReplica(t *testing.T) {
 	eu.wipe(t, "")
 	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "other")))
 	until(t, "the conflict", func() bool {
-		return len(us.copy().Rivals) == 1 && strings.Contains(us.copy().Why, "gust state conflicts")
+		return len(us.replicaStatus().Rivals) == 1 && strings.Contains(us.replicaStatus().Why, "gust state conflicts")
 	})
 	takeOver(t, us)
 	if got := us.get(t, us.open(t, "count"), "a"); got != "1" {
@@ -96,7 +99,7 @@ func TestAReplicaOutlivesItsTopology(t *testing.T) {
 	if got := eu.get(t, eu.open(t, "count"), "a"); got != "1" {
 		t.Fatalf("a is %q", got)
 	}
-	until(t, "the new replica to supersede the orphan", func() bool { return us.copy().Whole && us.orphans() == 0 })
+	until(t, "the new replica to supersede the orphan", func() bool { return us.replicaStatus().Whole && us.orphans() == 0 })
 }
 
 func TestAnOrphanGoesOnlyWhenItsSiteAccountsForIt(t *testing.T) {
@@ -123,14 +126,14 @@ func TestAnOrphanGoesOnlyWhenItsSiteAccountsForIt(t *testing.T) {
 		until(t, "an orphan without a stream", func() bool {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			e := d.entries[key{Topology: "counts-1", Task: 1, State: "count"}]
+			e := d.entries[replicaKey{Topology: "counts-1", Task: 1, State: "count"}]
 			return !e.Orphaned.IsZero() && e.stream == nil
 		})
 		if !c.old {
 			reported.Time = time.Now().Add(reportLag)
 		}
 		us.change(func() { us.holdings = reported })
-		if must(t, d.drop(t.Context())); (us.orphans() == 0) != c.goes {
+		if must(t, d.deleteUnneeded(t.Context())); (us.orphans() == 0) != c.goes {
 			t.Errorf("%s: %d orphans are left", name, us.orphans())
 		}
 	}

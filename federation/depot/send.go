@@ -1,6 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps one state's copy in one other site in step, and lets commits wait for it.
+// This file is the sending end of cross-site replication. A sender keeps one state's replica in one other site in sync, and
+// makes commits wait for it.
+//
+// Each stream passes through these stages:
+//
+//  1. The sender starts to collect the state's changes (shard.Feed), and then sends all keys. Commits continue meanwhile.
+//  2. It sends the collected changes in rounds. Each round ends with a sync, which the receiver answers when the round is
+//     durable.
+//  3. After the first short round, the replica has caught up, and commits begin to wait for it.
+//  4. A round that starts while commits wait is marked InSync. Only such a round releases commits, and only such a round makes
+//     the receiver use the new replica. During a slide it also carries the version of the placement, which is the promise that
+//     the home waits for.
+//
+// The invariant is that after a round marked InSync, the replica has every commit that was answered before the round began. It
+// holds because a round reads whether commits wait before it takes the changes: a commit that did not wait is among those
+// changes, and any later one waits for a later round.
+//
+// If span.Want.Wait is not set, the replica may lag: commits stop waiting after maxCommitWait or when the stream fails, and the
+// sender is back in stage 2. If it is set, commits wait without a limit, from the moment the state is opened.
+//
+// A sender stores nothing. After a crash of the primary, a gateway or the link at any stage, a new stream starts at stage 1.
+// The receiver keeps its previous complete replica until the new one is in sync (receive.go).
 
 package depot
 
@@ -23,61 +44,67 @@ import (
 )
 
 const (
-	// syncEvery is how often a Depot hears of a state that does not change, so that it can tell its lag.
-	syncEvery = time.Second
-	// lagAfter is how long a commit waits for a copy that may lag.
-	lagAfter = 2 * time.Second
-	// A copy has caught up when a round has no more changes than one checkpoint makes, or no more bytes than these.
+	// idleSyncInterval is how often a sync is sent for a state that does not change, so that the Depot can report the replica's
+	// lag.
+	idleSyncInterval = time.Second
+	// maxCommitWait is how long a commit waits for a replica that may lag.
+	maxCommitWait = 2 * time.Second
+	// A replica has caught up when a round has at most shortRound changes, which is what one checkpoint makes, or at most
+	// shortRoundBytes.
 	shortRound      = 2
 	shortRoundBytes = 256 << 10
-	// smallState is up to how many bytes a state is not worth a round trip before the next one is sent.
+	// smallState is the size in bytes up to which the next state is sent without waiting for this one's keys to arrive.
 	smallState = 16 << 10
-	// firstPause and lastPause frame the growing wait between two streams.
-	firstPause = 100 * time.Millisecond
-	lastPause  = 2 * time.Second
+	// minRetryPause and maxRetryPause bound the exponential back-off between two streams.
+	minRetryPause = 100 * time.Millisecond
+	maxRetryPause = 2 * time.Second
 )
 
-// origin is where a state's copies come from.
-type origin struct {
+// senderSource is the state that a sender reads: a primary's state, or a replica that a Depot forwards.
+type senderSource struct {
 	store *shard.Store
 	name  stateapi.Name
-	// open gives a stream whose hello the Depot of a site has taken.
+	// open opens a stream to a site's Depot, and returns once that has accepted the hello.
 	open func(ctx context.Context, site string) (net.Conn, error)
-	// owns says why this store no longer has the state's last word; nil: it always has.
-	owns func(ctx context.Context) error
-	// bulk is held while keys are sent: streams take turns on a connection, so a hundred of them would leave little to tuples.
-	bulk chan struct{}
-	log  *zap.Logger
+	// checkPrimary fails if this store is no longer the state's primary. It is nil in a Depot.
+	checkPrimary func(ctx context.Context) error
+	// bulkTurn is a semaphore that is held while keys are sent. Streams take turns on a connection, so a hundred concurrent
+	// transfers would leave little bandwidth for tuples.
+	bulkTurn chan struct{}
+	log      *zap.Logger
 }
 
-// sender sends to one site. Each of its streams begins with all keys.
+// sender replicates one state to one site.
 type sender struct {
-	origin
+	senderSource
 	site string
-	kick chan struct{} // holds a mark when there is something to say
-	stop chan struct{} // closed when the copy is not wanted any more
+	wake chan struct{} // signals that a commit wants a new round
+	stop chan struct{} // closed when the replica is no longer needed
 
-	mu      sync.Mutex // guards all below
-	want    span.Want
-	waits   bool          // commits wait for the copy
-	asked   uint64        // counts those that did
-	have    uint64        // up to which of them the copy has come
-	changed chan struct{} // closed and replaced when they may go on
-	fault   error         // that ended the last stream
+	mu        sync.Mutex // guards the fields below
+	want      span.Want
+	waits     bool          // whether commits currently wait for the replica
+	requested uint64        // the number of calls of await so far
+	satisfied uint64        // how many of those calls the replica has satisfied
+	changed   chan struct{} // closed and replaced at each update, to wake the waiting commits
+	fault     error         // the error that ended the last stream, until a round succeeds
 }
 
-// senders are those of one state.
+// senders holds the senders of one state, one for each site.
 type senders []*sender
 
-// match gives the senders for wants, ends the others, and has new ones started.
-func (old senders) match(wants []span.Want, o origin, start func(func(context.Context))) (next senders) {
+// reconcile returns one sender for each of wants. It keeps the existing ones, passes new ones to start, and stops the rest.
+func (old senders) reconcile(wants []span.Want, o senderSource, start func(func(context.Context))) (next senders) {
 	for _, s := range old {
 		if !slices.ContainsFunc(wants, func(w span.Want) bool { return w.Site == s.site }) {
 			close(s.stop)
 		}
 	}
 	for _, w := range wants {
-		s := &sender{origin: o, site: w.Site, want: w, kick: make(chan struct{}, 1), stop: make(chan struct{}), changed: make(chan struct{})}
+		s := &sender{
+			senderSource: o, site: w.Site, want: w,
+			wake: make(chan struct{}, 1), stop: make(chan struct{}), changed: make(chan struct{}),
+		}
 		if i := slices.IndexFunc(old, func(s *sender) bool { return s.site == w.Site }); i >= 0 {
 			s = old[i]
 			s.update(func() { s.want = w })
@@ -89,7 +116,7 @@ func (old senders) match(wants []span.Want, o origin, start func(func(context.Co
 	return next
 }
 
-// update changes what mu guards, and lets all look again.
+// update calls change with mu held, and wakes the waiting commits.
 func (s *sender) update(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -98,47 +125,51 @@ func (s *sender) update(change func()) {
 	s.changed = make(chan struct{})
 }
 
-// insist has commits wait although the copy has not caught up, unless it may lag: an earlier owner of the state may have promised that.
-func (s *sender) insist() { s.update(func() { s.waits = s.waits || s.want.Wait }) }
+// requireSync makes commits wait even before the replica has caught up, unless it may lag. An earlier primary of the state may
+// have promised that no commit is answered without the replica.
+func (s *sender) requireSync() { s.update(func() { s.waits = s.waits || s.want.Wait }) }
 
-// excuse lets commits go on without a copy that may lag.
-func (s *sender) excuse() { s.update(func() { s.waits = s.waits && s.want.Wait }) }
+// allowLag lets commits continue without the replica, if it may lag.
+func (s *sender) allowLag() { s.update(func() { s.waits = s.waits && s.want.Wait }) }
 
-// await returns when the copy has all that the store has now, or need not.
+// await returns when the replica has everything that the store has now, when commits no longer wait for it, or when the sender
+// is stopped.
 func (s *sender) await(ctx context.Context) error {
 	s.mu.Lock()
-	s.asked++
-	mine := s.asked
+	s.requested++
+	mine := s.requested
 	s.mu.Unlock()
-	mark(s.kick)
-	patience := time.NewTicker(lagAfter)
-	defer patience.Stop()
+	notify(s.wake)
+	lagTimer := time.NewTicker(maxCommitWait)
+	defer lagTimer.Stop()
 	for {
 		s.mu.Lock()
-		done, changed, fault := !s.waits || s.have >= mine, s.changed, s.fault
+		done, changed, fault := !s.waits || s.satisfied >= mine, s.changed, s.fault
 		s.mu.Unlock()
 		if done {
 			return nil
 		}
 		select {
 		case <-changed:
-		case <-patience.C:
-			s.excuse()
+		case <-lagTimer.C:
+			s.allowLag()
 		case <-s.stop:
 			return nil
 		case <-ctx.Done():
-			return fmt.Errorf("a change is not yet in site %s: %w", s.site, errors.Join(stateapi.ErrNotReady, fault))
+			return fmt.Errorf("the change has not reached the replica in site %s yet: %w", s.site, errors.Join(stateapi.ErrNotReady, fault))
 		}
 	}
 }
 
-func mark(c chan struct{}) {
+// notify signals a channel of capacity 1 without blocking.
+func notify(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
 	}
 }
 
+// run opens one stream after another until the sender is stopped.
 func (s *sender) run(ctx context.Context) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -151,47 +182,49 @@ func (s *sender) run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	})
-	complaints := rate.Sometimes{Interval: time.Minute}
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	logLimit := rate.Sometimes{Interval: time.Minute}
+	for pause := minRetryPause; ; pause = min(2*pause, maxRetryPause) {
 		var p progress
 		err := s.stream(ctx, &p)
 		s.update(func() { s.fault = err })
-		s.excuse()
-		if p.stepped {
-			pause, p.wasted = firstPause, 0
+		s.allowLag()
+		if p.inSync {
+			pause, p.keysTime = minRetryPause, 0
 		}
-		if clock.Wait(ctx, max(pause, p.wasted)) != nil { // a copy that fails again and again leaves half of the time to others
+		// Waiting for as long as the keys took means that a stream that keeps failing leaves half of the time to other states.
+		if clock.Wait(ctx, max(pause, p.keysTime)) != nil {
 			return
 		}
-		if pause == lastPause && !errors.Is(err, errNotOwner) {
-			complaints.Do(func() {
-				s.log.Warn("a state is not copied to another site, tried again", zap.Any("state", s.name), zap.String("site", s.site), zap.Error(err))
+		if pause == maxRetryPause && !errors.Is(err, errNotPrimary) {
+			logLimit.Do(func() {
+				s.log.Warn("cannot replicate a keyed state to another site; retrying",
+					zap.Any("state", s.name), zap.String("site", s.site), zap.Error(err))
 			})
 		}
 	}
 }
 
-// progress is how far a stream has come.
+// progress records how far one stream has come.
 type progress struct {
-	wasted  time.Duration // that the keys took
-	stepped bool
-	promise string // for which the owner was checked
+	keysTime time.Duration // how long the transfer of the keys took
+	inSync   bool          // whether a round marked InSync was answered
+	promise  string        // the last promise before which checkPrimary succeeded
 }
 
-// stream ends with an error.
+// stream sends all keys and then rounds of changes. It always ends with an error.
 func (s *sender) stream(ctx context.Context, p *progress) error {
-	if feed, _, _, err := s.store.Feed(s.name, s.site); err == nil {
-		feed.Close()
-	} else { // its first session is still to come, or it has moved inside the site
-		return errNotOwner
+	trial, _, _, err := s.store.Feed(s.name, s.site)
+	if err != nil { // the state has not been opened yet, or has migrated within the site
+		return errNotPrimary
 	}
+	trial.Close()
 	conn, err := s.open(ctx, s.site)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = conn.Close() }() // all that counts was answered
+	defer func() { _ = conn.Close() }() // only answered rounds count, so the error does not matter
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	l := newLine(conn)
+	l := newFrameConn(conn)
 	feed, err := s.sendKeys(ctx, l, p)
 	if feed != nil {
 		defer feed.Close()
@@ -202,36 +235,43 @@ func (s *sender) stream(ctx context.Context, p *progress) error {
 	return err
 }
 
-func (s *sender) sendKeys(ctx context.Context, l line, p *progress) (*shard.Feed, error) {
+// sendKeys waits for its turn, starts a feed of the state's changes, and sends all keys. The caller closes a non-nil feed, also
+// after an error.
+func (s *sender) sendKeys(ctx context.Context, l frameConn, p *progress) (*shard.Feed, error) {
 	select {
-	case s.bulk <- struct{}{}:
+	case s.bulkTurn <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 	began := time.Now()
 	defer func() {
-		<-s.bulk
-		p.wasted = time.Since(began)
+		<-s.bulkTurn
+		p.keysTime = time.Since(began)
 	}()
 	feed, base, _, err := s.store.Feed(s.name, s.site)
 	if err != nil {
 		return nil, err
 	}
 	bytes, err := l.sendBase(ctx, s.store, s.name, base)
-	if err == nil && bytes > smallState { // megabytes fit into the sockets on the way to the gateway, so the turn lasts until they have arrived
-		err = l.ask(head{Kind: kindSync})
+	// The socket buffers on the way hold megabytes, so the turn is kept until the keys have arrived.
+	if err == nil && bytes > smallState {
+		err = l.roundTrip(frameHeader{Kind: kindSync})
 	}
 	return feed, err
 }
 
-// round sends what has changed, and returns when there may be more.
-func (s *sender) round(ctx context.Context, l line, feed *shard.Feed, p *progress) error {
-	// Before the changes are taken: so these have all that was answered without waiting, and all that the askers wrote.
+// round sends the changes since the last round, and waits for the answer to its sync. If the replica is in sync, it then waits
+// for the next commit or for idleSyncInterval.
+func (s *sender) round(ctx context.Context, l frameConn, feed *shard.Feed, p *progress) error {
+	// These are read before the changes are taken. The changes then include every commit that was answered without waiting,
+	// and those of all callers of await that are counted in requested.
 	s.mu.Lock()
-	last, asked := head{Kind: kindSync, Step: s.waits, Promise: s.want.Promise}, s.asked
+	last := frameHeader{Kind: kindSync, InSync: s.waits, Promise: s.want.Promise}
+	requested := s.requested
 	s.mu.Unlock()
-	if last.Promise != p.promise && s.owns != nil { // a later owner knows of the announcement, and keeps the promise
-		if err := s.owns(ctx); err != nil {
+	// Only the current primary may make a new promise. Any later primary then sees the same placement, and keeps the promise.
+	if last.Promise != p.promise && s.checkPrimary != nil {
+		if err := s.checkPrimary(ctx); err != nil {
 			return err
 		}
 		p.promise = last.Promise
@@ -243,24 +283,26 @@ func (s *sender) round(ctx context.Context, l line, feed *shard.Feed, p *progres
 	bytes := 0
 	for _, c := range tail.Changes {
 		bytes += c.Cost()
-		if err := l.put(head{Kind: kindChange, Change: c.Kind, TxID: c.TxID}, c.Batch); err != nil {
+		if err := l.queue(frameHeader{Kind: kindChange, Change: c.Kind, TxID: c.TxID}, c.Batch); err != nil {
 			return err
 		}
 	}
-	if err := l.ask(last); err != nil {
+	if err := l.roundTrip(last); err != nil {
 		return err
 	}
 	short := len(tail.Changes) <= shortRound || bytes <= shortRoundBytes
 	s.update(func() {
-		if s.waits, s.fault = s.waits || short, nil; last.Step { // a new copy counts only from such a sync on
-			s.have = asked
+		s.waits = s.waits || short
+		s.fault = nil
+		if last.InSync { // the receiver uses a new replica only after such a round
+			s.satisfied = requested
 		}
 	})
-	if last.Step {
-		p.stepped = true
+	if last.InSync {
+		p.inSync = true
 		select {
-		case <-s.kick:
-		case <-time.After(syncEvery):
+		case <-s.wake:
+		case <-time.After(idleSyncInterval):
 		case <-ctx.Done():
 		}
 	}

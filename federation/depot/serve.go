@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file answers the site's own supervisors: it passes their copies on to other sites, and hands out states whose tasks have come.
+// This file serves the supervisors of the store's own site. It proxies their streams to other sites, and sends them the states
+// of tasks that have moved here.
 
 package depot
 
@@ -22,59 +23,62 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// mostStrangers bounds the connections that have not shown yet that they can read the cluster state.
-const mostStrangers = 256
+// maxUnauthenticated limits the connections that have not yet proved that they can read the cluster state.
+const maxUnauthenticated = 256
 
 func (d *Depot) serve(ctx context.Context, ln net.Listener) {
-	accept.Serve(ctx, ln, mostStrangers, func(conn net.Conn, known func()) {
+	accept.Serve(ctx, ln, maxUnauthenticated, func(conn net.Conn, known func()) {
 		key := d.proof.Load()
-		if key == nil || conn.SetDeadline(time.Now().Add(callTime)) != nil || peer.Greet(conn, *key, false) != nil {
+		if key == nil || conn.SetDeadline(time.Now().Add(callTimeout)) != nil || peer.Greet(conn, *key, false) != nil {
 			return
 		}
 		known()
-		l := newLine(conn)
-		h, _, err := l.hear(callTime)
+		l := newFrameConn(conn)
+		h, _, err := l.receive(callTimeout)
 		switch {
 		case err != nil:
 		case h.Hello.Site == "":
-			err = d.handOut(ctx, l, h.Hello)
-		case h.Hello.Site == d.cfg.Site && h.Hello.Restore != (Origin{}): // it came with a topology that ended before the task ran here
-			err = d.giveBack(ctx, d.cfg.Site, h.Hello, conn, func() error { return l.say(head{Kind: kindDone}, nil) })
+			err = d.serveArrival(ctx, l, h.Hello)
+		case h.Hello.Site == d.cfg.Site && h.Hello.Restore != (Origin{}):
+			// The replica is in this store, because its topology ended before the task could run here.
+			err = d.serveRestore(ctx, d.cfg.Site, h.Hello, conn, func() error { return l.send(frameHeader{Kind: kindDone}, nil) })
 		default:
-			err = d.passOn(ctx, l, h.Hello)
+			err = d.proxy(ctx, l, h.Hello)
 		}
-		if l.refuse(err) != nil {
-			d.log.Debug("a supervisor is refused", zap.Error(err)) // it tells of that itself
+		if l.sendError(err) != nil {
+			d.log.Debug("refused a supervisor's request", zap.Error(err)) // the supervisor logs the error itself
 		}
 	})
 }
 
-// passOn joins a supervisor's connection to a stream to another site.
-func (d *Depot) passOn(ctx context.Context, l line, hello Hello) error {
+// proxy connects a supervisor to the Depot of another site, and copies bytes in both directions until either end closes.
+func (d *Depot) proxy(ctx context.Context, l frameConn, hello Hello) error {
 	far, err := d.cfg.Open(ctx, hello.Site, hello)
 	if err != nil {
 		return err
 	}
 	var copying sync.WaitGroup
-	pour := func(to, from net.Conn) {
-		_, _ = io.Copy(to, from) // both ends see that it is over
+	pipe := func(to, from net.Conn) {
+		_, _ = io.Copy(to, from) // both ends notice the closed connection
 		_, _ = l.Close(), far.Close()
 	}
-	if errors.Join(l.say(head{Kind: kindDone}, nil), l.SetDeadline(time.Time{})) != nil {
+	if errors.Join(l.send(frameHeader{Kind: kindDone}, nil), l.SetDeadline(time.Time{})) != nil {
 		return far.Close()
 	}
-	copying.Go(func() { pour(far, l.Conn) })
-	pour(l.Conn, far)
+	copying.Go(func() { pipe(far, l.Conn) })
+	pipe(l.Conn, far)
 	copying.Wait()
 	return nil
 }
 
-// handOut sends the state with which a task has come.
-func (d *Depot) handOut(ctx context.Context, l line, hello Hello) error {
+// serveArrival sends a supervisor the replica from which the state of a task that has moved here starts, or answers a probe for
+// it. A state without a replica starts empty, unless the placement says that it must have one.
+func (d *Depot) serveArrival(ctx context.Context, l frameConn, hello Hello) error {
 	spans, k := d.cfg.Spans(), hello.key()
-	came := d.standingOf(spans, k).Plan.Placement.Came[k.Task]
-	if k.Tenure = came.Of; came.Version != hello.Tenure || !d.standingOf(spans, k).arrives {
-		return errors.New("the gateway has not heard yet that the task has come")
+	came := d.roleOf(spans, k).Plan.Placement.Came[k.Task]
+	k.Tenure = came.Of // the replica is from the previous placement epoch
+	if came.Version != hello.Tenure || !d.roleOf(spans, k).arrives {
+		return errors.New("the gateway does not have the placement that moves the task to this site yet")
 	}
 	if err := d.seal(ctx, k); err != nil {
 		return err
@@ -87,32 +91,38 @@ func (d *Depot) handOut(ctx context.Context, l line, hello Hello) error {
 	d.mu.Unlock()
 	switch {
 	case hello.Shards == 0:
-		return errors.Join(l.put(head{Kind: kindDone}, nil), l.say(head{Kind: kindHello, Hello: Hello{Shards: e.Whole.Shards, Encoder: e.Whole.Encoder}, Taken: e.Taken}, nil))
-	case e.Whole.Topology != "" && e.Whole.Encoder != hello.Encoder:
+		answer := frameHeader{Kind: kindHello, Hello: Hello{Shards: e.Whole.Shards, Encoder: e.Whole.Encoder}, Taken: e.Taken}
+		return errors.Join(l.queue(frameHeader{Kind: kindDone}, nil), l.send(answer, nil))
+	case e.complete() && e.Whole.Encoder != hello.Encoder:
 		return fmt.Errorf("the encoder is %q and was %q: %w", hello.Encoder, e.Whole.Encoder, stateapi.ErrEncoder)
-	case e.Whole.Topology == "" && !e.Taken && slices.Contains(came.States, k.State): // one that was taken is asked for again only after gust state rm
-		return fmt.Errorf("the copy of the state is gone from %s on the gateway", d.cfg.Dir)
+	case !e.complete() && !e.Taken && slices.Contains(came.States, k.State):
+		// A state that has already arrived is requested again only after "gust state rm", and then starts empty.
+		return fmt.Errorf("the replica of the state is missing from %s on the gateway", d.cfg.Dir)
 	}
-	if err := l.say(head{Kind: kindDone}, nil); err != nil {
+	if err := l.send(frameHeader{Kind: kindDone}, nil); err != nil {
 		return err
 	}
-	if e.Whole.Topology == "" {
-		return l.say(head{Kind: kindBase}, nil)
+	if !e.complete() {
+		return l.send(frameHeader{Kind: kindBase}, nil)
 	}
 	_, err := l.sendBase(ctx, d.store, e.Whole.Name, shard.Finish{})
 	return err
 }
 
-// seal returns when nothing changes the copies of a task that has come, and all are of the same checkpoint. No stream is taken for them any more.
-func (d *Depot) seal(ctx context.Context, k key) error {
-	d.sealing.Lock()
-	defer d.sealing.Unlock()
+// seal prepares the replicas of all states of a task for being read. It ends their streams, and then brings them to the same
+// checkpoint. If the task has moved here, the placement admits no new stream for them. Sealing is not stored, and is repeated
+// after a restart.
+func (d *Depot) seal(ctx context.Context, k replicaKey) error {
+	d.sealMu.Lock()
+	defer d.sealMu.Unlock()
 	var all []*entry
 	var streams []*stream
 	d.mu.Lock()
 	for other, e := range d.entries {
-		if other.State = k.State; other == k && !e.sealed {
-			if all = append(all, e); e.stream != nil {
+		other.State = k.State // to match all states of the same task and placement epoch
+		if other == k && !e.sealed {
+			all = append(all, e)
+			if e.stream != nil {
 				streams = append(streams, e.stream)
 			}
 		}
@@ -122,15 +132,15 @@ func (d *Depot) seal(ctx context.Context, k key) error {
 		s.cancel()
 		<-s.done
 	}
-	var wholes []stateapi.Definition
+	var replicas []stateapi.Definition
 	d.mu.Lock()
 	for _, e := range all {
-		if e.Whole.Topology != "" {
-			wholes = append(wholes, e.Whole)
+		if e.complete() {
+			replicas = append(replicas, e.Whole)
 		}
 	}
 	d.mu.Unlock()
-	err := d.endCheckpoint(ctx, wholes)
+	err := d.finishCheckpoint(ctx, replicas)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, e := range all {
@@ -139,8 +149,9 @@ func (d *Depot) seal(ctx context.Context, k key) error {
 	return err
 }
 
-// endCheckpoint commits in all states of a task what one of them has: a windowed bolt has three, and its site may be lost between their commits.
-func (d *Depot) endCheckpoint(ctx context.Context, states []stateapi.Definition) error {
+// finishCheckpoint commits a prepared transaction in each state of a task if another of its states has committed it. A windowed
+// bolt has three states, and its site may have been lost between their commits.
+func (d *Depot) finishCheckpoint(ctx context.Context, states []stateapi.Definition) error {
 	var bases []shard.Finish
 	for _, def := range states {
 		feed, base, _, err := d.store.Feed(def.Name, "")
@@ -151,7 +162,8 @@ func (d *Depot) endCheckpoint(ctx context.Context, states []stateapi.Definition)
 		bases = append(bases, base)
 	}
 	for i, base := range bases {
-		if !base.Prepared || !slices.ContainsFunc(bases, func(b shard.Finish) bool { return b.HasCommitted && !b.Prepared && b.CommittedTx == base.TxID }) {
+		committedIt := func(b shard.Finish) bool { return b.HasCommitted && !b.Prepared && b.CommittedTx == base.TxID }
+		if !base.Prepared || !slices.ContainsFunc(bases, committedIt) {
 			continue
 		}
 		opened, err := d.store.Open(ctx, states[i], 0)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what goes over a state's stream: frames of package peer, whose bodies are batches. Not images, whose layout two sites need not
-// share and whose inside nobody checks.
+// This file defines the frames of a replication stream. They use the framing of package peer, and their bodies are batches of
+// keys. Table images are not sent, because two sites may use different layouts and an image's content cannot be validated.
 
 package depot
 
@@ -19,48 +19,54 @@ import (
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
-// Kind is that of the streams between gateways.
+// Kind names the replication streams between gateways.
 const Kind = "state"
 
 const (
-	// frameTime is how long one frame, or its answer, may take; callTime bounds a greeting or a call to the cluster state.
-	frameTime = 2 * time.Minute
-	callTime  = 10 * time.Second
-	// pageBytes is about how many bytes of keys and values are read at once, while commits wait.
+	// frameTimeout limits one frame or its answer. callTimeout limits a handshake or a call to the cluster state.
+	frameTimeout = 2 * time.Minute
+	callTimeout  = 10 * time.Second
+	// pageBytes is roughly how many bytes of keys and values are read from a table at once. Commits wait during such a read.
 	pageBytes = 256 << 10
 )
 
-// Hello says which state a stream is about.
+// Hello opens a stream and says which state it concerns.
 type Hello struct {
-	// Site is to keep a copy; "" asks the own site's Depot for the state with which the task has come.
+	// Site is the site that is to store the replica. If it is "", a supervisor asks the Depot of its own site for the state of a
+	// task that has moved there.
 	Site     string `json:"site,omitempty"`
 	Topology string `json:"topology"`
-	// Task is Storm's id, State the stateapi.Name.Component, Tenure a span.Arrival.Version.
+	// Task is Storm's task id, and State is the stateapi.Name.Component. Tenure is the task's placement epoch, a
+	// span.Arrival.Version.
 	Task   int32  `json:"task"`
 	State  string `json:"state"`
 	Tenure string `json:"tenure,omitempty"`
-	// Epoch is that in which the sender owns the state, 0 for a Depot that passes one on.
+	// Epoch is the epoch of the primary's replica-set record, or 0 from a Depot that forwards a replica.
 	Epoch uint64 `json:"epoch,omitempty"`
-	// Without Shards a Depot hands out no keys, but a hello with these two, if it still has the state.
+	// Shards and Encoder describe the state. A request for an arriving state without Shards is a probe: the Depot sends no keys,
+	// but answers with a hello that has these two fields if it still has the replica.
 	Shards  int32  `json:"shards,omitempty"`
 	Encoder string `json:"encoder,omitempty"`
-	// Record says which histories the sender's state accounts for. It is nil from a Depot, and from a release without identities.
+	// Record says which histories the sender's state accounts for. It is nil from a Depot, and from a release without history
+	// identities.
 	Record *replica.Word `json:"record,omitempty"`
-	// Restore, if set, asks Site for its replica of this task instead of sending one.
+	// Restore, if set, asks Site to send back its replica of this task.
 	Restore Origin `json:"restore,omitzero"`
 }
 
-// The kinds of frames. A copy is keys, one base, and then changes and syncs; what a Depot hands out ends with the base.
+// These are the kinds of frames. A replication stream consists of keys, one base, and then rounds of changes that each end
+// with a sync. A state that a Depot sends to a supervisor ends with the base.
 const (
-	kindHello  = "hello"  // from a supervisor to its gateway
-	kindKeys   = "keys"   // some of the committed entries
-	kindBase   = "base"   // no more keys; the body is what is prepared
-	kindChange = "change" // one since before the keys
-	kindSync   = "sync"   // answered when all before it is on the disk
+	kindHello  = "hello"  // a supervisor's request, or a Depot's description of a replica
+	kindKeys   = "keys"   // a batch of committed entries
+	kindBase   = "base"   // the end of the keys; its body is the prepared batch
+	kindChange = "change" // a change that was made after the transfer of the keys began
+	kindSync   = "sync"   // answered when everything before it is durable
 	kindDone   = "done"   // the answer to a hello or a sync
 )
 
-type head struct {
+// frameHeader is the JSON header of a frame.
+type frameHeader struct {
 	Kind  string `json:"kind,omitempty"`
 	Error string `json:"error,omitempty"`
 
@@ -68,102 +74,110 @@ type head struct {
 	Base   shard.Finish `json:"base,omitzero"`
 	Change shard.Kind   `json:"change,omitempty"`
 	TxID   int64        `json:"txid,omitempty"`
-	// Step says of a sync that commits wait for the copy, and that it lacks nothing that was answered. Promise is span.Want's.
-	Step    bool   `json:"step,omitempty"`
+	// InSync is set on a sync if commits wait for the replica, which then has every answered commit. Promise is the
+	// span.Want.Promise under which the round was sent.
+	InSync  bool   `json:"step,omitempty"`
 	Promise string `json:"promise,omitempty"`
-	// In a Depot's hello, Stamp is that of the replica that follows, and Taken says that the state has arrived before.
+	// In a Depot's hello, Stamp is that of the replica that follows, and Taken reports that the state has already arrived.
 	Stamp replica.Stamp `json:"stamp,omitzero"`
 	Taken bool          `json:"taken,omitempty"`
 }
 
-// line is one end of a stream.
-type line struct {
+// frameConn reads and writes the frames of one stream.
+type frameConn struct {
 	net.Conn
 	out *bufio.Writer
 }
 
-func newLine(conn net.Conn) line { return line{conn, bufio.NewWriter(conn)} }
+func newFrameConn(conn net.Conn) frameConn { return frameConn{conn, bufio.NewWriter(conn)} }
 
-// put writes a frame that may wait for the next one.
-func (l line) put(h head, body []byte) error {
-	return errors.Join(l.SetWriteDeadline(time.Now().Add(frameTime)), peer.WriteFrame(l.out, h, body))
+// queue writes a frame without flushing it.
+func (l frameConn) queue(h frameHeader, body []byte) error {
+	return errors.Join(l.SetWriteDeadline(time.Now().Add(frameTimeout)), peer.WriteFrame(l.out, h, body))
 }
 
-func (l line) say(h head, body []byte) error {
-	if err := l.put(h, body); err != nil {
+// send writes a frame and flushes.
+func (l frameConn) send(h frameHeader, body []byte) error {
+	if err := l.queue(h, body); err != nil {
 		return err
 	}
 	return l.out.Flush()
 }
 
-// hear reads a frame, and nothing behind it. A limit of 0 is none.
-func (l line) hear(limit time.Duration) (head, []byte, error) {
+// receive reads exactly one frame, without reading ahead, and turns an error frame into an error. A limit of 0 means no time
+// limit.
+func (l frameConn) receive(limit time.Duration) (frameHeader, []byte, error) {
 	var deadline time.Time
 	if limit > 0 {
 		deadline = time.Now().Add(limit)
 	}
 	if err := l.SetReadDeadline(deadline); err != nil {
-		return head{}, nil, err
+		return frameHeader{}, nil, err
 	}
-	h, body, err := peer.ReadFrame[head](l.Conn, nil)
+	h, body, err := peer.ReadFrame[frameHeader](l.Conn, nil)
 	if err == nil && h.Error != "" {
 		err = fmt.Errorf("refused: %.500s", h.Error)
 	}
 	return h, body, err
 }
 
-// ask sends a frame that is answered.
-func (l line) ask(h head) error {
-	if err := l.say(h, nil); err != nil {
+// roundTrip sends a frame and waits for its answer.
+func (l frameConn) roundTrip(h frameHeader) error {
+	if err := l.send(h, nil); err != nil {
 		return err
 	}
-	_, _, err := l.hear(frameTime)
+	_, _, err := l.receive(frameTimeout)
 	return err
 }
 
-// refuse tells the other end of an error, if there is one and it still listens.
-func (l line) refuse(err error) error {
+// sendError reports a non-nil err to the other end, if that is still listening, and returns err.
+func (l frameConn) sendError(err error) error {
 	if err != nil {
-		_ = l.say(head{Error: err.Error()}, nil)
+		_ = l.send(frameHeader{Error: err.Error()}, nil)
 	}
 	return err
 }
 
-// sendBase sends a state as it is, and says how many bytes that was. Keys may be newer than base; the changes since put them right.
-func (l line) sendBase(ctx context.Context, store *shard.Store, name stateapi.Name, base shard.Finish) (bytes int, _ error) {
-	var p pool
+// sendBase sends all keys of a state and then base, and returns the number of bytes. The state may change meanwhile, so some
+// keys may be newer than base. Applying the changes since base makes the replica consistent.
+func (l frameConn) sendBase(ctx context.Context, store *shard.Store, name stateapi.Name, base shard.Finish) (bytes int, _ error) {
+	var p shuffleBuffer
 	for cursor, more := uint64(0), true; more; {
 		page, next, err := store.Entries(ctx, name, cursor, pageBytes)
 		if err != nil {
 			return 0, err
 		}
 		p.add(page)
-		if cursor, more = next, next != 0; more && len(p.bytes) < poolBytes {
+		cursor, more = next, next != 0
+		if more && len(p.bytes) < shuffleBytes {
 			continue
 		}
 		bytes += len(p.bytes)
-		if err := p.drain(func(batch []byte) error { return l.put(head{Kind: kindKeys}, batch) }); err != nil {
+		if err := p.drain(func(batch []byte) error { return l.queue(frameHeader{Kind: kindKeys}, batch) }); err != nil {
 			return 0, err
 		}
 	}
 	pending := base.Pending
 	base.Pending, base.Mark = nil, nil
-	return bytes + len(pending), l.say(head{Kind: kindBase, Base: base}, pending)
+	return bytes + len(pending), l.send(frameHeader{Kind: kindBase, Base: base}, pending)
 }
 
-// hearBase gives each batch of keys to take, and returns what ends them. first limits the wait for the first frame.
-func (l line) hearBase(first time.Duration, take func(batch []byte) error) (shard.Finish, error) {
-	for limit := first; ; limit = frameTime {
-		h, body, err := l.hear(limit)
+// receiveBase passes each batch of keys to take, and returns the base that ends them. first limits the wait for the first
+// frame.
+func (l frameConn) receiveBase(first time.Duration, take func(batch []byte) error) (shard.Finish, error) {
+	for limit := first; ; limit = frameTimeout {
+		h, body, err := l.receive(limit)
 		switch {
 		case err != nil:
 		case h.Kind == kindKeys:
 			err = take(body)
 		case h.Kind == kindBase:
 			b := h.Base
-			return shard.Finish{Prepared: b.Prepared, TxID: b.TxID, Pending: body, CommittedTx: b.CommittedTx, HasCommitted: b.HasCommitted}, nil
+			return shard.Finish{
+				Prepared: b.Prepared, TxID: b.TxID, Pending: body, CommittedTx: b.CommittedTx, HasCommitted: b.HasCommitted,
+			}, nil
 		default:
-			err = outOfTurn(h)
+			err = unexpectedFrame(h)
 		}
 		if err != nil {
 			return shard.Finish{}, err
@@ -171,6 +185,6 @@ func (l line) hearBase(first time.Duration, take func(batch []byte) error) (shar
 	}
 }
 
-func outOfTurn(h head) error {
-	return fmt.Errorf("a frame %.20q is out of turn: %w", h.Kind, stateapi.ErrCorrupt)
+func unexpectedFrame(h frameHeader) error {
+	return fmt.Errorf("unexpected frame %.20q in a replication stream: %w", h.Kind, stateapi.ErrCorrupt)
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has states share a slow connection with tuples.
+// This file tests how states share a slow connection with tuples.
 
 package depot
 
@@ -17,23 +17,24 @@ import (
 	"github.com/gust-stream/gust/federation/sites/mux"
 )
 
-// watched has each write made by a function.
-type watched struct {
+// hookedConn passes each write to a function.
+type hookedConn struct {
 	net.Conn
 	write func(conn net.Conn, b []byte) (int, error)
 }
 
-func (w watched) Write(b []byte) (int, error) { return w.write(w.Conn, b) }
+func (w hookedConn) Write(b []byte) (int, error) { return w.write(w.Conn, b) }
 
-// runUp bytes pass a slowLine at once. They earn a stream so much credit that it does not depend on when its reader gets a core.
+// runUp is the number of bytes that pass a slowLink without delay. They earn a stream so much credit that the test does not
+// depend on when its reader is scheduled.
 const runUp = 8 << 20
 
-// slowLine gives the ends of streams on one connection of 10 Mbit/s, and counts its bytes.
-func slowLine(t *testing.T, parts *sync.WaitGroup, bytes *atomic.Int64) func() (near, far net.Conn) {
+// slowLink returns a function that opens streams on one connection of 10 Mbit/s. It counts the connection's traffic in bytes.
+func slowLink(t *testing.T, parts *sync.WaitGroup, bytes *atomic.Int64) func() (near, far net.Conn) {
 	t.Helper()
 	a, b := net.Pipe()
 	accepted := make(chan net.Conn, 1)
-	caller := mux.New(watched{a, func(conn net.Conn, b []byte) (int, error) {
+	caller := mux.New(hookedConn{a, func(conn net.Conn, b []byte) (int, error) {
 		if bytes.Add(int64(len(b))) > runUp {
 			<-time.After(time.Duration(len(b)) * 800)
 		}
@@ -62,41 +63,41 @@ func slowLine(t *testing.T, parts *sync.WaitGroup, bytes *atomic.Int64) func() (
 	}
 }
 
-// Shares are counted in bytes, so the machine's speed does not matter. Heartbeats among busy streams are tested in package sites.
+// Bandwidth is compared in bytes, so the machine's speed does not matter. Heartbeats among busy streams are tested in package sites.
 func TestStatesTakeTurnsWithTuplesOnASlowLine(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, counts())
+	eu, us := startPair(t, countsTopology())
 	const states, each = 6, 200 << 10
 	for i := range states {
 		value := make([]byte, each)
 		_, _ = rand.Read(value)
 		must(t, eu.write(t.Context(), eu.open(t, fmt.Sprint("count/", i)), put("a", string(value))))
 	}
-	var line, first, last, sending atomic.Int64
+	var linkBytes, first, last, sending atomic.Int64
 	var crowded atomic.Bool
-	ends := slowLine(t, eu.parts, &line)
+	ends := slowLink(t, eu.parts, &linkBytes)
 	tuples, sink := ends()
 	eu.parts.Go(func() { _, _ = io.Copy(io.Discard, sink) })
 	eu.parts.Go(func() { _, _ = tuples.Write(make([]byte, 1<<26)) })
-	until(t, "tuples", func() bool { return line.Load() > runUp })
+	until(t, "tuples", func() bool { return linkBytes.Load() > runUp })
 	eu.ends = func() (near, far net.Conn) {
 		near, far = ends()
-		return watched{near, func(conn net.Conn, b []byte) (int, error) {
-			if len(b) < 1<<10 { // no keys
+		return hookedConn{near, func(conn net.Conn, b []byte) (int, error) {
+			if len(b) < 1<<10 { // too short to carry keys
 				return conn.Write(b)
 			}
-			first.CompareAndSwap(0, line.Load())
+			first.CompareAndSwap(0, linkBytes.Load())
 			if sending.Add(1) > 1 {
 				crowded.Store(true)
 			}
 			defer func() {
 				sending.Add(-1)
-				last.Store(line.Load())
+				last.Store(linkBytes.Load())
 			}()
 			return conn.Write(b)
 		}}, far
 	}
-	if next := announce(t, eu, us); !next.InLastStep() {
+	if next := announceSlide(t, eu, us); !next.InLastStep() {
 		t.Fatalf("the states have not come through: %s", next.Why)
 	}
 	if all := last.Load() - first.Load(); all < states*each*3/2 || crowded.Load() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has sites of one store, Courier and Depot each. Their cluster states are maps, and pipes join their Depots.
+// This file has the test fixture: two sites, each with one store, Courier and Depot. Maps stand in for their cluster states,
+// and pipes connect their Depots.
 
 package depot
 
@@ -42,8 +43,8 @@ func until(t *testing.T, what string, holds func() bool) {
 	must(t, testbed.Await(ctx, what, 10*time.Millisecond, func() (bool, error) { return holds(), nil }))
 }
 
-// counts has one task with state, the first, in eu.
-func counts() span.Span {
+// countsTopology returns a topology whose only task, number 1, has keyed state and runs in eu.
+func countsTopology() span.Span {
 	return span.Span{ID: "counts-1", Home: "eu", Name: "counts", Host: "127.0.0.1", Keyed: map[string][]string{"eu": {"count"}}, Plan: span.Plan{
 		Components: []span.Component{{ID: "count", First: 1, Last: 1}},
 		Placement:  span.Placement{Members: []string{"eu", "us"}, Sites: map[string][]string{"count": {"eu"}}},
@@ -51,12 +52,12 @@ func counts() span.Span {
 }
 
 func withStandby(mode span.CopyMode) span.Span {
-	s := counts()
+	s := countsTopology()
 	s.Copy, s.Plan.Placement.Standbys = mode, map[string]string{"eu": "us"}
 	return s
 }
 
-// site is also its own cluster state, and the copies inside it, of which there are none.
+// site is one test site. It also implements its own cluster state, and a shard.Copies that makes no replicas within the site.
 type site struct {
 	name, dir string
 	other     *site
@@ -65,22 +66,22 @@ type site struct {
 	stopDepot func()
 	changed   chan struct{}
 	parts     *sync.WaitGroup
-	ends      func() (near, far net.Conn) // of a new stream to the other site
+	ends      func() (near, far net.Conn) // returns the ends of a new stream to the other site
 
 	mu         sync.Mutex
 	span       span.Span
 	port       int
 	fetch      string   // the site that a new state asks for its replica
-	holdings   Reported // of eu
+	holdings   Reported // what eu has reported
 	assignment *storm.Assignment
-	words      map[stateapi.Name]replica.Word
+	records    map[stateapi.Name]replica.Word
 }
 
-func pair(t *testing.T, s span.Span) (eu, us *site) {
+func startPair(t *testing.T, s span.Span) (eu, us *site) {
 	t.Helper()
 	parts := new(sync.WaitGroup)
 	newSite := func(name string) *site {
-		return &site{name: name, dir: t.TempDir(), span: s, changed: make(chan struct{}, 1), words: map[stateapi.Name]replica.Word{}, parts: parts, ends: net.Pipe}
+		return &site{name: name, dir: t.TempDir(), span: s, changed: make(chan struct{}, 1), records: map[stateapi.Name]replica.Word{}, parts: parts, ends: net.Pipe}
 	}
 	eu, us = newSite("eu"), newSite("us")
 	eu.other, us.other = us, eu
@@ -89,8 +90,8 @@ func pair(t *testing.T, s span.Span) (eu, us *site) {
 		one.store = shard.New(shard.Config{Dir: filepath.Join(one.dir, "state"), ArenaDir: one.dir, Capacity: 1 << 30}, zap.NewNop())
 		c := NewCourier(one.name, "m", one.store, one, one, zap.NewNop())
 		one.store.SetCopies(c)
-		below, stop := context.WithCancel(context.Background())
-		parts.Go(func() { _ = one.store.Run(below) })
+		storeCtx, stop := context.WithCancel(context.Background())
+		parts.Go(func() { _ = one.store.Run(storeCtx) })
 		<-one.store.Ready()
 		parts.Go(func() {
 			defer stop()
@@ -101,9 +102,9 @@ func pair(t *testing.T, s span.Span) (eu, us *site) {
 	return eu, us
 }
 
-func (s *site) newDepot(most uint64) *Depot {
-	return New(Config{Site: s.name, Dir: filepath.Join(s.dir, "depot"), Most: most, Listen: "127.0.0.1:0", Open: s.call, Spans: func() []span.Span {
-		return []span.Span{s.now()}
+func (s *site) newDepot(limit uint64) *Depot {
+	return New(Config{Site: s.name, Dir: filepath.Join(s.dir, "depot"), Most: limit, Listen: "127.0.0.1:0", Open: s.call, Spans: func() []span.Span {
+		return []span.Span{s.topology()}
 	}, Holdings: func() map[string]Reported {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -111,9 +112,9 @@ func (s *site) newDepot(most uint64) *Depot {
 	}}, s, zap.NewNop())
 }
 
-func (s *site) startDepot(t *testing.T, most uint64) {
+func (s *site) startDepot(t *testing.T, limit uint64) {
 	t.Helper()
-	d := s.newDepot(most)
+	d := s.newDepot(limit)
 	s.depot.Store(d)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
@@ -127,10 +128,10 @@ func (s *site) startDepot(t *testing.T, most uint64) {
 			t.Error(err)
 		}
 	})
-	until(t, "the depot", func() bool { return d.Keeping(s.now()).Copies != nil })
+	until(t, "the depot", func() bool { return d.Keeping(s.topology()).Copies != nil })
 }
 
-// call is a stream to the other site.
+// call opens a stream to the other site's Depot.
 func (s *site) call(ctx context.Context, _ string, hello Hello) (net.Conn, error) {
 	near, far := s.ends()
 	answer := make(chan error, 2)
@@ -144,31 +145,31 @@ func (s *site) call(ctx context.Context, _ string, hello Hello) (net.Conn, error
 	return near, <-answer
 }
 
-func (s *site) now() span.Span {
+func (s *site) topology() span.Span {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.span
 }
 
-func (s *site) place(p span.Placement) {
+func (s *site) setPlacement(p span.Placement) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.span.Plan.Placement = p
-	mark(s.changed)
+	notify(s.changed)
 }
 
 func (s *site) view() span.View {
-	now := s.now()
+	now := s.topology()
 	return span.View{Placements: map[string]span.Placement{now.ID: now.Plan.Placement}, Keeping: map[string]span.Keeping{now.ID: s.depot.Load().Keeping(now)}}
 }
 
-func (s *site) copy() span.Copy { return s.depot.Load().Keeping(s.now()).Copies[1] }
+func (s *site) replicaStatus() span.Copy { return s.depot.Load().Keeping(s.topology()).Copies[1] }
 
 func definition(state string) stateapi.Definition {
 	return stateapi.Definition{Name: stateapi.Name{Topology: "counts", Component: state}, Tasks: 1, Shards: 4}
 }
 
-// open does as a client, and gives the session.
+// open opens a state as a client would, retrying until it is ready, and returns the session.
 func (s *site) open(t *testing.T, state string) (session uint64) {
 	t.Helper()
 	until(t, "the state to open", func() bool {
@@ -199,7 +200,7 @@ func (s *site) get(t *testing.T, session uint64, key string) string {
 	return string(value)
 }
 
-func (s *site) Spans(context.Context) ([]span.Span, error) { return []span.Span{s.now()}, nil }
+func (s *site) Spans(context.Context) ([]span.Span, error) { return []span.Span{s.topology()}, nil }
 
 func (s *site) WatchSpans(ctx context.Context, changed func()) error {
 	for {
@@ -215,13 +216,13 @@ func (s *site) WatchSpans(ctx context.Context, changed func()) error {
 func (s *site) StateWord(_ context.Context, name stateapi.Name) (cluster.StateWord, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return cluster.StateWord{Word: s.words[name]}, nil
+	return cluster.StateWord{Word: s.records[name]}, nil
 }
 
 func (s *site) StateWords(context.Context) (all []cluster.StateWord, _ uint64, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, w := range s.words {
+	for _, w := range s.records {
 		all = append(all, cluster.StateWord{Word: w})
 	}
 	return all, 0, nil
@@ -230,7 +231,7 @@ func (s *site) StateWords(context.Context) (all []cluster.StateWord, _ uint64, _
 func (s *site) ReportCopies(_ context.Context, r replica.Report) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.words[r.Def.Name] = s.words[r.Def.Name].Decide(replica.View{Home: "m", After: 1, Term: 1, Fetch: s.fetch, Live: []replica.Candidate{{Peer: "m"}}}, []replica.Report{r})
+	s.records[r.Def.Name] = s.records[r.Def.Name].Decide(replica.View{Home: "m", After: 1, Term: 1, Fetch: s.fetch, Live: []replica.Candidate{{Peer: "m"}}}, []replica.Report{r})
 	return nil
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes states from one site to another, with faults and with peers that do not behave.
+// This file tests slides and failovers of keyed state, also with faults and with misbehaving peers.
 
 package depot
 
@@ -26,46 +26,46 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// bring announces a slide in both sites, and gives the placement that ends it.
-func bring(t *testing.T, from, to *site) span.Placement {
+// prepareSlide takes a slide through its steps in both sites, and returns the placement that ends it without applying it.
+func prepareSlide(t *testing.T, from, to *site) span.Placement {
 	t.Helper()
-	next := announce(t, from, to)
+	next := announceSlide(t, from, to)
 	for next.Bringing != nil {
-		next = step(t, from, to, next)
+		next = advanceSlide(t, from, to, next)
 	}
 	return next
 }
 
-// announce goes through the first step of a slide.
-func announce(t *testing.T, from, to *site) span.Placement {
+// announceSlide announces a slide, and returns the placement that follows the announcement.
+func announceSlide(t *testing.T, from, to *site) span.Placement {
 	t.Helper()
-	announced, err := from.now().Slide("eu", span.Slide{Component: "count", To: to.name})
+	announced, err := from.topology().Slide("eu", span.Slide{Component: "count", To: to.name})
 	must(t, err)
-	return step(t, from, to, announced)
+	return advanceSlide(t, from, to, announced)
 }
 
-// step gives both sites a placement, and waits for the next.
-func step(t *testing.T, from, to *site, announced span.Placement) (next span.Placement) {
+// advanceSlide gives both sites a placement, and returns the next one once it is due.
+func advanceSlide(t *testing.T, from, to *site, announced span.Placement) (next span.Placement) {
 	t.Helper()
-	from.place(announced)
-	to.place(announced)
+	from.setPlacement(announced)
+	to.setPlacement(announced)
 	until(t, "the end of the step", func() (due bool) {
-		next, due = from.now().Next(map[string]span.View{from.name: from.view(), to.name: to.view()}, 0)
+		next, due = from.topology().Next(map[string]span.View{from.name: from.view(), to.name: to.view()}, 0)
 		return due
 	})
 	return next
 }
 
-// takeOver gives the task to us, and eu does not hear of it.
+// takeOver moves the task to us, without eu learning of it.
 func takeOver(t *testing.T, us *site) {
 	t.Helper()
-	next, err := us.now().Slide("eu", span.Slide{From: "eu", To: "us", Away: []string{"eu"}, Copies: map[int32]span.Copy{1: us.copy()}})
+	next, err := us.topology().Slide("eu", span.Slide{From: "eu", To: "us", Away: []string{"eu"}, Copies: map[int32]span.Copy{1: us.replicaStatus()}})
 	must(t, err)
-	us.place(next)
+	us.setPlacement(next)
 }
 
-// briefly is for calls that must not succeed however long they take.
-func briefly(t *testing.T) context.Context {
+// shortContext returns a context for calls that must not succeed, however long they are given.
+func shortContext(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	t.Cleanup(cancel)
@@ -74,7 +74,7 @@ func briefly(t *testing.T) context.Context {
 
 func TestASlideUnderLoadAndBack(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, counts())
+	eu, us := startPair(t, countsTopology())
 	old, long := eu.open(t, "count"), strings.Repeat("x", 100_000)
 	for i := range 30 {
 		must(t, eu.write(t.Context(), old, put(fmt.Sprint("long", i), long)))
@@ -90,17 +90,17 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 		}
 		ended <- err
 	}()
-	next := bring(t, eu, us)
+	next := prepareSlide(t, eu, us)
 	then := answered.Load()
 	until(t, "commits during the announcement", func() bool { return answered.Load() > then+5 })
-	us.place(next)
+	us.setPlacement(next)
 	successor, then := us.open(t, "count"), answered.Load()
 	if _, err := us.store.Commit(t.Context(), successor, 17); err != nil {
 		t.Errorf("the rest of a checkpoint of the new site: %v", err)
 	}
-	eu.place(next)
+	eu.setPlacement(next)
 	if err := <-ended; !errors.Is(err, stateapi.ErrFenced) {
-		t.Errorf("the old owner is told %v", err)
+		t.Errorf("the old primary gets %v", err)
 	}
 	for i := range answered.Load() {
 		if us.get(t, successor, strconv.FormatInt(i+1, 10)) != "there" {
@@ -121,10 +121,10 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 	_, err := us.store.Commit(t.Context(), successor, 18)
 	must(t, err)
 	if again := us.open(t, "count"); us.get(t, again, "2") != "new" {
-		t.Error("a second opening has brought the copy in again")
+		t.Error("a second opening has brought the replica in again")
 	}
-	next = bring(t, us, eu)
-	eu.place(next)
+	next = prepareSlide(t, us, eu)
+	eu.setPlacement(next)
 	back := eu.open(t, "count")
 	if eu.get(t, back, "1") != "" || eu.get(t, back, "2") != "new" || eu.get(t, back, "long29") != long {
 		t.Error("the slide back has not brought the new state")
@@ -133,33 +133,33 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 
 func TestCommitsWaitForALostTargetOnlyInTheLastStep(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, counts())
+	eu, us := startPair(t, countsTopology())
 	session := eu.open(t, "count")
-	last := announce(t, eu, us)
-	us.stopDepot() // and nobody gives the slide up
+	last := announceSlide(t, eu, us)
+	us.stopDepot() // no home abandons the slide in this test
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	must(t, eu.write(ctx, session, put("a", "1")))
 
 	us.startDepot(t, 1<<28)
-	next := step(t, eu, us, step(t, eu, us, last))
+	next := advanceSlide(t, eu, us, advanceSlide(t, eu, us, last))
 	us.stopDepot()
-	if eu.write(briefly(t), session, put("b", "1")) == nil {
+	if eu.write(shortContext(t), session, put("b", "1")) == nil {
 		t.Error("a commit is answered that the target lacks")
 	}
-	us.place(next)
+	us.setPlacement(next)
 	us.startDepot(t, 1<<28)
 	if us.get(t, us.open(t, "count"), "a") != "1" {
-		t.Error("what was committed while the copy lagged is lost")
+		t.Error("what was committed while the replica lagged is lost")
 	}
 }
 
 func TestAStateGoesOnFromASiteThatNeverOpenedIt(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, counts())
+	eu, us := startPair(t, countsTopology())
 	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
-	us.place(bring(t, eu, us))
-	eu.place(bring(t, us, eu))
+	us.setPlacement(prepareSlide(t, eu, us))
+	eu.setPlacement(prepareSlide(t, us, eu))
 	if eu.get(t, eu.open(t, "count"), "a") != "1" {
 		t.Error("the state is lost")
 	}
@@ -167,7 +167,7 @@ func TestAStateGoesOnFromASiteThatNeverOpenedIt(t *testing.T) {
 
 func TestAStateArrivesBeforeItsWorkerAsks(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, withStandby(span.Wait))
+	eu, us := startPair(t, withStandby(span.Wait))
 	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
 	takeOver(t, us)
 	us.mu.Lock()
@@ -185,22 +185,22 @@ func TestAStateArrivesBeforeItsWorkerAsks(t *testing.T) {
 func TestCommitsWaitForAStandbyOrLeaveItBehind(t *testing.T) {
 	t.Parallel()
 	for mode, goesOn := range map[span.CopyMode]bool{span.Wait: false, span.Lag: true} {
-		eu, us := pair(t, withStandby(mode))
+		eu, us := startPair(t, withStandby(mode))
 		session := eu.open(t, "count")
-		until(t, "a whole copy", func() bool { return us.copy().Whole })
+		until(t, "a complete replica", func() bool { return us.replicaStatus().Whole })
 		us.stopDepot()
 		ctx := t.Context()
 		if !goesOn {
-			ctx = briefly(t)
+			ctx = shortContext(t)
 		}
 		if err := eu.write(ctx, session, put("a", "1")); (err == nil) != goesOn {
 			t.Fatalf("%s, without the standby: %v", mode, err)
 		}
 		back := time.Now()
 		us.startDepot(t, 1<<28)
-		until(t, "the copy to catch up", func() bool {
-			since := time.Since(back) // first, or a pause between the two would make an old copy seem new
-			c := us.copy()
+		until(t, "the replica to catch up", func() bool {
+			since := time.Since(back) // measured first, or a pause between the two calls would make an old replica seem new
+			c := us.replicaStatus()
 			return c.BehindMs < since.Milliseconds()-1 && c.Whole
 		})
 		if !goesOn {
@@ -215,7 +215,7 @@ func TestCommitsWaitForAStandbyOrLeaveItBehind(t *testing.T) {
 
 func TestTheStatesOfATaskAreOfOneCheckpointAlsoAfterARestart(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, withStandby(span.Wait))
+	eu, us := startPair(t, withStandby(span.Wait))
 	sessions := map[string]uint64{}
 	for state, txid := range map[string]int64{"count": 7, "count/window": 7, "count/other": 8} {
 		sessions[state] = eu.open(t, state)
@@ -231,12 +231,12 @@ func TestTheStatesOfATaskAreOfOneCheckpointAlsoAfterARestart(t *testing.T) {
 			t.Errorf("%s has %q", state, got)
 		}
 	}
-	until(t, "the copies to go", func() bool { return len(us.depot.Load().store.Namespaces()) == 0 })
+	until(t, "the replicas to go", func() bool { return len(us.depot.Load().store.Namespaces()) == 0 })
 }
 
 func TestNoTaskBeginsWithoutItsCopy(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, withStandby(span.Wait))
+	eu, us := startPair(t, withStandby(span.Wait))
 	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "1")))
 	takeOver(t, us)
 	us.stopDepot()
@@ -257,13 +257,13 @@ func TestNoTaskBeginsWithoutItsCopy(t *testing.T) {
 		if err == nil {
 			t.Fatal("the state is open, and empty")
 		}
-		return strings.Contains(err.Error(), "the copy of the state is gone")
+		return strings.Contains(err.Error(), "the replica of the state is missing")
 	})
 }
 
 func TestASlideToAFullDepotIsGivenUp(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, counts())
+	eu, us := startPair(t, countsTopology())
 	us.stopDepot()
 	us.startDepot(t, 2<<20)
 	session, value, random := eu.open(t, "count"), make([]byte, 100_000), rand.NewChaCha8([32]byte{})
@@ -271,7 +271,7 @@ func TestASlideToAFullDepotIsGivenUp(t *testing.T) {
 		_, _ = random.Read(value)
 		must(t, eu.write(t.Context(), session, put(strconv.Itoa(i), string(value))))
 	}
-	next := bring(t, eu, us)
+	next := prepareSlide(t, eu, us)
 	if next.Sites["count"][0] != "eu" || !strings.Contains(next.Why, "no room") {
 		t.Fatalf("%+v", next)
 	}
@@ -280,7 +280,7 @@ func TestASlideToAFullDepotIsGivenUp(t *testing.T) {
 
 func TestOnlyATasksOwnerIsHeard(t *testing.T) {
 	t.Parallel()
-	eu, us := pair(t, withStandby(span.Wait))
+	eu, us := startPair(t, withStandby(span.Wait))
 	good := Hello{Topology: "counts-1", Task: 1, State: "count", Shards: 1, Epoch: 5}
 	_, err := eu.call(t.Context(), "us", good)
 	must(t, err)
@@ -307,17 +307,17 @@ func TestOnlyATasksOwnerIsHeard(t *testing.T) {
 
 	until(t, "the port", func() bool { port, _ := us.DepotPort(t.Context()); return port != 0 })
 	port, _ := us.DepotPort(t.Context())
-	stranger, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
+	unauthenticated, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
 	must(t, err)
-	defer func() { _ = stranger.Close() }()
-	if peer.Greet(stranger, []byte("a guess"), true) == nil || newLine(stranger).ask(head{Kind: kindHello, Hello: good}) == nil {
-		t.Error("a stranger is served")
+	defer func() { _ = unauthenticated.Close() }()
+	if peer.Greet(unauthenticated, []byte("a guess"), true) == nil || newFrameConn(unauthenticated).roundTrip(frameHeader{Kind: kindHello, Hello: good}) == nil {
+		t.Error("an unauthenticated connection is served")
 	}
 }
 
-// FuzzStream has a stream end without harm, whatever comes over it.
+// FuzzStream checks that any bytes on a stream leave either a complete replica or no namespace at all.
 func FuzzStream(f *testing.F) {
-	frames := func(heads ...head) []byte {
+	frames := func(heads ...frameHeader) []byte {
 		var all strings.Builder
 		for _, h := range heads {
 			_ = peer.WriteFrame(&all, h, put("a", "1")[:8])
@@ -325,14 +325,14 @@ func FuzzStream(f *testing.F) {
 		return []byte(all.String())
 	}
 	f.Add([]byte("\xff\xff\xff\x7f\xff\xff\xff\x7f"))
-	f.Add(frames(head{Kind: kindKeys}))
-	f.Add(frames(head{Kind: kindBase})[:20])
-	f.Add(frames(head{Kind: kindSync, Step: true}))
-	f.Add(frames(head{Kind: kindBase, Base: shard.Finish{Prepared: true}}))
-	f.Add(frames(head{Kind: kindBase}, head{Kind: kindChange, Change: shard.KindCommit}, head{Kind: kindSync, Step: true}))
-	f.Add(frames(head{Kind: kindBase}, head{Kind: kindChange, Change: 6}, head{Kind: kindSync, Step: true}))
+	f.Add(frames(frameHeader{Kind: kindKeys}))
+	f.Add(frames(frameHeader{Kind: kindBase})[:20])
+	f.Add(frames(frameHeader{Kind: kindSync, InSync: true}))
+	f.Add(frames(frameHeader{Kind: kindBase, Base: shard.Finish{Prepared: true}}))
+	f.Add(frames(frameHeader{Kind: kindBase}, frameHeader{Kind: kindChange, Change: shard.KindCommit}, frameHeader{Kind: kindSync, InSync: true}))
+	f.Add(frames(frameHeader{Kind: kindBase}, frameHeader{Kind: kindChange, Change: 6}, frameHeader{Kind: kindSync, InSync: true}))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		_, us := pair(t, withStandby(span.Wait))
+		_, us := startPair(t, withStandby(span.Wait))
 		d := us.depot.Load()
 		near, far := net.Pipe()
 		defer func() { _ = far.Close() }()
@@ -342,8 +342,8 @@ func FuzzStream(f *testing.F) {
 			_ = near.Close()
 		})
 		_ = d.Receive(t.Context(), "eu", Hello{Topology: "counts-1", Task: 1, State: "count", Shards: 1}, far, func() error { return nil })
-		if kept := d.store.Namespaces(); len(kept) > 0 != us.copy().Whole {
-			t.Errorf("%d states are left, and the copy is %+v", len(kept), us.copy())
+		if kept := d.store.Namespaces(); len(kept) > 0 != us.replicaStatus().Whole {
+			t.Errorf("%d states are left, and the replica is %+v", len(kept), us.replicaStatus())
 		}
 	})
 }

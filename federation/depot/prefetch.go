@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has states arrive while their workers start. It is only for speed: an opening would do all of it.
+// This file fills the states of arriving tasks while their workers are still starting. It only saves time, because opening a
+// state would do the same work.
 
 package depot
 
@@ -15,26 +16,27 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// tenure is a task under a span.Span.Stamp.
-type tenure struct {
+// taskEpoch identifies one placement epoch of a task, by its span.Span.Stamp.
+type taskEpoch struct {
 	stamp string
 	task  int32
 }
 
-// meet begins with the states of tasks that have come to this supervisor, once for each tenure. It returns those that it is done with, and whether
-// others still have no machine.
-func (c *Courier) meet(ctx context.Context, before map[tenure]bool) (met map[tenure]bool, more bool) {
+// prefetch starts to fill the states of the tasks that have moved to this supervisor, once for each placement epoch. before is
+// its previous result. It returns the tasks that it has handled, and whether others have no supervisor yet.
+func (c *Courier) prefetch(ctx context.Context, before map[taskEpoch]bool) (handled map[taskEpoch]bool, more bool) {
 	c.mu.Lock()
 	spans := maps.Clone(c.spans)
 	c.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, spansTime)
+	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
-	met = map[tenure]bool{}
+	handled = map[taskEpoch]bool{}
 	for _, s := range spans {
 		var a *storm.Assignment
 		for task, came := range s.Plan.Placement.Came {
-			t := tenure{s.Stamp(task), task}
-			if met[t] = before[t] || len(came.States) == 0; met[t] {
+			t := taskEpoch{s.Stamp(task), task}
+			handled[t] = before[t] || len(came.States) == 0
+			if handled[t] {
 				continue
 			}
 			component, _ := s.Plan.Holder(task, came.States[0])
@@ -42,21 +44,22 @@ func (c *Courier) meet(ctx context.Context, before map[tenure]bool) (met map[ten
 				continue
 			}
 			if a == nil {
-				a, _ = c.cluster.Assignment(ctx, s.ID) // the next look tries again
+				a, _ = c.cluster.Assignment(ctx, s.ID) // the next poll tries again
 			}
 			node := nodeOf(a, task)
-			met[t], more = node != "", more || node == ""
+			handled[t] = node != ""
+			more = more || node == ""
 			if node == string(c.self) {
 				c.mu.Lock()
-				c.start(func(ctx context.Context) { c.fetchEarly(ctx, s, component, task) })
+				c.start(func(ctx context.Context) { c.prefetchTask(ctx, s, component, task) })
 				c.mu.Unlock()
 			}
 		}
 	}
-	return met, more
+	return handled, more
 }
 
-// nodeOf is the supervisor of a task, "" if it has none in this site.
+// nodeOf returns the supervisor of a task, or "" if it has none in this site.
 func nodeOf(a *storm.Assignment, task int32) string {
 	if a == nil {
 		return ""
@@ -69,8 +72,9 @@ func nodeOf(a *storm.Assignment, task int32) string {
 	return ""
 }
 
-func (c *Courier) fetchEarly(ctx context.Context, s span.Span, component span.Component, task int32) {
-	ctx, cancel := context.WithTimeout(ctx, frameTime)
+// prefetchTask fills each state of a task for which the site's Depot has a replica.
+func (c *Courier) prefetchTask(ctx context.Context, s span.Span, component span.Component, task int32) {
+	ctx, cancel := context.WithTimeout(ctx, frameTimeout)
 	defer cancel()
 	came := s.Plan.Placement.Came[task]
 	for _, state := range came.States {
@@ -86,7 +90,8 @@ func (c *Courier) fetchEarly(ctx context.Context, s span.Span, component span.Co
 			Tasks: int32(component.Tasks()), Shards: h.Hello.Shards, Encoder: h.Hello.Encoder,
 		}
 		for {
-			if _, err := c.Ready(ctx, def); !errors.Is(err, stateapi.ErrNotReady) || clock.Wait(ctx, lastPause/10) != nil {
+			_, err := c.Ready(ctx, def)
+			if !errors.Is(err, stateapi.ErrNotReady) || clock.Wait(ctx, maxRetryPause/10) != nil {
 				break
 			}
 		}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reports the store's replicas, and the states that are leaving this site, for the gateway's views. The home advances
+// a slide on these reports.
+
+package depot
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// Keeping returns the status of a topology's replicas in this store, and the states that are leaving this site. The status of a
+// task is the worst of its states. Keeping does not set Wish. d may be nil.
+func (d *Depot) Keeping(s span.Span) span.Keeping {
+	if d == nil {
+		return span.Keeping{}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !d.open {
+		return span.Keeping{Why: d.fault}
+	}
+	status, spans := d.leaving[s.ID], []span.Span{s}
+	status.Copies = map[int32]span.Copy{}
+	for k, e := range d.entries {
+		if d.roleOf(spans, k).from == "" {
+			continue
+		}
+		c, seen := status.Copies[k.Task]
+		if !seen {
+			c = span.Copy{Tenure: k.Tenure, Whole: true, Promised: e.promised}
+		}
+		if c.Promised != e.promised {
+			c.Promised = ""
+		}
+		c.Whole = c.Whole && e.complete()
+		if c.Whole {
+			c.BehindMs = max(c.BehindMs, time.Since(e.Step).Milliseconds())
+		}
+		if e.conflict != (replica.Stamp{}) {
+			c.Rivals = append(c.Rivals, span.Rival{State: k.State, Stamp: e.conflict})
+		}
+		c.States, c.Why = append(c.States, k.State), max(c.Why, e.fault)
+		slices.Sort(c.States)
+		status.Copies[k.Task] = c
+	}
+	return status
+}
+
+// listLeaving lists the states that announced slides will take from this site, once for each placement. The home waits for a
+// promise for each of them. A state that is created after the listing is safe too: in the last step, its commits wait for the
+// replica from the first one on.
+func (d *Depot) listLeaving(ctx context.Context, spans []span.Span) error {
+	lists := map[string]span.Keeping{}
+	for _, s := range spans {
+		at := s.Plan.Placement
+		if at.Bringing == nil {
+			continue
+		}
+		lists[s.ID] = d.leaving[s.ID] // this needs no lock, because only this goroutine writes leaving
+		if lists[s.ID].Listed == at.Version() {
+			continue
+		}
+		records, _, err := d.cluster.StateWords(ctx)
+		if err != nil {
+			return err
+		}
+		leaving := map[int32][]string{}
+		add := func(task int32, state string) {
+			c, _ := s.Plan.Holder(task, state)
+			if at.SiteOf(c, task) == d.cfg.Site && at.Final().SiteOf(c, task) != d.cfg.Site && !slices.Contains(leaving[task], state) {
+				leaving[task] = append(leaving[task], state)
+			}
+		}
+		for _, w := range records {
+			if _, task, ok := s.TaskOf(w.Def); ok && (s.Stamp(task) == "" || s.Stamp(task) == w.Came) {
+				add(task, w.Def.Component)
+			}
+		}
+		d.addPendingArrivals(s, add)
+		lists[s.ID] = span.Keeping{Listed: at.Version(), Leaving: leaving}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.leaving = lists
+	return nil
+}
+
+// addPendingArrivals calls add for each state that has not yet arrived on a supervisor: those whose replicas wait here, and
+// those that the placement names even though their replicas are missing.
+func (d *Depot) addPendingArrivals(s span.Span, add func(task int32, state string)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for k, e := range d.entries {
+		if e.complete() && d.roleOf([]span.Span{s}, k).arrives {
+			add(k.Task, k.State)
+		}
+	}
+	for task, came := range s.Plan.Placement.Came {
+		for _, state := range came.States {
+			if e := d.entries[replicaKey{s.ID, task, state, came.Of}]; e == nil || !e.Taken {
+				add(task, state)
+			}
+		}
+	}
+}
+
+// Holdings lists the complete replicas in the store. d may be nil.
+func (d *Depot) Holdings() []span.Holding {
+	if d == nil {
+		return nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	all := span.Holdings{}
+	for k, e := range d.entries {
+		if o := e.Of; e.complete() && o.Site != "" {
+			h := span.Holding{Site: d.cfg.Site, For: o.Site, Home: o.Home, Topology: o.Topology, Component: k.State, Tasks: o.Tasks}
+			all.Add(h, o.Task, e.Stamp.History)
+		}
+	}
+	return all.List()
+}
