@@ -18,7 +18,7 @@ import (
 	"go.uber.org/goleak"
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
@@ -213,17 +213,17 @@ func (s *site) WatchSpans(ctx context.Context, changed func()) error {
 	}
 }
 
-func (s *site) StateWord(_ context.Context, name stateapi.Name) (cluster.StateWord, error) {
+func (s *site) StateWord(_ context.Context, name stateapi.Name) (statestore.Record, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return cluster.StateWord{Word: s.records[name]}, nil
+	return statestore.Record{Word: s.records[name]}, nil
 }
 
-func (s *site) StateWords(context.Context) (all []cluster.StateWord, _ uint64, _ error) {
+func (s *site) StateWords(context.Context) (all []statestore.Record, _ uint64, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, w := range s.records {
-		all = append(all, cluster.StateWord{Word: w})
+		all = append(all, statestore.Record{Word: w})
 	}
 	return all, 0, nil
 }

@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/peer"
@@ -37,7 +37,7 @@ const (
 type Cluster interface {
 	Spans(ctx context.Context) ([]span.Span, error)
 	WatchSpans(ctx context.Context, changed func()) error
-	StateWord(ctx context.Context, name stateapi.Name) (cluster.StateWord, error)
+	StateWord(ctx context.Context, name stateapi.Name) (statestore.Record, error)
 	ReportCopies(ctx context.Context, report replica.Report) error
 	Assignment(ctx context.Context, topologyID string) (*storm.Assignment, error)
 	DepotPort(ctx context.Context) (int, error)

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
@@ -51,8 +51,8 @@ type Config struct {
 
 // GatewaysCluster is what a Depot needs of its site's cluster state; see cluster.State.
 type GatewaysCluster interface {
-	StateWord(ctx context.Context, name stateapi.Name) (cluster.StateWord, error)
-	StateWords(ctx context.Context) ([]cluster.StateWord, uint64, error)
+	StateWord(ctx context.Context, name stateapi.Name) (statestore.Record, error)
+	StateWords(ctx context.Context) ([]statestore.Record, uint64, error)
 	SetDepotPort(ctx context.Context, port int) error
 	GatewayProof(ctx context.Context) ([]byte, error)
 }

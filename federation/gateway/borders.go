@@ -55,8 +55,8 @@ func (g *Gateway) topologies() []span.Span {
 
 // syncBorders reads the multi-site topologies from the cluster state, and starts, replaces and stops borders to match them.
 func (g *Gateway) syncBorders(ctx context.Context, parts *sync.WaitGroup) {
-	spans, err := g.Cluster.Spans(ctx)
-	for ; err != nil; spans, err = g.Cluster.Spans(ctx) {
+	spans, err := g.siteStore.Spans(ctx)
+	for ; err != nil; spans, err = g.siteStore.Spans(ctx) {
 		if clock.Wait(ctx, retryPause) != nil {
 			return
 		}

@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -57,7 +58,7 @@ func (g *Gateway) reportConflicts(ctx context.Context) {
 	}
 	g.mu.Unlock()
 	for _, claim := range claims {
-		if err := g.Cluster.SetStateClaim(ctx, claim); err != nil {
+		if err := statestore.New(g.Cluster).SetClaim(ctx, claim); err != nil {
 			g.Log.Warn("a conflict of keyed state could not be reported; trying again", zap.Any("state", claim.Def.Name), zap.Error(err))
 			return
 		}

@@ -25,6 +25,7 @@ import (
 	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/lock"
@@ -105,6 +106,8 @@ type Gateway struct {
 	cfg  Config
 	mesh *sites.Mesh
 	hub  *stream.Hub
+	// siteStore reads and writes the multi-site znodes in the cluster state.
+	siteStore *sitestore.Store
 	// stats has its own locks.
 	stats statsExchange
 	// shipping has one semaphore for each peer, so that a peer fetches only one site part at a time.
@@ -139,6 +142,7 @@ func New(cfg Config, deps Deps) *Gateway {
 	g := &Gateway{
 		Deps:      deps,
 		cfg:       cfg,
+		siteStore: sitestore.New(deps.Cluster),
 		transfers: map[string]chan struct{}{},
 		borders:   map[string]*borderRunner{},
 		peerViews: map[string]span.View{},
@@ -193,5 +197,5 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 		parts.Go(func() { g.pollViews(ctx, peer) })
 		parts.Go(func() { g.pollStats(ctx, peer.Name) })
 	}
-	return g.Cluster.WatchSpans(ctx, func() { g.syncBorders(ctx, &parts) })
+	return g.siteStore.WatchSpans(ctx, func() { g.syncBorders(ctx, &parts) })
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -136,7 +137,7 @@ func TestASiteThatWasAwayCatchesUp(t *testing.T) {
 	must(t, us.Client(t).KillTopologyWithOpts(ctx, "eu/words", &storm.KillOptions{WaitSecs: new(int32)}))
 	eu.awaitStatus(t, id, 0)
 	nimbustest.Until(t, "no record is left", func() bool {
-		spans, err := us.State.Spans(ctx)
+		spans, err := sitestore.New(us.State).Spans(ctx)
 		return err == nil && len(spans) == 0
 	})
 }
@@ -221,7 +222,7 @@ func TestTasksSlideToANewSiteAndBack(t *testing.T) {
 		nimbustest.Until(t, fmt.Sprint("executors: ", ofEU, ofUS), func() bool { return inEU.Executors(id) == ofEU && inUS.Executors(id) == ofUS })
 	}
 	nimbustest.Until(t, "the terms of us", func() bool {
-		report, err := eu.State.SiteReport(t.Context())
+		report, err := sitestore.New(eu.State).Report(t.Context())
 		return err == nil && report.Terms["us"].Run
 	})
 	if err := slide(span.Slide{From: "eu", To: "mars"}); !strings.Contains(fmt.Sprint(err), "no peer") {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 )
 
@@ -29,7 +30,7 @@ const maxHoldingBytes = 1 << 20
 // restoreHoldings loads the peers' holdings from the site report that the previous gateway process wrote. Nothing else is known
 // about a peer that is unreachable.
 func (g *Gateway) restoreHoldings(ctx context.Context) error {
-	report, err := g.Cluster.SiteReport(ctx)
+	report, err := g.siteStore.Report(ctx)
 	if err != nil && !cluster.Damaged(err) { // the next report replaces a damaged one
 		return err
 	}
@@ -47,7 +48,7 @@ func (g *Gateway) restoreHoldings(ctx context.Context) error {
 // readHoldings reads which states this site's supervisors hold, as Nimbus last recorded them.
 func (g *Gateway) readHoldings(ctx context.Context) {
 	began := time.Now()
-	own, err := g.Cluster.SiteHoldings(ctx)
+	own, err := g.siteStore.Holdings(ctx)
 	if err != nil {
 		g.Log.Debug("the site's keyed states could not be read", zap.Error(err))
 		return
@@ -65,7 +66,7 @@ func (g *Gateway) readHoldings(ctx context.Context) {
 
 // nimbusAnswers reports whether this site has a leading Nimbus that answers calls.
 func (g *Gateway) nimbusAnswers(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, cluster.SiteReportEvery/2)
+	ctx, cancel := context.WithTimeout(ctx, sitestore.ReportInterval/2)
 	defer cancel()
 	return g.withNimbus(ctx, func(nimbus localNimbus) error {
 		_, err := nimbus.IsTopologyNameAllowed(ctx, "any")
@@ -77,7 +78,7 @@ func (g *Gateway) nimbusAnswers(ctx context.Context) bool {
 // caller holds mu.
 func (g *Gateway) addHoldings(view *span.View, peer string) {
 	own := g.holdings[g.cfg.Site.Name]
-	view.HoldingsKnown = time.Since(own.Time) < 2*cluster.SiteReportEvery
+	view.HoldingsKnown = time.Since(own.Time) < 2*sitestore.ReportInterval
 	if view.HoldingsKnown {
 		local := slices.Concat(own.Holdings, g.replicaStore.Load().Holdings())
 		view.Holdings = span.HoldingsFor(peer, local, g.holdings[peer].Holdings)

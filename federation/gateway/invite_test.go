@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/move"
@@ -30,7 +31,7 @@ func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 	stays := func(why string) {
 		t.Helper()
 		err := eu.gateway.requestSlide(ctx, r)
-		record, err2 := eu.State.Span(ctx, id)
+		record, err2 := sitestore.New(eu.State).Span(ctx, id)
 		if must(t, err2); !strings.Contains(fmt.Sprint(err), why) || record.Plan.Placement.Runs("us") || inEU.Executors(id) != 4 {
 			t.Fatalf("%s: %v, with %+v", why, err, record.Plan.Placement)
 		}

@@ -20,7 +20,7 @@ type localNimbus struct {
 
 // withNimbus calls do with a new connection to this site's Nimbus, and closes it afterwards.
 func (g *Gateway) withNimbus(ctx context.Context, do func(localNimbus) error) error {
-	proof, err := g.Cluster.GatewayProof(ctx)
+	proof, err := g.siteStore.GatewayProof(ctx)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 )
@@ -29,8 +29,8 @@ func (g *Gateway) reportLoop(ctx context.Context) {
 			return
 		}
 	}
-	for again := true; again; again = clock.Wait(ctx, cluster.SiteReportEvery) == nil {
-		if err := g.Cluster.SetSiteReport(ctx, g.report()); err != nil {
+	for again := true; again; again = clock.Wait(ctx, sitestore.ReportInterval) == nil {
+		if err := g.siteStore.SetReport(ctx, g.report()); err != nil {
 			g.Log.Debug("cannot write the site report", zap.Error(err))
 		}
 		g.readHoldings(ctx)
@@ -38,8 +38,8 @@ func (g *Gateway) reportLoop(ctx context.Context) {
 	}
 }
 
-func (g *Gateway) report() cluster.SiteReport {
-	r := cluster.SiteReport{
+func (g *Gateway) report() sitestore.Report {
+	r := sitestore.Report{
 		Site: g.cfg.Site.Name, Time: time.Now().UnixMilli(), Peers: g.mesh.Status(),
 		Flows: []span.Flow{}, Parts: []span.Part{}, Terms: map[string]span.Terms{},
 	}

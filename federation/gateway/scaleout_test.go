@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology/scaleout"
 )
 
 func TestScaleOutEndsWhereItWouldDoHarm(t *testing.T) {
@@ -40,8 +40,8 @@ func TestScaleOutEndsWhereItWouldDoHarm(t *testing.T) {
 				config.GustTopologySites:  map[string]any{"count.copies": "us"},
 				config.GustTopologyCopies: map[string]any{"count": map[string]any{"merge": "ordered"}},
 			}, words)
-			r := balance.Copy{Topology: "words", Component: "count", Copies: 1, By: balance.ByRange}
-			changes, err := balance.CopyCall().Ask(ctx, home, r)
+			r := scaleout.Request{Topology: "words", Component: "count", Copies: 1, By: scaleout.ByRange}
+			changes, err := scaleout.Call().Ask(ctx, home, r)
 			if must(t, err); len(changes) != 1 || changes[0].Route.Copies != 1 {
 				t.Fatalf("%+v", changes)
 			}
@@ -50,7 +50,7 @@ func TestScaleOutEndsWhereItWouldDoHarm(t *testing.T) {
 				routes, err := eu.State.Routes(ctx, id)
 				return err == nil && routes[changes[0].Task].Copies == 0
 			})
-			if _, err := balance.CopyCall().Ask(ctx, home, r); !strings.Contains(fmt.Sprint(err), why) {
+			if _, err := scaleout.Call().Ask(ctx, home, r); !strings.Contains(fmt.Sprint(err), why) {
 				t.Errorf("gust copy: %v", err)
 			}
 		})

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -137,8 +138,8 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 	us.stop()
 	ctx, member := t.Context(), us.Client(t)
 	id := eu.submit(t, 1)
-	ofEU, err := eu.State.GatewayProof(ctx)
-	ofUS, err2 := us.State.GatewayProof(ctx)
+	ofEU, err := sitestore.New(eu.State).GatewayProof(ctx)
+	ofUS, err2 := sitestore.New(us.State).GatewayProof(ctx)
 	parcel, err3 := span.ShareCall().Ask(ctx, eu.Client(t), span.Proved[span.Addressee]{Proof: ofEU, Request: span.Addressee{ID: id, Site: "us"}})
 	must(t, err, err2, err3)
 	honest := download(ctx, t, eu.Client(t), parcel.Session)

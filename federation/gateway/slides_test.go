@@ -12,8 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -45,8 +46,8 @@ func (s *site) openState(t *testing.T, id, component string) {
 	name := stateapi.Name{Topology: "words", Owner: conf.String(config.TopologySubmitterUser, ""), Component: component}
 	must(t, err)
 	c, _ := s.awaitSitePart(t, id).Plan.Component(strings.Split(component, "/")[0])
-	must(t, s.State.SetStatePeer(t.Context(), "m", cluster.StatePeer{Addr: "m:1"}),
-		s.State.ReportCopies(t.Context(), replica.Report{Def: stateapi.Definition{Name: name, Tasks: int32(c.Tasks()), Shards: 1}, From: "m", Wanted: true}))
+	must(t, statestore.New(s.State).SetHost(t.Context(), "m", statestore.Host{Addr: "m:1"}),
+		statestore.New(s.State).SendReport(t.Context(), replica.Report{Def: stateapi.Definition{Name: name, Tasks: int32(c.Tasks()), Shards: 1}, From: "m", Wanted: true}))
 }
 
 func TestAComponentStaysWhileItsStateIsNotReplicated(t *testing.T) {
@@ -104,7 +105,7 @@ func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	must(t, us.adoptPlacement(t, id, slid))
 	left := func(site string) {
 		nimbustest.Until(t, "a state that has left for "+site, func() bool {
-			words, _, err := us.State.StateWords(ctx)
+			words, _, err := statestore.New(us.State).Records(ctx)
 			return err == nil && len(words) == 1 && words[0].Left == site
 		})
 	}
@@ -135,12 +136,12 @@ func TestASitePartFindsOnlyTheStatesOfItsHome(t *testing.T) {
 	own, err := us.State.Storm(t.Context(), nimbustest.Submit(t, us.Client(t), "own", nil, nimbustest.WordCount(1, 1, 1)))
 	must(t, err)
 	user := own.GetOwner()
-	var report cluster.StateReport
+	var report statestore.Inventory
 	for owner, name := range map[string]string{user: "words", "asia/" + user: "words", "eu/" + user: "other"} {
 		report.Components = append(report.Components,
-			cluster.StateComponent{Topology: name, Owner: owner, Component: "count", Tasks: 9, Here: []int32{0}, Opened: time.Now().UnixMilli()})
+			statestore.StateComponent{Topology: name, Owner: owner, Component: "count", Tasks: 9, Here: []int32{0}, Opened: time.Now().UnixMilli()})
 	}
-	must(t, us.State.SetStateReport(t.Context(), "m", report))
+	must(t, statestore.New(us.State).SetInventory(t.Context(), "m", report))
 	id := nimbustest.Submit(t, eu.Client(t), "other", config.Conf{config.GustTopologySites: map[string]any{"count": "us"}}, nimbustest.WordCount(1, 1, 1))
 	eu.awaitFlowReason(t, "has keyed state of 9 tasks")
 	must(t, eu.Client(t).KillTopologyWithOpts(t.Context(), "other", &storm.KillOptions{WaitSecs: new(int32)}))
@@ -163,7 +164,7 @@ func (s *site) awaitSitePart(t *testing.T, id string) *span.Span {
 		_, err := client.GetTopologySummaryByName(t.Context(), "words")
 		return err == nil
 	})
-	record, err := s.State.Span(t.Context(), id)
+	record, err := sitestore.New(s.State).Span(t.Context(), id)
 	must(t, err)
 	return record
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 )
@@ -25,7 +25,7 @@ func (g *Gateway) pollFreeSlots(ctx context.Context) {
 		var slots *int
 		pause = viewInterval
 		if idle {
-			pause, slots = cluster.SiteReportEvery, g.freeSlots(ctx)
+			pause, slots = sitestore.ReportInterval, g.freeSlots(ctx)
 		}
 		g.mu.Lock()
 		g.slots = slots

@@ -189,7 +189,7 @@ func (g *Gateway) pollStats(ctx context.Context, peer string) {
 			have, known := stored[s.ID]
 			if !known {
 				// Continue from what the previous gateway process stored. If that cannot be read, everything is requested.
-				have, _, _ = g.Cluster.SiteStatsSince(ctx, s.ID, peer, 0)
+				have, _, _ = g.siteStore.StatsSince(ctx, s.ID, peer, 0)
 			}
 			at := max(have.Taken, g.stats.freshnessOf(peer, s.ID).Time)
 			if fresh, err := g.fetchStats(ctx, peer, s, have); err == nil {
@@ -231,5 +231,5 @@ func (g *Gateway) fetchStats(ctx context.Context, peer string, s span.Span, have
 	}
 	merged.Taken = time.Now().UnixMilli()
 	merged = s.Plan.Believe(peer, merged)
-	return merged, g.Cluster.SetSiteStats(ctx, s.ID, peer, merged)
+	return merged, g.siteStore.SetStats(ctx, s.ID, peer, merged)
 }

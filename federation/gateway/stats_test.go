@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
@@ -72,11 +73,11 @@ func TestEachMemberShowsTheWholeTopology(t *testing.T) {
 	}
 
 	// Unchanged statistics are confirmed, but neither sent nor stored again.
-	stored, version, err := eu.State.SiteStatsSince(ctx, id, "us", 0)
+	stored, version, err := sitestore.New(eu.State).StatsSince(ctx, id, "us", 0)
 	must(t, err)
 	now := time.Now().UnixMilli()
 	nimbustest.Until(t, "a later answer from us", func() bool { return eu.gateway.stats.freshnessOf("us", id).Time > now })
-	if _, later, err := eu.State.SiteStatsSince(ctx, id, "us", 0); later != version || err != nil {
+	if _, later, err := sitestore.New(eu.State).StatsSince(ctx, id, "us", 0); later != version || err != nil {
 		t.Errorf("stored again: %v", err)
 	}
 	must(t, us.State.RemoveWorkerBeat(ctx, id, "u", 6711))
@@ -127,7 +128,7 @@ func TestAPeerIsBelievedOnlyOfItsOwnTasks(t *testing.T) {
 	must(t, err, err2)
 	one := func(task int32) [2]int32 { return [2]int32{task, task} }
 	eu.stop() // so that only the following is stored, without any gateway having validated it
-	must(t, eu.State.SetSiteStats(ctx, id, "us", span.Stats{
+	must(t, sitestore.New(eu.State).SetStats(ctx, id, "us", span.Stats{
 		Workers: []span.SiteWorker{
 			{Host: "evil/<script>", Beat: beat, CPU: -5, Executors: [][2]int32{
 				one(counters.First), one(counters.First), one(counters.Last), one(spout.First), one(0), one(9999), {math.MinInt32, math.MaxInt32},
