@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/localstate"
@@ -203,10 +204,10 @@ func (s *Supervisor) serve(ctx context.Context) error {
 	strays := s.recover(ctx)
 	group.Go(func() error { return s.server.Run(ctx) })
 	group.Go(func() error { return s.blobs.Run(ctx) })
-	group.Go(func() error { return s.tellInfo(ctx) })
-	group.Go(func() error { return s.tellBeats(ctx) })
-	group.Go(func() error { return s.pollAssignments(ctx) })
-	group.Go(func() error { return s.followProfiles(ctx) })
+	group.Go(footprint.Steady(ctx, s.tellInfo))
+	group.Go(footprint.Steady(ctx, s.tellBeats))
+	group.Go(footprint.Steady(ctx, s.pollAssignments))
+	group.Go(footprint.Steady(ctx, s.followProfiles))
 	group.Go(func() error { return s.expectMoves(ctx) })
 	group.Go(func() error {
 		s.endStrays(ctx, strays)

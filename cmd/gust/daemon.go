@@ -11,6 +11,8 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -36,6 +38,7 @@ type daemonSettings struct {
 func (d *daemonSettings) register(cmd *cobra.Command, bind string) {
 	d.settings.register(cmd)
 	d.name = cmd.Name()
+	cmd.PreRun = func(cmd *cobra.Command, _ []string) { slim(cmd) }
 	d.viewLogs = func() bool { on, err := cmd.Flags().GetBool("logviewer"); return err == nil && on }
 	cmd.Flags().StringVar(&d.bind, "bind", bind, "address that listeners bind to; empty is every address of this machine")
 	cmd.Flags().StringVar(&d.level, "log-level", "info", "debug, info, warn or error")
@@ -154,6 +157,16 @@ const (
 	// settleEvery keeps the garbage of heartbeats from filling the heap up to Go's goal.
 	settleEvery = 30 * time.Second
 )
+
+// slim drops what a daemon would hold for its whole life and never use: the other commands with their flags, and the heap profile,
+// which only workers can be asked for.
+func slim(daemon *cobra.Command) {
+	runtime.MemProfileRate = 0
+	for group := daemon.Parent(); group != nil; daemon, group = group, group.Parent() {
+		group.Args = nil // it refers to other commands
+		group.RemoveCommand(slices.DeleteFunc(slices.Clone(group.Commands()), func(c *cobra.Command) bool { return c == daemon })...)
+	}
+}
 
 // settled runs a daemon, and beside it gives back the memory that it does not use.
 func settled(ctx context.Context, log *zap.Logger, daemon func(context.Context) error) error {

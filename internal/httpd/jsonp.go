@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"sync"
 
 	"github.com/gust-stream/gust/config"
 )
 
-var callbackName = regexp.MustCompile(`^[A-Za-z_$][\w$.]{0,127}$`)
+// callbackName is compiled on first use, because the counted repetition takes over 100 KB.
+var callbackName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_$][\w$.]{0,127}$`) })
 
 // Callback is the name of a function that an answer calls; "" is plain JSON.
 type Callback string
@@ -22,7 +24,7 @@ func CallbackOf(r *http.Request, conf config.Conf) Callback {
 	if !conf.Bool(config.GustUiJsonp, false) {
 		return ""
 	}
-	return Callback(callbackName.FindString(r.URL.Query().Get("callback")))
+	return Callback(callbackName().FindString(r.URL.Query().Get("callback")))
 }
 
 // Pad gives the Content-Type and the body of an answer for a text of JSON.
