@@ -265,7 +265,7 @@ func TestWhatCannotSpanSitesIsRefused(t *testing.T) {
 		{`{"cuont": "us"}`, "", "the components are count, split, spout"},
 		{`{"count": "mars"}`, "", "names site mars"},
 		{`{"count": "@edge"}`, "", "no label edge"},
-		{`{"count": "../us"}`, "", "no name for a site"},
+		{`{"count": "../us"}`, "", "not a valid site name"},
 		{`{"count": "us"}, "gust.shed": {"split/other": "oldest"}`, "", "has no stream other"},
 		{`{"count": "us"}, "gust.shed": {"split": "some"}`, "", "not some"},
 		{`{"count": []}`, "", "list of different sites"},
