@@ -12,15 +12,15 @@ const (
 	BlacklistSchedulerAssumeSupervisorBadBasedOnBadSlot = "blacklist.scheduler.assume.supervisor.bad.based.on.bad.slot"
 	BlacklistSchedulerEnableSendAssignmentFailures      = "blacklist.scheduler.enable.send.assignment.failures"
 	BlacklistSchedulerReporter                          = "blacklist.scheduler.reporter"
-	// BlacklistSchedulerResumeTimeSecs: Seconds after which a supervisor that was left out gets another chance.
+	// BlacklistSchedulerResumeTimeSecs: Seconds after which a supervisor is removed from the blacklist.
 	BlacklistSchedulerResumeTimeSecs = "blacklist.scheduler.resume.time.secs"
 	BlacklistSchedulerStrategy       = "blacklist.scheduler.strategy"
-	// BlacklistSchedulerToleranceCount: How often a supervisor may fail in that time before it is left out.
+	// BlacklistSchedulerToleranceCount: Number of failures within blacklist.scheduler.tolerance.time.secs that a supervisor may have before it is blacklisted.
 	BlacklistSchedulerToleranceCount = "blacklist.scheduler.tolerance.count"
-	// BlacklistSchedulerToleranceTimeSecs: Seconds that the blacklist scheduler looks back.
+	// BlacklistSchedulerToleranceTimeSecs: Length in seconds of the window in which the blacklist scheduler counts failures.
 	BlacklistSchedulerToleranceTimeSecs = "blacklist.scheduler.tolerance.time.secs"
 	BlobstoreCleanupEnable              = "blobstore.cleanup.enable"
-	// BlobstoreDir: Folder of the blob store; relative to the Storm home; unset means the local dir.
+	// BlobstoreDir: Directory of the blob store; relative to the Storm home; unset means the local dir.
 	BlobstoreDir              = "blobstore.dir"
 	BlobstoreHdfsKeytab       = "blobstore.hdfs.keytab"
 	BlobstoreHdfsPrincipal    = "blobstore.hdfs.principal"
@@ -63,161 +63,161 @@ const (
 	DrpcThriftTransport          = "drpc.thrift.transport"
 	DrpcWorkerThreads            = "drpc.worker.threads"
 	ExecutorMetricsFrequencySecs = "executor.metrics.frequency.secs"
-	// GustBalanceAuto: Whether the gateway moves work by itself; else gust site balance does.
+	// GustBalanceAuto: Whether the gateway slides work to other sites automatically. Otherwise, run gust site balance.
 	GustBalanceAuto = "gust.balance.auto"
-	// GustBalanceContracts: By peer, a map of cores and price (what this site accepts of its work), pay (the highest price paid to it) and mbits (most that a move adds to the link).
+	// GustBalanceContracts: For each peer, a map of cores and price (how much of its work this site accepts, and at what price), pay (the highest price that this site pays it) and mbits (the maximum traffic that a slide may add to the link).
 	GustBalanceContracts = "gust.balance.contracts"
-	// GustBalanceCores: Cores of work in bolts above which this site offers some to its neighbours; it accepts theirs up to four fifths of that. See docs/multi-site/slides-and-failover.md.
+	// GustBalanceCores: Bolt load, in cores, above which this site offers work to its peers. It accepts their work up to four fifths of this load. See docs/multi-site/slides-and-failover.md.
 	GustBalanceCores = "gust.balance.cores"
 	// GustDaemonLogFiles: Whether daemons write their logs to storm.log.dir too, where the logviewer finds them, and not only to standard error.
 	GustDaemonLogFiles = "gust.daemon.log.files"
-	// GustFederationLabels: Lists of sites by label, such as those that have a data source. gust.topology.sites takes "@label" for one.
+	// GustFederationLabels: Lists of sites by label, such as the sites that have a data source. In gust.topology.sites, "@label" refers to such a list.
 	GustFederationLabels = "gust.federation.labels"
-	// GustFederationPeers: The other sites, each a map of name, address (host:port), certificate (PEM file, its own or its authority's), may (of run, steer and relay), workers (most that it gets here), mb (most MB of its JARs and blobs here) and compress (zstd for what it is sent).
+	// GustFederationPeers: The peer sites. Each is a map of name, address (host:port), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it).
 	GustFederationPeers = "gust.federation.peers"
-	// GustFederationPort: Port on which the gateway takes calls of other sites.
+	// GustFederationPort: Port on which the gateway accepts connections from other sites.
 	GustFederationPort = "gust.federation.port"
-	// GustGatewayBufferMb: MB of tuples that wait on the gateway's disk, for each bolt and other site, before their senders are held back.
+	// GustGatewayBufferMb: Size in MB of the gateway's disk buffer for each bolt and remote site. A full buffer applies back-pressure to the senders.
 	GustGatewayBufferMb = "gust.gateway.buffer.mb"
-	// GustGatewayHost: Host at which this site's workers reach its gateway; unset means that of Nimbus. A topology keeps the one of its submit.
+	// GustGatewayHost: Host at which this site's workers reach its gateway; unset means the host of Nimbus. A topology keeps the value that applied when it was submitted.
 	GustGatewayHost = "gust.gateway.host"
-	// GustGatewayPorts: First and last of the gateway's ports for this site's workers. A topology takes one for each other site that it spans.
+	// GustGatewayPorts: First and last of the gateway's ports for this site's workers. A multi-site topology uses one port for each other member site that is a peer of this site, and one shared port for all members that are not.
 	GustGatewayPorts = "gust.gateway.ports"
-	// GustGatewayStatesMaxMb: MB that the tables of all keyed states which the gateway keeps for other sites may take; its disk needs up to three times that.
+	// GustGatewayStatesMaxMb: Maximum size in MB of all tables in the gateway's remote replica store, which holds other sites' keyed state. The store needs up to three times as much disk space.
 	GustGatewayStatesMaxMb = "gust.gateway.states.max.mb"
-	// GustGatewayStatesPort: Port on which the gateway passes keyed states between this site's supervisors and other sites, open once a topology needs it; 0 takes any.
+	// GustGatewayStatesPort: Port on which the gateway relays keyed state between this site's supervisors and other sites. It opens when a topology first needs it; 0 picks a free port.
 	GustGatewayStatesPort = "gust.gateway.states.port"
-	// GustGatewayStreamsPort: Port on which the gateway serves named streams to this site's workers and commands, who find it in the cluster state; 0 takes any. See docs/multi-site/named-streams.md.
+	// GustGatewayStreamsPort: Port on which the gateway serves named streams to this site's workers and commands, which look it up in the cluster state; 0 picks a free port. See docs/multi-site/named-streams.md.
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
-	// GustLogviewerSecret: At least 16 characters that the UI and all logviewers share. With a login, the UI needs it to fetch logs in its caller's name, see docs/operate/logs.md.
+	// GustLogviewerSecret: A secret of at least 16 characters that the UI and all logviewers share. If logins are required, the UI needs it to fetch logs on behalf of its caller. See docs/operate/logs.md.
 	GustLogviewerSecret = "gust.logviewer.secret"
-	// GustMetricsBearerFile: File with the token that /metrics asks for. It is read at each scrape.
+	// GustMetricsBearerFile: File with the bearer token that /metrics requires. It is read at each scrape.
 	GustMetricsBearerFile = "gust.metrics.bearer.file"
-	// GustMetricsDevPort: Port of /metrics and /health of gust dev; 0 takes a free one, -1 is none.
+	// GustMetricsDevPort: Port of /metrics and /health of gust dev; 0 picks a free port, and -1 turns it off.
 	GustMetricsDevPort = "gust.metrics.dev.port"
-	// GustMetricsGatewayPort: Port of /metrics and /health of gust gateway; 0 takes a free one, -1 is none.
+	// GustMetricsGatewayPort: Port of /metrics and /health of gust gateway; 0 picks a free port, and -1 turns it off.
 	GustMetricsGatewayPort = "gust.metrics.gateway.port"
-	// GustMetricsHost: Address on which a daemon without --bind answers /metrics and /health; 0.0.0.0 is every one. See docs/reference/metrics.md.
+	// GustMetricsHost: Address on which a daemon without --bind serves /metrics and /health; 0.0.0.0 means all interfaces. See docs/reference/metrics.md.
 	GustMetricsHost = "gust.metrics.host"
-	// GustMetricsLogviewerPort: Port of /metrics and /health of gust logviewer; 0 takes a free one, -1 is none.
+	// GustMetricsLogviewerPort: Port of /metrics and /health of gust logviewer; 0 picks a free port, and -1 turns it off.
 	GustMetricsLogviewerPort = "gust.metrics.logviewer.port"
-	// GustMetricsNimbusPort: Port of /metrics and /health of gust nimbus; 0 takes a free one, -1 is none.
+	// GustMetricsNimbusPort: Port of /metrics and /health of gust nimbus; 0 picks a free port, and -1 turns it off.
 	GustMetricsNimbusPort = "gust.metrics.nimbus.port"
-	// GustMetricsOpen: Whether /metrics answers without a token although the UI asks who calls. It shows names and numbers of all users' topologies.
+	// GustMetricsOpen: Whether /metrics is served without a token even though the UI requires a login. It shows the names and statistics of all users' topologies.
 	GustMetricsOpen = "gust.metrics.open"
-	// GustMetricsSupervisorPort: Port of /metrics and /health of gust supervisor; 0 takes a free one, -1 is none.
+	// GustMetricsSupervisorPort: Port of /metrics and /health of gust supervisor; 0 picks a free port, and -1 turns it off.
 	GustMetricsSupervisorPort = "gust.metrics.supervisor.port"
-	// GustMetricsUiPort: Port of /metrics and /health of gust ui; 0 takes a free one, -1 is none.
+	// GustMetricsUiPort: Port of /metrics and /health of gust ui; 0 picks a free port, and -1 turns it off.
 	GustMetricsUiPort = "gust.metrics.ui.port"
-	// GustMetricsZookeeperPort: Port of /metrics and /health of gust zookeeper; 0 takes a free one, -1 is none.
+	// GustMetricsZookeeperPort: Port of /metrics and /health of gust zookeeper; 0 picks a free port, and -1 turns it off.
 	GustMetricsZookeeperPort = "gust.metrics.zookeeper.port"
-	// GustMultilangChildMemoryMb: Memory in MB that a child of a Go worker and its own children may use together before they are killed; unset means no bound.
+	// GustMultilangChildMemoryMb: Memory in MB that a child process of a Go worker and its descendants may use together before they are killed; unset means no limit.
 	GustMultilangChildMemoryMb = "gust.multilang.child.memory.mb"
-	// GustMultilangLogHandler: Command that Go workers start beside each child. It reads the child's log messages as lines of JSON; what it prints goes to the worker's log.
+	// GustMultilangLogHandler: Command that Go workers start alongside each child process. It reads that process's log messages as lines of JSON, and its output goes to the worker's log.
 	GustMultilangLogHandler = "gust.multilang.log.handler"
-	// GustMultilangLogLevel: Lowest level of children's log messages that Go workers write, trace, debug, info, warn or error.
+	// GustMultilangLogLevel: Lowest level at which Go workers write the log messages of child processes: trace, debug, info, warn or error.
 	GustMultilangLogLevel = "gust.multilang.log.level"
-	// GustMultilangMessageMaxBytes: Largest message in bytes between a Go worker and a child, in either direction.
+	// GustMultilangMessageMaxBytes: Maximum size in bytes of a message between a Go worker and a child process, in either direction.
 	GustMultilangMessageMaxBytes = "gust.multilang.message.max.bytes"
-	// GustMultilangSerializer: How children of Go workers write messages, json or msgpack; unset means json, and that a class of the user's in topology.multilang.serializer keeps the component on Java. A serializer in streamparse's command goes first.
+	// GustMultilangSerializer: Message format of the child processes of Go workers, json or msgpack. If unset, it is json, and a custom class in topology.multilang.serializer keeps the component on Java. A serializer named in streamparse's command takes precedence.
 	GustMultilangSerializer = "gust.multilang.serializer"
-	// GustMultilangStartTimeoutSecs: Seconds that a child of a Go worker has until its first answer; from then on topology.subprocess.timeout.secs counts.
+	// GustMultilangStartTimeoutSecs: Seconds that a child process of a Go worker may take to send its first answer. After that, topology.subprocess.timeout.secs applies.
 	GustMultilangStartTimeoutSecs = "gust.multilang.start.timeout.secs"
-	// GustMultilangStrayOutput: What a Go worker does about output of a child that is no message, such as a print statement's: fail ends the child as in Storm, log logs it.
+	// GustMultilangStrayOutput: What a Go worker does when a child process writes output that is not a message, such as from a print statement: fail stops the process, as in Storm, and log logs the output.
 	GustMultilangStrayOutput = "gust.multilang.stray.output"
-	// GustMultilangTaskIds: When children of Go workers are told the tasks of their emits: exact after each, as in Storm; auto tells Storm's storm.py and pystorm ahead where the tuple's values do not decide; ignored is for components that do not look at them, and tells these two ahead of none.
+	// GustMultilangTaskIds: When Go workers send child processes the target tasks of their emits. With exact, after each emit, as in Storm. With auto, storm.py and pystorm get them in advance if the tuple's values do not affect the choice. With ignored, for components that do not use task ids, those two get empty lists in advance.
 	GustMultilangTaskIds = "gust.multilang.task.ids"
-	// GustNimbusDetectionTimeoutSecs: Seconds of silence after which Nimbus takes a supervisor for lost and moves its executors.
+	// GustNimbusDetectionTimeoutSecs: Seconds without contact after which Nimbus declares a supervisor lost and reassigns its executors.
 	GustNimbusDetectionTimeoutSecs = "gust.nimbus.detection.timeout.secs"
-	// GustNimbusHistorySecs: Seconds that Nimbus's history of rates covers, always in 360 points, see docs/operate/monitoring.md. With 0 it keeps none, and looks at rates only while somebody asks.
+	// GustNimbusHistorySecs: Seconds covered by Nimbus's history of rates, which always has 360 points. With 0, Nimbus keeps no history and polls rates only while a client asks for them. See docs/operate/monitoring.md.
 	GustNimbusHistorySecs = "gust.nimbus.history.secs"
-	// GustShed: Streams that lose tuples at a full border and hold nobody back: component or component/stream to newest, oldest, random or window.
+	// GustShed: Streams that drop tuples instead of applying back-pressure when a gateway's buffer is full, as a map from component or component/stream to newest, oldest, random or window.
 	GustShed = "gust.shed"
-	// GustSiteCertificate: PEM file with the site's certificate, which has its name as a DNS name, and then the chain. gust site init makes one.
+	// GustSiteCertificate: PEM file with the site's certificate, followed by its chain. The certificate must have the site's name as a DNS name. gust site init creates one.
 	GustSiteCertificate = "gust.site.certificate"
-	// GustSiteFailoverSecs: Seconds for which another site must be away or silent before this one gives its tasks to its standby.
+	// GustSiteFailoverSecs: Seconds for which another site must be unreachable or suspect before this site reassigns that site's tasks to its standby site.
 	GustSiteFailoverSecs = "gust.site.failover.secs"
-	// GustSiteKey: PEM file with the key of that certificate. Only the gateway reads it.
+	// GustSiteKey: PEM file with the private key of gust.site.certificate. Only the gateway reads it.
 	GustSiteKey = "gust.site.key"
-	// GustSiteName: Name of this cluster as a site, of a-z, 0-9 and -; unset means that it is none. See docs/multi-site/setup.md.
+	// GustSiteName: Name of this cluster as a site, made of a-z, 0-9 and -. If unset, the cluster cannot have peers. See docs/multi-site/setup.md.
 	GustSiteName = "gust.site.name"
-	// GustSiteStandby: The peer that takes over this site's tasks of spanning topologies when two other sites miss it; unset leaves that to an operator.
+	// GustSiteStandby: The peer that takes over this site's tasks of multi-site topologies when two other sites find this site unreachable. If unset, an operator has to fail over.
 	GustSiteStandby = "gust.site.standby"
-	// GustStateCompressMinBytes: Length from which a supervisor deflates the values of keyed states, where that saves an eighth or more; unset means never.
+	// GustStateCompressMinBytes: Minimum size in bytes of the keyed-state values that a supervisor compresses, provided that this saves at least an eighth; unset means no compression.
 	GustStateCompressMinBytes = "gust.state.compress.min.bytes"
-	// GustStateCopies: Copies of each keyed state on other machines, beside the one on the machine that runs its task; 0: the loss of a machine loses its states. A topology may set it.
+	// GustStateCopies: Number of replicas of each keyed state on other machines, in addition to the primary. With 0, losing a machine loses its states. A topology may set it.
 	GustStateCopies = "gust.state.copies"
-	// GustStateCopyMbPerSec: MB a second that a supervisor sends at most when it makes copies anew, so that streams do not suffer. The default is half of a link of 1 Gbit/s; 0 means no bound. Bringing a lost state back is not bounded.
+	// GustStateCopyMbPerSec: Maximum rate in MB/s at which a supervisor sends data to rebuild replicas, so that tuple traffic is not slowed. The default is half of a 1 Gbit/s link, and 0 means no limit. Recovery of a lost state is not limited.
 	GustStateCopyMbPerSec = "gust.state.copy.mb.per.sec"
-	// GustStateDir: Folder on a tmpfs with the keyed states in memory and the state server's socket; unset means one in /dev/shm that belongs to storm.local.dir.
+	// GustStateDir: Directory on a tmpfs for the in-memory keyed states and the state server's socket; unset means a directory in /dev/shm that is specific to storm.local.dir.
 	GustStateDir = "gust.state.dir"
-	// GustStateDrop: Components whose keyed states begin anew, each with the number of its tasks: component=4. Nimbus sets it when a topology is submitted, whatever the submitter says.
+	// GustStateDrop: Components that start with empty keyed state, each with its number of tasks, as in component=4. Nimbus sets it when a topology is submitted, and ignores the submitter's value.
 	GustStateDrop = "gust.state.drop"
 	// GustStateEnabled: Whether a supervisor keeps keyed state for the tasks of its workers, see docs/develop/keyed-state.md.
 	GustStateEnabled = "gust.state.enabled"
-	// GustStateErasure: An erasure code such as 4-of-6 in the place of whole copies: 6 other machines keep a quarter of each snapshot, and any 4 bring it back, see docs/develop/keyed-state.md. A topology may set it.
+	// GustStateErasure: An erasure code to use instead of full replicas. With 4-of-6, six other machines each store a quarter of each snapshot, and any four can restore it. A topology may set it. See docs/develop/keyed-state.md.
 	GustStateErasure = "gust.state.erasure"
-	// GustStateFailureDomain: What a supervisor's machine fails together with, such as the name of its rack; copies of keyed states go to other domains. Unset means its host.
+	// GustStateFailureDomain: The supervisor's failure domain, such as the name of its rack. Replicas of keyed state are placed in other domains. Unset means its host.
 	GustStateFailureDomain = "gust.state.failure.domain"
 	// GustStateMemoryMaxMb: Memory in MB that all keyed states of a machine may take together; unset means as much as the tmpfs has.
 	GustStateMemoryMaxMb = "gust.state.memory.max.mb"
-	// GustStateOnChange: What becomes of keyed states of a component that is submitted with another number of tasks: refuse refuses the topology, drop begins anew.
+	// GustStateOnChange: What happens when a component with keyed state is submitted with a different number of tasks: refuse rejects the topology, and drop starts it with empty state.
 	GustStateOnChange = "gust.state.on.change"
-	// GustStatePeersPort: Port on which a supervisor takes in copies of keyed states of other supervisors; 0 takes any free one.
+	// GustStatePeersPort: Port on which a supervisor receives replicas of other supervisors' keyed state; 0 picks a free port.
 	GustStatePeersPort = "gust.state.peers.port"
-	// GustStateProviderOverride: Whether Nimbus's own topology.state.provider takes the place of one that a topology with stateful bolts names itself.
+	// GustStateProviderOverride: Whether Nimbus's topology.state.provider overrides the provider that a topology with stateful bolts names itself.
 	GustStateProviderOverride = "gust.state.provider.override"
-	// GustStateReplayEarly: Whether a Java worker with keyed state that takes another's place has the checkpoint and the tuples that were lost with that one time out at once. A topology may set it.
+	// GustStateReplayEarly: Whether a Java worker with keyed state that replaces another immediately times out the checkpoint and the tuples that were lost with the old worker, so that they are replayed sooner. A topology may set it.
 	GustStateReplayEarly = "gust.state.replay.early"
-	// GustStateRetainSecs: Seconds after which a keyed state that no task has had open is removed.
+	// GustStateRetainSecs: Seconds after which a keyed state is deleted if no task has had it open.
 	GustStateRetainSecs = "gust.state.retain.secs"
-	// GustStateShards: Parts into which a task's keyed state is cut, a power of two up to 64; fixed when the state comes into being. A topology may set it.
+	// GustStateShards: Number of shards of a task's keyed state, a power of two up to 64. It is fixed when the state is created. A topology may set it.
 	GustStateShards = "gust.state.shards"
-	// GustStateSpreadMb: MB of a lost machine's keyed states that one new worker fetches before tasks are spread over more workers than topology.workers; 0 means never.
+	// GustStateSpreadMb: Maximum MB of a lost machine's keyed state that one new worker fetches. Above it, the tasks are spread over more workers than topology.workers; 0 turns this off.
 	GustStateSpreadMb = "gust.state.spread.mb"
-	// GustStateStandby: A copy of each keyed state in gust.site.standby, for topologies that span sites: none; wait, where no commit is answered without it; or lag, where commits go on when it falls behind. A topology may set it.
+	// GustStateStandby: Whether multi-site topologies replicate keyed state to gust.site.standby: none; wait, in which every commit waits for that replica; or lag, in which commits continue when it falls behind. A topology may set it.
 	GustStateStandby = "gust.state.standby"
-	// GustStateTakeStale: Whether a topology may begin from stale keyed states, or from none, although an earlier one of its name has left newer states in another site.
+	// GustStateTakeStale: Whether a topology may start from stale or empty keyed state even though an earlier topology of the same name left newer state in another site.
 	GustStateTakeStale = "gust.state.take.stale"
-	// GustStragglerPolicy: What is done about executors that are slower than their siblings: report, move, or off, see docs/operate/moving-tasks.md. A topology may set it too.
+	// GustStragglerPolicy: What Nimbus does about executors that are slower than the others of their component: report, move or off. A topology may set it too. See docs/operate/moving-tasks.md.
 	GustStragglerPolicy = "gust.straggler.policy"
 	// GustSupervisorLogMaxBytes: Size in bytes at which the file with the captured output of a worker is rotated.
 	GustSupervisorLogMaxBytes = "gust.supervisor.log.max.bytes"
-	// GustSupervisorLogMaxFiles: Number of rotated files of captured output that are kept for each worker, beside the current one.
+	// GustSupervisorLogMaxFiles: Number of rotated files of captured output that are kept for each worker, in addition to the current one.
 	GustSupervisorLogMaxFiles = "gust.supervisor.log.max.files"
 	// GustSupervisorWorkerUsers: The users that workers may run as under supervisor.run.worker.as.user, see docs/operate/security.md. Topologies of other owners get no worker here.
 	GustSupervisorWorkerUsers = "gust.supervisor.worker.users"
-	// GustTopologyBorderFailures: Times (up to 65535) that bolts may fail a tuple from another site before it is given up and counted; unset delivers it for ever.
+	// GustTopologyBorderFailures: Number of times (up to 65535) that bolts may fail a tuple from another site before it is discarded and counted. If unset, it is redelivered indefinitely.
 	GustTopologyBorderFailures = "gust.topology.border.failures"
-	// GustTopologyBorderPending: Tuples from other sites that a task may have unacked; unset begins with 256 and follows how fast they are acked.
+	// GustTopologyBorderPending: Maximum number of unacked tuples from other sites for each task. If unset, the limit starts at 256 and adapts to the rate of acks.
 	GustTopologyBorderPending = "gust.topology.border.pending"
-	// GustTopologyCopies: Bolts on Go workers that may be copied behind a router, as {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See docs/develop/hot-keys.md.
+	// GustTopologyCopies: Bolts on Go workers that may scale out to helper instances, as in {count: {merge: sum, key: [word], value: total, most: 3, auto: true}}. See docs/develop/hot-keys.md.
 	GustTopologyCopies = "gust.topology.copies"
-	// GustTopologyEngines: Which components run on Go workers, component id to "go". Nimbus sets it when a topology is submitted, whatever the submitter says.
+	// GustTopologyEngines: The components that run on Go workers, as a map from component id to "go". Nimbus sets it when a topology is submitted, and ignores the submitter's value.
 	GustTopologyEngines = "gust.topology.engines"
-	// GustTopologyGoBinary: Program below the JAR's resources that Go workers of the topology run, one with linked Go components; unset means gust itself.
+	// GustTopologyGoBinary: Program in the JAR's resources directory, with Go components linked in, that runs as the topology's Go worker; unset means gust itself.
 	GustTopologyGoBinary = "gust.topology.go.binary"
-	// GustTopologyLeaseSecs: Seconds without its home after which a site ends its part of a topology, until the home is back; unset goes on for ever.
+	// GustTopologyLeaseSecs: Seconds for which the home site may be unreachable before a site stops its part of a topology, until the home site returns. If unset, the part keeps running.
 	GustTopologyLeaseSecs = "gust.topology.lease.secs"
-	// GustTopologySiteWorkers: Workers of a topology by site; a site that is not named gets topology.workers.
+	// GustTopologySiteWorkers: Number of workers of a topology in each site; a site that is not listed gets topology.workers.
 	GustTopologySiteWorkers = "gust.topology.site.workers"
-	// GustTopologySites: Where components run: component id, or "*" for all others, to a site or a list of sites. What is not named stays where it is submitted.
+	// GustTopologySites: Where components run, as a map from a component id, or "*" for all others, to a site or a list of sites. Components that are not listed run in the home site.
 	GustTopologySites = "gust.topology.sites"
-	// GustTopologySplitHeadroom: Factor on the tasks of each bolt at the submit, with the executors as they are, so that gust slide --tasks has something to split.
+	// GustTopologySplitHeadroom: Factor by which each bolt's number of tasks is multiplied at submission, so that gust slide --tasks has tasks to split. The number of executors does not change.
 	GustTopologySplitHeadroom = "gust.topology.split.headroom"
-	// GustTopologyTrustedSites: The other sites that get a topology's credentials. One that spans sites and has credentials is refused while this is unset.
+	// GustTopologyTrustedSites: The other sites that receive a topology's credentials. A multi-site topology with credentials is refused if this is unset.
 	GustTopologyTrustedSites = "gust.topology.trusted.sites"
-	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go; auto puts on Go workers what needs no Java. One component's conf may set it too. See docs/develop/worker-engines.md.
+	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. See docs/develop/worker-engines.md.
 	GustTopologyWorkerEngine = "gust.topology.worker.engine"
-	// GustUiJsonp: Whether Storm's routes of the REST API heed the parameter callback. Any web page that a user opens can then read what he may, see docs/reference/rest.md.
+	// GustUiJsonp: Whether Storm's REST routes honour the callback parameter (JSONP). Any web page that a user opens can then read whatever that user may read. See docs/reference/rest.md.
 	GustUiJsonp = "gust.ui.jsonp"
-	// GustUiLagStores: The key stores and trust stores on this machine that a Kafka spout may name, for asking its lag. Every topology may use them, see docs/reference/rest.md.
+	// GustUiLagStores: The key stores and trust stores on this machine that lag monitoring may open when a Kafka spout names them. Every topology may use them. See docs/reference/rest.md.
 	GustUiLagStores = "gust.ui.lag.stores"
-	// GustUnenforcedKeys: Storm keys that ask for a protection which gust lacks, and without which a daemon may start nevertheless, see docs/start/migrate-from-storm.md. Each is logged as a warning.
+	// GustUnenforcedKeys: Storm keys that request a protection which gust lacks, and which should not stop a daemon from starting. Each is logged as a warning. See docs/start/migrate-from-storm.md.
 	GustUnenforcedKeys = "gust.unenforced.keys"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
 	GustWorkerCdsEnabled = "gust.worker.cds.enabled"
-	// GustWorkerTwinEnabled: Whether a started, idle JVM stands by for each worker and takes its place when it dies, see docs/operate/warm-standby-jvm.md. A topology may set it too.
+	// GustWorkerTwinEnabled: Whether each Java worker has a warm standby JVM that replaces it when it dies. A topology may set it too. See docs/operate/warm-standby-jvm.md.
 	GustWorkerTwinEnabled = "gust.worker.twin.enabled"
 	// IsolationSchedulerMachines: Topology name to the number of machines that it has for itself.
 	IsolationSchedulerMachines = "isolation.scheduler.machines"
@@ -269,9 +269,9 @@ const (
 	NimbusCredentialRenewersFreqSecs = "nimbus.credential.renewers.freq.secs"
 	NimbusDaemonUser                 = "nimbus.daemon.user"
 	NimbusDaemonUsers                = "nimbus.daemon.users"
-	// NimbusExecutorsPerTopology: Most executors that a topology may have.
+	// NimbusExecutorsPerTopology: Maximum number of executors of a topology.
 	NimbusExecutorsPerTopology = "nimbus.executors.perTopology"
-	// NimbusFileCopyExpirationSecs: Seconds of rest after which an upload or download in parts is given up.
+	// NimbusFileCopyExpirationSecs: Seconds of inactivity after which a chunked upload or download is abandoned.
 	NimbusFileCopyExpirationSecs = "nimbus.file.copy.expiration.secs"
 	// NimbusGroups: Groups whose members may submit topologies.
 	NimbusGroups                  = "nimbus.groups"
@@ -287,14 +287,14 @@ const (
 	NimbusSchedulerStrategyClassWhitelist = "nimbus.scheduler.strategy.class.whitelist"
 	// NimbusSeeds: Hosts that run Nimbus; clients and supervisors ask them for the leader.
 	NimbusSeeds = "nimbus.seeds"
-	// NimbusSlotsPerTopology: Most workers that a topology may ask for.
+	// NimbusSlotsPerTopology: Maximum number of workers that a topology may request.
 	NimbusSlotsPerTopology      = "nimbus.slots.perTopology"
 	NimbusSupervisorTimeoutSecs = "nimbus.supervisor.timeout.secs"
 	// NimbusSupervisorUsers: Users that the supervisors run as.
 	NimbusSupervisorUsers = "nimbus.supervisor.users"
 	// NimbusTaskLaunchSecs: Seconds that a new executor has for its first heartbeat.
 	NimbusTaskLaunchSecs = "nimbus.task.launch.secs"
-	// NimbusTaskTimeoutSecs: Seconds without a heartbeat after which an executor is placed anew.
+	// NimbusTaskTimeoutSecs: Seconds without a heartbeat after which an executor is reassigned.
 	NimbusTaskTimeoutSecs    = "nimbus.task.timeout.secs"
 	NimbusThriftClientUseTls = "nimbus.thrift.client.use.tls"
 	// NimbusThriftMaxBufferSize: Largest Thrift frame in bytes that Nimbus accepts.
@@ -386,14 +386,14 @@ const (
 	StormHealthCheckFailOnTimeouts               = "storm.health.check.fail.on.timeouts"
 	StormHealthCheckTimeoutMs                    = "storm.health.check.timeout.ms"
 	StormId                                      = "storm.id"
-	// StormLocalDir: Folder where a daemon keeps its state on disk; relative to the Storm home.
+	// StormLocalDir: Directory where a daemon keeps its state on disk; relative to the Storm home.
 	StormLocalDir = "storm.local.dir"
 	// StormLocalHostname: Name under which this machine is known to the cluster; unset means what the system says.
 	StormLocalHostname = "storm.local.hostname"
 	StormLocalModeZmq  = "storm.local.mode.zmq"
-	// StormLogDir: Folder of the log files; null means "logs" in the Storm home.
+	// StormLogDir: Directory of the log files; null means "logs" in the Storm home.
 	StormLogDir = "storm.log.dir"
-	// StormLog4j2ConfDir: Folder of worker.xml, which configures the logging of workers; relative to the Storm home.
+	// StormLog4j2ConfDir: Directory of worker.xml, which configures the logging of workers; relative to the Storm home.
 	StormLog4j2ConfDir                                 = "storm.log4j2.conf.dir"
 	StormMessagingNettyAuthentication                  = "storm.messaging.netty.authentication"
 	StormMessagingNettyBufferHighWatermark             = "storm.messaging.netty.buffer.high.watermark"
@@ -464,7 +464,7 @@ const (
 	StormTopologyMetricsSystemReporters        = "storm.topology.metrics.system.reporters"
 	StormTopologySubmissionNotifierPluginClass = "storm.topology.submission.notifier.plugin.class"
 	StormWorkerMinCpuPcorePercent              = "storm.worker.min.cpu.pcore.percent"
-	// StormWorkersArtifactsDir: Folder of the workers' logs and dumps; relative to the log folder.
+	// StormWorkersArtifactsDir: Directory of the workers' logs and dumps; relative to the log directory.
 	StormWorkersArtifactsDir   = "storm.workers.artifacts.dir"
 	StormZookeeperAuthPassword = "storm.zookeeper.auth.password"
 	// StormZookeeperAuthPayload: The daemons' ZooKeeper credentials; keep them in storm-cluster-auth.yaml. Never shown.
@@ -477,13 +477,13 @@ const (
 	StormZookeeperDrpcACL           = "storm.zookeeper.drpcACL"
 	// StormZookeeperPort: Port of the ZooKeeper servers.
 	StormZookeeperPort = "storm.zookeeper.port"
-	// StormZookeeperRetryInterval: Milliseconds to pause before such a retry; a new connection ends the pause early.
+	// StormZookeeperRetryInterval: Milliseconds to wait before a ZooKeeper request is retried; a new connection ends the wait early.
 	StormZookeeperRetryInterval = "storm.zookeeper.retry.interval"
-	// StormZookeeperRetryIntervalceilingMillis: Longest pause between such retries, in milliseconds.
+	// StormZookeeperRetryIntervalceilingMillis: Maximum wait between retries of a ZooKeeper request, in milliseconds.
 	StormZookeeperRetryIntervalceilingMillis = "storm.zookeeper.retry.intervalceiling.millis"
 	// StormZookeeperRetryTimes: How often a ZooKeeper request is repeated after a lost connection.
 	StormZookeeperRetryTimes = "storm.zookeeper.retry.times"
-	// StormZookeeperRoot: Node under which the whole cluster state lies.
+	// StormZookeeperRoot: Root znode of the cluster state.
 	StormZookeeperRoot = "storm.zookeeper.root"
 	// StormZookeeperServers: Hosts of the ZooKeeper ensemble that holds the cluster state.
 	StormZookeeperServers = "storm.zookeeper.servers"
@@ -515,20 +515,20 @@ const (
 	SupervisorHeartbeatFrequencySecs = "supervisor.heartbeat.frequency.secs"
 	// SupervisorLocalizerCacheTargetSizeMb: Size in MB that the cache of blobs is kept below, as far as blobs in use allow.
 	SupervisorLocalizerCacheTargetSizeMb = "supervisor.localizer.cache.target.size.mb"
-	// SupervisorLocalizerCleanupIntervalMs: Milliseconds between two rounds of cleaning that cache.
+	// SupervisorLocalizerCleanupIntervalMs: Milliseconds between two cleanups of the supervisor's blob cache.
 	SupervisorLocalizerCleanupIntervalMs = "supervisor.localizer.cleanup.interval.ms"
-	// SupervisorLocalizerUpdateBlobIntervalSecs: Seconds between two looks for newer versions of blobs in use.
+	// SupervisorLocalizerUpdateBlobIntervalSecs: Seconds between two checks for newer versions of blobs in use.
 	SupervisorLocalizerUpdateBlobIntervalSecs = "supervisor.localizer.update.blob.interval.secs"
 	// SupervisorMemoryCapacityMb: Memory in MB that the workers of this machine may use together.
 	SupervisorMemoryCapacityMb = "supervisor.memory.capacity.mb"
-	// SupervisorMonitorFrequencySecs: Seconds between two looks of a supervisor at its workers.
+	// SupervisorMonitorFrequencySecs: Seconds between two checks of a supervisor's workers.
 	SupervisorMonitorFrequencySecs = "supervisor.monitor.frequency.secs"
 	SupervisorNumaMeta             = "supervisor.numa.meta"
 	SupervisorQueueSize            = "supervisor.queue.size"
 	SupervisorResourcesMap         = "supervisor.resources.map"
 	// SupervisorRunWorkerAsUser: Whether a worker runs as the user who submitted its topology, see docs/operate/security.md.
 	SupervisorRunWorkerAsUser = "supervisor.run.worker.as.user"
-	// SupervisorSchedulerMeta: Facts about this machine that schedulers read, such as the name for the isolation scheduler.
+	// SupervisorSchedulerMeta: Metadata about this machine that schedulers read, such as the name for the isolation scheduler.
 	SupervisorSchedulerMeta = "supervisor.scheduler.meta"
 	// SupervisorSlotsPorts: Ports of the workers on this machine; one worker a port.
 	SupervisorSlotsPorts          = "supervisor.slots.ports"
@@ -560,7 +560,7 @@ const (
 	SupervisorWorkerShutdownSleepSecs = "supervisor.worker.shutdown.sleep.secs"
 	// SupervisorWorkerStartTimeoutSecs: Seconds that a new worker has for its first heartbeat.
 	SupervisorWorkerStartTimeoutSecs = "supervisor.worker.start.timeout.secs"
-	// SupervisorWorkerTimeoutSecs: Seconds without a heartbeat after which a worker is killed and started anew.
+	// SupervisorWorkerTimeoutSecs: Seconds without a heartbeat after which a worker is killed and restarted.
 	SupervisorWorkerTimeoutSecs         = "supervisor.worker.timeout.secs"
 	SupervisorWorkerVersionClasspathMap = "supervisor.worker.version.classpath.map"
 	SupervisorWorkerVersionLogwriterMap = "supervisor.worker.version.logwriter.map"
@@ -628,10 +628,10 @@ const (
 	TopologyLoggingConfig             = "topology.logging.config"
 	TopologyLoggingSensitivity        = "topology.logging.sensitivity"
 	TopologyMaxErrorReportPerInterval = "topology.max.error.report.per.interval"
-	// TopologyMaxReplicationWaitTimeSec: Seconds to wait for that; -1 waits without end.
+	// TopologyMaxReplicationWaitTimeSec: Seconds to wait for topology.min.replication.count to be reached; -1 waits indefinitely.
 	TopologyMaxReplicationWaitTimeSec = "topology.max.replication.wait.time.sec"
 	TopologyMaxSpoutPending           = "topology.max.spout.pending"
-	// TopologyMaxTaskParallelism: Most tasks of a component.
+	// TopologyMaxTaskParallelism: Maximum number of tasks of a component.
 	TopologyMaxTaskParallelism = "topology.max.task.parallelism"
 	// TopologyMessageTimeoutSecs: Seconds in which a tuple tree must be done; also how long a kill waits.
 	TopologyMessageTimeoutSecs                      = "topology.message.timeout.secs"
@@ -640,10 +640,10 @@ const (
 	TopologyMetricsConsumerResourcesOffheapMemoryMb = "topology.metrics.consumer.resources.offheap.memory.mb"
 	TopologyMetricsConsumerResourcesOnheapMemoryMb  = "topology.metrics.consumer.resources.onheap.memory.mb"
 	TopologyMetricsReporters                        = "topology.metrics.reporters"
-	// TopologyMinReplicationCount: On how many Nimbus hosts the code of a topology must lie before it starts.
+	// TopologyMinReplicationCount: Number of Nimbus hosts that must have a topology's code before it starts.
 	TopologyMinReplicationCount = "topology.min.replication.count"
 	TopologyMultilangLogHandler = "topology.multilang.log.handler"
-	// TopologyMultilangSerializer: How children write messages, by Storm's class name; any but Storm's own keeps the component on Java unless gust.multilang.serializer is set. Only gust run, which has no Java, takes JSON or msgpack from the name.
+	// TopologyMultilangSerializer: Message format of child processes, as a Java class name. Any class but Storm's own keeps the component on Java unless gust.multilang.serializer is set. Only gust run, which has no Java, infers JSON or msgpack from the name.
 	TopologyMultilangSerializer               = "topology.multilang.serializer"
 	TopologyName                              = "topology.name"
 	TopologyPriority                          = "topology.priority"
@@ -664,7 +664,7 @@ const (
 	TopologySchedulerStrategy            = "topology.scheduler.strategy"
 	TopologySchedulerUnfavoredNodes      = "topology.scheduler.unfavored.nodes"
 	TopologySerializedMessageSizeMetrics = "topology.serialized.message.size.metrics"
-	// TopologyShellboltMaxPending: Tuples that may wait for a child of a bolt to take them.
+	// TopologyShellboltMaxPending: Maximum number of tuples that may be queued for a bolt's child process.
 	TopologyShellboltMaxPending                   = "topology.shellbolt.max.pending"
 	TopologySkipMissingKryoRegistrations          = "topology.skip.missing.kryo.registrations"
 	TopologySleepSpoutWaitStrategyTimeMs          = "topology.sleep.spout.wait.strategy.time.ms"
@@ -683,7 +683,7 @@ const (
 	TopologyStatsSampleRate                       = "topology.stats.sample.rate"
 	TopologySubmitterPrincipal                    = "topology.submitter.principal"
 	TopologySubmitterUser                         = "topology.submitter.user"
-	// TopologySubprocessTimeoutSecs: Seconds of silence after which a child that owes an answer is taken for dead; unset means supervisor.worker.timeout.secs.
+	// TopologySubprocessTimeoutSecs: Seconds after which a child process that has not answered is considered dead; unset means supervisor.worker.timeout.secs.
 	TopologySubprocessTimeoutSecs           = "topology.subprocess.timeout.secs"
 	TopologyTasks                           = "topology.tasks"
 	TopologyTestingAlwaysTrySerialize       = "topology.testing.always.try.serialize"
@@ -702,7 +702,7 @@ const (
 	TopologyWorkerChildopts              = "topology.worker.childopts"
 	TopologyWorkerGcChildopts            = "topology.worker.gc.childopts"
 	TopologyWorkerLogwriterChildopts     = "topology.worker.logwriter.childopts"
-	// TopologyWorkerMaxHeapSizeMb: Most heap in MB that a component may ask for.
+	// TopologyWorkerMaxHeapSizeMb: Maximum heap in MB that a component may request.
 	TopologyWorkerMaxHeapSizeMb            = "topology.worker.max.heap.size.mb"
 	TopologyWorkerMetrics                  = "topology.worker.metrics"
 	TopologyWorkerNimbusThriftClientUseTls = "topology.worker.nimbus.thrift.client.use.tls"
@@ -722,11 +722,11 @@ const (
 	UiDisableHttpBinding = "ui.disable.http.binding"
 	// UiDisableSpoutLagMonitoring: If false, the route lag asks the brokers that Kafka spouts name, see docs/reference/rest.md.
 	UiDisableSpoutLagMonitoring = "ui.disable.spout.lag.monitoring"
-	// UiFilter: How the UI finds out who calls: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate, see docs/reference/rest.md.
+	// UiFilter: How the UI authenticates callers: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate. See docs/reference/rest.md.
 	UiFilter = "ui.filter"
 	// UiFilterParams: Settings of ui.filter.
 	UiFilterParams = "ui.filter.params"
-	// UiHeaderBufferBytes: Most bytes in the head of a request to the UI.
+	// UiHeaderBufferBytes: Maximum size in bytes of the headers of a request to the UI.
 	UiHeaderBufferBytes = "ui.header.buffer.bytes"
 	// UiHost: Address that the UI listens on.
 	UiHost                  = "ui.host"
@@ -742,7 +742,7 @@ const (
 	// UiHttpsPort: Port on which the UI speaks TLS.
 	UiHttpsPort               = "ui.https.port"
 	UiHttpsTruststorePassword = "ui.https.truststore.password"
-	// UiHttpsTruststorePath: Certificates that vouch for clients of the UI.
+	// UiHttpsTruststorePath: Trust store with which the UI verifies client certificates.
 	UiHttpsTruststorePath = "ui.https.truststore.path"
 	UiHttpsTruststoreType = "ui.https.truststore.type"
 	// UiHttpsWantClientAuth: Whether clients of the UI may show a certificate.

@@ -70,7 +70,11 @@ export function readFlux(source: string): Plan {
   ].filter((warning) => warning !== false);
   const maker = text("topologySource", "className");
   if (components.size === 0)
-    throw new Error(maker ? `The class ${maker} builds this topology, so it can be shown only after it is submitted.` : (warnings[0] ?? "The file has no spouts and no bolts."));
+    throw new Error(
+      maker
+        ? `The class ${maker} builds this topology, so it can be shown only after it is submitted.`
+        : (warnings[0] ?? "The file has no spouts and no bolts."),
+    );
   if (components.size > most.components) throw new Error(`The viewer cannot draw more than ${most.components} components.`);
   return { name: text("name"), components: [...components.values()], streams, warnings };
 }

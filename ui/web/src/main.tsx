@@ -105,8 +105,8 @@ function Trouble() {
       {why && (
         <p class="banner bad">
           <span>
-            <b>{state === "no nimbus" ? "Nimbus does not answer." : why}</b> {since && `The data shown is from ${moment(since)}.`} The page keeps retrying and recovers
-            automatically. {state === "no nimbus" && <small>{why}</small>}
+            <b>{state === "no nimbus" ? "Nimbus does not answer." : why}</b> {since && `The data shown is from ${moment(since)}.`} The page keeps retrying and
+            recovers automatically. {state === "no nimbus" && <small>{why}</small>}
           </span>
         </p>
       )}

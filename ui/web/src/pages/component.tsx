@@ -154,9 +154,7 @@ function Profiling({ topology, c }: { topology: string; c: ComponentPage }) {
     <Table<Slot>
       title="Profiling and debugging"
       rows={slots}
-      tools={
-        chosen.length ? <WorkerActions topology={topology} slots={chosen} page={c} /> : <small>Select workers to dump, profile or restart them</small>
-      }
+      tools={chosen.length ? <WorkerActions topology={topology} slots={chosen} page={c} /> : <small>Select workers to dump, profile or restart them</small>}
       columns={[
         text("Worker", slotName, { show: (slot) => tick(slotName(slot)) }),
         text("Profiler", until, { optional: true }),

@@ -59,15 +59,7 @@ export function SearchForm({ query }: PageProps) {
             )}
           </select>
         )}
-        <input
-          class="grow"
-          type="search"
-          name="search"
-          required
-          aria-label="Text to find"
-          placeholder="Exact text"
-          defaultValue={query.search}
-        />
+        <input class="grow" type="search" name="search" required aria-label="Text to find" placeholder="Exact text" defaultValue={query.search} />
         <label class="check">
           Matches in each log <input type="number" name="count" min={1} max={1000} defaultValue={query.count ?? "20"} />
         </label>

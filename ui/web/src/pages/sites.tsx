@@ -45,7 +45,12 @@ export function Site({ query: { id = "" } }: PageProps) {
     if (!own && peers.length === 0) return <Note>This site has no peer with that name.</Note>;
     const terms = s.terms?.[id];
     const facts = own
-      ? { Gateway: s.stale ? "not reporting" : "up", "Last report": f.ago(s.time), Load: s.advice && `${f.compact(s.advice.cores)} cores`, Advice: s.advice?.why }
+      ? {
+          Gateway: s.stale ? "not reporting" : "up",
+          "Last report": f.ago(s.time),
+          Load: s.advice && `${f.compact(s.advice.cores)} cores`,
+          Advice: s.advice?.why,
+        }
       : {
           Gateway: peers[0].address ?? "no address; the peer connects to this site",
           "Connected to": peers[0].sees?.join(", "),
@@ -78,7 +83,8 @@ export function Site({ query: { id = "" } }: PageProps) {
   );
 }
 
-const Silent = ({ s }: { s: Sites }) => s.stale && <p class="banner bad">This site's gateway has stopped reporting. The data shown is from {f.moment(s.time)}.</p>;
+const Silent = ({ s }: { s: Sites }) =>
+  s.stale && <p class="banner bad">This site's gateway has stopped reporting. The data shown is from {f.moment(s.time)}.</p>;
 
 function linkOf(s: Sites, p: Peer): [f.Tone, string] {
   if (s.stale) return ["plain", "unknown"];
@@ -198,7 +204,9 @@ export function Borders({ rows }: { rows: BorderFlow[] }) {
         number("Redelivered", (b) => b.repeated),
         number("Dropped", (b) => b.dropped, f.count, { hint: "Tuples that did not fit in the buffer and were not acked." }),
         number("Abandoned", (b) => b.abandoned, f.count, { hint: "Tuples discarded after failing gust.topology.border.failures times." }),
-        number("Shed", (b) => shed(b).reduce((sum, [, n]) => sum + n, 0), f.count, { hint: "Tuples acked and deliberately discarded under overload (gust.shed)." }),
+        number("Shed", (b) => shed(b).reduce((sum, [, n]) => sum + n, 0), f.count, {
+          hint: "Tuples acked and deliberately discarded under overload (gust.shed).",
+        }),
         text(
           "Shed by stream",
           (b) =>

@@ -180,12 +180,7 @@ export function WorkerActions({ topology, slots, page }: { topology: string; slo
         </>
       ) : (
         page?.profileActionEnabled && (
-          <Action
-            label="Start profiler"
-            question={`Profile ${worker}?`}
-            done="Profiler start requested."
-            run={(f) => ask("start", `/${Number(f("minutes"))}`)}
-          >
+          <Action label="Start profiler" question={`Profile ${worker}?`} done="Profiler start requested." run={(f) => ask("start", `/${Number(f("minutes"))}`)}>
             <NumberField label="Stop after" hint="minutes" name="minutes" value={10} min={1} />
           </Action>
         )

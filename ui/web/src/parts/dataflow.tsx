@@ -61,7 +61,12 @@ function describeEdge(e: FlowEdge): string {
 function Node({ c, transform, href }: { c: FlowNode; transform: string; href: string }) {
   const bolt = c.kind === "bolt";
   const erred = c.error && Date.now() - c.error.time < errorShown;
-  const flags = [c.silent > 0 && `${c.silent} not reporting`, c.back_pressure && "back-pressure", c.failed > 0 && `${f.rate(c.failed)} fail`, erred && "errors"];
+  const flags = [
+    c.silent > 0 && `${c.silent} not reporting`,
+    c.back_pressure && "back-pressure",
+    c.failed > 0 && `${f.rate(c.failed)} fail`,
+    erred && "errors",
+  ];
   const flag = f.clip(flags.filter(Boolean).join(" · "), 28);
   const tone = c.silent >= c.executors ? "plain" : bolt ? f.capacityTone(c.capacity) : "accent";
   const numbers = `${f.rate(bolt ? c.executed : c.emitted)} · ${f.latency(c.latency_ms)}`;
