@@ -161,7 +161,7 @@ func (p *port) launch(order slot.Launch) {
 				p.log.Warn("damaged files of the topology could not be fetched again", zap.String("topology_id", a.TopologyID), zap.Error(err))
 			}
 		}
-		if err := errors.Join(p.states.begin(ctx, topology), awaitGateway(ctx, p.gateway(a.TopologyID))); err != nil {
+		if err := errors.Join(p.states.DropObsolete(ctx, topology.ID, topology.Conf), awaitGateway(ctx, p.gateway(a.TopologyID))); err != nil {
 			p.endTwin(twin)
 			p.post(p.refuse(seq, err))
 			return

@@ -9,8 +9,7 @@ import (
 	"fmt"
 	"time"
 
-	"go.uber.org/zap"
-
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -23,8 +22,6 @@ const (
 	// firstRetry is the pause after the first report that went wrong, so that a Nimbus that is just starting, as in gust
 	// dev, does not cost a second. Each further pause is twice as long, up to the usual one.
 	firstRetry = 20 * time.Millisecond
-	// quietFor is how long something may go wrong before it is worth a line in the log.
-	quietFor = 2 * time.Second
 	// beatTimeout is shorter, because a late heartbeat is worth less than the next one.
 	beatTimeout = 5 * time.Second
 )
@@ -34,7 +31,7 @@ const (
 func (s *Supervisor) tellBeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	trouble := newTrouble(s.log, "heartbeats cannot be reported, workers go on", "heartbeats are reported again")
+	failures := outage.New(s.log, "heartbeats cannot be reported, workers go on", "heartbeats are reported again")
 	retry := firstRetry
 	for {
 		select {
@@ -47,7 +44,7 @@ func (s *Supervisor) tellBeats(ctx context.Context) error {
 			return nil
 		}
 		s.heard.Store(err == nil)
-		if trouble.report(err) {
+		if failures.Report(err) {
 			s.askNow() // Nimbus may have been away while something changed
 		}
 		wait := s.cfg.BeatEvery
@@ -83,7 +80,7 @@ func (s *Supervisor) tellBeatsOnce(ctx context.Context) error {
 
 // tellShortage reports that keyed state has no room here, if that is so.
 func (s *Supervisor) tellShortage(ctx context.Context) {
-	machine := s.states.get()
+	machine := s.states.Machine()
 	if machine == nil {
 		return
 	}
@@ -117,36 +114,4 @@ func inParts(beats []*storm.SupervisorWorkerHeartbeat, most int) [][]*storm.Supe
 		}
 	}
 	return parts
-}
-
-// trouble logs what goes wrong for a while once, and its end, for what is tried again and again.
-type trouble struct {
-	log         *zap.Logger
-	begun, over string
-	since       time.Time // of the first fault in a row
-	logged      bool
-}
-
-func newTrouble(log *zap.Logger, begun, over string) *trouble {
-	return &trouble{log: log, begun: begun, over: over}
-}
-
-// report takes the outcome of a try and says whether it ended a row of faults.
-func (t *trouble) report(err error) (recovered bool) {
-	if err == nil {
-		recovered = !t.since.IsZero()
-		if t.logged {
-			t.log.Info(t.over, zap.Duration("after", time.Since(t.since)))
-		}
-		t.since, t.logged = time.Time{}, false
-		return recovered
-	}
-	if t.since.IsZero() {
-		t.since = time.Now()
-	}
-	if !t.logged && time.Since(t.since) >= quietFor {
-		t.logged = true
-		t.log.Warn(t.begun, zap.Error(err))
-	}
-	return false
 }

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 	"pgregory.net/rapid"
 
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -65,22 +66,22 @@ func TestTroubleIsLoggedOnceAndOver(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		core, logs := observer.New(zap.InfoLevel)
-		trouble := newTrouble(zap.New(core), "begun", "over")
+		failures := outage.New(zap.New(core), "begun", "over")
 		fault := errors.New("no route")
 		wait := func(d time.Duration) { time.Sleep(d) } //nolint:forbidigo // in the bubble of synctest
-		if trouble.report(nil) {
+		if failures.Report(nil) {
 			t.Error("nothing was wrong, and it is over")
 		}
-		trouble.report(fault)
+		failures.Report(fault)
 		wait(time.Second)
-		if !trouble.report(nil) {
+		if !failures.Report(nil) {
 			t.Error("the end of a short row is not told")
 		}
 		for range 5 {
-			trouble.report(fault)
+			failures.Report(fault)
 			wait(time.Second)
 		}
-		trouble.report(nil)
+		failures.Report(nil)
 		var lines []string
 		for _, entry := range logs.All() {
 			lines = append(lines, entry.Message)

@@ -17,6 +17,9 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
+// answerTimeout limits the write that answers the announcement of a migration.
+const answerTimeout = 10 * time.Second
+
 const (
 	// expectLook is the pause between two looks whether the port is ready.
 	expectLook = 50 * time.Millisecond
@@ -101,7 +104,7 @@ func (e expectation) end() {
 
 // answerMove tells Nimbus that the port is ready or will not be, and says whether it did.
 func (s *Supervisor) answerMove(ctx context.Context, e expectation) bool {
-	ctx, cancel := context.WithTimeout(ctx, tellTime)
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	answer := cluster.MoveAnswer{ID: e.id}
 	if e.port == nil {

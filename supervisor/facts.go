@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file is what a supervisor tells of itself, for monitoring.
+// This file is the snapshot of a supervisor's metrics.
 
 import (
 	"github.com/gust-stream/gust/stateapi/shard"
@@ -26,7 +26,7 @@ type Facts struct {
 func (s *Supervisor) Facts() Facts {
 	f := Facts{
 		Started: closed(s.ready), Nimbus: s.heard.Load(), Slots: map[slot.State]int{},
-		StateMemory: s.states.cfg.Memory, StateServed: s.states.store() != nil,
+		StateMemory: s.cfg.State.Memory, StateServed: s.states.Store() != nil,
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -38,18 +38,10 @@ func (s *Supervisor) Facts() Facts {
 	return f
 }
 
-// States lists the keyed states that this machine owns, without the copies that it keeps for others.
+// States lists the keyed states of which this supervisor is the primary. It leaves out the replicas that it stores for others.
 func (s *Supervisor) States() []shard.Info {
-	if store := s.states.store(); store != nil {
+	if store := s.states.Store(); store != nil {
 		return store.Namespaces()
-	}
-	return nil
-}
-
-// store is nil while no states are served.
-func (k *states) store() *shard.Store {
-	if m := k.get(); m != nil && closed(m.Ready()) {
-		return m.Store()
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -26,7 +27,7 @@ func (s *Supervisor) tellInfo(ctx context.Context) error {
 	sessions := s.state.Sessions()
 	ticker := time.NewTicker(s.cfg.InfoEvery)
 	defer ticker.Stop()
-	trouble := newTrouble(s.log, "supervisor cannot be registered in the cluster state, workers go on", "supervisor is registered again")
+	failures := outage.New(s.log, "supervisor cannot be registered in the cluster state, workers go on", "supervisor is registered again")
 	for {
 		writing, cancel := context.WithTimeout(ctx, s.cfg.InfoEvery)
 		err := s.state.SetSupervisor(writing, s.id, s.info())
@@ -34,7 +35,7 @@ func (s *Supervisor) tellInfo(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		trouble.report(err)
+		failures.Report(err)
 		select {
 		case <-ctx.Done():
 			return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -24,10 +25,10 @@ import (
 func (s *Supervisor) pollAssignments(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.PollEvery)
 	defer ticker.Stop()
-	trouble := newTrouble(s.log, "assignments cannot be asked for, workers go on", "assignments can be asked for again")
+	failures := outage.New(s.log, "assignments cannot be asked for, workers go on", "assignments can be asked for again")
 	for {
 		if err := s.pollOnce(ctx); ctx.Err() == nil {
-			trouble.report(err)
+			failures.Report(err)
 		}
 		select {
 		case <-ctx.Done():

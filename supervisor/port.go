@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/container"
+	"github.com/gust-stream/gust/supervisor/internal/statehost"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -35,7 +36,7 @@ type port struct {
 	command func(container.Command) container.Command // fills in what is the same for all workers
 	gateway func(topologyID string) string
 	board   *board
-	states  *states
+	states  *statehost.Host
 	log     *zap.Logger
 
 	othersEnd func(topologyID string, own int) bool

@@ -20,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/account"
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -36,7 +37,7 @@ const (
 func (s *Supervisor) followProfiles(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.ProfileEvery)
 	defer ticker.Stop()
-	trouble := newTrouble(s.log, "profile requests cannot be read", "profile requests can be read again")
+	failures := outage.New(s.log, "profile requests cannot be read", "profile requests can be read again")
 	for {
 		select {
 		case <-ctx.Done():
@@ -47,7 +48,7 @@ func (s *Supervisor) followProfiles(ctx context.Context) error {
 		err := s.lookForProfiles(looking)
 		cancel()
 		if ctx.Err() == nil {
-			trouble.report(err)
+			failures.Report(err)
 		}
 	}
 }

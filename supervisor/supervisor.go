@@ -28,6 +28,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/supervisor/container"
+	"github.com/gust-stream/gust/supervisor/internal/statehost"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -55,7 +56,7 @@ type ClusterState interface {
 	depot.Cluster
 }
 
-// StateControl is what supervisors and Nimbus tell each other about copies of keyed states; see package cluster.
+// StateControl is what supervisors and Nimbus exchange about the replicas of keyed state; see package cluster.
 type StateControl interface {
 	WatchStateKey(ctx context.Context, changed func(key []byte)) error
 	SetStatePeer(ctx context.Context, supervisorID string, peer cluster.StatePeer) error
@@ -78,7 +79,7 @@ type Supervisor struct {
 	store   *localstate.Store
 	workers *container.Launcher
 	board   *board
-	states  *states
+	states  *statehost.Host
 	server  *rpc.Server
 	poll    chan struct{} // holds a mark when assignments shall be asked for now
 	ready   chan struct{} // closed when Run serves
@@ -137,7 +138,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 			OutputBytes: cfg.Conf.Int(config.GustSupervisorLogMaxBytes, 0),
 			OutputKeep:  int(cfg.Conf.Int(config.GustSupervisorLogMaxFiles, 0)),
 		}, logger),
-		states: newStates(cfg, deps.Cluster, logger.Named("state")),
+		states: newStateHost(cfg, deps.Cluster, logger.Named("state")),
 		board:  newBoard(), poll: make(chan struct{}, 1), ready: make(chan struct{}),
 		ports: map[int]*port{}, given: map[int]slot.Assigned{},
 	}
@@ -188,7 +189,7 @@ func (s *Supervisor) run(ctx context.Context) error {
 	defer stopBelow()
 	var lower errgroup.Group
 	lower.Go(func() error { return s.workers.Run(below) })
-	lower.Go(func() error { return s.states.run(below, s.id) })
+	lower.Go(func() error { return s.states.Run(below, s.id) })
 	s.workers.PrepareClassData(s.command(container.Command{}).Host)
 	err := s.serve(ctx)
 	stopBelow()

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package supervisor
+// This file reports to the cluster state which keyed states this machine has.
 
-// This file tells the cluster which keyed states are here, and people when one begins anew although another machine has it.
+package statehost
 
 import (
 	"cmp"
@@ -15,56 +15,58 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
 const (
-	// tellEvery is the pause between two looks at what there is, tellSizes that between two reports that differ in sizes only.
-	tellEvery = 2 * time.Second
-	tellSizes = time.Minute
-	// tellTime bounds a call.
-	tellTime = 10 * time.Second
+	// reportInterval is the pause between two polls of the store. A report that differs from the last one only in sizes and
+	// commit times is written at most once in sizeReportInterval.
+	reportInterval     = 2 * time.Second
+	sizeReportInterval = time.Minute
 )
 
-// tell keeps the report in the cluster state up to date until ctx ends.
-func (k *states) tell(ctx context.Context, node string, store *shard.Store) {
-	trouble := newTrouble(k.log, "keyed states cannot be reported", "keyed states are reported again")
+// reportStates keeps this supervisor's report up to date until ctx ends. "gust state ls" shows the reports, and Nimbus checks
+// the task counts of a submit against them.
+func (h *Host) reportStates(ctx context.Context, node string, store *shard.Store) {
+	failures := outage.New(h.log, "keyed states cannot be reported", "keyed states are reported again")
 	var last cluster.StateReport
 	var at time.Time
 	var seen commits
 	for {
 		all := store.Namespaces()
-		seen = seen.look(all, time.Now())
-		report := cluster.StateReport{Host: k.host, Components: summarize(all, seen)}
-		if at.IsZero() || !sameStates(last, report) || time.Since(at) > tellSizes && !reflect.DeepEqual(last, report) {
-			calling, cancel := context.WithTimeout(ctx, tellTime)
-			err := k.cluster.SetStateReport(calling, node, report)
+		seen = seen.update(all, time.Now())
+		report := cluster.StateReport{Host: h.cfg.Hostname, Components: summarize(all, seen)}
+		if at.IsZero() || !sameStates(last, report) || time.Since(at) > sizeReportInterval && !reflect.DeepEqual(last, report) {
+			calling, cancel := context.WithTimeout(ctx, callTimeout)
+			err := h.cluster.SetStateReport(calling, node, report)
 			cancel()
 			if ctx.Err() != nil {
 				return
 			}
-			trouble.report(err)
+			failures.Report(err)
 			if err == nil {
 				last, at = report, time.Now()
 			}
 		}
-		k.lookAtFresh(ctx, node)
-		if clock.Wait(ctx, tellEvery) != nil {
+		h.warnOfFreshStates(ctx, node)
+		if clock.Wait(ctx, reportInterval) != nil {
 			return
 		}
 	}
 }
 
-// commits is the last commit of each namespace, by its id. The store keeps no time for one, so it is that of the look that found it.
+// commits maps the id of each state to its last commit. The store does not record when a commit happened, so its time is
+// that of the poll that found it.
 type commits map[uint64]commit
 
 type commit struct {
 	number uint64
-	found  int64 // milliseconds since 1970; 0 for one that was there at the first look
+	found  int64 // milliseconds since 1970; 0 for one that was there at the first poll
 }
 
-func (old commits) look(all []shard.Info, now time.Time) commits {
+func (old commits) update(all []shard.Info, now time.Time) commits {
 	next := make(commits, len(all))
 	for i := range all {
 		c, known := old[all[i].NamespaceID]
@@ -77,7 +79,7 @@ func (old commits) look(all []shard.Info, now time.Time) commits {
 	return next
 }
 
-// summarize makes a line for each component.
+// summarize adds up the states of each component.
 func summarize(all []shard.Info, seen commits) []cluster.StateComponent {
 	type key struct {
 		topology, owner, component string
@@ -86,11 +88,11 @@ func summarize(all []shard.Info, seen commits) []cluster.StateComponent {
 	byKey := map[key]*cluster.StateComponent{}
 	for i := range all {
 		n := &all[i]
-		k := key{n.Topology, n.Owner, n.Component, n.Tasks}
-		c := byKey[k]
+		h := key{n.Topology, n.Owner, n.Component, n.Tasks}
+		c := byKey[h]
 		if c == nil {
 			c = &cluster.StateComponent{Topology: n.Topology, Owner: n.Owner, Component: n.Component, Tasks: n.Tasks}
-			byKey[k] = c
+			byKey[h] = c
 		}
 		c.Here = append(c.Here, n.Task)
 		c.Entries += n.Entries
@@ -118,24 +120,24 @@ func sameStates(a, b cluster.StateReport) bool {
 	})
 }
 
-// lookAtFresh says which states began with nothing here although another supervisor has them.
-func (k *states) lookAtFresh(ctx context.Context, node string) {
-	fresh := k.takeFresh()
+// warnOfFreshStates logs the states that have started empty here although another supervisor reports that it has them.
+func (h *Host) warnOfFreshStates(ctx context.Context, node string) {
+	fresh := h.takeFresh()
 	if len(fresh) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, tellTime)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	reports, err := k.cluster.StateReports(ctx)
+	reports, err := h.cluster.StateReports(ctx)
 	if err != nil {
-		k.log.Warn("whether other supervisors have states that began here is not known", zap.Error(err))
+		h.log.Warn("whether other supervisors have states that began here is not known", zap.Error(err))
 		return
 	}
 	delete(reports, node)
 	for other, report := range reports {
 		for _, c := range report.Components {
-			if there := begunAnew(fresh, c); len(there) > 0 {
-				k.log.Warn("states begin with nothing here and stay behind on the supervisor that had the tasks before: there are no copies",
+			if there := startedEmpty(fresh, c); len(there) > 0 {
+				h.log.Warn("states begin with nothing here and stay behind on the supervisor that had the tasks before: there are no copies",
 					zap.String("topology", c.Topology), zap.String("component_id", c.Component), zap.Int32s("tasks", there),
 					zap.String("node", other), zap.String("host", report.Host))
 			}
@@ -143,8 +145,8 @@ func (k *states) lookAtFresh(ctx context.Context, node string) {
 	}
 }
 
-// begunAnew are the tasks of fresh whose state is in a line of another's report.
-func begunAnew(fresh []stateapi.Definition, c cluster.StateComponent) []int32 {
+// startedEmpty returns the tasks in fresh whose state is also in a line of another supervisor's report.
+func startedEmpty(fresh []stateapi.Definition, c cluster.StateComponent) []int32 {
 	var tasks []int32
 	for _, d := range fresh {
 		if d.Topology == c.Topology && d.Owner == c.Owner && d.Component == c.Component && slices.Contains(c.Here, d.Task) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package supervisor
+// This file answers Nimbus's surveys, from which Nimbus rebuilds lost replica-set records.
 
-// This file answers Nimbus's surveys of keyed state, and passes on this machine's claims.
+package statehost
 
 import (
 	"context"
@@ -13,14 +13,15 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// claimStore is what cluster.State offers beyond ClusterState, which programs may implement and which therefore cannot grow.
+// claimStore is what cluster.State offers beyond Cluster. It is optional because programs may implement
+// supervisor.ClusterState, which therefore cannot gain methods.
 type claimStore interface {
 	WatchStateSurvey(ctx context.Context, changed func(term uint64)) error
 	SetStateClaim(ctx context.Context, claim replica.Claim) error
 	RemoveStateClaim(ctx context.Context, name stateapi.Name, from replica.Peer) error
 }
 
-// claims are those of one supervisor.
+// claims writes one supervisor's claims. A claim reports data on its disk that no replica-set record accounts for.
 type claims struct {
 	store claimStore
 	node  replica.Peer
@@ -30,25 +31,27 @@ var _ peer.Claims = claims{}
 
 // Claim writes a claim into the cluster state.
 func (c claims) Claim(ctx context.Context, claim replica.Claim) error {
-	ctx, cancel := context.WithTimeout(ctx, tellTime)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return c.store.SetStateClaim(ctx, claim)
 }
 
 // Withdraw removes a claim from the cluster state.
 func (c claims) Withdraw(ctx context.Context, name stateapi.Name) error {
-	ctx, cancel := context.WithTimeout(ctx, tellTime)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return c.store.RemoveStateClaim(ctx, name, c.node)
 }
 
-// answerSurveys compares this machine's disk with the records whenever Nimbus asks or a session begins, until ctx ends. It sends a term to
-// answered once all claims for it are in the cluster state.
-func (c *copies) answerSurveys(ctx context.Context, store claimStore, answered chan<- uint64) error {
-	return c.control.persist(ctx, func(ctx context.Context) error {
+// answerSurveys compares this machine's disk with the replica-set records whenever Nimbus asks or a session begins, until ctx ends.
+//
+// It sends the survey's term to answered only after all claims are in the cluster state, so Nimbus never sees an answer
+// without its claims. If the supervisor crashes in between, the survey is unanswered and the next process repeats it.
+func (c *replication) answerSurveys(ctx context.Context, store claimStore, answered chan<- uint64) error {
+	return c.control.retry(ctx, func(ctx context.Context) error {
 		return store.WatchStateSurvey(ctx, func(term uint64) {
 			surveyed := false
-			_ = c.control.persist(ctx, func(ctx context.Context) error { // it returns only nil
+			_ = c.control.retry(ctx, func(ctx context.Context) error { // it returns only nil
 				err := c.Survey(ctx)
 				// A damaged record or a failing disk concerns one state, and must not hold up Nimbus's decisions about all others.
 				if surveyed = err == nil || cluster.Damaged(err); surveyed {

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file exchanges replica-set records and reports with Nimbus.
+
+package statehost
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/peer"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+var _ peer.Control = (*control)(nil)
+
+// control communicates with Nimbus through the cluster state. Commits depend on neither of the two.
+type control struct {
+	node     string
+	cluster  Cluster
+	sessions <-chan struct{}
+
+	mu    sync.Mutex
+	addrs map[replica.Peer]string // the last known addresses; guarded by mu
+}
+
+func newControl(state Cluster, node string) *control {
+	return &control{node: node, cluster: state, sessions: state.Sessions(), addrs: map[replica.Peer]string{}}
+}
+
+// Word reads the current replica-set record of a state.
+func (c *control) Word(ctx context.Context, name stateapi.Name) (replica.Word, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	w, err := c.cluster.StateWord(ctx, name)
+	return w.Word, err
+}
+
+// Report asks Nimbus to change the replica-set record of a state.
+func (c *control) Report(ctx context.Context, r replica.Report) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return c.cluster.ReportCopies(ctx, r)
+}
+
+// Addr returns the address at which another supervisor accepts replicas. While the cluster state is unreachable, it returns the
+// last known one.
+func (c *control) Addr(ctx context.Context, p replica.Peer) (string, error) {
+	found, ok, err := c.cluster.StatePeer(ctx, string(p))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if old := c.addrs[p]; err != nil && old != "" {
+		return old, nil
+	}
+	switch {
+	case err != nil:
+		return "", err
+	case !ok:
+		return "", fmt.Errorf("supervisor %s takes in no copies now", p)
+	}
+	c.addrs[p] = found.Addr
+	return found.Addr, nil
+}
+
+// withdraw removes the reports of an earlier process of this supervisor that Nimbus has not acted on.
+func (c *control) withdraw(ctx context.Context) error {
+	return c.retry(ctx, func(ctx context.Context) error { return c.cluster.WithdrawCopyReports(ctx, c.node) })
+}
+
+// follow passes on each replica-set record of which Nimbus notifies this supervisor, until ctx ends.
+func (c *control) follow(ctx context.Context, take func(replica.Word)) error {
+	return c.retry(ctx, func(ctx context.Context) error { return c.cluster.WatchStateLetters(ctx, c.node, take) })
+}
+
+// register keeps this supervisor's entry as a replica host in the cluster state until ctx ends. It rewrites the entry when the
+// disk fills up or has space again, when a survey is answered, and for each new session.
+//
+// Nimbus deletes notifications to supervisors that have no entry. So whenever the entry may have been missing, register
+// first writes it and then calls reread, which reads the records themselves. In that order no change is missed.
+func (c *control) register(ctx context.Context, me cluster.StatePeer, full <-chan bool, answered <-chan uint64, reread func(context.Context) error) error {
+	defer func() {
+		gone, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
+		defer cancel()
+		_ = c.cluster.RemoveStatePeer(gone, c.node) // otherwise it is removed when the session ends
+	}()
+	for missed := true; ; {
+		err := c.retry(ctx, func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, callTimeout)
+			defer cancel()
+			return c.cluster.SetStatePeer(ctx, c.node, me)
+		})
+		if err == nil && missed {
+			err = c.retry(ctx, reread)
+		}
+		if err != nil {
+			return err
+		}
+		missed = true
+		select {
+		case <-ctx.Done():
+			return nil
+		case me.Full = <-full:
+		case me.Survey = <-answered:
+			missed = false
+		case <-c.sessions:
+		}
+	}
+}
+
+// retry calls do until it succeeds, ctx ends or the cluster state is closed. It always returns nil.
+func (c *control) retry(ctx context.Context, do func(context.Context) error) error {
+	for {
+		err := do(ctx)
+		if err == nil || ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) {
+			return nil //nolint:nilerr // stopping is not a failure
+		}
+		if clock.Wait(ctx, minRetryPause) != nil {
+			return nil //nolint:nilerr // stopping is not a failure
+		}
+	}
+}

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file runs the state server, and restarts it after a failure or when the cluster key changes.
+
+package statehost
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/server"
+	"github.com/gust-stream/gust/stateapi/shard"
+)
+
+const (
+	// minRetryPause and maxRetryPause bound the growing pause before the state server is restarted after a failure.
+	minRetryPause = time.Second
+	maxRetryPause = time.Minute
+	// callTimeout limits one call to the cluster state.
+	callTimeout = 10 * time.Second
+	// maxFresh limits the length of Host.fresh.
+	maxFresh = 10_000
+)
+
+// Config configures a Host.
+type Config struct {
+	// Server configures the state server. Its Dir is empty if keyed state is disabled.
+	Server server.MachineConfig
+	// Hostname is the name by which other supervisors reach this one. BindHost and Port are where it listens for them;
+	// their zero values mean every address and any free port.
+	Hostname, BindHost string
+	Port               int
+	// CopyBytes limits the bytes per second that are sent to build new replicas. 0 is no limit.
+	CopyBytes int
+	// Site is gust.site.name. If it is set, states can also be replicated to other sites.
+	Site string
+	// Domain is the failure domain of this machine.
+	Domain string
+}
+
+// Cluster is what a Host needs of the cluster state. *cluster.State implements it and documents the methods.
+type Cluster interface {
+	Sessions() <-chan struct{}
+	SetStateReport(ctx context.Context, supervisorID string, report cluster.StateReport) error
+	StateReports(ctx context.Context) (map[string]cluster.StateReport, error)
+	WatchStateKey(ctx context.Context, changed func(key []byte)) error
+	SetStatePeer(ctx context.Context, supervisorID string, peer cluster.StatePeer) error
+	RemoveStatePeer(ctx context.Context, supervisorID string) error
+	StatePeer(ctx context.Context, supervisorID string) (cluster.StatePeer, bool, error)
+	StateWord(ctx context.Context, name stateapi.Name) (cluster.StateWord, error)
+	ReportCopies(ctx context.Context, report replica.Report) error
+	WithdrawCopyReports(ctx context.Context, supervisorID string) error
+	WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.Word)) error
+	depot.Cluster
+}
+
+// Host hosts the keyed state of one machine. It is safe for concurrent use.
+type Host struct {
+	cfg     Config
+	cluster Cluster
+	log     *zap.Logger
+
+	// mu guards the fields below. No I/O happens while it is held.
+	mu sync.Mutex
+	// machine is the current state server. It is nil between a failure and the restart.
+	machine *server.Machine
+	// fresh lists the states that have started empty here since the last poll of reportStates.
+	fresh []stateapi.Definition
+}
+
+// New returns a Host. It opens nothing and starts nothing.
+func New(cfg Config, state Cluster, log *zap.Logger) *Host {
+	h := &Host{cfg: cfg, cluster: state, log: log}
+	h.cfg.Server.Opened = h.noteOpened
+	return h
+}
+
+// Run serves keyed state for the supervisor with the id node until ctx ends. It returns at once if keyed state is disabled.
+//
+// Supervisors authenticate each other with a cluster key that a gust Nimbus creates. Run starts the state server only once
+// it knows whether there is such a key, and restarts it whenever a different key appears. Without a key, as under Apache
+// Storm's Nimbus, states are served without replication. A key that disappears is ignored: a wiped cluster state must not
+// turn replication off.
+func (h *Host) Run(ctx context.Context, node string) error {
+	if h.cfg.Server.Dir == "" {
+		return nil
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	keys := make(chan []byte)
+	group.Go(func() error {
+		var last []byte
+		known := false
+		err := h.cluster.WatchStateKey(ctx, func(key []byte) { // it is also called for each new session
+			if known && (key == nil || bytes.Equal(key, last)) { // a wiped cluster state has none until Nimbus is back
+				return
+			}
+			select {
+			case keys <- key:
+				last, known = key, true
+			case <-ctx.Done():
+			}
+		})
+		if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) {
+			return nil //nolint:nilerr // stopping is not a failure
+		}
+		return err
+	})
+	group.Go(func() error {
+		select {
+		case key := <-keys:
+			return h.serveForever(ctx, node, key, keys)
+		case <-ctx.Done():
+			return nil
+		}
+	})
+	return group.Wait()
+}
+
+// serveForever runs the state server until ctx ends. It restarts the server at once for a new key or if its files were removed,
+// and with a growing pause after any other failure.
+func (h *Host) serveForever(ctx context.Context, node string, key []byte, keys <-chan []byte) error {
+	for pause := minRetryPause; ; pause = min(2*pause, maxRetryPause) {
+		began := time.Now()
+		serving, stop := context.WithCancel(ctx)
+		var newer []byte
+		var waiting sync.WaitGroup
+		waiting.Go(func() {
+			select {
+			case newer = <-keys:
+				stop()
+			case <-serving.Done():
+			}
+		})
+		err := h.serve(serving, node, key)
+		stop()
+		waiting.Wait()
+		if ctx.Err() != nil {
+			return err
+		}
+		if newer != nil {
+			key = newer
+			continue
+		}
+		if errors.Is(err, server.ErrVanished) {
+			h.log.Warn("rebuilding the files of keyed state; if a logout removed them, set RemoveIPC=no in logind.conf", zap.Error(err))
+			pause = minRetryPause
+			continue
+		}
+		if time.Since(began) > maxRetryPause {
+			pause = minRetryPause
+		}
+		h.log.Error("keyed state is not kept, tasks with state wait", zap.Error(err), zap.Duration("next_try_in", pause))
+		if err := clock.Wait(ctx, pause); err != nil {
+			return nil //nolint:nilerr // it was told to stop
+		}
+	}
+}
+
+// serve runs one state server until it fails or ctx ends.
+func (h *Host) serve(ctx context.Context, node string, key []byte) error {
+	m, err := server.NewMachine(h.cfg.Server, h.log)
+	if err != nil {
+		return err
+	}
+	if key == nil && h.wasReplicated() {
+		key = []byte(rand.Text()) // no peer knows it, and no record names this machine, so states stay closed
+		h.log.Warn("keyed states stay closed until a gust Nimbus leads, because they were replicated and the cluster state has no records of them",
+			zap.String("to_run_without_a_gust_nimbus_remove", filepath.Join(h.cfg.Server.Dir, replicasDir)))
+	}
+	if key != nil {
+		m.SetCopies(h.newReplication(node, key, m))
+	}
+	h.setMachine(m)
+	defer h.setMachine(nil)
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return m.Run(ctx) })
+	group.Go(func() error {
+		select {
+		case <-m.Ready():
+			h.log.Info("keyed state is kept", zap.String("socket", m.Socket()), zap.String("dir", h.cfg.Server.Dir))
+			h.reportStates(ctx, node, m.Store())
+		case <-ctx.Done():
+		}
+		return nil
+	})
+	return group.Wait()
+}
+
+// wasReplicated reports whether this machine has served states under a gust Nimbus. Such states must not change without
+// replication, because their replicas would miss the changes.
+func (h *Host) wasReplicated() bool {
+	_, err := os.Stat(filepath.Join(h.cfg.Server.Dir, replicasDir))
+	return err == nil
+}
+
+func (h *Host) setMachine(m *server.Machine) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.machine = m
+}
+
+// Machine returns the current state server, which may not be ready yet, or nil if none is running.
+func (h *Host) Machine() *server.Machine {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.machine
+}
+
+// noteOpened remembers a state that has started empty, for warnOfFreshStates.
+func (h *Host) noteOpened(d stateapi.Definition, o shard.Opened) {
+	if o.Commit > 0 || o.Prepared {
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.fresh) < maxFresh {
+		h.fresh = append(h.fresh, d)
+	}
+}
+
+func (h *Host) takeFresh() []stateapi.Definition {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	fresh := h.fresh
+	h.fresh = nil
+	return fresh
+}
+
+// Store returns the states of which this supervisor is the primary, or nil while the state server is not ready.
+func (h *Host) Store() *shard.Store {
+	m := h.Machine()
+	if m == nil {
+		return nil
+	}
+	select {
+	case <-m.Ready():
+		return m.Store()
+	default:
+		return nil
+	}
+}

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file replicates this machine's states to other supervisors, and stores the replicas of theirs.
+
+package statehost
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/stateapi/peer"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/server"
+)
+
+const (
+	// replicasDir, in the state directory, holds the replicas of other supervisors' states.
+	replicasDir = "copies"
+	// mergeDir, in the memory directory, is scratch space for merging a replica's files.
+	mergeDir = "merge"
+	// cleanInterval is the pause between two searches for replicas that are no longer needed. A replica about which a peer
+	// has asked within that time is kept.
+	cleanInterval = time.Minute
+	// auditInterval is how often a primary asks its replica hosts about their replicas.
+	auditInterval = 10 * time.Minute
+	// scrubInterval is how often all replicas on this machine are read to find damage.
+	scrubInterval = 6 * time.Hour
+	// minFreeBytes is how much space a disk that was full needs before it accepts replicas again.
+	minFreeBytes = 256 << 20
+)
+
+// replication joins the two roles of a supervisor: Peers acts for the states of which it is the primary, and replicas
+// stores the replicas of other primaries.
+type replication struct {
+	*peer.Peers
+	replicas *peer.Keeper
+	control  *control
+	key      []byte
+	listen   string // host:port
+	host     string // by which others reach this machine
+	domain   string
+	dir      string // where the replicas are stored
+	merge    string // scratch directory on a tmpfs
+	log      *zap.Logger
+}
+
+var _ server.Copies = (*replication)(nil)
+
+// siteReplication adds the cross-site replicator, for a machine that belongs to a site.
+type siteReplication struct {
+	*depot.Courier
+	inside *replication
+}
+
+// Run runs the replication within the site and to other sites until ctx ends.
+func (c siteReplication) Run(ctx context.Context) error {
+	var replicator sync.WaitGroup
+	defer replicator.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	replicator.Go(func() { c.Courier.Run(ctx) })
+	return c.inside.Run(ctx)
+}
+
+// newReplication returns the replication for a state server that is about to run.
+func (h *Host) newReplication(node string, key []byte, m *server.Machine) server.Copies {
+	dir := filepath.Join(h.cfg.Server.Dir, replicasDir)
+	c := &replication{
+		dir: dir, replicas: peer.NewKeeper(dir, h.log), control: newControl(h.cluster, node), key: key, domain: h.cfg.Domain,
+		listen: net.JoinHostPort(h.cfg.BindHost, strconv.Itoa(h.cfg.Port)), host: h.cfg.Hostname, merge: filepath.Join(m.Memory(), mergeDir), log: h.log,
+	}
+	c.replicas.Table = h.cfg.Server.Table
+	cfg := peer.Config{Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: h.cfg.CopyBytes, Retain: h.cfg.Server.Retain}
+	if store, ok := h.cluster.(claimStore); ok {
+		cfg.Claims = claims{store, cfg.Self}
+	}
+	c.Peers = peer.New(cfg, h.log)
+	c.replicas.FeedFrom(c.Peers)
+	if h.cfg.Site == "" {
+		return c
+	}
+	return siteReplication{depot.NewCourier(h.cfg.Site, c.Self, m.Store(), c, h.cluster, h.log), c}
+}
+
+// Run serves replicas and replicates changes until ctx ends. The order of its start matters:
+//
+//  1. It opens the replicas on disk and listens for peers. The address is announced only afterwards.
+//  2. It withdraws the reports that an earlier process of this supervisor left for Nimbus. Each of them has then either
+//     changed a replica-set record already, or never will.
+//  3. Only then does it act as a primary, follow Nimbus's notifications and announce itself, so that no old report changes
+//     a record that the new process has acted on.
+//
+// After a crash at any step, the next process starts again at step 1.
+func (c *replication) Run(ctx context.Context) (err error) {
+	if err := os.RemoveAll(c.merge); err != nil {
+		return fmt.Errorf("clear the folder in which copies are merged: %w", err)
+	}
+	if err := os.Mkdir(c.merge, 0o700); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(c.merge)) }()
+	if err := c.replicas.Open(); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.replicas.Close(context.WithoutCancel(ctx))) }()
+	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.listen)
+	if err != nil {
+		return fmt.Errorf("open %s: %w", config.GustStatePeersPort, err)
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return c.replicas.Serve(ctx, l, c.key) })
+	group.Go(func() error { return c.replicas.Run(ctx, c.merge) })
+	group.Go(func() error { // after a restart without its replicas, their primaries send them again
+		for clock.Wait(ctx, time.Second) == nil {
+			if c.replicas.Removed() {
+				return fmt.Errorf("%s was %w", c.dir, server.ErrVanished)
+			}
+		}
+		return nil
+	})
+	group.Go(func() error {
+		if err := c.control.withdraw(ctx); err != nil {
+			return err
+		}
+		group.Go(func() error { return c.Peers.Run(ctx) })
+		group.Go(func() error { return c.control.follow(ctx, c.Configure) })
+		return c.register(ctx, tcpPort(l))
+	})
+	return group.Wait()
+}
+
+func tcpPort(l net.Listener) int {
+	if tcp, ok := l.Addr().(*net.TCPAddr); ok {
+		return tcp.Port
+	}
+	return 0
+}
+
+// register announces this supervisor as a replica host, and runs the loops that maintain its replicas.
+func (c *replication) register(ctx context.Context, port int) error {
+	me := cluster.StatePeer{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version}
+	c.log.Info("copies of other supervisors' states are taken in", zap.String("address", me.Addr))
+	full, answered := make(chan bool), make(chan uint64)
+	group, ctx := errgroup.WithContext(ctx)
+	if own, ok := c.Claims.(claims); ok {
+		me.Surveys = true
+		group.Go(func() error { return c.answerSurveys(ctx, own.store, answered) })
+	}
+	group.Go(func() error { return c.control.register(ctx, me, full, answered, c.Reread) })
+	group.Go(func() error {
+		c.check(ctx)
+		return nil
+	})
+	group.Go(func() error {
+		c.clean(ctx, full)
+		return nil
+	})
+	return group.Wait()
+}
+
+// clean removes replicas that are no longer needed. It sends true to full when the disk fills up, and false when it has space again.
+func (c *replication) clean(ctx context.Context, full chan<- bool) {
+	tick := time.NewTicker(cleanInterval)
+	defer tick.Stop()
+	reported := false
+	report := func(crowded bool) {
+		select {
+		case full <- crowded:
+			reported = crowded
+		case <-ctx.Done():
+		}
+	}
+	for ctx.Err() == nil {
+		if err := c.replicas.Forget(ctx, c.Self, cleanInterval, c.control.Word); err != nil && ctx.Err() == nil {
+			c.log.Warn("copies that nobody needs may be left", zap.Error(err))
+		}
+		if reported && hasRoom(c.dir) {
+			c.log.Info("the disk has room for copies of other supervisors' states again")
+			report(false)
+		}
+		select {
+		case <-ctx.Done():
+		case <-c.replicas.Crowded():
+			if !reported {
+				c.log.Error("the disk has no room for copies of other supervisors' states, they go elsewhere", zap.String("dir", c.dir))
+				report(true)
+			}
+		case <-tick.C:
+		}
+	}
+}
+
+// check searches for damaged replicas until ctx ends.
+func (c *replication) check(ctx context.Context) {
+	for passed := time.Duration(0); clock.Wait(ctx, auditInterval) == nil; passed += auditInterval {
+		if passed%scrubInterval == 0 {
+			c.replicas.Scrub(ctx)
+		}
+		c.Audit()
+	}
+}
+
+// hasRoom reports whether a disk that was full can accept replicas again.
+func hasRoom(dir string) bool {
+	var s unix.Statfs_t
+	return unix.Statfs(dir, &s) == nil && s.Bavail*uint64(s.Bsize) >= minFreeBytes //nolint:gosec // a size is not negative
+}
