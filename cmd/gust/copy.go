@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/internal/termtext"
 )
 
 func newCopy() *cobra.Command {
@@ -36,7 +37,7 @@ func newCopy() *cobra.Command {
 				return err
 			}
 			if s.json {
-				return printJSON(cmd.OutOrStdout(), changes)
+				return termtext.PrintJSON(cmd.OutOrStdout(), changes)
 			}
 			for _, c := range changes {
 				if r.DryRun {

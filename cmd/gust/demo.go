@@ -17,8 +17,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/demoview"
 	"github.com/gust-stream/gust/internal/jars"
 	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/thrift/leader"
 )
 
 // demoName is the name under which the demo's topology is submitted.
@@ -133,8 +135,11 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run dem
 		if err := run.submit(ctx, d, sources); err != nil {
 			return err
 		}
-		view := newDemoView(out, conf, filepath.Join(run.dir, "out"))
-		return view.run(ctx, began)
+		view := demoview.New(out, demoview.Demo{
+			Name: demoName, Counts: filepath.Join(run.dir, "out"), NimbusPort: conf.Int(config.NimbusThriftPort, 0),
+			Dial: func(ctx context.Context) (*leader.Nimbus, error) { return dialNimbus(ctx, conf) },
+		})
+		return view.Run(ctx, began)
 	})
 	if ctx.Err() != nil {
 		err = quiet(err)

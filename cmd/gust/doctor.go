@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/doctor"
 	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/logviewer"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
@@ -65,7 +66,7 @@ func newDoctor() *cobra.Command {
 				return err
 			}
 			if d.json {
-				err = printJSON(cmd.OutOrStdout(), report)
+				err = termtext.PrintJSON(cmd.OutOrStdout(), report)
 			} else {
 				err = report.Print(cmd.OutOrStdout())
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/termtext"
 )
 
 func newEvents() *cobra.Command {
@@ -95,7 +96,7 @@ func (p *eventPrinter) fresh(events []cluster.Event) []cluster.Event {
 
 func (p *eventPrinter) list(events []cluster.Event) error {
 	if p.json {
-		return printJSON(p.out, p.fresh(events))
+		return termtext.PrintJSON(p.out, p.fresh(events))
 	}
 	return p.lines(p.fresh(events))
 }
@@ -124,7 +125,7 @@ func (p *eventPrinter) lines(events []cluster.Event) error {
 		if p.json {
 			err = json.NewEncoder(p.out).Encode(&events[i])
 		} else {
-			_, err = fmt.Fprintf(p.out, "%s  %-15s  %s\n", timeText(events[i].Time), events[i].Kind, eventText(&events[i]))
+			_, err = fmt.Fprintf(p.out, "%s  %-15s  %s\n", termtext.Time(events[i].Time), events[i].Kind, eventText(&events[i]))
 		}
 		if err != nil {
 			return fmt.Errorf("print events: %w", err)
@@ -145,7 +146,7 @@ func eventText(e *cluster.Event) string {
 		text += strings.TrimSpace(e.Host + " " + e.Supervisor)
 	}
 	if e.Executors > 0 {
-		text += ": " + plural(e.Executors, "executor")
+		text += ": " + termtext.Plural(e.Executors, "executor")
 	}
 	told, moves := 0, make([]string, len(e.Moves))
 	for i, m := range e.Moves {
@@ -163,11 +164,4 @@ func eventText(e *cluster.Event) string {
 		text += "; "
 	}
 	return text + e.Why
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -21,6 +21,9 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/cli/submit"
+	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -48,7 +51,7 @@ func newExplain() *cobra.Command {
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if isPath(args[0]) {
-				from.file = args[0]
+				from.File = args[0]
 				overrides, err := config.ParseOverrides(s.options)
 				if err != nil {
 					return usageError{err}
@@ -69,23 +72,23 @@ func newExplain() *cobra.Command {
 }
 
 // explainFile decides as Nimbus would with this machine's conf.
-func (s *settings) explainFile(cmd *cobra.Command, d *described) error {
+func (s *settings) explainFile(cmd *cobra.Command, d *submit.Topology) error {
 	conf, sources, err := s.load()
 	if err != nil {
 		return err
 	}
-	conf = config.Merge(conf, d.conf)
-	user, err := topology.Normalize(conf, d.topology)
+	conf = config.Merge(conf, d.Conf)
+	user, err := topology.Normalize(conf, d.Storm)
 	if err != nil {
-		return explain(err)
+		return stormcli.Explain(err)
 	}
 	system, err := topology.System(conf, user)
 	if err != nil {
-		return explain(err)
+		return stormcli.Explain(err)
 	}
 	plan, err := engine.Decide(engine.Input{Conf: conf, Topology: system, Homes: []string{sources.StormVersion}})
 	if err != nil {
-		return explain(err)
+		return stormcli.Explain(err)
 	}
 	return s.printPlan(cmd.OutOrStdout(), plan)
 }
@@ -100,13 +103,13 @@ func (s *settings) explainRunning(cmd *cobra.Command, name string) error {
 	defer hangUp(nimbus)
 	summary, err := nimbus.GetTopologySummaryByName(ctx, name)
 	if err != nil {
-		return explain(err)
+		return stormcli.Explain(err)
 	}
 	defer sayUnscheduled(cmd.ErrOrStderr(), summary)
 	id := summary.ID
 	text, err := nimbus.GetTopologyConf(ctx, id)
 	if err != nil {
-		return explain(err)
+		return stormcli.Explain(err)
 	}
 	conf, err := config.ParseJSON([]byte(text))
 	if err != nil {
@@ -114,12 +117,12 @@ func (s *settings) explainRunning(cmd *cobra.Command, name string) error {
 	}
 	system, err := nimbus.GetTopology(ctx, id)
 	if err != nil {
-		return explain(err)
+		return stormcli.Explain(err)
 	}
 	in := engine.Input{Conf: conf, Topology: system}
 	site, err := nimbus.GetClusterInfo(ctx)
 	if err != nil {
-		return explain(err)
+		return stormcli.Explain(err)
 	}
 	for _, supervisor := range site.Supervisors {
 		in.Homes = append(in.Homes, supervisor.Version)
@@ -133,7 +136,7 @@ func (s *settings) explainRunning(cmd *cobra.Command, name string) error {
 	}
 	plan, err := engine.Decide(in)
 	if err != nil {
-		return explain(err)
+		return stormcli.Explain(err)
 	}
 	decided := conf.Map(config.GustTopologyEngines)
 	for component, choice := range plan.Components {
@@ -174,13 +177,13 @@ func downloadJar(ctx context.Context, nimbus *leader.Nimbus, id string) (*zip.Re
 	key := id + "-stormjar.jar"
 	begin, err := nimbus.BeginBlobDownload(ctx, key)
 	if err != nil {
-		return nil, fmt.Errorf("download %s: %w", key, explain(err))
+		return nil, fmt.Errorf("download %s: %w", key, stormcli.Explain(err))
 	}
 	var data bytes.Buffer
 	for {
 		part, err := nimbus.DownloadBlobChunk(ctx, begin.Session)
 		if err != nil {
-			return nil, fmt.Errorf("download %s: %w", key, explain(err))
+			return nil, fmt.Errorf("download %s: %w", key, stormcli.Explain(err))
 		}
 		if len(part) == 0 {
 			break
@@ -214,7 +217,7 @@ func (s *settings) printPlan(out io.Writer, plan engine.Plan) error {
 		rows = append(rows, row)
 	}
 	if s.json {
-		return printJSON(out, rows)
+		return termtext.PrintJSON(out, rows)
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Component\tEngine\tWhy")

@@ -23,6 +23,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/logtail"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -82,7 +83,7 @@ func (l *logsLine) run(cmd *cobra.Command, name string) error {
 			return logtail.New(client, route(w.Host), w.Topology+"/"+strconv.Itoa(w.Port)+"/"+l.file, l.lines)
 		},
 		Print: func(w logtail.Worker, line string) error { return l.print(cmd.OutOrStdout(), w, line) },
-		Warn:  func(err error) { fmt.Fprintln(cmd.ErrOrStderr(), harmless(l.advise(err).Error())) },
+		Warn:  func(err error) { fmt.Fprintln(cmd.ErrOrStderr(), termtext.Harmless(l.advise(err).Error())) },
 	}
 	if l.follow {
 		return quiet(reader.Follow(cmd.Context()))
@@ -150,7 +151,7 @@ func (l *logsLine) print(out io.Writer, w logtail.Worker, line string) error {
 	if l.json {
 		return json.NewEncoder(out).Encode(map[string]any{"topology_id": w.Topology, "host": w.Host, "port": w.Port, "line": line})
 	}
-	_, err := fmt.Fprintln(out, harmless(w.String()+" | "+strings.ReplaceAll(line, "\t", "    ")))
+	_, err := fmt.Fprintln(out, termtext.Harmless(w.String()+" | "+strings.ReplaceAll(line, "\t", "    ")))
 	return err
 }
 

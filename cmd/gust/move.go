@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/move"
 )
 
@@ -50,7 +51,7 @@ func newMove() *cobra.Command {
 				return err
 			}
 			if s.json {
-				return printJSON(cmd.OutOrStdout(), moved)
+				return termtext.PrintJSON(cmd.OutOrStdout(), moved)
 			}
 			return printMoved(cmd.OutOrStdout(), moved)
 		},
@@ -65,7 +66,7 @@ func newMove() *cobra.Command {
 func printMoved(out io.Writer, moved []move.Moved) error {
 	var text strings.Builder
 	for _, m := range moved {
-		fmt.Fprintf(&text, "moved %s from %s:%d to %s:%d:", plural(len(m.Executors), "executor"), m.From.Host, m.From.Port, m.To.Host, m.To.Port)
+		fmt.Fprintf(&text, "moved %s from %s:%d to %s:%d:", termtext.Plural(len(m.Executors), "executor"), m.From.Host, m.From.Port, m.To.Host, m.To.Port)
 		for _, e := range m.Executors {
 			fmt.Fprintf(&text, " [%d-%d]", e[0], e[1])
 		}

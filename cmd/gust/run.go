@@ -21,7 +21,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/worker/local"
 )
 
@@ -50,11 +53,11 @@ func newRun() *cobra.Command {
 			"  gust run ./wordcount --for 10s --state-dir counts",
 		Args: usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			r.file = args[0]
+			r.File = args[0]
 			if r.length < 0 {
 				return usagef("--for says how long the topology runs, and %v is no time", r.length)
 			}
-			if !isYAML(r.file) {
+			if !submit.IsYAML(r.File) {
 				return r.program(cmd)
 			}
 			return r.run(cmd)
@@ -83,17 +86,17 @@ func (r *runLine) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	for _, warning := range d.warnings {
+	for _, warning := range d.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 	}
-	dir := d.dir
+	dir := d.Dir
 	if dir == "" {
 		dir = "."
 	}
 	if dir, err = filepath.Abs(dir); err != nil {
 		return fmt.Errorf("resources: %w", err)
 	}
-	sum, err := local.Run(cmd.Context(), d.name, d.topology, d.conf, local.Options{For: r.length, Resources: dir, StateDir: r.state, Log: log})
+	sum, err := local.Run(cmd.Context(), d.Name, d.Storm, d.Conf, local.Options{For: r.length, Resources: dir, StateDir: r.state, Log: log})
 	if sum.Components != nil {
 		if err := r.summarize(cmd.OutOrStdout(), sum); err != nil {
 			return err
@@ -102,7 +105,7 @@ func (r *runLine) run(cmd *cobra.Command) error {
 	if err == nil && len(sum.Errors) > 0 {
 		return exitError(componentErrors) // the summary has them
 	}
-	return explain(err)
+	return stormcli.Explain(err)
 }
 
 // componentErrors is the exit status of a topology that ran, but not without errors.
@@ -112,15 +115,15 @@ const componentErrors = 3
 func (r *runLine) program(cmd *cobra.Command) error {
 	for _, flag := range []string{"conf", "json", "name", "resources", "filter", "env-filter", "log-level"} {
 		if cmd.Flags().Changed(flag) {
-			return usagef("--%s is for YAML files; %s is a program and runs itself", flag, r.file)
+			return usagef("--%s is for YAML files; %s is a program and runs itself", flag, r.File)
 		}
 	}
-	path, err := filepath.Abs(r.file)
+	path, err := filepath.Abs(r.File)
 	if err != nil {
 		return err
 	}
 	if system := platform.SystemOf(path); system != "" && system != platform.ThisSystem() {
-		return fmt.Errorf("%s was built for %s and cannot run on this machine, which is %s; build it without GOOS and GOARCH", r.file, system, platform.ThisSystem())
+		return fmt.Errorf("%s was built for %s and cannot run on this machine, which is %s; build it without GOOS and GOARCH", r.File, system, platform.ThisSystem())
 	}
 	child := exec.CommandContext(cmd.Context(), path, "--run", "--for", r.length.String())
 	if r.state != "" {
@@ -132,7 +135,7 @@ func (r *runLine) program(cmd *cobra.Command) error {
 	if _, exited := errors.AsType[*exec.ExitError](err); err == nil || exited {
 		return err // it has said why
 	}
-	return fmt.Errorf("run %s: %w", r.file, err)
+	return fmt.Errorf("run %s: %w", r.File, err)
 }
 
 // ran is what a topology did, as JSON.
@@ -170,7 +173,7 @@ func (r *runLine) summarize(out io.Writer, sum local.Summary) error {
 		done.Errors = append(done.Errors, ranWithErrors{e.Component, e.Task, e.Count, e.Text})
 	}
 	if r.json {
-		return printJSON(out, done)
+		return termtext.PrintJSON(out, done)
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintf(table, "after %.1f s\texecuted\temitted\tacked\tfailed\terrors\t\n", done.Seconds)

@@ -9,17 +9,17 @@ import (
 	"archive/zip"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -100,7 +100,7 @@ func (s *settings) ask(ctx context.Context, do func(*leader.Nimbus) error) error
 		return err
 	}
 	defer hangUp(nimbus)
-	return explain(do(nimbus))
+	return stormcli.Explain(do(nimbus))
 }
 
 // hangUp ends a connection to Nimbus; all answers have been read, so nothing is lost by an error.
@@ -145,15 +145,8 @@ func wayToNimbus(conf config.Conf, patience time.Duration) (leader.Config, error
 // tell prints a line, or with --json a value.
 func (s *settings) tell(cmd *cobra.Command, line string, value any) error {
 	if s.json {
-		return printJSON(cmd.OutOrStdout(), value)
+		return termtext.PrintJSON(cmd.OutOrStdout(), value)
 	}
 	_, err := fmt.Fprintln(cmd.OutOrStdout(), line)
 	return err
-}
-
-// printJSON writes a value as indented JSON.
-func printJSON(out io.Writer, value any) error {
-	encoder := json.NewEncoder(out)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(value)
 }

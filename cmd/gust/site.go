@@ -5,24 +5,18 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
 	"path/filepath"
-	"slices"
-	"strings"
-	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/cli/multisite"
+	"github.com/gust-stream/gust/internal/termtext"
 )
 
 func newSite() *cobra.Command {
@@ -79,9 +73,9 @@ func newSiteList() *cobra.Command {
 			case err != nil:
 				return err
 			case s.json:
-				return printJSON(cmd.OutOrStdout(), report)
+				return termtext.PrintJSON(cmd.OutOrStdout(), report)
 			}
-			return printSites(cmd.OutOrStdout(), report)
+			return multisite.PrintReport(cmd.OutOrStdout(), report)
 		},
 	}
 	s.register(cmd)
@@ -100,84 +94,4 @@ func siteReport(ctx context.Context, conf config.Conf) (cluster.SiteReport, erro
 		err = errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
 	}
 	return report, err
-}
-
-// countsText lists counts by name.
-func countsText[N int | int64](counts map[string]N) string {
-	var all []string
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		all = append(all, fmt.Sprintf("%s (%d)", name, counts[name]))
-	}
-	return cmp.Or(strings.Join(all, ", "), "-")
-}
-
-func printSites(out io.Writer, r cluster.SiteReport) error {
-	if r.Stale {
-		fmt.Fprintf(out, "The gateway of site %s is silent. This is its report of %s.\n\n", r.Site, timeText(r.Time))
-	}
-	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(table, "SITE\tSINCE\tROUND TRIP\tSEES\tSENT\tRECEIVED\tSTATUS")
-	for _, p := range r.Peers {
-		status, trip := "away: "+p.Why, "-"
-		if p.Up {
-			status, trip = "up", p.RoundTrip.Round(10*time.Microsecond).String()
-		}
-		if p.Silent {
-			status = "silent"
-		}
-		if len(p.Via) > 0 {
-			status += " via " + strings.Join(p.Via, ", ")
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", p.Name, timeText(p.Since), trip, cmp.Or(strings.Join(p.Sees, ","), "-"),
-			bytesText(uint64(p.Sent)), bytesText(uint64(p.Received)), status)
-	}
-	if len(r.Flows) > 0 {
-		fmt.Fprintln(table, "\nTOPOLOGY\tSITE\tTUPLES OUT\tDROPPED\tWAITING\tTUPLES IN\tREPEATED\tSTATUS")
-	}
-	for _, f := range r.Flows {
-		status := cmp.Or(f.Why, "ok")
-		if f.Blocked {
-			status = strings.TrimSuffix("buffer full, senders wait; "+f.Why, "; ")
-		}
-		if len(f.Shed) > 0 {
-			status += "; shed " + countsText(f.Shed)
-		}
-		if f.Abandoned > 0 {
-			status += fmt.Sprintf("; gave up %d that kept failing", f.Abandoned)
-		}
-		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%d\t%d\t%s\n", f.Topology, f.Site, f.Sent, f.Dropped, bytesText(uint64(f.Waiting)), f.Received, f.Repeated, status)
-	}
-	if len(r.Parts) > 0 {
-		fmt.Fprintln(table, "\nTOPOLOGY\tSITE\tPLACEMENT\tTASKS")
-	}
-	for _, p := range r.Parts {
-		if p.Placement = cmp.Or(p.Placement, "-"); p.Stale {
-			p.Placement += " (stale)"
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, countsText(p.Tasks)+copiesText(p))
-	}
-	return table.Flush()
-}
-
-// copiesText tells of the keyed states that a site keeps for others, and of a slide that waits for some.
-func copiesText(p span.Part) (text string) {
-	whole, behind, why := 0, time.Duration(0), ""
-	for _, c := range p.Copies {
-		if why = max(why, c.Why); c.Whole {
-			whole, behind = whole+1, max(behind, time.Duration(c.BehindMs)*time.Millisecond)
-		}
-	}
-	if len(p.Copies) > 0 {
-		text = fmt.Sprintf("; whole copies of the states of %d of %d tasks", whole, len(p.Copies))
-	}
-	if whole > 0 {
-		text += fmt.Sprintf(", in step %v ago", behind.Round(time.Second))
-	}
-	if why != "" {
-		text += fmt.Sprintf("; %q", why)
-	}
-	if p.Bringing {
-		text += "; a slide waits for its states"
-	}
-	return text
 }

@@ -6,21 +6,16 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/cli/multisite"
+	"github.com/gust-stream/gust/internal/termtext"
 )
-
-// slidePatience is how long the command waits for other sites to follow.
-const slidePatience = 2 * time.Minute
 
 func newSlide() *cobra.Command {
 	var s settings
@@ -36,7 +31,8 @@ func newSlide() *cobra.Command {
 			"  gust slide eu/words --from asia --to us",
 		Args: usage(cobra.RangeArgs(1, 2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if r.Topology = args[0]; len(args) == 2 {
+			r.Topology = args[0]
+			if len(args) == 2 {
 				r.Component = args[1]
 			}
 			if r.To == "" || r.Component == "" && r.From == "" || cmd.Flags().Changed("tasks") && r.Tasks < 1 {
@@ -82,7 +78,7 @@ func newSiteBalance() *cobra.Command {
 				advice.Slide.DryRun = dryRun
 				return slide(cmd, conf, *advice.Slide, s.json)
 			case s.json:
-				return printJSON(cmd.OutOrStdout(), advice)
+				return termtext.PrintJSON(cmd.OutOrStdout(), advice)
 			}
 			fmt.Fprintln(cmd.OutOrStdout(), "nothing moves:", report.Advice.Why)
 			return nil
@@ -95,7 +91,7 @@ func newSiteBalance() *cobra.Command {
 }
 
 func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) error {
-	nimbus, err := dialNimbusFor(cmd.Context(), conf, 2*slidePatience) // it waits for the target too
+	nimbus, err := dialNimbusFor(cmd.Context(), conf, 2*multisite.FollowTimeout) // Nimbus also waits for the target site
 	if err != nil {
 		return err
 	}
@@ -104,7 +100,7 @@ func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) erro
 	switch {
 	case err != nil:
 	case asJSON:
-		err = printJSON(cmd.OutOrStdout(), slid)
+		err = termtext.PrintJSON(cmd.OutOrStdout(), slid)
 	case r.DryRun:
 		fmt.Fprintln(cmd.OutOrStdout(), "dry run:", slid.Placement.Why)
 	default:
@@ -113,75 +109,5 @@ func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) erro
 	if err != nil || r.DryRun {
 		return err
 	}
-	if slid.Placement.Bringing != nil {
-		if slid.Placement, err = awaitStates(cmd.Context(), conf, slid); err != nil {
-			return err
-		}
-	}
-	if err := awaitFollowers(cmd.Context(), conf, slid); err != nil {
-		return fmt.Errorf("the slide stands and tuples wait for it (see gust site ls, or slide back), but %w", err)
-	}
-	return nil
-}
-
-// awaitStates gives the placement that an announced slide has led to.
-func awaitStates(ctx context.Context, conf config.Conf, slid span.Slid) (span.Placement, error) {
-	announced, next := slid.Placement, slid.Placement.Final()
-	for {
-		report, err := siteReport(ctx, conf)
-		if err != nil {
-			return next, err
-		}
-		own, held := ownPart(report, slid.ID)
-		switch {
-		case report.Stale:
-			return next, errors.New("this site's gateway is silent; it goes on with the slide when it is back, see gust events")
-		case !held:
-			return next, fmt.Errorf("topology %s has ended", slid.ID)
-		case own.Brought == announced.Version():
-			_, err := fmt.Sscanf(own.Placement, "%d.%d", &next.Term, &next.Number)
-			return next, err
-		case own.Placement != announced.Version() && own.Copied != announced.Version() && announced.ReachedBy(own.Placement):
-			return next, fmt.Errorf("the slide did not come to pass: %s", own.Why)
-		}
-		if err := clock.Wait(ctx, time.Second/2); err != nil {
-			return next, fmt.Errorf("the slide goes on, see gust events: %w", err)
-		}
-	}
-}
-
-func ownPart(report cluster.SiteReport, id string) (span.Part, bool) {
-	for _, p := range report.Parts {
-		if p.Topology == id && p.Site == report.Site {
-			return p, true
-		}
-	}
-	return span.Part{}, false
-}
-
-func awaitFollowers(ctx context.Context, conf config.Conf, slid span.Slid) error {
-	for asked := time.Now(); ; {
-		report, err := siteReport(ctx, conf)
-		if err != nil {
-			return err
-		}
-		if report.Stale {
-			return errors.New("this site's gateway is silent")
-		}
-		var late []string
-		for _, p := range report.Parts {
-			if p.Topology != slid.ID || p.Stale || slid.Placement.ReachedBy(p.Placement) || p.Placement == "" && len(p.Tasks) == 0 {
-				continue
-			}
-			if late = append(late, p.Site); p.Refused != "" && slid.Placement.Runs(p.Site) {
-				return fmt.Errorf("site %s refuses: %q", p.Site, p.Refused)
-			}
-		}
-		if late == nil {
-			return nil
-		}
-		if time.Since(asked) > slidePatience || clock.Wait(ctx, time.Second) != nil {
-			return fmt.Errorf("%s did not follow yet", strings.Join(late, ", "))
-		}
-	}
+	return multisite.AwaitSlide(cmd.Context(), slid, func(ctx context.Context) (cluster.SiteReport, error) { return siteReport(ctx, conf) })
 }

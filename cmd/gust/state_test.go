@@ -13,6 +13,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/cli/statectl"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/stateapi/wire"
@@ -44,14 +45,14 @@ func keepStates(t *testing.T, dir string) (stop func()) {
 }
 
 // openState opens a state and writes a value; the state stays open until the returned connection is closed.
-func openState(t *testing.T, dir string, task int32) *stateClient {
+func openState(t *testing.T, dir string, task int32) *statectl.Client {
 	t.Helper()
-	kept := make(chan *stateClient, 1)
+	kept := make(chan *statectl.Client, 1)
 	s := stateSettings{dir: dir}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		done <- s.with(ctx, func(c *stateClient) error {
+		done <- s.with(ctx, func(c *statectl.Client) error {
 			kept <- c
 			<-ctx.Done()
 			return nil
@@ -64,7 +65,7 @@ func openState(t *testing.T, dir string, task int32) *stateClient {
 		}
 	})
 	c := <-kept
-	f, err := c.ask(wire.Open, func(b *wire.Builder) {
+	f, err := c.Ask(wire.Open, func(b *wire.Builder) {
 		(&wire.OpenRequest{Definition: stateapi.Definition{
 			Name:  stateapi.Name{Topology: "words", Owner: "ann", Component: "count", Task: task},
 			Tasks: 4, Shards: 32, Encoder: "bytes",
@@ -76,7 +77,7 @@ func openState(t *testing.T, dir string, task int32) *stateClient {
 	session := wire.ReadOpened(f).Session
 	var batch stateapi.Batch
 	batch.Put([]byte("key"), []byte("value"))
-	if _, err := c.ask(wire.Write, func(b *wire.Builder) {
+	if _, err := c.Ask(wire.Write, func(b *wire.Builder) {
 		b.U64(session)
 		b.Bytes(batch.Bytes())
 	}); err != nil {
@@ -107,7 +108,7 @@ func TestPeopleLookAfterStates(t *testing.T) {
 	defer func() { stop() }()
 	open := openState(t, dir, 2)
 
-	var tasks []stateTask
+	var tasks []statectl.Task
 	text, err := runState(t, "ls", "--json", "--dir", dir)
 	if err == nil {
 		err = json.Unmarshal([]byte(text), &tasks)
@@ -131,7 +132,7 @@ func TestPeopleLookAfterStates(t *testing.T) {
 	if text, err = runState(t, "rm", "words", "--force", "--dir", dir, "--json"); err != nil || !strings.Contains(text, `"removed": 2`) {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	if _, err := open.ask(wire.Commit, nil); err == nil {
+	if _, err := open.Ask(wire.Commit, nil); err == nil {
 		t.Fatal("a removed state is open")
 	}
 	if _, err = runState(t, "show", "words", "--dir", dir); err == nil || !strings.Contains(err.Error(), "no such state") {
@@ -148,7 +149,7 @@ func TestAFlippedByteIsNamed(t *testing.T) {
 	stop = keepStates(t, dir)
 	defer func() { stop() }()
 	s := stateSettings{dir: dir}
-	if err := s.with(t.Context(), func(c *stateClient) error { _, err := c.ask(wire.Snapshot, nil); return err }); err != nil {
+	if err := s.with(t.Context(), func(c *statectl.Client) error { _, err := c.Ask(wire.Snapshot, nil); return err }); err != nil {
 		t.Fatal(err)
 	}
 	flipped := 0

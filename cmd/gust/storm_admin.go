@@ -16,7 +16,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormcli/admin"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -132,13 +134,13 @@ func removeCorrupt(ctx context.Context, repair admin.Repair, conf config.Conf, h
 	// The blobs of another cluster's Nimbus say nothing about this cluster's topologies.
 	summary, err := nimbus.GetLeader(ctx)
 	if err != nil {
-		return nil, explain(err)
+		return nil, stormcli.Explain(err)
 	}
 	if address := fmt.Sprintf("%s:%d", summary.Host, summary.Port); elected != address && !strings.HasPrefix(elected, address+":") {
 		return nil, fmt.Errorf("ZooKeeper names %s as the leader, but %s leads to %s", elected, config.NimbusSeeds, address)
 	}
 	found, err := repair.ThroughNimbus(ctx, nimbus)
-	return found, explain(err)
+	return found, stormcli.Explain(err)
 }
 
 func newAdminCreds() *cobra.Command {
@@ -180,7 +182,7 @@ func newAdminPrint(use, short string, read func(context.Context, *cluster.State,
 				if err != nil {
 					return err
 				}
-				return printJSON(cmd.OutOrStdout(), found)
+				return termtext.PrintJSON(cmd.OutOrStdout(), found)
 			})
 		},
 	}
@@ -206,7 +208,7 @@ func newPrintTopo() *cobra.Command {
 				}
 				found[arg] = admin.Plain(topology)
 			}
-			return printJSON(cmd.OutOrStdout(), found)
+			return termtext.PrintJSON(cmd.OutOrStdout(), found)
 		},
 	}
 	s.register(cmd)

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormcli/blobs"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -53,7 +54,7 @@ func (s *settings) withBlobs(cmd *cobra.Command, key string, do func(blobs.Clien
 		return err
 	}
 	defer hangUp(nimbus)
-	return explain(blobs.Explain(key, do(blobs.Client{Nimbus: nimbus, Progress: cmd.ErrOrStderr()})))
+	return stormcli.Explain(blobs.Explain(key, do(blobs.Client{Nimbus: nimbus, Progress: cmd.ErrOrStderr()})))
 }
 
 // fileFlag adds -f, which Storm's script spells --FILE for some subcommands.
@@ -92,7 +93,7 @@ func newBlobList() *cobra.Command {
 					fmt.Fprintln(cmd.ErrOrStderr(), message)
 				}
 				if s.json {
-					return printJSON(cmd.OutOrStdout(), infos)
+					return termtext.PrintJSON(cmd.OutOrStdout(), infos)
 				}
 				for _, info := range infos {
 					fmt.Fprintf(cmd.OutOrStdout(), "%s %d [%s]\n", info.Key, info.Version, strings.Join(info.ACL, ", "))

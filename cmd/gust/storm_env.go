@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/internal/termtext"
 )
 
 // clientClasspath is the class path of Storm's client: the JARs of the home in a fixed order, then extra.
@@ -68,7 +70,7 @@ func newVersion() *cobra.Command {
 			}
 			gust := thisBuild()
 			if s.json {
-				return printJSON(cmd.OutOrStdout(), map[string]string{
+				return termtext.PrintJSON(cmd.OutOrStdout(), map[string]string{
 					"gust": gust.version, "commit": gust.commit, "storm": sources.StormVersion, "stormHome": sources.StormHome,
 				})
 			}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -42,7 +43,7 @@ func newShell() *cobra.Command {
 			var location string
 			err = s.ask(cmd.Context(), func(n *leader.Nimbus) (err error) {
 				if summary, err = n.GetLeader(cmd.Context()); err == nil {
-					location, err = upload(cmd.Context(), n, jar, cmd.ErrOrStderr())
+					location, err = submit.Upload(cmd.Context(), n, jar, cmd.ErrOrStderr())
 				}
 				return err
 			})
@@ -65,15 +66,15 @@ func packResources(cmd *cobra.Command, dir string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	var content packed
+	var content submit.Packed
 	if err = os.Remove(jar.Name()); err == nil {
-		content, err = (&described{dir: dir}).pack(jar)
+		content, err = (&submit.Topology{Dir: dir}).Pack(jar)
 	}
 	if err != nil {
 		_ = jar.Close() // it is given up
 		return nil, err
 	}
-	for _, warning := range content.warnings {
+	for _, warning := range content.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 	}
 	return jar, nil

@@ -16,31 +16,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
-
-// explain puts the text of Nimbus's own exceptions in place of the generated one.
-func explain(err error) error {
-	var (
-		notAlive *storm.NotAliveException
-		alive    *storm.AlreadyAliveException
-		invalid  *storm.InvalidTopologyException
-		denied   *storm.AuthorizationException
-	)
-	switch {
-	case errors.As(err, &notAlive):
-		return errors.New(notAlive.Msg)
-	case errors.As(err, &alive):
-		return errors.New(alive.Msg)
-	case errors.As(err, &invalid):
-		return errors.New(invalid.Msg)
-	case errors.As(err, &denied):
-		return errors.New(denied.Msg)
-	default:
-		return err
-	}
-}
 
 func newList() *cobra.Command {
 	var s settings
@@ -59,7 +38,7 @@ func newList() *cobra.Command {
 				return err
 			}
 			if s.json {
-				return printJSON(cmd.OutOrStdout(), topologies)
+				return termtext.PrintJSON(cmd.OutOrStdout(), topologies)
 			}
 			if len(topologies) == 0 {
 				_, err := fmt.Fprintln(cmd.OutOrStdout(), "No topologies running.")
@@ -167,9 +146,9 @@ func (s *settings) each(cmd *cobra.Command, names []string, done string, ignore 
 			case err == nil:
 				err = s.tell(cmd, done+": "+name, outcome{Topology: name, Did: cmd.Name()})
 			case ignore && s.json:
-				err = printJSON(cmd.OutOrStdout(), outcome{Topology: name, Error: explain(err).Error()})
+				err = termtext.PrintJSON(cmd.OutOrStdout(), outcome{Topology: name, Error: stormcli.Explain(err).Error()})
 			case ignore:
-				_, err = fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", name, explain(err))
+				_, err = fmt.Fprintf(cmd.ErrOrStderr(), "%s: %v\n", name, stormcli.Explain(err))
 			}
 			if err != nil {
 				return err
@@ -201,7 +180,7 @@ func newGetErrors() *cobra.Command {
 			case err != nil:
 				return err
 			case info == nil:
-				return printJSON(cmd.OutOrStdout(), map[string]string{"Failure": "no topology of the name " + args[0] + " is alive"})
+				return termtext.PrintJSON(cmd.OutOrStdout(), map[string]string{"Failure": "no topology of the name " + args[0] + " is alive"})
 			}
 			found := map[string]string{}
 			for component, errs := range info.Errors {
@@ -209,7 +188,7 @@ func newGetErrors() *cobra.Command {
 					found[component] = strings.TrimSpace(errs[0].Error)
 				}
 			}
-			return printJSON(cmd.OutOrStdout(), map[string]any{"Topology Name": info.Name, "Comp-Errors": found})
+			return termtext.PrintJSON(cmd.OutOrStdout(), map[string]any{"Topology Name": info.Name, "Comp-Errors": found})
 		},
 	}
 	s.register(cmd)

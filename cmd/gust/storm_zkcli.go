@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormcli/admin"
 	"github.com/gust-stream/gust/internal/stormcli/zkshell"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -136,7 +137,7 @@ func heartbeatsCommand(name, short, example string, do func(*settings, *cobra.Co
 func (s *settings) listHeartbeats(cmd *cobra.Command, shell *zkshell.Shell, path string) error {
 	names, err := shell.Children(path)
 	if err == nil && s.json {
-		return printJSON(cmd.OutOrStdout(), append([]string{}, names...))
+		return termtext.PrintJSON(cmd.OutOrStdout(), append([]string{}, names...))
 	}
 	for _, name := range names {
 		fmt.Fprintln(cmd.OutOrStdout(), name)
@@ -156,5 +157,5 @@ func (s *settings) getHeartbeat(cmd *cobra.Command, shell *zkshell.Shell, path s
 	if err := cluster.Decode(cmd.Context(), data, beat); err != nil {
 		return fmt.Errorf("the node is not a heartbeat: %w", err)
 	}
-	return printJSON(cmd.OutOrStdout(), admin.Plain(beat))
+	return termtext.PrintJSON(cmd.OutOrStdout(), admin.Plain(beat))
 }

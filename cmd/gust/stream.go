@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/termtext"
 )
 
 func newStream() *cobra.Command {
@@ -73,7 +74,7 @@ func (c streamCall) did(err error, what, name string) error {
 	case err != nil:
 		return err
 	case c.json:
-		return printJSON(c.OutOrStdout(), map[string]string{"stream": name, "done": what})
+		return termtext.PrintJSON(c.OutOrStdout(), map[string]string{"stream": name, "done": what})
 	}
 	_, err = fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", name, what)
 	return err

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/federation/stream/query"
+	"github.com/gust-stream/gust/internal/termtext"
 )
 
 func newStreamList() *cobra.Command {
@@ -29,7 +30,7 @@ func newStreamList() *cobra.Command {
 		case err != nil:
 			return err
 		case c.json:
-			return printJSON(c.OutOrStdout(), streams)
+			return termtext.PrintJSON(c.OutOrStdout(), streams)
 		}
 		return printStreams(c.OutOrStdout(), streams)
 	})
@@ -53,7 +54,7 @@ func printStreams(out io.Writer, streams []query.Status) error {
 			if !g.Holds(time.Now()) {
 				until = "ended"
 			} else if g.Until != 0 {
-				until = timeText(g.Until)
+				until = termtext.Time(g.Until)
 			}
 			printCells(&grants, s.Name, g.Site, rate, until, cmp.Or(strings.Join(g.Fields, ","), "all"))
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/federation/stream"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/multilang/component"
 )
 
@@ -56,7 +57,7 @@ func newStreamPublish() *cobra.Command {
 		case err != nil:
 			return fmt.Errorf("%w; rows published: %d", err, n)
 		case c.json:
-			return printJSON(c.OutOrStdout(), map[string]any{"stream": args[0], "published": n})
+			return termtext.PrintJSON(c.OutOrStdout(), map[string]any{"stream": args[0], "published": n})
 		}
 		return c.did(nil, fmt.Sprint(n, " published"), args[0])
 	})

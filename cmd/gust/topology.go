@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -16,6 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/internal/cli/top"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/ui/kafka"
@@ -42,11 +43,9 @@ func newTopology() *cobra.Command {
 					return s.printLags(cmd, n, f.ID)
 				}
 				if s.json {
-					return printJSON(cmd.OutOrStdout(), f)
+					return termtext.PrintJSON(cmd.OutOrStdout(), f)
 				}
-				return printLines(cmd.OutOrStdout(), paragraphs(
-					topologyLines(&f.Topology), problemLines(f.Problems), componentTable(f.Components), edgeTable(f.Edges), slotTable(f.Slots), faultLines(f.Components),
-				))
+				return top.PrintTopology(cmd.OutOrStdout(), &f)
 			})
 		},
 	}
@@ -77,7 +76,7 @@ func (s *settings) printLags(cmd *cobra.Command, n *leader.Nimbus, id string) er
 	for _, spout := range slices.Sorted(maps.Keys(lags)) {
 		lag := lags[spout]
 		if lag.Error != "" {
-			faults = append(faults, errors.New(linef("spout %s: %s", spout, lag.Error)))
+			faults = append(faults, errors.New(termtext.Linef("spout %s: %s", spout, lag.Error)))
 		}
 		for _, topic := range slices.Sorted(maps.Keys(lag.Result)) {
 			for _, number := range slices.Sorted(maps.Keys(lag.Result[topic])) {
@@ -86,30 +85,14 @@ func (s *settings) printLags(cmd *cobra.Command, n *leader.Nimbus, id string) er
 			}
 		}
 	}
-	lines := tableOf("SPOUT\tTOPIC\tPARTITION\tLATEST\tCOMMITTED\tLAG", rows, func(row *[]string) []string { return *row })
+	lines := termtext.Table("SPOUT\tTOPIC\tPARTITION\tLATEST\tCOMMITTED\tLAG", rows, func(row *[]string) []string { return *row })
 	switch {
 	case s.json:
-		err = printJSON(cmd.OutOrStdout(), lags)
+		err = termtext.PrintJSON(cmd.OutOrStdout(), lags)
 	case len(lines) > 0:
-		err = printLines(cmd.OutOrStdout(), lines)
+		err = termtext.PrintLines(cmd.OutOrStdout(), lines)
 	case len(faults) == 0:
-		err = printLines(cmd.OutOrStdout(), []string{"It has no Kafka spout whose topics exist."})
+		err = termtext.PrintLines(cmd.OutOrStdout(), []string{"It has no Kafka spout whose topics exist."})
 	}
 	return errors.Join(append(faults, err)...)
-}
-
-// paragraphs puts an empty line between those that have lines.
-func paragraphs(all ...[]string) (lines []string) {
-	for _, p := range all {
-		if len(p) > 0 && len(lines) > 0 {
-			lines = append(lines, "")
-		}
-		lines = slices.Concat(lines, p)
-	}
-	return lines
-}
-
-func printLines(out io.Writer, lines []string) error {
-	_, err := fmt.Fprintln(out, strings.Join(lines, "\n"))
-	return err
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package main
+package submit
 
 import (
 	"archive/zip"
@@ -33,7 +33,7 @@ func TestResourcesWithLinksAndOddNames(t *testing.T) {
 	}
 	var jar bytes.Buffer
 	errs = append(errs, syscall.Mkfifo(in("resources/pipe"), 0o600))
-	done, err := (&described{dir: in("resources")}).pack(&jar)
+	done, err := (&Topology{Dir: in("resources")}).Pack(&jar)
 	z, err2 := zip.NewReader(bytes.NewReader(jar.Bytes()), int64(jar.Len()))
 	if err := errors.Join(append(errs, err, err2)...); err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestResourcesWithLinksAndOddNames(t *testing.T) {
 		in("resources/.#open.py") + " is left out of the resources: it is a link to a file that does not exist",
 		in("resources/loop") + " is left out of the resources: it leads back to a directory that contains it",
 		in("resources/pipe") + " is left out of the resources: it is a socket, a pipe or a device",
-	}, done.warnings); diff != "" {
+	}, done.Warnings); diff != "" {
 		t.Error(diff)
 	}
 }

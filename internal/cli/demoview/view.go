@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file draws the demo: top words and their rates, and what Nimbus says of the topology and its workers.
+// This file draws the demo.
 
-package main
+package demoview
 
 import (
 	"bufio"
@@ -20,37 +20,47 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // topWords is how many words are shown.
 const topWords = 10
 
-type demoView struct {
+// Demo describes the topology to show.
+type Demo struct {
+	// Name is the topology's name. Counts is the directory in which its tasks write their counts.
+	Name, Counts string
+	// NimbusPort is shown to the user, and Dial connects to that Nimbus.
+	NimbusPort int64
+	Dial       func(context.Context) (*leader.Nimbus, error)
+}
+
+// View draws one demo.
+type View struct {
 	out     io.Writer
-	conf    config.Conf
-	counts  string // folder of the tasks' counts
+	demo    Demo
 	started time.Time
-	screen  bool // a terminal is drawn over, anything else gets one picture after the other
+	screen  bool // the output is a terminal, so each frame replaces the previous one
 	before  map[string]int64
 	at      time.Time
 	// firstAck is the time from the start of the daemons to the first acked tuple, 0 until then.
 	firstAck time.Duration
 }
 
-func newDemoView(out io.Writer, conf config.Conf, counts string) *demoView {
+// New returns a view that writes to out.
+func New(out io.Writer, demo Demo) *View {
 	file, ok := out.(*os.File)
 	screen := false
 	if ok {
 		info, err := file.Stat()
 		screen = err == nil && info.Mode()&os.ModeCharDevice != 0
 	}
-	return &demoView{out: out, conf: conf, counts: counts, started: time.Now(), screen: screen}
+	return &View{out: out, demo: demo, started: time.Now(), screen: screen}
 }
 
-// run draws until ctx ends: each second on a terminal, each five seconds elsewhere, and at once when the first tuple is acked.
-func (v *demoView) run(ctx context.Context, began time.Time) error {
+// Run draws until ctx ends: each second on a terminal, each five seconds elsewhere, and at once when the first tuple is acked.
+func (v *View) Run(ctx context.Context, began time.Time) error {
 	pause := 5 * time.Second
 	if v.screen {
 		pause = time.Second
@@ -60,16 +70,17 @@ func (v *demoView) run(ctx context.Context, began time.Time) error {
 	defer poll.Stop()
 	for due := true; ; {
 		if due {
-			if err := v.draw(ctx); err != nil {
-				return told(ctx, err)
+			if err := v.draw(ctx); err != nil && ctx.Err() == nil {
+				return err
 			}
 		}
 		select {
 		case <-ticker.C:
 			due = true
 		case <-poll.C:
-			_, err := os.Stat(filepath.Join(v.counts, "acked")) // the built-in spout creates it
-			if due = err == nil; due {
+			_, err := os.Stat(filepath.Join(v.demo.Counts, "acked")) // the built-in spout creates it
+			due = err == nil
+			if due {
 				v.firstAck = time.Since(began)
 				poll.Stop()
 			}
@@ -79,12 +90,12 @@ func (v *demoView) run(ctx context.Context, began time.Time) error {
 	}
 }
 
-func (v *demoView) draw(ctx context.Context) error {
+func (v *View) draw(ctx context.Context) error {
 	info, err := v.topology(ctx)
 	if err != nil {
 		return err
 	}
-	counts, err := readCounts(v.counts)
+	counts, err := readCounts(v.demo.Counts)
 	if err != nil {
 		return err
 	}
@@ -99,20 +110,20 @@ func (v *demoView) draw(ctx context.Context) error {
 	}
 	writeTopology(&page, info)
 	v.writeWords(&page, counts, now)
-	fmt.Fprintf(&page, "\nFrom another terminal: gust storm list -c nimbus.thrift.port=%d\n\n", v.conf.Int(config.NimbusThriftPort, 0))
+	fmt.Fprintf(&page, "\nFrom another terminal: gust storm list -c nimbus.thrift.port=%d\n\n", v.demo.NimbusPort)
 	v.before, v.at = counts, now
 	_, err = io.WriteString(v.out, page.String())
 	return err
 }
 
-func (v *demoView) topology(ctx context.Context) (*storm.TopologyInfo, error) {
-	nimbus, err := dialNimbus(ctx, v.conf)
+func (v *View) topology(ctx context.Context) (*storm.TopologyInfo, error) {
+	nimbus, err := v.demo.Dial(ctx)
 	if err != nil {
 		return nil, err
 	}
-	defer hangUp(nimbus)
+	defer nimbus.Close() //nolint:errcheck // the answer has been read
 	one := storm.NumErrorsChoice_ONE
-	return nimbus.GetTopologyInfoByNameWithOpts(ctx, demoName, &storm.GetInfoOptions{NumErrChoice: &one})
+	return nimbus.GetTopologyInfoByNameWithOpts(ctx, v.demo.Name, &storm.GetInfoOptions{NumErrChoice: &one})
 }
 
 // writeTopology shows the state of the topology and, for each worker, its tasks.
@@ -135,7 +146,7 @@ func writeTopology(page *strings.Builder, info *storm.TopologyInfo) {
 	}
 }
 
-func (v *demoView) writeWords(page *strings.Builder, counts map[string]int64, now time.Time) {
+func (v *View) writeWords(page *strings.Builder, counts map[string]int64, now time.Time) {
 	if len(counts) == 0 {
 		page.WriteString("\nno counts yet: the Java worker is starting\n")
 		return

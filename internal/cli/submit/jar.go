@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file packs the resources of a topology as a JAR does.
+// This file packs the resources of a topology into a JAR.
 
-package main
+package submit
 
 import (
 	"archive/zip"
@@ -18,29 +18,29 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// packed is what went into a JAR.
-type packed struct {
+// Packed summarizes the contents of a JAR.
+type Packed struct {
 	Files int   `json:"files"`
 	Bytes int64 `json:"bytes"`
-	// warnings name what was left out.
-	warnings []string
+	// Warnings name the files that were left out.
+	Warnings []string `json:"-"`
 }
 
-// pack writes a JAR with all of the topology's resources.
-func (d *described) pack(out io.Writer) (packed, error) {
+// Pack writes a JAR with all of the topology's resources.
+func (d *Topology) Pack(out io.Writer) (Packed, error) {
 	p := &packer{zip: zip.NewWriter(out), names: map[string]bool{}}
 	if err := d.packAll(p); err != nil {
-		return packed{}, fmt.Errorf("pack the resources: %w", err)
+		return Packed{}, fmt.Errorf("pack the resources: %w", err)
 	}
 	if err := p.zip.Close(); err != nil {
-		return packed{}, fmt.Errorf("pack the resources: %w", err)
+		return Packed{}, fmt.Errorf("pack the resources: %w", err)
 	}
-	return p.packed, nil
+	return p.Packed, nil
 }
 
-func (d *described) packAll(p *packer) error {
+func (d *Topology) packAll(p *packer) error {
 	if d.binary != "" {
-		name := d.conf.String(config.GustTopologyGoBinary, "")
+		name := d.Conf.String(config.GustTopologyGoBinary, "")
 		if !fs.ValidPath(name) || name == "." {
 			return fmt.Errorf("%s is %q, but it must be the binary's name below resources", config.GustTopologyGoBinary, name)
 		}
@@ -54,19 +54,19 @@ func (d *described) packAll(p *packer) error {
 			return err
 		}
 	}
-	if d.dir == "" {
+	if d.Dir == "" {
 		if p.Files == 0 { // Storm's supervisor wants a file with an entry
 			_, err := p.zip.Create("resources/")
 			return err
 		}
 		return nil
 	}
-	return p.directory(d.dir, "", nil)
+	return p.directory(d.Dir, "", nil)
 }
 
 // packer adds files below resources/.
 type packer struct {
-	packed
+	Packed
 
 	zip   *zip.Writer
 	names map[string]bool

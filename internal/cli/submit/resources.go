@@ -2,7 +2,7 @@
 
 // This file walks the directory of a topology's resources.
 
-package main
+package submit
 
 import (
 	"errors"
@@ -61,5 +61,5 @@ func (p *packer) entry(file, name string, parents []fs.FileInfo) error {
 }
 
 func (p *packer) leaveOut(file, why string) {
-	p.warnings = append(p.warnings, fmt.Sprintf("%s is left out of the resources: %s", file, why))
+	p.Warnings = append(p.Warnings, fmt.Sprintf("%s is left out of the resources: %s", file, why))
 }

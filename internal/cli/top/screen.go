@@ -1,47 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is what "gust top" shows, and what keys do to that. It touches neither the terminal nor Nimbus.
+// This file holds the state of the view, and changes it as keys are pressed. It does no I/O.
 
-package main
+package top
 
 import (
 	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// topPlace is where the user is: at the site, in a topology (by id), or in a component of that.
-type topPlace struct{ topology, component string }
+// place is what the user is looking at: the cluster, a topology (by its id), or one of that topology's components.
+type place struct{ topology, component string }
 
-// topData is what Nimbus said for a place.
-type topData struct {
-	of       topPlace
+// snapshot is Nimbus's answer for one place.
+type snapshot struct {
+	of       place
 	overview monitor.Overview
 	flow     monitor.Flow
 	history  monitor.History
 	err      error
 }
 
-// topScreen is the state of the view.
-type topScreen struct {
-	at topPlace
-	// data is the last that came without an error, and fault why none came since.
-	data  topData
+// screen is the state of the view.
+type screen struct {
+	at place
+	// data is the last successful answer. fault is the error of the latest query, if it failed.
+	data  snapshot
 	fault error
-	// problems says that they are shown in full, in place of the table.
+	// problems is set while the problems are shown in full instead of the table.
 	problems bool
-	// order is the place in topOrders.
+	// order is an index into sortOrders.
 	order int
-	// chosen is the id of the row under the cursor, first the number of the first row that is shown, room how many are.
+	// chosen is the id of the row under the cursor, first is the index of the first visible row, and room is how many rows fit.
 	chosen      string
 	first, room int
 }
 
-func topOrders() []string { return []string{"name", "emitted", "failed", "latency", "capacity"} }
+func sortOrders() []string { return []string{"name", "emitted", "failed", "latency", "capacity"} }
 
-// sortedBy sorts a copy by one of topOrders, the highest first; the first is Nimbus's own.
+// sortedBy returns the items in descending order of one of sortOrders. Order 0 keeps the order in which Nimbus sent them.
 func sortedBy[T any](items []T, order int, rates func(T) monitor.Rates) []T {
 	key := func(item T) float64 {
 		r := rates(item)
@@ -50,29 +51,30 @@ func sortedBy[T any](items []T, order int, rates func(T) monitor.Rates) []T {
 	return slices.SortedStableFunc(slices.Values(items), func(a, b T) int { return cmp.Compare(key(b), key(a)) })
 }
 
-func (s *topScreen) take(d *topData) {
+func (s *screen) take(d *snapshot) {
 	if d.of != s.at {
 		return
 	}
-	if s.fault = d.err; d.err == nil {
+	s.fault = d.err
+	if d.err == nil {
 		s.data = *d
 	}
 }
 
-// topPage is lines that stay and rows that scroll. A table's rows have ids, and its head is the last line that stays.
-type topPage struct{ head, rows, ids []string }
+// page consists of fixed lines and of rows that scroll. If the rows are a table, they have ids, and the last fixed line is its header.
+type page struct{ head, rows, ids []string }
 
-func (p topPage) withTable(table []string) topPage {
+func (p page) withTable(table []string) page {
 	if len(table) > 0 {
 		p.head, p.rows = append(p.head, "", table[0]), table[1:]
 	}
 	return p
 }
 
-func (s *topScreen) page(width, height int) (p topPage) {
+func (s *screen) page(width, height int) (p page) {
 	d := &s.data
 	if d.overview.Time == 0 || d.of != s.at {
-		return topPage{head: []string{"asking Nimbus ..."}}
+		return page{head: []string{"asking Nimbus ..."}}
 	}
 	p.head = []string{siteLine(&d.overview)}
 	problems := d.overview.Problems
@@ -81,17 +83,18 @@ func (s *topScreen) page(width, height int) (p topPage) {
 	}
 	switch {
 	case s.problems && len(problems) == 0:
-		return topPage{head: append(p.head, "", "Nothing is wrong.")}
+		return page{head: append(p.head, "", "Nothing is wrong.")}
 	case s.problems:
-		return topPage{head: append(p.head, ""), rows: wrapped(problemLines(problems), width)}
+		return page{head: append(p.head, ""), rows: wrapped(problemLines(problems), width)}
 	case s.at.component != "":
-		return topPage{head: append(p.head, ""), rows: componentLines(d, width)}
+		return page{head: append(p.head, ""), rows: componentLines(d, width)}
 	}
 	var worst []string
 	for i := range problems[:min(len(problems), height/5)] {
 		worst = append(worst, problemLine(&problems[i]))
 	}
-	if p.head = paragraphs(p.head, worst); s.at.topology == "" {
+	p.head = termtext.Paragraphs(p.head, worst)
+	if s.at.topology == "" {
 		topologies := sortedBy(d.overview.Topologies, s.order, func(t monitor.Topology) monitor.Rates { return t.Rates })
 		for i := range topologies {
 			p.ids = append(p.ids, topologies[i].ID)
@@ -99,7 +102,7 @@ func (s *topScreen) page(width, height int) (p topPage) {
 		return p.withTable(topologyTable(topologies))
 	}
 	if height >= 24 {
-		p.head = paragraphs(p.head, sparkLines(&d.history, width))
+		p.head = termtext.Paragraphs(p.head, sparkLines(&d.history, width))
 	}
 	components := sortedBy(d.flow.Components, s.order, func(c monitor.Component) monitor.Rates { return c.Rates })
 	for i := range components {
@@ -108,10 +111,10 @@ func (s *topScreen) page(width, height int) (p topPage) {
 	return p.withTable(componentTable(components))
 }
 
-func componentLines(d *topData, width int) []string {
+func componentLines(d *snapshot, width int) []string {
 	id, f := d.of.component, &d.flow
 	own := slices.DeleteFunc(slices.Clone(f.Components), func(c monitor.Component) bool { return c.ID != id })
-	return paragraphs(componentTable(own),
+	return termtext.Paragraphs(componentTable(own),
 		wrapped(problemLines(slices.DeleteFunc(slices.Clone(f.Problems), func(p monitor.Problem) bool { return p.Component != id })), width),
 		sparkLines(&d.history, width),
 		edgeTable(slices.DeleteFunc(slices.Clone(f.Edges), func(e monitor.Edge) bool { return e.From != id && e.To != id })),
@@ -135,12 +138,12 @@ func wrapped(lines []string, width int) (out []string) {
 	return out
 }
 
-// draw gives the lines of a terminal, with the sequences for their looks.
-func (s *topScreen) draw(width, height int, colours bool) []string {
+// draw returns the lines to show, including the escape sequences for the cursor and for colours.
+func (s *screen) draw(width, height int, colours bool) []string {
 	p := s.page(width, height)
 	if s.fault != nil {
 		why, _, _ := strings.Cut(s.fault.Error(), "\n")
-		p.head = append([]string{linef("CRITICAL  no news, asking on: %s", why)}, p.head...)
+		p.head = append([]string{termtext.Linef("CRITICAL  no news, asking on: %s", why)}, p.head...)
 	}
 	p.head = p.head[:min(len(p.head), max(height-2, 0))]
 	s.room = max(height-len(p.head)-1, 1)
@@ -152,7 +155,7 @@ func (s *topScreen) draw(width, height int, colours bool) []string {
 	s.first = max(0, min(s.first, len(p.rows)-s.room))
 	lines := make([]string, max(height, len(p.head)+s.room+1))
 	copy(lines[copy(lines, p.head):len(lines)-1], p.rows[s.first:])
-	lines[len(lines)-1] = "↑↓ choose  Enter open  Esc back  p problems  s sort: " + topOrders()[s.order] + "  q quit"
+	lines[len(lines)-1] = "↑↓ choose  Enter open  Esc back  p problems  s sort: " + sortOrders()[s.order] + "  q quit"
 	for i, line := range lines {
 		line = string([]rune(line)[:min(len([]rune(line)), width)])
 		switch {
@@ -168,8 +171,8 @@ func (s *topScreen) draw(width, height int, colours bool) []string {
 	return lines
 }
 
-// press takes a key by what the terminal sends for it, and says whether the view goes on.
-func (s *topScreen) press(key string, width, height int) bool {
+// press handles the byte sequence of one key, and returns false if the user quits.
+func (s *screen) press(key string, width, height int) bool {
 	const far = 1 << 20
 	steps := map[string]int{
 		"k": -1, "\x1b[A": -1, "j": 1, "\x1b[B": 1, "\x1b[5~": -s.room, "\x1b[6~": s.room, " ": s.room, "g": -far, "\x1b[H": -far, "G": far, "\x1b[F": far,
@@ -182,7 +185,7 @@ func (s *topScreen) press(key string, width, height int) bool {
 	case "p":
 		s.problems, s.first = !s.problems, 0
 	case "s":
-		s.order = (s.order + 1) % len(topOrders())
+		s.order = (s.order + 1) % len(sortOrders())
 	case "\r", "l", "\x1b[C":
 		if len(ids) > 0 && s.at.topology == "" {
 			s.at.topology, s.chosen, s.first = ids[cursor], "", 0
@@ -201,8 +204,9 @@ func (s *topScreen) press(key string, width, height int) bool {
 	return true
 }
 
-func (s *topScreen) back() {
-	switch s.first = 0; {
+func (s *screen) back() {
+	s.first = 0
+	switch {
 	case s.problems:
 		s.problems = false
 	case s.at.component != "":

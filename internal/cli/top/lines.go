@@ -1,63 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the lines that "gust top" and "gust topology" are made of. Names and errors are their topologies' own, so each line goes
-// through harmless.
+// This file formats Nimbus's answers. Names and errors come from topologies, so every line passes through termtext.Harmless.
 
-package main
+package top
 
 import (
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
-	"unicode"
 
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
 const ratesHead = "EMITTED/s\tACKED/s\tFAILED/s\tLATENCY\tCAPACITY"
 
-// harmless replaces what a terminal would obey and not show.
-func harmless(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case unicode.IsGraphic(r):
-			return r
-		case unicode.IsSpace(r):
-			return ' '
-		}
-		return '?'
-	}, text)
-}
-
-func linef(format string, args ...any) string { return harmless(fmt.Sprintf(format, args...)) }
-
-// tableOf has a head, whose cells are divided by tabs, and a line for each item; no line at all without items.
-func tableOf[T any](head string, items []T, cells func(*T) []string) []string {
-	if len(items) == 0 {
-		return nil
-	}
-	var text strings.Builder
-	table := tabwriter.NewWriter(&text, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(table, head)
-	for i := range items {
-		row := cells(&items[i])
-		for j := range row {
-			row[j] = harmless(row[j])
-		}
-		fmt.Fprintln(table, strings.Join(row, "\t"))
-	}
-	_ = table.Flush() // into memory
-	lines := strings.Split(strings.TrimSuffix(text.String(), "\n"), "\n")
-	for i := range lines {
-		lines[i] = strings.TrimRight(lines[i], " ")
-	}
-	return lines
-}
-
-// figure has three digits, or as many as it takes.
+// figure formats a number with three significant digits, or with all digits before the decimal point.
 func figure(x float64) string {
 	switch {
 	case x >= 999.5e3:
@@ -75,15 +36,15 @@ func rateCells(r monitor.Rates) []string {
 func secondsText(n int32) string { return (time.Duration(n) * time.Second).String() }
 
 func siteLine(o *monitor.Overview) string {
-	line := linef("%s, %d of %d slots used, topologies: %d, %s", plural(o.Supervisors, "supervisor"), o.UsedSlots, o.Slots, len(o.Topologies), plural(len(o.Problems), "problem"))
+	line := termtext.Linef("%s, %d of %d slots used, topologies: %d, %s", termtext.Plural(o.Supervisors, "supervisor"), o.UsedSlots, o.Slots, len(o.Topologies), termtext.Plural(len(o.Problems), "problem"))
 	if o.Site != "" {
-		return linef("site %s: %s", o.Site, line)
+		return termtext.Linef("site %s: %s", o.Site, line)
 	}
 	return line
 }
 
 func topologyTable(all []monitor.Topology) []string {
-	return tableOf("TOPOLOGY\tSTATUS\tUP\tWORKERS\t"+ratesHead, all, func(t *monitor.Topology) []string {
+	return termtext.Table("TOPOLOGY\tSTATUS\tUP\tWORKERS\t"+ratesHead, all, func(t *monitor.Topology) []string {
 		return append([]string{t.Name, t.Status, secondsText(t.Uptime), strconv.Itoa(t.Workers)}, rateCells(t.Rates)...)
 	})
 }
@@ -92,13 +53,13 @@ func topologyLines(t *monitor.Topology) []string {
 	rates := "no worker has told statistics yet"
 	if t.Time != 0 {
 		rates = fmt.Sprintf("%s emitted, %s acked and %s failed a second, complete latency %s ms (%s)",
-			figure(t.Emitted), figure(t.Acked), figure(t.Failed), figure(t.Latency), timeText(t.Time))
+			figure(t.Emitted), figure(t.Acked), figure(t.Failed), figure(t.Latency), termtext.Time(t.Time))
 	}
-	return []string{linef("%s (%s): %s for %s, %s, %s", t.Name, t.ID, t.Status, secondsText(t.Uptime), plural(t.Workers, "worker"), plural(t.Executors, "executor")), rates}
+	return []string{termtext.Linef("%s (%s): %s for %s, %s, %s", t.Name, t.ID, t.Status, secondsText(t.Uptime), termtext.Plural(t.Workers, "worker"), termtext.Plural(t.Executors, "executor")), rates}
 }
 
 func componentTable(all []monitor.Component) []string {
-	return tableOf("COMPONENT\tKIND\tEXECUTORS\t"+ratesHead+"\t", all, func(c *monitor.Component) []string {
+	return termtext.Table("COMPONENT\tKIND\tEXECUTORS\t"+ratesHead+"\t", all, func(c *monitor.Component) []string {
 		var notes []string
 		if len(c.Sites) > 0 {
 			notes = append(notes, "in "+strings.Join(c.Sites, ", "))
@@ -117,7 +78,7 @@ func componentTable(all []monitor.Component) []string {
 }
 
 func edgeTable(all []monitor.Edge) []string {
-	return tableOf("FROM\tTO\tSTREAM\tGROUPING\tTUPLES/s\tFAILED/s\t", all, func(e *monitor.Edge) []string {
+	return termtext.Table("FROM\tTO\tSTREAM\tGROUPING\tTUPLES/s\tFAILED/s\t", all, func(e *monitor.Edge) []string {
 		note := ""
 		if e.BackPressure {
 			note = "held up"
@@ -127,20 +88,20 @@ func edgeTable(all []monitor.Edge) []string {
 }
 
 func slotTable(all []monitor.Slot) []string {
-	return tableOf("WORKER\tUP\tEXECUTORS\tCOMPONENTS", all, func(s *monitor.Slot) []string {
+	return termtext.Table("WORKER\tUP\tEXECUTORS\tCOMPONENTS", all, func(s *monitor.Slot) []string {
 		name := strings.TrimPrefix(fmt.Sprintf("%s/%s:%d", s.Site, s.Host, s.Port), "/")
 		return []string{name, secondsText(s.Uptime), strconv.Itoa(s.Executors), strings.Join(s.Components, ", ")}
 	})
 }
 
-// faultLines has the first lines of each component's last error.
+// faultLines returns the first lines of each component's last error.
 func faultLines(all []monitor.Component) (lines []string) {
 	for i := range all {
 		if e := all[i].Error; e != nil {
-			lines = append(lines, linef("Last error of %s, on %s:%d at %s:", all[i].ID, e.Host, e.Port, timeText(e.Time)))
+			lines = append(lines, termtext.Linef("Last error of %s, on %s:%d at %s:", all[i].ID, e.Host, e.Port, termtext.Time(e.Time)))
 			text := strings.Split(strings.TrimSpace(e.Text), "\n")
 			for _, line := range text[:min(len(text), 5)] {
-				lines = append(lines, linef("    %s", line))
+				lines = append(lines, termtext.Linef("    %s", line))
 			}
 		}
 	}
@@ -152,12 +113,12 @@ func problemLine(p *monitor.Problem) string {
 	if p.Name != "" {
 		what = p.Name + ": " + what
 	}
-	return linef("%-8s  %s, since %s", strings.ToUpper(string(p.Severity)), what, timeText(p.Since))
+	return termtext.Linef("%-8s  %s, since %s", strings.ToUpper(string(p.Severity)), what, termtext.Time(p.Since))
 }
 
 func problemLines(all []monitor.Problem) (lines []string) {
 	for i := range all {
-		lines = append(lines, problemLine(&all[i]), linef("          why: %s", all[i].Why), linef("          do:  %s", all[i].Advice))
+		lines = append(lines, problemLine(&all[i]), termtext.Linef("          why: %s", all[i].Why), termtext.Linef("          do:  %s", all[i].Advice))
 	}
 	return lines
 }
@@ -178,7 +139,15 @@ func sparkLines(h *monitor.History, width int) (lines []string) {
 				spark[j] = bars[int(max(*p, 0)/max(highest, 1e-9)*float64(len(bars)-1))]
 			}
 		}
-		lines = append(lines, linef("%-10s %-11s %s", h.Series[i], "max "+figure(highest), string(spark)))
+		lines = append(lines, termtext.Linef("%-10s %-11s %s", h.Series[i], "max "+figure(highest), string(spark)))
 	}
 	return lines
+}
+
+// PrintTopology prints a topology's problems, components, streams, workers and last errors.
+func PrintTopology(out io.Writer, f *monitor.Flow) error {
+	return termtext.PrintLines(out, termtext.Paragraphs(
+		topologyLines(&f.Topology), problemLines(f.Problems), componentTable(f.Components),
+		edgeTable(f.Edges), slotTable(f.Slots), faultLines(f.Components),
+	))
 }

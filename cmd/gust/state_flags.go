@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds the flags that the "gust state" commands share.
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/stateapi/server"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+// stateSettings say which state server is meant.
+type stateSettings struct {
+	settings
+	dir, socket string
+}
+
+func (s *stateSettings) register(cmd *cobra.Command) {
+	s.settings.register(cmd)
+	s.registerJSON(cmd)
+	cmd.Flags().StringVar(&s.dir, "dir", "", "folder of a gust state serve")
+	cmd.Flags().StringVar(&s.socket, "socket", "", "path of the state server's socket (default where the conf's supervisor has it)")
+}
+
+// path is where the socket is.
+func (s *stateSettings) path() (string, error) {
+	switch {
+	case s.socket != "":
+		return s.socket, nil
+	case s.dir != "":
+		return filepath.Join(s.dir, server.SocketName), nil
+	}
+	conf, sources, err := s.load()
+	if err != nil {
+		return "", err
+	}
+	dir, err := filepath.Abs(filepath.Join(config.LocalDir(conf, sources.StormHome), "state"))
+	if err != nil {
+		return "", fmt.Errorf("find the state server: %w", err)
+	}
+	return server.MachineConfig{Dir: dir, Memory: conf.String(config.GustStateDir, "")}.SocketPath(), nil
+}
+
+// with connects to the state server for the duration of do.
+func (s *stateSettings) with(ctx context.Context, do func(*statectl.Client) error) error {
+	path, err := s.path()
+	if err != nil {
+		return err
+	}
+	return statectl.With(ctx, path, do)
+}
+
+// withCluster connects to the cluster state for the time of a call.
+func (s *stateSettings) withCluster(ctx context.Context, do func(*cluster.State) error) error {
+	conf, _, err := s.load()
+	if err != nil {
+		return err
+	}
+	state, err := connectClusterOnce(ctx, conf)
+	if err != nil {
+		return err
+	}
+	defer state.Close()
+	return do(state)
+}
+
+// stateFilter holds the arguments that select states.
+type stateFilter struct{ statectl.Filter }
+
+func (f *stateFilter) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.Owner, "owner", "", "user who submitted the topology, SITE/USER for one of another site (default any)")
+	cmd.Flags().StringVar(&f.Component, "component", "", "one component (default all)")
+	cmd.Flags().Int32Var(&f.Task, "task", -1, "one task, counted from 0 within its component and not by Storm's task id; -1 is all")
+}
+
+// name picks the states of a topology. They go by its plain name, so Nimbus has to vouch for SITE/NAME.
+func (f *stateFilter) name(ctx context.Context, s *settings, text string) error {
+	f.Topology = text
+	if !strings.Contains(text, "/") {
+		return nil
+	}
+	return s.ask(ctx, func(n *leader.Nimbus) error {
+		summary, err := n.GetTopologySummaryByName(ctx, text)
+		if err == nil {
+			f.Topology = summary.Name
+		}
+		return err
+	})
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file prints a gateway's report for "gust site ls".
+
+package multisite
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/termtext"
+)
+
+// PrintReport prints tables of the peers, of the tuples that flow to and from them, and of each topology's site parts.
+func PrintReport(out io.Writer, r cluster.SiteReport) error {
+	if r.Stale {
+		fmt.Fprintf(out, "The gateway of site %s is silent. This is its report of %s.\n\n", r.Site, termtext.Time(r.Time))
+	}
+	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
+	fmt.Fprintln(table, "SITE\tSINCE\tROUND TRIP\tSEES\tSENT\tRECEIVED\tSTATUS")
+	for _, p := range r.Peers {
+		status, trip := "away: "+p.Why, "-"
+		if p.Up {
+			status, trip = "up", p.RoundTrip.Round(10*time.Microsecond).String()
+		}
+		if p.Silent {
+			status = "silent"
+		}
+		if len(p.Via) > 0 {
+			status += " via " + strings.Join(p.Via, ", ")
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", p.Name, termtext.Time(p.Since), trip, cmp.Or(strings.Join(p.Sees, ","), "-"),
+			termtext.Bytes(uint64(p.Sent)), termtext.Bytes(uint64(p.Received)), status)
+	}
+	if len(r.Flows) > 0 {
+		fmt.Fprintln(table, "\nTOPOLOGY\tSITE\tTUPLES OUT\tDROPPED\tWAITING\tTUPLES IN\tREPEATED\tSTATUS")
+	}
+	for _, f := range r.Flows {
+		status := cmp.Or(f.Why, "ok")
+		if f.Blocked {
+			status = strings.TrimSuffix("buffer full, senders wait; "+f.Why, "; ")
+		}
+		if len(f.Shed) > 0 {
+			status += "; shed " + countsText(f.Shed)
+		}
+		if f.Abandoned > 0 {
+			status += fmt.Sprintf("; gave up %d that kept failing", f.Abandoned)
+		}
+		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%d\t%d\t%s\n", f.Topology, f.Site, f.Sent, f.Dropped, termtext.Bytes(uint64(f.Waiting)), f.Received, f.Repeated, status)
+	}
+	if len(r.Parts) > 0 {
+		fmt.Fprintln(table, "\nTOPOLOGY\tSITE\tPLACEMENT\tTASKS")
+	}
+	for _, p := range r.Parts {
+		p.Placement = cmp.Or(p.Placement, "-")
+		if p.Stale {
+			p.Placement += " (stale)"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, countsText(p.Tasks)+replicasText(p))
+	}
+	return table.Flush()
+}
+
+// countsText lists counts by name.
+func countsText[N int | int64](counts map[string]N) string {
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		all = append(all, fmt.Sprintf("%s (%d)", name, counts[name]))
+	}
+	return cmp.Or(strings.Join(all, ", "), "-")
+}
+
+// replicasText describes the replicas of keyed state that a site stores for others, and a slide that is waiting for them.
+func replicasText(p span.Part) (text string) {
+	complete, behind, why := 0, time.Duration(0), ""
+	for _, c := range p.Copies {
+		why = max(why, c.Why)
+		if c.Whole {
+			complete, behind = complete+1, max(behind, time.Duration(c.BehindMs)*time.Millisecond)
+		}
+	}
+	if len(p.Copies) > 0 {
+		text = fmt.Sprintf("; whole copies of the states of %d of %d tasks", complete, len(p.Copies))
+	}
+	if complete > 0 {
+		text += fmt.Sprintf(", in step %v ago", behind.Round(time.Second))
+	}
+	if why != "" {
+		text += fmt.Sprintf("; %q", why)
+	}
+	if p.Bringing {
+		text += "; a slide waits for its states"
+	}
+	return text
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file waits for a slide to complete.
+
+package multisite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/clock"
+)
+
+// FollowTimeout is how long AwaitSlide waits for the other sites to adopt a new placement.
+const FollowTimeout = 2 * time.Minute
+
+// ReadReport returns the latest report of this site's gateway.
+type ReadReport func(context.Context) (cluster.SiteReport, error)
+
+// AwaitSlide waits for a slide that Nimbus has accepted. If the tasks have keyed state, the slide has so far only been
+// announced, and AwaitSlide first waits until the state has reached the target site and the final placement is in force.
+// It then waits until every reachable member has adopted that placement.
+//
+// AwaitSlide only reads reports. The daemons carry out the slide, so it continues if the command is interrupted.
+func AwaitSlide(ctx context.Context, slid span.Slid, read ReadReport) (err error) {
+	if slid.Placement.Bringing != nil {
+		if slid.Placement, err = awaitStates(ctx, read, slid); err != nil {
+			return err
+		}
+	}
+	if err := awaitMembers(ctx, read, slid); err != nil {
+		return fmt.Errorf("the slide stands and tuples wait for it (see gust site ls, or slide back), but %w", err)
+	}
+	return nil
+}
+
+// awaitStates waits until the keyed state of an announced slide has been transferred, and returns the resulting placement.
+func awaitStates(ctx context.Context, read ReadReport, slid span.Slid) (span.Placement, error) {
+	announced, next := slid.Placement, slid.Placement.Final()
+	for {
+		report, err := read(ctx)
+		if err != nil {
+			return next, err
+		}
+		own, held := ownPart(report, slid.ID)
+		switch {
+		case report.Stale:
+			return next, errors.New("this site's gateway is silent; it goes on with the slide when it is back, see gust events")
+		case !held:
+			return next, fmt.Errorf("topology %s has ended", slid.ID)
+		case own.Brought == announced.Version():
+			_, err := fmt.Sscanf(own.Placement, "%d.%d", &next.Term, &next.Number)
+			return next, err
+		case own.Placement != announced.Version() && own.Copied != announced.Version() && announced.ReachedBy(own.Placement):
+			return next, fmt.Errorf("the slide did not come to pass: %s", own.Why)
+		}
+		if err := clock.Wait(ctx, time.Second/2); err != nil {
+			return next, fmt.Errorf("the slide goes on, see gust events: %w", err)
+		}
+	}
+}
+
+// ownPart returns the reporting site's own part of a topology.
+func ownPart(report cluster.SiteReport, id string) (span.Part, bool) {
+	for _, p := range report.Parts {
+		if p.Topology == id && p.Site == report.Site {
+			return p, true
+		}
+	}
+	return span.Part{}, false
+}
+
+// awaitMembers waits until every member with a current report has adopted the slide's placement, or a later one.
+func awaitMembers(ctx context.Context, read ReadReport, slid span.Slid) error {
+	for asked := time.Now(); ; {
+		report, err := read(ctx)
+		if err != nil {
+			return err
+		}
+		if report.Stale {
+			return errors.New("this site's gateway is silent")
+		}
+		var late []string
+		for _, p := range report.Parts {
+			if p.Topology != slid.ID || p.Stale || slid.Placement.ReachedBy(p.Placement) || p.Placement == "" && len(p.Tasks) == 0 {
+				continue
+			}
+			late = append(late, p.Site)
+			if p.Refused != "" && slid.Placement.Runs(p.Site) {
+				return fmt.Errorf("site %s refuses: %q", p.Site, p.Refused)
+			}
+		}
+		if late == nil {
+			return nil
+		}
+		if time.Since(asked) > FollowTimeout || clock.Wait(ctx, time.Second) != nil {
+			return fmt.Errorf("%s did not follow yet", strings.Join(late, ", "))
+		}
+	}
+}

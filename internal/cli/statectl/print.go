@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file prints states and conflicts as text or JSON.
+
+package statectl
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"text/tabwriter"
+
+	"github.com/gust-stream/gust/cluster/stateview"
+	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/wire"
+)
+
+// Task is the JSON form of one task's state.
+type Task struct {
+	Topology  string `json:"topology"`
+	Owner     string `json:"owner"`
+	Component string `json:"component"`
+	Task      int32  `json:"task"`
+	Tasks     int32  `json:"tasks"`
+	Shards    int32  `json:"shards"`
+	Encoder   string `json:"encoder"`
+	Entries   uint64 `json:"entries"`
+	Bytes     uint64 `json:"bytes"`
+	Commit    uint64 `json:"commit"`
+	Applied   uint64 `json:"applied"`
+	Prepared  *int64 `json:"prepared"` // txid of what is prepared, or null
+	Opened    int64  `json:"opened"`
+	Connected bool   `json:"connected"`
+	Damage    string `json:"damage,omitempty"`
+
+	Copies *stateview.Copies `json:"copies,omitempty"` // where the cluster state was asked
+}
+
+func taskOf(i *wire.Info) Task {
+	t := Task{
+		Topology: i.Topology, Owner: i.Owner, Component: i.Component, Task: i.Task, Tasks: i.Tasks, Shards: i.Shards, Encoder: i.Encoder,
+		Entries: i.Entries, Bytes: i.Bytes, Commit: i.Commit, Applied: i.Applied, Opened: i.Opened, Connected: i.Connected, Damage: i.Damage,
+	}
+	if i.Prepared {
+		t.Prepared = &i.TxID
+	}
+	return t
+}
+
+// PrintSummary prints what the supervisors have reported, with one line for each component and supervisor.
+func PrintSummary(out io.Writer, lines []stateview.Line, asJSON bool) error {
+	if asJSON {
+		return termtext.PrintJSON(out, lines)
+	}
+	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
+	_, err := fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASKS HERE\tENTRIES\tMEMORY\tOPENED\tCOPIES\tHOST\tNODE")
+	for i := range lines {
+		l := &lines[i]
+		opened := "-"
+		if l.Opened > 0 {
+			opened = termtext.Time(l.Opened)
+		}
+		copies := l.Copies.String()
+		if l.Conflict {
+			copies += "; see gust state conflicts"
+		}
+		_, e := fmt.Fprintf(table, "%s\t%s\t%s\t%d of %d\t%d\t%s\t%s\t%s\t%s\t%s\n", l.Topology, l.Owner, l.Component, len(l.Here), l.Tasks, l.Entries,
+			termtext.Bytes(l.Bytes), opened, copies, cmp.Or(l.Host, "-"), cmp.Or(l.Node, "-"))
+		err = errors.Join(err, e)
+	}
+	return errors.Join(err, table.Flush())
+}
+
+// PrintTasks prints one line for each state of a state server.
+func PrintTasks(out io.Writer, infos []wire.Info, asJSON bool) error {
+	if asJSON {
+		tasks := make([]Task, 0, len(infos))
+		for i := range infos {
+			tasks = append(tasks, taskOf(&infos[i]))
+		}
+		return termtext.PrintJSON(out, tasks)
+	}
+	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
+	_, err := fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASK\tENTRIES\tMEMORY\tCOMMIT\tOPENED\tSTATUS")
+	for i := range infos {
+		n := &infos[i]
+		status := "closed"
+		if n.Connected {
+			status = "open"
+		}
+		if n.Prepared {
+			status += fmt.Sprintf(", %d prepared", n.TxID)
+		}
+		if n.Damage != "" {
+			status = "damaged: " + n.Damage
+		}
+		_, e := fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%d\t%s\t%s\n", n.Topology, n.Owner, n.Component, n.Task, n.Entries, termtext.Bytes(n.Bytes),
+			n.Commit, termtext.Time(n.Opened), status)
+		err = errors.Join(err, e)
+	}
+	return errors.Join(err, table.Flush())
+}
+
+// Show prints the details of states, and the replicas of those that have a replica-set record.
+func Show(out io.Writer, infos []wire.Info, records map[stateapi.Name]*replica.Word, asJSON bool) error {
+	tasks := make([]Task, 0, len(infos))
+	for i := range infos {
+		t := taskOf(&infos[i])
+		if w := records[infos[i].Name]; w != nil {
+			t.Copies = stateview.CopiesOf(w)
+		}
+		tasks = append(tasks, t)
+	}
+	if asJSON {
+		return termtext.PrintJSON(out, tasks)
+	}
+	var err error
+	for i := range infos {
+		err = errors.Join(err, showState(out, &infos[i]))
+		if c := tasks[i].Copies; c != nil {
+			_, e := fmt.Fprintf(out, "  copies: %s\n", c)
+			for _, node := range slices.Sorted(maps.Keys(c.Nodes)) {
+				_, more := fmt.Fprintf(out, "    %d of %d shards on %s\n", c.Nodes[node], infos[i].Shards, node)
+				e = errors.Join(e, more)
+			}
+			err = errors.Join(err, e)
+		}
+	}
+	return err
+}
+
+func showState(out io.Writer, n *wire.Info) error {
+	_, err := fmt.Fprintf(out, "task %d of %s, topology %s of %s\n  tasks %d, shards %d, encoder %s\n  entries %d, memory %s\n"+
+		"  commit %d, in the table up to %d, session %x, opened %s\n", n.Task, n.Component, n.Topology, n.Owner, n.Tasks, n.Shards, n.Encoder, n.Entries,
+		termtext.Bytes(n.Bytes), n.Commit, n.Applied, n.Session, termtext.Time(n.Opened))
+	if n.Prepared {
+		_, e := fmt.Fprintf(out, "  prepared and not committed: txid %d\n", n.TxID)
+		err = errors.Join(err, e)
+	}
+	if n.Damage != "" {
+		_, e := fmt.Fprintf(out, "  damaged: %s\n", n.Damage)
+		err = errors.Join(err, e)
+	}
+	return err
+}
+
+// PrintConflicts prints one line for each holder of each conflicting history.
+func PrintConflicts(out io.Writer, all []stateview.Conflict) error {
+	if len(all) == 0 {
+		_, err := fmt.Fprintln(out, "no conflicts")
+		return err
+	}
+	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
+	_, err := fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASK\tKEEP\tHISTORY\tROLE\tENTRIES\tOPENED\tHOST\tNODE")
+	for _, c := range all {
+		for _, h := range c.Holders {
+			which, entries, opened := stateview.KeepOther, "-", "-"
+			if h.Current {
+				which = replica.KeepCurrent
+			}
+			if h.Opened > 0 {
+				entries, opened = strconv.FormatUint(h.Entries, 10), termtext.Time(h.Opened)
+			}
+			_, e := fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
+				c.Topology, c.Owner, c.Component, c.Task, which, h.History, h.Role, entries, opened, h.Host, h.Node)
+			err = errors.Join(err, e)
+		}
+	}
+	return errors.Join(err, table.Flush())
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file verifies, restores and removes the states of one machine.
+
+package statectl
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/stateapi/wire"
+)
+
+// Verify has the server check every state, prints the result, and reports whether any state is damaged.
+func (c *Client) Verify(out io.Writer, asJSON bool) (damaged bool, err error) {
+	f, err := c.Ask(wire.Verify, nil)
+	if err != nil {
+		return false, err
+	}
+	damage := f.String()
+	if err := f.End(); err != nil {
+		return false, err
+	}
+	if asJSON {
+		err = termtext.PrintJSON(out, map[string]any{"damaged": damage != "", "damage": damage})
+	} else {
+		_, err = fmt.Fprintln(out, cmp.Or(damage, "all states are sound"))
+	}
+	return damage != "", err
+}
+
+// Remove deletes the matching states. Without force, it deletes nothing if a task has one of them open.
+func (c *Client) Remove(out io.Writer, filter Filter, force, asJSON bool) error {
+	infos, err := c.List(filter)
+	if err != nil {
+		return err
+	}
+	if len(infos) == 0 {
+		return fmt.Errorf("no such state of topology %s on this machine", filter.Topology)
+	}
+	if i := slices.IndexFunc(infos, func(i wire.Info) bool { return i.Connected }); i >= 0 && !force {
+		return fmt.Errorf("task %d of %s has its state open; kill the topology first, or use --force. Nothing was removed", infos[i].Task, infos[i].Component)
+	}
+	for i := range infos {
+		name := infos[i].Name
+		if _, err := c.Ask(wire.Remove, func(b *wire.Builder) { wire.AppendName(b, name) }); err != nil {
+			return fmt.Errorf("remove state of task %d of %s (%d of %d were removed): %w", name.Task, name.Component, i, len(infos), err)
+		}
+	}
+	if asJSON {
+		return termtext.PrintJSON(out, map[string]int{"removed": len(infos)})
+	}
+	_, err = fmt.Fprintf(out, "removed %s\n", termtext.Plural(len(infos), "state"))
+	return err
+}
+
+// Restore rebuilds the matching states from disk or from their replicas. It continues after a state that cannot be restored.
+func (c *Client) Restore(out io.Writer, filter Filter, asJSON bool) error {
+	infos, err := c.List(filter)
+	if err != nil {
+		return err
+	}
+	if len(infos) == 0 {
+		return fmt.Errorf("no such state of topology %s on this machine", filter.Topology)
+	}
+	restored := 0
+	var faults error
+	for i := range infos {
+		if _, err := c.Ask(wire.Restore, func(b *wire.Builder) { wire.AppendName(b, infos[i].Name) }); err != nil {
+			faults = errors.Join(faults, err)
+			continue
+		}
+		restored++
+	}
+	if asJSON {
+		err = termtext.PrintJSON(out, map[string]int{"restored": restored, "damaged": len(infos) - restored})
+	} else {
+		_, err = fmt.Fprintf(out, "restored %s\n", termtext.Plural(restored, "state"))
+	}
+	return errors.Join(err, faults)
+}
