@@ -146,11 +146,11 @@ func (p *port) launch(order slot.Launch) {
 	switch {
 	case f == nil || f.topology == nil:
 		p.endTwin(twin)
-		p.post(p.refuse(seq, errors.New("its files are not here")))
+		p.post(p.refuse(seq, errors.New("the topology's files have not been downloaded")))
 		return
 	case p.unsaved:
 		p.endTwin(twin)
-		p.post(p.refuse(seq, errors.New("its assignment is not saved")))
+		p.post(p.refuse(seq, errors.New("the worker's assignment is not saved")))
 		return
 	}
 	topology := f.topology

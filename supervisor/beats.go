@@ -31,7 +31,7 @@ const (
 func (s *Supervisor) tellBeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	failures := outage.New(s.log, "heartbeats cannot be reported, workers go on", "heartbeats are reported again")
+	failures := outage.New(s.log, "heartbeats cannot be reported; workers keep running", "heartbeats are reported again")
 	retry := firstRetry
 	for {
 		select {

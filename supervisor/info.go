@@ -27,7 +27,7 @@ func (s *Supervisor) tellInfo(ctx context.Context) error {
 	sessions := s.state.Sessions()
 	ticker := time.NewTicker(s.cfg.InfoEvery)
 	defer ticker.Stop()
-	failures := outage.New(s.log, "supervisor cannot be registered in the cluster state, workers go on", "supervisor is registered again")
+	failures := outage.New(s.log, "supervisor cannot be registered in the cluster state; workers keep running", "supervisor is registered again")
 	for {
 		writing, cancel := context.WithTimeout(ctx, s.cfg.InfoEvery)
 		err := s.state.SetSupervisor(writing, s.id, s.info())

@@ -25,7 +25,7 @@ import (
 func (s *Supervisor) pollAssignments(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.PollEvery)
 	defer ticker.Stop()
-	failures := outage.New(s.log, "assignments cannot be asked for, workers go on", "assignments can be asked for again")
+	failures := outage.New(s.log, "assignments cannot be fetched from Nimbus; workers keep running", "assignments can be fetched again")
 	for {
 		if err := s.pollOnce(ctx); ctx.Err() == nil {
 			failures.Report(err)
@@ -114,7 +114,7 @@ func (s *Supervisor) deliver() {
 	}
 	for _, number := range slices.Sorted(maps.Keys(slots)) {
 		if s.port(number) == nil {
-			s.log.Error("assignment is not served, its port is one too many that the conf does not name", zap.Int("port", number),
+			s.log.Error("ignoring an assignment because too many assigned ports are not in supervisor.slots.ports", zap.Int("port", number),
 				zap.String("topology_id", slots[number].TopologyID))
 		}
 	}

@@ -225,7 +225,7 @@ func (p *port) excuse(w *running, last *storm.LSWorkerHeartbeat, now time.Time) 
 	}
 	if !w.excused {
 		w.excused = true
-		p.log.Warn("the clock was set back, this worker's timers stand still until it is there again", zap.String("worker_id", w.id), zap.Time("until", due))
+		p.log.Warn("the clock was set back; this worker's timers are paused until it catches up", zap.String("worker_id", w.id), zap.Time("until", due))
 	}
 	told := *last
 	told.TimeSecs = int32(now.Unix()) //nolint:gosec // Nimbus takes a heartbeat for a new one if its time is another; Storm's times end in 2038
@@ -261,7 +261,7 @@ func (p *port) discard(w *running) {
 		p.log.Warn("worker directories could not be removed", zap.String("worker_id", w.id), zap.Error(err))
 	}
 	if err := p.store.ForgetWorker(w.id); err != nil {
-		p.log.Warn("worker could not be struck off the approved ones", zap.String("worker_id", w.id), zap.Error(err))
+		p.log.Warn("worker could not be removed from the list of approved workers", zap.String("worker_id", w.id), zap.Error(err))
 	}
 }
 

@@ -113,7 +113,7 @@ func (p *port) profile(state ClusterState, topologyID string, request *storm.Pro
 			err := state.RemoveProfileRequest(ctx, topologyID, request)
 			p.post(func() slot.Event {
 				if err != nil {
-					p.log.Warn("profile request could not be struck off, will try again", zap.String("topology_id", topologyID), zap.Error(err))
+					p.log.Warn("profile request could not be removed, will try again", zap.String("topology_id", topologyID), zap.Error(err))
 					do.busy = false
 					return nil
 				}

@@ -44,7 +44,7 @@ func (s *Supervisor) recover(ctx context.Context) (strays []string) {
 	for id := range approved {
 		if !slices.Contains(ids, id) {
 			if err := s.store.ForgetWorker(id); err != nil {
-				s.log.Warn("worker could not be struck off the approved ones", zap.String("worker_id", id), zap.Error(err))
+				s.log.Warn("worker could not be removed from the list of approved workers", zap.String("worker_id", id), zap.Error(err))
 			}
 		}
 	}
@@ -61,13 +61,13 @@ func (s *Supervisor) readState() (map[int]*storm.LocalAssignment, map[string]int
 	approved, err2 := s.store.ApprovedWorkers()
 	if err = errors.Join(err, err2); err != nil {
 		aside, err2 := s.store.SetAside()
-		s.log.Error("saved state cannot be read, beginning anew", zap.String("set_aside", aside), zap.Error(errors.Join(err, err2)))
+		s.log.Error("saved state cannot be read; starting with empty local state", zap.String("set_aside", aside), zap.Error(errors.Join(err, err2)))
 		return map[int]*storm.LocalAssignment{}, nil
 	}
 	assignments := make(map[int]*storm.LocalAssignment, len(saved))
 	for port, a := range saved {
 		if err := localstate.CheckName("topology id", a.TopologyID); err != nil {
-			s.log.Error("saved assignment is passed over", zap.Int32("port", port), zap.Error(err))
+			s.log.Error("ignoring a saved assignment", zap.Int32("port", port), zap.Error(err))
 			continue
 		}
 		assignments[int(port)] = a
@@ -99,7 +99,7 @@ func (s *Supervisor) adopt(ctx context.Context, id string, number int, a *storm.
 	}
 	topology, err := s.blobs.Adopt(ctx, p.request(a))
 	if err != nil {
-		logger.Warn("files of a running worker's topology are not whole, it will be started anew", zap.Error(err))
+		logger.Warn("files of a running worker's topology are damaged; the worker will be restarted", zap.Error(err))
 		return false
 	}
 	s.ports[number] = p
@@ -136,7 +136,7 @@ func (s *Supervisor) endStrays(ctx context.Context, ids []string) {
 			limit, cancel := context.WithTimeout(ctx, s.cfg.Slot.KillGrace+s.cfg.Slot.KillRetry)
 			defer cancel()
 			if err := s.endStray(limit, id); err != nil {
-				s.log.Error("worker that is nobody's could not be ended", zap.String("worker_id", id), zap.Error(err))
+				s.log.Error("orphaned worker could not be stopped", zap.String("worker_id", id), zap.Error(err))
 			}
 		})
 	}
@@ -150,6 +150,6 @@ func (s *Supervisor) endStray(ctx context.Context, id string) error {
 	if err := w.Kill(ctx, s.cfg.Slot.KillGrace); err != nil {
 		return err
 	}
-	s.log.Info("worker that is nobody's ended", zap.String("worker_id", id))
+	s.log.Info("orphaned worker stopped", zap.String("worker_id", id))
 	return errors.Join(w.CleanUp(), s.store.ForgetWorker(id))
 }

@@ -27,7 +27,7 @@ type twin struct {
 func (p *port) prepareTwin(order slot.Prepare) {
 	seq, f := order.Seq, p.files[order.Assignment.TopologyID]
 	if f == nil || f.topology == nil {
-		p.post(twinEnded(seq, "its files are not here"))
+		p.post(twinEnded(seq, "the topology's files have not been downloaded"))
 		return
 	}
 	t, topology := &twin{}, f.topology
@@ -106,7 +106,7 @@ func (p *port) discardProcess(ctx context.Context, t *container.Twin) {
 	defer cancel()
 	if err := t.Discard(ctx); err != nil {
 		// It ends with this supervisor, and the next one removes its folder.
-		p.log.Warn("twin could not be ended", zap.String("worker_id", t.ID()), zap.Error(err))
+		p.log.Warn("warm standby JVM could not be stopped", zap.String("worker_id", t.ID()), zap.Error(err))
 	}
 }
 
@@ -134,7 +134,7 @@ func (p *port) startOrRelease(ctx context.Context, t *twin, topology *localizer.
 			return &running{id: id, topologyID: order.Assignment.TopologyID, process: process}, nil
 		}
 	}
-	p.log.Warn("twin could not become the worker, starting one", zap.String("worker_id", id), zap.Error(err))
+	p.log.Warn("warm standby JVM could not become the worker; starting a new JVM", zap.String("worker_id", id), zap.Error(err))
 	if err := t.process.Discard(ctx); err != nil {
 		return nil, err // it might be working, and there must not be two
 	}

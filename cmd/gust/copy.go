@@ -18,14 +18,18 @@ func newCopy() *cobra.Command {
 	var r balance.Copy
 	cmd := &cobra.Command{
 		Use:   "copy TOPOLOGY BOLT",
-		Short: "Have copies of a busy bolt take a part of its tuples, also of a single key",
-		Long: "The bolt runs on Go workers, and gust.topology.copies has declared its merge at the submit. Nothing starts again, and its neighbours\n" +
-			"notice nothing. Call it in the site in which the bolt runs. The copies are the component BOLT.copies, which gust slide and gust move place.",
+		Short: "Spread an overloaded bolt's input over extra instances, even for a single hot key",
+		Long: `Sends part of a bolt's tuples to helper instances. No worker restarts, and the bolt's neighbours are
+unaffected. The bolt must run on Go workers, and the topology must have been submitted with an entry
+in gust.topology.copies that says how the results are merged.
+
+Run this command in the site where the bolt runs. The helper instances form the component
+BOLT.copies, which you can place with "gust move" and "gust slide".`,
 		Example: "  gust copy words count --dry-run\n  gust copy words count --copies 2 --by keys\n  gust copy words count --off",
 		Args:    usage(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if r.Topology, r.Component = args[0], args[1]; cmd.Flags().Changed("copies") && r.Copies < 1 {
-				return usagef("--copies takes at least 1; --off is for none")
+				return usagef("--copies must be at least 1; use --off to stop using helper instances")
 			}
 			nimbus, err := s.nimbus(cmd.Context())
 			if err != nil {
@@ -50,10 +54,10 @@ func newCopy() *cobra.Command {
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().IntVar(&r.Copies, "copies", 0, "how many each task uses (default all that it has room for)")
-	cmd.Flags().StringVar((*string)(&r.By), "by", "", "range divides the keys, keys deals the hot ones out (default whichever evens out what was measured)")
-	cmd.Flags().Int32Var(&r.Task, "task", 0, "only the task with this id (default all)")
-	cmd.Flags().BoolVar(&r.Off, "off", false, "use no copies any more")
-	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "say what would happen, and change nothing")
+	cmd.Flags().IntVar(&r.Copies, "copies", 0, "number of helper instances for each task (default as many as were declared)")
+	cmd.Flags().StringVar((*string)(&r.By), "by", "", "how to divide tuples: range splits the key range, keys spreads hot keys (default whichever balances the measured load)")
+	cmd.Flags().Int32Var(&r.Task, "task", 0, "change only the task with this id (default all)")
+	cmd.Flags().BoolVar(&r.Off, "off", false, "stop using helper instances")
+	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what would happen, without changing anything")
 	return cmd
 }

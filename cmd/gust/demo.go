@@ -32,12 +32,17 @@ func newDemo() *cobra.Command {
 	var seconds int
 	cmd := &cobra.Command{
 		Use:   "demo [--jar JAR --main CLASS]",
-		Short: "Watch a word count run",
-		Long: "Starts a gust dev in a temporary directory, submits a word count with Storm's own Java client, and shows its words, tasks\n" +
-			"and workers until Ctrl-C or until the time is up. It needs Java. If it finds no Storm home, it first downloads one with Maven,\n" +
-			"as \"gust storm-home\" does. Ports that are taken are replaced by free ones.\n\n" +
-			"With --jar and --main it runs your topology instead. The main class gets the topology's name and a directory, in which\n" +
-			"its tasks write files COMPONENT/TASK.now with a word, a tab and a count on each line.",
+		Short: "Run a word count on a temporary cluster and watch it",
+		Long: `Starts a one-machine cluster in a temporary directory and submits a word count with Storm's Java
+client. It then shows the words, tasks and workers until you press Ctrl-C or the time is up. Ports
+that are in use are replaced by free ones.
+
+The demo needs Java. If it finds no Storm home, it first downloads one with Maven, as "gust
+storm-home" does.
+
+With --jar and --main, the demo runs your topology instead. The main class receives the topology's
+name and a directory. To have counts shown, the tasks write files named COMPONENT/TASK.now into that
+directory, with a word, a tab and a count on each line.`,
 		Example: "  gust demo\n  gust demo --seconds 30",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -75,7 +80,7 @@ func newDemo() *cobra.Command {
 	d.register(cmd, "127.0.0.1")
 	flags := cmd.Flags()
 	flags.StringVar(&jar, "jar", "", "a topology JAR to run instead of the built-in word count")
-	flags.StringVar(&class, "main", "", "its main class")
+	flags.StringVar(&class, "main", "", "main class of the JAR")
 	flags.IntVar(&seconds, "seconds", 120, "seconds after which the demo ends by itself")
 	flags.Lookup("log-level").DefValue = "error"
 	d.level = "error"

@@ -35,10 +35,13 @@ func newDev() *cobra.Command {
 	var sites int
 	cmd := &cobra.Command{
 		Use:   "dev",
-		Short: "Run everything of one machine in one process",
-		Long: "Runs the cluster state, Nimbus, a supervisor, the REST API and the logviewer in the foreground, on the ports of Storm's own keys, and prints a line that\n" +
-			"starts with \"gust ready\" when topologies can be submitted. Everything it writes lies in --dir; what it leaves there is taken\n" +
-			"up again by the next start. Ctrl-C ends it and its workers; after a kill -9 the workers run on and are adopted.",
+		Short: "Run a whole one-machine cluster in one process",
+		Long: `Runs the ZooKeeper server, Nimbus, a supervisor, the web UI and the logviewer in the foreground, on
+the ports that Storm's usual keys name. It prints a line that starts with "gust ready" when you can
+submit topologies.
+
+All files are written below --dir, and the next start continues from them. Ctrl-C stops the cluster
+and its workers. After a kill -9 the workers keep running, and the next start adopts them.`,
 		Example: "  gust dev --dir /tmp/gust\n  gust dev --dir /tmp/gust -c supervisor.slots.ports='[6700, 6701]' -c nimbus.thrift.port=16627\n  gust dev --dir /tmp/sites --sites 3",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -70,8 +73,8 @@ func newDev() *cobra.Command {
 		},
 	}
 	d.register(cmd, "127.0.0.1")
-	cmd.Flags().StringVar(&dir, "dir", "", "folder for all that is written (required)")
-	cmd.Flags().IntVar(&sites, "sites", 0, "run so many sites, called eu, us, asia and so on; each has its ports 1000 above the one before")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory for all files of the cluster (required)")
+	cmd.Flags().IntVar(&sites, "sites", 0, "number of sites to run, named eu, us, asia and so on; each site's ports are 1000 above the previous site's")
 	return cmd
 }
 

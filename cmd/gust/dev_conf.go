@@ -56,10 +56,10 @@ func prepareDev(d *daemonSettings, dir string) (config.Conf, config.Sources, err
 // that runs.
 func lockDir(dir string) (*lock.Lock, error) {
 	if dir == "" {
-		return nil, usagef("gust dev needs --dir, a folder for all that it writes")
+		return nil, usagef("gust dev needs --dir, the directory for all its files")
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the folder of gust dev: %w", err)
+		return nil, fmt.Errorf("create the directory of gust dev: %w", err)
 	}
 	l, err := lock.Try(dir)
 	if busy, ok := errors.AsType[*lock.BusyError](err); ok {

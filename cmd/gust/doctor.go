@@ -39,11 +39,15 @@ func newDoctor() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "doctor [STORM.YAML]",
 		Short: "Check a storm.yaml, this machine and a running cluster for use with gust",
-		Long: "Reads a storm.yaml and, if its Nimbus answers, a running Storm or gust cluster. For each key, topology and machine it says\n" +
-			"whether it works with gust, how it differs, or what blocks it and what to do. It also checks this machine's Storm home, Java,\n" +
-			"ports, directories, limits and shared memory, so run it as the daemons' user. Like them, it first runs storm-env.sh.\n" +
-			"It changes nothing.\n\n" +
-			"The exit status is 0 if nothing blocks, 1 if something does, 2 for wrong usage, and with --strict 3 if something differs.",
+		Long: `Reads a storm.yaml and, if its Nimbus answers, inspects the running Storm or gust cluster. For each
+key, topology and machine, it reports whether that works with gust, behaves differently, or blocks a
+migration, and what to do about it. It changes nothing.
+
+It also checks this machine's Storm home, Java, ports, directories, limits and shared memory, so run
+it as the daemons' user. Like the daemons, it first runs storm-env.sh.
+
+The exit status is 0 if nothing blocks, 1 if something does, and 2 for wrong usage. With --strict,
+it is 3 if something differs.`,
 		Example: "  gust doctor /opt/storm/conf/storm.yaml\n  gust doctor --daemons supervisor,logviewer --json\n  gust doctor storm.yaml --offline --strict",
 		Args:    usage(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {

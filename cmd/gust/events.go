@@ -25,9 +25,11 @@ func newEvents() *cobra.Command {
 	var since time.Duration
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Tell what the site decided by itself, and why",
-		Long: "Lists lost machines, work that went elsewhere, and the like, the newest last. The site keeps its last " + strconv.Itoa(cluster.MostEvents) + " events in the\n" +
-			"cluster state, also over restarts. With --json it prints an array, and with --follow --json an object a line.",
+		Short: "List what the cluster has detected and decided, and why",
+		Long: `Lists events such as lost machines and migrated tasks, with the newest last. The cluster state keeps
+the last ` + strconv.Itoa(cluster.MostEvents) + ` events, and they survive restarts.
+
+With --json the output is an array. With --follow --json it is one object per line.`,
 		Example: "  gust events\n  gust events --since 1h\n  gust events --follow\n  gust events --json | jq '.[] | select(.kind == \"moved\")'",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -62,8 +64,8 @@ func newEvents() *cobra.Command {
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on with what happens from now on, until Ctrl-C")
-	cmd.Flags().DurationVar(&since, "since", 0, "only what happened within this time, such as 90s, 15m or 24h (default all that is kept)")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new events until Ctrl-C")
+	cmd.Flags().DurationVar(&since, "since", 0, "show only events newer than this, such as 90s, 15m or 24h (default all)")
 	return cmd
 }
 

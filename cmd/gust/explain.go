@@ -44,9 +44,12 @@ func newExplain() *cobra.Command {
 	var from source
 	cmd := &cobra.Command{
 		Use:   "explain TOPOLOGY|FILE",
-		Short: "Say which component runs on Go workers, which on Java workers, and why",
-		Long: "Explains a running topology by its name, or one that is not submitted yet by its YAML file or program. The key\n" +
-			"gust.topology.worker.engine (auto, java or go) changes the answer, for a topology or for one component.",
+		Short: "Show which components run on Go workers and which on Java workers, and why",
+		Long: `Shows the kind of worker that runs each component, and the reason. The argument is the name of a
+running topology, or the YAML file or Go program of one that has not been submitted.
+
+To override the choice, set gust.topology.worker.engine to auto, java or go, for the topology or for
+one component.`,
 		Example: "  gust explain words\n  gust explain words.yaml --json\n  gust explain ./wordcount -c gust.topology.worker.engine=java",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -145,7 +148,7 @@ func (s *settings) explainRunning(cmd *cobra.Command, name string) error {
 			runs = engine.Go
 		}
 		if choice.Engine != runs && choice.Engine != engine.Both {
-			choice.Reason = fmt.Sprintf("Nimbus decided so at the submit; this gust would say %s: %s", choice.Engine, choice.Reason)
+			choice.Reason = fmt.Sprintf("Nimbus chose this at submission; this version of gust would choose %s: %s", choice.Engine, choice.Reason)
 			choice.Engine = runs
 			plan.Components[component] = choice
 		}

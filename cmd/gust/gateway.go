@@ -21,9 +21,11 @@ func newGateway() *cobra.Command {
 	var d daemonSettings
 	cmd := &cobra.Command{
 		Use:   "gateway",
-		Short: "Run a site's gateway: its door to other sites",
-		Long: "Keeps one TLS connection to each site of gust.federation.peers, and carries tuples and topologies over it. A site has one gateway, on\n" +
-			"gust.gateway.host or else beside Nimbus. Tuples that wait for another site lie in storm.local.dir.",
+		Short: "Run the gateway, which connects this site to other sites",
+		Long: `Keeps one TLS connection to each site in gust.federation.peers, and sends tuples and topologies over
+it. Tuples that are waiting for another site are buffered in storm.local.dir.
+
+A site has one gateway. Run it on gust.gateway.host or, if that key is not set, on Nimbus's machine.`,
 		Example: "  gust gateway --config /etc/storm/storm.yaml",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -21,11 +21,14 @@ func newStormHome() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "storm-home [VERSION]",
 		Short: "Download the Storm JARs that Java topologies run on",
-		Long: "Lays out a Storm home: the JARs of Apache Storm's workers, client and storm-server, with a small storm.yaml. It needs Java\n" +
-			"and Maven, and downloads from the repositories that your Maven uses. You do not need it if Apache Storm is installed.\n\n" +
-			"The home goes into gust/storm/VERSION in $XDG_DATA_HOME or ~/.local/share, where all commands find it, and VERSION becomes\n" +
-			"your default. Without VERSION it takes your default, or else " + referenceStorm + ". Running it again is safe: it repairs missing or damaged\n" +
-			"JARs and leaves everything else as it is.",
+		Long: `Creates a Storm home: a directory with the JARs of Apache Storm's workers, client and storm-server,
+and a small storm.yaml. It needs Java and Maven, and downloads from the repositories that your Maven
+uses. You do not need it if Apache Storm is installed.
+
+The home is created as gust/storm/VERSION in $XDG_DATA_HOME or ~/.local/share, where all commands
+find it, and VERSION becomes your default. Without VERSION, the command uses your default, or else
+` + referenceStorm + `. It is safe to run it again: it repairs missing or damaged JARs and changes
+nothing else.`,
 		Example: "  gust storm-home\n  gust storm-home 2.6.4\n  sudo gust storm-home --dir /usr/share/gust/storm   # for all users",
 		Args:    usage(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -47,7 +50,7 @@ func newStormHome() *cobra.Command {
 			return s.tell(cmd, done.describe(used), done)
 		},
 	}
-	cmd.Flags().StringVar(&request.Dir, "dir", "", "lay out the home in this directory instead of your data directory")
+	cmd.Flags().StringVar(&request.Dir, "dir", "", "create the home in this directory instead of your data directory")
 	cmd.Flags().BoolVar(&request.WorkersOnly, "workers-only", false, "leave out storm-server (150 MB), which storm local and Java plug-ins need")
 	s.registerJSON(cmd)
 	return cmd

@@ -45,10 +45,13 @@ func newLogs() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "logs TOPOLOGY",
 		Short: "Print or follow the logs of a topology's workers",
-		Long: "Prints the last lines of each worker's log, each behind the worker's host and port. With --follow it continues, also with workers\n" +
-			"that start later, until Ctrl-C or until the topology is gone. With --json it prints one object for each line.\n\n" +
-			"The logs come from the logviewer of each worker's machine (logviewer.port). If those want a login or cannot be reached from here,\n" +
-			"name the UI with --ui; the password of a user in its URL is taken from " + passwordVariable + ".",
+		Long: `Prints the last lines of each worker's log, prefixed with the worker's host and port. With --follow
+it continues until you press Ctrl-C or the topology ends, and includes workers that start later.
+With --json it prints one object per line.
+
+The logs come from the logviewer on each worker's machine (logviewer.port). If the logviewers
+require a login or are unreachable from here, give the UI's URL with --ui. If that URL names a user,
+the password is read from ` + passwordVariable + `.`,
 		Example: "  gust logs words\n  gust logs words -f | grep ERROR\n  gust logs words --file worker.log.err -n 100\n" +
 			"  gust logs words --ui https://ann@nimbus.example.com:8443",
 		Args: usage(cobra.ExactArgs(1)),
@@ -56,9 +59,9 @@ func newLogs() *cobra.Command {
 	}
 	l.register(cmd)
 	l.registerJSON(cmd)
-	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "continue with new lines")
-	cmd.Flags().IntVarP(&l.lines, "lines", "n", 20, "how many earlier lines to print for each worker, out of its last MiB")
-	cmd.Flags().StringVar(&l.file, "file", "worker.log", "which file of each worker; worker.log.err has the errors of a JVM that does not start")
+	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "keep printing new lines")
+	cmd.Flags().IntVarP(&l.lines, "lines", "n", 20, "number of earlier lines to print for each worker, from the last MiB of its log")
+	cmd.Flags().StringVar(&l.file, "file", "worker.log", "log file to read from each worker; worker.log.err has the errors of a JVM that does not start")
 	cmd.Flags().StringVar(&l.ui, "ui", "", "URL of the UI, to read the logs through it")
 	return cmd
 }

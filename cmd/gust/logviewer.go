@@ -21,9 +21,12 @@ func newLogviewer() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "logviewer",
 		Short: "Serve this machine's logs and dumps, as Storm's logviewer does",
-		Long: "Answers on logviewer.port, or logviewer.https.port, and removes old logs where logviewer.cleanup.interval.secs is set. Without\n" +
-			"ui.filter or logviewer.filter everybody who reaches the port may read all logs and heap dumps; see docs/operate/logs.md.\n" +
-			"\"gust supervisor --logviewer\" does the same without a process of its own.",
+		Long: `Serves this machine's logs on logviewer.port or logviewer.https.port, and deletes old logs if
+logviewer.cleanup.interval.secs is set. "gust supervisor --logviewer" does the same without a
+separate process.
+
+Anyone who can reach the port can read all logs and heap dumps, unless you require a login with
+ui.filter or logviewer.filter.`,
 		Example: "  gust logviewer --config /etc/storm/storm.yaml\n  curl localhost:8000/api/v1/listLogs",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -90,10 +90,13 @@ func usage(check cobra.PositionalArgs) cobra.PositionalArgs {
 func newGust() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "gust",
-		Short: "Apache Storm without Apache Storm's daemons",
-		Long: "gust replaces Storm's Nimbus and Supervisor, and ZooKeeper where you want it to, and runs Storm's JARs unchanged on stock\n" +
-			"Java workers, and components in Python, Go and the like on workers of its own, without Java. \"gust dev\" starts all of it on one\n" +
-			"machine; \"storm\", a link to this binary, takes Storm's own client commands.",
+		Short: "Run Apache Storm topologies without Apache Storm's daemons",
+		Long: `gust replaces the daemons of Apache Storm, including ZooKeeper if you want it to. It runs topology
+JARs unchanged on Storm's Java workers. Components in Python, Go and other languages run on gust's
+own Go workers, which need no Java.
+
+"gust dev" starts a whole cluster on one machine. "storm", a link to this binary, accepts the
+commands of Storm's own client.`,
 		SilenceErrors: true, SilenceUsage: true,
 	}
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })

@@ -30,7 +30,7 @@ func openMonitor(ctx context.Context, conf config.Conf, sources config.Sources, 
 	cfg, host := monitor.ConfigFrom(conf, key), cmp.Or(bind, conf.String(config.GustMetricsHost, "127.0.0.1"))
 	listeners, err := cfg.HTTP.Listen(ctx, host)
 	if errors.Is(err, syscall.EADDRINUSE) && ofHome(sources, key) {
-		log.Info("the port of metrics is taken, a free one is used", zap.String("key", key), zap.Int("port", cfg.HTTP.Port))
+		log.Info("the metrics port is in use; using a free port instead", zap.String("key", key), zap.Int("port", cfg.HTTP.Port))
 		cfg.HTTP.Port = 0
 		listeners, err = cfg.HTTP.Listen(ctx, host)
 	}

@@ -24,10 +24,13 @@ func newMove() *cobra.Command {
 	var r move.Request
 	cmd := &cobra.Command{
 		Use:   "move TOPOLOGY {COMPONENT | --task N}",
-		Short: "Take a running task to another supervisor, with its keyed state",
-		Long: "Moves the executor of a task, or all of a component one after the other, and returns when they are assigned to their new slots.\n" +
-			"A bolt on a Go worker goes alone, and the rest of its worker runs on. A spout, an acker and whatever runs on Java take their whole\n" +
-			"worker along, which needs a free slot. gust events names the tasks that straggle.",
+		Short: "Migrate a running task and its keyed state to another supervisor",
+		Long: `Migrates the executor of one task, or each executor of a component in turn. The command returns when
+they are assigned to their new slots.
+
+A bolt on a Go worker migrates alone, while the rest of its worker keeps running. A spout, an acker
+or a component on a Java worker migrates with its whole worker, which needs a free slot. "gust
+events" names the tasks that are persistently slow.`,
 		Example: "  gust move words --task 7\n  gust move words count --to node3.example.org\n  gust move words --task 7 --json | jq '.[0].to.host'",
 		Args:    usage(cobra.RangeArgs(1, 2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -58,8 +61,8 @@ func newMove() *cobra.Command {
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().Int32Var(&r.Task, "task", 0, "the id of the task whose executor moves")
-	cmd.Flags().StringVar(&r.To, "to", "", "id or host of the supervisor to go to (default the least loaded one that is not known to be slow)")
+	cmd.Flags().Int32Var(&r.Task, "task", 0, "id of the task whose executor is migrated")
+	cmd.Flags().StringVar(&r.To, "to", "", "id or host of the target supervisor (default the least loaded one that is not known to be slow)")
 	return cmd
 }
 
@@ -73,7 +76,7 @@ func printMoved(out io.Writer, moved []move.Moved) error {
 		text.WriteByte('\n')
 	}
 	if len(moved) == 0 {
-		text.WriteString("moved nothing: it runs there already\n")
+		text.WriteString("moved nothing: the executors already run on that supervisor\n")
 	}
 	_, err := io.WriteString(out, text.String())
 	return err

@@ -19,9 +19,10 @@ import (
 func newNimbus() *cobra.Command {
 	var d daemonSettings
 	cmd := &cobra.Command{
-		Use:     "nimbus",
-		Short:   "Run Nimbus: takes in topologies and decides where they run",
-		Long:    "Runs Nimbus on nimbus.thrift.port against the ZooKeeper servers of the conf (gust zookeeper, or an ensemble).",
+		Use:   "nimbus",
+		Short: "Run Nimbus, which accepts topologies and schedules them",
+		Long: `Runs Nimbus on nimbus.thrift.port. It keeps the cluster state on the servers in
+storm.zookeeper.servers, which may be "gust zookeeper" or an Apache ZooKeeper ensemble.`,
 		Example: "  gust nimbus --config /etc/storm/storm.yaml",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

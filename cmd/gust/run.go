@@ -43,11 +43,15 @@ func newRun() *cobra.Command {
 	var r runLine
 	cmd := &cobra.Command{
 		Use:   "run FILE",
-		Short: "Run a topology of a YAML file or of a Go program in one process, without a cluster",
-		Long: "Runs what gust submit would submit, with the same semantics: groupings, acks, timeouts, ticks, spout max pending. Components that\n" +
-			"are child processes run in the folder of resources itself. Ends after the time, or with Ctrl-C, and prints what the\n" +
-			"components did. The status is 0, 1 if the topology could not run, 3 if it ran but components had errors.\n\n" +
-			"Keyed state begins empty and ends with the run, unless --state-dir keeps it.",
+		Short: "Run a topology from a YAML file or a Go program in one process, without a cluster",
+		Long: `Runs the topology that "gust submit" would submit, with the same groupings, acks, timeouts, tick
+tuples and limit on pending tuples. Child processes run directly in the resources directory. The run
+ends after --for or when you press Ctrl-C, and then prints each component's counts.
+
+Keyed state starts empty and is discarded at the end, unless you give --state-dir.
+
+The exit status is 0 on success, 1 if the topology could not run, and 3 if it ran but components
+reported errors.`,
 		Example: "  gust run words.yaml --for 30s\n" +
 			"  gust run words.yaml --for 5s --json --log-level error\n" +
 			"  gust run ./wordcount --for 10s --state-dir counts",
@@ -55,7 +59,7 @@ func newRun() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.File = args[0]
 			if r.length < 0 {
-				return usagef("--for says how long the topology runs, and %v is no time", r.length)
+				return usagef("--for must not be negative, but is %v", r.length)
 			}
 			if !submit.IsYAML(r.File) {
 				return r.program(cmd)
@@ -65,9 +69,9 @@ func newRun() *cobra.Command {
 	}
 	r.register(cmd)
 	flags := cmd.Flags()
-	flags.StringArrayVarP(&r.options, "conf", "c", nil, "a key=value over what the file says; may be repeated")
+	flags.StringArrayVarP(&r.options, "conf", "c", nil, "override a configuration value of the topology, as key=value; may be repeated")
 	flags.DurationVar(&r.length, "for", 0, "how long the topology runs once all its spouts are open (default until Ctrl-C)")
-	flags.StringVar(&r.level, "log-level", "info", "least level of the log lines on stderr, those of components included: debug, info, warn, error")
+	flags.StringVar(&r.level, "log-level", "info", "lowest level to log on standard error, also for components: debug, info, warn or error")
 	flags.StringVar(&r.state, "state-dir", "", "directory that keeps keyed state for the next run (default a temporary one)")
 	flags.BoolVar(&r.json, "json", false, "print JSON")
 	return cmd

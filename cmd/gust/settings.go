@@ -42,8 +42,8 @@ type settings struct {
 func (s *settings) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&s.stormHome, "storm-home", "", "directory of a Storm home (default $STORM_HOME, else one that is found on this machine)")
-	flags.StringVar(&s.confFile, "config", "", "file to read in place of storm.yaml")
-	flags.StringArrayVarP(&s.options, "conf", "c", nil, "a key=value over what the files say; may be repeated")
+	flags.StringVar(&s.confFile, "config", "", "configuration file to read instead of storm.yaml")
+	flags.StringArrayVarP(&s.options, "conf", "c", nil, "override a configuration value, as key=value; may be repeated")
 }
 
 func (s *settings) registerJSON(cmd *cobra.Command) {
@@ -118,7 +118,7 @@ func dialNimbusFor(ctx context.Context, conf config.Conf, patience time.Duration
 	}
 	nimbus, err := leader.Dial(ctx, cfg)
 	if errors.Is(err, leader.ErrNone) && ctx.Err() == nil {
-		err = fmt.Errorf("%w\nnimbus.seeds and nimbus.thrift.port, in storm.yaml or by -c, say where it is; for a gust dev --dir DIR, STORM_CONF_DIR=DIR/conf does", err)
+		err = fmt.Errorf("%w\ncheck nimbus.seeds and nimbus.thrift.port, in storm.yaml or with -c; for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf", err)
 	}
 	return nimbus, err
 }

@@ -21,8 +21,10 @@ import (
 
 func newSite() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "site", Short: "Make this cluster a site, and see the others", Example: "  gust site init eu --dir /etc/gust\n  gust site ls",
-		Args: usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Use:     "site",
+		Short:   "Set up this cluster as a site, and inspect its peers",
+		Example: "  gust site init eu --dir /etc/gust\n  gust site ls",
+		Args:    usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newSiteInit(), newSiteList(), newSiteBalance())
 	return cmd
@@ -32,9 +34,10 @@ func newSiteInit() *cobra.Command {
 	var s settings
 	var dir string
 	cmd := &cobra.Command{
-		Use:     "init NAME",
-		Short:   "Make a site's key and certificate",
-		Long:    "Writes NAME.key and a self-signed NAME.crt, and prints the lines for storm.yaml. Give the certificate to the other sites. Nothing is overwritten.",
+		Use:   "init NAME",
+		Short: "Create a site's key and certificate",
+		Long: `Writes NAME.key and a self-signed NAME.crt, and prints the lines to add to storm.yaml. It never
+overwrites a file. Give the certificate to the other sites.`,
 		Example: "  gust site init eu --dir /etc/gust >> /etc/storm/storm.yaml",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -50,7 +53,7 @@ func newSiteInit() *cobra.Command {
 				config.Conf{config.GustSiteName: args[0], config.GustSiteCertificate: certificate, config.GustSiteKey: key})
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", ".", "folder for the two files")
+	cmd.Flags().StringVar(&dir, "dir", ".", "directory for the key and the certificate")
 	s.registerJSON(cmd)
 	return cmd
 }
@@ -58,9 +61,14 @@ func newSiteInit() *cobra.Command {
 func newSiteList() *cobra.Command {
 	var s settings
 	cmd := &cobra.Command{
-		Use:     "ls",
-		Short:   "List the other sites, and what flows to and from them",
-		Long:    "Shows the last report of this site's gateway. WAITING is what another site has not processed yet; counts begin with the gateway's start\nor the last slide. PLACEMENT is the version of a topology's division over sites that a site follows: each slide makes a new one,\nand \"-\" means that the site has no share yet.",
+		Use:   "ls",
+		Short: "List the other sites and the traffic to and from them",
+		Long: `Shows the latest report of this site's gateway. Counts start from zero when the gateway starts and
+after each slide.
+
+WAITING is the data that the other site has not processed yet. PLACEMENT is the version of the
+mapping of tasks to sites that a site is using. Each slide creates a new version, and "-" means that
+the site has not received its part of the topology yet.`,
 		Example: "  gust site ls\n  gust site ls --json | jq '.peers[] | select(.up | not)'",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -22,11 +22,16 @@ func newSlide() *cobra.Command {
 	var r span.Slide
 	cmd := &cobra.Command{
 		Use:   "slide TOPOLOGY [COMPONENT] --to SITE",
-		Short: "Take a running component, or some of its tasks, to another site",
-		Long: "Call it in the topology's home site. Tuples wait upstream meanwhile, and workers that gain or lose a task start again.\n" +
-			"Keyed state is copied first, while the tasks work on; if that fails, all stays where it is.\n" +
-			"--tasks splits the component. --from without a component takes all that a site runs, as when it is lost; the standby of a lost\n" +
-			"home may do that too. The command returns when the sites that are up follow. gust move is for tasks within a site.",
+		Short: "Transfer a running component, or some of its tasks, to another site",
+		Long: `Transfers tasks to another site. Run this command in the topology's home site. It returns when all
+reachable sites have adopted the new placement. To migrate a task within a site, use "gust move".
+
+Keyed state is transferred first, while the tasks keep running. If that fails, the tasks stay where
+they are. Tuples then wait upstream while the workers that gain or lose a task restart.
+
+--tasks splits a component between sites. --from without a component transfers everything that a
+site runs, for example after that site has failed. If the home site has failed, you can do this from
+its standby site.`,
 		Example: "  gust slide words count --to us\n  gust slide words count --tasks 2 --to asia --dry-run\n  gust slide words asia/count --to us\n" +
 			"  gust slide eu/words --from asia --to us",
 		Args: usage(cobra.RangeArgs(1, 2)),
@@ -36,7 +41,7 @@ func newSlide() *cobra.Command {
 				r.Component = args[1]
 			}
 			if r.To == "" || r.Component == "" && r.From == "" || cmd.Flags().Changed("tasks") && r.Tasks < 1 {
-				return usagef("name a component or --from, and --to; --tasks takes at least 1")
+				return usagef("a slide needs --to, and a component or --from; --tasks must be at least 1")
 			}
 			conf, _, err := s.load()
 			if err != nil {
@@ -47,10 +52,10 @@ func newSlide() *cobra.Command {
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().StringVar(&r.To, "to", "", "the site that gets the tasks")
-	cmd.Flags().StringVar(&r.From, "from", "", "only tasks of this site")
-	cmd.Flags().IntVar(&r.Tasks, "tasks", 0, "only so many (default all)")
-	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "say what would happen, and change nothing")
+	cmd.Flags().StringVar(&r.To, "to", "", "site that receives the tasks")
+	cmd.Flags().StringVar(&r.From, "from", "", "transfer only tasks that run in this site")
+	cmd.Flags().IntVar(&r.Tasks, "tasks", 0, "number of tasks to transfer (default all)")
+	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what would happen, without changing anything")
 	return cmd
 }
 
@@ -58,9 +63,10 @@ func newSiteBalance() *cobra.Command {
 	var s settings
 	var dryRun bool
 	cmd := &cobra.Command{
-		Use:     "balance",
-		Short:   "Give work to a neighbour if this site has too much",
-		Long:    "Follows the gateway's advice once. That needs gust.balance.cores and gust.balance.contracts; gust.balance.auto does it without you.",
+		Use:   "balance",
+		Short: "Slide tasks to another site if this one is overloaded",
+		Long: `Carries out the slide that the gateway currently recommends, if there is one. This needs
+gust.balance.cores and gust.balance.contracts. Set gust.balance.auto to balance automatically.`,
 		Example: "  gust site balance --dry-run",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -86,7 +92,7 @@ func newSiteBalance() *cobra.Command {
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "say what would happen, and change nothing")
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show what would happen, without changing anything")
 	return cmd
 }
 

@@ -22,10 +22,14 @@ import (
 func newState() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "state",
-		Short: "Look at and look after the keyed state of a machine",
-		Long:  "Keyed state lies on the machine whose supervisor runs the task. These commands speak with the state server of this machine.",
-		Args:  usage(cobra.NoArgs),
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Short: "Inspect and repair keyed state",
+		Long: `A task's keyed state is stored on the machine that runs the task, which is its primary, and has
+replicas on other machines.
+
+The commands ls, conflicts, resolve and "rm --lost" cover the whole site. The commands show, verify,
+restore and rm act on this machine's state server, so run them as the supervisor's user or as root.`,
+		Args: usage(cobra.NoArgs),
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newStateList(), newStateShow(), newStateVerify(), newStateRestore(), newStateRemove(), newStateConflicts(), newStateResolve(),
 		newStateServe())
@@ -39,15 +43,18 @@ func newStateServe() *cobra.Command {
 	var memory int64
 	cmd := &cobra.Command{
 		Use:   "serve",
-		Short: "Run a state server alone, for tests and for workers without a supervisor",
-		Long: "Keeps the states of --dir in the foreground and prints a line that starts with \"gust state ready\" when clients can open them.\n" +
-			"A supervisor runs the same by itself. Clients find the server by GUST_STATE_SOCKET in their environment.",
+		Short: "Run a standalone state server, for tests and for workers without a supervisor",
+		Long: `Serves the states in --dir in the foreground, and prints a line that starts with "gust state ready"
+when clients can connect. Clients find the server through the environment variable
+GUST_STATE_SOCKET.
+
+A cluster does not need this command, because each supervisor runs its own state server.`,
 		Example: "  gust state serve --dir /tmp/state\n  GUST_STATE_SOCKET=/tmp/state/state.sock python3 program.py",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch {
 			case cfg.Dir == "":
-				return usagef("gust state serve needs --dir, a folder for the states")
+				return usagef("gust state serve needs --dir, the directory for the states")
 			case memory < 0 || retain < 0:
 				return usagef("--memory-max and --retain must not be below 0")
 			}
@@ -73,13 +80,13 @@ func newStateServe() *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&cfg.Dir, "dir", "", "folder of journal and snapshots (required)")
-	flags.StringVar(&cfg.Memory, "memory-dir", "", "folder on a tmpfs for the states in memory (default one in /dev/shm that belongs to --dir)")
+	flags.StringVar(&cfg.Dir, "dir", "", "directory for the journal and snapshots (required)")
+	flags.StringVar(&cfg.Memory, "memory-dir", "", "directory on a tmpfs for the in-memory tables (default one in /dev/shm, derived from --dir)")
 	flags.StringVar(&cfg.Socket, "socket", "", "path of the socket (default state.sock in --dir)")
 	flags.BoolVar(&cfg.NewArena, "new-arena", false, "read all states from the disk, even if an earlier process left them in memory")
-	flags.Int64Var(&memory, "memory-max", 0, "MB that the states may take in memory together (default as much as there is)")
+	flags.Int64Var(&memory, "memory-max", 0, "limit on the memory of all states, in MB (default no limit)")
 	flags.DurationVar(&retain, "retain", 0, "time after which a state that nobody opened is removed (default never)")
-	flags.StringVar(&level, "log-level", "info", "debug, info, warn or error")
+	flags.StringVar(&level, "log-level", "info", "lowest level to log: debug, info, warn or error")
 	return cmd
 }
 

@@ -23,8 +23,9 @@ func newStateConflicts() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "conflicts [TOPOLOGY]",
 		Short: "List the tasks whose keyed state has more than one history",
-		Long: "A task can get a second history when the cluster state is wiped or restored while a supervisor with its data is away.\n" +
-			"gust keeps both. This command lists who holds which, in the whole site; gust state resolve chooses one.",
+		Long: `A task's state can get a second history if the cluster state is wiped or restored while a supervisor
+that holds its data is unreachable. gust keeps both histories. This command lists which supervisors
+of the site hold each one. Use "gust state resolve" to choose between them.`,
 		Example: "  gust state conflicts\n  gust state conflicts words --json",
 		Args:    usage(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -65,9 +66,12 @@ func newStateResolve() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "resolve TOPOLOGY --keep current|other|HOLDER",
 		Short: "Keep one history of conflicting keyed states, and delete the others",
-		Long: "Resolves the conflicts that gust state conflicts lists. \"current\" is the history that the task uses now, and \"other\" is the one that\n" +
-			"was found beside it. Where there are more, name the node or host that holds the one to keep.\n" +
-			"The other histories are deleted for good. A task whose history changes fails once, and restarts with the chosen one.",
+		Long: `Resolves the conflicts that "gust state conflicts" lists. "current" is the history that the task
+uses now, and "other" is the one that conflicts with it. If there are more than two, name the node
+or host that holds the one to keep.
+
+The other histories are deleted permanently. A task whose history changes fails once, and restarts
+with the chosen history.`,
 		Example: "  gust state resolve words --keep other\n  gust state resolve words --component count --task 3 --keep current",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -28,8 +28,8 @@ type stateSettings struct {
 func (s *stateSettings) register(cmd *cobra.Command) {
 	s.settings.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().StringVar(&s.dir, "dir", "", "folder of a gust state serve")
-	cmd.Flags().StringVar(&s.socket, "socket", "", "path of the state server's socket (default where the conf's supervisor has it)")
+	cmd.Flags().StringVar(&s.dir, "dir", "", "directory of a standalone state server (gust state serve)")
+	cmd.Flags().StringVar(&s.socket, "socket", "", "path of the state server's socket (default that of this machine's supervisor)")
 }
 
 // path is where the socket is.
@@ -78,9 +78,9 @@ func (s *stateSettings) withCluster(ctx context.Context, do func(*cluster.State)
 type stateFilter struct{ statectl.Filter }
 
 func (f *stateFilter) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.Owner, "owner", "", "user who submitted the topology, SITE/USER for one of another site (default any)")
-	cmd.Flags().StringVar(&f.Component, "component", "", "one component (default all)")
-	cmd.Flags().Int32Var(&f.Task, "task", -1, "one task, counted from 0 within its component and not by Storm's task id; -1 is all")
+	cmd.Flags().StringVar(&f.Owner, "owner", "", "select by the user who submitted the topology, as SITE/USER for another site's user (default any)")
+	cmd.Flags().StringVar(&f.Component, "component", "", "select one component (default all)")
+	cmd.Flags().Int32Var(&f.Task, "task", -1, "select one task by its index in the component, from 0, and not by Storm's task id; -1 selects all")
 }
 
 // name picks the states of a topology. They go by its plain name, so Nimbus has to vouch for SITE/NAME.

@@ -22,10 +22,16 @@ func newStateList() *cobra.Command {
 	var s stateSettings
 	cmd := &cobra.Command{
 		Use:   "ls",
-		Short: "List keyed states, of all supervisors or of one state server",
-		Long: "Lists what the supervisors last told of the states they keep, a line for each component and supervisor; sizes are up to a minute old.\n" +
-			"COPIES tells how many there are beside that one and on how many other supervisors, or which supervisors tasks wait for.\n" +
-			"With --dir or --socket it lists each task's state on that server as it is now.",
+		Short: "List the keyed states of the site, or of one state server",
+		Long: `Lists the states that the supervisors last reported, with one line for each component and primary.
+Sizes are up to a minute old.
+
+REPLICAS shows how many replicas there are in addition to the primary, and on how many supervisors.
+It also says if replicas are still being built, if the site has too few supervisors for them, or if
+tasks are waiting for unreachable supervisors that hold their state.
+
+With --dir or --socket, the command instead lists the current state of each task on that state
+server.`,
 		Example: "  gust state ls\n  gust state ls --json\n  gust state ls --dir /tmp/state",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -63,7 +69,7 @@ func newStateShow() *cobra.Command {
 	filter := stateFilter{}
 	cmd := &cobra.Command{
 		Use:     "show TOPOLOGY",
-		Short:   "Show all that this machine knows of a topology's states",
+		Short:   "Show the details of a topology's states on this machine",
 		Example: "  gust state show words\n  gust state show words --component count --task 3 --json",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -76,7 +82,7 @@ func newStateShow() *cobra.Command {
 				return err
 			})
 			if err == nil && len(infos) == 0 {
-				err = fmt.Errorf("no such state of topology %s on this machine; gust state ls lists those of all", args[0])
+				err = fmt.Errorf("no such state of topology %s on this machine; gust state ls lists the states of all machines", args[0])
 			}
 			if err != nil {
 				return err
@@ -102,9 +108,12 @@ func newStateVerify() *cobra.Command {
 	var s stateSettings
 	cmd := &cobra.Command{
 		Use:   "verify",
-		Short: "Check every state of this machine, in memory and on the disk",
-		Long: "Reads all tables and snapshots of this machine's state server and checks their checksums and structure. It prints what is damaged and\n" +
-			"exits with 1 if anything is. Where one of memory and disk is whole, it is used to mend the other: verify again to see that it was.",
+		Short: "Check every state on this machine, in memory and on disk",
+		Long: `Checks the checksums and structure of all tables and snapshots of this machine's state server. It
+prints any damage, and then exits with status 1.
+
+If a state is damaged only in memory or only on disk, it is repaired from the other. Run the command
+again to confirm the repair.`,
 		Example: "  gust state verify\n  gust state verify --dir /tmp/state --json",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -127,10 +136,13 @@ func newStateRemove() *cobra.Command {
 	filter := stateFilter{}
 	cmd := &cobra.Command{
 		Use:   "rm TOPOLOGY",
-		Short: "Remove a topology's states from this machine, for good",
-		Long: "Removes the states of a topology from this machine's memory and disk, or those of one component or task. States that a task has open\n" +
-			"are removed with --force only; the task then fails and begins anew. Run it on each machine that gust state ls names.\n" +
-			"With --lost it gives up, for the whole site, the states that tasks wait for because the supervisors that had them are away.",
+		Short: "Permanently delete a topology's states from this machine",
+		Long: `Deletes the states of a topology, component or task from this machine's memory and disk. Run it on
+each machine that "gust state ls" names. A state that a task has open is deleted only with --force.
+That task then fails and restarts with empty state.
+
+With --lost, the command instead abandons, in the whole site, the states whose supervisors are
+unreachable. The tasks that were waiting for them start with empty state.`,
 		Example: "  gust state rm words\n  gust state rm words --component count --owner ann\n  gust state rm words --lost",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -149,8 +161,8 @@ func newStateRemove() *cobra.Command {
 	}
 	s.register(cmd)
 	filter.register(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "also states that a task has open; with --lost, also states whose recovery does not end")
-	cmd.Flags().BoolVar(&lost, "lost", false, "only states that are lost with their supervisors, on all machines")
+	cmd.Flags().BoolVar(&force, "force", false, "also delete states that a task has open; with --lost, also abandon states whose recovery is stuck")
+	cmd.Flags().BoolVar(&lost, "lost", false, "abandon the states whose supervisors are unreachable, in the whole site")
 	return cmd
 }
 
@@ -159,10 +171,13 @@ func newStateRestore() *cobra.Command {
 	filter := stateFilter{}
 	cmd := &cobra.Command{
 		Use:   "restore TOPOLOGY",
-		Short: "Read a topology's states from the disk again, or from their copies",
-		Long: "Builds the tables of a topology's states on this machine anew from snapshots and journal; what is damaged there comes from its copies on\n" +
-			"other machines. Nothing committed is lost by it, and tasks that have a state open wait meanwhile. A state that is damaged everywhere is\n" +
-			"named, and the command exits with 1; gust state rm removes it, and its task begins anew.",
+		Short: "Rebuild a topology's states from disk or from their replicas",
+		Long: `Rebuilds the in-memory tables of a topology's states on this machine from their snapshots and the
+journal. Data that is damaged on disk is fetched from replicas on other machines. No committed data
+is lost, and tasks that have a state open wait until it is rebuilt.
+
+If a state is damaged everywhere, the command names it and exits with status 1. You can then delete
+it with "gust state rm", and its task starts with empty state.`,
 		Example: "  gust state restore words\n  gust state restore words --component count --task 3",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -120,7 +120,7 @@ func TestPeopleLookAfterStates(t *testing.T) {
 	if err != nil || !strings.Contains(text, "task 1 of count, topology words of ann") || !strings.Contains(text, "entries 1,") {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	if text, err = runState(t, "verify", "--dir", dir); err != nil || text != "all states are sound\n" {
+	if text, err = runState(t, "verify", "--dir", dir); err != nil || text != "all states are intact\n" {
 		t.Fatalf("%v\n%s", err, text)
 	}
 	if _, err = runState(t, "rm", "words", "--dir", dir); err == nil || !strings.Contains(err.Error(), "task 2 of count has its state open") {

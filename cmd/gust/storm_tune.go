@@ -30,7 +30,7 @@ func newRebalance() *cobra.Command {
 	var resources, changes repeated
 	cmd := &cobra.Command{
 		Use:   "rebalance TOPOLOGY",
-		Short: "Spread a topology anew, with other numbers of workers or executors",
+		Short: "Redistribute a topology, optionally with other numbers of workers or executors",
 		Long: "As in Storm, the values of -c also change the topology's conf. Keys that begin with nimbus., supervisor. or storm. only\n" +
 			"configure this command; use -t to change those.",
 		Example: "  storm rebalance words -w 5 -n 4 -e split=8 -t '{\"topology.max.spout.pending\": 500}'",

@@ -19,14 +19,18 @@ import (
 
 func newStream() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "stream", Short: "Share named streams with other sites",
-		Long:    "A stream is named SITE/NAME; those of this site need no SITE. All goes through this site's gateway. See docs/multi-site/named-streams.md.",
+		Use:   "stream",
+		Short: "Share named streams with other sites",
+		Long: `A named stream is a stream of rows that one site publishes and other sites subscribe to, without a
+common topology. Its full name is SITE/NAME, and you can leave out SITE for this site's own streams.
+These commands all go through this site's gateway.`,
 		Example: "  gust stream create trades symbol:string price:float\n  gust stream grant trades us\n  gust stream tail eu/trades",
 		Args:    usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newStreamCreate(), newStreamGrant(), newStreamList(), newStreamPublish(), newStreamTail(), newStreamSpout(), newStreamBolt(),
 		streamCommand(&cobra.Command{
-			Use: "revoke STREAM SITE", Short: "Take a site's grant away, which ends its subscriptions",
+			Use:     "revoke STREAM SITE",
+			Short:   "Revoke a site's grant and end its subscriptions",
 			Example: "  gust stream revoke trades us", Args: cobra.ExactArgs(2),
 		}, func(c streamCall, args []string) error {
 			return c.did(c.client.Revoke(c.Context(), args[0], args[1]), "revoked", args[0])
@@ -38,7 +42,8 @@ func newStream() *cobra.Command {
 			return c.did(c.client.Remove(c.Context(), args[0]), "removed", args[0])
 		}),
 		streamCommand(&cobra.Command{
-			Use: "unsubscribe STREAM SUBSCRIBER", Short: "Have the owner forget how far a subscriber has come",
+			Use:     "unsubscribe STREAM SUBSCRIBER",
+			Short:   "Delete a named subscriber's saved position",
 			Example: "  gust stream unsubscribe eu/trades us/audit", Args: cobra.ExactArgs(2),
 		}, func(c streamCall, args []string) error {
 			return c.did(c.client.Unsubscribe(c.Context(), args[0], args[1]), "unsubscribed", args[0])
@@ -84,8 +89,10 @@ func newStreamCreate() *cobra.Command {
 	var d query.Definition
 	var shed string
 	cmd := streamCommand(&cobra.Command{
-		Use: "create STREAM FIELD:TYPE...", Short: "Register a stream and its schema",
-		Long: "The types are string, int, float and bool. No other site sees the stream before it has a grant.",
+		Use:   "create STREAM FIELD:TYPE...",
+		Short: "Create a stream with a schema",
+		Long: `Creates a stream. The field types are string, int, float and bool. Another site can see the stream
+only after "gust stream grant".`,
 		Example: "  gust stream create trades symbol:string price:float buyer:string\n" +
 			"  gust stream create alarms text:string level:int --shed priority:level --shed-above 1000",
 		Args: cobra.MinimumNArgs(2),
@@ -107,9 +114,9 @@ func newStreamCreate() *cobra.Command {
 		}
 		return c.did(c.client.Create(c.Context(), args[0], d), "created", args[0])
 	})
-	cmd.Flags().Int64Var(&d.RetainMB, "retain-mb", 64, "MB of the newest rows that are kept")
-	cmd.Flags().StringVar(&shed, "shed", "", "leave rows out for a subscriber that is behind: random, window:LENGTH or priority:FIELD")
-	cmd.Flags().Int64Var(&d.Shedding.Above, "shed-above", 10000, "rows that may wait for a subscriber before some are shed")
+	cmd.Flags().Int64Var(&d.RetainMB, "retain-mb", 64, "amount of the newest rows to retain, in MB")
+	cmd.Flags().StringVar(&shed, "shed", "", "how to drop rows for a subscriber that falls behind: random, window:LENGTH or priority:FIELD")
+	cmd.Flags().Int64Var(&d.Shedding.Above, "shed-above", 10000, "number of rows by which a subscriber may fall behind before rows are shed")
 	return cmd
 }
 
@@ -117,8 +124,10 @@ func newStreamGrant() *cobra.Command {
 	var g query.Grant
 	var until string
 	cmd := streamCommand(&cobra.Command{
-		Use: "grant STREAM SITE", Short: "Let another site subscribe",
-		Long:    "Replaces the grant that the site had. It also opens the rows that are retained already.",
+		Use:   "grant STREAM SITE",
+		Short: "Allow another site to subscribe to a stream",
+		Long: `Gives a site access to a stream, including the rows that are already retained. The grant replaces
+the site's previous one.`,
 		Example: "  gust stream grant trades us --fields symbol,price --rate 1000 --until 720h", Args: cobra.ExactArgs(2),
 	}, func(c streamCall, args []string) error {
 		if g.Site = args[1]; c.Flags().Changed("fields") && len(g.Fields) == 0 { // an empty variable of a script must not grant all
@@ -130,13 +139,13 @@ func newStreamGrant() *cobra.Command {
 				end = time.Now().Add(length)
 			}
 			if g.Until = end.UnixMilli(); !end.After(time.Now()) {
-				return usagef("--until takes a time to come, such as 24h or 2035-01-31T12:00:00Z, not %q", until)
+				return usagef("--until takes a time in the future, such as 24h or 2035-01-31T12:00:00Z, not %q", until)
 			}
 		}
 		return c.did(c.client.Grant(c.Context(), args[0], g), "granted", args[0])
 	})
-	cmd.Flags().StringSliceVar(&g.Fields, "fields", nil, "the fields that it gets and may ask about (default all)")
-	cmd.Flags().IntVar(&g.Rate, "rate", 0, "rows a second for all its subscriptions together (default no bound)")
-	cmd.Flags().StringVar(&until, "until", "", "when the grant ends: a length of time, or a time as in RFC 3339 (default never)")
+	cmd.Flags().StringSliceVar(&g.Fields, "fields", nil, "fields that the site may read and filter on (default all)")
+	cmd.Flags().IntVar(&g.Rate, "rate", 0, "limit on the rows per second of all the site's subscriptions (default no limit)")
+	cmd.Flags().StringVar(&until, "until", "", "when the grant expires, as a duration or an RFC 3339 time (default never)")
 	return cmd
 }

@@ -21,8 +21,11 @@ import (
 
 func newStreamList() *cobra.Command {
 	return streamCommand(&cobra.Command{
-		Use: "ls [SITE]", Short: "List this site's streams, or those that another grants it",
-		Long:    "All numbers are rows. SHED were left out for subscribers that were behind; MISSED were not retained any more when their turn came.",
+		Use:   "ls [SITE]",
+		Short: "List this site's streams, or those that another site has granted to it",
+		Long: `Lists streams with their grants and subscribers. SHED counts the rows that were dropped for
+subscribers that had fallen behind. MISSED counts the rows that were no longer retained when a
+subscriber reached them.`,
 		Example: "  gust stream ls\n  gust stream ls eu --json", Args: cobra.MaximumNArgs(1),
 	}, func(c streamCall, args []string) error {
 		streams, err := c.client.List(c.Context(), cmp.Or(args...))

@@ -23,8 +23,9 @@ import (
 
 func newStreamBolt() *cobra.Command {
 	return &cobra.Command{
-		Use: "bolt STREAM", Short: "Be a multilang bolt that publishes its tuples",
-		Long:    "A worker starts this as a component's command. The stream's fields are taken from each tuple by name.",
+		Use:     "bolt STREAM",
+		Short:   "Run a multilang bolt that publishes its tuples to a stream",
+		Long:    `Use this as the command of a bolt. It takes the stream's fields from each tuple by name.`,
 		Example: "  command: gust stream bolt trades", Args: usage(cobra.ExactArgs(1)),
 		RunE: func(_ *cobra.Command, args []string) error {
 			return component.Main(func(ctx context.Context, p component.Pipes) error {
@@ -36,8 +37,10 @@ func newStreamBolt() *cobra.Command {
 
 func newStreamPublish() *cobra.Command {
 	return streamCommand(&cobra.Command{
-		Use: "publish STREAM", Short: "Publish the lines of stdin",
-		Long:    "Each line is a JSON object; a field that it lacks is null. The first line that does not fit ends it, with all before it published.",
+		Use:   "publish STREAM",
+		Short: "Publish rows from standard input",
+		Long: `Reads one JSON object per line, and publishes each as a row. A missing field is null. The command
+stops at the first invalid line, and all lines before that one are published.`,
 		Example: `  echo '{"symbol": "ACME", "price": 12.5}' | gust stream publish trades`, Args: cobra.ExactArgs(1),
 	}, func(c streamCall, args []string) error {
 		p, err := c.client.Publish(c.Context(), args[0])
@@ -96,7 +99,7 @@ func publishLines(ctx context.Context, p *stream.Publisher, in *bufio.Reader) (p
 func addObject(p *stream.Publisher, line []byte) (full bool, err error) {
 	var object map[string]json.RawMessage
 	if json.Unmarshal(line, &object) != nil || object == nil {
-		return false, errors.New("no JSON object")
+		return false, errors.New("not a JSON object")
 	}
 	values := make([]any, len(p.Schema))
 	for i, f := range p.Schema {

@@ -19,19 +19,20 @@ import (
 
 func registerSubscription(cmd *cobra.Command, s *stream.Subscription) {
 	flags := cmd.Flags()
-	flags.StringSliceVar(&s.Fields, "fields", nil, "fields, _row and _time; with --window also count(), sum(F), min(F), max(F), avg(F) (default all)")
+	flags.StringSliceVar(&s.Fields, "fields", nil, "fields to return, including _row and _time; with --window also count(), sum(F), min(F), max(F), avg(F) (default all)")
 	flags.StringArrayVar(&s.Where, "where", nil, "a condition such as 'price>=10'; may be repeated")
-	flags.Float64Var(&s.Sample, "sample", 0, "the share of rows to take, such as 0.01 (default all)")
+	flags.Float64Var(&s.Sample, "sample", 0, "fraction of the rows to return, such as 0.01 (default all)")
 	flags.DurationVar(&s.Window, "window", 0, "aggregate over tumbling windows of this length, grouped by the plain fields")
-	flags.StringVar(&s.Name, "name", "", "the name under which the owner remembers how far this subscriber has come")
-	flags.BoolVar(&s.OnlyNew, "only-new", false, "begin behind the newest row, not with the oldest that is retained")
+	flags.StringVar(&s.Name, "name", "", "name under which the stream's site saves this subscriber's position")
+	flags.BoolVar(&s.OnlyNew, "only-new", false, "start after the newest row, instead of at the oldest retained one")
 }
 
 func newStreamSpout() *cobra.Command {
 	var s stream.Subscription
 	cmd := &cobra.Command{
-		Use: "spout STREAM", Short: "Be a multilang spout that emits a stream's rows",
-		Long:    "A worker starts this as a component's command. The component declares as many fields as --fields names.",
+		Use:     "spout STREAM",
+		Short:   "Run a multilang spout that emits a stream's rows",
+		Long:    `Use this as the command of a spout. The spout must declare as many output fields as --fields names.`,
 		Example: "  command: gust stream spout eu/trades --fields symbol,price", Args: usage(cobra.ExactArgs(1)),
 		RunE: func(_ *cobra.Command, args []string) error {
 			spout := stream.NewSpout(args[0], s)
@@ -46,9 +47,13 @@ func newStreamTail() *cobra.Command {
 	var s stream.Subscription
 	var follow bool
 	cmd := streamCommand(&cobra.Command{
-		Use: "tail STREAM", Short: "Print a stream's rows",
-		Long: "Prints what is retained, a line for each row. Conditions, samples and aggregates are worked out where the stream is.\n" +
-			"Once it has been answered it outlasts cuts and restarts, and tells of them on stderr, as of rows that were shed or missed.",
+		Use:   "tail STREAM",
+		Short: "Print a stream's rows",
+		Long: `Prints the retained rows, one per line. Conditions, samples and aggregates are evaluated in the site
+that owns the stream.
+
+After its first answer, the command reconnects if the connection breaks or a gateway restarts. It
+reports such interruptions, and rows that were shed or missed, on standard error.`,
 		Example: "  gust stream tail eu/trades --where 'price>10' --json\n" +
 			"  gust stream tail eu/trades -f --window 10s --fields '_time,symbol,avg(price)'",
 		Args: cobra.ExactArgs(1),
@@ -65,7 +70,7 @@ func newStreamTail() *cobra.Command {
 		return quiet(err)
 	})
 	registerSubscription(cmd, &s)
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on with new rows")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new rows")
 	return cmd
 }
 

@@ -25,10 +25,13 @@ func newSubmit() *cobra.Command {
 	var inactive, dryRun bool
 	cmd := &cobra.Command{
 		Use:   "submit FILE",
-		Short: "Submit a topology of a YAML file or of a Go program, without Java",
-		Long: "Submits a topology of shell components that a YAML file describes, in Flux's format or in a shorter one, or of a program that was\n" +
-			"built with gust's Go SDK. The folder of resources, with the scripts that the components run, goes with it.\n\n" +
-			"-c sets values of the topology's conf, and tells where Nimbus is.",
+		Short: "Submit a topology from a YAML file or a Go program, without Java",
+		Long: `Submits a topology to Nimbus. FILE is either a YAML file that describes shell components, in Flux's
+format or in gust's shorter one, or a program that was built with gust's Go SDK. The resources
+directory, which holds the scripts that the components run, is uploaded with it.
+
+Values given with -c go into the topology's configuration. They also apply to this command, so they
+can say where Nimbus is.`,
 		Example: "  gust submit words.yaml\n" +
 			"  gust submit words.yaml --name words2 --resources scripts -c topology.workers=2\n" +
 			"  gust submit words.yaml --filter dev.properties --env-filter --dry-run\n" +
@@ -58,7 +61,7 @@ func newSubmit() *cobra.Command {
 	s.registerJSON(cmd)
 	from.register(cmd)
 	cmd.Flags().StringVar(&from.Describer, "describe-with", "", "a build of the same Go program that runs on this machine, if FILE does not")
-	cmd.Flags().BoolVarP(&inactive, "inactive", "i", false, "let the spouts wait until the topology is activated")
+	cmd.Flags().BoolVarP(&inactive, "inactive", "i", false, "submit the topology deactivated, so that its spouts do not emit yet")
 	cmd.Flags().BoolVarP(&dryRun, "dry-run", "d", false, "check the topology and show where its components would run, but submit nothing")
 	return cmd
 }
@@ -105,8 +108,8 @@ type source struct{ submit.Source }
 
 func (s *source) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&s.Name, "name", "", "name of the topology (default the one that the file says)")
-	flags.StringVar(&s.Resources, "resources", "", "folder with the scripts of the components (default \"resources\" beside the file, if there is one)")
+	flags.StringVar(&s.Name, "name", "", "name of the topology (default the name in the file)")
+	flags.StringVar(&s.Resources, "resources", "", "directory with the components' scripts (default \"resources\" beside the file, if there is one)")
 	flags.StringVarP(&s.Filter, "filter", "f", "", "file of properties that replace ${name} in the YAML file")
 	flags.BoolVarP(&s.EnvFilter, "env-filter", "e", false, "replace ${ENV-name} in the YAML file by environment variables")
 }

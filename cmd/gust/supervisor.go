@@ -22,9 +22,9 @@ func newSupervisor() *cobra.Command {
 	var viewLogs bool
 	cmd := &cobra.Command{
 		Use:   "supervisor",
-		Short: "Run a supervisor: starts workers and keeps them running",
-		Long: "Runs a supervisor with the slots of supervisor.slots.ports. Its workers outlive it: the next supervisor over the same\n" +
-			"storm.local.dir adopts them.",
+		Short: "Run a supervisor, which starts workers and keeps them running",
+		Long: `Runs a supervisor with the slots in supervisor.slots.ports. Its workers keep running when it stops,
+and the next supervisor with the same storm.local.dir adopts them.`,
 		Example: "  gust supervisor --config /etc/storm/storm.yaml --logviewer",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -60,7 +60,7 @@ func newSupervisor() *cobra.Command {
 		},
 	}
 	d.register(cmd, "")
-	cmd.Flags().BoolVar(&viewLogs, "logviewer", false, "also do what gust logviewer does")
+	cmd.Flags().BoolVar(&viewLogs, "logviewer", false, "also run the logviewer in this process")
 	return cmd
 }
 

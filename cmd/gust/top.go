@@ -22,9 +22,12 @@ func newTop() *cobra.Command {
 	var once bool
 	cmd := &cobra.Command{
 		Use:   "top",
-		Short: "Watch the site: what is wrong, and what each topology does",
-		Long: "Shows problems and topologies, anew every two seconds. Arrows or j and k choose, Enter opens a topology and then a component, Esc goes\n" +
-			"back, p shows why each problem is there and what to do, s sorts, q ends. Without a terminal it prints once. It needs only Nimbus.",
+		Short: "Watch the cluster's problems and topologies",
+		Long: `Shows problems and topologies, and refreshes them every two seconds. If the output is not a
+terminal, it prints them once. It needs only a connection to Nimbus.
+
+The arrow keys, or j and k, select a row. Enter opens a topology or a component, and Esc goes back.
+Press p to see the cause of each problem and what to do, s to change the sort order, and q to quit.`,
 		Example: "  gust top\n  gust top --once\n  gust top --json | jq '.problems[] | select(.severity == \"critical\")'",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -38,6 +41,6 @@ func newTop() *cobra.Command {
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().BoolVar(&once, "once", false, "print once, also on a terminal")
+	cmd.Flags().BoolVar(&once, "once", false, "print once, even on a terminal")
 	return cmd
 }

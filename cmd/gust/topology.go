@@ -27,10 +27,15 @@ func newTopology() *cobra.Command {
 	var lag bool
 	cmd := &cobra.Command{
 		Use:   "topology NAME",
-		Short: "Show what a topology does now, and what is wrong with it",
-		Long: "Prints problems, components, streams, workers and last errors. Rates are tuples a second between the last two heartbeats of each\n" +
-			"worker; CAPACITY is the part of its time that a bolt's busiest executor works. NAME may also be SITE/NAME or an id.\n" +
-			"With --lag it prints how far its Kafka spouts are behind; for that this machine connects to the brokers that the topology names.",
+		Short: "Show a topology's current rates and problems",
+		Long: `Prints a topology's problems, components, streams, workers and last errors. NAME may also be
+SITE/NAME or a topology id.
+
+Rates are in tuples per second, measured between each worker's last two heartbeats. CAPACITY is the
+fraction of time for which a bolt's busiest executor is working.
+
+With --lag, the command prints how far the topology's Kafka spouts are behind. For that, this
+machine connects to the brokers that the topology names.`,
 		Example: "  gust topology words\n  gust topology words --lag\n  gust topology eu/words --json | jq '.components[] | select(.capacity > 0.8) | .id'",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -92,7 +97,7 @@ func (s *settings) printLags(cmd *cobra.Command, n *leader.Nimbus, id string) er
 	case len(lines) > 0:
 		err = termtext.PrintLines(cmd.OutOrStdout(), lines)
 	case len(faults) == 0:
-		err = termtext.PrintLines(cmd.OutOrStdout(), []string{"It has no Kafka spout whose topics exist."})
+		err = termtext.PrintLines(cmd.OutOrStdout(), []string{"The topology has no Kafka spout whose topics exist."})
 	}
 	return errors.Join(append(faults, err)...)
 }

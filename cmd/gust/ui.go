@@ -24,9 +24,12 @@ func newUI() *cobra.Command {
 	var d daemonSettings
 	cmd := &cobra.Command{
 		Use:   "ui",
-		Short: "Serve the web page, the REST API of Storm's UI, and gust's own routes",
-		Long: "Answers at / and below /api/v1 on ui.host and ui.port, or ui.https.port. Nimbus may be gust's or Apache Storm's. Without ui.filter\n" +
-			"everybody who reaches the port may read all and kill any topology; docs/reference/rest.md says how to ask for a login.",
+		Short: "Serve the web UI and the REST API",
+		Long: `Serves the web UI at / and the REST API below /api/v1, on ui.host and ui.port or ui.https.port. The
+API has the routes of Storm's UI and gust's own. Nimbus may be gust's or Apache Storm's.
+
+Anyone who can reach the port can read everything and kill any topology, unless you require a login
+with ui.filter.`,
 		Example: "  gust ui --config /etc/storm/storm.yaml\n  curl localhost:8080/api/v1/topology/summary",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -14,8 +14,8 @@ func newWorker() *cobra.Command {
 	return &cobra.Command{
 		Use:   "worker " + worker.Usage,
 		Short: "Run the Go worker of one slot (supervisors start it)",
-		Long: "Runs executors of a topology without a JVM. A supervisor starts it in the folder of a worker, with the arguments of a Java\n" +
-			"worker, for the slots whose components run on Go.",
+		Long: `Runs executors of a topology without a JVM. A supervisor starts it for each slot whose components
+run on Go, in the worker's directory and with the same arguments as a Java worker.`,
 		Example: "  gust worker words-1-1796000000 5f0c1d-10.0.0.7 6628 6700 8a1d7c52",
 		Hidden:  true,
 		Args:    usage(cobra.ExactArgs(5)),

@@ -25,9 +25,10 @@ func newZookeeper() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
 		Use:   "zookeeper",
-		Short: "Run the cluster state: a server of the ZooKeeper protocol",
-		Long: "Runs gust's own server of the ZooKeeper protocol on storm.zookeeper.port, for a site with one Nimbus that does not want to\n" +
-			"operate an ensemble. Its files lie in --dir.",
+		Short: "Run gust's own ZooKeeper server",
+		Long: `Runs a ZooKeeper-compatible server for the cluster state on storm.zookeeper.port, and stores its
+files in --dir. It is a single server, for a cluster with one Nimbus where you do not want to
+operate an ensemble.`,
 		Example: "  gust zookeeper --dir /var/lib/gust/zookeeper",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -37,7 +38,7 @@ func newZookeeper() *cobra.Command {
 		},
 	}
 	d.register(cmd, "")
-	cmd.Flags().StringVar(&dir, "dir", "", "folder of log and snapshots (default zookeeper in storm.local.dir)")
+	cmd.Flags().StringVar(&dir, "dir", "", "directory for the transaction log and snapshots (default zookeeper in storm.local.dir)")
 	return cmd
 }
 

@@ -39,7 +39,7 @@ func TestDeployPage(t *testing.T) {
 	nimbus.run(p.take("gust-nimbus"))
 	web.awaitOutput("gust top --json", `"supervisors": 2`)
 	web.run(p.take("storm jar"))
-	web.awaitOutput(p.take("gust state ls"), `(?s)\nwords +\S+ +count[^\n]* 1, on 1.*"slotsUsed": ?2`)
+	web.awaitOutput(p.take("gust state ls"), `(?s)\nwords +\S+ +count[^\n]* 1 replica on 1 supervisor.*"slotsUsed": ?2`)
 	web.run("curl -fsS http://worker1:8000/api/v1/listLogs")
 	awaitAcks(workers...)
 

@@ -72,7 +72,7 @@ func TestStateOfAPythonBoltSlidesAndFailsOver(t *testing.T) {
 	t.Log(command(t, eu, "slide rows keep --to asia"))
 	counts()
 
-	awaitText(t, eu, "site ls", "whole copies of the states of 1 of 1 tasks")
+	awaitText(t, eu, "site ls", "complete replicas of the states of 1 of 1 tasks")
 	r.allow(2000)
 	must(t, asia.Crash())
 	counts()
@@ -181,7 +181,7 @@ func TestStateOfAWindowSlidesAndFailsOver(t *testing.T) {
 	t.Log(command(t, eu, "slide numbers recent --to asia"))
 	goesOn(10)
 
-	awaitText(t, eu, "site ls", "whole copies of the states of 1 of 1 tasks")
+	awaitText(t, eu, "site ls", "complete replicas of the states of 1 of 1 tasks")
 	must(t, asia.Crash())
 	awaitText(t, all[1], "events", "both miss site asia")
 	goesOn(11)

@@ -57,7 +57,7 @@ func TestStateOutlivesItsHome(t *testing.T) {
 	eu, us, ctx := all[0], all[1], t.Context()
 	configure(t, eu, "gust.site.standby: us")
 	out := submitSums(t, eu)
-	awaitText(t, us, "site ls", "whole copies of the states of 2 of 2 tasks")
+	awaitText(t, us, "site ls", "complete replicas of the states of 2 of 2 tasks")
 
 	t.Log("commits go on without a copy that may lag, and it catches up")
 	us.Daemon(site.Gateway).Kill()
@@ -65,7 +65,7 @@ func TestStateOutlivesItsHome(t *testing.T) {
 	out.whole(t) // more than may be unacked at a bolt
 	must(t, us.StartDaemon(ctx, site.Gateway))
 	out.whole(t)
-	awaitText(t, us, "site ls", "2 of 2 tasks, in step 0s ago")
+	awaitText(t, us, "site ls", "2 of 2 tasks, in sync 0s ago")
 
 	must(t, eu.Crash())
 	awaitText(t, us, "events", "both miss site eu")
@@ -175,7 +175,7 @@ func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 	us.Daemon(workers[0].Supervisor).Kill()
 	must(t, workers[0].Kill())
 	counts()
-	awaitText(t, asia, "site ls", "whole copies of the states of 1 of 1 tasks")
+	awaitText(t, asia, "site ls", "complete replicas of the states of 1 of 1 tasks")
 	must(t, us.Crash())
 	counts()
 }

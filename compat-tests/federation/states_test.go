@@ -93,7 +93,7 @@ func TestStateSlidesAndFailsOver(t *testing.T) {
 	out.whole(t)
 
 	t.Log("the site is lost; its standby has an older state of its own")
-	awaitText(t, eu, "site ls", "whole copies of the states of 2 of 2 tasks")
+	awaitText(t, eu, "site ls", "complete replicas of the states of 2 of 2 tasks")
 	must(t, asia.Crash())
 	awaitText(t, us, "events", "both miss site asia")
 	out.whole(t)

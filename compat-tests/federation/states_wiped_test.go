@@ -60,7 +60,7 @@ func (r *rows) beginsWith(count string) {
 	}
 }
 
-const replicatedOnce = "whole copies of the states of 1 of 1 tasks"
+const replicatedOnce = "complete replicas of the states of 1 of 1 tasks"
 
 func TestASiteThatComesBackEmptyRecovers(t *testing.T) {
 	all := start(t, "gust.site.failover.secs: 3600", "eu", "us", "asia")

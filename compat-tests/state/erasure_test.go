@@ -41,9 +41,9 @@ func TestCodedStateOutlivesOwnerAndTwoKeepers(t *testing.T) {
 		w.noise("noise"+strconv.Itoa(i), 1<<12)
 	}
 	w.commit()
-	w.listed("2-of-4, on 4: 1 more supervisor needed for 3-of-5")
+	w.listed("2-of-4 on 4 supervisors; add 1 supervisor for 3-of-5")
 	w.start("e")
-	w.listed("3-of-5, on 5")
+	w.listed("3-of-5 on 5 supervisors")
 	for _, name := range []string{"a", "b", "c", "d", "e"} {
 		w.await("a third of the state on "+name, func() bool {
 			w.commit()
@@ -61,7 +61,7 @@ func TestCodedStateOutlivesOwnerAndTwoKeepers(t *testing.T) {
 	w.open("e")
 	w.check()
 	w.commit()
-	w.listed("2 whole copies, on 2: 3 more supervisors needed for 3-of-5")
+	w.listed("2 replicas on 2 supervisors; add 3 supervisors for 3-of-5")
 	w.lose("e")
 	w.lose("b")
 	w.open("c")
@@ -74,7 +74,7 @@ func TestCodedBoltsLoseTwoMachines(t *testing.T) {
 	m.submit("gust.state.erasure=2-of-3", "topology.message.timeout.secs=15")
 	m.acked(numbers / 6)
 	m.copied(3)
-	m.listed("2-of-3, on 3")
+	m.listed("2-of-3 on 3 supervisors")
 	busy := m.busy()
 	m.lose(busy[0])
 	m.lose(slices.DeleteFunc(names, func(name string) bool { return slices.Contains(busy, name) })[0])

@@ -48,7 +48,7 @@ nimbus.thrift.tls.client.keystore.password: trusted
 	noFault(t, <-s.move("amounts", to))
 	s.await("the twin to be the only worker", func() bool {
 		workers, _ = s.site.Workers()
-		return len(workers) == 1 && s.logged(to, "worker started from its twin")
+		return len(workers) == 1 && s.logged(to, "worker started from its warm standby JVM")
 	})
 	s.pause(300)
 	s.apart(workers[0], "nobody", "daemon")

@@ -104,7 +104,7 @@ func record(t *testing.T, archive string) {
 	check(t, err)
 	w.out.emit(t, "stored", numbers)
 	w.out.await(t, "kept", numbers)
-	awaitOutput(t, w.eu, "whole copies of the states of 1 of 1 tasks", "site", "ls")
+	awaitOutput(t, w.eu, "of the states of 1 of 1 tasks", "site", "ls")
 	workers, err := w.asia.Workers()
 	check(t, err)
 	m.Primary = workers[0].Supervisor

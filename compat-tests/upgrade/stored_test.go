@@ -54,7 +54,7 @@ func TestStoredReplicaInTheStandbySite(t *testing.T) {
 		t.Helper()
 		start(t, w.eu, w.us)
 		// A gateway that was started during the outage leaves the fail-over to an operator, who is refused until us has reported its replica.
-		awaitOutput(t, w.eu, "whole copies of the states of 1 of 1 tasks", "site", "ls")
+		awaitOutput(t, w.eu, "complete replicas of the states of 1 of 1 tasks", "site", "ls")
 		run(t, w.eu, "slide", "numbers", "--from", "asia", "--to", "us")
 		w.out.await(t, "kept", numbers)
 	})

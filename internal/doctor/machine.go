@@ -51,7 +51,7 @@ func checkRuntime(in Input, java stormhome.Java, noJava error, needsJava bool) [
 		return []Finding{home, fromError("Java", lacking, noJava)}
 	}
 	if java.Major == 0 {
-		return []Finding{home, {Local, "Java", Unchecked, java.Path + " does not tell its version", ""}}
+		return []Finding{home, {Local, "Java", Unchecked, java.Path + " does not report its version", ""}}
 	}
 	runs := Finding{Area: Local, Subject: "Java", Verdict: Works, Detail: fmt.Sprintf("Java %d at %s", java.Major, java.Path)}
 	if java.Major < 17 && in.Conf.String(config.TopologyStateProvider, "") == stateProvider {

@@ -4,4 +4,8 @@
 // own so that the binary need not link a formatter.
 //
 //	manpages BINARY VERSION DIRECTORY
+//
+// With --markdown it prints all commands as one Markdown page instead, which is how docs/reference/cli.md is made.
+//
+//	manpages --markdown BINARY
 package main

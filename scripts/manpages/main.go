@@ -15,23 +15,28 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 4 {
-		fmt.Fprintln(os.Stderr, "usage: manpages BINARY VERSION DIRECTORY")
+	var err error
+	switch args := os.Args[1:]; {
+	case len(args) == 2 && args[0] == "--markdown":
+		err = printMarkdown(context.Background(), args[1])
+	case len(args) == 3:
+		err = walk(context.Background(), args[0], nil, "", func(path []string, summary string, h help) error {
+			return os.WriteFile(filepath.Join(args[2], strings.Join(path, "-")+".1"), []byte(h.roff(path, summary, args[1])), 0o644)
+		})
+	default:
+		fmt.Fprintln(os.Stderr, "usage: manpages BINARY VERSION DIRECTORY, or manpages --markdown BINARY")
 		os.Exit(2)
 	}
-	m := manual{binary: os.Args[1], version: os.Args[2], dir: os.Args[3]}
-	if err := m.write(context.Background(), nil, ""); err != nil {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "manpages:", err)
 		os.Exit(1)
 	}
 }
 
-type manual struct{ binary, version, dir string }
-
-// write writes the page of the command that words name, and those of its subcommands. summary is its line in its parent's help.
-func (m manual) write(ctx context.Context, words []string, summary string) error {
-	path := slices.Concat([]string{filepath.Base(m.binary)}, words)
-	text, err := exec.CommandContext(ctx, m.binary, slices.Concat([]string{"help"}, words)...).Output()
+// walk calls visit for the command that words name, and then for its subcommands. summary is its line in its parent's help.
+func walk(ctx context.Context, binary string, words []string, summary string, visit func(path []string, summary string, h help) error) error {
+	path := slices.Concat([]string{filepath.Base(binary)}, words)
+	text, err := exec.CommandContext(ctx, binary, slices.Concat([]string{"help"}, words)...).Output()
 	if err != nil {
 		return fmt.Errorf("get the help of %s: %w", strings.Join(path, " "), err)
 	}
@@ -39,12 +44,12 @@ func (m manual) write(ctx context.Context, words []string, summary string) error
 	if err != nil {
 		return fmt.Errorf("read the help of %s: %w", strings.Join(path, " "), err)
 	}
-	if err := os.WriteFile(filepath.Join(m.dir, strings.Join(path, "-")+".1"), []byte(h.roff(path, summary, m.version)), 0o644); err != nil {
+	if err := visit(path, summary, h); err != nil {
 		return err
 	}
 	for _, c := range h.commands {
 		if c.hasPage() {
-			if err := m.write(ctx, slices.Concat(words, []string{c.name}), c.summary); err != nil {
+			if err := walk(ctx, binary, slices.Concat(words, []string{c.name}), c.summary, visit); err != nil {
 				return err
 			}
 		}

@@ -109,7 +109,7 @@ func stringList(conf config.Conf, key string) ([]string, error) {
 		for _, element := range value {
 			text, ok := element.(string)
 			if !ok {
-				return nil, fmt.Errorf("%s holds %v, which is no string", key, element)
+				return nil, fmt.Errorf("%s holds %v, which is not a string", key, element)
 			}
 			list = append(list, text)
 		}

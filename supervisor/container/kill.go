@@ -122,5 +122,5 @@ func startTime(i identity) (time.Time, error) {
 			return time.Unix(boot, 0).Add(since), err
 		}
 	}
-	return time.Time{}, errors.New("/proc/stat tells no boot time")
+	return time.Time{}, errors.New("/proc/stat has no boot time")
 }

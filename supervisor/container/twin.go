@@ -222,7 +222,7 @@ func (t *Twin) Release() (*Worker, error) {
 	if err := t.release(); err != nil {
 		return nil, fmt.Errorf("release twin %s: %w", t.w.id, err)
 	}
-	t.l.log.Info("worker started from its twin", zap.String("worker_id", t.w.id), zap.String("topology_id", t.cmd.Topology.ID),
+	t.l.log.Info("worker started from its warm standby JVM", zap.String("worker_id", t.w.id), zap.String("topology_id", t.cmd.Topology.ID),
 		zap.Int("port", t.cmd.Port), zap.Int("pid", t.w.main.pid))
 	return t.w, nil
 }

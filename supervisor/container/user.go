@@ -34,7 +34,7 @@ func (l *Launcher) userFor(cmd Command, program string) (*account.Account, error
 	return user, user.Do(func() error {
 		for _, path := range paths {
 			if _, err := os.Stat(path); errors.Is(err, fs.ErrPermission) {
-				return fmt.Errorf("user %s may not enter a folder on the way to %s", user.Name, filepath.Clean(path))
+				return fmt.Errorf("user %s may not enter a parent directory of %s", user.Name, filepath.Clean(path))
 			}
 		}
 		return nil
@@ -48,7 +48,7 @@ func (l *Launcher) userOf(workerID string) (*account.Account, error) {
 	}
 	var s unix.Stat_t
 	if err := unix.Lstat(l.cfg.Layout.Worker(workerID), &s); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("look at its folder: %w", err)
+		return nil, fmt.Errorf("inspect the worker's directory: %w", err)
 	}
 	for _, user := range l.cfg.Users {
 		if user.UID == int(s.Uid) {

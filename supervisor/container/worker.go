@@ -123,7 +123,7 @@ func (w *Worker) CleanUp() error {
 	}
 	layout := w.l.cfg.Layout
 	if err := w.user.Do(w.removeTwinArtifacts); err != nil { // its user can see to that, and must not keep the rest by it
-		w.l.log.Warn("artifacts of a twin stay", zap.String("worker_id", w.id), zap.Error(err))
+		w.l.log.Warn("cannot remove the artifacts of a warm standby JVM", zap.String("worker_id", w.id), zap.Error(err))
 	}
 	// The folder goes last: as long as it is there, a restarted supervisor finds the worker and cleans up again.
 	err := errors.Join(

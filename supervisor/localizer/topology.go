@@ -192,7 +192,7 @@ func checkLocalName(name string, taken map[string]string) error {
 		return fmt.Errorf("localname %q is reserved", name)
 	}
 	if other, ok := taken[name]; ok {
-		return fmt.Errorf("localname %q is blob %s's already", name, other)
+		return fmt.Errorf("localname %q is already used by blob %s", name, other)
 	}
 	return nil
 }

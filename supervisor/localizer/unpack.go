@@ -267,7 +267,7 @@ func (s *sink) clear(name string) error {
 func (s *sink) hardLink(name, target string) error {
 	info, err := s.root.Lstat(path.Clean(target))
 	if err != nil || !info.Mode().IsRegular() {
-		return fmt.Errorf("%w: link %s leads to %q, which is no file of the archive", errRefused, name, target)
+		return fmt.Errorf("%w: link %s leads to %q, which is not a file in the archive", errRefused, name, target)
 	}
 	if err := s.root.Link(path.Clean(target), name); err != nil {
 		return fmt.Errorf("%w: link %s: %w", errRefused, name, err)

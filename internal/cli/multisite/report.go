@@ -22,17 +22,17 @@ import (
 // PrintReport prints tables of the peers, of the tuples that flow to and from them, and of each topology's site parts.
 func PrintReport(out io.Writer, r cluster.SiteReport) error {
 	if r.Stale {
-		fmt.Fprintf(out, "The gateway of site %s is silent. This is its report of %s.\n\n", r.Site, termtext.Time(r.Time))
+		fmt.Fprintf(out, "The gateway of site %s is not reporting. This is its last report, from %s.\n\n", r.Site, termtext.Time(r.Time))
 	}
 	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
 	fmt.Fprintln(table, "SITE\tSINCE\tROUND TRIP\tSEES\tSENT\tRECEIVED\tSTATUS")
 	for _, p := range r.Peers {
-		status, trip := "away: "+p.Why, "-"
+		status, trip := "unreachable: "+p.Why, "-"
 		if p.Up {
 			status, trip = "up", p.RoundTrip.Round(10*time.Microsecond).String()
 		}
 		if p.Silent {
-			status = "silent"
+			status = "suspect"
 		}
 		if len(p.Via) > 0 {
 			status += " via " + strings.Join(p.Via, ", ")
@@ -52,7 +52,7 @@ func PrintReport(out io.Writer, r cluster.SiteReport) error {
 			status += "; shed " + countsText(f.Shed)
 		}
 		if f.Abandoned > 0 {
-			status += fmt.Sprintf("; gave up %d that kept failing", f.Abandoned)
+			status += fmt.Sprintf("; dropped %d tuples that kept failing", f.Abandoned)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%d\t%d\t%s\t%d\t%d\t%s\n", f.Topology, f.Site, f.Sent, f.Dropped, termtext.Bytes(uint64(f.Waiting)), f.Received, f.Repeated, status)
 	}
@@ -88,10 +88,10 @@ func replicasText(p span.Part) (text string) {
 		}
 	}
 	if len(p.Copies) > 0 {
-		text = fmt.Sprintf("; whole copies of the states of %d of %d tasks", complete, len(p.Copies))
+		text = fmt.Sprintf("; complete replicas of the states of %d of %d tasks", complete, len(p.Copies))
 	}
 	if complete > 0 {
-		text += fmt.Sprintf(", in step %v ago", behind.Round(time.Second))
+		text += fmt.Sprintf(", in sync %v ago", behind.Round(time.Second))
 	}
 	if why != "" {
 		text += fmt.Sprintf("; %q", why)

@@ -34,7 +34,7 @@ func AwaitSlide(ctx context.Context, slid span.Slid, read ReadReport) (err error
 		}
 	}
 	if err := awaitMembers(ctx, read, slid); err != nil {
-		return fmt.Errorf("the slide stands and tuples wait for it (see gust site ls, or slide back), but %w", err)
+		return fmt.Errorf("the new placement is in force and tuples are buffered for it, but %w; see gust site ls, or slide the tasks back", err)
 	}
 	return nil
 }
@@ -50,17 +50,17 @@ func awaitStates(ctx context.Context, read ReadReport, slid span.Slid) (span.Pla
 		own, held := ownPart(report, slid.ID)
 		switch {
 		case report.Stale:
-			return next, errors.New("this site's gateway is silent; it goes on with the slide when it is back, see gust events")
+			return next, errors.New("this site's gateway is not reporting; the slide continues when it is back, see gust events")
 		case !held:
 			return next, fmt.Errorf("topology %s has ended", slid.ID)
 		case own.Brought == announced.Version():
 			_, err := fmt.Sscanf(own.Placement, "%d.%d", &next.Term, &next.Number)
 			return next, err
 		case own.Placement != announced.Version() && own.Copied != announced.Version() && announced.ReachedBy(own.Placement):
-			return next, fmt.Errorf("the slide did not come to pass: %s", own.Why)
+			return next, fmt.Errorf("the slide was cancelled: %s", own.Why)
 		}
 		if err := clock.Wait(ctx, time.Second/2); err != nil {
-			return next, fmt.Errorf("the slide goes on, see gust events: %w", err)
+			return next, fmt.Errorf("stopped waiting, but the slide continues (see gust events): %w", err)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func awaitMembers(ctx context.Context, read ReadReport, slid span.Slid) error {
 			return err
 		}
 		if report.Stale {
-			return errors.New("this site's gateway is silent")
+			return errors.New("this site's gateway is not reporting")
 		}
 		var late []string
 		for _, p := range report.Parts {
@@ -99,7 +99,7 @@ func awaitMembers(ctx context.Context, read ReadReport, slid span.Slid) error {
 			return nil
 		}
 		if time.Since(asked) > FollowTimeout || clock.Wait(ctx, time.Second) != nil {
-			return fmt.Errorf("%s did not follow yet", strings.Join(late, ", "))
+			return fmt.Errorf("these sites have not adopted it yet: %s", strings.Join(late, ", "))
 		}
 	}
 }

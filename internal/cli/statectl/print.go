@@ -59,19 +59,19 @@ func PrintSummary(out io.Writer, lines []stateview.Line, asJSON bool) error {
 		return termtext.PrintJSON(out, lines)
 	}
 	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	_, err := fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASKS HERE\tENTRIES\tMEMORY\tOPENED\tCOPIES\tHOST\tNODE")
+	_, err := fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASKS HERE\tENTRIES\tMEMORY\tOPENED\tREPLICAS\tHOST\tNODE")
 	for i := range lines {
 		l := &lines[i]
 		opened := "-"
 		if l.Opened > 0 {
 			opened = termtext.Time(l.Opened)
 		}
-		copies := l.Copies.String()
+		replicas := describeReplicas(l.Copies)
 		if l.Conflict {
-			copies += "; see gust state conflicts"
+			replicas += "; see gust state conflicts"
 		}
 		_, e := fmt.Fprintf(table, "%s\t%s\t%s\t%d of %d\t%d\t%s\t%s\t%s\t%s\t%s\n", l.Topology, l.Owner, l.Component, len(l.Here), l.Tasks, l.Entries,
-			termtext.Bytes(l.Bytes), opened, copies, cmp.Or(l.Host, "-"), cmp.Or(l.Node, "-"))
+			termtext.Bytes(l.Bytes), opened, replicas, cmp.Or(l.Host, "-"), cmp.Or(l.Node, "-"))
 		err = errors.Join(err, e)
 	}
 	return errors.Join(err, table.Flush())
@@ -124,7 +124,7 @@ func Show(out io.Writer, infos []wire.Info, records map[stateapi.Name]*replica.W
 	for i := range infos {
 		err = errors.Join(err, showState(out, &infos[i]))
 		if c := tasks[i].Copies; c != nil {
-			_, e := fmt.Fprintf(out, "  copies: %s\n", c)
+			_, e := fmt.Fprintf(out, "  replicas: %s\n", describeReplicas(c))
 			for _, node := range slices.Sorted(maps.Keys(c.Nodes)) {
 				_, more := fmt.Fprintf(out, "    %d of %d shards on %s\n", c.Nodes[node], infos[i].Shards, node)
 				e = errors.Join(e, more)

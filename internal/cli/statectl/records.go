@@ -108,7 +108,7 @@ func RemoveLost(ctx context.Context, state *cluster.State, out io.Writer, filter
 	unrecorded = slices.DeleteFunc(unrecorded, stateview.Conflict.Recorded)
 	count := len(records) + len(unrecorded)
 	if count == 0 {
-		return fmt.Errorf("no task of topology %s waits for a state that is lost", filter.Topology)
+		return fmt.Errorf("no task of topology %s is waiting for a lost state", filter.Topology)
 	}
 	if err := Resolve(ctx, state, unrecorded, replica.KeepNone); err != nil {
 		return err
@@ -138,6 +138,6 @@ func RemoveLost(ctx context.Context, state *cluster.State, out io.Writer, filter
 	if asJSON {
 		return termtext.PrintJSON(out, map[string]int{"given_up": count})
 	}
-	_, err = fmt.Fprintf(out, "gave up the states of %d tasks, which begin anew\n", count)
+	_, err = fmt.Fprintf(out, "gave up the states of %d tasks, which now start with empty state\n", count)
 	return err
 }

@@ -28,7 +28,7 @@ func (c *Client) Verify(out io.Writer, asJSON bool) (damaged bool, err error) {
 	if asJSON {
 		err = termtext.PrintJSON(out, map[string]any{"damaged": damage != "", "damage": damage})
 	} else {
-		_, err = fmt.Fprintln(out, cmp.Or(damage, "all states are sound"))
+		_, err = fmt.Fprintln(out, cmp.Or(damage, "all states are intact"))
 	}
 	return damage != "", err
 }

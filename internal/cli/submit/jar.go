@@ -74,7 +74,7 @@ type packer struct {
 
 func (p *packer) file(name string, mode fs.FileMode, open func() (io.ReadCloser, error)) error {
 	if !fs.ValidPath(strings.ToValidUTF8(name, "?")) { // a file system takes any bytes
-		return fmt.Errorf("%q is no name of a file", name)
+		return fmt.Errorf("%q is not a valid file name", name)
 	}
 	if p.names[name] {
 		return fmt.Errorf("two files are called %s", name)

@@ -74,7 +74,7 @@ func (s *Source) Read(ctx context.Context, conf config.Conf) (*Topology, error) 
 		return nil, fmt.Errorf("topology: %w", err)
 	}
 	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("topology: %s is no file", s.File)
+		return nil, fmt.Errorf("topology: %s is not a regular file", s.File)
 	}
 	var d *Topology
 	switch {
@@ -96,14 +96,14 @@ func (s *Source) Read(ctx context.Context, conf config.Conf) (*Topology, error) 
 		d.Name = s.Name
 	}
 	if d.Name == "" {
-		return nil, ArgumentError(fmt.Sprintf("%s gives the topology no name: name it by --name", s.File))
+		return nil, ArgumentError(fmt.Sprintf("%s gives the topology no name; set one with --name", s.File))
 	}
 	d.Dir = s.Resources
 	if beside := filepath.Join(filepath.Dir(s.File), "resources"); d.Dir == "" && IsYAML(s.File) && isDir(beside) {
 		d.Dir = beside
 	}
 	if d.Dir != "" && !isDir(d.Dir) {
-		return nil, fmt.Errorf("resources: %s is no folder", d.Dir)
+		return nil, fmt.Errorf("resources: %s is not a directory", d.Dir)
 	}
 	return d, nil
 }

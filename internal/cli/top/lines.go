@@ -50,9 +50,9 @@ func topologyTable(all []monitor.Topology) []string {
 }
 
 func topologyLines(t *monitor.Topology) []string {
-	rates := "no worker has told statistics yet"
+	rates := "no worker has reported statistics yet"
 	if t.Time != 0 {
-		rates = fmt.Sprintf("%s emitted, %s acked and %s failed a second, complete latency %s ms (%s)",
+		rates = fmt.Sprintf("%s emitted, %s acked and %s failed per second, complete latency %s ms (%s)",
 			figure(t.Emitted), figure(t.Acked), figure(t.Failed), figure(t.Latency), termtext.Time(t.Time))
 	}
 	return []string{termtext.Linef("%s (%s): %s for %s, %s, %s", t.Name, t.ID, t.Status, secondsText(t.Uptime), termtext.Plural(t.Workers, "worker"), termtext.Plural(t.Executors, "executor")), rates}

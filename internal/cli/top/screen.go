@@ -143,7 +143,7 @@ func (s *screen) draw(width, height int, colours bool) []string {
 	p := s.page(width, height)
 	if s.fault != nil {
 		why, _, _ := strings.Cut(s.fault.Error(), "\n")
-		p.head = append([]string{termtext.Linef("CRITICAL  no news, asking on: %s", why)}, p.head...)
+		p.head = append([]string{termtext.Linef("CRITICAL  the query to Nimbus failed, retrying: %s", why)}, p.head...)
 	}
 	p.head = p.head[:min(len(p.head), max(height-2, 0))]
 	s.room = max(height-len(p.head)-1, 1)

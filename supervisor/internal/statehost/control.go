@@ -61,7 +61,7 @@ func (c *control) Addr(ctx context.Context, p replica.Peer) (string, error) {
 	case err != nil:
 		return "", err
 	case !ok:
-		return "", fmt.Errorf("supervisor %s takes in no copies now", p)
+		return "", fmt.Errorf("supervisor %s is not accepting replicas", p)
 	}
 	c.addrs[p] = found.Addr
 	return found.Addr, nil

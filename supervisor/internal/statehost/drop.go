@@ -45,7 +45,7 @@ func (h *Host) DropObsolete(ctx context.Context, topologyID string, conf config.
 	defer cancel()
 	m := h.Machine()
 	if m == nil {
-		return errors.New("drop states of an earlier submit: keyed state is not kept at the moment")
+		return errors.New("drop states of an earlier submit: the state server is not running")
 	}
 	select {
 	case <-m.Ready():
@@ -60,7 +60,7 @@ func (h *Host) DropObsolete(ctx context.Context, topologyID string, conf config.
 		if err := m.Store().Remove(ctx, info.Name); err != nil {
 			return fmt.Errorf("drop state of task %d of %s: %w", info.Task, info.Component, err)
 		}
-		h.log.Info("dropped a state, as the topology's submit says", zap.String("topology_id", topologyID), zap.String("component_id", info.Component),
+		h.log.Info("dropped a state because its component was resubmitted with another number of tasks", zap.String("topology_id", topologyID), zap.String("component_id", info.Component),
 			zap.Int32("task", info.Task), zap.Int32("tasks_then", info.Tasks))
 	}
 	return h.markDropped(done)
@@ -69,14 +69,14 @@ func (h *Host) DropObsolete(ctx context.Context, topologyID string, conf config.
 // markDropped writes the marker file done, and removes markers that are older than both the retention time and one day.
 func (h *Host) markDropped(done string) error {
 	if err := os.MkdirAll(filepath.Dir(done), 0o700); err != nil {
-		return fmt.Errorf("note that states were dropped: %w", err)
+		return fmt.Errorf("record that obsolete states were dropped: %w", err)
 	}
 	all, err := os.ReadDir(filepath.Dir(done))
 	for _, entry := range all {
 		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > max(h.cfg.Server.Retain, 24*time.Hour) {
 			err = os.Remove(filepath.Join(filepath.Dir(done), entry.Name()))
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return fmt.Errorf("forget that states were dropped: %w", err)
+				return fmt.Errorf("remove an old marker of dropped states: %w", err)
 			}
 		}
 	}
@@ -84,7 +84,7 @@ func (h *Host) markDropped(done string) error {
 		err = localstate.WriteFile(done, nil, 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("note that states were dropped: %w", err)
+		return fmt.Errorf("record that obsolete states were dropped: %w", err)
 	}
 	return nil
 }

@@ -163,7 +163,7 @@ func (h *Host) serveForever(ctx context.Context, node string, key []byte, keys <
 		if time.Since(began) > maxRetryPause {
 			pause = minRetryPause
 		}
-		h.log.Error("keyed state is not kept, tasks with state wait", zap.Error(err), zap.Duration("next_try_in", pause))
+		h.log.Error("the state server failed; tasks with keyed state wait until it restarts", zap.Error(err), zap.Duration("next_try_in", pause))
 		if err := clock.Wait(ctx, pause); err != nil {
 			return nil //nolint:nilerr // it was told to stop
 		}
@@ -191,7 +191,7 @@ func (h *Host) serve(ctx context.Context, node string, key []byte) error {
 	group.Go(func() error {
 		select {
 		case <-m.Ready():
-			h.log.Info("keyed state is kept", zap.String("socket", m.Socket()), zap.String("dir", h.cfg.Server.Dir))
+			h.log.Info("the state server is ready", zap.String("socket", m.Socket()), zap.String("dir", h.cfg.Server.Dir))
 			h.reportStates(ctx, node, m.Store())
 		case <-ctx.Done():
 		}

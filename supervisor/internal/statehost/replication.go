@@ -108,7 +108,7 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 // After a crash at any step, the next process starts again at step 1.
 func (c *replication) Run(ctx context.Context) (err error) {
 	if err := os.RemoveAll(c.merge); err != nil {
-		return fmt.Errorf("clear the folder in which copies are merged: %w", err)
+		return fmt.Errorf("clear the directory in which replicas are merged: %w", err)
 	}
 	if err := os.Mkdir(c.merge, 0o700); err != nil {
 		return err
@@ -154,7 +154,7 @@ func tcpPort(l net.Listener) int {
 // register announces this supervisor as a replica host, and runs the loops that maintain its replicas.
 func (c *replication) register(ctx context.Context, port int) error {
 	me := cluster.StatePeer{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version}
-	c.log.Info("copies of other supervisors' states are taken in", zap.String("address", me.Addr))
+	c.log.Info("accepting replicas of other supervisors' states", zap.String("address", me.Addr))
 	full, answered := make(chan bool), make(chan uint64)
 	group, ctx := errgroup.WithContext(ctx)
 	if own, ok := c.Claims.(claims); ok {
@@ -187,17 +187,17 @@ func (c *replication) clean(ctx context.Context, full chan<- bool) {
 	}
 	for ctx.Err() == nil {
 		if err := c.replicas.Forget(ctx, c.Self, cleanInterval, c.control.Word); err != nil && ctx.Err() == nil {
-			c.log.Warn("copies that nobody needs may be left", zap.Error(err))
+			c.log.Warn("cannot remove replicas that are no longer needed", zap.Error(err))
 		}
 		if reported && hasRoom(c.dir) {
-			c.log.Info("the disk has room for copies of other supervisors' states again")
+			c.log.Info("the disk has space for replicas again")
 			report(false)
 		}
 		select {
 		case <-ctx.Done():
 		case <-c.replicas.Crowded():
 			if !reported {
-				c.log.Error("the disk has no room for copies of other supervisors' states, they go elsewhere", zap.String("dir", c.dir))
+				c.log.Error("the disk is too full for replicas of other supervisors' states; they are placed on other machines", zap.String("dir", c.dir))
 				report(true)
 			}
 		case <-tick.C:

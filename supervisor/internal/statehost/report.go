@@ -130,14 +130,14 @@ func (h *Host) warnOfFreshStates(ctx context.Context, node string) {
 	defer cancel()
 	reports, err := h.cluster.StateReports(ctx)
 	if err != nil {
-		h.log.Warn("whether other supervisors have states that began here is not known", zap.Error(err))
+		h.log.Warn("cannot check whether other supervisors have the states that started empty here", zap.Error(err))
 		return
 	}
 	delete(reports, node)
 	for other, report := range reports {
 		for _, c := range report.Components {
 			if there := startedEmpty(fresh, c); len(there) > 0 {
-				h.log.Warn("states begin with nothing here and stay behind on the supervisor that had the tasks before: there are no copies",
+				h.log.Warn("states start empty here because they have no replicas; their data remains on the tasks' previous supervisor",
 					zap.String("topology", c.Topology), zap.String("component_id", c.Component), zap.Int32s("tasks", there),
 					zap.String("node", other), zap.String("host", report.Host))
 			}
