@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/footprint"
@@ -49,8 +49,8 @@ type ClusterState interface {
 	// RemoveProfileRequest strikes off one that is done.
 	RemoveProfileRequest(ctx context.Context, topologyID string, request *storm.ProfileRequest) error
 	// SetStateReport tells which keyed states a supervisor keeps, StateReports gives what all told.
-	SetStateReport(ctx context.Context, supervisorID string, report cluster.StateReport) error
-	StateReports(ctx context.Context) (map[string]cluster.StateReport, error)
+	SetStateReport(ctx context.Context, supervisorID string, report statestore.Inventory) error
+	StateReports(ctx context.Context) (map[string]statestore.Inventory, error)
 	StateControl
 	MoveControl
 	depot.Cluster
@@ -59,10 +59,10 @@ type ClusterState interface {
 // StateControl is what supervisors and Nimbus exchange about the replicas of keyed state; see package cluster.
 type StateControl interface {
 	WatchStateKey(ctx context.Context, changed func(key []byte)) error
-	SetStatePeer(ctx context.Context, supervisorID string, peer cluster.StatePeer) error
+	SetStatePeer(ctx context.Context, supervisorID string, peer statestore.Host) error
 	RemoveStatePeer(ctx context.Context, supervisorID string) error
-	StatePeer(ctx context.Context, supervisorID string) (cluster.StatePeer, bool, error)
-	StateWord(ctx context.Context, name stateapi.Name) (cluster.StateWord, error)
+	StatePeer(ctx context.Context, supervisorID string) (statestore.Host, bool, error)
+	StateWord(ctx context.Context, name stateapi.Name) (statestore.Record, error)
 	ReportCopies(ctx context.Context, report replica.Report) error
 	WithdrawCopyReports(ctx context.Context, supervisorID string) error
 	WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.Word)) error

@@ -9,13 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/topology/scaleout"
 )
 
 func newCopy() *cobra.Command {
 	var s settings
-	var r balance.Copy
+	var r scaleout.Request
 	cmd := &cobra.Command{
 		Use:   "copy TOPOLOGY BOLT",
 		Short: "Spread an overloaded bolt's input over extra instances, even for a single hot key",
@@ -36,7 +36,7 @@ BOLT.copies, which you can place with "gust move" and "gust slide".`,
 				return err
 			}
 			defer hangUp(nimbus)
-			changes, err := balance.CopyCall().Ask(cmd.Context(), nimbus.NimbusClient, r)
+			changes, err := scaleout.Call().Ask(cmd.Context(), nimbus.NimbusClient, r)
 			if err != nil {
 				return err
 			}

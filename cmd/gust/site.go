@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/cli/multisite"
 	"github.com/gust-stream/gust/internal/termtext"
 )
@@ -91,13 +91,13 @@ the site has not received its part of the topology yet.`,
 	return cmd
 }
 
-func siteReport(ctx context.Context, conf config.Conf) (cluster.SiteReport, error) {
+func siteReport(ctx context.Context, conf config.Conf) (sitestore.Report, error) {
 	state, err := connectClusterOnce(ctx, conf)
 	if err != nil {
-		return cluster.SiteReport{}, err
+		return sitestore.Report{}, err
 	}
 	defer state.Close()
-	report, err := state.SiteReport(ctx)
+	report, err := sitestore.New(state).Report(ctx)
 	if err == nil && report.Site == "" {
 		err = errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
 	}

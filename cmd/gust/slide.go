@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/cli/multisite"
 	"github.com/gust-stream/gust/internal/termtext"
@@ -115,5 +115,5 @@ func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) erro
 	if err != nil || r.DryRun {
 		return err
 	}
-	return multisite.AwaitSlide(cmd.Context(), slid, func(ctx context.Context) (cluster.SiteReport, error) { return siteReport(ctx, conf) })
+	return multisite.AwaitSlide(cmd.Context(), slid, func(ctx context.Context) (sitestore.Report, error) { return siteReport(ctx, conf) })
 }

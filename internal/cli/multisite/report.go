@@ -14,13 +14,13 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/termtext"
 )
 
 // PrintReport prints tables of the peers, of the tuples that flow to and from them, and of each topology's site parts.
-func PrintReport(out io.Writer, r cluster.SiteReport) error {
+func PrintReport(out io.Writer, r sitestore.Report) error {
 	if r.Stale {
 		fmt.Fprintf(out, "The gateway of site %s is not reporting. This is its last report, from %s.\n\n", r.Site, termtext.Time(r.Time))
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 )
@@ -20,7 +20,7 @@ import (
 const FollowTimeout = 2 * time.Minute
 
 // ReadReport returns the latest report of this site's gateway.
-type ReadReport func(context.Context) (cluster.SiteReport, error)
+type ReadReport func(context.Context) (sitestore.Report, error)
 
 // AwaitSlide waits for a slide that Nimbus has accepted. If the tasks have keyed state, the slide has so far only been
 // announced, and AwaitSlide first waits until the state has reached the target site and the final placement is in force.
@@ -66,7 +66,7 @@ func awaitStates(ctx context.Context, read ReadReport, slid span.Slid) (span.Pla
 }
 
 // ownPart returns the reporting site's own part of a topology.
-func ownPart(report cluster.SiteReport, id string) (span.Part, bool) {
+func ownPart(report sitestore.Report, id string) (span.Part, bool) {
 	for _, p := range report.Parts {
 		if p.Topology == id && p.Site == report.Site {
 			return p, true

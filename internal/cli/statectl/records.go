@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/internal/termtext"
@@ -25,7 +26,7 @@ import (
 
 // Records returns the replica-set records of the states that match a filter.
 func Records(ctx context.Context, state *cluster.State, filter Filter) (map[stateapi.Name]*replica.Word, error) {
-	all, _, err := state.StateWords(ctx)
+	all, _, err := statestore.New(state).Records(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -57,13 +58,13 @@ func Resolve(ctx context.Context, state *cluster.State, all []stateview.Conflict
 	waiting, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
 	for _, report := range reports {
-		if err := state.ReportCopies(waiting, report); err != nil {
-			return errors.Join(err, state.WithdrawCopyReports(ctx, string(from)))
+		if err := statestore.New(state).SendReport(waiting, report); err != nil {
+			return errors.Join(err, statestore.New(state).WithdrawReports(ctx, string(from)))
 		}
 	}
 	for _, report := range reports {
 		if err := awaitChoice(waiting, state, report); err != nil {
-			return errors.Join(err, state.WithdrawCopyReports(ctx, string(from)))
+			return errors.Join(err, statestore.New(state).WithdrawReports(ctx, string(from)))
 		}
 	}
 	return nil
@@ -72,15 +73,15 @@ func Resolve(ctx context.Context, state *cluster.State, all []stateview.Conflict
 // awaitChoice returns when Nimbus has answered a choice, with an error if a conflict is left.
 func awaitChoice(ctx context.Context, state *cluster.State, report replica.Report) error {
 	for {
-		pending, err := state.CopyReports(ctx)
-		if err == nil && !slices.ContainsFunc(pending, func(r cluster.CopyReport) bool { return r.From == report.From && r.Def == report.Def }) {
+		pending, err := statestore.New(state).Reports(ctx)
+		if err == nil && !slices.ContainsFunc(pending, func(r statestore.Report) bool { return r.From == report.From && r.Def == report.Def }) {
 			break
 		}
 		if err = cmp.Or(err, clock.Wait(ctx, 50*time.Millisecond)); err != nil {
 			return fmt.Errorf("nimbus has not resolved the conflict of task %d of %s; is it running? %w", report.Def.Task, report.Def.Component, err)
 		}
 	}
-	if w, err := state.StateWord(ctx, report.Def.Name); err == nil && report.Keep == replica.KeepNone && w.Exists() && len(w.Discarded) == 0 {
+	if w, err := statestore.New(state).Record(ctx, report.Def.Name); err == nil && report.Keep == replica.KeepNone && w.Exists() && len(w.Discarded) == 0 {
 		return fmt.Errorf("the state of task %d of %s was rebuilt meanwhile and is kept; look at gust state ls again", report.Def.Task, report.Def.Component)
 	}
 	left, err := stateview.Conflicts(ctx, state, func(n stateapi.Name) bool { return n == report.Def.Name })
@@ -115,7 +116,7 @@ func RemoveLost(ctx context.Context, state *cluster.State, out io.Writer, filter
 	}
 	from := replica.Peer(fmt.Sprintf("gust-state-rm-%d", os.Getpid()))
 	for _, w := range records {
-		if err := state.ReportCopies(ctx, replica.Report{Def: w.Def, From: from, Epoch: w.Config.Epoch, Gone: true}); err != nil {
+		if err := statestore.New(state).SendReport(ctx, replica.Report{Def: w.Def, From: from, Epoch: w.Config.Epoch, Gone: true}); err != nil {
 			return err
 		}
 	}
@@ -123,7 +124,7 @@ func RemoveLost(ctx context.Context, state *cluster.State, out io.Writer, filter
 	defer cancel()
 	for name, w := range records {
 		for {
-			now, err := state.StateWord(ctx, name)
+			now, err := statestore.New(state).Record(ctx, name)
 			if err == nil && now.Config.Epoch != w.Config.Epoch {
 				break
 			}

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -86,7 +87,7 @@ func (r Repair) Directly(ctx context.Context, localDir, blobDir string) (found [
 		batch.RemoveAssignment(id)
 		batch.RemoveCredentials(id)
 		batch.RemoveLogConfig(id)
-		batch.RemoveSpan(id)
+		sitestore.RemoveSpan(batch, id)
 		batch.RemoveStorm(id)
 		return batch.Commit(ctx)
 	})

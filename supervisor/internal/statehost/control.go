@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/peer"
@@ -82,7 +83,7 @@ func (c *control) follow(ctx context.Context, take func(replica.Word)) error {
 //
 // Nimbus deletes notifications to supervisors that have no entry. So whenever the entry may have been missing, register
 // first writes it and then calls reread, which reads the records themselves. In that order no change is missed.
-func (c *control) register(ctx context.Context, me cluster.StatePeer, full <-chan bool, answered <-chan uint64, reread func(context.Context) error) error {
+func (c *control) register(ctx context.Context, me statestore.Host, full <-chan bool, answered <-chan uint64, reread func(context.Context) error) error {
 	defer func() {
 		gone, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 		defer cancel()

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
@@ -55,13 +56,13 @@ type Config struct {
 // Cluster is what a Host needs of the cluster state. *cluster.State implements it and documents the methods.
 type Cluster interface {
 	Sessions() <-chan struct{}
-	SetStateReport(ctx context.Context, supervisorID string, report cluster.StateReport) error
-	StateReports(ctx context.Context) (map[string]cluster.StateReport, error)
+	SetStateReport(ctx context.Context, supervisorID string, report statestore.Inventory) error
+	StateReports(ctx context.Context) (map[string]statestore.Inventory, error)
 	WatchStateKey(ctx context.Context, changed func(key []byte)) error
-	SetStatePeer(ctx context.Context, supervisorID string, peer cluster.StatePeer) error
+	SetStatePeer(ctx context.Context, supervisorID string, peer statestore.Host) error
 	RemoveStatePeer(ctx context.Context, supervisorID string) error
-	StatePeer(ctx context.Context, supervisorID string) (cluster.StatePeer, bool, error)
-	StateWord(ctx context.Context, name stateapi.Name) (cluster.StateWord, error)
+	StatePeer(ctx context.Context, supervisorID string) (statestore.Host, bool, error)
+	StateWord(ctx context.Context, name stateapi.Name) (statestore.Record, error)
 	ReportCopies(ctx context.Context, report replica.Report) error
 	WithdrawCopyReports(ctx context.Context, supervisorID string) error
 	WatchStateLetters(ctx context.Context, supervisorID string, take func(replica.Word)) error

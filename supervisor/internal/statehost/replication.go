@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/clock"
@@ -153,7 +153,7 @@ func tcpPort(l net.Listener) int {
 
 // register announces this supervisor as a replica host, and runs the loops that maintain its replicas.
 func (c *replication) register(ctx context.Context, port int) error {
-	me := cluster.StatePeer{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version}
+	me := statestore.Host{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version}
 	c.log.Info("accepting replicas of other supervisors' states", zap.String("address", me.Addr))
 	full, answered := make(chan bool), make(chan uint64)
 	group, ctx := errgroup.WithContext(ctx)

@@ -13,7 +13,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/stateapi"
@@ -31,13 +31,13 @@ const (
 // the task counts of a submit against them.
 func (h *Host) reportStates(ctx context.Context, node string, store *shard.Store) {
 	failures := outage.New(h.log, "keyed states cannot be reported", "keyed states are reported again")
-	var last cluster.StateReport
+	var last statestore.Inventory
 	var at time.Time
 	var seen commits
 	for {
 		all := store.Namespaces()
 		seen = seen.update(all, time.Now())
-		report := cluster.StateReport{Host: h.cfg.Hostname, Components: summarize(all, seen)}
+		report := statestore.Inventory{Host: h.cfg.Hostname, Components: summarize(all, seen)}
 		if at.IsZero() || !sameStates(last, report) || time.Since(at) > sizeReportInterval && !reflect.DeepEqual(last, report) {
 			calling, cancel := context.WithTimeout(ctx, callTimeout)
 			err := h.cluster.SetStateReport(calling, node, report)
@@ -80,18 +80,18 @@ func (old commits) update(all []shard.Info, now time.Time) commits {
 }
 
 // summarize adds up the states of each component.
-func summarize(all []shard.Info, seen commits) []cluster.StateComponent {
+func summarize(all []shard.Info, seen commits) []statestore.StateComponent {
 	type key struct {
 		topology, owner, component string
 		tasks                      int32
 	}
-	byKey := map[key]*cluster.StateComponent{}
+	byKey := map[key]*statestore.StateComponent{}
 	for i := range all {
 		n := &all[i]
 		h := key{n.Topology, n.Owner, n.Component, n.Tasks}
 		c := byKey[h]
 		if c == nil {
-			c = &cluster.StateComponent{Topology: n.Topology, Owner: n.Owner, Component: n.Component, Tasks: n.Tasks}
+			c = &statestore.StateComponent{Topology: n.Topology, Owner: n.Owner, Component: n.Component, Tasks: n.Tasks}
 			byKey[h] = c
 		}
 		c.Here = append(c.Here, n.Task)
@@ -100,12 +100,12 @@ func summarize(all []shard.Info, seen commits) []cluster.StateComponent {
 		c.Opened = max(c.Opened, n.Opened.UnixMilli())
 		c.Committed = max(c.Committed, seen[n.NamespaceID].found)
 	}
-	lines := make([]cluster.StateComponent, 0, len(byKey))
+	lines := make([]statestore.StateComponent, 0, len(byKey))
 	for _, c := range byKey {
 		slices.Sort(c.Here)
 		lines = append(lines, *c)
 	}
-	slices.SortFunc(lines, func(a, b cluster.StateComponent) int {
+	slices.SortFunc(lines, func(a, b statestore.StateComponent) int {
 		return cmp.Or(cmp.Compare(a.Topology, b.Topology), cmp.Compare(a.Owner, b.Owner), cmp.Compare(a.Component, b.Component),
 			cmp.Compare(a.Tasks, b.Tasks))
 	})
@@ -113,8 +113,8 @@ func summarize(all []shard.Info, seen commits) []cluster.StateComponent {
 }
 
 // sameStates says whether two reports differ at most in sizes and in the time of the last commit.
-func sameStates(a, b cluster.StateReport) bool {
-	return slices.EqualFunc(a.Components, b.Components, func(x, y cluster.StateComponent) bool {
+func sameStates(a, b statestore.Inventory) bool {
+	return slices.EqualFunc(a.Components, b.Components, func(x, y statestore.StateComponent) bool {
 		return x.Topology == y.Topology && x.Owner == y.Owner && x.Component == y.Component && x.Tasks == y.Tasks && x.Opened == y.Opened &&
 			slices.Equal(x.Here, y.Here) && (x.Committed == 0) == (y.Committed == 0)
 	})
@@ -146,7 +146,7 @@ func (h *Host) warnOfFreshStates(ctx context.Context, node string) {
 }
 
 // startedEmpty returns the tasks in fresh whose state is also in a line of another supervisor's report.
-func startedEmpty(fresh []stateapi.Definition, c cluster.StateComponent) []int32 {
+func startedEmpty(fresh []stateapi.Definition, c statestore.StateComponent) []int32 {
 	var tasks []int32
 	for _, d := range fresh {
 		if d.Topology == c.Topology && d.Owner == c.Owner && d.Component == c.Component && slices.Contains(c.Here, d.Task) {
