@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package supervisor runs the workers of one machine: it takes assignments from Nimbus, keeps one slot a port, and tells
-// Nimbus that it and its workers live.
+// Package supervisor runs the workers of one machine. It takes assignments from Nimbus, manages one slot for each port, and
+// reports its own and its workers' heartbeats to Nimbus.
 //
-// The main types are Supervisor, made by New and run by Run, and Config, made from a conf by FromConf. A Supervisor is
-// wired from four packages below it: slot decides what happens on a port, container runs the processes, localizer
-// brings files to the disk, localstate keeps what must survive a restart. What this package adds is the wiring (port.go),
-// the calls of Nimbus and of workers (service.go), the calls to Nimbus (nimbus.go, beats.go, poll.go), the supervisor's
-// entry in the cluster state (info.go), and what happens at a start beside running workers (recover.go).
+// FromConf makes a Config, New makes a Supervisor from that, and Run runs it. A Supervisor connects five packages: slot
+// decides what happens on a port, container runs the processes, localizer downloads files, localstate stores what must
+// survive a restart, and internal/statehost hosts keyed state. This package adds the wiring (port.go), the Thrift service
+// (service.go), the calls to Nimbus (nimbus.go, beats.go, poll.go), the supervisor's entry in the cluster state (info.go),
+// and the adoption of running workers at startup (recover.go). DESIGN.md explains how they work together.
 //
-// It is not a scheduler: Nimbus alone says what runs here, and as long as Nimbus cannot be reached, everything goes on as
-// it is. Workers outlive their supervisor, unless Config.KillWorkersOnStop says otherwise.
+// Only Nimbus decides what runs here, and nothing changes while Nimbus is unreachable. Workers outlive their supervisor,
+// unless Config.KillWorkersOnStop is set.
 //
-// The package stands for Storm's Supervisor, ReadClusterState, SynchronizeAssignments, SupervisorHeartbeat and
-// ReportWorkerHeartbeats. cmd/gust calls it.
+// The package replaces Storm's Supervisor, ReadClusterState, SynchronizeAssignments, SupervisorHeartbeat and
+// ReportWorkerHeartbeats.
 package supervisor

@@ -17,7 +17,8 @@ type Facts struct {
 	Slots map[slot.State]int
 	// Launches counts the workers that were to start, Relaunches the times that one died, hung or did not come up.
 	Launches, Relaunches int64
-	// StateMemory is the folder of keyed states' tables, "" where none are to be kept. StateServed says that they are at the moment.
+	// StateMemory is the directory of the in-memory state tables, or "" if keyed state is disabled. StateServed is set while the
+	// state server is ready.
 	StateMemory string
 	StateServed bool
 }

@@ -48,7 +48,7 @@ type ClusterState interface {
 	ProfileRequests(ctx context.Context, topologyID string) ([]*storm.ProfileRequest, error)
 	// RemoveProfileRequest strikes off one that is done.
 	RemoveProfileRequest(ctx context.Context, topologyID string, request *storm.ProfileRequest) error
-	// SetStateReport tells which keyed states a supervisor keeps, StateReports gives what all told.
+	// SetStateReport writes which keyed states a supervisor has. StateReports returns the reports of all supervisors.
 	SetStateReport(ctx context.Context, supervisorID string, report statestore.Inventory) error
 	StateReports(ctx context.Context) (map[string]statestore.Inventory, error)
 	StateControl
@@ -163,7 +163,7 @@ func (s *Supervisor) Addr() (net.Addr, error) { return s.server.Listen() }
 
 // Run serves until ctx ends or the machine is found unhealthy; in that case the error wraps ErrUnhealthy and no worker is
 // left. Otherwise workers are left running, unless Config.KillWorkersOnStop says no.
-// While another supervisor works in the same local folder, it waits.
+// While another supervisor works in the same local directory, it waits.
 func (s *Supervisor) Run(ctx context.Context) error {
 	if err := s.cfg.shareFolders(); err != nil {
 		return fmt.Errorf("start supervisor with %s: %w", config.SupervisorRunWorkerAsUser, err)
@@ -230,7 +230,7 @@ func (s *Supervisor) serve(ctx context.Context) error {
 	return group.Wait()
 }
 
-// prepare makes the folders, reads the id and opens the Thrift port.
+// prepare makes the directories, reads the id and opens the Thrift port.
 func (s *Supervisor) prepare() error {
 	// JARs and what workers are started with may hold secrets; logs are for whoever looks after the machine.
 	err := errors.Join(os.MkdirAll(s.cfg.Layout.Supervisor(), 0o750), os.MkdirAll(s.cfg.Layout.Workers(), 0o750),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "gust copy": the tasks of a bolt share their work with copies.
+// This file is "gust copy": it scales out a bolt with helper instances.
 
 package main
 
@@ -28,7 +28,8 @@ BOLT.copies, which you can place with "gust move" and "gust slide".`,
 		Example: "  gust copy words count --dry-run\n  gust copy words count --copies 2 --by keys\n  gust copy words count --off",
 		Args:    usage(cobra.ExactArgs(2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if r.Topology, r.Component = args[0], args[1]; cmd.Flags().Changed("copies") && r.Copies < 1 {
+			r.Topology, r.Component = args[0], args[1]
+			if cmd.Flags().Changed("copies") && r.Copies < 1 {
 				return usagef("--copies must be at least 1; use --off to stop using helper instances")
 			}
 			nimbus, err := s.nimbus(cmd.Context())

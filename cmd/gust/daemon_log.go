@@ -41,7 +41,7 @@ func withFile(log *zap.Logger, daemon string, conf config.Conf, sources config.S
 		return log
 	}
 	if conf.Bool(config.SupervisorRunWorkerAsUser, false) {
-		syscall.Umask(0o022) // as the supervisor will: its users have to get through the folder
+		syscall.Umask(0o022) // as the supervisor will: its users have to get through the directory
 	}
 	dir := config.LogDir(conf, sources.StormHome)
 	made := os.MkdirAll(dir, 0o755) //nolint:gosec // as above

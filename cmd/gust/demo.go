@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "gust demo": gust dev in a folder of its own, with a topology submitted and shown while it runs.
+// This file is "gust demo": gust dev in a directory of its own, with a topology submitted and shown while it runs.
 
 package main
 
@@ -56,7 +56,7 @@ directory, with a word, a tab and a count on each line.`,
 			if err != nil {
 				return fmt.Errorf("make a directory for the demo: %w; set TMPDIR to a writable one", err)
 			}
-			defer func() { _ = os.RemoveAll(dir) }() // a folder in the system's own place for temporary files
+			defer func() { _ = os.RemoveAll(dir) }() // a directory in the system's own place for temporary files
 			if err := isolateDemo(&d, dir); err != nil {
 				return err
 			}

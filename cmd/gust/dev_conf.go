@@ -19,7 +19,7 @@ import (
 )
 
 // prepareDev reads the conf and fills in what one machine implies. All that is not a default will be in dir/conf/storm.yaml:
-// workers read it there, and so does "storm" when STORM_CONF_DIR names that folder.
+// workers read it there, and so does "storm" when STORM_CONF_DIR names that directory.
 func prepareDev(d *daemonSettings, dir string) (config.Conf, config.Sources, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -68,9 +68,9 @@ func lockDir(dir string) (*lock.Lock, error) {
 	return l, err
 }
 
-// completeDev sets, where the user has not, what all daemons on this one machine imply. The folders of the daemons are below
+// completeDev sets, where the user has not, what all daemons on this one machine imply. The directories of the daemons are below
 // dir unless the command line or the file of --config names others: a storm.yaml that was merely found (of another gust dev,
-// by STORM_CONF_DIR) must not lead into somebody else's folders.
+// by STORM_CONF_DIR) must not lead into somebody else's directories.
 func completeDev(conf config.Conf, sources config.Sources, dir string, fileNamed bool) {
 	for _, key := range []string{config.StormLocalDir, config.StormLogDir} {
 		if !fileNamed && sources.Of[key] != "override" {

@@ -25,7 +25,7 @@ const siteStride = 1000
 
 func devSiteNames() []string { return []string{"eu", "us", "asia", "africa", "latam", "oceania"} }
 
-// runDevSites runs n sites, each in a folder of its name below dir. The first has the ports of the conf, so commands find it as any gust dev.
+// runDevSites runs n sites, each in a directory of its name below dir. The first has the ports of the conf, so commands find it as any gust dev.
 func runDevSites(ctx context.Context, out io.Writer, first devSite, n int) error {
 	names, dir := devSiteNames()[:n], filepath.Dir(first.confDir)
 	all := make([]devSite, n)

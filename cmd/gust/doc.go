@@ -2,6 +2,11 @@
 
 // Command gust runs Apache Storm topologies without Apache Storm's daemons.
 //
-// It is the only place that knows all parts: each file here is one subcommand, which reads the conf, builds the parts and
-// starts them. Called as "storm" (a link to the same binary), it takes the command line of Storm's own client.
+// This package parses command lines and connects the other parts. Each file defines a subcommand, which reads the conf and
+// then starts a daemon or calls a client in internal/cli. When the binary is called as "storm", through a link, it accepts
+// the command line of Storm's own client, whose logic is in internal/stormcli.
+//
+// docs/reference/cli.md is generated from the help texts. After changing one, run
+//
+//	go test ./cmd/gust -run TestCommandReference -update
 package main

@@ -82,7 +82,7 @@ type eventPrinter struct {
 // fresh takes the events that were not seen yet and are wanted.
 func (p *eventPrinter) fresh(events []cluster.Event) []cluster.Event {
 	if n := len(events); n > 0 && events[n-1].Number < p.last {
-		p.last = 0 // the log was begun anew
+		p.last = 0 // the event log has started again from scratch
 	}
 	fresh := []cluster.Event{}
 	for _, e := range events {

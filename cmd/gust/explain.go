@@ -230,7 +230,7 @@ func (s *settings) printPlan(out io.Writer, plan engine.Plan) error {
 	return table.Flush()
 }
 
-// isPath tells a file or folder from the name of a topology, which has no dot, and a slash only behind its site.
+// isPath tells a file or directory from the name of a topology, which has no dot, and a slash only behind its site.
 func isPath(text string) bool {
 	if site, name, ok := strings.Cut(text, "/"); ok && name != "" && sites.CheckName(site) == nil {
 		if _, err := os.Lstat(site); err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/gust-stream/gust/thrift/move"
 )
 
-// movePatience is how long the answer may take: keyed states are copied first.
-const movePatience = time.Hour
+// moveTimeout limits the wait for Nimbus, which answers only after keyed state has been transferred.
+const moveTimeout = time.Hour
 
 func newMove() *cobra.Command {
 	var s settings
@@ -34,7 +34,8 @@ events" names the tasks that are persistently slow.`,
 		Example: "  gust move words --task 7\n  gust move words count --to node3.example.org\n  gust move words --task 7 --json | jq '.[0].to.host'",
 		Args:    usage(cobra.RangeArgs(1, 2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if r.Topology = args[0]; len(args) == 2 {
+			r.Topology = args[0]
+			if len(args) == 2 {
 				r.Component = args[1]
 			}
 			if (r.Component != "") == cmd.Flags().Changed("task") {
@@ -44,7 +45,7 @@ events" names the tasks that are persistently slow.`,
 			if err != nil {
 				return err
 			}
-			nimbus, err := dialNimbusFor(cmd.Context(), conf, movePatience)
+			nimbus, err := dialNimbusFor(cmd.Context(), conf, moveTimeout)
 			if err != nil {
 				return err
 			}

@@ -110,9 +110,9 @@ func dialNimbus(ctx context.Context, conf config.Conf) (*leader.Nimbus, error) {
 	return dialNimbusFor(ctx, conf, time.Minute)
 }
 
-// dialNimbusFor connects for calls that may take so long.
-func dialNimbusFor(ctx context.Context, conf config.Conf, patience time.Duration) (*leader.Nimbus, error) {
-	cfg, err := wayToNimbus(conf, patience)
+// dialNimbusFor connects to the leading Nimbus, with a timeout for each call.
+func dialNimbusFor(ctx context.Context, conf config.Conf, timeout time.Duration) (*leader.Nimbus, error) {
+	cfg, err := wayToNimbus(conf, timeout)
 	if err != nil {
 		return nil, err
 	}
@@ -124,14 +124,14 @@ func dialNimbusFor(ctx context.Context, conf config.Conf, patience time.Duration
 }
 
 // wayToNimbus reads where Nimbus is and how it is spoken to.
-func wayToNimbus(conf config.Conf, patience time.Duration) (leader.Config, error) {
+func wayToNimbus(conf config.Conf, timeout time.Duration) (leader.Config, error) {
 	cfg := leader.Config{
 		Seeds: conf.Strings(config.NimbusSeeds),
 		Port:  int(conf.Int(config.NimbusThriftPort, 6627)),
 		RPC: rpc.ClientConfig{
 			MaxFrame:       int(conf.Int(config.NimbusThriftMaxBufferSize, rpc.DefaultMaxFrame)),
 			ConnectTimeout: 10 * time.Second,
-			CallTimeout:    patience,
+			CallTimeout:    timeout,
 		},
 	}
 	if conf.Bool(config.NimbusThriftClientUseTls, false) {

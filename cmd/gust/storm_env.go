@@ -21,7 +21,7 @@ func clientClasspath(home string, extra ...string) string {
 	var path []string
 	for _, dir := range []string{home, filepath.Join(home, "lib-worker"), filepath.Join(home, "extlib")} {
 		jars, err := filepath.Glob(filepath.Join(dir, "*.jar"))
-		if err == nil { // else the pattern is bad, and a folder with brackets in its name has no JARs for us
+		if err == nil { // else the pattern is bad, and a directory with brackets in its name has no JARs for us
 			path = append(path, jars...)
 		}
 	}

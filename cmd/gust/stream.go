@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "gust stream", and those of its commands by which the owner lays down the terms.
+// This file is "gust stream", and its subcommands that create streams and control access to them.
 
 package main
 
@@ -51,7 +51,7 @@ These commands all go through this site's gateway.`,
 	return cmd
 }
 
-// streamCall is a command that talks to the gateway, at work.
+// streamCall is one running command that talks to the gateway.
 type streamCall struct {
 	*cobra.Command
 	client *stream.Client
@@ -73,7 +73,7 @@ func streamCommand(cmd *cobra.Command, run func(c streamCall, args []string) err
 	return cmd
 }
 
-// did tells of a change, unless it went wrong.
+// did prints a confirmation of a change, or returns err if the change failed.
 func (c streamCall) did(err error, what, name string) error {
 	switch {
 	case err != nil:
@@ -101,7 +101,8 @@ only after "gust stream grant".`,
 			name, kind, _ := strings.Cut(arg, ":")
 			d.Schema = append(d.Schema, query.Field{Name: name, Type: query.Type(kind)})
 		}
-		switch d.Shedding.By, shed, _ = strings.Cut(shed, ":"); {
+		d.Shedding.By, shed, _ = strings.Cut(shed, ":")
+		switch {
 		case d.Shedding.By == query.ShedWindow:
 			d.Shedding.Window, err = time.ParseDuration(shed)
 		case d.Shedding.By == query.ShedPriority:
@@ -130,7 +131,8 @@ func newStreamGrant() *cobra.Command {
 the site's previous one.`,
 		Example: "  gust stream grant trades us --fields symbol,price --rate 1000 --until 720h", Args: cobra.ExactArgs(2),
 	}, func(c streamCall, args []string) error {
-		if g.Site = args[1]; c.Flags().Changed("fields") && len(g.Fields) == 0 { // an empty variable of a script must not grant all
+		g.Site = args[1]
+		if c.Flags().Changed("fields") && len(g.Fields) == 0 { // an empty variable of a script must not grant all
 			return usagef("--fields needs a field")
 		}
 		if c.Flags().Changed("until") {
@@ -138,7 +140,8 @@ the site's previous one.`,
 			if length, err := time.ParseDuration(until); err == nil {
 				end = time.Now().Add(length)
 			}
-			if g.Until = end.UnixMilli(); !end.After(time.Now()) {
+			g.Until = end.UnixMilli()
+			if !end.After(time.Now()) {
 				return usagef("--until takes a time in the future, such as 24h or 2035-01-31T12:00:00Z, not %q", until)
 			}
 		}

@@ -61,7 +61,8 @@ reports such interruptions, and rows that were shed or missed, on standard error
 		sub := c.client.Subscribe(args[0], s)
 		defer sub.Close()
 		first, err := sub.Next(c.Context(), 0)
-		if sub.Done = first.Cursor; follow {
+		sub.Done = first.Cursor
+		if follow {
 			first.End = math.MaxInt64
 		}
 		if err == nil {

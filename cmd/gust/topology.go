@@ -60,8 +60,8 @@ machine connects to the brokers that the topology names.`,
 	return cmd
 }
 
-// lagPatience is how long Kafka's brokers are waited for.
-const lagPatience = 15 * time.Second
+// lagTimeout is how long Kafka's brokers are waited for.
+const lagTimeout = 15 * time.Second
 
 // printLags prints what the REST API's route lag answers. It fails after that if a spout's brokers gave no answer.
 func (s *settings) printLags(cmd *cobra.Command, n *leader.Nimbus, id string) error {
@@ -73,7 +73,7 @@ func (s *settings) printLags(cmd *cobra.Command, n *leader.Nimbus, id string) er
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), lagPatience)
+	ctx, cancel := context.WithTimeout(cmd.Context(), lagTimeout)
 	defer cancel()
 	lags := kafka.New(conf).Lags(ctx, t)
 	var rows [][]string

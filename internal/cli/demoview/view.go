@@ -190,7 +190,7 @@ func readCounts(dir string) (map[string]int64, error) {
 			word, number, _ := strings.Cut(lines.Text(), "\t")
 			count, err := strconv.ParseInt(number, 10, 64)
 			if err != nil {
-				_ = file.Close() // the fault found is the one to tell
+				_ = file.Close() // the parse error is the one to report
 				return nil, fmt.Errorf("read counts from %s: %w", name, err)
 			}
 			counts[word] += count

@@ -39,7 +39,7 @@ type Task struct {
 	Connected bool   `json:"connected"`
 	Damage    string `json:"damage,omitempty"`
 
-	Copies *stateview.Copies `json:"copies,omitempty"` // where the cluster state was asked
+	Copies *stateview.Copies `json:"copies,omitempty"` // set only if the cluster state was read
 }
 
 func taskOf(i *wire.Info) Task {

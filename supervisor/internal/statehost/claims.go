@@ -54,7 +54,8 @@ func (c *replication) answerSurveys(ctx context.Context, store claimStore, answe
 			_ = c.control.retry(ctx, func(ctx context.Context) error { // it returns only nil
 				err := c.Survey(ctx)
 				// A damaged record or a failing disk concerns one state, and must not hold up Nimbus's decisions about all others.
-				if surveyed = err == nil || cluster.Damaged(err); surveyed {
+				surveyed = err == nil || cluster.Damaged(err)
+				if surveyed {
 					return nil
 				}
 				return err
