@@ -72,7 +72,11 @@ func (s *devSite) openLogviewer(ctx context.Context) error {
 		return err
 	}
 	if listeners.Plain != nil {
-		s.conf[config.LogviewerPort] = int64(listeners.Plain.Addr().(*net.TCPAddr).Port) //nolint:forcetypeassert,errcheck // it is TCP
+		port := int64(listeners.Plain.Addr().(*net.TCPAddr).Port) //nolint:forcetypeassert,errcheck // it is TCP
+		if port != s.conf.Int(config.LogviewerPort, 0) && ofHome(s.sources, config.LogviewerPort) {
+			s.sources.Of[config.LogviewerPort] = "dev" // so that it is written to the conf, where "gust logs" finds it
+		}
+		s.conf[config.LogviewerPort] = port
 	}
 	s.logviewer, s.logviewerConfig = &logviewer.Deps{Listeners: listeners}, cfg
 	return nil
