@@ -225,6 +225,8 @@ func TestAnAilingTopology(t *testing.T) {
 		t.Errorf("%+v", did)
 	}
 	s.dev.Signal(syscall.SIGSTOP) // keys work while Nimbus hangs
+	// The signal takes effect later, and until then Nimbus still answers.
+	noFault(t, unix.Waitid(unix.P_PID, s.dev.PID(), new(unix.Siginfo), unix.WSTOPPED, nil))
 	p.after("\r", "asking Nimbus")
 	p.after("q", `\[\?1049l$`)
 	s.dev.Signal(syscall.SIGCONT)
