@@ -96,7 +96,7 @@ func (s *Source) Read(ctx context.Context, conf config.Conf) (*Topology, error) 
 		d.Name = s.Name
 	}
 	if d.Name == "" {
-		return nil, ArgumentError(fmt.Sprintf("%s gives the topology no name; set one with --name", s.File))
+		return nil, ArgumentError(s.File + " gives the topology no name; set one with --name")
 	}
 	d.Dir = s.Resources
 	if beside := filepath.Join(filepath.Dir(s.File), "resources"); d.Dir == "" && IsYAML(s.File) && isDir(beside) {
