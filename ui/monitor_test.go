@@ -102,7 +102,7 @@ func TestStreamsAreBounded(t *testing.T) {
 	for range mostStreams {
 		_, last = b.listen("live", "")
 	}
-	b.expect(http.StatusServiceUnavailable, "64 streams", "GET live")
+	b.expect(http.StatusServiceUnavailable, "64 event streams", "GET live")
 	b.expect(http.StatusOK, `"name":"words"`, "GET overview")
 	must(t, last.Close())
 	nimbustest.Until(t, "there is room again", func() bool { return len(b.poller.streams) < mostStreams })
