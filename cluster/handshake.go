@@ -10,11 +10,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"time"
-
-	"github.com/gust-stream/gust/zookeeper/jute"
 )
 
 // The answer is a frame of a length, the protocol version, the session timeout in milliseconds, the session id and a password.
@@ -24,49 +21,6 @@ const (
 	minHandshake    = 20 // without the length; it has an empty password
 	maxHandshake    = 256
 )
-
-// serverConn is a connection to a server. Only one goroutine reads from it at a time.
-type serverConn struct {
-	net.Conn
-
-	session *session
-	limit   time.Duration // for the answer to the connect request
-	failed  func(error)
-
-	greeted bool
-	answer  []byte // what the library has not yet read of the answer
-}
-
-// Read passes on what the server sends, and notes that the server was heard.
-func (c *serverConn) Read(p []byte) (int, error) {
-	if !c.greeted {
-		answer, err := c.handshake()
-		if err != nil {
-			return 0, err
-		}
-		c.greeted, c.answer = true, answer
-	}
-	if len(c.answer) > 0 {
-		n := copy(p, c.answer)
-		c.answer = c.answer[n:]
-		return n, nil
-	}
-	n, err := c.Conn.Read(p)
-	if n > 0 {
-		c.session.hear()
-		c.session.awaitSettled()
-	}
-	return n, err
-}
-
-// Write sends one request, which is a frame of a length, a number and a kind.
-func (c *serverConn) Write(p []byte) (int, error) {
-	n, err := c.Conn.Write(p)
-	if len(p) >= 12 && jute.Op(binary.BigEndian.Uint32(p[8:])) == jute.OpSetWatches {
-		c.session.watchesSent()
-	}
-	return n, err
-}
 
 // handshake returns the answer that the library is to see.
 //

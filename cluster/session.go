@@ -13,10 +13,6 @@ import (
 	"go.uber.org/zap"
 )
 
-// settlePause is how long requests are held back after a reconnect, unless the client library sends its watches sooner, as it does at
-// once if it has any. See keepWatch for why no answer may arrive before that.
-const settlePause = 200 * time.Millisecond
-
 // session is what this client knows of its session. It is safe for use by many goroutines.
 type session struct {
 	log    *zap.Logger
@@ -26,14 +22,13 @@ type session struct {
 	negotiated atomic.Int64 // the session timeout in nanoseconds
 	id         atomic.Uint64
 	epoch      atomic.Int64
+	zxid       atomic.Uint64 // the last transaction that a server has reported in this session
 
-	mu          sync.Mutex // guards all fields below
-	settling    bool       // there is a connection, and requests are still held back
-	up          bool       // requests may be sent
-	lost        time.Time  // when the connection was lost; zero while there is one
-	connections int        // how many connections have been established or lost
-	next        chan struct{}
-	listeners   map[chan struct{}]struct{}
+	mu        sync.Mutex // guards all fields below
+	up        bool       // requests may be sent
+	lost      time.Time  // when the connection was lost; zero while there is one
+	next      chan struct{}
+	listeners map[chan struct{}]struct{}
 }
 
 func newSession(timeout time.Duration, log *zap.Logger) *session {
@@ -91,59 +86,21 @@ func (s *session) follow(event zk.Event) {
 	switch event.State {
 	case zk.StateHasSession:
 		s.lost = time.Time{}
-		s.connections++
-		if s.connections == 1 {
-			s.open()
-			return
-		}
-		s.settling = true
-		connection := s.connections
-		time.AfterFunc(settlePause, func() {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			if s.settling && s.connections == connection {
-				s.open()
-			}
-		})
+		s.open()
 	case zk.StateDisconnected:
 		if s.lost.IsZero() {
 			s.lost = time.Now()
 		}
-		if s.up, s.settling = false, false; s.connections > 0 {
-			s.connections++
-		}
+		s.up = false
 	case zk.StateExpired:
 		s.log.Warn("cluster state session expired")
 	default:
 	}
 }
 
-// watchesSent notes that the client library has sent its watches on a new connection.
-func (s *session) watchesSent() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.settling {
-		s.open()
-	}
-}
-
-// awaitSettled holds an answer back while a new connection settles. A request that was queued just before the old connection broke is
-// sent at once on the new one.
-func (s *session) awaitSettled() {
-	s.mu.Lock()
-	settling, next := s.settling, s.next
-	s.mu.Unlock()
-	if settling {
-		select {
-		case <-next:
-		case <-time.After(settlePause):
-		}
-	}
-}
-
 // open lets requests pass. The caller holds mu.
 func (s *session) open() {
-	s.up, s.settling = true, false
+	s.up = true
 	close(s.next)
 	s.next = make(chan struct{})
 	s.notify()

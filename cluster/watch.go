@@ -59,9 +59,7 @@ var errAppeared = errors.New("the node has just appeared")
 
 // keepWatch sets a watch by look and calls changed, again and again. look runs in another goroutine, but never beside changed.
 //
-// A client whose connection broke sets its watches anew and says up to where it has seen changes. The library reads that number beside
-// the goroutine that raises it with each answer (go-zookeeper/zk#35, a data race in Conn.sendSetWatches), so that a change
-// of the time without connection can be passed over. That is why every new connection is followed by a look.
+// Every new connection and every new epoch is followed by a look, so changed may be called although nothing has changed.
 func (s *State) keepWatch(ctx context.Context, look func() (<-chan zk.Event, error), changed func()) error {
 	connected, stop := s.session.listen()
 	defer stop()
