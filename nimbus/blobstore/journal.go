@@ -114,7 +114,7 @@ func (j *journal) renew() error {
 		return fmt.Errorf("sync the file system of %s: %w", j.file.Name(), err)
 	}
 	if err := j.cut(int64(len(journalHead))); err != nil {
-		return fmt.Errorf("begin %s anew: %w", j.file.Name(), err)
+		return fmt.Errorf("reset %s: %w", j.file.Name(), err)
 	}
 	clear(j.keys)
 	return nil
@@ -172,7 +172,7 @@ func (s *Store) openJournal() error {
 		if version, ours := bytes.CutPrefix(head, []byte(journalName)); ours && version[0] > '1' && version[0] <= '9' {
 			return fmt.Errorf("%s is no journal of this version; if a newer gust wrote it, start that one, else %s", j.file.Name(), journalAdvice)
 		}
-		s.log.Warn("damaged head of the blobs' journal written anew", zap.String("file", j.file.Name()))
+		s.log.Warn("rewrote the damaged header of the blob store's journal", zap.String("file", j.file.Name()))
 		if _, err := j.file.WriteAt([]byte(journalHead), 0); err != nil {
 			return err
 		}

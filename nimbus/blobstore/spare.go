@@ -56,7 +56,7 @@ type spareHead struct {
 func identify(file *os.File) (identity, error) {
 	inode, born, err := platform.Birth(file)
 	if err != nil {
-		return identity{}, fmt.Errorf("look at %s: %w", file.Name(), err)
+		return identity{}, fmt.Errorf("stat %s: %w", file.Name(), err)
 	}
 	return identity{Inode: inode, Born: born.UnixNano()}, nil
 }
@@ -113,7 +113,7 @@ func (s *Store) openMended(prefix, key string) (*os.File, error) {
 		return file, nil
 	}
 	if err := overwrite(file.Name(), from(spare, binary.Size(head))); err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: mend %s from its spare: %w", ErrDamaged, file.Name(), err), file.Close())
+		return nil, errors.Join(fmt.Errorf("%w: repair %s from its backup copy: %w", ErrDamaged, file.Name(), err), file.Close())
 	}
 	s.log.Warn("damaged blob mended from its spare", zap.String("file", file.Name()))
 	return file, nil
@@ -140,7 +140,7 @@ func (s *Store) MakeSpares(ctx context.Context) (err error) {
 			return ctx.Err()
 		}
 		if wrong := s.spareBlob(key); wrong != nil && !errors.Is(wrong, ErrNotFound) {
-			err = fmt.Errorf("spare of blob %q: %w", key, wrong)
+			err = fmt.Errorf("backup copy of blob %q: %w", key, wrong)
 		}
 	}
 	return err

@@ -104,7 +104,7 @@ func (l look) overloaded(t *Topology, c *monitor.Component) {
 	if c.Latency > 0 {
 		why += fmt.Sprintf(", at %.3g ms a tuple", c.Latency)
 	}
-	why += ", so those who send to it wait"
+	why += ", so its senders wait"
 	if c.Queued > 0 {
 		why += "; its queue has " + count(int(c.Queued), "tuple")
 	}
@@ -122,7 +122,7 @@ func (l look) straggler(t *Topology, s Straggler) {
 	switch {
 	case s.Skew:
 		p.Kind, p.What = "skew", fmt.Sprintf("task %d of %s gets more than its share", s.Task, s.Component)
-		p.Advice = "group by fields whose values are more even, or add up before the grouping"
+		p.Advice = "group by fields whose values are more even, or aggregate before the grouping"
 	case s.Machine:
 		p.Advice = fmt.Sprintf("check %s, or move the task: gust move %s --task %d", s.Host, t.Flow.Name, s.Task)
 	}

@@ -45,14 +45,14 @@ func (l look) site() {
 	for _, s := range l.Away {
 		l.add(nil, monitor.Problem{
 			Kind: "site-away", Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
-			What: "site " + s.Site + " is away", Why: cmp.Or(s.Why, "it does not answer"),
-			Advice: "check its gateway and the way there (gust site ls); tuples for it wait at the border",
+			What: "site " + s.Site + " is unreachable", Why: cmp.Or(s.Why, "it does not answer"),
+			Advice: "check its gateway and the network path to it (gust site ls); tuples for it wait at the border",
 		})
 	}
 	if !l.GatewaySilent.IsZero() {
 		l.add(nil, monitor.Problem{
 			Kind: "site-away", Severity: monitor.Critical, Since: l.GatewaySilent.UnixMilli(),
-			What: "all other sites are out of reach", Why: "this site's gateway has stopped reporting", Advice: "start gust gateway again, and read its log",
+			What: "all other sites are unreachable", Why: "this site's gateway has stopped reporting", Advice: "start gust gateway again, and read its log",
 		})
 	}
 }
@@ -143,7 +143,7 @@ func (l look) worker(t *Topology, w *Worker) {
 func (l look) border(t *Topology, b Border) {
 	p := monitor.Problem{
 		Kind: "border-blocked", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "no tuples pass to site " + b.Site,
-		Why:    fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it takes fewer tuples than come"), float64(b.Waiting)/1e6),
+		Why:    fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it accepts tuples more slowly than they arrive"), float64(b.Waiting)/1e6),
 		Advice: "see gust site ls; bring that site back or give it more workers, or take its tasks elsewhere with gust slide",
 	}
 	if b.Blocked {
@@ -156,7 +156,7 @@ func (l look) border(t *Topology, b Border) {
 
 func (l look) shedding(t *Topology, b Border) {
 	l.keep(t, monitor.Problem{
-		Kind: "border-shedding", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "tuples are given up at the border to site " + b.Site,
+		Kind: "border-shedding", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "tuples are dropped at the border to site " + b.Site,
 		Why:    fmt.Sprintf("%d so far were shed for lack of room or kept failing, as the topology's conf allows", b.GivenUp),
 		Advice: "gust site ls names the streams; give the site that takes them more workers or a faster link",
 	}, bursts)
@@ -175,15 +175,15 @@ func (l look) recovery(t *Topology, s State) {
 	p := monitor.Problem{Kind: "state-recovering", Where: s.where(t)}
 	switch {
 	case s.Waiting > 0:
-		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %s is out of reach", count(s.Waiting, "task"), s.Component)
-		p.Why, p.Advice = "all of it is only on "+strings.Join(s.Missing, ", "), "bring one of these supervisors back; gust state --help tells what else can be done"
+		p.Severity, p.What = monitor.Critical, fmt.Sprintf("the keyed state of %s of %s is unreachable", count(s.Waiting, "task"), s.Component)
+		p.Why, p.Advice = "all of it is only on "+strings.Join(s.Missing, ", "), "bring one of these supervisors back; gust state --help lists the alternatives"
 	case s.Unconfirmed > 0:
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being looked for", count(s.Unconfirmed, "task"), s.Component)
 		p.Why = "Nimbus has no record of it, and waits for all supervisors to report what they hold"
 		p.Advice = "start the supervisors that are down; otherwise the tasks start within about a minute"
 	case s.Recovering > 0:
 		p.Severity, p.What = monitor.Warning, fmt.Sprintf("the keyed state of %s of %s is being recovered", count(s.Recovering, "task"), s.Component)
-		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its copies", "wait; gust state ls shows where it is"
+		p.Why, p.Advice = "its tasks have changed machines, and fetch it from its replicas", "wait; gust state ls shows where it is"
 	default:
 		return
 	}
@@ -196,17 +196,17 @@ func (l look) copies(t *Topology, s State) {
 	}
 	p := monitor.Problem{
 		Kind: "state-no-copy", Severity: monitor.Notice, Where: s.where(t),
-		What: fmt.Sprintf("the keyed state of %s of %s has no copy", count(s.Bare, "task"), s.Component),
+		What: fmt.Sprintf("the keyed state of %s of %s has no replica", count(s.Bare, "task"), s.Component),
 		Why:  "no other supervisor has confirmed the missing replicas yet", Advice: "see gust state ls; if it lasts, check the room on the other supervisors",
 	}
 	switch {
 	case s.Wanted == 0:
-		p.Why, p.Advice = "gust.state.copies is 0, so it is lost with its machine", "submit with copies if the state matters"
+		p.Why, p.Advice = "gust.state.copies is 0, so it is lost with its machine", "submit it with at least one replica if the state matters"
 	case l.Supervisors <= s.Wanted:
-		p.Why, p.Advice = fmt.Sprintf("the copies that are wanted take %d supervisors, and the site has %d", s.Wanted+1, l.Supervisors), "add supervisors"
+		p.Why, p.Advice = fmt.Sprintf("the requested replicas need %d supervisors, and the site has %d", s.Wanted+1, l.Supervisors), "add supervisors"
 	}
 	if s.Bare == 0 {
-		p.What = fmt.Sprintf("the keyed state of %s of %s has too few copies", count(s.Short, "task"), s.Component)
+		p.What = fmt.Sprintf("the keyed state of %s of %s has too few replicas", count(s.Short, "task"), s.Component)
 	} else if s.Wanted > 0 && l.Supervisors > 1 {
 		p.Severity = monitor.Warning
 	}
