@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -36,10 +37,10 @@ func normalizeACL(meta *storm.SettableBlobMeta) (*storm.SettableBlobMeta, error)
 		case entry == nil:
 			continue
 		case entry.Access&^accessAll != 0:
-			return nil, denied(fmt.Sprintf("access %d of an access list entry has unknown bits", entry.Access))
+			return nil, apierr.Denied(fmt.Sprintf("access %d of an access list entry has unknown bits", entry.Access))
 		case entry.Type == storm.AccessControlType_USER:
 			if users[entry.GetName()] {
-				return nil, denied(fmt.Sprintf("user %s can't appear more than once in the ACLs", entry.GetName()))
+				return nil, apierr.Denied(fmt.Sprintf("user %s can't appear more than once in the ACLs", entry.GetName()))
 			}
 			users[entry.GetName()] = true
 		case entry.Access == 0:
@@ -58,11 +59,11 @@ func normalizeACL(meta *storm.SettableBlobMeta) (*storm.SettableBlobMeta, error)
 // mayBlob checks that a blob exists and that the caller has the rights named by bits. Callers have no names yet, so lists are
 // enforced only where the cluster asks for it, against the rights of others.
 func (n *Nimbus) mayBlob(ctx context.Context, key string, bits int32) error {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return err
 	}
 	if err := blobstore.CheckKey(key); err != nil {
-		return blobError(key, err)
+		return apierr.FromBlobStore(key, err)
 	}
 	if !n.blobs.Has(key) {
 		return &storm.KeyNotFoundException{Msg: key}
@@ -72,12 +73,12 @@ func (n *Nimbus) mayBlob(ctx context.Context, key string, bits int32) error {
 	}
 	meta, err := n.blobs.Meta(ctx, key)
 	if err != nil {
-		return blobError(key, err)
+		return apierr.FromBlobStore(key, err)
 	}
 	for _, entry := range meta.Acl {
 		if entry.Type == storm.AccessControlType_OTHER && entry.Access&bits == bits {
 			return nil
 		}
 	}
-	return denied(fmt.Sprintf("the caller does not have access %d to blob %s", bits, key))
+	return apierr.Denied(fmt.Sprintf("the caller does not have access %d to blob %s", bits, key))
 }

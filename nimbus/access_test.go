@@ -2,8 +2,6 @@
 
 package nimbus
 
-// Tests of access lists.
-
 import (
 	"testing"
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
 // maxConfWarnings and maxConfWarningBytes keep one conf from pushing all other events out of the list.
@@ -21,9 +22,9 @@ const (
 )
 
 // warnOfConf reports the misspelt keys and the keys without effect that a topology adds to Nimbus's own conf.
-func (n *Nimbus) warnOfConf(t *topologyState) {
+func (n *Nimbus) warnOfConf(t *model.Topology) {
 	own := config.Conf{}
-	for key, value := range t.code.conf {
+	for key, value := range t.Code.Conf {
 		if !reflect.DeepEqual(value, n.cfg.Conf[key]) {
 			own[key] = value
 		}
@@ -31,7 +32,7 @@ func (n *Nimbus) warnOfConf(t *topologyState) {
 	warnings := config.TopologyWarnings(own)
 	for _, warning := range warnings[:min(len(warnings), maxConfWarnings)] {
 		warning = strings.ToValidUTF8(warning[:min(len(warning), maxConfWarningBytes)], "")
-		n.log.Warn("topology conf", zap.String("topology_id", t.id), zap.String("warning", warning))
-		n.events.note(cluster.Event{Kind: cluster.ConfWarning, Topology: t.id, Why: warning})
+		n.log.Warn("topology conf", zap.String("topology_id", t.ID), zap.String("warning", warning))
+		n.events.Add(cluster.Event{Kind: cluster.ConfWarning, Topology: t.ID, Why: warning})
 	}
 }

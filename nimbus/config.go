@@ -23,9 +23,9 @@ import (
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
-// Config is what Nimbus is told at its start. ConfigFrom fills it.
+// Config holds the settings of Nimbus. ConfigFrom fills it.
 type Config struct {
-	// Conf is the daemon's whole conf: it lies below the conf of every topology.
+	// Conf is the daemon's whole conf. It also provides the defaults of every topology's conf.
 	Conf config.Conf
 	// Host is the name under which clients reach this Nimbus; it should equal the entry in their nimbus.seeds.
 	Host string
@@ -33,7 +33,7 @@ type Config struct {
 	Server rpc.Config
 	// TLS is the same for a second server, which speaks TLS; nil is none.
 	TLS *rpc.Config
-	// LocalDir is the absolute folder of this Nimbus: inbox and history lie in it.
+	// LocalDir is the absolute path of storm.local.dir, which holds the inbox and the history.
 	LocalDir string
 	// User is the operating system's user: the owner of topologies whose submitters have no names.
 	User string
@@ -58,21 +58,21 @@ type Config struct {
 	LaunchTimeout time.Duration
 	// RecoveryTimeout is how long after a start the executors of a registered supervisor that says nothing count as alive.
 	RecoveryTimeout time.Duration
-	// StragglersEvery is the time between two looks for stragglers.
+	// StragglersEvery is the time between two checks for stragglers.
 	StragglersEvery time.Duration
 	// HistoryEvery is the time between two points of a history of rates; 0 keeps none.
 	HistoryEvery time.Duration
-	// MonitorEvery is the time between two passes that nothing called for.
+	// MonitorEvery is the time between two periodic scheduling passes.
 	MonitorEvery time.Duration
 	// InboxEvery and InboxKeep are how often old JARs are looked for, and from which age they go.
 	InboxEvery, InboxKeep time.Duration
-	// SessionTimeout ends uploads, downloads and listings that nobody goes on with.
+	// SessionTimeout ends uploads, downloads and listings that their clients have abandoned.
 	SessionTimeout time.Duration
 	// BlobDelay is the least time between a topology's end and the removal of its blobs.
 	BlobDelay time.Duration
 	// HistoryKeep is how long killed topologies stay in the history.
 	HistoryKeep time.Duration
-	// Site is who this cluster is to others, GatewayPorts the first and last port of its gateway for workers.
+	// Site holds this site's name and peers. GatewayPorts holds the first and last of the gateway's ports for workers.
 	Site         sites.Config
 	GatewayPorts [2]int
 }
@@ -80,7 +80,7 @@ type Config struct {
 // sessionTimeout is Storm's nimbus.file.copy.expiration.secs where the conf has none.
 const sessionTimeout = 600
 
-// ConfigFrom reads the settings from a conf. stormHome is what relative folders are relative to, stormVersion the release that
+// ConfigFrom reads the settings from a conf. stormHome is what relative directories are relative to, stormVersion the release that
 // the defaults in conf belong to. listen is the address that the Thrift port binds to, "" for all.
 func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Config, error) {
 	kind, err := scheduler.ParseKind(conf.String(config.StormScheduler, ""))

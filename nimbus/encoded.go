@@ -31,7 +31,7 @@ type reply struct {
 	made    time.Time
 }
 
-// get returns the answer, made anew if the model changed or it is old.
+// get returns the encoded answer. It builds a new one if the model has changed or the cached one is too old.
 func (r *reply) get(ctx context.Context, version uint64, now time.Time, build func() thrift.TStruct) ([]byte, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -46,16 +46,16 @@ func (r *reply) get(ctx context.Context, version uint64, now time.Time, build fu
 	return data, true
 }
 
-// encoded are the calls that answer with bytes made before.
+// encoded returns the handlers that answer with cached or pre-encoded bytes.
 func (n *Nimbus) encoded() map[string]rpc.EncodedFunc {
 	cached := func(build func() thrift.TStruct) rpc.EncodedFunc {
 		r := new(reply)
 		return func(ctx context.Context, _ []byte) ([]byte, bool) {
-			if n.ready() != nil {
+			if n.election.CheckLoaded() != nil {
 				return nil, false
 			}
 			// The version is read before the answer is made: a change in between makes the next call build again.
-			return r.get(ctx, n.model.currentVersion(), n.now(), build)
+			return r.get(ctx, n.model.Version(), n.now(), build)
 		}
 	}
 	return map[string]rpc.EncodedFunc{
@@ -63,20 +63,20 @@ func (n *Nimbus) encoded() map[string]rpc.EncodedFunc {
 			return &storm.NimbusGetClusterInfoResult{Success: n.clusterSummary()}
 		}),
 		"getTopologySummaries": cached(func() thrift.TStruct {
-			return &storm.NimbusGetTopologySummariesResult{Success: n.topologySummaries(n.model.all())}
+			return &storm.NimbusGetTopologySummariesResult{Success: n.topologySummaries(n.model.All())}
 		}),
 		"getSupervisorAssignments": n.largeAssignments,
 	}
 }
 
-// largeAssignments answers a supervisor of gust, which takes larger frames than Storm's peers do. What is too much for the caller is
-// left to the ordinary way, which says so.
+// largeAssignments answers a gust supervisor, which accepts larger frames than Storm's. If the answer is too large even for that, it
+// falls back to the ordinary handler, which reports the error.
 func (n *Nimbus) largeAssignments(ctx context.Context, encoded []byte) ([]byte, bool) {
 	args := storm.NewNimbusGetSupervisorAssignmentsArgs()
 	if rpc.Decode(ctx, encoded, args) != nil {
 		return nil, false
 	}
-	info := n.model.supervisorsNow()[args.Node]
+	info := n.model.Supervisors()[args.Node]
 	limit := min(cluster.MaxFrame(info, 0), rpc.LargeFrame) - headRoom
 	if limit <= 0 {
 		return nil, false

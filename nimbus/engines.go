@@ -14,40 +14,42 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/topology/engine"
 )
 
-// withEngines gives the code with the engines of its components decided, whatever its conf said of them. The components of a topology
-// that runs keep their engines where they can.
-func (n *Nimbus) withEngines(c *code, jar fs.FS) (*code, error) {
+// withEngines returns the code with an engine chosen for each component, replacing any choice in its conf. The components of a
+// running topology keep their engines where possible.
+func (n *Nimbus) withEngines(c *model.Code, jar fs.FS) (*model.Code, error) {
 	plan, err := engine.Decide(engine.Input{
-		Conf: c.conf, Topology: c.system, Jar: jar, Homes: n.homes(), NoJava: n.noJava(), Running: n.runningEngines(c),
+		Conf: c.Conf, Topology: c.System, Jar: jar, Homes: n.homes(), NoJava: n.noJava(), Running: n.runningEngines(c),
 	})
 	if err != nil {
-		return nil, asInvalid(err)
+		return nil, apierr.AsInvalid(err)
 	}
 	engines := plan.Engines()
-	if engines == nil && !c.conf.Has(config.GustTopologyEngines) {
+	if engines == nil && !c.Conf.Has(config.GustTopologyEngines) {
 		return c, nil
 	}
 	next := *c
-	next.conf = config.Merge(c.conf, nil)
-	delete(next.conf, config.GustTopologyEngines)
+	next.Conf = config.Merge(c.Conf, nil)
+	delete(next.Conf, config.GustTopologyEngines)
 	if engines != nil {
-		next.conf[config.GustTopologyEngines] = engines
+		next.Conf[config.GustTopologyEngines] = engines
 	}
 	return &next, nil
 }
 
 // runningEngines returns the present engine of each component of the topology that next is new code for. It returns nil for a topology
 // that is being submitted, and if next asks for another gust.topology.worker.engine.
-func (n *Nimbus) runningEngines(next *code) map[string]engine.Engine {
-	t := n.model.byID(next.conf.String(config.StormId, ""))
-	if t == nil || t.code.conf.String(config.GustTopologyWorkerEngine, "") != next.conf.String(config.GustTopologyWorkerEngine, "") {
+func (n *Nimbus) runningEngines(next *model.Code) map[string]engine.Engine {
+	t := n.model.ByID(next.Conf.String(config.StormId, ""))
+	if t == nil || t.Code.Conf.String(config.GustTopologyWorkerEngine, "") != next.Conf.String(config.GustTopologyWorkerEngine, "") {
 		return nil
 	}
-	onGo, running := t.code.conf.Map(config.GustTopologyEngines), map[string]engine.Engine{}
-	for _, component := range t.code.tasks {
+	onGo, running := t.Code.Conf.Map(config.GustTopologyEngines), map[string]engine.Engine{}
+	for _, component := range t.Code.Tasks {
 		running[component] = engine.Java
 		if onGo[component] == string(engine.Go) {
 			running[component] = engine.Go
@@ -58,7 +60,7 @@ func (n *Nimbus) runningEngines(next *code) map[string]engine.Engine {
 
 // noJava reports whether some supervisor cannot start Java workers. The scheduler may choose any of them.
 func (n *Nimbus) noJava() bool {
-	infos, _ := n.model.supervisorsRead()
+	infos, _ := n.model.SupervisorsWithTime()
 	for _, info := range infos {
 		if cluster.NoJava(info) {
 			return true
@@ -67,17 +69,9 @@ func (n *Nimbus) noJava() bool {
 	return len(infos) == 0 && n.cfg.NoJava
 }
 
-// unsupported returns the keys of the conf that have no effect on those of the topology's components that run on Go.
-func (c *code) unsupported() []string {
-	if len(c.conf.Map(config.GustTopologyEngines)) == 0 {
-		return nil
-	}
-	return engine.Lacking(c.conf)
-}
-
-// homes are the versions of the supervisors' Storm homes. While there is no supervisor, that of Nimbus stands for them.
+// homes returns the versions of the supervisors' Storm homes, or that of Nimbus while no supervisor is registered.
 func (n *Nimbus) homes() []string {
-	infos, _ := n.model.supervisorsRead()
+	infos, _ := n.model.SupervisorsWithTime()
 	if len(infos) == 0 {
 		return []string{n.cfg.Version}
 	}
@@ -105,7 +99,7 @@ func jarFile(path string) *jarFS {
 
 func (n *Nimbus) jarBlob(id string) *jarFS {
 	return &jarFS{open: func() (*os.File, error) {
-		blob, err := n.blobs.Open(jarKey(id))
+		blob, err := n.blobs.Open(model.JarKey(id))
 		if err != nil {
 			return nil, err
 		}
@@ -140,16 +134,16 @@ func (j *jarFS) close() {
 }
 
 // decideEngines decides for a topology that is submitted.
-func (n *Nimbus) decideEngines(s *submit) error {
-	jar := jarFile(s.jar)
+func (n *Nimbus) decideEngines(s *model.Submission) error {
+	jar := jarFile(s.Jar)
 	defer jar.close()
-	c, err := n.withEngines(s.state.code, jar)
+	c, err := n.withEngines(s.State.Code, jar)
 	if err != nil {
 		return err
 	}
-	s.state.setCode(c)
-	if keys := c.unsupported(); len(keys) > 0 {
-		n.log.Warn("keys have no effect on the components that run on Go workers", topologyField(s.id), zap.Strings("keys", keys))
+	s.State.SetCode(c)
+	if keys := c.Unsupported(); len(keys) > 0 {
+		n.log.Warn("keys have no effect on the components that run on Go workers", zap.String("topology_id", s.ID), zap.Strings("keys", keys))
 	}
 	return nil
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What Nimbus tells of its site, for monitoring.
+// The metrics snapshot of Nimbus.
 
 package nimbus
 
@@ -8,11 +8,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Facts is the site at one moment, as far as it is in memory.
+// Facts is a metrics snapshot of the cluster, taken from memory.
 type Facts struct {
 	Supervisors []*storm.SupervisorSummary
 	// Topologies are all, the oldest first.
@@ -30,19 +31,19 @@ type TopologyFacts struct {
 	Stats func(context.Context) (*stats.Topology, error)
 }
 
-// Facts waits for nothing. It means something only while Nimbus is Ready.
+// Facts returns a metrics snapshot without blocking. It is meaningful only while Nimbus is Ready.
 func (n *Nimbus) Facts() Facts {
-	all := n.model.all()
+	all := n.model.All()
 	f := Facts{Supervisors: n.supervisorSummaries(all), Topologies: make([]TopologyFacts, len(all))}
 	for i, t := range all {
-		slots := map[slotKey]bool{}
-		for _, info := range t.places() {
-			slots[keyOf(info)] = true
+		slots := map[model.Slot]bool{}
+		for _, info := range t.LocalSlots() {
+			slots[model.SlotOf(info)] = true
 		}
 		f.Topologies[i] = TopologyFacts{
-			ID: t.id, Name: t.name(), Status: t.base.Status, Launched: time.Unix(int64(t.base.GetLaunchTimeSecs()), 0),
-			Workers: len(slots), Executors: len(t.executors), Unplaced: max(len(t.executors)-len(t.places()), 0),
-			Stats: func(ctx context.Context) (*stats.Topology, error) { return n.statsOf(ctx, t) },
+			ID: t.ID, Name: t.Name(), Status: t.Base.Status, Launched: time.Unix(int64(t.Base.GetLaunchTimeSecs()), 0),
+			Workers: len(slots), Executors: len(t.Executors), Unplaced: max(len(t.Executors)-len(t.LocalSlots()), 0),
+			Stats: func(ctx context.Context) (*stats.Topology, error) { return n.statistics.Local(ctx, t) },
 		}
 	}
 	return f

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The history of killed topologies, in a LocalState folder as Storm's.
+// The history of killed topologies, which is stored in a LocalState directory, as in Storm.
 
 package nimbus
 
@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// historyKey is the key of the one record in the folder.
+// historyKey is the key of the one record in the directory.
 const historyKey = "topo-hist"
 
 // history holds the topologies that were killed, the oldest first.
@@ -34,7 +34,7 @@ func newHistory(dir string, log *zap.Logger) *history {
 	return &history{store: localstate.New(dir, time.Now, log)}
 }
 
-// load reads the newest whole version, if there is one. A folder in which none can be read is set aside, so that a new history
+// load reads the newest whole version, if there is one. A directory in which none can be read is set aside, so that a new history
 // can be begun; the error says so.
 func (h *history) load() error {
 	h.mu.Lock()
@@ -60,8 +60,8 @@ func (h *history) add(entry *storm.LSTopoHistory) error {
 	return h.write()
 }
 
-// expire drops what is older than keep.
-func (h *history) expire(keep time.Duration, now time.Time) error {
+// Expire drops what is older than keep.
+func (h *history) Expire(keep time.Duration, now time.Time) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	before := len(h.entries)
@@ -86,7 +86,7 @@ func (h *history) ids() []string {
 
 // write stores the entries. The caller holds mu.
 func (h *history) write() error {
-	if err := os.MkdirAll(h.store.Dir(), 0o700); err != nil { // it names users: nobody else's business
+	if err := os.MkdirAll(h.store.Dir(), 0o700); err != nil { // The history contains user names.
 		return fmt.Errorf("write history: %w", err)
 	}
 	err := h.store.Update(func(r *localstate.Records) error {

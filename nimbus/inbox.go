@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The inbox: the folder in which uploaded JARs lie until a submit takes a copy of them.
+// The inbox, which is the directory that holds uploaded JARs until a submit copies them.
 
 package nimbus
 
@@ -16,9 +16,11 @@ import (
 
 	"github.com/google/uuid"
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
 )
 
-// inbox is the folder of uploaded JARs.
+// inbox is the directory of uploaded JARs.
 type inbox struct{ dir string }
 
 // create makes a new, empty file that nobody else can have prepared.
@@ -38,11 +40,11 @@ func (i inbox) create() (*os.File, error) {
 // the inbox, after all links and ".." are resolved, is taken: anything else would hand out files of this machine.
 func (i inbox) jar(location string) (string, error) {
 	if location == "" {
-		return "", invalid("No JAR was uploaded for the topology: its location is empty")
+		return "", apierr.Invalid("No JAR was uploaded for the topology: its location is empty")
 	}
 	root, err := filepath.EvalSymlinks(i.dir)
 	if err != nil {
-		return "", invalid("Uploaded JAR '%s' does not exist", location)
+		return "", apierr.Invalid("Uploaded JAR '%s' does not exist", location)
 	}
 	path, err := filepath.EvalSymlinks(location)
 	switch {
@@ -51,7 +53,7 @@ func (i inbox) jar(location string) (string, error) {
 		if !inside(filepath.Clean(i.dir), filepath.Clean(location)) {
 			return "", outside(location)
 		}
-		return "", invalid("Uploaded JAR '%s' does not exist", location)
+		return "", apierr.Invalid("Uploaded JAR '%s' does not exist", location)
 	case err != nil:
 		return "", outside(location)
 	case !inside(root, path):
@@ -59,16 +61,16 @@ func (i inbox) jar(location string) (string, error) {
 	}
 	info, err := os.Lstat(path)
 	if err != nil || !info.Mode().IsRegular() {
-		return "", invalid("Uploaded JAR '%s' is not a file", location)
+		return "", apierr.Invalid("Uploaded JAR '%s' is not a file", location)
 	}
 	return path, nil
 }
 
 func outside(location string) error {
-	return invalid("Uploaded JAR '%s' is not in the inbox of Nimbus", location)
+	return apierr.Invalid("Uploaded JAR '%s' is not in the inbox of Nimbus", location)
 }
 
-// inside says whether path lies below dir; both are clean and absolute.
+// inside reports whether path lies below dir; both are clean and absolute.
 func inside(dir, path string) bool {
 	rel, err := filepath.Rel(dir, path)
 	return err == nil && filepath.IsLocal(rel) && rel != "."
@@ -92,8 +94,8 @@ func (i inbox) dropIncomplete(log *zap.Logger) {
 	}
 }
 
-// clean removes JARs that are older than limit and returns how many it removed.
-func (i inbox) clean(limit time.Duration, now time.Time) (int, error) {
+// Clean removes JARs that are older than limit and returns how many it removed.
+func (i inbox) Clean(limit time.Duration, now time.Time) (int, error) {
 	entries, err := os.ReadDir(i.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil

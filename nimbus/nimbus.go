@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Nimbus as a whole: what it is made of, and its start and stop.
+// The Nimbus type, and its start and stop.
 
 package nimbus
 
@@ -19,11 +19,25 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/blobstore"
-	"github.com/gust-stream/gust/nimbus/scheduler"
+	"github.com/gust-stream/gust/nimbus/internal/catalog"
+	"github.com/gust-stream/gust/nimbus/internal/cleanup"
+	"github.com/gust-stream/gust/nimbus/internal/election"
+	"github.com/gust-stream/gust/nimbus/internal/eventlog"
+	"github.com/gust-stream/gust/nimbus/internal/failure"
+	"github.com/gust-stream/gust/nimbus/internal/health"
+	"github.com/gust-stream/gust/nimbus/internal/migration"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/replication"
+	"github.com/gust-stream/gust/nimbus/internal/scaleout"
+	"github.com/gust-stream/gust/nimbus/internal/scheduling"
+	"github.com/gust-stream/gust/nimbus/internal/statistics"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -47,80 +61,52 @@ type Deps struct {
 	Now func() time.Time
 }
 
-// Nimbus takes in topologies, decides where they run and answers for them: Storm's Thrift service of that name, and the loop that
-// schedules. It is safe for concurrent use.
+// Nimbus is Storm's Thrift service of that name. It validates and answers calls, and connects the parts that do the background work.
+// It is safe for concurrent use.
 type Nimbus struct {
 	cfg     Config
 	cluster *cluster.State
+	states  *statestore.Store
 	blobs   *blobstore.Store
 	log     *zap.Logger
 	now     func() time.Time
 
+	// These are the parts. wiring.go connects and runs them, and DESIGN.md describes them.
+	model       *model.Model
+	events      *eventlog.Log
+	election    *election.Elector
+	detector    *failure.Detector
+	scheduling  *scheduling.Loop
+	replication *replication.Controller
+	migration   *migration.Migrator
+	multisite   *multisite.Coordinator
+	scaleout    *scaleout.Controller
+	statistics  *statistics.Cache
+	health      *health.Monitor
+	catalog     *catalog.Catalog
+	cleaner     *cleanup.Cleaner
+
 	server  *rpc.Server
-	tls     *rpc.Server // nil without such a port
-	model   *model
-	live    *liveness
+	tls     *rpc.Server // nil if no TLS port is configured
 	inbox   inbox
 	history *history
-	delays  delays
-	pusher  *pusher
-	events  *events
-	mover   mover
-	stats   statistics
-	watcher watcher
 
 	uploads       *sessions[*os.File]
 	blobUploads   *sessions[*blobUpload]
 	blobDownloads *sessions[*blobstore.Blob]
 	blobLists     *sessions[[]string]
 
-	started   time.Time
+	started time.Time
+	// submitted counts submits, and supplies the number in each topology id.
 	submitted atomic.Int64
-	leader    atomic.Bool
-	epoch     atomic.Int64     // of the session in which it took over last
-	self      cluster.NimbusID // set once the port is known, before the first call
-
-	// wake makes the owner look around; needPass says that it should schedule.
-	wake     chan struct{}
-	needPass atomic.Bool
-	// elections tells the goroutine that stands to look at the election.
-	elections chan struct{}
-	// stateWake makes keepStates look around.
-	stateWake chan struct{}
-	// places is what keepStates saw last of keyed states.
-	places atomic.Pointer[statePlaces]
-	// unregistered is when a supervisor that is not registered last sent a heartbeat, in nanoseconds since 1970; see survey.
-	unregistered atomic.Int64
-	// announced is the planned move that is under way.
-	announced announced
-	// suspects goes from the owner to the prober.
-	suspects chan map[string]bool
-	// changing is held while the state of a topology is read, changed and written: calls and the owner both do that.
-	changing sync.Mutex
-	// ordering is held while a topology that spans sites is stored or given an order, and taken before changing. It guards portsGiven.
-	ordering   sync.Mutex
-	portsGiven int
-	// storing is held for reading while a submit is stored, and for writing while the model is loaded. It is taken after ordering and
-	// before changing.
+	// self is the address of this Nimbus. It is set once the port is known, before any part runs.
+	self cluster.NimbusID
+	// storing is held for reading while a submit is stored, and for writing while the model is loaded, so that a takeover cannot miss
+	// a new topology. It is taken after the multi-site lock and before model.Model.Change.
 	storing sync.RWMutex
-	// routing is held while routes to copies are read, changed and written.
-	routing sync.Mutex
-	// reconciled says that the folder of blobs was compared with the cluster state; only the goroutine that stands reads and writes it.
-	reconciled bool
-	// owner is what only the owner goroutine touches.
-	owner ownerState
 }
 
-// ownerState belongs to the owner goroutine.
-type ownerState struct {
-	judged    judgement
-	blacklist scheduler.Blacklist
-	lastTick  time.Time
-	// restUntil is when the next pass may begin.
-	restUntil time.Time
-}
-
-// New makes a Nimbus; it opens and starts nothing.
+// New returns a Nimbus. It opens and starts nothing.
 func New(cfg Config, deps Deps) *Nimbus {
 	now := deps.Now
 	if now == nil {
@@ -130,21 +116,16 @@ func New(cfg Config, deps Deps) *Nimbus {
 	n := &Nimbus{
 		cfg:     cfg,
 		cluster: deps.Cluster,
+		states:  statestore.New(deps.Cluster),
 		blobs:   deps.Blobs,
 		log:     log,
 		now:     now,
-		model:   newModel(),
-		live:    newLiveness(now()),
 		inbox:   inbox{dir: filepath.Join(cfg.LocalDir, "nimbus", "inbox")},
 		history: newHistory(filepath.Join(cfg.LocalDir, "nimbus", "history"), log),
 		started: now(),
-		wake:    make(chan struct{}, 1),
-
-		watcher:   watcher{turn: make(chan struct{}, 1), topologies: map[string]*watched{}},
-		stateWake: make(chan struct{}, 1),
-		suspects:  make(chan map[string]bool),
-		elections: make(chan struct{}, 1),
 	}
+	n.createParts()
+	n.connectParts()
 	share := func() *openfiles.Share {
 		if deps.Files == nil {
 			return nil
@@ -155,8 +136,6 @@ func New(cfg Config, deps Deps) *Nimbus {
 	n.blobUploads = newSessions(cfg.SessionTimeout, maxTransfers, share(), func(u *blobUpload) { u.upload.Abort() })
 	n.blobDownloads = newSessions(cfg.SessionTimeout, maxTransfers, share(), func(b *blobstore.Blob) { _ = b.Close() })
 	n.blobLists = newSessions(cfg.SessionTimeout, maxListings, nil, func([]string) {})
-	n.pusher = newPusher(n.log, n.findTarget)
-	n.events = newEvents(n.cluster, n.log)
 	server := cfg.Server
 	server.Files = share()
 	server.MaxEncoded = rpc.LargeFrame
@@ -169,6 +148,9 @@ func New(cfg Config, deps Deps) *Nimbus {
 	}
 	return n
 }
+
+// Ready reports whether this Nimbus is the leader, has read the cluster state and still has its session, so that it answers all calls.
+func (n *Nimbus) Ready() bool { return n.election.Ready() }
 
 // Listen binds the Thrift port and returns its address; calls are answered once Run runs. Called again it returns the same address.
 func (n *Nimbus) Listen() (net.Addr, error) {
@@ -194,7 +176,7 @@ func (n *Nimbus) ListenTLS() (net.Addr, error) {
 	return addr, nil
 }
 
-// closePorts gives the ports back where nothing was served on them.
+// closePorts closes the ports of a Nimbus that never served on them.
 func (n *Nimbus) closePorts() error {
 	if n.tls == nil {
 		return n.server.Close()
@@ -202,11 +184,8 @@ func (n *Nimbus) closePorts() error {
 	return errors.Join(n.server.Close(), n.tls.Close())
 }
 
-// Ready says whether this Nimbus leads, has read the cluster state and still has its session, so that all calls are answered.
-func (n *Nimbus) Ready() bool { return n.leader.Load() && n.ready() == nil }
-
-// Run serves until ctx ends or the cluster state is closed. It may be called once. While another Nimbus works in the same local
-// folder, it waits.
+// Run serves until ctx ends or the cluster state is closed. It may be called once. It waits while another Nimbus uses the same local
+// directory.
 func (n *Nimbus) Run(ctx context.Context) error {
 	held, err := lock.Take(ctx, filepath.Join(n.cfg.LocalDir, "nimbus"), func(busy *lock.BusyError) {
 		n.log.Warn("another nimbus works in the same "+config.StormLocalDir+", waiting for its end",
@@ -219,6 +198,7 @@ func (n *Nimbus) Run(ctx context.Context) error {
 	return errors.Join(err, held.Release())
 }
 
+// run opens the ports and the local files, and then runs the servers and the parts. The caller holds the lock on the directory.
 func (n *Nimbus) run(ctx context.Context) error {
 	addr, err := n.Listen()
 	if err != nil {
@@ -235,69 +215,15 @@ func (n *Nimbus) run(ctx context.Context) error {
 	}
 	n.inbox.dropIncomplete(n.log)
 	if err := n.history.load(); err != nil {
-		n.log.Warn("history of topologies not readable, a new one is begun", zap.Error(err))
+		n.log.Warn("the history of killed topologies is not readable; starting a new one", zap.Error(err))
 	}
 	defer n.closeTransfers()
 	group, ctx := errgroup.WithContext(ctx)
-	context.AfterFunc(ctx, func() { n.announced.stopping.Store(true) })
-	group.Go(func() error { return n.server.Run(ctx) })
-	if n.tls != nil {
-		group.Go(func() error { return n.tls.Run(ctx) })
+	for _, job := range n.jobs() {
+		group.Go(footprint.Steady(ctx, job.Run))
 	}
-	group.Go(func() error { return n.stand(ctx) })
-	group.Go(func() error { return n.followSupervisors(ctx) })
-	group.Go(func() error { return n.own(ctx) })
-	group.Go(func() error { return n.probe(ctx) })
-	group.Go(func() error { return n.keepStates(ctx) })
-	group.Go(func() error { return n.clean(ctx) })
-	group.Go(func() error { return n.tendBlobs(ctx) })
-	group.Go(func() error { return n.pusher.run(ctx) })
-	group.Go(func() error { return n.events.run(ctx) })
-	group.Go(func() error { return n.findStragglers(ctx) })
-	group.Go(func() error { return n.keepHistory(ctx) })
-	group.Go(func() error { return n.keepRoutes(ctx) })
 	if err := group.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("nimbus: %w", err)
-	}
-	return nil
-}
-
-func (n *Nimbus) closeTransfers() {
-	n.uploads.close()
-	n.blobUploads.close()
-	n.blobDownloads.close()
-	n.blobLists.close()
-}
-
-// schedule asks the owner for a scheduling pass.
-func (n *Nimbus) schedule() {
-	n.needPass.Store(true)
-	n.stir()
-}
-
-// stir makes the owner look at what is due.
-func (n *Nimbus) stir() {
-	select {
-	case n.wake <- struct{}{}:
-	default:
-	}
-}
-
-// assertLeader refuses what only the leader may do.
-func (n *Nimbus) assertLeader() error {
-	if !n.leader.Load() {
-		return errNotLeader
-	}
-	return n.ready()
-}
-
-// ready refuses what cannot be answered before the cluster state is known, or without a session.
-func (n *Nimbus) ready() error {
-	if !n.model.isLoaded() {
-		return errNotReady
-	}
-	if !n.inSession() {
-		return errNoClusterSession
 	}
 	return nil
 }

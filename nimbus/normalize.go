@@ -13,9 +13,9 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// submission is what Nimbus itself knows of a topology that comes in.
+// submission holds the facts about a new topology that Nimbus determines itself.
 type submission struct {
-	// placement is that of a share from another site.
+	// placement is set for a site part, whose home site has computed it.
 	placement span.Placement
 	id        string
 	name      string

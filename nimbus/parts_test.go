@@ -15,11 +15,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/localstate"
-	"github.com/gust-stream/gust/nimbus/lifecycle"
-	"github.com/gust-stream/gust/nimbus/scheduler"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -88,82 +88,6 @@ func TestSessionsShareFiles(t *testing.T) {
 	}
 }
 
-func TestDelays(t *testing.T) {
-	t.Parallel()
-	now := time.Now()
-	var d delays
-	if _, ok := d.next(now); ok {
-		t.Errorf("an event waits in an empty list")
-	}
-	for i, secs := range []int{5, 1, 3, 1} {
-		d.add(delayedEvent{at: now.Add(time.Duration(secs) * time.Second), id: string(rune('a' + i)), event: lifecycle.Remove})
-	}
-	if wait, ok := d.next(now); !ok || wait != time.Second {
-		t.Errorf("next event in %v, %v", wait, ok)
-	}
-	var ids []string
-	for _, e := range d.due(now.Add(3 * time.Second)) {
-		ids = append(ids, e.id)
-	}
-	if diff := cmp.Diff([]string{"b", "d", "c"}, ids); diff != "" {
-		t.Errorf("due events (-want +have):\n%s", diff)
-	}
-	if wait, ok := d.next(now.Add(time.Hour)); !ok || wait != 0 {
-		t.Errorf("an overdue event is due in %v, %v", wait, ok)
-	}
-}
-
-func TestStartTimes(t *testing.T) {
-	t.Parallel()
-	e := func(n int64) storm.ExecutorID { return storm.ExecutorID{n, n} }
-	slot := func(port int64) slotKey { return slotKey{node: "n", port: port} }
-	topo := oneWorker(time.Now())
-	old := storm.NewAssignment()
-	for id, port := range map[int64]int64{1: 1, 2: 1, 3: 2, 4: 3, 9: 4} {
-		old.ExecutorNodePort[e(id)] = slot(port).info()
-		old.ExecutorStartTimeSecs[e(id)] = 100
-	}
-	old.NodeHost["n"] = "old-host"
-	topo.assignment = old
-	p := placement{
-		topology: topo, host: func(string) string { return "" }, dir: "/d", now: 200,
-		// 1 and 2 stay together; 3 gets company on its slot; 4 moves there; 9 is gone.
-		slots: map[storm.ExecutorID]slotKey{e(1): slot(1), e(2): slot(1), e(3): slot(2), e(4): slot(2)},
-	}
-	next := p.assignment()
-	want := map[storm.ExecutorID]int64{e(1): 100, e(2): 100, e(3): 200, e(4): 200, e(9): 100}
-	if diff := cmp.Diff(want, next.ExecutorStartTimeSecs); diff != "" {
-		t.Errorf("start times (-want +have):\n%s", diff)
-	}
-	if next.NodeHost["n"] != "old-host" || next.MasterCodeDir != "/d" || len(next.WorkerResources) != 2 {
-		t.Errorf("assignment is %v", next)
-	}
-	p.afresh = true
-	for id, at := range p.assignment().ExecutorStartTimeSecs {
-		if at != 200 {
-			t.Errorf("after a rebalance executor %v keeps its start time", id)
-		}
-	}
-	if got := changedNodes(old, next); !got["n"] {
-		t.Errorf("changed nodes are %v", got)
-	}
-	if got := changedNodes(next, next); len(got) != 0 {
-		t.Errorf("without a change the changed nodes are %v", got)
-	}
-}
-
-func TestLostExecutorsStayWithoutRoom(t *testing.T) {
-	t.Parallel()
-	topo := oneWorker(time.Now())
-	out := scheduler.Outcome{Unplaced: []scheduler.Executor{{Start: 1, End: 1}}}
-	if got := slotsOf(topo, out, map[string]bool{"sup-1": true}); got[storm.ExecutorID{1, 1}] != (slotKey{"sup-1", 6700}) {
-		t.Errorf("slots are %v", got)
-	}
-	if got := slotsOf(topo, out, nil); len(got) != 0 {
-		t.Errorf("a dead executor of a living supervisor keeps its slot: %v", got)
-	}
-}
-
 func TestHistory(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "history")
@@ -175,7 +99,7 @@ func TestHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := h.expire(450*time.Second, now); err != nil {
+	if err := h.Expire(450*time.Second, now); err != nil {
 		t.Fatal(err)
 	}
 	again := newHistory(dir, zap.NewNop())
@@ -228,7 +152,7 @@ func TestDamagedHistory(t *testing.T) {
 func TestInboxIsCleaned(t *testing.T) {
 	t.Parallel()
 	box := inbox{dir: filepath.Join(t.TempDir(), "inbox")}
-	if n, err := box.clean(time.Hour, time.Now()); n != 0 || err != nil {
+	if n, err := box.Clean(time.Hour, time.Now()); n != 0 || err != nil {
 		t.Errorf("cleaning no inbox says %d, %v", n, err)
 	}
 	file, err := box.create()
@@ -242,10 +166,10 @@ func TestInboxIsCleaned(t *testing.T) {
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("an uploaded file has the mode %v, %v", info.Mode(), err)
 	}
-	if n, err := box.clean(time.Hour, time.Now()); n != 0 || err != nil {
+	if n, err := box.Clean(time.Hour, time.Now()); n != 0 || err != nil {
 		t.Errorf("a new file went: %d, %v", n, err)
 	}
-	if n, err := box.clean(time.Hour, time.Now().Add(2*time.Hour)); n != 1 || err != nil {
+	if n, err := box.Clean(time.Hour, time.Now().Add(2*time.Hour)); n != 1 || err != nil {
 		t.Errorf("an old file stayed: %d, %v", n, err)
 	}
 }
@@ -288,24 +212,14 @@ func TestSavedConf(t *testing.T) {
 	}
 }
 
-// While nothing is known, a supervisor that asks must not be told to run nothing.
+// While the cluster state is not loaded, a supervisor that asks must not be told to run nothing.
 func TestNoAssignmentsBeforeAnythingIsKnown(t *testing.T) {
 	t.Parallel()
-	n := &Nimbus{model: newModel(), live: newLiveness(time.Now()), now: time.Now}
+	n := New(Config{}, Deps{Cluster: new(cluster.State), Log: zap.NewNop()})
 	if set, err := n.GetSupervisorAssignments(t.Context(), "sup-1"); set != nil || err != nil {
 		t.Errorf("the answer is %v, %v", set, err)
 	}
-	if _, err := n.IsTopologyNameAllowed(t.Context(), "wc"); !errors.Is(err, errNotReady) {
-		t.Errorf("a name is judged: %v", err)
-	}
-}
-
-func TestSupervisorsWhoseWorkersStayAreToldToo(t *testing.T) {
-	t.Parallel()
-	with := func(second string) *storm.Assignment {
-		return &storm.Assignment{ExecutorNodePort: map[storm.ExecutorID]*storm.NodeInfo{{1, 1}: {Node: "stays"}, {2, 2}: {Node: second}}}
-	}
-	if got := changedNodes(with("lost"), with("next")); len(got) != 3 {
-		t.Errorf("told are %v", got)
+	if _, err := n.IsTopologyNameAllowed(t.Context(), "wc"); !errors.Is(err, apierr.ErrNotReady) {
+		t.Errorf("a name is checked: %v", err)
 	}
 }

@@ -131,7 +131,7 @@ func TestTasksKeepToTheLayoutOfTheirStates(t *testing.T) {
 		return false
 	})
 	_, err := move.Ask(t.Context(), site.Client(t), move.Request{Topology: "words", Component: "count", To: "newer"})
-	if err == nil || !strings.Contains(err.Error(), "no other supervisor in question") {
+	if err == nil || !strings.Contains(err.Error(), "no other supervisor among the candidates") {
 		t.Errorf("a move to another layout: %v", err)
 	}
 	lost.Stop()

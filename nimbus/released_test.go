@@ -7,10 +7,13 @@ import (
 	"slices"
 	"testing"
 
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/released"
 )
 
 func TestReleasedThriftMethods(t *testing.T) {
 	t.Parallel()
-	released.Keeps(t, "thrift-methods", slices.Collect(maps.Keys(new(Nimbus).processor().ProcessorMap())))
+	released.Keeps(t, "thrift-methods", slices.Collect(maps.Keys(New(Config{}, Deps{Cluster: new(cluster.State), Log: zap.NewNop()}).processor().ProcessorMap())))
 }

@@ -12,8 +12,11 @@ import (
 	"slices"
 
 	"github.com/google/uuid"
+	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -26,7 +29,7 @@ const (
 
 // BeginCreateBlob starts the upload of a new blob and returns its session.
 func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.SettableBlobMeta) (string, error) {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return "", err
 	}
 	acl, err := normalizeACL(meta)
@@ -35,7 +38,7 @@ func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.Se
 	}
 	upload, err := n.blobs.Create(ctx, key, acl)
 	if err != nil {
-		return "", blobError(key, err)
+		return "", apierr.FromBlobStore(key, err)
 	}
 	return n.openUpload(key, upload, true), nil
 }
@@ -47,7 +50,7 @@ func (n *Nimbus) BeginUpdateBlob(ctx context.Context, key string) (string, error
 	}
 	upload, err := n.blobs.Update(key)
 	if err != nil {
-		return "", blobError(key, err)
+		return "", apierr.FromBlobStore(key, err)
 	}
 	return n.openUpload(key, upload, false), nil
 }
@@ -81,12 +84,14 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 		return err
 	}
 	if err := u.upload.Commit(); err != nil {
-		return blobError(u.key, err)
+		return apierr.FromBlobStore(u.key, err)
 	}
 	if u.fresh {
-		return n.announceBlob(ctx, u.key)
+		return n.catalog.Register(ctx, u.key)
 	}
-	return n.revise(ctx, func(t *topologyState) bool { return slices.Contains(namedBlobs(t.code.conf, t.code.user), u.key) })
+	return n.multisite.Revise(ctx, func(t *model.Topology) bool {
+		return slices.Contains(model.NamedBlobs(t.Code.Conf, t.Code.User), u.key)
+	})
 }
 
 // CancelBlobUpload gives an upload up.
@@ -102,35 +107,24 @@ func (n *Nimbus) CancelBlobUpload(_ context.Context, session string) error {
 // CreateStateInZookeeper announces the new content of a blob to the other Nimbuses. An unknown key is only logged, as in Storm.
 func (n *Nimbus) CreateStateInZookeeper(ctx context.Context, key string) error {
 	if !n.blobs.Has(key) {
-		n.log.Warn("state of an unknown blob asked for", blobField(key))
+		n.log.Warn("state of an unknown blob asked for", zap.String("blob", key))
 		return nil
 	}
-	return n.announceBlob(ctx, key)
-}
-
-func (n *Nimbus) announceBlob(ctx context.Context, key string) error {
-	sequence, err := n.cluster.BlobSequence(ctx, key)
-	if err != nil {
-		return fmt.Errorf("announce blob %q: %w", key, err)
-	}
-	if err := n.cluster.AddBlob(ctx, key, n.self, sequence+1); err != nil {
-		return fmt.Errorf("announce blob %q: %w", key, err)
-	}
-	return nil
+	return n.catalog.Register(ctx, key)
 }
 
 // GetBlobMeta returns the access list and the version of a blob.
 func (n *Nimbus) GetBlobMeta(ctx context.Context, key string) (*storm.ReadableBlobMeta, error) {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
 	meta, err := n.blobs.Meta(ctx, key)
 	if err != nil {
-		return nil, blobError(key, err)
+		return nil, apierr.FromBlobStore(key, err)
 	}
 	version, err := n.blobs.Version(key)
 	if err != nil {
-		return nil, blobError(key, err)
+		return nil, apierr.FromBlobStore(key, err)
 	}
 	return &storm.ReadableBlobMeta{Settable: meta, Version: version}, nil
 }
@@ -144,7 +138,7 @@ func (n *Nimbus) SetBlobMeta(ctx context.Context, key string, meta *storm.Settab
 	if err != nil {
 		return err
 	}
-	return blobError(key, n.blobs.SetMeta(ctx, key, acl))
+	return apierr.FromBlobStore(key, n.blobs.SetMeta(ctx, key, acl))
 }
 
 // BeginBlobDownload opens a blob and returns its session with the size, which supervisors compare with what they got.
@@ -154,7 +148,7 @@ func (n *Nimbus) BeginBlobDownload(ctx context.Context, key string) (*storm.Begi
 	}
 	blob, err := n.blobs.Open(key)
 	if err != nil {
-		return nil, blobError(key, err)
+		return nil, apierr.FromBlobStore(key, err)
 	}
 	session := uuid.NewString()
 	n.blobDownloads.open(session, blob, n.now())
@@ -188,34 +182,13 @@ func (n *Nimbus) DeleteBlob(ctx context.Context, key string) error {
 	if err := n.mayBlob(ctx, key, accessWrite); err != nil {
 		return err
 	}
-	if id, ok := topologyOfKey(key); ok && n.model.keepsBlobs(id) {
+	if id, ok := model.TopologyOfKey(key); ok && n.model.NeedsBlobs(id) {
 		return &storm.IllegalStateException{Msg: fmt.Sprintf("Attempting to delete a blob of topology %s, which is not dead: %s", id, key)}
 	}
-	if id := n.userOfBlob(key); id != "" {
+	if id := n.catalog.UserOf(key); id != "" {
 		return &storm.IllegalStateException{Msg: fmt.Sprintf("Attempting to delete blob %s, which topology %s uses", key, id)}
 	}
-	return n.removeBlob(ctx, key)
-}
-
-// removeBlob forgets a blob in the cluster state first: a crash in between leaves a file that the next start removes.
-func (n *Nimbus) removeBlob(ctx context.Context, key string) error {
-	if !n.blobs.Has(key) {
-		return blobError(key, fmt.Errorf("delete blob %q: %w", key, blobstore.ErrNotFound))
-	}
-	if err := n.cluster.RemoveBlob(ctx, key); err != nil {
-		return fmt.Errorf("delete blob %q: %w", key, err)
-	}
-	return blobError(key, n.blobs.Delete(key))
-}
-
-// userOfBlob returns the id of a living topology whose workers want this blob, or "".
-func (n *Nimbus) userOfBlob(key string) string {
-	for _, t := range n.model.all() {
-		if slices.Contains(namedBlobs(t.code.conf, t.code.user), key) {
-			return t.id
-		}
-	}
-	return ""
+	return n.catalog.Remove(ctx, key)
 }
 
 // ListBlobs returns up to a hundred keys, those the caller may read, and the session to go on with; no key ends it.
@@ -259,12 +232,12 @@ func (n *Nimbus) UpdateBlobReplication(ctx context.Context, key string, _ int32)
 	if err := n.mayBlob(ctx, key, accessAdmin); err != nil {
 		return 0, err
 	}
-	return 0, refuse("change the replication of blob %q: the local blob store holds one copy", key)
+	return 0, apierr.Refuse("change the replication of blob %q: the local blob store holds one copy", key)
 }
 
-// IsRemoteBlobExists says whether there is a blob of this key.
+// IsRemoteBlobExists reports whether there is a blob of this key.
 func (n *Nimbus) IsRemoteBlobExists(_ context.Context, key string) (bool, error) {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return false, err
 	}
 	return n.blobs.Has(key), nil

@@ -11,13 +11,15 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
 
 // GetClusterInfo returns supervisors, topologies and Nimbuses.
 func (n *Nimbus) GetClusterInfo(context.Context) (*storm.ClusterSummary, error) {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
 	return n.clusterSummary(), nil
@@ -25,18 +27,18 @@ func (n *Nimbus) GetClusterInfo(context.Context) (*storm.ClusterSummary, error) 
 
 // GetTopologySummaries returns all topologies.
 func (n *Nimbus) GetTopologySummaries(context.Context) ([]*storm.TopologySummary, error) {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	return n.topologySummaries(n.model.all()), nil
+	return n.topologySummaries(n.model.All()), nil
 }
 
 // GetTopologySummary returns one topology.
 func (n *Nimbus) GetTopologySummary(_ context.Context, id string) (*storm.TopologySummary, error) {
 	t, err := n.existing(id)
 	if err != nil {
-		if n.ready() == nil {
-			err = unknownName(id) // this call says it in the other words
+		if n.election.CheckLoaded() == nil {
+			err = apierr.UnknownName(id) // Storm uses the text for an unknown name here.
 		}
 		return nil, err
 	}
@@ -53,14 +55,14 @@ func (n *Nimbus) GetTopologySummaryByName(_ context.Context, name string) (*stor
 }
 
 // existingName finds a topology by name for a call that only reads.
-func (n *Nimbus) existingName(name string) (*topologyState, error) {
-	if err := n.ready(); err != nil {
+func (n *Nimbus) existingName(name string) (*model.Topology, error) {
+	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	if t := n.bySiteName(name); t != nil {
+	if t := n.model.BySiteName(name); t != nil {
 		return t, nil
 	}
-	return nil, unknownName(name)
+	return nil, apierr.UnknownName(name)
 }
 
 // GetNimbusConf returns Nimbus's conf as JSON, without its secrets.
@@ -75,7 +77,7 @@ func (n *Nimbus) GetTopologyConf(_ context.Context, id string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := config.Redact(t.code.conf).JSON()
+	text, err := config.Redact(t.Code.Conf).JSON()
 	return string(text), err
 }
 
@@ -85,10 +87,10 @@ func (n *Nimbus) GetUserTopology(_ context.Context, id string) (*storm.StormTopo
 	if err != nil {
 		return nil, err
 	}
-	if t.span == nil {
-		return t.code.user, nil
+	if t.MultiSite == nil {
+		return t.Code.User, nil
 	}
-	user := *t.code.user
+	user := *t.Code.User
 	user.Spouts = maps.Clone(user.Spouts)
 	delete(user.Spouts, topology.BorderID)
 	return &user, nil
@@ -100,21 +102,21 @@ func (n *Nimbus) GetTopology(_ context.Context, id string) (*storm.StormTopology
 	if err != nil {
 		return nil, err
 	}
-	if t.broken != nil {
-		return nil, t.broken
+	if t.Broken != nil {
+		return nil, t.Broken
 	}
-	return topology.System(config.Merge(n.cfg.Conf, t.code.conf), t.code.user)
+	return topology.System(config.Merge(n.cfg.Conf, t.Code.Conf), t.Code.User)
 }
 
 // GetTopologyHistory returns the ids of topologies that run or were killed.
 func (n *Nimbus) GetTopologyHistory(context.Context, string) (*storm.TopologyHistoryInfo, error) {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
 	ids := n.history.ids()
-	for _, t := range n.model.all() {
-		if t.assignment != nil {
-			ids = append(ids, t.id)
+	for _, t := range n.model.All() {
+		if t.Assignment != nil {
+			ids = append(ids, t.ID)
 		}
 	}
 	slices.Sort(ids)
@@ -123,12 +125,12 @@ func (n *Nimbus) GetTopologyHistory(context.Context, string) (*storm.TopologyHis
 
 // GetOwnerResourceSummaries adds up topologies by owner; "" asks for all owners.
 func (n *Nimbus) GetOwnerResourceSummaries(_ context.Context, owner string) ([]*storm.OwnerResourceSummary, error) {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
 	sums := map[string]*ownerSum{}
-	for _, t := range n.model.all() {
-		if o := t.base.GetOwner(); owner == "" || o == owner {
+	for _, t := range n.model.All() {
+		if o := t.Base.GetOwner(); owner == "" || o == owner {
 			if sums[o] == nil {
 				sums[o] = &ownerSum{}
 			}

@@ -14,6 +14,9 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -37,9 +40,9 @@ func (n *Nimbus) KillTopologyWithOpts(ctx context.Context, name string, options 
 	if err := n.transitName(ctx, t, r); err != nil {
 		return err
 	}
-	entry := &storm.LSTopoHistory{TopologyID: t.id, TimeStamp: n.now().Unix(), Users: logUsers(t.code.conf), Groups: logGroups(t.code.conf)}
+	entry := &storm.LSTopoHistory{TopologyID: t.ID, TimeStamp: n.now().Unix(), Users: logUsers(t.Code.Conf), Groups: logGroups(t.Code.Conf)}
 	if err := n.history.add(entry); err != nil {
-		n.log.Warn("killed topology not noted in the history", topologyField(t.id), zap.Error(err))
+		n.log.Warn("cannot add a killed topology to the history", zap.String("topology_id", t.ID), zap.Error(err))
 	}
 	return nil
 }
@@ -62,13 +65,13 @@ func (n *Nimbus) turn(ctx context.Context, name string, event lifecycle.Event) e
 	return n.transitName(ctx, t, lifecycle.Request{Event: event})
 }
 
-// Rebalance places a topology anew after the wait, with other numbers, conf or resources if the options have any.
+// Rebalance reschedules a topology after the wait, with the worker and executor counts, conf and resources that the options give.
 func (n *Nimbus) Rebalance(ctx context.Context, name string, options *storm.RebalanceOptions) error {
 	t, err := n.named(name)
 	if err != nil {
 		return err
 	}
-	if options, err = t.withSiteCounts(options); err != nil {
+	if options, err = multisite.WithSiteCounts(t, options); err != nil {
 		return err
 	}
 	checked, err := n.checkRebalance(ctx, t, options)
@@ -79,7 +82,7 @@ func (n *Nimbus) Rebalance(ctx context.Context, name string, options *storm.Reba
 }
 
 // checkRebalance returns the options as they may be applied.
-func (n *Nimbus) checkRebalance(ctx context.Context, t *topologyState, options *storm.RebalanceOptions) (*storm.RebalanceOptions, error) {
+func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options *storm.RebalanceOptions) (*storm.RebalanceOptions, error) {
 	checked := storm.RebalanceOptions{}
 	if options != nil {
 		checked = *options
@@ -87,20 +90,20 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *topologyState, options *
 	checked.Principal = nil // callers do not say who they are
 	plain := storm.RebalanceOptions{NumExecutors: maps.Clone(checked.NumExecutors)}
 	maps.DeleteFunc(plain.NumExecutors, func(key string, _ int32) bool {
-		site, _ := t.siteAndComponent(key)
+		site, _ := t.SiteAndComponent(key)
 		return site != ""
 	})
-	if err := topology.CheckRebalance(t.name(), t.code.user, &plain); err != nil {
+	if err := topology.CheckRebalance(t.Name(), t.Code.User, &plain); err != nil {
 		return nil, err
 	}
 	if checked.NumWorkers != nil && *checked.NumWorkers < 0 {
-		return nil, invalid("Number of workers must not be negative, it is %d", *checked.NumWorkers)
+		return nil, apierr.Invalid("Number of workers must not be negative, it is %d", *checked.NumWorkers)
 	}
-	if t.span != nil {
+	if t.MultiSite != nil {
 		if checked.GetTopologyConfOverrides() != "" || len(checked.TopologyResourcesOverrides) > 0 {
-			return nil, invalid("Topology %s spans sites, which all keep the conf and the resources of its submit; submit it again", t.name())
+			return nil, apierr.Invalid("Topology %s spans sites, which all keep the conf and the resources of its submit; submit it again", t.Name())
 		}
-		if err := n.checkQuota(t, checked.GetNumWorkers()); err != nil {
+		if err := n.multisite.CheckQuota(t, checked.GetNumWorkers()); err != nil {
 			return nil, err
 		}
 	}
@@ -116,12 +119,12 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *topologyState, options *
 			return nil, err
 		}
 	}
-	asked := *t.base // as it will be when the options are applied, which it keeps
+	asked := *t.Base // as it will be when the options are applied, which it keeps
 	asked.TopologyActionOptions = &storm.TopologyActionOptions{RebalanceOptions: &checked}
 	asked.ComponentExecutors = map[string]int32{}
-	maps.Copy(asked.ComponentExecutors, t.base.ComponentExecutors)
+	maps.Copy(asked.ComponentExecutors, t.Base.ComponentExecutors)
 	maps.Copy(asked.ComponentExecutors, checked.NumExecutors)
-	if err := checkBase(ctx, &asked); err != nil {
+	if err := model.CheckBase(ctx, &asked); err != nil {
 		return nil, err
 	}
 	return &checked, nil
@@ -138,10 +141,10 @@ func notOverridden() []string {
 
 // checkOverrides lets conf overrides through the same checks as a submitted conf, and returns what may be applied. Storm does not
 // check them, so a rebalance could store what a submit refuses.
-func (n *Nimbus) checkOverrides(t *topologyState, text string) (string, error) {
+func (n *Nimbus) checkOverrides(t *model.Topology, text string) (string, error) {
 	overrides, err := config.ParseJSON([]byte(text))
 	if err != nil {
-		return "", invalid("The conf overrides for topology %s are not valid: %v", t.name(), err)
+		return "", apierr.Invalid("The conf overrides for topology %s are not valid: %v", t.Name(), err)
 	}
 	for _, key := range notOverridden() {
 		delete(overrides, key)
@@ -151,54 +154,54 @@ func (n *Nimbus) checkOverrides(t *topologyState, text string) (string, error) {
 	}
 	// The saved conf is normalized, which a submitted one is not, so only the overrides are held against the rules for keys.
 	if err := cmp.Or(config.ValidateTopology(overrides), config.ValidateOwn(overrides)); err != nil {
-		return "", asInvalid(err)
+		return "", apierr.AsInvalid(err)
 	}
-	merged := config.Merge(t.code.conf, overrides)
-	if key := config.StormMessagingNettyAuthentication; merged.Bool(key, false) != t.code.conf.Bool(key, false) {
-		return "", invalid("A rebalance cannot change %s: the workers' secret and engines are chosen when a topology is submitted", key)
+	merged := config.Merge(t.Code.Conf, overrides)
+	if key := config.StormMessagingNettyAuthentication; merged.Bool(key, false) != t.Code.Conf.Bool(key, false) {
+		return "", apierr.Invalid("A rebalance cannot change %s: the workers' secret and engines are chosen when a topology is submitted", key)
 	}
-	if err := n.checkWhole(merged, t.code.user, n.blobs.Has); err != nil {
+	if err := n.checkWhole(merged, t.Code.User, n.blobs.Has); err != nil {
 		return "", err
 	}
-	c, err := newCode(merged, t.code.user)
+	c, err := model.NewCode(merged, t.Code.User)
 	if err != nil {
-		return "", asInvalid(err)
+		return "", apierr.AsInvalid(err)
 	}
-	jar := n.jarBlob(t.id)
+	jar := n.jarBlob(t.ID)
 	defer jar.close()
 	if _, err := n.withEngines(c, jar); err != nil {
 		return "", err
 	}
 	checked, err := overrides.JSON()
 	if err != nil {
-		return "", asInvalid(err)
+		return "", apierr.AsInvalid(err)
 	}
 	return string(checked), nil
 }
 
 // checkResources refuses resource overrides that no worker could be given.
-func (n *Nimbus) checkResources(t *topologyState, overrides map[string]map[string]float64) error {
+func (n *Nimbus) checkResources(t *model.Topology, overrides map[string]map[string]float64) error {
 	for id, resources := range overrides {
 		for name, value := range resources {
 			if !(value >= 0) { // NaN too
-				return invalid("Resource %s of component %s must not be negative, it is %v", name, id, value)
+				return apierr.Invalid("Resource %s of component %s must not be negative, it is %v", name, id, value)
 			}
 		}
 	}
-	user, err := topology.OverrideResources(t.code.user, overrides)
+	user, err := topology.OverrideResources(t.Code.User, overrides)
 	if err != nil {
-		return asInvalid(err)
+		return apierr.AsInvalid(err)
 	}
-	return topology.CheckHeap(t.code.conf, n.cfg.Conf, user)
+	return topology.CheckHeap(t.Code.Conf, n.cfg.Conf, user)
 }
 
-// applyOverrides rewrites the blobs of a topology. The caller holds changing.
+// applyOverrides rewrites a topology's blobs with the overrides of a rebalance. It is called within model.Model.Change.
 func (n *Nimbus) applyOverrides(ctx context.Context, id string, options *storm.RebalanceOptions) error {
-	t := n.model.byID(id)
-	if t == nil || !t.readable() {
+	t := n.model.ByID(id)
+	if t == nil || !t.Readable() {
 		return nil
 	}
-	conf, user := t.code.conf, t.code.user
+	conf, user := t.Code.Conf, t.Code.User
 	if text := options.GetTopologyConfOverrides(); text != "" {
 		overrides, err := config.ParseJSON([]byte(text))
 		if err != nil {
@@ -210,7 +213,7 @@ func (n *Nimbus) applyOverrides(ctx context.Context, id string, options *storm.R
 	if err != nil {
 		return err
 	}
-	c, err := newCode(conf, user)
+	c, err := model.NewCode(conf, user)
 	if err != nil {
 		return err
 	}
@@ -219,30 +222,18 @@ func (n *Nimbus) applyOverrides(ctx context.Context, id string, options *storm.R
 	if c, err = n.withEngines(c, jar); err != nil {
 		return err
 	}
-	confBlob, codeBlob, err := c.encode(ctx)
+	confBlob, codeBlob, err := c.Encode(ctx)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(n.rewrite(codeKey(id), codeBlob), n.rewrite(confKey(id), confBlob)); err != nil {
+	if err := errors.Join(n.catalog.Rewrite(model.CodeKey(id), codeBlob), n.catalog.Rewrite(model.ConfKey(id), confBlob)); err != nil {
 		return err
 	}
-	n.model.update(id, func(t topologyState) topologyState {
-		t.setCode(c)
+	n.model.Update(id, func(t model.Topology) model.Topology {
+		t.SetCode(c)
 		return t
 	})
 	return nil
-}
-
-func (n *Nimbus) rewrite(key string, content []byte) error {
-	upload, err := n.blobs.Update(key)
-	if err != nil {
-		return err
-	}
-	defer upload.Abort()
-	if _, err := upload.Write(content); err != nil {
-		return err
-	}
-	return upload.Commit()
 }
 
 // Debug switches the sampling of tuples into the event log, for one component or for the whole topology.
@@ -253,19 +244,19 @@ func (n *Nimbus) Debug(ctx context.Context, name, component string, enable bool,
 	}
 	key := component
 	if key == "" {
-		key = t.id
+		key = t.ID
 	}
-	n.changing.Lock()
-	defer n.changing.Unlock()
-	if t = n.model.byID(t.id); t == nil {
-		return unknownName(name)
-	}
-	base := *t.base
-	base.ComponentDebug = withDebug(base.ComponentDebug, key, enable, max(0, min(100, percentage)))
-	if err := checkBase(ctx, &base); err != nil {
-		return err
-	}
-	return n.writeBase(ctx, t.id, &base)
+	return n.model.Change(t.ID, func(t *model.Topology) error {
+		if t == nil {
+			return apierr.UnknownName(name)
+		}
+		base := *t.Base
+		base.ComponentDebug = withDebug(base.ComponentDebug, key, enable, max(0, min(100, percentage)))
+		if err := model.CheckBase(ctx, &base); err != nil {
+			return err
+		}
+		return n.scheduling.WriteBase(ctx, t.ID, &base)
+	})
 }
 
 // withDebug adds a debug option as Storm does: percentages add up, and switching off keeps the percentage.
@@ -286,21 +277,21 @@ func withDebug(old map[string]*storm.DebugOptions, key string, enable bool, perc
 }
 
 // named finds a topology by name for a call that changes it, which only the leader may do.
-func (n *Nimbus) named(name string) (*topologyState, error) {
-	if err := n.assertLeader(); err != nil {
+func (n *Nimbus) named(name string) (*model.Topology, error) {
+	if err := n.election.AssertLeader(); err != nil {
 		return nil, err
 	}
-	if t := n.bySiteName(name); t != nil {
+	if t := n.model.BySiteName(name); t != nil {
 		return t, nil
 	}
-	return nil, unknownName(name)
+	return nil, apierr.UnknownName(name)
 }
 
 // transitName applies an event to a topology that a client named.
-func (n *Nimbus) transitName(ctx context.Context, t *topologyState, r lifecycle.Request) error {
-	err := n.ordered(ctx, t, func() error { return n.transit(ctx, t.id, r) }, func(o *span.Order) { noteRequest(o, r) })
+func (n *Nimbus) transitName(ctx context.Context, t *model.Topology, r lifecycle.Request) error {
+	err := n.multisite.Order(ctx, t, func() error { return n.scheduling.Transition(ctx, t.ID, r) }, func(o *span.Order) { multisite.AddToOrder(o, r) })
 	if _, gone := errors.AsType[*storm.NotAliveException](err); gone {
-		return unknownName(t.name())
+		return apierr.UnknownName(t.Name())
 	}
 	return err
 }

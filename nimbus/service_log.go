@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -20,10 +22,8 @@ func (n *Nimbus) SetLogConfig(ctx context.Context, id string, change *storm.LogC
 		return err
 	}
 	var next *storm.LogConfig
-	return n.ordered(ctx, t, func() error {
-		n.changing.Lock()
-		defer n.changing.Unlock()
-		old, err := n.cluster.LogConfig(ctx, t.id)
+	write := func(*model.Topology) error {
+		old, err := n.cluster.LogConfig(ctx, t.ID)
 		if err != nil {
 			return err
 		}
@@ -33,8 +33,9 @@ func (n *Nimbus) SetLogConfig(ctx context.Context, id string, change *storm.LogC
 		if next, err = mergeLogConfig(old, change, n.now()); err != nil {
 			return err
 		}
-		return n.cluster.SetLogConfig(ctx, t.id, next)
-	}, func(o *span.Order) { o.Levels = next })
+		return n.cluster.SetLogConfig(ctx, t.ID, next)
+	}
+	return n.multisite.Order(ctx, t, func() error { return n.model.Change(t.ID, write) }, func(o *span.Order) { o.Levels = next })
 }
 
 // mergeLogConfig applies a change to the log levels as they are. Neither is changed.
@@ -48,7 +49,7 @@ func mergeLogConfig(old, change *storm.LogConfig, now time.Time) (*storm.LogConf
 	}
 	for name, level := range change.GetNamedLoggerLevel() {
 		if name == "" {
-			return nil, refuse("named loggers need a valid name, use ROOT for the root logger")
+			return nil, apierr.Refuse("named loggers need a valid name, use ROOT for the root logger")
 		}
 		if level == nil {
 			continue
@@ -77,7 +78,7 @@ func (n *Nimbus) GetLogConfig(ctx context.Context, id string) (*storm.LogConfig,
 	if err != nil {
 		return nil, err
 	}
-	levels, err := n.cluster.LogConfig(ctx, t.id)
+	levels, err := n.cluster.LogConfig(ctx, t.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -94,9 +95,9 @@ func (n *Nimbus) SetWorkerProfiler(ctx context.Context, id string, request *stor
 		return err
 	}
 	if request == nil || request.NodeInfo == nil || len(request.NodeInfo.Port) == 0 {
-		return refuse("a profiling request needs a host and a port")
+		return apierr.Refuse("a profiling request needs a host and a port")
 	}
-	return n.cluster.SetProfileRequest(ctx, t.id, request)
+	return n.cluster.SetProfileRequest(ctx, t.ID, request)
 }
 
 // GetComponentPendingProfileActions returns, for each worker of a component, the newest request of a kind that is not done.
@@ -105,53 +106,55 @@ func (n *Nimbus) GetComponentPendingProfileActions(ctx context.Context, id, comp
 	if err != nil {
 		return nil, err
 	}
-	requests, err := n.cluster.ProfileRequests(ctx, t.id)
+	requests, err := n.cluster.ProfileRequests(ctx, t.ID)
 	if err != nil {
 		return nil, err
 	}
-	newest := map[slotKey]*storm.ProfileRequest{}
+	newest := map[model.Slot]*storm.ProfileRequest{}
 	for _, r := range requests {
 		if r.NodeInfo == nil || r.Action != action {
 			continue
 		}
-		at := keyOf(r.NodeInfo)
+		at := model.SlotOf(r.NodeInfo)
 		if old := newest[at]; old == nil || r.GetTimeStamp() > old.GetTimeStamp() {
 			newest[at] = r
 		}
 	}
 	out := []*storm.ProfileRequest{}
-	for at := range t.hostPorts(component) {
+	for at := range hostPorts(t, component) {
 		if r := newest[at]; r != nil {
 			out = append(out, r)
 		}
 	}
-	slices.SortFunc(out, func(a, b *storm.ProfileRequest) int { return int(keyOf(a.NodeInfo).port - keyOf(b.NodeInfo).port) })
+	slices.SortFunc(out, func(a, b *storm.ProfileRequest) int {
+		return int(model.SlotOf(a.NodeInfo).Port - model.SlotOf(b.NodeInfo).Port)
+	})
 	return out, nil
 }
 
 // hostPorts is where a component runs, by host name and port.
-func (t *topologyState) hostPorts(component string) map[slotKey]bool {
-	out := map[slotKey]bool{}
-	if t.assignment == nil {
+func hostPorts(t *model.Topology, component string) map[model.Slot]bool {
+	out := map[model.Slot]bool{}
+	if t.Assignment == nil {
 		return out
 	}
-	for id, info := range t.assignment.ExecutorNodePort {
-		if t.components[id] == component {
-			at := keyOf(info)
-			at.node = t.assignment.NodeHost[at.node]
+	for id, info := range t.Assignment.ExecutorNodePort {
+		if t.Components[id] == component {
+			at := model.SlotOf(info)
+			at.Node = t.Assignment.NodeHost[at.Node]
 			out[at] = true
 		}
 	}
 	return out
 }
 
-// existing finds a topology by id.
-func (n *Nimbus) existing(id string) (*topologyState, error) {
-	if err := n.ready(); err != nil {
+// existing finds a topology by id. It fails if the model is not loaded.
+func (n *Nimbus) existing(id string) (*model.Topology, error) {
+	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	if t := n.model.byID(id); t != nil {
+	if t := n.model.ByID(id); t != nil {
 		return t, nil
 	}
-	return nil, unknownID(id)
+	return nil, apierr.UnknownID(id)
 }

@@ -17,8 +17,13 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -31,34 +36,34 @@ func (n *Nimbus) SubmitTopology(ctx context.Context, name, jar, jsonConf string,
 	return n.SubmitTopologyWithOpts(ctx, name, jar, jsonConf, topo, &storm.SubmitOptions{InitialStatus: storm.TopologyInitialStatus_ACTIVE})
 }
 
-// IsTopologyNameAllowed says whether a topology of this name could be submitted now.
+// IsTopologyNameAllowed reports whether a topology of this name could be submitted now.
 func (n *Nimbus) IsTopologyNameAllowed(_ context.Context, name string) (bool, error) {
-	if err := n.ready(); err != nil {
+	if err := n.election.CheckLoaded(); err != nil {
 		return false, err
 	}
-	return checkName(name) == nil && n.model.byName(name) == nil, nil
+	return checkName(name) == nil && n.model.ByName(name) == nil, nil
 }
 
 // SubmitTopologyWithOpts takes in a topology. When it returns without an error, everything is stored durably; with one, nothing is,
 // unless the error is cluster.ErrOutcomeUnknown.
 func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf string, topo *storm.StormTopology, options *storm.SubmitOptions) error {
-	if err := n.assertLeader(); err != nil {
+	if err := n.election.AssertLeader(); err != nil {
 		return err
 	}
 	if options == nil {
-		return invalid("Cannot submitTopologyWithOpts: SubmitOptions parameter value is null")
+		return apierr.Invalid("Cannot submitTopologyWithOpts: SubmitOptions parameter value is null")
 	}
 	if err := checkName(name); err != nil {
 		return err
 	}
-	if n.model.byName(name) != nil {
-		return taken(name)
+	if n.model.ByName(name) != nil {
+		return apierr.NameTaken(name)
 	}
 	s, err := n.prepare(ctx, name, jsonConf, topo, options)
 	if err != nil {
 		return err
 	}
-	if s.jar, err = n.inbox.jar(jar); err != nil {
+	if s.Jar, err = n.inbox.jar(jar); err != nil {
 		return err
 	}
 	if err := n.decideEngines(s); err != nil {
@@ -72,30 +77,20 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if err := n.store(ctx, s); err != nil {
 		return err
 	}
-	n.warnOfCopies(s.state)
-	n.warnOfConf(s.state)
+	n.replication.WarnOfFewReplicas(s.State)
+	n.warnOfConf(s.State)
 	return nil
 }
 
-// submit is a topology that was checked and is ready to be stored.
-type submit struct {
-	id    string
-	jar   string
-	state *topologyState
-	creds *storm.Credentials
-	// blobs are the files of those that come with a share, by key.
-	blobs map[string]string
-}
-
 // prepare checks a submission in Storm's order and makes everything that will be stored.
-func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm.StormTopology, options *storm.SubmitOptions) (*submit, error) {
+func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm.StormTopology, options *storm.SubmitOptions) (*model.Submission, error) {
 	status, err := initialStatus(options.InitialStatus)
 	if err != nil {
 		return nil, err
 	}
 	submitted, err := config.ParseJSON([]byte(jsonConf))
 	if err != nil {
-		return nil, invalid("The conf of topology %s is not valid: %v", name, err)
+		return nil, apierr.Invalid("The conf of topology %s is not valid: %v", name, err)
 	}
 	if err := n.checkSubmitted(submitted, topo); err != nil {
 		return nil, err
@@ -105,7 +100,7 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 		if topo, err = topology.WithBorder(topo); err != nil {
 			return nil, err
 		}
-		stem += "-" + n.cfg.Site.Name // the id must be its alone in every site
+		stem += "-" + n.cfg.Site.Name // The id must be unique across sites.
 	}
 	sub := submission{id: newTopologyID(stem, n.submitted.Add(1), n.now()), name: name}
 	if sub.owner, sub.principal, err = n.submitter(ctx); err != nil {
@@ -113,75 +108,75 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	}
 	saved, err := savedConf(n.cfg.Conf, submitted, topo, sub)
 	if err != nil {
-		return nil, asInvalid(err)
+		return nil, apierr.AsInvalid(err)
 	}
-	if err := completeState(n.cfg.Conf, saved, topo); err != nil {
+	if err := replication.CompleteConf(n.cfg.Conf, saved, topo); err != nil {
 		return nil, err
 	}
 	user, err := topology.Normalize(saved, topo)
 	if err != nil {
-		return nil, asInvalid(err)
+		return nil, apierr.AsInvalid(err)
 	}
-	c, err := newCode(saved, user)
+	c, err := model.NewCode(saved, user)
 	if err != nil {
-		return nil, asInvalid(err)
+		return nil, apierr.AsInvalid(err)
 	}
-	if err := topology.CheckSize(saved, n.cfg.Conf, c.user); err != nil {
+	if err := topology.CheckSize(saved, n.cfg.Conf, c.User); err != nil {
 		return nil, err
 	}
 	t, err := n.newTopology(ctx, sub, n.cfg.Site.Name, c, status)
 	if err != nil {
 		return nil, err
 	}
-	if err := t.checkShipping(options.Creds); err != nil {
+	if err := multisite.CheckShipping(t, options.Creds); err != nil {
 		return nil, err
 	}
-	s := &submit{id: sub.id, state: t}
+	s := &model.Submission{ID: sub.id, State: t}
 	if options.Creds != nil {
-		s.creds = &storm.Credentials{Creds: maps.Clone(options.Creds.Creds), TopoOwner: options.Creds.TopoOwner}
+		s.Creds = &storm.Credentials{Creds: maps.Clone(options.Creds.Creds), TopoOwner: options.Creds.TopoOwner}
 	}
 	return s, ctx.Err()
 }
 
-// newTopology is a topology as it begins. home is the site that it was submitted to.
-func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c *code, status storm.TopologyStatus) (t *topologyState, err error) {
-	if err := n.checkStates(ctx, c); err != nil {
+// newTopology builds a new topology and checks it against the existing keyed states. home is the site to which it was submitted.
+func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c *model.Code, status storm.TopologyStatus) (t *model.Topology, err error) {
+	if err := n.replication.CheckTaskCounts(ctx, c); err != nil {
 		return nil, err
 	}
-	t = &topologyState{id: sub.id}
-	t.base = &storm.StormBase{
-		Name: sub.name, Status: status, NumWorkers: int32(c.conf.Int(config.TopologyWorkers, 0)),
-		ComponentExecutors: topology.ComponentExecutors(c.system), Owner: &sub.owner, Principal: &sub.principal,
+	t = &model.Topology{ID: sub.id}
+	t.Base = &storm.StormBase{
+		Name: sub.name, Status: status, NumWorkers: int32(c.Conf.Int(config.TopologyWorkers, 0)),
+		ComponentExecutors: topology.ComponentExecutors(c.System), Owner: &sub.owner, Principal: &sub.principal,
 		ComponentDebug: map[string]*storm.DebugOptions{},
 	}
 	launched := int32(n.now().Unix())
-	t.base.LaunchTimeSecs = &launched
-	if c.conf.Has(config.TopologyVersion) {
-		version := c.conf.String(config.TopologyVersion, "")
-		t.base.TopologyVersion = &version
+	t.Base.LaunchTimeSecs = &launched
+	if c.Conf.Has(config.TopologyVersion) {
+		version := c.Conf.String(config.TopologyVersion, "")
+		t.Base.TopologyVersion = &version
 	}
-	if err := checkBase(ctx, t.base); err != nil {
+	if err := model.CheckBase(ctx, t.Base); err != nil {
 		return nil, err
 	}
-	if span.Wanted(c.conf) {
-		if t.span, err = n.newSpanning(sub, home, c, status == storm.TopologyStatus_ACTIVE); err != nil {
+	if span.Wanted(c.Conf) {
+		if t.MultiSite, err = n.multisite.Plan(sub.id, sub.name, home, sub.placement, c, status == storm.TopologyStatus_ACTIVE); err != nil {
 			return nil, err
 		}
-		t.base.NumWorkers = span.Workers(c.conf, t.span.here)
+		t.Base.NumWorkers = span.Workers(c.Conf, t.MultiSite.Here)
 	}
-	t.setCode(c)
-	return t, n.checkElsewhere(ctx, t)
+	t.SetCode(c)
+	return t, n.replication.CheckOtherSites(ctx, t)
 }
 
-// reserve takes the name, waiting for another submit of the same name to end: if that one fails, this one may still win.
+// reserve holds a topology name. If another submit holds it, reserve waits, because that submit may still fail.
 func (n *Nimbus) reserve(ctx context.Context, name string) (free func(), err error) {
 	for {
-		free, other := n.model.reserve(name)
+		free, other := n.model.Reserve(name)
 		switch {
 		case free != nil:
 			return free, nil
 		case other == nil:
-			return nil, taken(name)
+			return nil, apierr.NameTaken(name)
 		}
 		select {
 		case <-other:
@@ -191,17 +186,24 @@ func (n *Nimbus) reserve(ctx context.Context, name string) (free func(), err err
 	}
 }
 
-// store writes the blobs, which nobody sees yet, and then everything else at once: the topology exists from that write on.
-func (n *Nimbus) store(ctx context.Context, s *submit) error {
-	if s.state.span != nil {
-		n.ordering.Lock()
-		defer n.ordering.Unlock()
-		if err := n.makeRoom(s.state); err != nil {
+// store stores a new topology. For a multi-site topology, it first checks the quota and allots the gateway's ports.
+func (n *Nimbus) store(ctx context.Context, s *model.Submission) error {
+	if s.State.MultiSite == nil {
+		return n.writeTopology(ctx, s)
+	}
+	return n.multisite.Exclusive(func() error {
+		if err := n.multisite.Allocate(s.State); err != nil {
 			return err
 		}
-	}
-	defer n.model.expectBlobs(s.id)()
-	conf, encoded, err := s.state.code.encode(ctx)
+		return n.writeTopology(ctx, s)
+	})
+}
+
+// writeTopology first writes the blobs, which no client sees yet, and then all znodes in one transaction. The topology exists from that
+// transaction on. A crash before it leaves only unregistered blobs, which the next start deletes.
+func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
+	defer n.model.ExpectBlobs(s.ID)()
+	conf, encoded, err := s.State.Code.Encode(ctx)
 	if err != nil {
 		return err
 	}
@@ -210,83 +212,83 @@ func (n *Nimbus) store(ctx context.Context, s *submit) error {
 		return err
 	}
 	contents := []blobstore.Content{
-		{Key: jarKey(s.id), Meta: meta, File: s.jar}, {Key: confKey(s.id), Meta: meta, Data: conf}, {Key: codeKey(s.id), Meta: meta, Data: encoded},
+		{Key: model.JarKey(s.ID), Meta: meta, File: s.Jar}, {Key: model.ConfKey(s.ID), Meta: meta, Data: conf}, {Key: model.CodeKey(s.ID), Meta: meta, Data: encoded},
 	}
-	for key, file := range s.blobs {
+	for key, file := range s.Blobs {
 		contents = append(contents, blobstore.Content{Key: key, Meta: meta, File: file})
 	}
 	err = n.blobs.Put(ctx, contents...)
 	if errors.Is(err, fs.ErrNotExist) {
-		return invalid("Uploaded JAR '%s' does not exist", s.jar)
+		return apierr.Invalid("Uploaded JAR '%s' does not exist", s.Jar)
 	}
 	if err != nil {
-		return fmt.Errorf("store topology %s: %w", s.id, err)
+		return fmt.Errorf("store topology %s: %w", s.ID, err)
 	}
 	if err := n.register(ctx, s); err != nil {
-		return fmt.Errorf("store topology %s: %w", s.id, err)
+		return fmt.Errorf("store topology %s: %w", s.ID, err)
 	}
-	n.log.Info("topology submitted", zap.String("topology_id", s.id), zap.String("storm_version", s.state.code.user.GetStormVersion()))
-	n.schedule()
+	n.log.Info("topology submitted", zap.String("topology_id", s.ID), zap.String("storm_version", s.State.Code.User.GetStormVersion()))
+	n.scheduling.Schedule()
 	return nil
 }
 
 // register puts a topology into the cluster state and into the model, with no takeover in between.
-func (n *Nimbus) register(ctx context.Context, s *submit) error {
+func (n *Nimbus) register(ctx context.Context, s *model.Submission) error {
 	n.storing.RLock()
 	defer n.storing.RUnlock()
-	err := n.assertLeader()
-	if err == nil && n.model.byName(s.state.name()) != nil { // a submit with an unknown outcome was stored after all
-		err = taken(s.state.name())
+	err := n.election.AssertLeader()
+	if err == nil && n.model.ByName(s.State.Name()) != nil { // a submit with an unknown outcome was stored after all
+		err = apierr.NameTaken(s.State.Name())
 	}
 	if err != nil {
-		n.dropBlobs(s.id)
+		n.catalog.Discard(s.ID)
 		return err
 	}
 	if err := n.storeState(ctx, s); err != nil {
 		return err
 	}
-	n.model.put(s.state)
+	n.model.Put(s.State)
 	return nil
 }
 
 // storeState writes what the cluster state gets of a new topology.
-func (n *Nimbus) storeState(ctx context.Context, s *submit) error {
+func (n *Nimbus) storeState(ctx context.Context, s *model.Submission) error {
 	batch := n.cluster.Batch()
-	for _, key := range slices.AppendSeq(topologyKeys(s.id), maps.Keys(s.blobs)) {
+	for _, key := range slices.AppendSeq(model.TopologyKeys(s.ID), maps.Keys(s.Blobs)) {
 		batch.AddBlob(key, n.self, 1)
 	}
-	if s.creds != nil {
-		batch.SetCredentials(ctx, s.id, s.creds)
+	if s.Creds != nil {
+		batch.SetCredentials(ctx, s.ID, s.Creds)
 	}
-	if s.state.span != nil {
-		batch.SetSpan(&s.state.span.Span)
+	if s.State.MultiSite != nil {
+		sitestore.SetSpan(batch, &s.State.MultiSite.Span)
 	}
-	batch.MakeTopology(s.id)
-	batch.SetStorm(ctx, s.id, s.state.base)
+	batch.MakeTopology(s.ID)
+	batch.SetStorm(ctx, s.ID, s.State.Base)
 	err := batch.Commit(ctx)
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, cluster.ErrTooLarge):
-		n.dropBlobs(s.id)
-		return invalid("Topology %s and its credentials cannot be stored: %v", s.state.name(), err)
+		n.catalog.Discard(s.ID)
+		return apierr.Invalid("Topology %s and its credentials cannot be stored: %v", s.State.Name(), err)
 	case errors.Is(err, cluster.ErrOutcomeUnknown):
 		return err // the blobs stay; Nimbus reads everything again when it has a connection
 	case errors.Is(err, cluster.ErrUnreachable): // nothing was sent
-		n.dropBlobs(s.id)
+		n.catalog.Discard(s.ID)
 		return err
 	}
 	// The wait for the answer may have been ended by the context: what counts is whether the write happened.
-	switch stored, readErr := n.settled(ctx, s.id); {
+	switch stored, readErr := n.settled(ctx, s.ID); {
 	case readErr != nil:
-		n.log.Error("nobody can tell whether a topology was stored, all is read again", topologyField(s.id), zap.Error(readErr))
-		n.loseTrack()
+		n.log.Error("cannot determine whether a topology was stored; reloading the cluster state", zap.String("topology_id", s.ID), zap.Error(readErr))
+		n.election.Reload()
 		return errors.Join(err, readErr, cluster.ErrOutcomeUnknown)
 	case stored:
-		n.log.Warn("write of a topology reported an error but happened", topologyField(s.id), zap.Error(err))
+		n.log.Warn("write of a topology reported an error but happened", zap.String("topology_id", s.ID), zap.Error(err))
 		return nil
 	default:
-		n.dropBlobs(s.id)
+		n.catalog.Discard(s.ID)
 		return err
 	}
 }
@@ -300,13 +302,4 @@ func (n *Nimbus) settled(ctx context.Context, id string) (bool, error) {
 	}
 	base, err := n.cluster.Storm(ctx, id)
 	return base != nil, err
-}
-
-// dropBlobs takes back the blobs of a submit that failed. The cleaner takes what stays.
-func (n *Nimbus) dropBlobs(id string) {
-	for _, key := range n.blobsOf(id) {
-		if err := n.blobs.Delete(key); err != nil && !errors.Is(err, blobstore.ErrNotFound) {
-			n.log.Warn("blob of a failed submit not removed", blobField(key), zap.Error(err))
-		}
-	}
 }

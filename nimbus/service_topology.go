@@ -7,8 +7,8 @@ package nimbus
 import (
 	"context"
 
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
-	"github.com/gust-stream/gust/topology"
 )
 
 // GetTopologyInfo returns executors and all kept errors of a topology.
@@ -39,62 +39,28 @@ func (n *Nimbus) GetTopologyInfoByNameWithOpts(ctx context.Context, name string,
 	return n.topologyInfo(ctx, t, options)
 }
 
-func (n *Nimbus) topologyInfo(ctx context.Context, t *topologyState, options *storm.GetInfoOptions) (*storm.TopologyInfo, error) {
+func (n *Nimbus) topologyInfo(ctx context.Context, t *model.Topology, options *storm.GetInfoOptions) (*storm.TopologyInfo, error) {
 	choice := storm.NumErrorsChoice_ALL
 	if options != nil && options.NumErrChoice != nil {
 		choice = *options.NumErrChoice
 	}
-	now, err := n.wholeStatsOf(ctx, t)
+	now, err := n.statistics.AllSites(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	faults, err := n.errorsOf(ctx, t, now, choice)
+	faults, err := n.statistics.Errors(ctx, t, now, choice)
 	if err != nil {
 		return nil, err
 	}
-	n.addWorkerErrors(t, faults, choice)
+	n.detector.AddWorkerErrors(t, faults, choice)
 	replicas := int32(1)
 	info := &storm.TopologyInfo{
-		ID: t.id, Name: t.name(), UptimeSecs: n.uptime(t), Executors: now.ExecutorSummaries(), Status: t.base.Status.String(),
-		Errors: faults, ComponentDebug: t.base.ComponentDebug, StormVersion: t.code.user.StormVersion, Owner: t.base.Owner,
+		ID: t.ID, Name: t.Name(), UptimeSecs: t.Uptime(n.now()), Executors: now.ExecutorSummaries(), Status: t.Base.Status.String(),
+		Errors: faults, ComponentDebug: t.Base.ComponentDebug, StormVersion: t.Code.User.StormVersion, Owner: t.Base.Owner,
 		ReplicationCount: &replicas,
 	}
-	if t.status != "" {
-		info.SchedStatus = &t.status
+	if t.Status != "" {
+		info.SchedStatus = &t.Status
 	}
 	return info, nil
-}
-
-// errorsOf reads the errors of all components that have tasks, in all sites.
-func (n *Nimbus) errorsOf(ctx context.Context, t *topologyState, now *wholeStats, choice storm.NumErrorsChoice) (map[string][]*storm.ErrorInfo, error) {
-	faulty, err := n.cluster.Faulty(ctx, t.id)
-	if err != nil && !n.damaged(ctx, err) {
-		return nil, err
-	}
-	out := map[string][]*storm.ErrorInfo{}
-	for _, component := range t.code.tasks {
-		if _, done := out[component]; done || component == topology.BorderID {
-			continue
-		}
-		var list []*storm.ErrorInfo
-		switch {
-		case choice == storm.NumErrorsChoice_NONE || !faulty[component]:
-		case choice == storm.NumErrorsChoice_ONE:
-			last, err := n.cluster.LastError(ctx, t.id, component)
-			if err != nil && !n.damaged(ctx, err) {
-				return nil, err
-			}
-			if last != nil {
-				list = append(list, last)
-			}
-		default:
-			all, err := n.cluster.Errors(ctx, t.id, component)
-			if err != nil && !n.damaged(ctx, err) {
-				return nil, err
-			}
-			list = append(list, all...)
-		}
-		out[component] = now.withErrors(component, list, choice)
-	}
-	return out, nil
 }

@@ -8,11 +8,13 @@ import (
 	"context"
 	"fmt"
 	"os"
+
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
 )
 
 // BeginFileUpload opens a new file in the inbox; the answer is its path and names the transfer.
 func (n *Nimbus) BeginFileUpload(_ context.Context) (string, error) {
-	if err := n.assertLeader(); err != nil {
+	if err := n.election.AssertLeader(); err != nil {
 		return "", err
 	}
 	file, err := n.inbox.create()
@@ -47,7 +49,7 @@ func (n *Nimbus) FinishFileUpload(_ context.Context, location string) error {
 
 // DownloadChunk belongs to a download that no call opens any more; there is never such a session.
 func (n *Nimbus) DownloadChunk(_ context.Context, id string) ([]byte, error) {
-	return nil, refuse("download session %q: %w", id, errNoSession)
+	return nil, apierr.Refuse("download session %q: %w", id, errNoSession)
 }
 
 // dropUpload gives back an upload that was never finished.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Transfers in pieces: uploads, downloads and listings that a client goes on with call by call, and that end by themselves when
-// the client does not come back.
+// Uploads, downloads and listings that a client continues over several calls. They expire if the client does not return.
 
 package nimbus
 
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
 )
 
 // errNoSession is what a call gets that names a transfer which does not exist or has expired.
@@ -101,12 +101,12 @@ func (s *sessions[T]) use(key string, now time.Time, f func(*T) error) error {
 	}
 	s.mu.Unlock()
 	if t == nil {
-		return refuse("session %q: %w", key, errNoSession)
+		return apierr.Refuse("session %q: %w", key, errNoSession)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.ended {
-		return refuse("session %q: %w", key, errNoSession)
+		return apierr.Refuse("session %q: %w", key, errNoSession)
 	}
 	return f(&t.value)
 }
@@ -118,7 +118,7 @@ func (s *sessions[T]) end(key string) (T, error) {
 	t := s.remove(key)
 	s.mu.Unlock()
 	if t == nil {
-		return none, refuse("session %q: %w", key, errNoSession)
+		return none, apierr.Refuse("session %q: %w", key, errNoSession)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -148,4 +148,19 @@ func (s *sessions[T]) dropWhere(want func(*session[T]) bool) {
 	for _, t := range gone {
 		s.dropped(t)
 	}
+}
+
+func (n *Nimbus) expireTransfers() {
+	now := n.now()
+	n.uploads.expire(now)
+	n.blobUploads.expire(now)
+	n.blobDownloads.expire(now)
+	n.blobLists.expire(now)
+}
+
+func (n *Nimbus) closeTransfers() {
+	n.uploads.close()
+	n.blobUploads.close()
+	n.blobDownloads.close()
+	n.blobLists.close()
 }

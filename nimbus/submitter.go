@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Who owns a topology: the user that the submitter's certificate names, and else the one that Nimbus runs as. Never what a conf claims.
+// The owner of a topology is the user named in the submitter's certificate, or else the user that runs Nimbus. The conf cannot set it.
 
 package nimbus
 
@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -36,7 +37,7 @@ func certificateUser(conf config.Conf) (*regexp.Regexp, error) {
 	return pattern, nil
 }
 
-// submitter says who makes a call.
+// submitter returns the user who makes a call, and the principal of the client's certificate.
 func (n *Nimbus) submitter(ctx context.Context) (owner, principal string, err error) {
 	owner = n.cfg.User
 	if state := rpc.Peer(ctx).TLS; n.cfg.CertificateUser != nil && state != nil && len(state.VerifiedChains) > 0 {
@@ -46,17 +47,17 @@ func (n *Nimbus) submitter(ctx context.Context) (owner, principal string, err er
 			owner = cmp.Or(groups[1:]...)
 		}
 		if localstate.CheckName("owner", owner) != nil {
-			return "", "", denied(fmt.Sprintf("%s finds no user's name in the certificate of %s", certificateKey, principal))
+			return "", "", apierr.Denied(fmt.Sprintf("%s finds no user's name in the certificate of %s", certificateKey, principal))
 		}
 	}
 	if owner == "root" && n.cfg.Conf.Bool(config.SupervisorRunWorkerAsUser, false) {
-		return "", "", denied("The topology would belong to root, and with " + config.SupervisorRunWorkerAsUser +
+		return "", "", apierr.Denied("The topology would belong to root, and with " + config.SupervisorRunWorkerAsUser +
 			" no worker runs as root: submit it over TLS with a user's certificate")
 	}
 	return owner, principal, nil
 }
 
-// forTopologies is the part of Nimbus's conf that lies below that of each topology, where its workers read it.
+// forTopologies returns the part of Nimbus's conf that provides the defaults of each topology's conf, which workers can read.
 func forTopologies(nimbus config.Conf) config.Conf {
 	if nimbus.Bool(config.SupervisorRunWorkerAsUser, false) || nimbus.String(config.StormPrincipalTolocal, "") == certificatePlugin {
 		return config.ForWorkers(nimbus)

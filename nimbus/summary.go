@@ -12,12 +12,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // clusterSummary is the answer of getClusterInfo.
 func (n *Nimbus) clusterSummary() *storm.ClusterSummary {
-	topologies := n.model.all()
+	topologies := n.model.All()
 	return &storm.ClusterSummary{
 		Supervisors: n.supervisorSummaries(topologies),
 		Topologies:  n.topologySummaries(topologies),
@@ -26,9 +27,9 @@ func (n *Nimbus) clusterSummary() *storm.ClusterSummary {
 }
 
 // supervisorSummaries lists the supervisors by host and id.
-func (n *Nimbus) supervisorSummaries(topologies []*topologyState) []*storm.SupervisorSummary {
-	infos, read := n.model.supervisorsRead()
-	used := usedPorts(topologies)
+func (n *Nimbus) supervisorSummaries(topologies []*model.Topology) []*storm.SupervisorSummary {
+	infos, read := n.model.SupervisorsWithTime()
+	used := model.UsedPorts(topologies)
 	out := make([]*storm.SupervisorSummary, 0, len(infos))
 	for id, info := range infos {
 		out = append(out, n.supervisorSummary(id, info, len(used[id]), read))
@@ -51,30 +52,12 @@ func (n *Nimbus) supervisorSummary(id string, info *storm.SupervisorInfo, used i
 	if info.Version != nil {
 		s.Version = *info.Version
 	}
-	blacklisted := n.model.isBlacklisted(id)
+	blacklisted := n.model.IsBlacklisted(id)
 	s.Blacklisted = &blacklisted
 	return s
 }
 
-// usedPorts has the ports of each supervisor that run something.
-func usedPorts(topologies []*topologyState) map[string]map[int64]bool {
-	out := map[string]map[int64]bool{}
-	for _, t := range topologies {
-		if t.assignment == nil {
-			continue
-		}
-		for _, info := range t.assignment.ExecutorNodePort {
-			slot := keyOf(info)
-			if out[slot.node] == nil {
-				out[slot.node] = map[int64]bool{}
-			}
-			out[slot.node][slot.port] = true
-		}
-	}
-	return out
-}
-
-func (n *Nimbus) topologySummaries(topologies []*topologyState) []*storm.TopologySummary {
+func (n *Nimbus) topologySummaries(topologies []*model.Topology) []*storm.TopologySummary {
 	out := make([]*storm.TopologySummary, len(topologies))
 	for i, t := range topologies {
 		out[i] = n.topologySummary(t)
@@ -82,20 +65,20 @@ func (n *Nimbus) topologySummaries(topologies []*topologyState) []*storm.Topolog
 	return out
 }
 
-func (n *Nimbus) topologySummary(t *topologyState) *storm.TopologySummary {
+func (n *Nimbus) topologySummary(t *model.Topology) *storm.TopologySummary {
 	s := &storm.TopologySummary{
-		ID: t.id, Name: t.name(), UptimeSecs: n.uptime(t), Status: t.base.Status.String(),
-		StormVersion: t.code.user.StormVersion, TopologyVersion: t.base.TopologyVersion, Owner: t.base.Owner,
+		ID: t.ID, Name: t.Name(), UptimeSecs: t.Uptime(n.now()), Status: t.Base.Status.String(),
+		StormVersion: t.Code.User.StormVersion, TopologyVersion: t.Base.TopologyVersion, Owner: t.Base.Owner,
 	}
-	if t.assignment != nil {
-		for id := range t.assignment.ExecutorNodePort {
+	if t.Assignment != nil {
+		for id := range t.Assignment.ExecutorNodePort {
 			s.NumTasks += int32(id[1] - id[0] + 1)
 		}
-		s.NumExecutors = int32(len(t.assignment.ExecutorNodePort))
-		s.NumWorkers = int32(len(t.assignment.WorkerResources))
+		s.NumExecutors = int32(len(t.Assignment.ExecutorNodePort))
+		s.NumWorkers = int32(len(t.Assignment.WorkerResources))
 	}
-	if t.status != "" {
-		s.SchedStatus = &t.status
+	if t.Status != "" {
+		s.SchedStatus = &t.Status
 	}
 	replicas := int32(1)
 	s.ReplicationCount = &replicas
@@ -105,11 +88,6 @@ func (n *Nimbus) topologySummary(t *topologyState) *storm.TopologySummary {
 	s.AssignedMemonheap, s.AssignedMemoffheap, s.AssignedCPU = &given.OnHeap, &given.OffHeap, &given.CPU
 	s.AssignedGenericResources = given.Other
 	return s
-}
-
-// uptime is the time since the launch in seconds, never negative, whatever happened to the clock.
-func (n *Nimbus) uptime(t *topologyState) int32 {
-	return int32(max(0, n.now().Unix()-int64(t.base.GetLaunchTimeSecs())))
 }
 
 // summary is this Nimbus's own entry.
@@ -122,7 +100,7 @@ func (n *Nimbus) summary() *storm.NimbusSummary {
 
 // nimbusSummaries lists the Nimbuses as clients see them.
 func (n *Nimbus) nimbusSummaries() []*storm.NimbusSummary {
-	list, leader := n.model.nimbusesNow()
+	list, leader := n.model.Nimbuses()
 	out := make([]*storm.NimbusSummary, len(list))
 	for i, s := range list {
 		out[i] = n.shown(s, isNimbus(s, leader))
@@ -138,7 +116,7 @@ func (n *Nimbus) shown(s *storm.NimbusSummary, leads bool) *storm.NimbusSummary 
 	return &out
 }
 
-// isNimbus says whether an entry is the Nimbus that an election entry (host:port or host:port:tlsPort) names.
+// isNimbus reports whether an entry is the Nimbus that an election entry (host:port or host:port:tlsPort) names.
 func isNimbus(s *storm.NimbusSummary, entry string) bool {
 	rest, ok := strings.CutPrefix(entry, s.Host+":"+strconv.Itoa(int(s.Port)))
 	return ok && (rest == "" || strings.HasPrefix(rest, ":"))
@@ -151,10 +129,10 @@ type amounts struct {
 }
 
 // requested is what all executors of a topology ask for, and the memory that components share.
-func requested(t *topologyState) amounts {
+func requested(t *model.Topology) amounts {
 	sum := amounts{Other: map[string]float64{}}
-	for _, id := range t.executors {
-		r := t.code.requests[t.components[id]]
+	for _, id := range t.Executors {
+		r := t.Code.Requests[t.Components[id]]
 		sum.OnHeap += r.OnHeap
 		sum.OffHeap += r.OffHeap
 		sum.CPU += r.CPU
@@ -162,7 +140,7 @@ func requested(t *topologyState) amounts {
 			sum.Other[name] += v
 		}
 	}
-	for _, shared := range t.code.user.SharedMemory {
+	for _, shared := range t.Code.User.SharedMemory {
 		sum.OnHeap += shared.GetOnHeap()
 		sum.OffHeap += shared.GetOffHeapWorker() + shared.GetOffHeapNode()
 	}
@@ -170,12 +148,12 @@ func requested(t *topologyState) amounts {
 }
 
 // assigned is what all workers of a topology were given.
-func assigned(t *topologyState) amounts {
+func assigned(t *model.Topology) amounts {
 	sum := amounts{Other: map[string]float64{}}
-	if t.assignment == nil {
+	if t.Assignment == nil {
 		return sum
 	}
-	for _, r := range t.assignment.WorkerResources {
+	for _, r := range t.Assignment.WorkerResources {
 		sum.OnHeap += r.GetMemOnHeap()
 		sum.OffHeap += r.GetMemOffHeap()
 		sum.CPU += r.GetCPU()

@@ -7,15 +7,11 @@ package nimbus
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/cluster"
 )
-
-// errNoClusterSession is what calls get while Nimbus has no session, since what it knows may then be out of date.
-var errNoClusterSession = fmt.Errorf("no session: %w", cluster.ErrUnreachable)
 
 // The texts name no server and no znode, since any client may read them. The log has the whole error.
 const (

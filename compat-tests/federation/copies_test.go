@@ -179,7 +179,7 @@ func TestCopiesInASecondSite(t *testing.T) {
 	if keys := changes[0].Route.Keys; keys[0].Text != "hot" || r.ran("sum") != 1 || strings.Contains(command(t, eu, "events"), "sum, task") {
 		t.Fatalf("%d tasks of sum ran; %+v", r.ran("sum"), changes)
 	}
-	for line, want := range map[string]string{"sink": "no room for copies", "sum --copies 3": "room for 1 to 2", "nothing": "no bolt nothing"} {
+	for line, want := range map[string]string{"sink": "has no helper instances", "sum --copies 3": "room for 1 to 2", "nothing": "no bolt nothing"} {
 		if out, err := try(t, eu, "copy rows "+line); err == nil || !strings.Contains(out, want) {
 			t.Errorf("gust copy rows %s: %v: %s", line, err, out)
 		}

@@ -225,7 +225,7 @@ func TestTasksSlideToANewSiteAndBack(t *testing.T) {
 		report, err := sitestore.New(eu.State).Report(t.Context())
 		return err == nil && report.Terms["us"].Run
 	})
-	if err := slide(span.Slide{From: "eu", To: "mars"}); !strings.Contains(fmt.Sprint(err), "no peer") {
+	if err := slide(span.Slide{From: "eu", To: "mars"}); !strings.Contains(fmt.Sprint(err), "not a peer") {
 		t.Errorf("to mars: %v", err)
 	}
 	must(t, slide(span.Slide{From: "eu", To: "us", DryRun: true}), slide(span.Slide{Component: "count", Tasks: 1, To: "us"}))

@@ -163,14 +163,14 @@ func TestAHomeThatLiesAboutItsShare(t *testing.T) {
 	}
 	putBlob(t, member, "secret", "of us")
 	for want, lie := range map[string]func(*span.Share){
-		"names 1 blobs, and its share has 0": names(`{"secret": {}}`, 0),
-		"is not a plain file name":           names(`{"a": {"localname": "../../x"}}`, 1),
-		"Key not found":                      names(`{"../a": {"localname": "x"}}`, 1),
-		"5 MB of JARs":                       names(`{"a": {"ballast": "`+strings.Repeat("x", 4<<20)+`"}}`, 1),
-		"at most 500":                        names(`{}`, span.MostBlobs+1),
-		"file of -1 bytes":                   func(s *span.Share) { s.Files[span.JarFile].Size = -1 },
-		"which grants it 3":                  func(s *span.Share) { s.Files[span.JarFile].Size = 1 << 30 },
-		"not as announced":                   func(s *span.Share) { s.Files[span.CodeFile].Size++ },
+		"names 1 blobs, but its site part has 0": names(`{"secret": {}}`, 0),
+		"is not a plain file name":               names(`{"a": {"localname": "../../x"}}`, 1),
+		"Key not found":                          names(`{"../a": {"localname": "x"}}`, 1),
+		"5 MB of JARs":                           names(`{"a": {"ballast": "`+strings.Repeat("x", 4<<20)+`"}}`, 1),
+		"at most 500":                            names(`{}`, span.MostBlobs+1),
+		"file of -1 bytes":                       func(s *span.Share) { s.Files[span.JarFile].Size = -1 },
+		"which grants it 3":                      func(s *span.Share) { s.Files[span.JarFile].Size = 1 << 30 },
+		"not as announced":                       func(s *span.Share) { s.Files[span.CodeFile].Size++ },
 	} {
 		var share span.Share
 		must(t, json.Unmarshal(honest, &share))

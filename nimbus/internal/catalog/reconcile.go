@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Reconciling the blob store with the cluster state when this Nimbus becomes leader.
+
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+)
+
+// Reconcile compares the blob store with the cluster state when this Nimbus becomes leader. ids are the stored topologies.
+//
+// It deletes blobs only the first time. On a later takeover, a call may have stored a blob that it is about to register.
+func (bc *Catalog) Reconcile(ctx context.Context, ids []string) error {
+	reconcile := bc.reconcileAtStart
+	if bc.reconciled {
+		reconcile = bc.restore
+	}
+	if err := reconcile(ctx, ids); err != nil {
+		return err
+	}
+	bc.reconciled = true
+	return nil
+}
+
+// reconcileAtStart deletes the local blobs that the cluster state does not list, because their deletion or upload was interrupted.
+// If the cluster state has no blobs and no topologies at all, it is new or was lost, and nothing is deleted. Users' blobs are then
+// registered again, and topologies' blobs are kept until somebody deletes them.
+func (bc *Catalog) reconcileAtStart(ctx context.Context, ids []string) error {
+	announced, err := bc.Store.BlobKeys(ctx)
+	if err != nil {
+		return err
+	}
+	local := bc.Blobs.Keys()
+	fresh := len(announced) == 0 && len(ids) == 0
+	if fresh && len(local) > 0 {
+		bc.Log.Warn("the cluster state knows no blob and no topology, local blobs are kept", zap.Int("blobs", len(local)))
+	}
+	kept := map[string]bool{}
+	for _, key := range local {
+		if _, known := slices.BinarySearch(announced, key); known {
+			continue
+		}
+		id, ofTopology := model.TopologyOfKey(key)
+		switch {
+		case fresh && ofTopology:
+			kept[id] = true
+		case fresh:
+			if err := bc.Register(ctx, key); err != nil {
+				return err
+			}
+		case ofTopology && slices.Contains(ids, id):
+			bc.Log.Warn("a topology's blob is not listed in the cluster state; registering it", zap.String("blob", key))
+			if err := bc.Register(ctx, key); err != nil {
+				return err
+			}
+		default:
+			if err := bc.Blobs.Delete(key); err != nil && !errors.Is(err, blobstore.ErrNotFound) {
+				return fmt.Errorf("delete a blob that the cluster state does not know: %w", err)
+			}
+			bc.Log.Info("blob deleted that the cluster state does not know", zap.String("blob", key))
+		}
+	}
+	bc.Model.SetRetained(kept)
+	return bc.unregisterMissing(ctx, announced, ids)
+}
+
+// unregisterMissing unregisters the blobs of ended topologies that no longer exist locally.
+func (bc *Catalog) unregisterMissing(ctx context.Context, announced, ids []string) error {
+	for _, key := range announced {
+		if bc.Blobs.Has(key) {
+			continue
+		}
+		id, ofTopology := model.TopologyOfKey(key)
+		if !ofTopology || slices.Contains(ids, id) {
+			bc.Log.Error("a blob that the cluster state knows is missing", zap.String("blob", key))
+			continue
+		}
+		if err := bc.Store.RemoveBlob(ctx, key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restore handles a cluster state that was rebuilt or restored from a backup while this Nimbus ran. It registers the blobs that the
+// cluster state has lost, and protects those of lost topologies from the cleaner.
+func (bc *Catalog) restore(ctx context.Context, ids []string) error {
+	announced, err := bc.Store.BlobKeys(ctx)
+	if err != nil {
+		return err
+	}
+	for _, key := range bc.Blobs.Keys() {
+		if _, known := slices.BinarySearch(announced, key); known {
+			continue
+		}
+		if id, ofTopology := model.TopologyOfKey(key); ofTopology && !slices.Contains(ids, id) {
+			if bc.Model.ByID(id) != nil {
+				bc.Log.Error("the cluster state has lost a topology; keeping its blob", zap.String("topology_id", id), zap.String("blob", key))
+				bc.Model.Retain(id)
+			}
+			continue
+		}
+		if err := bc.Register(ctx, key); err != nil {
+			return err
+		}
+	}
+	return nil
+}

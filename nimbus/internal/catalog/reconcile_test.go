@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package catalog_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/catalog"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/parttest"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+func TestUnlistedBlobsAreDeletedOnlyAtAStartWithAnIntactClusterState(t *testing.T) {
+	t.Parallel()
+	const jar = "old-1-1-stormjar.jar"
+	for name, c := range map[string]struct {
+		listed, left, registered []string
+		retained                 bool
+	}{
+		"Intact": {listed: []string{"data"}, left: []string{"data", "later"}, registered: []string{"data", "later"}},
+		"Lost":   {left: []string{"data", "later", jar}, registered: []string{"data", "later"}, retained: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			state, blobs := parttest.ZooKeeper(t)(), blobstore.New(t.TempDir(), zap.NewNop())
+			parttest.Must(t, blobs.Load())
+			put := func(key string) {
+				meta := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{}}
+				parttest.Must(t, blobs.Put(t.Context(), blobstore.Content{Key: key, Meta: meta, Data: []byte(key)}))
+			}
+			put("data")
+			put(jar)
+			bc := catalog.New(catalog.Config{})
+			bc.Deps = catalog.Deps{
+				Model: model.New(""), Store: state, Blobs: blobs, Log: zap.NewNop(),
+				Self: func() cluster.NimbusID { return cluster.NimbusID{Host: "host", Port: 1} },
+			}
+			for _, key := range c.listed {
+				parttest.Must(t, bc.Register(t.Context(), key))
+			}
+			parttest.Must(t, bc.Reconcile(t.Context(), nil))
+			put("later")
+			parttest.Must(t, bc.Reconcile(t.Context(), nil))
+			registered, err := state.BlobKeys(t.Context())
+			parttest.Must(t, err)
+			if diff := cmp.Diff([][]string{c.left, c.registered}, [][]string{slices.Sorted(slices.Values(blobs.Keys())), registered}); diff != "" {
+				t.Errorf("stored and registered blobs (-want +got):\n%s", diff)
+			}
+			if got := bc.Model.IsRetained("old-1-1"); got != c.retained {
+				t.Errorf("the unknown topology is protected from the cleaner: %v", got)
+			}
+		})
+	}
+}

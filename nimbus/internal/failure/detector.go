@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Detector: its settings, its collaborators and its state.
+
+package failure
+
+import (
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+)
+
+// Config holds the settings of a Detector. The fields of nimbus.Config describe them.
+type Config struct {
+	Detection       time.Duration
+	LaunchTimeout   time.Duration
+	RecoveryTimeout time.Duration
+	TaskTimeout     time.Duration
+}
+
+// Deps holds the collaborators of a Detector. They must be set before any method is called.
+type Deps struct {
+	Model       *model.Model
+	Events      Events
+	Leader      Leader
+	Replication Replication
+	Scheduling  Scheduling
+	Log         *zap.Logger
+	Now         func() time.Time
+}
+
+// Events is the event log.
+type Events interface {
+	Add(event cluster.Event)
+}
+
+// Leader is what this package needs from package election.
+type Leader interface {
+	Ready() bool
+}
+
+// Replication is what this package needs from package replication.
+type Replication interface {
+	NoteUnregistered(id string)
+}
+
+// Scheduling is what this package needs from package scheduling.
+type Scheduling interface {
+	Schedule()
+}
+
+// Detector records heartbeats and decides which supervisors and executors have failed. It is safe for concurrent use, except that
+// only the scheduling loop may call StartPolling, Poll and Verdict.
+type Detector struct {
+	Deps
+	cfg Config
+
+	*heartbeats
+	// suspects passes supervisors from Poll to Run, which probes them.
+	suspects chan map[string]bool
+	// lastPoll reveals a pause of this process. Only the scheduling loop's goroutine uses it.
+	lastPoll time.Time
+}
+
+// New returns a Detector that counts silence from now on. It starts nothing.
+func New(cfg Config, now time.Time) *Detector {
+	return &Detector{cfg: cfg, heartbeats: newHeartbeats(now), suspects: make(chan map[string]bool)}
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The record of heartbeats. All ages use the monotonic clock, so setting the wall clock cannot make anything look dead.
+
+package failure
+
+import (
+	"sync"
+	"time"
+
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// beat is the last sign of life of one executor.
+type beat struct {
+	// reported is the worker's own time stamp: a beat counts only if it changed.
+	reported int32
+	// seen is when it last changed, by our clock.
+	seen time.Time
+	// answered is when its worker last took a connection.
+	answered time.Time
+}
+
+// heartbeats remembers the heartbeats of executors and supervisors. It is safe for concurrent use.
+type heartbeats struct {
+	// mu guards all fields. No other lock is taken while it is held.
+	mu sync.Mutex
+	// beats and deaths are indexed by topology id.
+	beats  map[string]map[storm.ExecutorID]beat
+	deaths map[string]map[model.Slot]model.WorkerDeaths
+	// supervisors holds each supervisor's last heartbeat since the takeover.
+	supervisors map[string]time.Time
+	// reached holds when a witness last reached each supervisor.
+	reached map[string]time.Time
+	// started is the time of the takeover, from which the start-up grace is measured.
+	started time.Time
+	// since is the earliest time from which silence counts. A takeover or a pause of this process advances it.
+	since time.Time
+}
+
+func newHeartbeats(now time.Time) *heartbeats {
+	return &heartbeats{
+		beats:       map[string]map[storm.ExecutorID]beat{},
+		deaths:      map[string]map[model.Slot]model.WorkerDeaths{},
+		supervisors: map[string]time.Time{},
+		reached:     map[string]time.Time{},
+		started:     now,
+		since:       now,
+	}
+}
+
+// Reset forgets all heartbeats and reports. It is called when this Nimbus becomes the leader.
+func (l *heartbeats) Reset(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.beats)
+	clear(l.deaths)
+	clear(l.supervisors)
+	clear(l.reached)
+	l.started, l.since = now, now
+}
+
+// restartSilences counts all silences from now. It is called after this process was paused and could not receive heartbeats.
+func (l *heartbeats) restartSilences(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.since = now
+}
+
+// workerBeat records the heartbeat of one worker.
+func (l *heartbeats) workerBeat(hb *storm.SupervisorWorkerHeartbeat, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.addBeat(hb, now)
+}
+
+func (l *heartbeats) addBeat(hb *storm.SupervisorWorkerHeartbeat, now time.Time) {
+	topology := l.beats[hb.StormID]
+	if topology == nil {
+		topology = make(map[storm.ExecutorID]beat, len(hb.Executors))
+		l.beats[hb.StormID] = topology
+	}
+	for _, e := range hb.Executors {
+		if e == nil {
+			continue
+		}
+		id := storm.ExecutorID{int64(e.TaskStart), int64(e.TaskEnd)}
+		old, known := topology[id]
+		if !known || old.reported != hb.TimeSecs {
+			topology[id] = beat{reported: hb.TimeSecs, seen: now, answered: old.answered}
+		}
+	}
+}
+
+// supervisorBeat records the heartbeats of a supervisor and its workers, which the caller has validated. It returns the preceding
+// silence, and whether this is the supervisor's first heartbeat since the takeover.
+func (l *heartbeats) supervisorBeat(hbs *storm.SupervisorWorkerHeartbeats, now time.Time) (silence time.Duration, first bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if hbs.SupervisorID != "" {
+		last, heard := l.supervisors[hbs.SupervisorID]
+		silence, first = now.Sub(model.Later(last, l.since)), !heard
+		l.supervisors[hbs.SupervisorID] = now
+	}
+	for _, hb := range hbs.WorkerHeartbeats {
+		if hb != nil {
+			l.addBeat(hb, now)
+		}
+	}
+	return silence, first
+}
+
+// Deregistered records that a supervisor's registration has disappeared. If it never sent a heartbeat, its silence starts now.
+func (l *heartbeats) Deregistered(node string, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, heard := l.supervisors[node]; !heard {
+		l.supervisors[node] = now
+	}
+}
+
+// ForgetTopology drops the heartbeats and death reports of a topology.
+func (l *heartbeats) ForgetTopology(id string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.beats, id)
+	delete(l.deaths, id)
+}
+
+// ForgetSupervisors drops the heartbeats of the supervisors for which keep returns false.
+func (l *heartbeats) ForgetSupervisors(keep func(node string) bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for node := range l.supervisors {
+		if !keep(node) {
+			delete(l.supervisors, node)
+			delete(l.reached, node)
+		}
+	}
+}
+
+// executorSilence implements silences.
+func (l *heartbeats) executorSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return now.Sub(model.Later(l.beats[topology][id].seen, l.since))
+}
+
+// SupervisorSilence returns the time since a supervisor's last heartbeat, and whether it has sent one since the takeover.
+func (l *heartbeats) SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	last, reported := l.supervisors[node]
+	return now.Sub(model.Later(last, l.since)), reported
+}
+
+// PeerSilence returns the time since a witness last reached a supervisor.
+func (l *heartbeats) PeerSilence(node string, now time.Time) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return now.Sub(model.Later(l.reached[node], l.since))
+}
+
+// reachedByPeer records that a witness has reached a supervisor.
+func (l *heartbeats) reachedByPeer(node string, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.reached[node] = now
+}
+
+// leading implements silences.
+func (l *heartbeats) leading(now time.Time) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return now.Sub(l.started)
+}
+
+// HeardSince reports whether an executor has sent a heartbeat after the given moment.
+func (l *heartbeats) HeardSince(topology string, id storm.ExecutorID, moment time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.beats[topology][id].seen.After(moment)
+}
+
+// WorkerSilence returns the time since an executor's worker last sent a heartbeat or accepted a probe.
+func (l *heartbeats) WorkerSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	b := l.beats[topology][id]
+	return now.Sub(model.Later(model.Later(b.seen, b.answered), l.since))
+}
+
+// answered records that the worker of these executors accepted a connection. The kernel also accepts connections for a frozen
+// process, so this counts only within limit of the last heartbeat.
+func (l *heartbeats) answered(topology string, ids []storm.ExecutorID, limit time.Duration, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	beats := l.beats[topology]
+	if beats == nil {
+		beats = map[storm.ExecutorID]beat{}
+		l.beats[topology] = beats
+	}
+	for _, id := range ids {
+		b := beats[id]
+		if now.Sub(model.Later(b.seen, l.since)) < limit {
+			b.answered = now
+			beats[id] = b
+		}
+	}
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Validating the heartbeats that supervisors and workers send.
+
+package failure
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// SupervisorHeartbeat records a supervisor's heartbeat and those of its workers.
+func (fd *Detector) SupervisorHeartbeat(beats *storm.SupervisorWorkerHeartbeats) {
+	own := *beats
+	own.WorkerHeartbeats = nil
+	for _, hb := range beats.WorkerHeartbeats {
+		if hb == nil {
+			continue
+		}
+		if kept := fd.ownExecutors(hb, beats.SupervisorID); kept != nil {
+			own.WorkerHeartbeats = append(own.WorkerHeartbeats, kept)
+		}
+	}
+	if !fd.knowsSupervisor(beats.SupervisorID) {
+		fd.Replication.NoteUnregistered(beats.SupervisorID)
+		own.SupervisorID = "" // Unknown ids are not stored, so that a client cannot fill memory with them.
+	}
+	switch silence, first := fd.supervisorBeat(&own, fd.Now()); {
+	case own.SupervisorID == "":
+	case first:
+		fd.Scheduling.Schedule()
+	case silence >= fd.cfg.Detection:
+		fd.supervisorReturned(own.SupervisorID, silence)
+	}
+}
+
+// WorkerHeartbeat records a heartbeat that a worker sent directly to Nimbus.
+func (fd *Detector) WorkerHeartbeat(hb *storm.SupervisorWorkerHeartbeat) {
+	if kept := fd.ownExecutors(hb, ""); kept != nil {
+		fd.workerBeat(kept, fd.Now())
+	}
+}
+
+// knowsSupervisor reports whether a supervisor is registered or has an assignment.
+func (fd *Detector) knowsSupervisor(id string) bool {
+	if id == "" || fd.Model.Supervisors()[id] != nil {
+		return id != ""
+	}
+	for _, t := range fd.Model.All() {
+		if t.Assignment != nil && t.Assignment.NodeHost[id] != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// supervisorReturned gives the executors of a supervisor that has returned a new launch grace, and requests a scheduling pass.
+func (fd *Detector) supervisorReturned(node string, silence time.Duration) {
+	now := fd.Now()
+	fd.Events.Add(cluster.Event{
+		Kind: cluster.SupervisorBack, Supervisor: node, Host: fd.Model.HostOf(node), Why: fmt.Sprintf("it was silent for %v", silence.Round(100*time.Millisecond)),
+	})
+	for _, t := range fd.Model.All() {
+		if t.Assignment == nil || t.Assignment.NodeHost[node] == "" {
+			continue
+		}
+		fd.Model.Update(t.ID, func(t model.Topology) model.Topology {
+			t.PlacedAt = placedAgain(&t, node, now)
+			return t
+		})
+	}
+	fd.Scheduling.Schedule()
+}
+
+// placedAgain returns the topology's placement times, with those on one supervisor set to now.
+func placedAgain(t *model.Topology, node string, now time.Time) map[storm.ExecutorID]time.Time {
+	placed := maps.Clone(t.PlacedAt)
+	for id, info := range t.Assignment.ExecutorNodePort {
+		if info.Node == node {
+			placed[id] = now
+		}
+	}
+	return placed
+}
+
+// ownExecutors returns a heartbeat with only the executors that are assigned to node, or to any supervisor if node is "". It returns
+// nil if none remain. A sender thus cannot keep another supervisor's executors alive, or fill memory with invented ones.
+func (fd *Detector) ownExecutors(hb *storm.SupervisorWorkerHeartbeat, node string) *storm.SupervisorWorkerHeartbeat {
+	t := fd.Model.ByID(hb.StormID)
+	if t == nil || t.Assignment == nil {
+		return nil
+	}
+	out := *hb
+	out.Executors = nil
+	for _, e := range hb.Executors {
+		if e == nil {
+			continue
+		}
+		slot := t.Assignment.ExecutorNodePort[storm.ExecutorID{int64(e.TaskStart), int64(e.TaskEnd)}]
+		if slot != nil && (node == "" || slot.Node == node || strings.HasPrefix(slot.Node, node+numaMark)) {
+			out.Executors = append(out.Executors, e)
+		}
+	}
+	if out.Executors == nil {
+		return nil
+	}
+	return &out
+}
+
+// numaMark follows the supervisor's id in the id of one of its NUMA zones.
+const numaMark = "-numa-"

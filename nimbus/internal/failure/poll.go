@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The polls that the scheduling loop makes.
+
+package failure
+
+import (
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/nimbus/internal/model"
+)
+
+// pollsPerDetection is how often the failure detector runs within one detection timeout.
+const pollsPerDetection = 20
+
+// PollInterval returns the interval at which Poll must be called.
+func (fd *Detector) PollInterval() time.Duration {
+	return max(fd.cfg.Detection/pollsPerDetection, time.Millisecond)
+}
+
+// StartPolling marks the start of the regular calls of Poll, from which a pause of this process is measured.
+func (fd *Detector) StartPolling() { fd.lastPoll = fd.Now() }
+
+// Poll returns the current verdict and has its suspects probed. ok is false while this Nimbus is not the leader. It must be
+// called at every PollInterval, because a late call is taken for a pause of this process.
+func (fd *Detector) Poll() (j model.Verdict, ok bool) {
+	now := fd.Now()
+	fd.compensatePause(now)
+	fd.lastPoll = now
+	if !fd.Leader.Ready() {
+		return model.Verdict{}, false
+	}
+	j = fd.Verdict(now)
+	fd.suspect(j.Suspects)
+	return j, true
+}
+
+// Verdict decides which supervisors and executors have failed at the given time.
+func (fd *Detector) Verdict(now time.Time) model.Verdict {
+	fd.compensatePause(now) // After a pause, a pass may run before the next poll.
+	supervisors := fd.Model.Supervisors()
+	present := func(node string) bool { return supervisors[node] != nil }
+	l := timeouts{detection: fd.cfg.Detection, task: fd.cfg.TaskTimeout, launch: fd.cfg.LaunchTimeout, recovery: fd.cfg.RecoveryTimeout}
+	return detect(fd.Model.All(), present, fd.heartbeats, l, now)
+}
+
+// compensatePause restarts all silences if a poll is overdue, because this process was then paused and may have missed heartbeats.
+func (fd *Detector) compensatePause(now time.Time) {
+	if late := now.Sub(fd.lastPoll); late > fd.PollInterval()+fd.cfg.Detection/2 {
+		fd.Log.Warn("this process was paused; restarting all heartbeat timeouts", zap.Duration("for", late))
+		fd.restartSilences(now)
+		fd.lastPoll = now
+	}
+}
+
+// AcceptsWork reports whether a supervisor may get new executors, which a silent one may not. Its current executors are assessed
+// separately.
+func (fd *Detector) AcceptsWork(node string, now time.Time) bool {
+	silence, reported := fd.SupervisorSilence(node, now)
+	return !reported || silence < fd.cfg.Detection
+}

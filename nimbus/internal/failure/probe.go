@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Probing a suspect supervisor before it is declared lost. A worker whose supervisor has died sends heartbeats directly to Nimbus,
+// but only after trying its supervisor for ten seconds or more, which exceeds the detection timeout. Its port answers at once.
+
+package failure
+
+import (
+	"context"
+	"maps"
+	"net"
+	"slices"
+	"strconv"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/thrift/witness"
+)
+
+// probers is the number of probes that run at once.
+const probers = 64
+
+// worker is the address of a worker and the executors that it runs.
+type worker struct {
+	topology  string
+	addr      string
+	executors []storm.ExecutorID
+}
+
+// suspect hands suspects to Run, unless a probe is already in progress.
+func (fd *Detector) suspect(nodes map[string]bool) {
+	if len(nodes) == 0 {
+		return
+	}
+	select {
+	case fd.suspects <- nodes:
+	default:
+	}
+}
+
+// Run probes the suspects that Poll finds, until ctx ends.
+func (fd *Detector) Run(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case nodes := <-fd.suspects:
+			fd.probe(ctx, nodes)
+		}
+	}
+}
+
+// probe connects to the workers of the suspects and asks witnesses about them, and records every sign of life. It ends before the
+// suspects' detection timeout does.
+func (fd *Detector) probe(ctx context.Context, suspects map[string]bool) {
+	limit := probeAhead(fd.cfg.Detection) * 3 / 4
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var group errgroup.Group
+	group.SetLimit(probers)
+	for _, w := range workersOn(fd.Model.All(), suspects) {
+		group.Go(func() error {
+			conn, err := (&net.Dialer{Timeout: limit}).DialContext(ctx, "tcp", w.addr)
+			if err != nil {
+				return nil //nolint:nilerr // A refused connection only means no sign of life.
+			}
+			_ = conn.Close() // Nothing was sent.
+			fd.answered(w.topology, w.executors, fd.cfg.TaskTimeout, fd.Now())
+			fd.Log.Debug("a worker of a suspect supervisor is alive", zap.String("topology_id", w.topology), zap.String("address", w.addr))
+			return nil
+		})
+	}
+	for _, w := range witnesses(slices.Collect(maps.Keys(fd.Model.Supervisors())), suspects, fd.heartbeats, fd.Now()) {
+		addr, info := fd.Model.SupervisorAddr(w)
+		if info == nil {
+			continue
+		}
+		for node := range suspects {
+			group.Go(func() error {
+				lives, err := witness.Ask(ctx, addr, node)
+				if lives {
+					fd.reachedByPeer(node, fd.Now())
+				}
+				fd.Log.Debug("asked a witness about a suspect supervisor",
+					zap.String("node", node), zap.String("asked", w), zap.Bool("lives", lives), zap.Error(err))
+				return nil
+			})
+		}
+	}
+	_ = group.Wait() // no goroutine of it returns an error
+}
+
+// workersOn lists the workers that assignments put on the given supervisors.
+func workersOn(topologies []*model.Topology, nodes map[string]bool) []worker {
+	var out []worker
+	for _, t := range topologies {
+		if t.Assignment == nil {
+			continue
+		}
+		for slot, executors := range model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment)) {
+			if host := t.Assignment.NodeHost[slot.Node]; nodes[slot.Node] && host != "" {
+				out = append(out, worker{topology: t.ID, addr: net.JoinHostPort(host, strconv.FormatInt(slot.Port, 10)), executors: executors})
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The inputs of a view: statistics, heartbeats, errors, the gateway's report, stragglers and keyed states.
+
+package health
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/gist"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/nimbus/rates"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/nimbus/straggler"
+	"github.com/gust-stream/gust/thrift/monitor"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/topology/engine"
+)
+
+const (
+	// faultsAge is how long errors are not read again while there are no new statistics.
+	faultsAge = 5 * time.Second
+	// maxFaultText and longestHost bound the text and the host of an error in a flow, in characters.
+	maxFaultText, maxFaultHost = 1000, 255
+	// lostKept is how long a lost supervisor without executors is shown as a problem.
+	lostKept = time.Hour
+)
+
+// clusterInputs holds the inputs that a view reads once for all topologies. lost is indexed by supervisor, and the other maps by
+// topology id.
+type clusterInputs struct {
+	problems.Site
+	lost       map[string]bool
+	borders    map[string][]problems.Border
+	stragglers map[string][]problems.Straggler
+}
+
+func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.Topology) (*clusterInputs, error) {
+	s := &clusterInputs{lost: map[string]bool{}, borders: map[string][]problems.Border{}, stragglers: map[string][]problems.Straggler{}}
+	s.Now, s.Supervisors = hm.Now(), len(hm.Model.Supervisors())
+	s.Idle = hm.Replication.IdleConflicts()
+	hm.findLost(s, model.UsedPorts(topologies))
+	s.Full = hm.shortagesAt(s.Now)
+	found, err := hm.Store.Stragglers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range found {
+		if e := &found[i]; e.Straggler != nil {
+			cause := straggler.Cause(e.Straggler.Cause)
+			s.stragglers[e.Topology] = append(s.stragglers[e.Topology], problems.Straggler{
+				Where: monitor.Where{
+					Component: e.Straggler.Component, Task: e.Straggler.FirstTask,
+					Supervisor: e.Supervisor, Host: e.Host, Port: int32(e.Straggler.Port),
+				},
+				Since: time.UnixMilli(e.Time), Skew: cause == straggler.MoreTuples, Machine: cause == straggler.SlowMachine, Why: e.Why,
+			})
+		}
+	}
+	if hm.cfg.Site.Name == "" {
+		return s, nil
+	}
+	report, err := hm.Sites.Report(ctx)
+	if err != nil && !apierr.Damaged(ctx, err) {
+		return nil, err
+	}
+	s.takeReport(&report, len(hm.cfg.Site.Peers) > 0)
+	return s, nil
+}
+
+func (s *clusterInputs) takeReport(report *sitestore.Report, hasPeers bool) {
+	if report.Stale {
+		if report.Site != "" && hasPeers {
+			s.GatewaySilent = time.UnixMilli(report.Time)
+		}
+		return
+	}
+	for i := range report.Peers {
+		if p := &report.Peers[i]; !p.Up {
+			s.Away = append(s.Away, problems.Away{Site: p.Name, Why: p.Why, Since: time.UnixMilli(p.Since)})
+		}
+	}
+	for _, f := range report.Flows {
+		b := problems.Border{Site: f.Site, Why: f.Why, Blocked: f.Blocked, Waiting: f.Waiting, GivenUp: f.Abandoned}
+		for _, shed := range f.Shed {
+			b.GivenUp += shed
+		}
+		s.borders[f.Topology] = append(s.borders[f.Topology], b)
+	}
+}
+
+// SupervisorLost records that a supervisor is lost, unless that is already known.
+func (hm *Monitor) SupervisorLost(id, host string, since time.Time) {
+	hm.lost.LoadOrStore(id, problems.Lost{ID: id, Host: host, Since: since})
+}
+
+// findLost lists the lost supervisors that have not sent a heartbeat since. The failure detector ignores supervisors without
+// executors, so those are detected here.
+func (hm *Monitor) findLost(s *clusterInputs, used map[string]map[int64]bool) {
+	for id, info := range hm.Model.Supervisors() {
+		if silence, reported := hm.Detector.SupervisorSilence(id, s.Now); reported && silence >= hm.deadAfter() && len(used[id]) == 0 {
+			hm.SupervisorLost(id, info.Hostname, s.Now.Add(-silence))
+		}
+	}
+	for id, value := range hm.lost.Range {
+		lost, _ := value.(problems.Lost)
+		lost.Slots = len(used[lost.ID])
+		silence, reported := hm.Detector.SupervisorSilence(lost.ID, s.Now)
+		if reported && silence < hm.cfg.Detection || lost.Slots == 0 && s.Now.Sub(lost.Since) > lostKept {
+			hm.lost.Delete(id)
+			continue
+		}
+		s.lost[lost.ID] = true
+		s.Lost = append(s.Lost, lost)
+	}
+}
+
+// deadAfter returns the silence after which a problem is shown. It is twice the detection timeout, so that the failure detector acts
+// first.
+func (hm *Monitor) deadAfter() time.Duration { return 2 * hm.cfg.Detection }
+
+// inspect updates the tracked data of a topology, and returns its flow together with the inputs of package problems.
+func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, around *clusterInputs) (problems.Topology, error) {
+	if k.of != t {
+		k.of = t
+		k.mark.Status++
+	}
+	facts := problems.Topology{
+		Unplaced: len(t.Unplaced), Verdict: t.Status,
+		TimeoutSecs: t.Code.Conf.Int(config.TopologyMessageTimeoutSecs, hm.cfg.Conf.Int(config.TopologyMessageTimeoutSecs, 0)),
+		Stragglers:  around.stragglers[t.ID], Borders: around.borders[t.ID], States: hm.Replication.DegradedStates(t),
+	}
+	facts.Flow = hm.graphOf(t)
+	if !t.Readable() {
+		facts.Broken = t.Broken.Error()
+		return facts, nil
+	}
+	facts.Unsupported = t.Code.Unsupported()
+	now, err := hm.Statistics.AllSites(ctx, t)
+	if err != nil {
+		return facts, err
+	}
+	k.meter.Every = time.Duration(t.Code.Conf.Int(config.ExecutorMetricsFrequencySecs, 0)) * time.Second
+	news := k.meter.Read(now.Topology, around.Now)
+	if news {
+		k.mark.Stats++
+	}
+	if news || around.Now.Sub(k.faultsRead) >= faultsAge {
+		faults, err := hm.Statistics.Errors(ctx, t, now, storm.NumErrorsChoice_ONE)
+		if err != nil {
+			return facts, err
+		}
+		k.faults, k.faultsRead = quoted(faults), around.Now
+	}
+	for i := range facts.Flow.Components {
+		facts.Flow.Components[i].Error = k.faults[facts.Flow.Components[i].ID]
+	}
+	known := rates.Facts{
+		Now: around.Now, Blocked: map[string]bool{},
+		Limits: func(id string) rates.Limits { return componentLimits(t.Code, id) },
+		Shell:  func(id string) bool { return k.isShell(t.Code, id) },
+	}
+	if t.MultiSite != nil {
+		known.Site = t.MultiSite.Here
+	}
+	for _, b := range facts.Borders {
+		known.Blocked[b.Site] = b.Blocked
+	}
+	facts.Workers, known.Down = hm.workersOf(t, now.Local, &k.meter, around)
+	for _, w := range now.Workers {
+		if w.Site != "" && around.unreachable(w.Site) {
+			known.Down[w] = true
+		}
+	}
+	for _, c := range k.meter.Crashes(known) {
+		facts.Crashes = append(facts.Crashes, problems.Crash{
+			Component: c.Component, Host: c.Worker.Host, Port: c.Worker.Port, Restarts: c.Restarts, Why: c.Why,
+		})
+	}
+	facts.Cramped = strings.Contains(t.SchedulerStatus, "no free slot")
+	k.meter.Fill(facts.Flow, known)
+	return facts, nil
+}
+
+// unreachable reports whether no current statistics arrive from another site.
+func (s *clusterInputs) unreachable(site string) bool {
+	return !s.GatewaySilent.IsZero() || slices.ContainsFunc(s.Away, func(a problems.Away) bool { return a.Site == site })
+}
+
+// isShell reports whether a bolt runs in a child process. Finding out means reading a Java object, so the answer is kept.
+func (k *tracked) isShell(c *model.Code, id string) bool {
+	shell, known := k.shells[id]
+	if bolt := c.User.Bolts[id]; !known && bolt != nil {
+		_, err := engine.ReadChild(bolt.BoltObject)
+		shell = err == nil
+		k.shells[id] = shell
+	}
+	return shell
+}
+
+// workerDeadAfter is deadAfter for a worker, which may be set to send heartbeats less often than each second. It may miss one of those.
+func (hm *Monitor) workerDeadAfter(t *model.Topology, supervisor *storm.SupervisorInfo) time.Duration {
+	period := max(cluster.WorkerBeatPeriod(supervisor), time.Duration(t.Code.Conf.Int(config.WorkerHeartbeatFrequencySecs, 1))*time.Second, time.Second)
+	return hm.deadAfter() + 2*(period-time.Second)
+}
+
+// componentLimits returns the queue and pending limits of a component. The saved conf already includes Nimbus's own.
+func componentLimits(c *model.Code, component string) rates.Limits {
+	own := topology.ComponentConf(c.User, component)
+	limit := func(key string) int64 { return own.Int(key, c.Conf.Int(key, 0)) }
+	return rates.Limits{Pending: limit(config.TopologyMaxSpoutPending), Queue: limit(config.TopologyExecutorReceiveBufferSize)}
+}
+
+// quoted returns each component's first error, with the text and the host truncated, because workers can write anything into both.
+func quoted(all map[string][]*storm.ErrorInfo) map[string]*monitor.Fault {
+	faults := map[string]*monitor.Fault{}
+	for component, list := range all {
+		if len(list) > 0 {
+			e := list[0]
+			faults[component] = &monitor.Fault{
+				Time: int64(e.ErrorTimeSecs) * 1000, Port: e.GetPort(),
+				Host: fmt.Sprintf("%.*s", maxFaultHost, e.GetHost()), Text: shortened(e.Error),
+			}
+		}
+	}
+	return faults
+}
+
+// shortened cuts a long error. A trace has its cause at the end, so its gist takes the place of its first line.
+func shortened(text string) string {
+	if cut := fmt.Sprintf("%.*s", maxFaultText, text); cut == text {
+		return text
+	}
+	_, rest, _ := strings.Cut(strings.TrimSpace(text), "\n")
+	return fmt.Sprintf("%.*s", maxFaultText, gist.Of(text)+"\n"+rest)
+}
+
+// graphOf returns a topology's flow without statistics.
+func (hm *Monitor) graphOf(t *model.Topology) *monitor.Flow {
+	f := rates.Graph(t.Code.User)
+	f.Topology, f.Problems = monitor.Topology{ID: t.ID, Name: t.Name(), Status: t.Base.Status.String(), Uptime: t.Uptime(hm.Now())}, []monitor.Problem{}
+	sizes := model.ComponentSizes(t)
+	for i := range f.Components {
+		if c := &f.Components[i]; sizes[c.ID] != nil {
+			c.Executors, c.Tasks = int(sizes[c.ID].Executors), int(sizes[c.ID].Tasks)
+		}
+	}
+	return &f
+}
+
+// workersOf describes this site's workers of a topology, and finds those that are down. Each worker is represented by the executor
+// that has been on its slot longest.
+func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, meter *rates.Meter, around *clusterInputs) (list []problems.Worker, down map[*stats.Worker]bool) {
+	eldest, down := map[*stats.Worker]storm.ExecutorID{}, map[*stats.Worker]bool{}
+	for _, e := range own.Executors {
+		id := storm.ExecutorID{int64(e.First), int64(e.Last)}
+		if other, ok := eldest[e.Worker]; !ok || t.PlacedAt[id].Before(t.PlacedAt[other]) {
+			eldest[e.Worker] = id
+		}
+	}
+	supervisors := hm.Model.Supervisors()
+	for w, id := range eldest {
+		placed, silence := t.PlacedAt[id], hm.Detector.WorkerSilence(t.ID, id, around.Now)
+		p := problems.Worker{
+			Supervisor: w.Supervisor, Host: w.Host, Port: w.Port, Placed: placed, Silence: silence,
+			Dead:    silence >= hm.workerDeadAfter(t, supervisors[w.Supervisor]),
+			Started: hm.Detector.HeardSince(t.ID, id, placed), Lost: around.lost[w.Supervisor], Restarts: meter.Restarts(w, placed, around.Now),
+		}
+		// Uptimes miss a worker that dies before it writes statistics, but Storm's supervisors and new ones provide nothing better.
+		told := hm.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, around.Now)
+		p.Obstacle = told.Obstacle
+		if len(told.Times) >= len(p.Restarts) {
+			p.Restarts, p.LastDeath = told.Times, told.Why
+		}
+		seen, current := meter.Told(w, around.Now)
+		if !current {
+			p.Mute = model.Later(seen, placed)
+		}
+		replaced := len(told.Times) > 0 && told.Times[len(told.Times)-1].After(seen) // the statistics are those of a dead process
+		list = append(list, p)
+		down[w] = replaced || p.Dead && (p.Started || placed.Before(hm.started))
+	}
+	return list, down
+}

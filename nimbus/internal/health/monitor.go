@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Monitor: its settings, its collaborators and its state.
+
+package health
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// Config holds the settings of a Monitor. The fields of nimbus.Config describe them.
+type Config struct {
+	Conf         config.Conf
+	Detection    time.Duration
+	HistoryEvery time.Duration
+	Site         sites.Config
+}
+
+// Deps holds the collaborators of a Monitor. They must be set before any method is called.
+type Deps struct {
+	Model       *model.Model
+	Store       Store
+	Detector    Detector
+	Events      Events
+	Leader      Leader
+	Replication Replication
+	Sites       Sites
+	Statistics  Statistics
+	Log         *zap.Logger
+	Now         func() time.Time
+}
+
+// Store is the part of the cluster state that this package uses.
+type Store interface {
+	Stragglers(ctx context.Context) ([]cluster.Event, error)
+}
+
+// Detector is what this package needs from package failure.
+type Detector interface {
+	DeathsOf(topology string, slot model.Slot, now time.Time) model.WorkerDeaths
+	HeardSince(topology string, id storm.ExecutorID, moment time.Time) bool
+	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
+	WorkerSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration
+}
+
+// Events is the event log.
+type Events interface {
+	Add(event cluster.Event)
+	Written() uint64
+}
+
+// Leader is what this package needs from package election.
+type Leader interface {
+	AssertLeader() error
+	Ready() bool
+}
+
+// Replication is what this package needs from package replication.
+type Replication interface {
+	DegradedStates(t *model.Topology) []problems.State
+	IdleConflicts() map[string][]problems.State
+}
+
+// Sites is the part of the sites' znodes that this package uses.
+type Sites interface {
+	Report(ctx context.Context) (sitestore.Report, error)
+}
+
+// Statistics is what this package needs from package statistics.
+type Statistics interface {
+	AllSites(ctx context.Context, t *model.Topology) (*model.CombinedStats, error)
+	Errors(ctx context.Context, t *model.Topology, now *model.CombinedStats, choice storm.NumErrorsChoice) (map[string][]*storm.ErrorInfo, error)
+}
+
+// Monitor computes the rates, history and problems of all topologies. It is safe for concurrent use.
+type Monitor struct {
+	Deps
+	cfg Config
+
+	// started is when this Nimbus started.
+	started time.Time
+
+	// busy is a lock whose wait can be cancelled; see lock. It guards the next four fields, and is taken before all other locks.
+	busy chan struct{}
+	// view is the latest view, or nil.
+	view *view
+	// topologies holds what is carried from one view to the next, by topology id.
+	topologies map[string]*tracked
+	problems   problems.Watch
+	// recorded holds, by key, when each problem that has caused an event was last seen.
+	recorded map[string]time.Time
+
+	// lost maps the id of each lost supervisor to a problems.Lost.
+	lost sync.Map
+	// shortages maps the id of each supervisor without room for keyed state to a shortage.
+	shortages sync.Map
+}
+
+// New returns a Monitor for a Nimbus that started at the given time. It starts nothing.
+func New(cfg Config, started time.Time) *Monitor {
+	return &Monitor{cfg: cfg, started: started, busy: make(chan struct{}, 1), topologies: map[string]*tracked{}}
+}

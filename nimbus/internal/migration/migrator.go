@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Migrator: its settings, its collaborators and its state.
+
+package migration
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// Config holds the settings of a Migrator. The fields of nimbus.Config describe them.
+type Config struct {
+	StragglersEvery time.Duration
+}
+
+// Deps holds the collaborators of a Migrator. They must be set before any method is called.
+type Deps struct {
+	Model       *model.Model
+	Store       Store
+	Detector    Detector
+	Events      Events
+	Leader      Leader
+	Replication Replication
+	Scheduling  Scheduling
+	Statistics  Statistics
+	Log         *zap.Logger
+	Now         func() time.Time
+
+	// Find returns the topology with the name that an operator gave. It fails if this Nimbus is not the leader.
+	Find func(name string) (*model.Topology, error)
+}
+
+// Store is the part of the cluster state that this package uses.
+type Store interface {
+	Announce(ctx context.Context, a cluster.Announcement) error
+	Announcement(ctx context.Context) (cluster.Announcement, error)
+	MoveAnswer(ctx context.Context) (cluster.MoveAnswer, error)
+	SetStragglers(ctx context.Context, events []cluster.Event) error
+	WatchWorkerBeat(ctx context.Context, topologyID, node string, port int64, changed func(*storm.ClusterWorkerHeartbeat)) error
+	WithdrawAnnouncement(ctx context.Context) error
+}
+
+// Detector is what this package needs from package failure.
+type Detector interface {
+	AcceptsWork(node string, now time.Time) bool
+}
+
+// Events is the event log.
+type Events interface {
+	Add(event cluster.Event)
+}
+
+// Leader is what this package needs from package election.
+type Leader interface {
+	Ready() bool
+}
+
+// Replication is what this package needs from package replication.
+type Replication interface {
+	CompatibleTargets(t *model.Topology, id storm.ExecutorID, open map[string][]int64) map[string][]int64
+	Wake()
+}
+
+// Scheduling is what this package needs from package scheduling.
+type Scheduling interface {
+	Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot, afresh bool, now time.Time) model.Reassignment
+	WriteAssignment(ctx context.Context, c model.Reassignment) error
+}
+
+// Statistics is what this package needs from package statistics.
+type Statistics interface {
+	Local(ctx context.Context, t *model.Topology) (*stats.Topology, error)
+}
+
+// Migrator migrates executors between supervisors, one migration at a time. It is safe for concurrent use.
+type Migrator struct {
+	Deps
+	cfg Config
+
+	// busy is held for the whole of a migration. It is taken before mu and before model.Model.Change.
+	busy sync.Mutex
+	// mu is held while the announcement in the cluster state is written or removed.
+	mu sync.Mutex
+	// current is the migration in progress, or nil. It is set with mu held.
+	current atomic.Pointer[migration]
+	// before is the topology with its old assignment while its keyed states wait for the last commit, and nil otherwise.
+	before atomic.Pointer[model.Topology]
+	// slow holds when each supervisor was last found to be slow. The map is replaced, never modified.
+	slow atomic.Pointer[map[string]time.Time]
+	// stopping is set when the context of Run ends. Calls continue for a moment after that, but records and events are no longer written.
+	stopping atomic.Bool
+}
+
+// New returns an idle Migrator. It starts nothing.
+func New(cfg Config) *Migrator { return &Migrator{cfg: cfg} }
+
+// Run detects stragglers and migrates them off slow machines until ctx ends.
+func (mg *Migrator) Run(ctx context.Context) error {
+	context.AfterFunc(ctx, func() { mg.stopping.Store(true) })
+	return mg.watchStragglers(ctx)
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What the failure detector passes to other parts.
+
+package model
+
+import (
+	"maps"
+	"time"
+
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// Verdict is the result of one run of the failure detector.
+type Verdict struct {
+	// Lost holds the supervisors that have failed together with their workers.
+	Lost map[string]bool
+	// Suspects holds the supervisors that will soon be lost, unless a probe reaches them or one of their workers.
+	Suspects map[string]bool
+	// Dead holds the executors that must be placed again, by topology id.
+	Dead map[string]map[storm.ExecutorID]bool
+}
+
+// IsDead reports whether an executor must be placed again.
+func (j Verdict) IsDead(topology string, id storm.ExecutorID) bool { return j.Dead[topology][id] }
+
+// Equal reports whether two verdicts lead to the same placement. It ignores suspects.
+func (j Verdict) Equal(other Verdict) bool {
+	return maps.Equal(j.Lost, other.Lost) && maps.EqualFunc(j.Dead, other.Dead, maps.Equal[map[storm.ExecutorID]bool, map[storm.ExecutorID]bool])
+}
+
+// WorkerDeaths is a supervisor's latest report on the workers of one slot, in this process's time. It is immutable.
+type WorkerDeaths struct {
+	// Received is when the report arrived.
+	Received time.Time
+	// Times lists when the workers died, in ascending order, and Why is the cause of the last death.
+	Times []time.Time
+	Why   string
+	// Obstacle is the reason why no worker can be launched at all, or "".
+	Obstacle string
+}
+
+// Later returns the later of two times.
+func Later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The authentication of the site's gateway, and the steps that it requests on behalf of other sites.
+
+package multisite
+
+import (
+	"context"
+	"crypto/hmac"
+	"fmt"
+
+	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+)
+
+// fromGateway refuses a caller that does not know the gateway's proof, which only a client of the cluster state can read.
+func (co *Coordinator) fromGateway(ctx context.Context, proof []byte) error {
+	if err := co.Leader.AssertLeader(); err != nil {
+		return err
+	}
+	want, err := co.Sites.GatewayProof(ctx)
+	if err == nil && !hmac.Equal(want, proof) {
+		return apierr.Denied("Only the site's gateway may call this")
+	}
+	return err
+}
+
+// Step performs a step on behalf of a peer, if this site permits the peer to request it.
+func (co *Coordinator) Step(ctx context.Context, asked span.Proved[span.Step]) (none struct{}, err error) {
+	if err := co.fromGateway(ctx, asked.Proof); err != nil {
+		return none, err
+	}
+	step := asked.Request
+	peer, t := co.cfg.Site.Peers[step.Peer], co.Model.ByID(step.ID)
+	switch {
+	case step.Do == span.Forget && t == nil:
+		batch := co.Store.Batch()
+		sitestore.RemoveSpan(batch, step.ID)
+		return none, batch.Commit(ctx)
+	case step.Do == span.Follow:
+		return none, co.follow(ctx, step)
+	case step.Do == span.Place:
+		return none, co.placeNext(ctx, step)
+	case step.Do == span.Note && t != nil && t.MultiSite != nil:
+		return none, co.storeStateful(ctx, t.ID, step.Peer, step.Keyed)
+	case step.Do == span.Obey && t != nil && t.MultiSite != nil && (t.MultiSite.Home == step.Peer || peer.May(sites.Steer)):
+		return none, co.applyOrder(ctx, t.ID, step.Order)
+	}
+	return none, apierr.Denied(fmt.Sprintf("Site %s does not %s topology %s for site %s", co.cfg.Site.Name, step.Do, step.ID, step.Peer))
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Controller: its settings, its collaborators and its state.
+
+package replication
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// Config holds the settings of a Controller. The fields of nimbus.Config describe them.
+type Config struct {
+	Conf        config.Conf
+	Detection   time.Duration
+	ListenAddr  string
+	SiteName    string
+	TaskTimeout time.Duration
+}
+
+// Deps holds the collaborators of a Controller. They must be set before any method is called.
+type Deps struct {
+	Model      *model.Model
+	Detector   Detector
+	Events     Events
+	Leader     Leader
+	Migration  Migration
+	Scheduling Scheduling
+	Sites      Sites
+	States     States
+	Log        *zap.Logger
+	Now        func() time.Time
+}
+
+// Detector is what this package needs from package failure.
+type Detector interface {
+	PeerSilence(node string, now time.Time) time.Duration
+	PollInterval() time.Duration
+	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
+}
+
+// Events is the event log.
+type Events interface {
+	Add(event cluster.Event)
+}
+
+// Leader is what this package needs from package election.
+type Leader interface {
+	Ready() bool
+}
+
+// Migration is what this package needs from package migration.
+type Migration interface {
+	Current() *model.Migration
+	ForKeyedState(t *model.Topology) *model.Topology
+	WithdrawOrphan(ctx context.Context) error
+}
+
+// Scheduling is what this package needs from package scheduling.
+type Scheduling interface {
+	Schedule()
+}
+
+// Sites is the part of the sites' znodes that this package uses.
+type Sites interface {
+	Report(ctx context.Context) (sitestore.Report, error)
+	SetHoldings(ctx context.Context, holdings []span.Holding) error
+}
+
+// States is the part of the keyed states' znodes that this package uses.
+type States interface {
+	Apply(ctx context.Context, updates []statestore.Update) error
+	Claims(ctx context.Context) (map[stateapi.Name][]replica.Claim, error)
+	ForgetRemoval(ctx context.Context, name stateapi.Name) error
+	Hosts(ctx context.Context) (map[string]statestore.Host, error)
+	Inventories(ctx context.Context) (map[string]statestore.Inventory, error)
+	Inventory(ctx context.Context, supervisorID string) (statestore.Inventory, error)
+	Records(ctx context.Context) (records []statestore.Record, after uint64, err error)
+	Removals(ctx context.Context) (map[stateapi.Name]statestore.Removal, error)
+	RemoveClaim(ctx context.Context, name stateapi.Name, from replica.Peer) error
+	Reports(ctx context.Context) (reports []statestore.Report, err error)
+	StartSurvey(ctx context.Context, term uint64) error
+	Survey(ctx context.Context) (uint64, error)
+	WatchClaims(ctx context.Context, changed func()) error
+	WatchHosts(ctx context.Context, changed func()) error
+	WatchReports(ctx context.Context, changed func()) error
+}
+
+// Controller decides on the primary and the replica hosts of each keyed state. It is safe for concurrent use. It needs no lock,
+// because its copy of the records belongs to the goroutine of Run and other goroutines read an immutable snapshot.
+type Controller struct {
+	Deps
+	cfg Config
+
+	// wakeup makes Run read the supervisors' reports and reconcile the records.
+	wakeup chan struct{}
+	// snapshot is the result of the last reconciliation. It is nil before the first one.
+	snapshot atomic.Pointer[snapshot]
+	// unregistered is when an unregistered supervisor last sent a heartbeat, in Unix nanoseconds. The survey waits for such supervisors.
+	unregistered atomic.Int64
+}
+
+// New returns a Controller that has read no records. It starts nothing.
+func New(cfg Config) *Controller { return &Controller{cfg: cfg, wakeup: make(chan struct{}, 1)} }

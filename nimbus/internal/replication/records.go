@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The controller's copy of the replica-set records, and the decision on which of them change. This file does no I/O.
+
+package replication
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// recordSet is the controller's copy of the records, with all other inputs of its decisions. Only the goroutine of reconcileLoop
+// uses it.
+type recordSet struct {
+	// loaded is true while records and after match the cluster state. An error resets it.
+	loaded  bool
+	records map[stateapi.Name]*knownRecord
+	// after is the highest epoch of any removed state. A new state starts above it, so that old replicas are fenced.
+	after uint64
+	// site is the cluster's default redundancy, for states that are created without a running topology.
+	site replica.Redundancy
+
+	// peers holds the replica hosts that are registered now.
+	peers map[string]statestore.Host
+	// last holds each host's latest registration, which stays valid for a while after its znode has gone.
+	last map[string]statestore.Host
+	// until holds the time up to which each host counts as alive, and live lists those hosts in order.
+	until map[string]time.Time
+	live  []replica.Candidate
+
+	// migration is the migration in progress, or nil.
+	migration *model.Migration
+
+	// left returns the value that a record's Left should have, and fetch the Fetch for a state that is created now.
+	left  func(replica.Word) string
+	fetch func(stateapi.Definition) string
+
+	// here is the name of this site, or "".
+	here string
+	// elsewhere lists the states of other sites. It is read only when a supervisor's report may create a state.
+	elsewhere []span.Holding
+	// published is the list of this site's states as it was last stored, or nil.
+	published *[]span.Holding
+
+	survey   survey
+	claims   map[stateapi.Name][]replica.Claim
+	removals map[stateapi.Name]statestore.Removal
+	// heldBack holds the tasks that the last decide skipped because their records are unconfirmed. They are polled until a deadline.
+	heldBack map[stateapi.Name]bool
+	// parked is like heldBack for tasks that are not assigned, which need no polling.
+	parked map[stateapi.Name]bool
+	// conflicting holds the number of conflicts of each topology as last reported, so that only changes cause events.
+	conflicting map[string]int
+	// lastRead is when the claims were last read.
+	lastRead time.Time
+}
+
+// knownRecord is a replica-set record with the inputs of the last decision on it. While those are unchanged, no new decision is
+// needed.
+type knownRecord struct {
+	statestore.Record
+	view replica.View
+	next replica.View // the inputs of the update that is being stored
+}
+
+func newRecordSet() *recordSet {
+	return &recordSet{
+		records: map[stateapi.Name]*knownRecord{}, until: map[string]time.Time{}, last: map[string]statestore.Host{},
+		site: replica.Redundancy{Copies: defaultReplicas},
+		left: func(w replica.Word) string { return w.Left }, fetch: func(stateapi.Definition) string { return "" },
+		removals: map[stateapi.Name]statestore.Removal{},
+	}
+}
+
+// load replaces all records. On the first load, the supervisors that they name count as alive until patience, so that they can
+// return after a restart of the whole cluster without losing their replicas.
+func (s *recordSet) load(records []statestore.Record, after uint64, patience time.Time) {
+	old := s.records
+	first := len(s.until) == 0
+	s.records, s.after, s.loaded = make(map[stateapi.Name]*knownRecord, len(records)), after, true
+	for _, w := range records {
+		k := &knownRecord{Record: w}
+		if o := old[w.Def.Name]; o != nil && o.Same(w.Word) {
+			k.view = o.view
+		}
+		s.records[w.Def.Name] = k
+		if first {
+			for _, p := range w.Config.Peers() {
+				s.until[string(p)] = patience
+			}
+		}
+	}
+}
+
+// alive returns the replica hosts that count as alive, sorted by id. A host counts until grace after its last sign of life, so a
+// quick restart does not cost it its replicas.
+func (s *recordSet) alive(infos map[string]*storm.SupervisorInfo, h hostSilences, grace time.Duration, now time.Time) []replica.Candidate {
+	for id, peer := range s.peers {
+		if info := infos[id]; info != nil && peer.Domain == "" {
+			peer.Domain = info.Hostname
+		}
+		peer.Version = max(peer.Version, 1)
+		s.last[id] = peer
+		silence, _ := h.SupervisorSilence(id, now)
+		silence = min(silence, h.PeerSilence(id, now))
+		if until := now.Add(grace - silence); until.After(s.until[id]) {
+			s.until[id] = until
+		}
+	}
+	var live []replica.Candidate
+	for id, until := range s.until {
+		if !now.Before(until) {
+			delete(s.until, id)
+			delete(s.last, id)
+			continue
+		}
+		live = append(live, replica.Candidate{Peer: replica.Peer(id), Domain: s.last[id].Domain, Full: s.last[id].Full})
+	}
+	slices.SortFunc(live, func(a, b replica.Candidate) int { return cmp.Compare(a.Peer, b.Peer) })
+	return live
+}
+
+// liveFor returns the live hosts that speak the protocol version of a state's primary, because its commits would wait forever for
+// any other. It excludes none while the state is being recovered. byVersion caches the results.
+func (s *recordSet) liveFor(c replica.Config, byVersion map[int][]replica.Candidate) []replica.Candidate {
+	owner, lives := s.last[string(c.Owner)]
+	if !lives || !c.Opened {
+		return s.live
+	}
+	if byVersion[owner.Version] == nil {
+		byVersion[owner.Version] = slices.DeleteFunc(slices.Clone(s.live), func(c replica.Candidate) bool {
+			other, known := s.last[string(c.Peer)]
+			return known && other.Version != owner.Version
+		})
+	}
+	return byVersion[owner.Version]
+}
+
+// decide returns the updates that follow from the reports and the current view of the cluster. home is Controller.wantedFor.
+func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool)) []statestore.Update {
+	reported := map[stateapi.Name][]statestore.Report{}
+	for _, r := range reports {
+		reported[r.Def.Name] = append(reported[r.Def.Name], r)
+		s.ensureRecord(r.Def)
+	}
+	for _, claims := range s.claims {
+		s.ensureRecord(claims[0].Def)
+	}
+	var steps []statestore.Update
+	byVersion := map[int][]replica.Candidate{}
+	s.heldBack, s.parked = map[stateapi.Name]bool{}, map[stateapi.Name]bool{}
+	counts := sync.OnceValue(s.taskCounts)
+	for name, k := range s.records {
+		v := replica.View{Live: s.liveFor(k.Config, byVersion), After: s.after, Heir: s.migration.TargetOf(&k.Def)}
+		v.Term, v.Mixed, v.Claims = s.survey.term, s.survey.mixed, s.claims[name]
+		var drop bool
+		var wanted replica.Redundancy
+		v.Home, wanted, drop = home(&k.Def)
+		v.Copies, v.Data = wanted.Copies, wanted.Data
+		if v.Copies < 0 {
+			v.Copies, v.Data = k.Copies, k.Data
+		}
+		own := reported[name]
+		switch c := s.confirm(k.Word, own, v.Home != ""); {
+		case c == awaited:
+			s.heldBack[name] = true
+			continue
+		case c == parked && !drop:
+			s.parked[name] = true
+			continue
+		case !k.Exists() && len(v.Claims) == 0 && slices.ContainsFunc(counts()[componentOf(name)], func(tasks int32) bool { return tasks != k.Def.Tasks }):
+			// The topology was submitted before the component's states were known. States with two task counts must not coexist.
+			own = slices.Clone(own)
+			for i := range own {
+				own[i].Wanted = false
+			}
+		}
+		if len(own) == 0 && !drop && v.Equal(k.view) && s.left(k.Word) == k.Left {
+			continue
+		}
+		step := statestore.Update{Old: k.Record, Answers: own, New: s.nextRecord(k.Word, v, own, drop)}
+		if !step.New.Same(k.Word) {
+			step.Tell = step.New.Concerns(k.Word)
+		} else if len(own) == 0 {
+			k.view = v
+			continue
+		}
+		k.next = v
+		steps = append(steps, step)
+	}
+	return steps
+}
+
+// ensureRecord adds an empty record for a task that has none.
+func (s *recordSet) ensureRecord(def stateapi.Definition) {
+	if s.records[def.Name] == nil {
+		w := replica.Word{Def: def, Copies: s.site.Copies, Data: s.site.Data, Discarded: s.removals[def.Name].Discarded}
+		s.records[def.Name] = &knownRecord{Record: statestore.Record{Word: w}}
+	}
+}
+
+// nextRecord applies reports to a record. If drop is true, it removes the state instead, and a supervisor that still wants it has to
+// ask again.
+func (s *recordSet) nextRecord(w replica.Word, v replica.View, reports []statestore.Report, drop bool) replica.Word {
+	heeded := make([]replica.Report, 0, len(reports))
+	for _, r := range reports {
+		heeded = append(heeded, r.Report)
+	}
+	switch {
+	case drop && w.Exists():
+		heeded = []replica.Report{{Def: w.Def, Gone: true}}
+	case drop && len(w.Rivals(v.Claims)) > 0:
+		heeded = []replica.Report{{Def: w.Def, Keep: replica.KeepNone}, {Def: w.Def, Gone: true}}
+	}
+	if !v.Mixed { // a supervisor of an older release would use the state without asking
+		v.Fetch = s.fetch(w.Def)
+	}
+	w = w.Decide(v, heeded)
+	if w.Exists() {
+		w = w.WithLeft(s.left(w), v)
+	}
+	return w
+}
+
+// applied updates the record set after the updates have been stored.
+func (s *recordSet) applied(steps []statestore.Update) {
+	for _, step := range steps {
+		name := step.New.Def.Name
+		if step.Removes() {
+			s.removals[name] = statestore.Removal{Def: step.New.Def, Discarded: step.New.Discarded, Time: s.survey.now.UnixMilli()}
+		}
+		if step.New.Config.Owner == "" {
+			s.after = max(s.after, step.New.Config.Epoch)
+			delete(s.records, name)
+			continue
+		}
+		k := s.records[name]
+		k.Record, k.view = step.Written(), k.next
+	}
+	maps.DeleteFunc(s.records, func(_ stateapi.Name, k *knownRecord) bool { return !k.Exists() })
+}
+
+// hostSilences is the part of the failure detector that tells which replica hosts are alive.
+type hostSilences interface {
+	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
+	PeerSilence(node string, now time.Time) time.Duration
+}
+
+// componentOf returns the name that stands for all states of the same component.
+func componentOf(name stateapi.Name) stateapi.Name {
+	component, _, _ := strings.Cut(name.Component, "/")
+	return stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: component}
+}

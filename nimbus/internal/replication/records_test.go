@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package replication
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+// TestAWordThatWasNotWrittenIsSaidAgain loses a supervisor with copies while the cluster state does not answer.
+func TestAWordThatWasNotWrittenIsSaidAgain(t *testing.T) {
+	t.Parallel()
+	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
+	word := statestore.Record{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
+	}}}
+	s := newRecordSet()
+	home := func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
+		return "a", replica.Redundancy{Copies: 1}, false
+	}
+	s.load([]statestore.Record{word}, 0, time.Time{})
+	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}}
+	if steps := s.decide(nil, home); len(steps) > 0 {
+		t.Fatalf("without a loss: %+v", steps)
+	}
+	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "c"}}
+	for range 2 {
+		steps := s.decide(nil, home)
+		if len(steps) != 1 || steps[0].New.Config.Learners[0][0] != "c" {
+			t.Fatalf("after the loss of b: %+v", steps)
+		}
+		s.load([]statestore.Record{word}, 0, time.Time{}) // the write failed
+	}
+}
+
+// TestStatesOfOtherTasksAreForgotten has a component submitted with another number of tasks, which begins anew, while its states are on other supervisors.
+func TestStatesOfOtherTasksAreForgotten(t *testing.T) {
+	t.Parallel()
+	s := newRecordSet()
+	home := func(d *stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
+		return "a", replica.Redundancy{}, d.Dropped([]string{"count=6"})
+	}
+	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}}
+	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 4, Shards: 1}
+	s.load([]statestore.Record{{Word: replica.Word{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})
+	def.Tasks = 6
+	wanted := []statestore.Report{{Report: replica.Report{Def: def, From: "a", Wanted: true}}}
+	steps := s.decide(wanted, home)
+	if len(steps) != 1 || steps[0].New.Config.Owner != "" || len(steps[0].Answers) != 1 || len(steps[0].Tell) != 1 {
+		t.Fatalf("the state of four tasks: %+v", steps)
+	}
+	s.applied(steps)
+	steps = s.decide(wanted, home)
+	if len(steps) != 1 || steps[0].New.Def != def || steps[0].New.Config.Owner != "a" || steps[0].New.Config.Begun <= 4 {
+		t.Fatalf("the state of six tasks: %+v", steps)
+	}
+	s.applied(steps)
+	if steps = s.decide(nil, home); len(steps) > 0 {
+		t.Fatalf("the new state: %+v", steps)
+	}
+}
+
+// surveying is a Nimbus whose survey the given supervisors have answered.
+func surveying(now time.Time, answered ...string) *recordSet {
+	s := newRecordSet()
+	s.survey = survey{
+		term: 9, grace: time.Second, patience: time.Minute,
+		answered: map[string]bool{}, expected: map[string]time.Time{}, rebuilding: map[stateapi.Name]time.Time{}, wanted: map[stateapi.Name]time.Time{},
+	}
+	for _, id := range answered {
+		s.survey.answered[id], s.live = true, append(s.live, replica.Candidate{Peer: replica.Peer(id)})
+	}
+	s.updateSurvey(nil, now)
+	return s
+}
+
+func homeAt(node replica.Peer) func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
+	return func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
+		return node, replica.Redundancy{Copies: 1}, false
+	}
+}
+
+func TestARecordWithAbsentHoldersIsRebuiltOnlyOnDemand(t *testing.T) {
+	t.Parallel()
+	def, now := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}, time.Now()
+	record := replica.Word{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}}}
+	s := surveying(now, "b")
+	s.claims = map[stateapi.Name][]replica.Claim{def.Name: {{Def: def, From: "b", Stamp: record.Config.Stamp(), Record: &record, Replica: true}}}
+	for _, c := range []struct {
+		after time.Duration
+		home  replica.Peer
+		steps int
+	}{{0, "", 0}, {time.Hour, "", 0}, {time.Hour, "b", 0}, {time.Hour + time.Minute, "b", 1}} {
+		s.updateSurvey(nil, now.Add(c.after))
+		if steps := s.decide(nil, homeAt(c.home)); len(steps) != c.steps {
+			t.Fatalf("%+v: %+v", c, steps)
+		}
+	}
+}
+
+func TestTheReportOfADeadSupervisorHoldsNoTaskUp(t *testing.T) {
+	t.Parallel()
+	def, now := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}, time.Now()
+	reports := []statestore.Report{{Report: replica.Report{Def: def, From: "dead", Wanted: true}}, {Report: replica.Report{Def: def, From: "b", Wanted: true}}}
+	s := surveying(now, "b")
+	if steps := s.decide(reports, homeAt("b")); len(steps) > 0 {
+		t.Fatalf("before it could register: %+v", steps)
+	}
+	s.updateSurvey(nil, now.Add(time.Second))
+	if steps := s.decide(reports, homeAt("b")); len(steps) != 1 || steps[0].New.Config.Owner != "b" {
+		t.Fatalf("afterwards: %+v", steps)
+	}
+}
+
+func TestNoComponentGetsStatesOfTwoTaskCounts(t *testing.T) {
+	t.Parallel()
+	old := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 6, Shards: 1}
+	next := old
+	next.Task, next.Tasks = 1, 4
+	s := surveying(time.Now(), "b")
+	s.load([]statestore.Record{{Word: replica.Word{Def: old, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "b", Opened: true}}}}, 0, time.Time{})
+	for _, step := range s.decide([]statestore.Report{{Report: replica.Report{Def: next, From: "b", Wanted: true}}}, homeAt("b")) {
+		if step.New.Def == next && step.New.Exists() {
+			t.Errorf("a state of 4 tasks begins beside one of 6: %+v", step.New)
+		}
+	}
+}
+
+func TestStatesThatAreUnwell(t *testing.T) {
+	t.Parallel()
+	type shards = [][]replica.Peer
+	var words []statestore.Record
+	for task, w := range []replica.Word{
+		{Config: replica.Config{Epoch: 1, Owner: "a", Opened: true, Copies: shards{{"b", "c"}, {"b", "c"}}}},
+		{Config: replica.Config{Epoch: 1, Owner: "a"}}, // it begins with nothing
+		{Config: replica.Config{Epoch: 1}},             // it was removed
+		{Config: replica.Config{Epoch: 1, Owner: "a", Opened: true, Copies: shards{{"b", "c"}, {"b"}}}},
+		{Config: replica.Config{Epoch: 1, Owner: "a", Opened: true, Copies: shards{{"b", "c"}, nil}}},
+		{Config: replica.Config{Epoch: 1, Owner: "a", Sources: shards{{"b"}, {"c"}}}},
+		{Config: replica.Config{Epoch: 1, Owner: "x", Opened: true}, Missing: []replica.Peer{"x"}},
+	} {
+		w.Copies, w.Def.Name = 2, stateapi.Name{Topology: "words", Owner: "ann", Component: "count", Task: int32(task)}
+		words = append(words, statestore.Record{Word: w})
+	}
+	s := newRecordSet()
+	s.load(words, 0, time.Time{})
+	if diff := cmp.Diff(map[stateapi.Name][]problems.State{
+		{Topology: "words", Owner: "ann"}: {{Component: "count", Waiting: 1, Recovering: 1, Missing: []string{"x"}, Bare: 1, Short: 1, Wanted: 2}},
+	}, s.snapshot().degraded); diff != "" {
+		t.Error(diff)
+	}
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Relating this site's keyed states to those in other sites: publishing them, finding a remote replica for a new state, and refusing
+// a submit that would start a task with an empty or stale state.
+
+package replication
+
+import (
+	"context"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/topology"
+)
+
+// holdings lists the states that are in use in this site, or were when their topology ended, and those that were removed.
+func (s *recordSet) holdings(here string) []span.Holding {
+	all := span.Holdings{}
+	add := func(d stateapi.Definition, history uint64, h span.Holding) {
+		h.Site, h.Home, h.Topology, h.Component, h.Tasks = here, span.HomeOf(here, d.Name), d.Topology, d.Component, d.Tasks
+		all.Add(h, d.Task, history)
+	}
+	for name, k := range s.records {
+		if k.Exists() && k.Left == "" && k.Fetch == "" {
+			_, registered := s.peers[string(k.Config.Owner)]
+			_, live := s.until[string(k.Config.Owner)]
+			add(k.Def, k.Config.History.ID, span.Holding{Unreachable: !registered || !live || !k.Config.Opened || s.heldBack[name] || s.parked[name]})
+		}
+	}
+	for name, claims := range s.claims {
+		if w := s.recordOf(name); !w.Exists() && len(w.Rivals(claims)) > 0 {
+			add(claims[0].Def, 0, span.Holding{Unreachable: true})
+		}
+	}
+	for _, r := range s.removals {
+		if len(r.Discarded) > 0 {
+			add(r.Def, r.Discarded[len(r.Discarded)-1].ID, span.Holding{Removed: true})
+		}
+	}
+	return all.List()
+}
+
+// publishHoldings stores the list of this site's states for the gateway, if it has changed.
+func (rc *Controller) publishHoldings(ctx context.Context, s *recordSet) error {
+	own := rc.currentSnapshot().holdings
+	if rc.cfg.SiteName == "" || s.published != nil && reflect.DeepEqual(own, *s.published) {
+		return nil
+	}
+	if err := rc.Sites.SetHoldings(ctx, own); err != nil {
+		return err
+	}
+	s.published = &own
+	return nil
+}
+
+// replicaSite names the site whose gateway may hold a replica of a state that is about to begin here, or "".
+func (rc *Controller) replicaSite(d stateapi.Definition, elsewhere []span.Holding) string {
+	t := rc.Model.ByName(d.Topology)
+	if abroad, _, ok := t.SiteOfState(d); !ok || abroad != "" || t.MultiSite == nil {
+		return ""
+	}
+	if standby := t.MultiSite.Plan.Placement.Standbys[t.MultiSite.Here]; standby != "" {
+		return standby
+	}
+	for _, h := range elsewhere {
+		trusted := t.MultiSite.Plan.Placement.Has(h.Site) || h.Site == rc.cfg.Conf.String(config.GustSiteStandby, "") // any peer can claim to have one
+		if trusted && h.For == t.MultiSite.Here && h.Has(t.MultiSite.Home, d) {
+			return h.Site
+		}
+	}
+	return ""
+}
+
+// loadTimeout limits how long a submit waits for a new leader to read the replica-set records.
+const loadTimeout = 10 * time.Second
+
+// CheckOtherSites refuses a new topology if one of its tasks would start with an empty or stale state while its current state is in
+// another site.
+func (rc *Controller) CheckOtherSites(ctx context.Context, t *model.Topology) error {
+	here := rc.cfg.SiteName
+	if here == "" {
+		return nil
+	}
+	waiting, cancel := context.WithTimeout(ctx, loadTimeout)
+	defer cancel()
+	for rc.snapshot.Load() == nil {
+		if err := clock.Wait(waiting, 10*time.Millisecond); err != nil {
+			return apierr.Invalid("Topology %s is not submitted, because Nimbus has not yet read where keyed states are; try again", t.Name())
+		}
+	}
+	if err := rc.checkStale(t); err != nil || t.MultiSite != nil && !t.AtHome() || t.Code.Conf.Bool(config.GustStateTakeStale, false) {
+		return err
+	}
+	report, err := rc.Sites.Report(ctx)
+	if err != nil {
+		return err
+	}
+	s := span.Submission{
+		Home: here, Topology: t.Name(), Spans: t.MultiSite != nil, Sites: func(id string) []string { return sitesOf(t, id, here) },
+		DropsChanged: t.Code.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged,
+	}
+	if err := s.Check(slices.Concat(rc.currentSnapshot().holdings, report.Holdings)); err != nil {
+		return apierr.Invalid("Topology %s is not submitted: %v", t.Name(), err)
+	}
+	return nil
+}
+
+// sitesOf returns the site of each task of one of the user's components.
+func sitesOf(t *model.Topology, id, here string) (sites []string) {
+	if t.MultiSite == nil {
+		for _, component := range t.Code.Tasks {
+			if component == id && id != topology.CheckpointID { // every site has a checkpoint spout of its own
+				sites = append(sites, here)
+			}
+		}
+		return sites
+	}
+	c, err := t.MultiSite.Plan.Component(id)
+	for task := c.First; err == nil && task <= c.Last; task++ {
+		sites = append(sites, t.MultiSite.Plan.Placement.SiteOf(c, task))
+	}
+	return sites
+}
+
+// newerSite returns the site that has a newer version of a record's state, or "". The mark outlives the topology, so that a later
+// submit can be refused.
+func (rc *Controller) newerSite(w replica.Word) string {
+	switch abroad, stamp, ok := rc.Model.ByName(w.Def.Topology).SiteOfState(w.Def); {
+	case ok && abroad != "" && stamp != "":
+		return abroad
+	case ok && abroad == "" && (stamp == "" || stamp == w.Came):
+		return ""
+	}
+	return w.Left
+}
+
+// checkStale refuses a new topology if one of its tasks would start from a stale state that an earlier topology left here after a
+// slide.
+func (rc *Controller) checkStale(t *model.Topology) error {
+	for _, w := range rc.currentSnapshot().stale {
+		abroad, stamp, ok := t.SiteOfState(w.Def)
+		if ok && abroad == "" && stamp == "" &&
+			!t.Code.Conf.Bool(config.GustStateTakeStale, false) && !w.Def.Dropped(t.Code.Conf.Strings(config.GustStateDrop)) {
+			return apierr.Invalid("The keyed state of %s, task %d, has gone to site %s with an earlier topology %s, and site %s has an older one. Run the task there with %s; "+
+				"or set %s to continue from the older one; or remove that with gust state rm to start with empty state",
+				w.Def.Component, w.Def.Task, w.Left, t.Name(), rc.cfg.SiteName, config.GustTopologySites, config.GustStateTakeStale)
+		}
+	}
+	return nil
+}

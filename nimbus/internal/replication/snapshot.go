@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The snapshot of the records that other parts read, and the questions that it answers.
+
+package replication
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/problems"
+	"github.com/gust-stream/gust/nimbus/scheduler"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// defaultSpreadMB is gust.state.spread.mb where no conf has it.
+const defaultSpreadMB = 256
+
+// snapshot is an immutable summary of the records. A layout is the version of the replication protocol that a supervisor has
+// registered.
+type snapshot struct {
+	// topologies holds the names of the topologies that have keyed state, and components the same by componentOf.
+	topologies map[string]bool
+	components map[stateapi.Name]bool
+	// nodes and states hold the layout of each supervisor and of each state. Both are nil while all supervisors have the same layout.
+	nodes  map[string]int
+	states map[stateapi.Name]int
+
+	// degraded is indexed by topologyOf.
+	degraded map[stateapi.Name][]problems.State
+	// stale lists the records of states that have a newer version in another site.
+	stale []replica.Word
+	// holdings lists this site's states for other sites. It is nil if the cluster is not a site.
+	holdings []span.Holding
+	// hosts holds the registered replica hosts.
+	hosts map[string]statestore.Host
+	// tasks is the result of recordSet.taskCounts.
+	tasks map[stateapi.Name][]int32
+}
+
+// snapshot summarizes the records.
+func (s *recordSet) snapshot() *snapshot {
+	p := &snapshot{topologies: map[string]bool{}, components: map[stateapi.Name]bool{}, degraded: s.degraded()}
+	for name, k := range s.records {
+		p.topologies[name.Topology] = true
+		p.components[componentOf(name)] = true
+		if k.Left != "" {
+			p.stale = append(p.stale, k.Word)
+		}
+	}
+	for name, c := range s.conflicts() {
+		p.degraded[topologyOf(name)] = append(p.degraded[topologyOf(name)], c)
+	}
+	p.tasks = s.taskCounts()
+	for name, tasks := range s.unconfirmed() {
+		p.degraded[topologyOf(name)] = append(p.degraded[topologyOf(name)], problems.State{Component: name.Component, Unconfirmed: tasks})
+	}
+	p.hosts = s.peers
+	if s.here != "" {
+		p.holdings = s.holdings(s.here)
+	}
+	nodes, layouts := map[string]int{}, map[int]bool{}
+	for id, peer := range s.last {
+		nodes[id], layouts[peer.Version] = peer.Version, true
+	}
+	if len(layouts) > 1 {
+		p.nodes, p.states = nodes, map[stateapi.Name]int{}
+		for name, k := range s.records {
+			p.states[name] = layoutOf(k.Config, nodes)
+		}
+	}
+	return p
+}
+
+// layoutOf returns the layout of the supervisors from which a state can be fetched, or 0 if there are none or they differ.
+func layoutOf(c replica.Config, nodes map[string]int) (layout int) {
+	if own := nodes[string(c.Owner)]; own != 0 && c.Opened {
+		return own
+	}
+	sources := c.Sources
+	if c.Opened {
+		sources = c.Copies
+	}
+	for _, peers := range sources {
+		for _, peer := range peers {
+			if l := nodes[string(peer)]; layout == 0 {
+				layout = l
+			} else if l != 0 && l != layout {
+				return 0
+			}
+		}
+	}
+	return layout
+}
+
+func (rc *Controller) currentSnapshot() *snapshot {
+	if p := rc.snapshot.Load(); p != nil {
+		return p
+	}
+	return &snapshot{}
+}
+
+// publish replaces the snapshot, and requests a scheduling pass if layouts have changed.
+func (rc *Controller) publish(p *snapshot) {
+	old := rc.currentSnapshot()
+	rc.snapshot.Store(p)
+	if !maps.Equal(old.nodes, p.nodes) || !maps.Equal(old.states, p.states) {
+		rc.Scheduling.Schedule()
+	}
+}
+
+// AddSchedulerInput adds what is known about keyed states to the scheduler's input. topologies must be in the same order as
+// in.Topologies.
+func (rc *Controller) AddSchedulerInput(ctx context.Context, in *scheduler.Input, topologies []*model.Topology, lost map[string]bool) {
+	places := rc.currentSnapshot()
+	for i := range in.Supervisors {
+		in.Supervisors[i].Layout = places.nodes[in.Supervisors[i].ID]
+	}
+	stateful := map[string]int{}
+	for i, t := range topologies {
+		if !t.Readable() {
+			continue
+		}
+		w := &in.Topologies[i]
+		// This is set even if no state is known, because a new leader schedules before it has read the records.
+		w.Spread.Above = uint64(t.Code.Conf.Int(config.GustStateSpreadMb, defaultSpreadMB)) << 20
+		w.Stateful = places.topologies[t.Base.Name]
+		if w.Stateful {
+			w.Spread.Most = int(rc.cfg.Conf.Int(config.NimbusSlotsPerTopology, 0))
+			stateful[t.Base.Name], w.States = i, map[scheduler.Executor]scheduler.State{}
+		}
+	}
+	add := func(name stateapi.Name, layout int, lostOn string, bytes uint64) {
+		i, ok := stateful[name.Topology]
+		if !ok || topologies[i].Code.Conf.String(config.TopologySubmitterUser, "") != name.Owner {
+			return
+		}
+		id, ok := topologies[i].ExecutorOfState(name)
+		if ok && (lostOn == "" || string(topologies[i].NodeOfState(&stateapi.Definition{Name: name})) == lostOn) {
+			all, e := in.Topologies[i].States, model.SchedulerExecutor(id)
+			all[e] = scheduler.State{Lost: all[e].Lost + bytes, Layout: max(all[e].Layout, layout)}
+		}
+	}
+	for name, layout := range places.states {
+		add(name, layout, "", 0)
+	}
+	if len(stateful) > 0 {
+		for node := range lost {
+			for name, bytes := range rc.sizesOn(ctx, node) {
+				add(name, 0, node, bytes)
+			}
+		}
+	}
+}
+
+// sizesOn returns the size of each state on a supervisor, from its last inventory. It assumes that a component's tasks are equally
+// large.
+func (rc *Controller) sizesOn(ctx context.Context, node string) map[stateapi.Name]uint64 {
+	report, err := rc.States.Inventory(ctx, node)
+	if err != nil {
+		rc.Log.Warn("cannot read the sizes of a lost supervisor's keyed states; its tasks are not spread out", zap.String("node", node), zap.Error(err))
+		return nil
+	}
+	sizes := map[stateapi.Name]uint64{}
+	for _, c := range report.Components {
+		for _, task := range c.Here {
+			sizes[stateapi.Name{Topology: c.Topology, Owner: c.Owner, Component: c.Component, Task: task}] = c.Bytes / uint64(len(c.Here))
+		}
+	}
+	return sizes
+}
+
+// CompatibleTargets removes from open the supervisors that cannot take over the keyed states of an executor because their layout
+// differs, and returns open.
+func (rc *Controller) CompatibleTargets(t *model.Topology, id storm.ExecutorID, open map[string][]int64) map[string][]int64 {
+	p := rc.currentSnapshot()
+	if own := p.nodes[model.SlotsByExecutor(t.Assignment)[id].Node]; own != 0 && p.topologies[t.Name()] {
+		maps.DeleteFunc(open, func(node string, _ []int64) bool { return p.nodes[node] != own })
+	}
+	return open
+}
+
+// DegradedStates returns, by component, the keyed states of a topology that are unavailable, in conflict or short of replicas.
+func (rc *Controller) DegradedStates(t *model.Topology) []problems.State {
+	return rc.currentSnapshot().degraded[stateapi.Name{Topology: t.Name(), Owner: t.StateOwner()}]
+}
+
+// StatefulComponents returns a function that reports whether a component has keyed state in this site. It returns nil until the
+// replica-set records have been read for the first time.
+func (rc *Controller) StatefulComponents() func(t *model.Topology, component string) bool {
+	p := rc.snapshot.Load()
+	if p == nil {
+		return nil
+	}
+	return func(t *model.Topology, component string) bool {
+		owner := t.Code.Conf.String(config.TopologySubmitterUser, "")
+		return p.components[componentOf(stateapi.Name{Topology: t.Name(), Owner: owner, Component: component})]
+	}
+}
+
+// degraded counts the keyed states that wait for a supervisor, are being recovered or lack replicas. The result is indexed by
+// topology name and owner.
+func (s *recordSet) degraded() map[stateapi.Name][]problems.State {
+	byComponent := map[stateapi.Name]problems.State{}
+	for name, k := range s.records {
+		if k.Config.Epoch == 0 || k.Config.Owner == "" && len(k.Missing) == 0 {
+			continue
+		}
+		least := 0
+		if len(k.Config.Copies) > 0 {
+			least = len(slices.MinFunc(k.Config.Copies, func(a, b []replica.Peer) int { return len(a) - len(b) }))
+		}
+		key := stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: name.Component}
+		c := byComponent[key]
+		switch {
+		case len(k.Missing) > 0:
+			c.Waiting++
+			for _, peer := range k.Missing {
+				c.Missing = append(c.Missing, string(peer))
+			}
+		case k.Fetch != "", !k.Config.Opened && (len(k.Config.Sources) > 0 || k.Config.Former != ""):
+			c.Recovering++
+		case k.Config.Opened && least == 0:
+			c.Bare++
+		case k.Config.Opened && least < k.Copies:
+			c.Short++
+		default:
+			continue
+		}
+		c.Component, c.Wanted = name.Component, max(c.Wanted, k.Copies)
+		byComponent[key] = c
+	}
+	out := map[stateapi.Name][]problems.State{}
+	for key, c := range byComponent {
+		slices.Sort(c.Missing)
+		c.Missing, key.Component = slices.Compact(c.Missing), ""
+		out[key] = append(out[key], c)
+	}
+	return out
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The checks, defaults and warnings that apply to a submitted topology with keyed state.
+
+package replication
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// checkpointAction is a class in the tuples of checkpoints, which Storm forgets to register.
+const checkpointAction = "org.apache.storm.spout.CheckPointState$Action"
+
+// checkpoints reports whether a topology has stateful bolts.
+func checkpoints(topo *storm.StormTopology) bool { return topo.Spouts[topology.CheckpointID] != nil }
+
+// CompleteConf validates the keyed-state settings of a saved conf, and completes it if the topology has stateful bolts. It registers
+// the checkpoint class with Kryo, without which workers could not exchange checkpoints, and applies the cluster's state provider if
+// that overrides the topology's.
+func CompleteConf(nimbus, saved config.Conf, topo *storm.StormTopology) error {
+	if shards := saved.Int(config.GustStateShards, 1); shards < 1 || shards > replica.MaxShards || shards&(shards-1) != 0 {
+		return apierr.Invalid("%s is %d; it must be a power of two up to %d", config.GustStateShards, shards, replica.MaxShards)
+	}
+	if change := saved.String(config.GustStateOnChange, refuseChange); change != refuseChange && change != dropChanged {
+		return apierr.Invalid("%s is '%s'; it must be %s or %s", config.GustStateOnChange, change, refuseChange, dropChanged)
+	}
+	if _, err := redundancyOf(saved); err != nil {
+		return apierr.Invalid("%s: %v", config.GustStateErasure, err)
+	}
+	if !checkpoints(topo) {
+		return nil
+	}
+	if register, ok := saved[config.TopologyKryoRegister].(map[string]any); ok && !saved.Bool(config.TopologyFallBackOnJavaSerialization, false) {
+		if _, there := register[checkpointAction]; !there {
+			register = maps.Clone(register)
+			register[checkpointAction] = nil
+			saved[config.TopologyKryoRegister] = register
+		}
+	}
+	if provider := nimbus.String(config.TopologyStateProvider, ""); provider != "" && nimbus.Bool(config.GustStateProviderOverride, false) {
+		saved[config.TopologyStateProvider] = provider
+	}
+	return nil
+}
+
+// WarnOfFewReplicas logs and records an event if a newly submitted topology will have too few replicas. Storm's submit call cannot
+// return warnings.
+func (rc *Controller) WarnOfFewReplicas(t *model.Topology) {
+	wanted, _ := redundancyOf(t.Code.Conf) // the submit has checked it
+	event := cluster.Event{Kind: cluster.FewCopies, Topology: t.ID, Why: wanted.Warning(len(rc.Model.Supervisors()))}
+	if wanted.Copies == 0 {
+		event.Kind = cluster.StateUncopied
+	}
+	if event.Why != "" {
+		rc.Log.Warn("keyed state will have too few replicas", zap.String("topology_id", t.ID), zap.String("why", event.Why))
+		rc.Events.Add(event)
+	}
+}
+
+// The values of gust.state.on.change.
+const (
+	refuseChange = "refuse"
+	dropChanged  = "drop"
+)
+
+// CheckTaskCounts refuses a topology in which a component has a different number of tasks than its existing keyed states, because
+// tasks would find each other's keys. If the conf says so, it orders those states to be dropped instead. It modifies c, which must
+// not be shared yet.
+func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error {
+	delete(c.Conf, config.GustStateDrop) // Neither a submitter nor another site may set this key.
+	reports, err := rc.States.Inventories(ctx)
+	if err != nil {
+		return err
+	}
+	name, owner := c.Conf.String(config.TopologyName, ""), c.Conf.String(config.TopologySubmitterUser, "")
+	tasks := map[string]int32{}
+	for _, component := range c.Tasks {
+		tasks[component]++
+	}
+	var known []statestore.StateComponent
+	for _, report := range reports {
+		known = append(known, slices.DeleteFunc(report.Components, func(line statestore.StateComponent) bool { return !rc.Retained(line) })...)
+	}
+	for component := range tasks { // Inventories omit replicas, and arrive late after the cluster state was lost.
+		for _, count := range rc.currentSnapshot().tasks[stateapi.Name{Topology: name, Owner: owner, Component: component}] {
+			known = append(known, statestore.StateComponent{Topology: name, Owner: owner, Component: component, Tasks: count})
+		}
+	}
+	var drop []string
+	for _, line := range known {
+		component, _, _ := strings.Cut(line.Component, "/")
+		now := tasks[component]
+		if line.Topology != name || line.Owner != owner || now == 0 || now == line.Tasks || slices.Contains(drop, component) {
+			continue
+		}
+		if c.Conf.String(config.GustStateOnChange, refuseChange) != dropChanged {
+			return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; set %s to %s, or remove them with gust state rm, to start with empty state",
+				line.Component, line.Tasks, now, config.GustStateOnChange, dropChanged)
+		}
+		drop = append(drop, component)
+	}
+	if len(drop) > 0 {
+		slices.Sort(drop)
+		rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", drop))
+		list := make([]any, 0, len(drop))
+		for _, component := range drop {
+			list = append(list, stateapi.DropEntry(component, tasks[component]))
+		}
+		c.Conf[config.GustStateDrop] = list
+	}
+	return nil
+}
+
+// Retained reports whether a component in a supervisor's inventory is still within gust.state.retain.secs.
+func (rc *Controller) Retained(line statestore.StateComponent) bool {
+	retain := time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0)) * time.Second
+	return retain <= 0 || line.Opened >= rc.Now().Add(-retain).UnixMilli()
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package scheduling assigns executors to slots, and carries out kills, rebalances and other life-cycle events. The decisions come
+// from the pure packages scheduler and lifecycle. This package gathers their inputs, and stores and distributes their results.
+//
+// An assignment is first written to the cluster state, then applied to the model, and then pushed to the supervisors. A crash before
+// the write leaves the old assignment, and the next leader schedules again. A crash after it leaves a valid assignment that some
+// supervisors have not received, so every new leader pushes all assignments. Supervisors also poll.
+//
+// A delayed event, such as the removal that follows a kill, exists only in memory. The topology's new status is stored before the
+// event is queued, and a new leader recreates the event from that status.
+package scheduling

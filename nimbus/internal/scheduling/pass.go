@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// One scheduling pass: the scheduler's input, and the assignments that its output leads to.
+
+package scheduling
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/scheduler"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	// assignmentWriters is how many assignments are written at once.
+	assignmentWriters = 16
+	// maxRounds limits the rounds of one pass. The scheduler asks for another round if it had to hold slots back.
+	maxRounds = 2
+)
+
+// pass schedules all topologies. afresh is the id of a topology whose current slots count as free, or "". It is called within
+// model.Model.Change or ChangeAll.
+func (sl *Loop) pass(ctx context.Context, afresh string) error {
+	for range maxRounds {
+		again, err := sl.passOnce(ctx, afresh)
+		if err != nil || !again {
+			return err
+		}
+		afresh = ""
+	}
+	return nil
+}
+
+func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err error) {
+	now := sl.Now()
+	j := sl.Detector.Verdict(now)
+	sl.reportLost(sl.verdict, j)
+	sl.verdict = j
+	topologies := sl.Model.All()
+	in := sl.input(topologies, j, afresh, now)
+	sl.Replication.AddSchedulerInput(ctx, &in, topologies, j.Lost)
+	out, err := scheduler.Schedule(in)
+	if err != nil {
+		return false, err
+	}
+	sl.blacklist = out.Blacklist
+	sl.Model.SetBlacklisted(out.Blacklist.Blacklisted())
+	var changes []model.Reassignment
+	for i, t := range topologies {
+		if c, ok := sl.reassignmentOf(t, out.Topologies[i], j, t.ID == afresh || reshaped(t), now); ok {
+			changes = append(changes, c)
+		}
+	}
+	sl.updateStatus(topologies, out.Topologies, !out.Again)
+	if err := sl.writeAssignments(ctx, changes); err != nil {
+		return false, err
+	}
+	if len(changes) > 0 {
+		sl.Replication.Wake() // Keyed states are then recovered while the workers start.
+	}
+	return out.Again, nil
+}
+
+// input builds the scheduler's input from the model.
+func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh string, now time.Time) scheduler.Input {
+	in := scheduler.Input{
+		Now: int64(now.Sub(sl.started) / time.Second), Kind: sl.cfg.Scheduler, Blacklist: sl.blacklist, Limits: sl.cfg.Blacklist,
+		Topologies: make([]scheduler.Topology, len(topologies)),
+	}
+	for id, info := range sl.Model.Supervisors() {
+		if !sl.Detector.AcceptsWork(id, now) {
+			continue
+		}
+		s := scheduler.Supervisor{ID: id, Host: info.Hostname, Slow: sl.Migration.IsSlow(id), Ports: make([]int32, 0, len(info.Meta))}
+		for _, port := range info.Meta {
+			if port > 0 && port <= math.MaxUint16 {
+				s.Ports = append(s.Ports, int32(port))
+			}
+		}
+		in.Supervisors = append(in.Supervisors, s)
+	}
+	for i, t := range topologies {
+		in.Topologies[i] = schedulerTopology(t, j, t.ID == afresh || reshaped(t))
+	}
+	return in
+}
+
+// schedulerTopology converts a topology for the scheduler. A topology with unreadable blobs keeps its slots.
+func schedulerTopology(t *model.Topology, j model.Verdict, afresh bool) scheduler.Topology {
+	w := scheduler.Topology{
+		ID: t.ID, Workers: int(t.Base.NumWorkers), Rebalance: afresh && t.Broken == nil, Engines: t.Engines,
+		Executors: make([]scheduler.Executor, len(t.Executors)), Moves: true,
+	}
+	var assigned map[storm.ExecutorID]*storm.NodeInfo
+	if t.Assignment != nil {
+		assigned = t.Assignment.ExecutorNodePort
+		w.Current = make([]scheduler.Current, 0, len(assigned))
+	}
+	place := func(id storm.ExecutorID, info *storm.NodeInfo) {
+		slot := model.SlotOf(info)
+		w.Current = append(w.Current, scheduler.Current{
+			Placement: scheduler.Placement{Executor: model.SchedulerExecutor(id), Slot: scheduler.Slot{Node: slot.Node, Port: int32(slot.Port)}},
+			Alive:     t.Broken != nil || !j.IsDead(t.ID, id),
+		})
+	}
+	for i, id := range t.Executors { // ascending, which saves the scheduler a sort
+		w.Executors[i] = model.SchedulerExecutor(id)
+		if info := assigned[id]; info != nil {
+			place(id, info)
+		}
+	}
+	if len(w.Current) == len(assigned) {
+		return w
+	}
+	for id, info := range assigned { // These executors are assigned but no longer exist.
+		if _, wanted := t.Components[id]; !wanted {
+			place(id, info)
+		}
+	}
+	return w
+}
+
+// reassignmentOf builds the next assignment of a topology, and reports whether it must be written.
+func (sl *Loop) reassignmentOf(t *model.Topology, out scheduler.Outcome, j model.Verdict, afresh bool, now time.Time) (model.Reassignment, bool) {
+	if t.Broken != nil || (!out.Changed && !afresh && !t.Outdated) {
+		return model.Reassignment{}, false
+	}
+	slots := slotsOf(t, out, j.Lost)
+	if (t.Assignment == nil && len(slots) == 0) || (!afresh && !t.Outdated && t.Assignment != nil && sameSlots(t, slots)) {
+		return model.Reassignment{}, false
+	}
+	c := sl.Reassign(t, slots, afresh, now)
+	if c.Next.Equals(t.Assignment) && !t.Outdated {
+		return model.Reassignment{}, false
+	}
+	c.Event = moveEvent(t, c.Next, j, afresh)
+	return c, true
+}
+
+// Reassign builds the assignment that puts a topology's executors on these slots. With afresh, all executors restart. It stores
+// nothing.
+func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot, afresh bool, now time.Time) model.Reassignment {
+	supervisors := sl.Model.Supervisors()
+	p := placement{
+		topology: t, slots: slots, afresh: afresh, dir: sl.cfg.LocalDir, now: now.Unix(),
+		minCPU: sl.cfg.Conf.Float(config.StormWorkerMinCpuPcorePercent, 0),
+		host: func(node string) string {
+			if info := supervisors[node]; info != nil {
+				return info.Hostname
+			}
+			return ""
+		},
+	}
+	old := t.Assignment
+	if afresh {
+		old = nil
+	}
+	return model.Reassignment{Topology: t, Next: p.assignment(), First: t.Assignment == nil, Restarted: restarted(old, model.ExecutorsBySlot(slots))}
+}
+
+// sameSlots reports whether every executor of a topology stays on its slot.
+func sameSlots(t *model.Topology, slots map[storm.ExecutorID]model.Slot) bool {
+	if len(slots) != len(t.Assignment.ExecutorNodePort) {
+		return false
+	}
+	for id, info := range t.Assignment.ExecutorNodePort {
+		if slots[id] != model.SlotOf(info) {
+			return false
+		}
+	}
+	return true
+}
+
+// writeAssignments writes several assignments concurrently.
+func (sl *Loop) writeAssignments(ctx context.Context, changes []model.Reassignment) error {
+	group, gctx := errgroup.WithContext(ctx)
+	group.SetLimit(assignmentWriters)
+	for _, c := range changes {
+		group.Go(func() error {
+			if err := sl.WriteAssignment(gctx, c); err != nil {
+				return fmt.Errorf("assign topology %s: %w", c.Topology.ID, err)
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+// WriteAssignment stores an assignment, then updates the model, and then pushes it to the supervisors. In this order, no supervisor
+// runs an assignment that a crash could lose. It must be called within model.Model.Change or ChangeAll.
+func (sl *Loop) WriteAssignment(ctx context.Context, c model.Reassignment) error {
+	id, whole := c.Topology.ID, c.Topology.WithOtherSites(c.Next)
+	if c.First {
+		batch := sl.Store.Batch() // A batch is fastest for a new znode, and a plain write for an existing one.
+		batch.SetAssignment(ctx, id, whole)
+		if err := batch.Commit(ctx); err != nil {
+			return err
+		}
+	} else if err := sl.Store.SetAssignment(ctx, id, whole); err != nil {
+		return err
+	}
+	now := sl.Now()
+	sl.Model.Update(id, func(t model.Topology) model.Topology {
+		placed, mute := make(map[storm.ExecutorID]time.Time, len(c.Next.ExecutorNodePort)), map[storm.ExecutorID]int{}
+		for e := range c.Next.ExecutorNodePort {
+			placed[e], mute[e] = t.PlacedAt[e], t.FailedLaunches[e]
+		}
+		for _, e := range c.Restarted {
+			mute[e]++
+			if before, ok := t.PlacedAt[e]; !ok || sl.Detector.HeardSince(id, e, before) {
+				mute[e] = 0
+			}
+			placed[e] = now
+		}
+		t.Assignment, t.FullAssignment, t.PlacedAt, t.FailedLaunches, t.Outdated = c.Next, whole, placed, mute, false
+		return t
+	})
+	sl.pusher.enqueue(changedNodes(c.Topology.Assignment, c.Next))
+	if c.Topology.Outdated { // Workers that stay must also learn the new destinations.
+		sl.pusher.enqueue(changedNodes(nil, c.Next))
+	}
+	if c.Event != nil {
+		sl.Events.Add(*c.Event)
+	}
+	sl.Log.Info("topology assigned", zap.String("topology_id", id), zap.Int("executors", len(c.Next.ExecutorNodePort)),
+		zap.Int("slots", len(c.Next.WorkerResources)))
+	return nil
+}
+
+// reshaped reports whether a new placement has changed this site's set of executors, which are then all scheduled from scratch.
+func reshaped(t *model.Topology) bool {
+	return t.Outdated && (len(t.Executors) != len(t.Assignment.ExecutorNodePort) ||
+		slices.ContainsFunc(t.Executors, func(id storm.ExecutorID) bool { return t.Assignment.ExecutorNodePort[id] == nil }))
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The status texts and events that explain the outcome of a pass.
+
+package scheduling
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/scheduler"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// updateStatus stores each topology's scheduling status in the model. It reports a new shortage of slots only if last is true, which
+// means that no further round follows at once.
+func (sl *Loop) updateStatus(topologies []*model.Topology, outcomes []scheduler.Outcome, last bool) {
+	for i, t := range topologies {
+		status := outcomes[i].Status
+		if t.Status != "" && t.SchedulerStatus == status && slices.Equal(t.Unplaced, outcomes[i].Unplaced) {
+			continue // Nothing has changed. Hundreds of topologies may be waiting for slots, so this must be cheap.
+		}
+		missing := missingComponents(t, outcomes[i].Unplaced)
+		if missing != "" {
+			status += "; without a slot: " + missing
+		}
+		if t.Broken != nil {
+			status = "Not scheduled: " + t.Broken.Error()
+		}
+		sl.Model.Update(t.ID, func(s model.Topology) model.Topology {
+			s.Status, s.SchedulerStatus, s.Unplaced = status, outcomes[i].Status, outcomes[i].Unplaced
+			return s
+		})
+		if last && missing != "" && t.Status != status {
+			sl.Log.Warn("topology lacks slots", zap.String("topology_id", t.ID), zap.String("status", status))
+			sl.Events.Add(cluster.Event{
+				Kind: cluster.ExecutorsWaiting, Topology: t.ID, Executors: len(outcomes[i].Unplaced), Why: "no slot is free for " + missing,
+			})
+		}
+	}
+}
+
+// maxMissing limits the number of components that a status names.
+const maxMissing = 10
+
+// missingComponents lists the components of the given executors, with the number of executors of each.
+func missingComponents(t *model.Topology, executors []scheduler.Executor) string {
+	count := map[string]int{}
+	for _, e := range executors {
+		count[t.Components[storm.ExecutorID{int64(e.Start), int64(e.End)}]]++
+	}
+	names := slices.Sorted(maps.Keys(count))
+	more := len(names) - maxMissing
+	for i, name := range names {
+		names[i] = fmt.Sprintf("%s (%d)", name, count[name])
+	}
+	if more > 0 {
+		names = append(names[:maxMissing], fmt.Sprintf("%d more components", more))
+	}
+	return strings.Join(names, ", ")
+}
+
+// maxMoves bounds how many moves an event lists.
+const maxMoves = 20
+
+// moveEvent returns the event that says which executors change slots and why, or nil if none does. A first placement is not a move.
+func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, afresh bool) *cluster.Event {
+	if t.Assignment == nil {
+		return nil
+	}
+	type way struct{ from, to model.Slot }
+	count := map[way]int{}
+	lost, dead, total := false, false, 0
+	for id, from := range model.SlotsByExecutor(t.Assignment) {
+		to := next.ExecutorNodePort[id]
+		if to == nil || model.SlotOf(to) == from {
+			continue
+		}
+		count[way{from, model.SlotOf(to)}]++
+		total++
+		lost = lost || j.Lost[from.Node]
+		dead = dead || j.IsDead(t.ID, id)
+	}
+	if total == 0 {
+		return nil
+	}
+	event := &cluster.Event{Kind: cluster.ExecutorsMoved, Topology: t.ID, Executors: total}
+	switch {
+	case afresh:
+		event.Why = "the topology was rebalanced"
+	case lost:
+		event.Why = "their supervisor is lost"
+	case dead:
+		event.Why = "their worker gave no sign of life"
+	default:
+		event.Why = "there is room for more workers"
+	}
+	for w, executors := range count {
+		event.Moves = append(event.Moves, cluster.Move{From: model.PlaceOf(t.Assignment, w.from), To: model.PlaceOf(next, w.to), Executors: executors})
+	}
+	slices.SortFunc(event.Moves, func(a, b cluster.Move) int {
+		return cmp.Or(
+			cmp.Compare(a.From.Host, b.From.Host), cmp.Compare(a.From.Port, b.From.Port),
+			cmp.Compare(a.To.Host, b.To.Host), cmp.Compare(a.To.Port, b.To.Port),
+		)
+	})
+	event.Moves = event.Moves[:min(len(event.Moves), maxMoves)]
+	return event
+}
+
+// reportLost reports the supervisors that are lost now but were not in the previous verdict.
+func (sl *Loop) reportLost(before, now model.Verdict) {
+	for _, node := range slices.Sorted(maps.Keys(now.Lost)) {
+		if before.Lost[node] {
+			continue
+		}
+		host := sl.Model.HostOf(node)
+		sl.Health.SupervisorLost(node, host, sl.Now())
+		sl.Log.Warn("supervisor lost", zap.String("node", node), zap.String("host", host))
+		sl.Events.Add(cluster.Event{
+			Kind: cluster.SupervisorLost, Supervisor: node, Host: host,
+			Why: fmt.Sprintf("neither it nor its workers gave a sign of life for %v", sl.cfg.Detection),
+		})
+	}
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Reading and caching the statistics that this site's workers write.
+
+package statistics
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/stats"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	// maxBeat bounds the memory that one worker's statistics take, in bytes: some 60,000 streams of executors.
+	maxBeat = 16 << 20
+	// beatsAtOnce is how many heartbeats of a topology are asked for at a time.
+	beatsAtOnce = 16
+	// statsKept is how long statistics that nobody asks for stay in memory.
+	statsKept = 2 * time.Minute
+)
+
+// entry is the cached data of one topology.
+type entry struct {
+	lastUsed time.Time // guarded by Cache.mu
+
+	// mu is held while the cluster state is read, so that callers at the same time share one reading. It guards the rest.
+	mu sync.Mutex
+	// read is when the last reading began.
+	read time.Time
+	// of is the version of the topology from which slots and own were built.
+	of    *model.Topology
+	slots map[model.Slot]*slotBeat
+	own   *stats.Topology
+	// sites and whole are of a topology that spans sites.
+	sites map[string]*sitePart
+	whole *model.CombinedStats
+	// conf is the redacted conf of confOf.
+	conf   string
+	confOf *model.Code
+}
+
+// slotBeat is the decoded heartbeat of a slot. beat is nil if there is none or it is unreadable.
+type slotBeat struct {
+	version int64
+	beat    *stats.Beat
+}
+
+func (st *Cache) entry(id string) *entry {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	if st.entries == nil {
+		st.entries = map[string]*entry{}
+	}
+	if st.entries[id] == nil {
+		st.entries[id] = &entry{}
+	}
+	st.entries[id].lastUsed = time.Now()
+	return st.entries[id]
+}
+
+// Sweep drops the entries of topologies that have ended or have not been requested recently.
+func (st *Cache) Sweep() {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	maps.DeleteFunc(st.entries, func(id string, b *entry) bool { return !st.Model.Has(id) || time.Since(b.lastUsed) > statsKept })
+}
+
+// Local returns the statistics of a topology's executors in this site, including everything that workers wrote before the call. It
+// decodes only the heartbeats whose version has changed. The result is immutable, and the same pointer is returned while nothing
+// changes.
+func (st *Cache) Local(ctx context.Context, t *model.Topology) (*stats.Topology, error) {
+	called, b := time.Now(), st.entry(t.ID)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.of == t && b.own != nil && b.read.After(called) {
+		return b.own, nil
+	}
+	err := st.refresh(ctx, b, t)
+	return b.own, err
+}
+
+// refresh updates this site's statistics in an entry. The caller holds b.mu.
+func (st *Cache) refresh(ctx context.Context, b *entry, t *model.Topology) error {
+	if b.of != t {
+		b.setTopology(t)
+	}
+	began := time.Now()
+	if err := st.readBeats(ctx, b); err != nil {
+		return err
+	}
+	b.read = began
+	if b.own == nil {
+		b.own = localStats(t, b.slots)
+	}
+	return nil
+}
+
+// setTopology switches the entry to a new version of the topology, and drops the heartbeats of slots that it no longer has.
+func (b *entry) setTopology(t *model.Topology) {
+	slots := map[model.Slot]*slotBeat{}
+	for _, info := range t.LocalSlots() {
+		if slot := model.SlotOf(info); slots[slot] == nil {
+			slots[slot] = cmp.Or(b.slots[slot], &slotBeat{})
+		}
+	}
+	b.of, b.slots, b.own = t, slots, nil
+	b.sites, b.whole = map[string]*sitePart{}, nil
+}
+
+// readBeats reads the heartbeats that have changed, and invalidates b.own if there are any.
+func (st *Cache) readBeats(ctx context.Context, b *entry) error {
+	var group errgroup.Group
+	var unpacking sync.Mutex // A heartbeat of 64 KB may unpack to 64 MiB, so they are unpacked one at a time. This also guards b.own.
+	group.SetLimit(beatsAtOnce)
+	for slot, known := range b.slots {
+		group.Go(func() error {
+			packed, version, err := st.Store.WorkerBeatSince(ctx, b.of.ID, slot.Node, slot.Port, known.version)
+			if err != nil && !apierr.Damaged(ctx, err) { // a node that its worker has locked counts as none
+				return err
+			}
+			if version == known.version {
+				return nil
+			}
+			unpacking.Lock()
+			defer unpacking.Unlock()
+			b.own = nil
+			*known = slotBeat{version: version}
+			if version == 0 {
+				return nil
+			}
+			if known.beat, err = unpackBeat(packed); err != nil {
+				st.Log.Warn("statistics of a worker not readable, left out", zap.String("topology_id", b.of.ID), zap.String("node", slot.Node),
+					zap.Int64("port", slot.Port), zap.Error(err))
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+func unpackBeat(packed []byte) (*stats.Beat, error) {
+	plain, err := cluster.Unpack(packed)
+	if err != nil {
+		return nil, err
+	}
+	return stats.Decode(plain, maxBeat)
+}
+
+// localStats combines the assignment with the heartbeats.
+func localStats(t *model.Topology, slots map[model.Slot]*slotBeat) *stats.Topology {
+	out := &stats.Topology{Executors: make([]stats.Executor, 0, len(t.LocalSlots()))}
+	if t.Assignment == nil {
+		return out
+	}
+	workers := make(map[model.Slot]*stats.Worker, len(slots))
+	for slot := range slots {
+		workers[slot] = &stats.Worker{Supervisor: slot.Node, Host: t.Assignment.NodeHost[slot.Node], Port: int32(slot.Port)}
+		out.Workers = append(out.Workers, workers[slot])
+	}
+	for info, r := range t.Assignment.WorkerResources {
+		if w := workers[model.SlotOf(info)]; w != nil {
+			w.OnHeap, w.OffHeap, w.CPU = r.GetMemOnHeap(), r.GetMemOffHeap(), r.GetCPU()
+		}
+	}
+	for id, info := range t.LocalSlots() {
+		slot := model.SlotOf(info)
+		out.Executors = append(out.Executors, executorStats(t, id, t.Components[id], workers[slot], slots[slot].beat))
+	}
+	sortStats(out)
+	return out
+}
+
+// executorStats returns an executor's statistics from its worker's heartbeat, which may be nil. It sets the worker's times only if
+// the heartbeat includes the executor, because any other heartbeat is from the slot's previous worker.
+func executorStats(t *model.Topology, id storm.ExecutorID, component string, w *stats.Worker, beat *stats.Beat) stats.Executor {
+	e := stats.Executor{First: int32(id[0]), Last: int32(id[1]), Component: component, Worker: w}
+	if beat == nil {
+		return e
+	}
+	if c := beat.Executors[id]; c != nil && c.Spout == (t.Code.System.Spouts[e.Component] != nil) {
+		e.Counts, w.Time, w.Uptime, w.EverySecs = c, beat.Time, beat.Uptime, beat.EverySecs
+	}
+	return e
+}
+
+func sortStats(t *stats.Topology) {
+	slices.SortStableFunc(t.Executors, func(a, b stats.Executor) int { return cmp.Compare(a.First, b.First) })
+	slices.SortFunc(t.Workers, func(a, b *stats.Worker) int {
+		return cmp.Or(cmp.Compare(a.Site, b.Site), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port), cmp.Compare(a.Supervisor, b.Supervisor))
+	})
+}
+
+// RedactedConf returns a topology's whole conf as JSON, without secrets. The result is cached, because redacting would take a third
+// of a page's time.
+func (st *Cache) RedactedConf(t *model.Topology) (string, error) {
+	b := st.entry(t.ID)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.confOf != t.Code {
+		text, err := config.Redact(config.Merge(st.cfg.Conf, t.Code.Conf)).JSON()
+		if err != nil {
+			return "", err
+		}
+		b.conf, b.confOf = string(text), t.Code
+	}
+	return b.conf, nil
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The submit path for a site part, which is this site's part of another site's topology.
+
+package nimbus
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"os"
+	"reflect"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// siteIntake implements multisite.Intake, without adding to the exported methods of Nimbus.
+type siteIntake struct{ n *Nimbus }
+
+func (s siteIntake) InboxPath(location string) (string, error) { return s.n.inbox.jar(location) }
+
+func (s siteIntake) Reserve(ctx context.Context, name string) (free func(), err error) {
+	return s.n.reserve(ctx, name)
+}
+
+func (s siteIntake) Store(ctx context.Context, sub *model.Submission) error {
+	return s.n.store(ctx, sub)
+}
+
+func (s siteIntake) AddCredentials(ctx context.Context, id string, creds map[string]string) error {
+	return s.n.addCredentials(ctx, id, creds)
+}
+
+func (s siteIntake) CheckRebalance(ctx context.Context, t *model.Topology, options *storm.RebalanceOptions) (*storm.RebalanceOptions, error) {
+	return s.n.checkRebalance(ctx, t, options)
+}
+
+// Topology builds a topology from a site part, with this site's checks and with this site's conf as the defaults. It does
+// not normalize the topology again.
+func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Share) (*model.Topology, error) {
+	n := s.n
+	user := storm.NewStormTopology()
+	encoded, err := os.ReadFile(d.Files[span.CodeFile])
+	shipped, err2 := config.ParseJSON(part.Conf)
+	if err := errors.Join(err, err2, cluster.Decode(ctx, encoded, user)); err != nil {
+		return nil, apierr.AsInvalid(err)
+	}
+	shipped = span.Shipped(shipped, nil)
+	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, ""), owner: n.cfg.User}
+	sub.placement = part.Plan.Placement
+	numbers, ok := strings.CutPrefix(sub.id, sub.name+"-"+d.Peer+"-")
+	if !ok || strings.Trim(numbers, "0123456789-") != "" || !model.SitePartID.MatchString(sub.id) || n.model.Has(sub.id) {
+		return nil, apierr.Invalid("'%s' cannot be the id of topology %s of site %s", sub.id, sub.name, d.Peer)
+	}
+	rekey(sub.id, shipped, user)
+	conf := withSite(n.cfg.Conf, shipped, sub)
+	conf[config.TopologySubmitterUser] = stateapi.SiteOwner(d.Peer, sub.owner) // Keyed states are named by owner, and outlive the id.
+	c, err := model.NewCode(conf, user)
+	if err != nil {
+		return nil, apierr.AsInvalid(err)
+	}
+	if named := len(model.NamedBlobs(shipped, user)); named != len(part.Files)-span.FirstBlob {
+		return nil, apierr.Invalid("Topology %s names %d blobs, but its site part has %d", sub.name, named, len(part.Files)-span.FirstBlob)
+	}
+	comes := func(key string) bool { return blobstore.CheckKey(key) == nil }
+	err = cmp.Or(
+		checkName(sub.name), config.ValidateOwn(shipped), n.checkWhole(shipped, user, comes), topology.CheckSize(c.Conf, n.cfg.Conf, user),
+	)
+	if err != nil {
+		return nil, err
+	}
+	status := storm.TopologyStatus_INACTIVE
+	if part.Active {
+		status = storm.TopologyStatus_ACTIVE
+	}
+	t, err := n.newTopology(ctx, sub, d.Peer, c, status)
+	if err != nil {
+		return nil, err
+	}
+	if t.MultiSite == nil || user.Spouts[topology.BorderID] == nil || !reflect.DeepEqual(t.MultiSite.Plan, part.Plan) || !sub.placement.Has(t.MultiSite.Here) {
+		return nil, apierr.Invalid("Tasks and streams of topology %s come out differently in site %s; compare the sites' versions of gust", sub.name, n.cfg.Site.Name)
+	}
+	return t, nil
+}
+
+// rekey rewrites a site part's blob keys to keys of its own, and keeps their local names. The part can thus neither read nor replace
+// a blob of this site.
+func rekey(id string, conf config.Conf, user *storm.StormTopology) {
+	for _, keys := range [][]string{user.DependencyJars, user.DependencyArtifacts} {
+		for i, key := range keys {
+			keys[i] = model.SitePartKey(id, key)
+		}
+	}
+	own := map[string]any{}
+	for key, options := range model.BlobMap(conf) {
+		given, _ := options.(map[string]any)
+		next := map[string]any{}
+		maps.Copy(next, given)
+		next["localname"] = config.Conf(given).String("localname", key)
+		own[model.SitePartKey(id, key)] = next
+	}
+	conf[config.TopologyBlobstoreMap] = own // Even an empty map is set, to override this site's default.
+}
+
+// Offer opens a download session for the JSON of a site part, from an unlinked file.
+func (s siteIntake) Offer(part span.Share) (session string, size int64, err error) {
+	n := s.n
+	text, err := json.Marshal(part)
+	if err != nil {
+		return "", 0, err
+	}
+	written, err := n.inbox.create()
+	if err != nil {
+		return "", 0, err
+	}
+	defer dropUpload(written)
+	if _, err := written.Write(text); err != nil {
+		return "", 0, err
+	}
+	file, err := os.Open(written.Name())
+	if err != nil {
+		return "", 0, err
+	}
+	session = uuid.NewString()
+	n.blobDownloads.open(session, &blobstore.Blob{File: file}, n.now())
+	return session, int64(len(text)), nil
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The wiring of the parts under internal/. A new background job is added to all three functions of this file; see DESIGN.md.
+
+package nimbus
+
+import (
+	"context"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/nimbus/internal/catalog"
+	"github.com/gust-stream/gust/nimbus/internal/cleanup"
+	"github.com/gust-stream/gust/nimbus/internal/election"
+	"github.com/gust-stream/gust/nimbus/internal/eventlog"
+	"github.com/gust-stream/gust/nimbus/internal/failure"
+	"github.com/gust-stream/gust/nimbus/internal/health"
+	"github.com/gust-stream/gust/nimbus/internal/migration"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/nimbus/internal/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/replication"
+	"github.com/gust-stream/gust/nimbus/internal/scaleout"
+	"github.com/gust-stream/gust/nimbus/internal/scheduling"
+	"github.com/gust-stream/gust/nimbus/internal/statistics"
+)
+
+// createParts creates each part with its settings.
+func (n *Nimbus) createParts() {
+	cfg := &n.cfg
+	n.model = model.New(cfg.Site.Name)
+	n.events = eventlog.New(n.cluster, n.log)
+	n.election = election.New()
+	n.detector = failure.New(failure.Config{
+		Detection: cfg.Detection, LaunchTimeout: cfg.LaunchTimeout, RecoveryTimeout: cfg.RecoveryTimeout,
+		TaskTimeout: cfg.TaskTimeout,
+	}, n.started)
+	n.scheduling = scheduling.New(scheduling.Config{
+		Blacklist: cfg.Blacklist, Conf: cfg.Conf, Detection: cfg.Detection, LocalDir: cfg.LocalDir, MonitorEvery: cfg.MonitorEvery,
+		Scheduler: cfg.Scheduler,
+	}, n.started, n.log)
+	n.replication = replication.New(replication.Config{
+		Conf: cfg.Conf, Detection: cfg.Detection, ListenAddr: cfg.Server.Addr, SiteName: cfg.Site.Name, TaskTimeout: cfg.TaskTimeout,
+	})
+	n.migration = migration.New(migration.Config{StragglersEvery: cfg.StragglersEvery})
+	n.multisite = multisite.New(multisite.Config{
+		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site,
+	})
+	n.scaleout = scaleout.New()
+	n.statistics = statistics.New(statistics.Config{Conf: cfg.Conf})
+	n.health = health.New(health.Config{
+		Conf: cfg.Conf, Detection: cfg.Detection, HistoryEvery: cfg.HistoryEvery, Site: cfg.Site,
+	}, n.started)
+	n.catalog = catalog.New(catalog.Config{MonitorEvery: cfg.MonitorEvery})
+	n.cleaner = cleanup.New(cleanup.Config{
+		BlobDelay: cfg.BlobDelay, HistoryKeep: cfg.HistoryKeep, InboxEvery: cfg.InboxEvery, InboxKeep: cfg.InboxKeep,
+		MonitorEvery: cfg.MonitorEvery,
+	})
+}
+
+// connectParts gives each part its collaborators. This is a second step because some parts call each other.
+func (n *Nimbus) connectParts() {
+	sites := sitestore.New(n.cluster)
+	self := func() cluster.NimbusID { return n.self }
+	n.election.Deps = election.Deps{
+		Model: n.model, Store: n.cluster, Scheduling: n.scheduling, Log: n.log, Self: self, Summary: n.summary, TakeOver: n.takeOver,
+	}
+	n.detector.Deps = failure.Deps{
+		Model: n.model, Events: n.events, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Log: n.log,
+		Now: n.now,
+	}
+	n.scheduling.Deps = scheduling.Deps{
+		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Health: n.health, Leader: n.election,
+		Migration: n.migration, MultiSite: n.multisite, Replication: n.replication, Log: n.log, Now: n.now,
+		ApplyOverrides: n.applyOverrides,
+	}
+	n.replication.Deps = replication.Deps{
+		Model: n.model, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration, Scheduling: n.scheduling,
+		Sites: sites, States: n.states, Log: n.log, Now: n.now,
+	}
+	n.migration.Deps = migration.Deps{
+		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
+		Scheduling: n.scheduling, Statistics: n.statistics, Log: n.log, Now: n.now, Find: n.named,
+	}
+	n.multisite.Deps = multisite.Deps{
+		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Events: n.events, Leader: n.election,
+		Replication: n.replication, Scheduling: n.scheduling, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
+		Intake: siteIntake{n},
+	}
+	n.scaleout.Deps = scaleout.Deps{
+		Model: n.model, Store: n.cluster, Events: n.events, Leader: n.election, Replication: n.replication, Log: n.log, Now: n.now,
+		Find: n.named,
+	}
+	n.statistics.Deps = statistics.Deps{Model: n.model, Store: n.cluster, Sites: sites, Log: n.log}
+	n.health.Deps = health.Deps{
+		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
+		Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
+	}
+	n.catalog.Deps = catalog.Deps{Model: n.model, Store: n.cluster, Blobs: n.blobs, Log: n.log, Self: self}
+	n.cleaner.Deps = cleanup.Deps{
+		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, History: n.history, Inbox: n.inbox, Leader: n.election,
+		Replication: n.replication, States: n.states, Statistics: n.statistics, Log: n.log, Now: n.now,
+		ExpireTransfers: n.expireTransfers,
+	}
+}
+
+// job is something that runs in the background for as long as Nimbus does. Run blocks until ctx ends, and an error from it stops Nimbus.
+type job interface {
+	Run(ctx context.Context) error
+}
+
+// jobs returns everything that Run starts. Jobs also run on a Nimbus that is not the leader, so each checks that before it acts.
+func (n *Nimbus) jobs() []job {
+	jobs := []job{
+		n.server,
+		n.election,
+		n.scheduling,
+		n.detector,
+		n.replication,
+		n.multisite,
+		n.cleaner,
+		n.catalog,
+		n.events,
+		n.migration,
+		n.health,
+		n.scaleout,
+	}
+	if n.tls != nil {
+		jobs = append(jobs, n.tls)
+	}
+	return jobs
+}
