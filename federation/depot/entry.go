@@ -45,6 +45,8 @@ type entry struct {
 
 	// conflict is the stamp of the data that the last stream would have replaced, if it was refused for that reason.
 	conflict replica.Stamp
+	// unstored is set on a new entry until the index has been written with it.
+	unstored bool
 	// superseded is set on an orphan once a replica of the same task in a newer topology has replaced it.
 	superseded bool
 	// promised is the version of the slide's placement that the last in-sync round named. It is not stored, so the primary

@@ -110,14 +110,17 @@ func (d *Depot) registerStream(from string, hello Hello, mine *stream) (_ *entry
 	case len(k.State) > span.MostStateName || e == nil && siblings >= span.MostStates:
 		return nil, nil, fmt.Errorf("a task that is replicated to another site may have at most %d states, with names of at most %d bytes",
 			span.MostStates, span.MostStateName)
-	case e == nil: // the entry is stored before the replica is complete, so that the task cannot start without it
-		e = &entry{Hello: kept}
+	case e == nil:
+		e = &entry{Hello: kept, unstored: true}
 		e.trackPlacement(s, k, time.Now())
 		d.entries[k] = e
+	}
+	if e.unstored { // the entry is stored before the replica is complete, so that the task cannot start without it
 		if err := d.writeIndex(); err != nil {
 			e.fault = fmt.Sprintf("%.300s", err)
 			return nil, nil, err
 		}
+		e.unstored = false
 	}
 	if err := d.checkHistory(e, hello); err != nil {
 		return nil, nil, err

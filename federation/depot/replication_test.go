@@ -13,6 +13,8 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -312,6 +314,26 @@ func TestOnlyATasksOwnerIsHeard(t *testing.T) {
 	defer func() { _ = unauthenticated.Close() }()
 	if peer.Greet(unauthenticated, []byte("a guess"), true) == nil || newFrameConn(unauthenticated).roundTrip(frameHeader{Kind: kindHello, Hello: good}) == nil {
 		t.Error("an unauthenticated connection is served")
+	}
+}
+
+func TestNoStreamIsAcceptedUntilItsEntryIsStored(t *testing.T) {
+	t.Parallel()
+	eu, us := startPair(t, withStandby(span.Wait))
+	index := filepath.Join(us.dir, "depot", indexFile)
+	must(t, os.RemoveAll(index), os.MkdirAll(filepath.Join(index, "obstacle"), 0o700))
+	hello := Hello{Topology: "counts-1", Task: 1, State: "count", Shards: 1}
+	for attempt := range 2 {
+		if _, err := eu.call(t.Context(), "us", hello); err == nil {
+			t.Fatalf("attempt %d is accepted although the index cannot be written", attempt)
+		}
+	}
+	must(t, os.RemoveAll(index))
+	_, err := eu.call(t.Context(), "us", hello)
+	stored, readErr := os.ReadFile(index)
+	must(t, err, readErr)
+	if !strings.Contains(string(stored), "counts-1") {
+		t.Errorf("the index is %s", stored)
 	}
 }
 
