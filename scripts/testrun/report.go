@@ -20,8 +20,10 @@ import (
 
 const (
 	// slowestShown is how many tests the summary lists, and failureLines how many lines of a failed job are printed.
+	// causeLines is how many of those the summary repeats.
 	slowestShown = 25
 	failureLines = 200
+	causeLines   = 10
 )
 
 // testTime is how long one test took.
@@ -75,8 +77,10 @@ func (r *report) ended(result result) {
 		r.passes++
 		return
 	}
-	r.failures = append(r.failures, fmt.Sprintf("%s: %v; see %s", result.name, result.err, result.log))
-	for _, line := range failureOutput(string(data)) {
+	lines := failureOutput(string(data))
+	headline := fmt.Sprintf("%s: %v; see %s", result.name, result.err, result.log)
+	r.failures = append(r.failures, strings.Join(append([]string{headline}, causes(lines)...), "\n   | "))
+	for _, line := range lines {
 		fmt.Fprintln(r.out, "   |", line)
 	}
 }
@@ -106,6 +110,26 @@ func failureOutput(output string) []string {
 		lines = slices.Concat(lines[:failureLines/2], []string{"..."}, lines[len(lines)-failureLines/2:])
 	}
 	return lines
+}
+
+// causes picks the few lines of a failure that name the test and the cause. They are repeated at the very end of the run, because a CI
+// system may keep only the end of a long log.
+func causes(lines []string) []string {
+	telling := regexp.MustCompile(`FAIL: |^panic: |DATA RACE|^(Previous )?([Rr]ead|[Ww]rite) at |^\s*\w+_test\.go:\d+: |unexpected goroutines`)
+	var picked []string
+	for i, line := range lines {
+		if !telling.MatchString(line) {
+			continue
+		}
+		if strings.Contains(line, " at 0x") && i+1 < len(lines) { // the next line names the function that raced
+			line += lines[i+1]
+		}
+		picked = append(picked, fmt.Sprintf("%.300s", line))
+	}
+	if len(picked) == 0 {
+		picked = lines
+	}
+	return picked[max(0, len(picked)-causeLines):]
 }
 
 // summary prints the slowest tests and the verdict, and writes the times of all tests into a directory. It fails unless all passed.

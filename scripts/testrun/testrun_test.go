@@ -17,7 +17,8 @@ func TestARunGoesOnAfterAFailureAndSaysWhy(t *testing.T) {
 	var out strings.Builder
 	dir, report := t.TempDir(), newReport(&out, "abc")
 	runAll(t.Context(), jobs, dir, 1, new(meter).read, report.ended)
-	if err := report.summary(dir, false); err == nil || !strings.Contains(err.Error(), "bad: exit status 1") {
+	if err := report.summary(dir, false); err == nil || !strings.Contains(err.Error(), "bad: exit status 1") ||
+		!strings.HasSuffix(err.Error(), "| --- FAIL: TestBad (0.10s)") {
 		t.Errorf("the run ends with %v", err)
 	}
 	for text, want := range map[string]bool{"the cause": true, "noise": false, "2.5s  bad TestGood": true, "1 jobs passed and 1 failed": true} {
