@@ -8,7 +8,7 @@
 //  3. Spread sends each shard's part to that shard's replica hosts (send.go). Each host journals its part before it answers
 //     (Keeper.applyDurably in host.go).
 //  4. Spread returns when all replicas have confirmed the change and the replica-set record is on this disk. Only then does the store
-//     acknowledge the change to the client.
+//     acknowledge the change to the client. The exception is a full disk, where the record stays in memory (Keeper.saveRecords).
 //
 // The invariant is that an acknowledged change is on the disk of the primary and of every replica. The primary's journal comes first, so
 // that a replica never knows more than its primary.
