@@ -155,7 +155,12 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run dem
 
 // submit runs "storm jar" against the demo's own conf.
 func (r demo) submit(ctx context.Context, d *daemonSettings, sources config.Sources) error {
-	line := jarLine{settings: settings{stormHome: sources.StormHome, readDir: sources.ConfDir}, jar: r.jar, class: r.class, args: []string{demoName, filepath.Join(r.dir, "out")}, confDir: sources.ConfDir, quiet: d.level != "debug"}
+	line := jarLine{
+		settings: settings{stormHome: sources.StormHome, readDir: sources.ConfDir}, confDir: sources.ConfDir,
+		jar: r.jar, class: r.class, args: []string{demoName, filepath.Join(r.dir, "out")},
+		jvmOptions: []string{"-XX:TieredStopAtLevel=1"}, // the client ends before the optimizing compiler would pay off
+		quiet:      d.level != "debug",
+	}
 	if err := line.run(ctx); err != nil && ctx.Err() == nil {
 		return fmt.Errorf("submit the demo's topology: %w", err)
 	}
