@@ -104,6 +104,7 @@ type devSite struct {
 	bind    string
 	log     *zap.Logger
 	confDir string // where the conf is written, "" for nowhere
+	shifted bool   // its ports are above those that the conf named, as in all but the first of several sites
 
 	ui       *ui.Deps // its ports and the way to Nimbus; nil is no REST API
 	uiConfig ui.Config

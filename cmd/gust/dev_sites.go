@@ -85,6 +85,7 @@ func (s *devSite) asSite(dir string, names []string, i int) devSite {
 		own[key] = ports
 	}
 	site := *s
+	site.shifted = shift != 0
 	site.conf, site.log, site.confDir = config.Merge(s.conf, own), s.log.Named(names[i]), filepath.Join(home, "conf")
 	for _, key := range []string{config.UiPort, config.LogviewerPort} {
 		site.conf[key] = s.conf.Int(key, 0) + shift // still nobody's choice, if it was none

@@ -73,7 +73,7 @@ func (s *devSite) openLogviewer(ctx context.Context) error {
 	}
 	if listeners.Plain != nil {
 		port := int64(listeners.Plain.Addr().(*net.TCPAddr).Port) //nolint:forcetypeassert,errcheck // it is TCP
-		if port != s.conf.Int(config.LogviewerPort, 0) && ofHome(s.sources, config.LogviewerPort) {
+		if (port != s.conf.Int(config.LogviewerPort, 0) || s.shifted) && ofHome(s.sources, config.LogviewerPort) {
 			s.sources.Of[config.LogviewerPort] = "dev" // so that it is written to the conf, where "gust logs" finds it
 		}
 		s.conf[config.LogviewerPort] = port
