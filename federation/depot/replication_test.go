@@ -13,8 +13,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
