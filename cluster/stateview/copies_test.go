@@ -18,7 +18,7 @@ func TestCodedCopiesInWords(t *testing.T) {
 		"being made, on 3": {Copies: on("a", "b", "c"), Learners: on("d"), Data: 3, Need: 3},
 		"2-of-3, on 3: 1 more supervisor needed for 3-of-4":      {Copies: on("a", "b", "c"), Data: 2, Need: 2},
 		"being made, on 2: 2 more supervisors needed for 3-of-4": {Copies: on("a", "b"), Need: 2},
-		"no copy, on 0: 4 more supervisors needed for 3-of-4":    {},
+		"no replica, on 0: 4 more supervisors needed for 3-of-4": {},
 	} {
 		c.Opened = true
 		if got := stateview.CopiesOf(&replica.Word{Def: stateapi.Definition{Shards: 1}, Copies: 4, Data: 3, Config: c}).String(); got != want {

@@ -204,7 +204,7 @@ func (r *rig) blobDamaged(t *testing.T) {
 		mended, err := os.ReadFile(paths[0])
 		check(t, err)
 		same(t, "the blob", content, mended)
-		contains(t, "nimbus", r.Daemon(site.Nimbus).Output(), paths[0], "mended from its spare")
+		contains(t, "nimbus", r.Daemon(site.Nimbus).Output(), paths[0], "repaired a damaged blob")
 		check(t, r.KillTopology(t.Context(), brief.Name))
 	})
 }

@@ -126,7 +126,7 @@ func TestPlannedMovesAreGivenUp(t *testing.T) {
 		strike, after func(from string)
 	}{
 		{"the nimbus that announced it", func(string) { m.site.Daemon(site.Nimbus).Kill(); m.signal(to, syscall.SIGCONT); restart(site.Nimbus) }, func(string) {}},
-		{"the target is away", func(string) { m.site.Daemon(to).Kill() }, func(string) { restart(to) }},
+		{"the target is unreachable", func(string) { m.site.Daemon(to).Kill() }, func(string) { restart(to) }},
 		{"the source", func(from string) { m.lose(from); m.signal(to, syscall.SIGCONT) }, func(string) {}},
 	} {
 		m.pause(90)

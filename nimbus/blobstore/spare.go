@@ -115,7 +115,7 @@ func (s *Store) openMended(prefix, key string) (*os.File, error) {
 	if err := overwrite(file.Name(), from(spare, binary.Size(head))); err != nil {
 		return nil, errors.Join(fmt.Errorf("%w: repair %s from its backup copy: %w", ErrDamaged, file.Name(), err), file.Close())
 	}
-	s.log.Warn("damaged blob mended from its spare", zap.String("file", file.Name()))
+	s.log.Warn("repaired a damaged blob from its backup copy", zap.String("file", file.Name()))
 	return file, nil
 }
 

@@ -30,7 +30,7 @@ const (
 // racedInQuickTier reports whether "make test" runs a package under the race detector, which makes tests several times slower. These are
 // the packages in which many goroutines share memory. "make test-all" uses it for the whole main module.
 func racedInQuickTier(dir string) bool {
-	return slices.Contains([]string{
+	return strings.HasPrefix(dir, "nimbus/internal/") || slices.Contains([]string{
 		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "supervisor", "worker", "worker/transfer", "messaging",
 		"stateapi/peer", "stateapi/server", "federation/border", "federation/gateway", "federation/sites/mux",
 	}, dir)

@@ -61,11 +61,11 @@ func (r Redundancy) String() string {
 	case r.Data > 0:
 		return fmt.Sprintf("%d-of-%d", r.Data, r.Copies)
 	case r.Copies == 0:
-		return "no copy"
+		return "no replica"
 	case r.Copies == 1:
-		return "1 whole copy"
+		return "1 full replica"
 	}
-	return fmt.Sprintf("%d whole copies", r.Copies)
+	return fmt.Sprintf("%d full replicas", r.Copies)
 }
 
 // Warning returns what a submitter should know about a site with the given number of supervisors, or "". A single machine gets no warning

@@ -123,7 +123,7 @@ func (c Config) advanceMigration(v View) Config {
 	}
 	switch {
 	case !s.canHost(h.Peer):
-		h = h.failed("the target is away or cannot store keyed state")
+		h = h.failed("the target is unreachable or cannot store keyed state")
 	case !s.alive(c.Owner):
 		h = h.failed("the source is unreachable")
 	case h.Is(v.Home):

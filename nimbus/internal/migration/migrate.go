@@ -174,7 +174,7 @@ func (mg *Migrator) awaitTarget(ctx context.Context, h *migration) error {
 		case states != nil && states.Fault != "":
 			return errors.New(states.Fault)
 		case mg.Model.Supervisors()[h.to.Node] == nil || !mg.Detector.AcceptsWork(h.to.Node, mg.Now()):
-			return errors.New("the target is away")
+			return errors.New("the target is unreachable")
 		case t == nil || !h.fits(t, model.UsedPorts(mg.Model.All())):
 			return errChangedMeanwhile
 		case slotReady && states != nil && states.Mirrored:
