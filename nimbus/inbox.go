@@ -36,8 +36,8 @@ func (i inbox) create() (*os.File, error) {
 	return file, nil
 }
 
-// jar checks the location that a client names in a submit and returns the file behind it. Only a regular file that really lies in
-// the inbox, after all links and ".." are resolved, is taken: anything else would hand out files of this machine.
+// jar resolves the location that a client gives in a submit. It accepts only a regular file that is in the inbox after all links and
+// ".." are resolved, because anything else would let clients read the files of this machine.
 func (i inbox) jar(location string) (string, error) {
 	if location == "" {
 		return "", apierr.Invalid("No JAR was uploaded for the topology: its location is empty")
@@ -49,7 +49,7 @@ func (i inbox) jar(location string) (string, error) {
 	path, err := filepath.EvalSymlinks(location)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		// What lies outside must look the same whether it exists or not.
+		// The error for a path outside the inbox must not reveal whether it exists.
 		if !inside(filepath.Clean(i.dir), filepath.Clean(location)) {
 			return "", outside(location)
 		}

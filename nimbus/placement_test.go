@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -21,9 +22,9 @@ import (
 )
 
 // keepsCopies registers a supervisor as one that takes in copies.
-func keepsCopies(t *testing.T, site *nimbustest.Site, id string, peer cluster.StatePeer) {
+func keepsCopies(t *testing.T, site *nimbustest.Site, id string, peer statestore.Host) {
 	t.Helper()
-	if err := site.State.SetStatePeer(t.Context(), id, peer); err != nil {
+	if err := statestore.New(site.State).SetHost(t.Context(), id, peer); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -32,11 +33,11 @@ func keepsCopies(t *testing.T, site *nimbustest.Site, id string, peer cluster.St
 func stateIsOn(t *testing.T, site *nimbustest.Site, topology string, want ...replica.Peer) {
 	t.Helper()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: topology, Component: "count"}, Tasks: 1, Shards: 32}
-	if err := site.State.ReportCopies(t.Context(), replica.Report{Def: def, From: "a", Wanted: true}); err != nil {
+	if err := statestore.New(site.State).SendReport(t.Context(), replica.Report{Def: def, From: "a", Wanted: true}); err != nil {
 		t.Fatal(err)
 	}
 	nimbustest.Until(t, fmt.Sprint("the state is on ", want), func() bool {
-		w, err := site.State.StateWord(t.Context(), def.Name)
+		w, err := statestore.New(site.State).Record(t.Context(), def.Name)
 		return err == nil && slices.Equal(w.Config.Peers(), want)
 	})
 }
@@ -44,16 +45,16 @@ func stateIsOn(t *testing.T, site *nimbustest.Site, topology string, want ...rep
 func TestCopiesGoToOtherDomainsOfTheSameVersion(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
-	for id, peer := range map[string]cluster.StatePeer{
+	for id, peer := range map[string]statestore.Host{
 		"a": {Domain: "left", Version: 2}, "b": {Domain: "left", Version: 2}, "c": {Domain: "right", Version: 2}, "d": {Domain: "right"},
 	} {
 		site.Supervisor(t, id, 6700)
 		keepsCopies(t, site, id, peer)
 	}
 	stateIsOn(t, site, "words", "a", "c")
-	keepsCopies(t, site, "d", cluster.StatePeer{Domain: "right", Version: 2})
+	keepsCopies(t, site, "d", statestore.Host{Domain: "right", Version: 2})
 	stateIsOn(t, site, "words", "a", "c", "d")
-	keepsCopies(t, site, "c", cluster.StatePeer{Domain: "right", Version: 3})
+	keepsCopies(t, site, "c", statestore.Host{Domain: "right", Version: 3})
 	stateIsOn(t, site, "words", "a", "d")
 }
 
@@ -95,8 +96,8 @@ func TestLargeStatesOfOneLostWorkerAreSpread(t *testing.T) {
 	id := nimbustest.Submit(t, site.Client(t), "words", config.Conf{config.TopologyWorkers: int64(1)}, stateful(3))
 	nimbustest.Until(t, "it runs", func() bool { return lost.Executors(id) > 0 })
 	owner, _ := savedConf(t, site.Client(t), id)[config.TopologySubmitterUser].(string)
-	line := cluster.StateComponent{Topology: "words", Owner: owner, Component: "count", Tasks: 3, Here: []int32{0, 1, 2}, Bytes: 3 << 30}
-	if err := site.State.SetStateReport(t.Context(), "a", cluster.StateReport{Components: []cluster.StateComponent{line}}); err != nil {
+	line := statestore.StateComponent{Topology: "words", Owner: owner, Component: "count", Tasks: 3, Here: []int32{0, 1, 2}, Bytes: 3 << 30}
+	if err := statestore.New(site.State).SetInventory(t.Context(), "a", statestore.Inventory{Components: []statestore.StateComponent{line}}); err != nil {
 		t.Fatal(err)
 	}
 	others := []*nimbustest.Supervisor{site.Supervisor(t, "b", 6700, 6701, 6702), site.Supervisor(t, "c", 6700), site.Supervisor(t, "d", 6700)}
@@ -115,17 +116,17 @@ func TestTasksKeepToTheLayoutOfTheirStates(t *testing.T) {
 	site.Supervisor(t, "newer", 6700, 6701, 6702)
 	same := site.Supervisor(t, "same", 6700)
 	for node, version := range map[string]int{"a": 2, "same": 2, "newer": 3} {
-		keepsCopies(t, site, node, cluster.StatePeer{Version: version})
+		keepsCopies(t, site, node, statestore.Host{Version: version})
 	}
 	owner, _ := savedConf(t, site.Client(t), id)[config.TopologySubmitterUser].(string)
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Owner: owner, Component: "count"}, Tasks: 1, Shards: 1}
 	nimbustest.Until(t, "the state has its copy", func() bool {
-		w, err := site.State.StateWord(t.Context(), def.Name)
+		w, err := statestore.New(site.State).Record(t.Context(), def.Name)
 		if err != nil || len(slices.Concat(w.Config.Copies...)) > 0 {
 			return err == nil
 		}
 		report := replica.Report{Def: def, From: "a", Wanted: true, Epoch: w.Config.Epoch, Ready: map[int][]replica.Peer{0: {"same"}}}
-		if err := site.State.ReportCopies(t.Context(), report); err != nil {
+		if err := statestore.New(site.State).SendReport(t.Context(), report); err != nil {
 			t.Fatal(err)
 		}
 		return false

@@ -44,8 +44,8 @@ func newSessions[T any](ttl time.Duration, limit int, files *openfiles.Share, dr
 	return &sessions[T]{ttl: ttl, limit: limit, files: files, drop: drop, byKey: map[string]*session[T]{}}
 }
 
-// open adds a transfer. When the table is full or no file is left for it, the one that was not used for longest is dropped for it:
-// somebody who begins transfers and never goes on with them must not keep others from theirs until those time out.
+// open adds a transfer. If the table is full or no file descriptor is left, it drops the least recently used transfer, so that a
+// client that abandons transfers cannot block others until they expire.
 func (s *sessions[T]) open(key string, value T, now time.Time) {
 	var oldest *session[T]
 	s.mu.Lock()

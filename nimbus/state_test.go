@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -73,8 +74,8 @@ func TestStatesOfOtherTasksAreRefusedOrDropped(t *testing.T) {
 	c := site.Client(t)
 	first := savedConf(t, c, nimbustest.Submit(t, c, "other", nil, stateful(2)))
 	owner, _ := first[config.TopologySubmitterUser].(string)
-	line := func(component string, tasks int32, opened time.Time, here ...int32) cluster.StateComponent {
-		return cluster.StateComponent{Topology: "wc", Owner: owner, Component: component, Tasks: tasks, Here: here, Opened: opened.UnixMilli()}
+	line := func(component string, tasks int32, opened time.Time, here ...int32) statestore.StateComponent {
+		return statestore.StateComponent{Topology: "wc", Owner: owner, Component: component, Tasks: tasks, Here: here, Opened: opened.UnixMilli()}
 	}
 	submit := func(conf config.Conf, counters int32) error {
 		text, err := conf.JSON()
@@ -85,13 +86,13 @@ func TestStatesOfOtherTasksAreRefusedOrDropped(t *testing.T) {
 	}
 	now := time.Now()
 	for name, test := range map[string]struct {
-		line cluster.StateComponent
+		line statestore.StateComponent
 		want string
 	}{
 		"count":  {line("count", 4, now, 0, 1), "count has keyed state of 4 tasks and is submitted with 2;"},
 		"window": {line("count/window", 4, now, 0), "count/window has keyed state of 4 tasks and is submitted with 2;"},
 	} {
-		if err := site.State.SetStateReport(t.Context(), "gone", cluster.StateReport{Components: []cluster.StateComponent{test.line}}); err != nil {
+		if err := statestore.New(site.State).SetInventory(t.Context(), "gone", statestore.Inventory{Components: []statestore.StateComponent{test.line}}); err != nil {
 			t.Fatal(err)
 		}
 		if err := submit(config.Conf{}, 2); err == nil || !strings.Contains(err.Error(), test.want) {
@@ -119,13 +120,13 @@ func TestOldStatesHinderNobody(t *testing.T) {
 	c := site.Client(t)
 	owner, _ := savedConf(t, c, nimbustest.Submit(t, c, "other", nil, stateful(2)))[config.TopologySubmitterUser].(string)
 	eightDays := time.Now().Add(-8 * 24 * time.Hour).UnixMilli()
-	lines := []cluster.StateComponent{
+	lines := []statestore.StateComponent{
 		{Topology: "wc", Owner: owner, Component: "count", Tasks: 9, Here: []int32{1}, Opened: eightDays},
 		{Topology: "wc", Owner: owner, Component: "nobody", Tasks: 9, Here: []int32{1}, Opened: time.Now().UnixMilli()},
 		{Topology: "wc", Owner: owner + "2", Component: "count", Tasks: 9, Here: []int32{1}, Opened: time.Now().UnixMilli()},
 		{Topology: "wc2", Owner: owner, Component: "count", Tasks: 9, Here: []int32{1}, Opened: time.Now().UnixMilli()},
 	}
-	if err := site.State.SetStateReport(t.Context(), "gone", cluster.StateReport{Components: lines}); err != nil {
+	if err := statestore.New(site.State).SetInventory(t.Context(), "gone", statestore.Inventory{Components: lines}); err != nil {
 		t.Fatal(err)
 	}
 	nimbustest.Submit(t, c, "wc", nil, stateful(2))
@@ -136,13 +137,13 @@ func TestStateReportsOfLostSupervisorsGo(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.NimbusCleanupInboxFreqSecs: int64(1)}})
 	for id, opened := range map[string]time.Time{"long gone": time.Now().Add(-8 * 24 * time.Hour), "just gone": time.Now()} {
-		line := cluster.StateComponent{Topology: "wc", Component: "count", Tasks: 1, Here: []int32{0}, Opened: opened.UnixMilli()}
-		if err := site.State.SetStateReport(t.Context(), id, cluster.StateReport{Components: []cluster.StateComponent{line}}); err != nil {
+		line := statestore.StateComponent{Topology: "wc", Component: "count", Tasks: 1, Here: []int32{0}, Opened: opened.UnixMilli()}
+		if err := statestore.New(site.State).SetInventory(t.Context(), id, statestore.Inventory{Components: []statestore.StateComponent{line}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	nimbustest.Until(t, "the old report is removed", func() bool {
-		reports, err := site.State.StateReports(t.Context())
+		reports, err := statestore.New(site.State).Inventories(t.Context())
 		if err != nil || len(reports["just gone"].Components) != 1 {
 			t.Fatalf("%v %v", reports, err)
 		}
@@ -156,8 +157,8 @@ func TestStatesThatAreKeptForEverCount(t *testing.T) {
 	site := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.GustStateRetainSecs: int64(0)}})
 	c := site.Client(t)
 	owner, _ := savedConf(t, c, nimbustest.Submit(t, c, "other", nil, stateful(2)))[config.TopologySubmitterUser].(string)
-	line := cluster.StateComponent{Topology: "wc", Owner: owner, Component: "count", Tasks: 9, Here: []int32{1}, Opened: 1}
-	if err := site.State.SetStateReport(t.Context(), "one", cluster.StateReport{Components: []cluster.StateComponent{line}}); err != nil {
+	line := statestore.StateComponent{Topology: "wc", Owner: owner, Component: "count", Tasks: 9, Here: []int32{1}, Opened: 1}
+	if err := statestore.New(site.State).SetInventory(t.Context(), "one", statestore.Inventory{Components: []statestore.StateComponent{line}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.SubmitTopology(t.Context(), "wc", nimbustest.Upload(t, c), "{}", stateful(2)); err == nil || !strings.Contains(err.Error(), "keyed state of 9 tasks") {

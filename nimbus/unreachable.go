@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What clients are told when ZooKeeper cannot be reached.
+// The errors that clients receive when Nimbus cannot reach ZooKeeper.
 
 package nimbus
 

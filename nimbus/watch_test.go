@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -74,7 +75,7 @@ func TestProblemsComeAndGo(t *testing.T) {
 	if err := site.State.SetStragglers(t.Context(), []cluster.Event{{Topology: id, Straggler: &cluster.Straggler{Component: "count", Cause: "more tuples"}}}); err != nil {
 		t.Fatal(err)
 	}
-	if err := site.State.SetSiteReport(t.Context(), cluster.SiteReport{
+	if err := sitestore.New(site.State).SetReport(t.Context(), sitestore.Report{
 		Site: "eu", Time: time.Now().Add(time.Hour).UnixMilli(), Peers: []sites.Status{{Name: "us"}, {Name: "asia", Up: true}},
 		Flows: []span.Flow{{Topology: id, Site: "us", Blocked: true}, {Topology: id, Site: "asia"}},
 	}); err != nil {

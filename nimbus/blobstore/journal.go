@@ -4,8 +4,8 @@
 //
 // A Put appends one record with all its blobs and syncs it; the blobs' own files are then written without a sync. Load
 // writes the files of every record again, so that a crash of the machine loses nothing. When the journal has grown, the
-// file system is synced once and the journal begins anew. A key that is deleted or changed while its record is still
-// there gets a record of its deletion, or the journal begins anew before the change.
+// file system is synced once and the journal is reset. A key that is deleted or changed while its record is still
+// there gets a record of its deletion, or the journal is reset before the change.
 
 package blobstore
 
@@ -31,11 +31,11 @@ const (
 	journalHead   = journalName + "1\n"
 	recordHead    = 8        // length and CRC-32C of what follows
 	maxRecord     = 4 << 20  // a Put of more bytes goes without the journal
-	longJournal   = 4 << 20  // at this size Trim begins the journal anew
+	longJournal   = 4 << 20  // at this size Trim resets the journal
 	maxJournal    = 32 << 20 // and at this a Put does, which waits for it
 	recordPut     = 'p'
 	recordDelete  = 'd'
-	journalSuffix = ".journal" // beside the folder: inside, every name is a bucket
+	journalSuffix = ".journal" // beside the directory: inside, every name is a bucket
 
 	// journalAdvice is what can be done without the journal. The files of its blobs were written too, only not synced.
 	journalAdvice = "move it away and start again: nothing is lost unless the machine itself crashed since the last submits, " +
@@ -108,7 +108,7 @@ func (j *journal) cut(size int64) error {
 	return j.file.Sync()
 }
 
-// renew makes all files durable and begins the journal anew. The caller holds mu.
+// renew makes all files durable and resets the journal. The caller holds mu.
 func (j *journal) renew() error {
 	if err := platform.SyncFileSystem(j.file); err != nil {
 		return fmt.Errorf("sync the file system of %s: %w", j.file.Name(), err)
@@ -120,7 +120,7 @@ func (j *journal) renew() error {
 	return nil
 }
 
-// Trim begins a journal anew that has grown, so that no Put has to wait for all that anybody wrote to the file system.
+// Trim resets a journal that has grown, so that no Put has to wait for all that anybody wrote to the file system.
 func (s *Store) Trim() error {
 	j := &s.journal
 	j.mu.Lock()
@@ -145,7 +145,7 @@ func (j *journal) forget(key string) error {
 	return j.renew()
 }
 
-// openJournal opens the journal, does again what its records say, and begins it anew.
+// openJournal opens the journal, replays its records, and resets it.
 func (s *Store) openJournal() error {
 	j := &s.journal
 	j.mu.Lock()

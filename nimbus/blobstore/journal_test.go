@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// crashed returns the folder of a store as a crash of the machine would leave it at its worst: of what only the journal made
+// crashed returns the directory of a store as a crash of the machine would leave it at its worst: of what only the journal made
 // durable, nothing else is there.
 func crashed(t *testing.T, dir string, lost ...string) string {
 	t.Helper()

@@ -22,7 +22,7 @@ const (
 	tempSuffix = ".tmp"
 )
 
-// maxKey is the longest key in bytes: with its prefix it is the name of a folder, which has at most 255.
+// maxKey is the longest key in bytes: with its prefix it is the name of a directory, which has at most 255.
 const maxKey = 255 - len(dataPrefix)
 
 // CheckKey refuses keys that cannot be: they are file names here and names of znodes, and Storm allows only letters, digits, space,
@@ -43,7 +43,7 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// bucket is the number of the folder in which a prefixed key lies.
+// bucket is the number of the directory in which a prefixed key lies.
 func bucket(prefixed string) int {
 	absolute := int64(int32(java.Hash(prefixed)))
 	if absolute < 0 {
@@ -52,7 +52,7 @@ func bucket(prefixed string) int {
 	return int(absolute % buckets)
 }
 
-// folder is the directory that holds a prefixed key's file.
+// directory is the directory that holds a prefixed key's file.
 func (s *Store) folder(prefix, key string) string {
 	return filepath.Join(s.dir, strconv.Itoa(bucket(prefix+key)), prefix+key)
 }

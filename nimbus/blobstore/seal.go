@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the seal: the checksum with which a content was stored, so that damage on the disk is told from an update.
+// This file holds the seal: the checksum with which a content was stored, so that damage on the disk is distinguished from an update.
 //
 // The seal stands in the meta file, as two more fields at the end of its struct, which Storm's readers skip. It names the
-// inode that it speaks of: a content that somebody else put there since (a stock Nimbus on the same folder, a restored
+// inode that it speaks of: a content that somebody else put there since (a stock Nimbus on the same directory, a restored
 // backup) is another file, has no seal, and is taken as it is.
 
 package blobstore
@@ -19,7 +19,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 )
 
-// ErrDamaged tells that a content is not what was stored; the error it is wrapped in names the file and both checksums.
+// ErrDamaged means that a content is not what was stored; the error it is wrapped in names the file and both checksums.
 var ErrDamaged = errors.New("blob is damaged")
 
 // The fields of the seal in the meta's struct, far above those that Storm uses.
@@ -75,7 +75,7 @@ func sealFor(file *os.File, sum uint32) (seal, error) {
 
 // readMeta returns a blob's encoded meta, nil when there is none. The caller holds mu.
 func (s *Store) readMeta(key string) ([]byte, error) {
-	file, err := s.openMended(metaPrefix, key)
+	file, err := s.openRepaired(metaPrefix, key)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -32,7 +32,7 @@ var (
 	ErrBadKey   = errors.New("not a key for a blob")
 )
 
-// Store is the folder of blobs. It is safe for use by many goroutines; two processes must not share one folder.
+// Store is the directory of blobs. It is safe for use by many goroutines; two processes must not share one directory.
 type Store struct {
 	dir string
 	log *zap.Logger
@@ -40,24 +40,24 @@ type Store struct {
 	mu    sync.RWMutex
 	index map[string]*entry // guarded by mu; also keys that are being made
 
-	journal journal
-	sparing sync.Mutex // held while spares are made, so that an older one never replaces a newer; taken before mu
+	journal   journal
+	backingUp sync.Mutex // held while backup copies are made, so that an older one never replaces a newer; taken before mu
 }
 
 // entry is what the store remembers of one blob.
 type entry struct {
 	ready bool // false while the first content is being written; guarded by Store.mu
 
-	content atomic.Pointer[digest] // nil until a content of before this process was read
-	spared  atomic.Bool            // its spares are made, or being made
+	content  atomic.Pointer[digest] // nil until a content of before this process was read
+	backedUp atomic.Bool            // its backup copies are made, or being made
 }
 
-// New names the folder of a store; nothing is opened. dir is Storm's <blobstore.dir or storm.local.dir>/blobs.
+// New names the directory of a store; nothing is opened. dir is Storm's <blobstore.dir or storm.local.dir>/blobs.
 func New(dir string, log *zap.Logger) *Store {
 	return &Store{dir: dir, log: log, index: map[string]*entry{}}
 }
 
-// Load makes the folder when it is missing, removes what an interrupted write left, and reads which blobs there are.
+// Load makes the directory when it is missing, removes what an interrupted write left, and reads which blobs there are.
 func (s *Store) Load() error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return fmt.Errorf("open blob store: %w", err)
@@ -68,13 +68,13 @@ func (s *Store) Load() error {
 	if err := s.openJournal(); err != nil {
 		return fmt.Errorf("open blob store: %w", err)
 	}
-	if err := s.sweepSpares(); err != nil {
+	if err := s.sweepBackups(); err != nil {
 		return fmt.Errorf("open blob store: %w", err)
 	}
 	return nil
 }
 
-// look fills the index with what lies in the folder.
+// look fills the index with what lies in the directory.
 func (s *Store) look() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +108,7 @@ func (s *Store) Keys() []string {
 	return keys
 }
 
-// Has tells whether there is a blob of this key.
+// Has reports whether there is a blob of this key.
 func (s *Store) Has(key string) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -123,7 +123,7 @@ type Blob struct {
 	Version int64
 }
 
-// Open opens a blob for reading, which the caller closes. It reads it through first: what is damaged is mended, or else is ErrDamaged.
+// Open opens a blob for reading, which the caller closes. It reads it through first: what is damaged is repaired, or else is ErrDamaged.
 func (s *Store) Open(key string) (*Blob, error) {
 	if blob := s.openKnown(key); blob != nil {
 		return blob, nil
@@ -134,7 +134,7 @@ func (s *Store) Open(key string) (*Blob, error) {
 	if err != nil {
 		return nil, err
 	}
-	file, err := s.openMended(dataPrefix, key)
+	file, err := s.openRepaired(dataPrefix, key)
 	if err != nil {
 		return nil, fmt.Errorf("open blob %q: %w", key, err)
 	}
@@ -143,7 +143,7 @@ func (s *Store) Open(key string) (*Blob, error) {
 		err = s.checkSeal(key, file, int64(content.Sum))
 	}
 	if err != nil {
-		_ = file.Close() // the fault found is the one to tell
+		_ = file.Close() // the fault found is the one to report
 		return nil, fmt.Errorf("open blob %q: %w", key, err)
 	}
 	e.content.Store(&content)
@@ -261,7 +261,7 @@ func (s *Store) removeFiles(key string) error {
 			return err
 		}
 	}
-	return s.removeSpares(key)
+	return s.removeBackups(key)
 }
 
 // find returns a key's entry; the caller holds mu.

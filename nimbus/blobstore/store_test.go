@@ -237,7 +237,7 @@ func TestDamageIsNoUpdate(t *testing.T) {
 				t.Fatalf("a sound blob: %v", err)
 			}
 			path := filepath.Join(s.folder(dataPrefix, "a"), fileName)
-			if err := s.removeSpares("a"); err != nil {
+			if err := s.removeBackups("a"); err != nil {
 				t.Fatal(err)
 			}
 			scribble(t, path, 3, 'X')

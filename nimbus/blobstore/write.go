@@ -84,7 +84,7 @@ func (s *Store) putAll(uploads []*Upload, contents []Content) error {
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	defer s.spareUploads(uploads...)
+	defer s.backUpUploads(uploads...)
 	s.journal.mu.Lock()
 	defer s.journal.mu.Unlock()
 	for _, u := range uploads {
@@ -202,7 +202,7 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 	if err != nil {
 		return err
 	}
-	e.spared.Store(false)
+	e.backedUp.Store(false)
 	old, err := s.readMeta(key)
 	if err != nil {
 		return fmt.Errorf("set meta of blob %q: %w", key, err)
@@ -211,7 +211,7 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 		encoded = mark.with(encoded)
 	}
 	folder := s.folder(metaPrefix, key)
-	if err := os.RemoveAll(filepath.Join(s.dir+spareSuffix, metaPrefix+key)); err != nil { // an inode can come again within one tick of the clock
+	if err := os.RemoveAll(filepath.Join(s.dir+backupSuffix, metaPrefix+key)); err != nil { // an inode can come again within one tick of the clock
 		return fmt.Errorf("set meta of blob %q: %w", key, err)
 	}
 	temp, err := s.tempMeta(key, encoded, true)
@@ -281,7 +281,7 @@ func (u *Upload) Commit() error {
 	if err := u.seal(); err != nil {
 		return err
 	}
-	defer u.store.spareUploads(u)
+	defer u.store.backUpUploads(u)
 	u.store.journal.mu.Lock()
 	defer u.store.journal.mu.Unlock()
 	if err := u.store.journal.forget(u.key); err != nil {
@@ -332,7 +332,7 @@ func (u *Upload) show() error {
 		if err == nil && len(meta) > 0 {
 			err = u.sealMeta(meta)
 		}
-		if err = errors.Join(err, s.removeSpares(u.key)); err != nil {
+		if err = errors.Join(err, s.removeBackups(u.key)); err != nil {
 			return fmt.Errorf("write blob %q: %w", u.key, err)
 		}
 	}
@@ -400,9 +400,9 @@ func (s *Store) tempMeta(key string, encoded []byte, durable bool) (string, erro
 	return file.Name(), nil
 }
 
-// syncPath makes the names on the way from the store's folder down to this one durable.
+// syncPath makes the names on the way from the store's directory down to this one durable.
 func (s *Store) syncPath(folder string) error {
-	for dir := folder; ; dir = filepath.Dir(dir) { // the folders above may be new too; an old one costs nothing to sync
+	for dir := folder; ; dir = filepath.Dir(dir) { // the directories above may be new too; an old one costs nothing to sync
 		if err := regular.SyncDir(dir); err != nil {
 			return err
 		}
@@ -412,9 +412,9 @@ func (s *Store) syncPath(folder string) error {
 	}
 }
 
-// temporary makes a new file for content on its way into a folder. Its name ends as Storm's do.
+// temporary makes a new file for content on its way into a directory. Its name ends as Storm's do.
 func temporary(folder string) (*os.File, error) {
-	err := os.Mkdir(folder, 0o700) // most often only the last folder is missing
+	err := os.Mkdir(folder, 0o700) // most often only the last directory is missing
 	if errors.Is(err, fs.ErrNotExist) {
 		err = os.MkdirAll(folder, 0o700)
 	}

@@ -70,7 +70,7 @@ const (
 	// ApplyOverrides rewrites the code and conf blobs with the resource and conf
 	// overrides of Action.Options. Comes only when there are any.
 	ApplyOverrides
-	// Replace computes the topology's executors anew and schedules it with its own slots free.
+	// Replace computes the topology's executors again and schedules it with its own slots free.
 	Replace
 	// RemoveTopology deletes the topology's assignment, credentials, log config,
 	// profiler requests and StormBase from the cluster state, tells its

@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	// bursts is how long a problem stays that shows only now and then: tuples time out all at once.
+	// bursts is how long an intermittent problem stays listed. Tuples, for example, time out in bursts.
 	bursts = time.Minute
-	// swings is how long an overload stays, so that a bolt at the limit does not come and go.
+	// swings is how long an overload stays listed, so that the problem of a bolt at its limit does not flap.
 	swings = 20 * time.Second
 	// recent is how long an error counts.
 	recent = 10 * time.Minute
-	// someFail and mostFail are parts of the tuples that end.
+	// someFail and mostFail are the fractions of failed tuples that make a warning and a critical problem.
 	someFail, mostFail = 0.01, 0.5
 	// working is the capacity below which a bolt with a full queue is not the cause: it waits for the bolts after it.
 	working = 0.5
@@ -29,7 +29,7 @@ const (
 	longestLine = 300
 )
 
-func (l look) components(t *Topology) {
+func (l check) components(t *Topology) {
 	for _, s := range t.Stragglers {
 		l.straggler(t, s)
 	}
@@ -51,7 +51,7 @@ func (l look) components(t *Topology) {
 	}
 	for i := range t.Flow.Components {
 		c := &t.Flow.Components[i]
-		if failedPart(c) >= someFail && (c.Kind == monitor.Spout || !spoutsFail) { // one failure is told once
+		if failedPart(c) >= someFail && (c.Kind == monitor.Spout || !spoutsFail) { // A failure is reported only once.
 			l.failing(t, c, failers)
 		}
 		crashes := slices.ContainsFunc(t.Crashes, func(crash Crash) bool { return crash.Component == c.ID })
@@ -75,7 +75,7 @@ func failedPart(c *monitor.Component) float64 {
 	return c.Failed / (c.Failed + c.Acked)
 }
 
-func (l look) failing(t *Topology, c *monitor.Component, failers []string) {
+func (l check) failing(t *Topology, c *monitor.Component, failers []string) {
 	p := monitor.Problem{
 		Kind: "failing", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
 		What: fmt.Sprintf("%.0f%% of the tuples of %s %s fail", 100*failedPart(c), c.Kind, c.ID), Advice: "read the errors and logs of the bolts that fail them",
@@ -95,7 +95,7 @@ func (l look) failing(t *Topology, c *monitor.Component, failers []string) {
 	l.keep(t, p, bursts)
 }
 
-func (l look) overloaded(t *Topology, c *monitor.Component) {
+func (l check) overloaded(t *Topology, c *monitor.Component) {
 	advice := "make it faster, or submit it with more tasks: each has an executor of its own already"
 	if c.Tasks > c.Executors {
 		advice = fmt.Sprintf("give it more executors: storm rebalance %s -e %s=%d", t.Flow.Name, c.ID, min(c.Tasks, 2*c.Executors))
@@ -114,7 +114,7 @@ func (l look) overloaded(t *Topology, c *monitor.Component) {
 	}, swings)
 }
 
-func (l look) straggler(t *Topology, s Straggler) {
+func (l check) straggler(t *Topology, s Straggler) {
 	p := monitor.Problem{
 		Kind: "straggler", Severity: monitor.Warning, Where: s.Where, Since: s.Since.UnixMilli(), Why: s.Why,
 		What: fmt.Sprintf("task %d of %s is behind its siblings", s.Task, s.Component), Advice: "find out what makes its tuples heavier",

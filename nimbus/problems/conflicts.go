@@ -12,7 +12,7 @@ import (
 )
 
 // idleConflicts reports those of topologies that do not run, as problems of the site.
-func (l look) idleConflicts() {
+func (l check) idleConflicts() {
 	for topology, states := range l.Idle {
 		for _, s := range states {
 			l.add(nil, s.conflict(topology, monitor.Where{Component: topology + "/" + s.Component}))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What is known, from which problems are found.
+// This file defines the inputs from which problems are detected.
 
 package problems
 
@@ -10,13 +10,14 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// Site is all of one moment.
+// Site is the state of a cluster at one moment.
 type Site struct {
 	Now         time.Time
 	Supervisors int
 	Lost        []Lost
 	Full        []Full
-	// Away are the other sites that do not answer. GatewaySilent is the time of the last report of a gateway that has stopped, else zero.
+	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and
+	// zero otherwise.
 	Away          []Away
 	GatewaySilent time.Time
 	// Idle has, by name, the keyed states with conflicts whose topologies do not run.
@@ -35,13 +36,13 @@ type Lost struct {
 // Full is a supervisor that has no room for keyed state.
 type Full struct{ Supervisor, Host, Why string }
 
-// Away is another site that does not answer.
+// Away is an unreachable site.
 type Away struct {
 	Site, Why string
 	Since     time.Time
 }
 
-// Topology is what is known of one.
+// Topology is the state of one topology.
 type Topology struct {
 	Flow *monitor.Flow
 	// Broken says why its blobs cannot be read.
@@ -62,7 +63,7 @@ type Topology struct {
 	States     []State
 }
 
-// Worker is one of this site.
+// Worker is the state of one worker in this site.
 type Worker struct {
 	Supervisor, Host string
 	Port             int32
@@ -71,11 +72,11 @@ type Worker struct {
 	// Silence is the time since its last sign of life, and Dead says that it is too long. Started says that it gave one on this slot.
 	Silence       time.Duration
 	Dead, Started bool
-	// Lost says that its supervisor is.
+	// Lost is true if its supervisor is lost.
 	Lost bool
-	// Mute is since when it has no current statistics, else zero.
+	// Mute is the time since which it has written no statistics, or zero if they are current.
 	Mute time.Time
-	// Restarts are those of the last ten minutes. LastDeath is the reason for the last, if its supervisor tells it.
+	// Restarts lists its restarts in the last ten minutes. LastDeath is the cause of the latest, if its supervisor has reported one.
 	Restarts  []time.Time
 	LastDeath string
 	// Obstacle says why its supervisor cannot launch it at all, or is "".
@@ -99,11 +100,11 @@ type Straggler struct {
 	Why           string
 }
 
-// Border is the way to another site. Why says what keeps tuples from flowing.
+// Border is the state of the channels to another site. Why is the reason why tuples do not flow, or "".
 type Border struct {
 	Site, Why string
 	Blocked   bool
-	// Waiting is in bytes. GivenUp counts tuples that were shed or abandoned, and may start anew.
+	// Waiting is in bytes. GivenUp counts the tuples that were shed or abandoned, and may restart from zero.
 	Waiting, GivenUp int64
 }
 
@@ -113,7 +114,7 @@ type State struct {
 	// Waiting wait for the supervisors in Missing; Recovering are being fetched.
 	Waiting, Recovering int
 	Missing             []string
-	// Bare have a shard without any copy, Short one with fewer than Wanted.
+	// Bare counts the tasks that have a shard without any replica, and Short those that have a shard with fewer than Wanted.
 	Bare, Short, Wanted int
 	// Unconfirmed have no record yet, because Nimbus is waiting for supervisors that may hold their states.
 	Unconfirmed int

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// startPatience is how long a worker may take to its first sign of life, and statsPatience to its first statistics.
+	// startPatience is how long a worker may take to send its first heartbeat, and statsPatience to write its first statistics.
 	startPatience = 30 * time.Second
 	statsPatience = 2 * time.Minute
 	// notLaunched is how a supervisor's reason begins if no process was started.
 	notLaunched = "it could not be launched"
 )
 
-func (l look) site() {
+func (l check) site() {
 	l.idleConflicts()
 	for _, s := range l.Lost {
 		p := monitor.Problem{
@@ -57,7 +57,7 @@ func (l look) site() {
 	}
 }
 
-func (l look) topology(t *Topology) {
+func (l check) topology(t *Topology) {
 	switch {
 	case t.Broken != "":
 		l.add(t, monitor.Problem{
@@ -89,7 +89,7 @@ func (l look) topology(t *Topology) {
 	}
 	for _, s := range t.States {
 		l.recovery(t, s)
-		l.copies(t, s)
+		l.replicas(t, s)
 		if s.Conflicting > 0 {
 			l.add(t, s.conflict(t.Flow.Name, s.where(t)))
 		}
@@ -98,7 +98,7 @@ func (l look) topology(t *Topology) {
 }
 
 // worker reports one cause: a worker that is known not to start, or to keep restarting, is not called dead as well.
-func (l look) worker(t *Topology, w *Worker) {
+func (l check) worker(t *Topology, w *Worker) {
 	name := fmt.Sprintf("the worker on %s:%d", w.Host, w.Port)
 	p := monitor.Problem{
 		Kind: "worker-dead", Severity: monitor.Critical, Where: monitor.Where{Supervisor: w.Supervisor, Host: w.Host, Port: w.Port},
@@ -140,7 +140,7 @@ func (l look) worker(t *Topology, w *Worker) {
 	}
 }
 
-func (l look) border(t *Topology, b Border) {
+func (l check) border(t *Topology, b Border) {
 	p := monitor.Problem{
 		Kind: "border-blocked", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "no tuples pass to site " + b.Site,
 		Why:    fmt.Sprintf("%s; %.1f MB wait", cmp.Or(b.Why, "it accepts tuples more slowly than they arrive"), float64(b.Waiting)/1e6),
@@ -154,7 +154,7 @@ func (l look) border(t *Topology, b Border) {
 	}
 }
 
-func (l look) shedding(t *Topology, b Border) {
+func (l check) shedding(t *Topology, b Border) {
 	l.keep(t, monitor.Problem{
 		Kind: "border-shedding", Severity: monitor.Warning, Where: monitor.Where{Site: b.Site}, What: "tuples are dropped at the border to site " + b.Site,
 		Why:    fmt.Sprintf("%d so far were shed for lack of room or kept failing, as the topology's conf allows", b.GivenUp),
@@ -171,7 +171,7 @@ func (s *State) where(t *Topology) monitor.Where {
 	return monitor.Where{Component: s.Component}
 }
 
-func (l look) recovery(t *Topology, s State) {
+func (l check) recovery(t *Topology, s State) {
 	p := monitor.Problem{Kind: "state-recovering", Where: s.where(t)}
 	switch {
 	case s.Waiting > 0:
@@ -190,7 +190,7 @@ func (l look) recovery(t *Topology, s State) {
 	l.add(t, p)
 }
 
-func (l look) copies(t *Topology, s State) {
+func (l check) replicas(t *Topology, s State) {
 	if s.Bare+s.Short == 0 {
 		return
 	}

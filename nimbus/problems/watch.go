@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The list of problems from one look to the next.
+// This file maintains the list of problems from one check to the next.
 
 package problems
 
@@ -14,31 +14,31 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// mostEach bounds the problems of one topology, and those of none: the worst stay.
-const mostEach = 50
+// maxEach limits the problems of each topology, and those of the site. The most severe are kept.
+const maxEach = 50
 
 // Watch remembers what was wrong. The zero value is ready.
 type Watch struct {
 	known map[string]finding
-	// givenUp has the count of each border at the last look, by topology and site.
+	// givenUp holds each border's count of dropped tuples at the last check, by topology and site.
 	givenUp map[[2]string]int64
 }
 
-// finding is a problem that stays in the list until a time, also if it is not found again.
+// finding is a problem that stays listed until a given time, even if it is not found again.
 type finding struct {
 	monitor.Problem
 	until time.Time
 }
 
-// look collects the problems of one moment.
-type look struct {
+// check collects the problems of one moment.
+type check struct {
 	*Site
 	found map[string]finding
 }
 
-// Look lists what is wrong, the worst first, and of equally bad ones the oldest.
+// Look returns the current problems, ordered by severity and then by age.
 func (w *Watch) Look(site *Site) []monitor.Problem {
-	l, running, givenUp := look{site, map[string]finding{}}, map[string]bool{"": true}, map[[2]string]int64{}
+	l, running, givenUp := check{site, map[string]finding{}}, map[string]bool{"": true}, map[[2]string]int64{}
 	l.site()
 	for i := range site.Topologies {
 		t := &site.Topologies[i]
@@ -72,15 +72,15 @@ func (w *Watch) Look(site *Site) []monitor.Problem {
 	count := map[string]int{}
 	return slices.DeleteFunc(list, func(p monitor.Problem) bool {
 		count[p.Topology]++
-		return count[p.Topology] > mostEach
+		return count[p.Topology] > maxEach
 	})
 }
 
-// add notes a problem of a topology, or of the site for nil. Without a Since it begins now.
-func (l look) add(t *Topology, p monitor.Problem) { l.keep(t, p, 0) }
+// add records a problem of a topology, or of the site if t is nil. A problem without a Since starts now.
+func (l check) add(t *Topology, p monitor.Problem) { l.keep(t, p, 0) }
 
-// keep is add for one that stays for a while after it was last found.
-func (l look) keep(t *Topology, p monitor.Problem, while time.Duration) {
+// keep is like add for a problem that stays listed for a while after it was last found.
+func (l check) keep(t *Topology, p monitor.Problem, while time.Duration) {
 	if t != nil {
 		p.Topology, p.Name = t.Flow.ID, t.Flow.Name
 	}

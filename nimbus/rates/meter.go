@@ -122,7 +122,7 @@ func (m *Meter) assumedPeriod(w *stats.Worker) time.Duration {
 func (k *worker) read(w *stats.Worker, now time.Time) {
 	k.span = w.Uptime - k.uptime
 	switch {
-	case w.Time == 0 && w.Uptime == 0, w.Time == k.time && k.span == 0: // it has not told, or not again
+	case w.Time == 0 && w.Uptime == 0, w.Time == k.time && k.span == 0: // it has not reported, or not again
 		k.span = 0
 		return
 	case k.seen.IsZero():
@@ -196,7 +196,7 @@ func minus(a, b stats.Sum) (sum stats.Sum, ok bool) {
 	return sum, true
 }
 
-// Restarts lists when a worker of the last reading began anew within ten minutes, leaving out where the one before had started before
+// Restarts lists when a worker of the last reading restarted within ten minutes, leaving out where the one before had started before
 // placed: that one had to make way for another assignment.
 func (m *Meter) Restarts(w *stats.Worker, placed, now time.Time) (times []time.Time) {
 	for _, r := range m.workers[keyOf(w)].restarts {

@@ -63,7 +63,7 @@ type Topology struct {
 	Moves bool
 	// Current is its assignment as last written, in any order; empty if none.
 	Current []Current
-	// Rebalance drops Current: all executors are placed anew, and the slots that
+	// Rebalance drops Current: all executors are placed from scratch, and the slots that
 	// they hold are free for this very pass.
 	Rebalance bool
 	// Stateful says that keyed states follow its executors over the network.

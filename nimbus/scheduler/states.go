@@ -59,7 +59,7 @@ func (p *pass) room(layout int) (slots, idle int) {
 	return slots, idle
 }
 
-// releaseMisfits frees slots to which a state cannot come: a supervisor may get work before it has told its layout.
+// releaseMisfits frees slots to which a state cannot come: a supervisor may get work before it has reported its layout.
 func (p *pass) releaseMisfits(w *wish) {
 	if len(w.states) == 0 {
 		return

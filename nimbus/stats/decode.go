@@ -14,7 +14,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Beat is what a worker told of its executors.
+// Beat is what a worker reported about its executors.
 type Beat struct {
 	// Time is when, by its own clock, in seconds since 1970; Uptime is how many seconds it had run by then.
 	Time, Uptime int32

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package stats turns what workers tell of their executors into the numbers that people look at. It stands for Storm's StatsUtil and
+// Package stats turns what workers report about their executors into the numbers that people look at. It stands for Storm's StatsUtil and
 // gives the same numbers, odd ones included.
 //
 // [Decode] makes a compact [Beat] of a worker's heartbeat. Nimbus puts the [Counts] of those together with the assignment into a

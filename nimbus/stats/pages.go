@@ -37,7 +37,7 @@ func kindOf(spout bool) storm.ComponentType {
 }
 
 // Page returns the part of a topology's page that heartbeats decide: its components in one window, its totals in all, and how many
-// executors it has. Its number of workers is of those that have told of an executor that counts.
+// executors it has. Its number of workers is of those that have reported on an executor that counts.
 func (t *Topology) Page(w Window, sys bool) *storm.TopologyPageInfo {
 	var spouts, bolts windowed
 	workers := make(map[*Worker]struct{}, len(t.Workers))
@@ -94,7 +94,7 @@ func totals(spouts, bolts *windowed) *storm.TopologyStats {
 }
 
 // ComponentPage returns the part of a component's page that heartbeats decide: its totals in all windows, its streams and
-// executors in one. Executors that have not told are neither listed nor counted, nor without sys are those of the system's components.
+// executors in one. Executors that have not reported are neither listed nor counted, nor without sys are those of the system's components.
 func (t *Topology) ComponentPage(component string, spout bool, w Window, sys bool) *storm.ComponentPageInfo {
 	page := &storm.ComponentPageInfo{
 		ComponentID: component, ComponentType: kindOf(spout), NumExecutors: new(int32), NumTasks: new(int32), ExecStats: []*storm.ExecutorAggregateStats{},

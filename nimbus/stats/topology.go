@@ -4,7 +4,7 @@
 
 package stats
 
-// Topology is the assigned executors of a topology with what their workers told last.
+// Topology is the assigned executors of a topology with what their workers reported last.
 type Topology struct {
 	// Workers are by site, host and port.
 	Workers []*Worker
@@ -18,7 +18,7 @@ type Worker struct {
 	Site             string
 	Supervisor, Host string
 	Port             int32
-	// Time and Uptime are those of its Beat, zero without one. All-time counts start anew where Uptime falls.
+	// Time and Uptime are those of its Beat, zero without one. All-time counts restart where Uptime falls.
 	Time, Uptime int32
 	// EverySecs is the time between two of its beats, 0 if it does not say.
 	EverySecs int32
@@ -31,7 +31,7 @@ type Executor struct {
 	First, Last int32
 	Component   string
 	Worker      *Worker
-	// Counts is nil until its worker has told of it.
+	// Counts is nil until its worker has reported on it.
 	Counts *Counts
 }
 
@@ -65,13 +65,13 @@ func (e *Executor) counted(sys bool) bool { return e.Counts != nil && (sys || !I
 type Component struct {
 	Sum
 	Spout bool
-	// Executors and Tasks are those that have told.
+	// Executors and Tasks are those that have reported.
 	Executors, Tasks int32
 	// Capacity is that of the busiest executor.
 	Capacity float64
 }
 
-// Components adds up each component of which an executor has told. Without sys the system's components and streams are left out.
+// Components adds up each component of which an executor has reported. Without sys the system's components and streams are left out.
 func (t *Topology) Components(w Window, sys bool) map[string]*Component {
 	return t.components(w, sys, func(millis float64) float64 { return millis })
 }

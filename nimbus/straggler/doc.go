@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package straggler finds executors that hold their component up: slower than their siblings, or given more to do. It is pure: a
-// [Watch] is handed what executors told of themselves and answers which of them straggle, and why. It reads no clock and decides
+// [Watch] is handed what executors reported and answers which of them straggle, and why. It reads no clock and decides
 // nothing about moves.
 //
 // # What counts

@@ -45,7 +45,7 @@ type Executor struct {
 	First, Last         int32 // tasks
 }
 
-// Reading is what an executor told of all its time.
+// Reading is what an executor reported for its whole lifetime.
 type Reading struct {
 	Executor
 	// Supervisor and Port are where it runs.
@@ -82,19 +82,19 @@ type work struct {
 type history struct {
 	readings []Reading // on its present worker, the oldest first
 	work     work
-	fresh    bool // whether the last look had a new reading
+	fresh    bool // whether the last call of Look had a new reading
 	ill, fit int  // readings in a row
 	found    *Straggler
 	// before is the supervisor on which it was slow when it left it.
 	before string
 }
 
-// Watch remembers readings from one look to the next. The zero value is ready; it is for one goroutine.
+// Watch remembers readings from one call of Look to the next. The zero value is ready; it is for one goroutine.
 type Watch struct {
 	known map[Executor]*history
 }
 
-// Look takes the newest readings of all executors that have a slot; one that told nothing yet has no uptime. Those that are missing are
+// Look takes the newest readings of all executors that have a slot; one that reported nothing yet has no uptime. Those that are missing are
 // forgotten. It answers all stragglers, by topology and task.
 func (w *Watch) Look(readings []Reading) []Straggler {
 	known := make(map[Executor]*history, len(readings))

@@ -200,7 +200,7 @@ func (sl *Loop) writeAssignments(ctx context.Context, changes []model.Reassignme
 func (sl *Loop) WriteAssignment(ctx context.Context, c model.Reassignment) error {
 	id, whole := c.Topology.ID, c.Topology.WithOtherSites(c.Next)
 	if c.First {
-		batch := sl.Store.Batch() // A batch is fastest for a new znode, and a plain write for an existing one.
+		batch := sl.Store.Batch() // A batch first assumes that the znode is new, and a plain write that it exists.
 		batch.SetAssignment(ctx, id, whole)
 		if err := batch.Commit(ctx); err != nil {
 			return err

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file damages blobs and their spares.
+// This file damages blobs and their backup copies.
 
 package blobstore
 
@@ -29,8 +29,8 @@ func scribble(t *testing.T, path string, at int, value byte) {
 	must(t, errors.Join(err, file.Close()))
 }
 
-// spared is a store with the blob "a", which has spares and is in the journal no more.
-func spared(t *testing.T) (*Store, *storm.SettableBlobMeta) {
+// backedUp is a store with the blob "a", which has backup copies and is in the journal no more.
+func backedUp(t *testing.T) (*Store, *storm.SettableBlobMeta) {
 	t.Helper()
 	s := open(t, filepath.Join(t.TempDir(), "blobs"))
 	put(t, s, "a", "content")
@@ -43,7 +43,7 @@ func spared(t *testing.T) (*Store, *storm.SettableBlobMeta) {
 
 func TestEveryByteOfABlobIsMended(t *testing.T) {
 	t.Parallel()
-	s, meta := spared(t)
+	s, meta := backedUp(t)
 	for _, prefix := range []string{dataPrefix, metaPrefix} {
 		path := filepath.Join(s.folder(prefix, "a"), fileName)
 		whole, err := os.ReadFile(path)
@@ -65,13 +65,13 @@ func TestEveryByteOfABlobIsMended(t *testing.T) {
 
 func TestDamagedSpareHarmsNothingAndIsMadeAgain(t *testing.T) {
 	t.Parallel()
-	s, _ := spared(t)
-	path, spare := filepath.Join(s.folder(dataPrefix, "a"), fileName), filepath.Join(s.dir+spareSuffix, "data_a")
-	whole, err := os.ReadFile(spare)
+	s, _ := backedUp(t)
+	path, backup := filepath.Join(s.folder(dataPrefix, "a"), fileName), filepath.Join(s.dir+backupSuffix, "data_a")
+	whole, err := os.ReadFile(backup)
 	must(t, err)
 	for at := range whole {
-		must(t, os.WriteFile(spare, whole, 0o600))
-		scribble(t, spare, at, whole[at]^1)
+		must(t, os.WriteFile(backup, whole, 0o600))
+		scribble(t, backup, at, whole[at]^1)
 		if got := read(t, s, "a"); got != "content" {
 			t.Fatalf("damage at %d of the spare: %q", at, got)
 		}
@@ -90,7 +90,7 @@ func TestDamagedSpareHarmsNothingAndIsMadeAgain(t *testing.T) {
 
 func TestSpareUndoesNoUpdateByStock(t *testing.T) {
 	t.Parallel()
-	s, _ := spared(t)
+	s, _ := backedUp(t)
 	path := filepath.Join(s.folder(dataPrefix, "a"), fileName)
 	must(t, os.WriteFile(path+tempSuffix, []byte("newer"), 0o600))
 	must(t, os.Rename(path+tempSuffix, path))
@@ -101,13 +101,13 @@ func TestSpareUndoesNoUpdateByStock(t *testing.T) {
 
 func TestSparesGoWithTheirBlob(t *testing.T) {
 	t.Parallel()
-	s, _ := spared(t)
+	s, _ := backedUp(t)
 	put(t, s, "b", "removed by somebody else")
 	s = open(t, s.dir)
 	must(t, s.MakeSpares(t.Context()))
 	must(t, os.RemoveAll(s.folder(dataPrefix, "b")))
 	must(t, open(t, s.dir).Delete("a"))
-	if left, err := os.ReadDir(s.dir + spareSuffix); err != nil || len(left) > 0 {
+	if left, err := os.ReadDir(s.dir + backupSuffix); err != nil || len(left) > 0 {
 		t.Fatalf("left: %v, %v", left, err)
 	}
 }

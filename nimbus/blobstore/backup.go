@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps a backup copy of each file of a blob, and uses it to repair a file that is truncated or has flipped bits.
+//
+// A backup copy consists of a header and the file's bytes. The header identifies the file by its inode and birth time. Every writer,
+// including Storm's Nimbus, replaces a file instead of modifying it. A file with the same identity and different content is
+// therefore damaged, and a repair never undoes an update.
+
+package blobstore
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
+
+	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/regular"
+)
+
+const (
+	backupSuffix  = ".spare" // beside the directory, like the journal
+	backupVersion = 1
+	// backupRoom is the disk space that backup copies must leave free, in bytes.
+	backupRoom = 64 << 20
+)
+
+// identity distinguishes a file from earlier files of the same name. That needs a file system that records birth times, and on any
+// other nothing is repaired.
+type identity struct {
+	Inode uint64
+	Born  int64 // nanoseconds since 1970, or 0
+}
+
+// digest stands for a content.
+type digest struct {
+	Size int64
+	Sum  uint32 // CRC-32C
+}
+
+// backupHeader is the start of a backup copy, in big-endian order. A copy with a damaged header is ignored.
+type backupHeader struct {
+	Version uint32
+	Of      identity
+	Content digest
+}
+
+func identify(file *os.File) (identity, error) {
+	inode, born, err := platform.Birth(file)
+	if err != nil {
+		return identity{}, fmt.Errorf("stat %s: %w", file.Name(), err)
+	}
+	return identity{Inode: inode, Born: born.UnixNano()}, nil
+}
+
+// from reads a file from an offset on, without moving its position.
+func from(file *os.File, offset int) io.Reader {
+	return io.NewSectionReader(file, int64(offset), math.MaxInt64)
+}
+
+func digestOf(content io.Reader) (digest, error) {
+	hash := crc32.New(crc32.MakeTable(crc32.Castagnoli))
+	size, err := io.Copy(hash, content)
+	return digest{Size: size, Sum: hash.Sum32()}, err
+}
+
+// fits says whether a content can be read and is the one that d stands for.
+func (d digest) fits(content io.Reader) bool {
+	got, err := digestOf(content)
+	return err == nil && got == d
+}
+
+// backupPath returns the path of the backup copy of an open blob file, which is named after the prefixed key.
+func (s *Store) backupPath(file *os.File) string {
+	return filepath.Join(s.dir+backupSuffix, filepath.Base(filepath.Dir(file.Name())))
+}
+
+// openBackup opens the backup copy of a file, or returns nil. Its content is not checked.
+func (s *Store) openBackup(file *os.File) (*os.File, backupHeader) {
+	var head backupHeader
+	backup, err := regular.Open(s.backupPath(file))
+	if err != nil {
+		return nil, head
+	}
+	id, err := identify(file)
+	if err != nil || id.Born == 0 || binary.Read(backup, binary.BigEndian, &head) != nil || head.Version != backupVersion || head.Of != id {
+		_ = backup.Close() // only read
+		return nil, head
+	}
+	return backup, head
+}
+
+// openRepaired opens a file of a blob, and first repairs it if it differs from an intact backup copy. The caller holds mu, so that
+// the file is not replaced meanwhile.
+func (s *Store) openRepaired(prefix, key string) (*os.File, error) {
+	file, err := regular.Open(filepath.Join(s.folder(prefix, key), fileName))
+	if err != nil {
+		return nil, err
+	}
+	backup, head := s.openBackup(file)
+	if backup == nil {
+		return file, nil
+	}
+	defer func() { _ = backup.Close() }() // only read
+	if head.Content.fits(from(file, 0)) || !head.Content.fits(from(backup, binary.Size(head))) {
+		return file, nil
+	}
+	if err := overwrite(file.Name(), from(backup, binary.Size(head))); err != nil {
+		return nil, errors.Join(fmt.Errorf("%w: repair %s from its backup copy: %w", ErrDamaged, file.Name(), err), file.Close())
+	}
+	s.log.Warn("repaired a damaged blob from its backup copy", zap.String("file", file.Name()))
+	return file, nil
+}
+
+// overwrite repairs a file in place, because its checksum and its backup copy refer to the inode. Concurrent repairs write the same
+// bytes, and a repair that a crash interrupts is repeated.
+func overwrite(path string, content io.Reader) error {
+	file, err := regular.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	size, err := io.Copy(file, content)
+	if err == nil {
+		err = file.Truncate(size)
+	}
+	return errors.Join(err, file.Close())
+}
+
+// MakeSpares gives a backup copy to each blob that may lack one: the small ones of submits, for which the journal stands in until then, those of
+// before this process, and those for which there was no room. It costs nothing when there are none, and returns the last error.
+func (s *Store) MakeSpares(ctx context.Context) (err error) {
+	for _, key := range s.Keys() {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if wrong := s.backUpBlob(key); wrong != nil && !errors.Is(wrong, ErrNotFound) {
+			err = fmt.Errorf("backup copy of blob %q: %w", key, wrong)
+		}
+	}
+	return err
+}
+
+// backUpUploads is for what the journal does not have. It takes a while, so the caller holds no lock.
+func (s *Store) backUpUploads(uploads ...*Upload) {
+	for _, u := range uploads {
+		_ = s.backUpBlob(u.key) // MakeSpares tries again, and reports the error
+	}
+}
+
+func (s *Store) backUpBlob(key string) (err error) {
+	s.mu.RLock()
+	e, err := s.find(key)
+	s.mu.RUnlock()
+	if err != nil || e.backedUp.Swap(true) {
+		return err
+	}
+	defer func() {
+		if err != nil && !errors.Is(err, ErrDamaged) { // what is damaged gets no better by being read again
+			e.backedUp.Store(false)
+		}
+	}()
+	s.backingUp.Lock()
+	defer s.backingUp.Unlock()
+	blob, err := s.Open(key)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(s.backUpFile(blob.File), blob.Close()); err != nil {
+		return err
+	}
+	s.mu.RLock()
+	meta, err := s.openRepaired(metaPrefix, key)
+	s.mu.RUnlock()
+	if err == nil {
+		err = errors.Join(s.backUpFile(meta), meta.Close())
+	}
+	if !s.Has(key) { // deleted meanwhile
+		return s.removeBackups(key)
+	}
+	return err
+}
+
+// backUpFile copies a file unless its backup copy is intact. It does not sync, because a copy that a crash tears is made again after
+// the next start.
+func (s *Store) backUpFile(file *os.File) (err error) {
+	if backup, head := s.openBackup(file); backup != nil {
+		whole := head.Content.fits(from(backup, binary.Size(head)))
+		if err := backup.Close(); whole || err != nil {
+			return err
+		}
+	}
+	head := backupHeader{Version: backupVersion}
+	if head.Of, err = identify(file); err != nil || head.Of.Born == 0 {
+		return err
+	}
+	if head.Content, err = digestOf(from(file, 0)); err != nil {
+		return err
+	}
+	var disk unix.Statfs_t
+	if unix.Fstatfs(int(file.Fd()), &disk) == nil && disk.Bavail*uint64(disk.Bsize) < uint64(head.Content.Size)+backupRoom {
+		return fmt.Errorf("it would leave less than %d MiB of the disk of %s", backupRoom>>20, s.dir)
+	}
+	backup, err := temporary(s.dir + backupSuffix)
+	if err != nil {
+		return err
+	}
+	if err = binary.Write(backup, binary.BigEndian, head); err == nil {
+		_, err = io.Copy(backup, from(file, 0))
+	}
+	if err = errors.Join(err, backup.Close()); err != nil {
+		return errors.Join(err, os.Remove(backup.Name()))
+	}
+	return os.Rename(backup.Name(), s.backupPath(file))
+}
+
+func (s *Store) removeBackups(key string) error {
+	dir := s.dir + backupSuffix
+	return errors.Join(os.RemoveAll(filepath.Join(dir, dataPrefix+key)), os.RemoveAll(filepath.Join(dir, metaPrefix+key)))
+}
+
+// sweepBackups removes incomplete backup copies, and those of deleted blobs.
+func (s *Store) sweepBackups() error {
+	backups, err := os.ReadDir(s.dir + backupSuffix)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, backup := range backups {
+		if _, key, _ := strings.Cut(backup.Name(), "_"); !s.Has(key) {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(s.dir+backupSuffix, backup.Name())))
+		}
+	}
+	return err
+}
