@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file loads the two versions, accounts for moved types and prints the result.
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"go/types"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
+)
+
+func main() {
+	if len(os.Args) != 3 {
+		fmt.Fprintln(os.Stderr, "usage: apidiff OLD_DIRECTORY NEW_DIRECTORY")
+		os.Exit(2)
+	}
+	if err := compare(os.Args[1], os.Args[2]); err != nil {
+		fmt.Fprintln(os.Stderr, "apidiff:", err)
+		os.Exit(1)
+	}
+}
+
+// module is one version of the module.
+type module struct {
+	path     string
+	packages map[string]*types.Package // by import path
+}
+
+func (m module) api() *apidiff.Module {
+	return &apidiff.Module{Path: m.path, Packages: slices.Collect(maps.Values(m.packages))}
+}
+
+func compare(oldDir, newDir string) error {
+	before, err := load(oldDir)
+	if err != nil {
+		return err
+	}
+	after, err := load(newDir)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(before.packages, func(path string, _ *types.Package) bool {
+		return slices.Contains(strings.Split(path, "/"), "internal")
+	})
+	followMoves(before, after)
+	var breaks []string
+	for _, change := range apidiff.ModuleChanges(before.api(), after.api()).Changes {
+		if !change.Compatible {
+			breaks = append(breaks, "- "+change.Message)
+		}
+	}
+	if len(breaks) > 0 {
+		return errors.New("these changes break programs that were written for the last release:\n" + strings.Join(breaks, "\n"))
+	}
+	return nil
+}
+
+func load(dir string) (module, error) {
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedModule}, "./...")
+	if err != nil {
+		return module{}, fmt.Errorf("load %s: %w", dir, err)
+	}
+	if len(loaded) == 0 || packages.PrintErrors(loaded) > 0 {
+		return module{}, fmt.Errorf("load %s: it has no packages, or they do not compile", dir)
+	}
+	m := module{path: loaded[0].Module.Path, packages: map[string]*types.Package{}}
+	for _, p := range loaded {
+		m.packages[p.PkgPath] = p.Types
+	}
+	return m, nil
+}
+
+// followMoves finds each old type whose name is now an alias of a type in another package of the module, and rewrites the old
+// version as if the type had always been there. Signatures that mention the type then match, and its fields and methods are
+// compared as part of the package to which it has moved.
+func followMoves(before, after module) {
+	for _, path := range slices.Sorted(maps.Keys(before.packages)) {
+		old, current := before.packages[path], after.packages[path]
+		if current == nil {
+			continue
+		}
+		for _, name := range old.Scope().Names() {
+			moved, ok := old.Scope().Lookup(name).(*types.TypeName)
+			if !ok || !moved.Exported() || moved.IsAlias() || moved.Pkg() != old {
+				continue
+			}
+			target := definition(current.Scope().Lookup(name))
+			if target == nil || target.Pkg() == nil || target.Pkg() == current || after.packages[target.Pkg().Path()] == nil {
+				continue
+			}
+			home := before.packages[target.Pkg().Path()]
+			if home == nil {
+				home = types.NewPackage(target.Pkg().Path(), target.Pkg().Name())
+				before.packages[home.Path()] = home
+			}
+			// Two old types that have become one are left for the library to report.
+			if target.Exported() && home.Scope().Lookup(target.Name()) == nil {
+				*moved = *types.NewTypeName(moved.Pos(), home, target.Name(), moved.Type())
+				home.Scope().Insert(moved)
+				resolveGenericAlias(current.Scope().Lookup(name), target)
+			}
+		}
+	}
+}
+
+// resolveGenericAlias lets "type A[T any] = p.B[T]" name p.B itself, because the library does not look through generic aliases.
+// It leaves an alias that reorders, fixes or constrains the type parameters, which the library then reports.
+func resolveGenericAlias(object types.Object, target *types.TypeName) {
+	name, isName := object.(*types.TypeName)
+	alias, isAlias := object.Type().(*types.Alias)
+	named, isNamed := types.Unalias(object.Type()).(*types.Named)
+	if !isName || !isAlias || !isNamed || alias.TypeParams().Len() == 0 || alias.TypeParams().Len() != named.TypeArgs().Len() {
+		return
+	}
+	for i := range alias.TypeParams().Len() {
+		param := alias.TypeParams().At(i)
+		if named.TypeArgs().At(i) != param || !types.Identical(param.Constraint(), named.TypeParams().At(i).Constraint()) {
+			return
+		}
+	}
+	*name = *types.NewTypeName(name.Pos(), name.Pkg(), name.Name(), target.Type())
+}
+
+// definition returns the defined type that an object names, or nil if it names none.
+func definition(object types.Object) *types.TypeName {
+	if name, ok := object.(*types.TypeName); ok {
+		if named, ok := types.Unalias(name.Type()).(*types.Named); ok {
+			return named.Obj()
+		}
+	}
+	return nil
+}
