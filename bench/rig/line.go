@@ -14,7 +14,7 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/gust-stream/gust/internal/sim/link"
+	"github.com/gust-stream/gust/internal/testbed/link"
 )
 
 const (

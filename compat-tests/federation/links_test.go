@@ -19,8 +19,8 @@ import (
 	"github.com/gust-stream/gust/compat-tests/netns"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/internal/sim/link"
 	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/link"
 )
 
 // apart is eu and us with a spout each and asia with the counts. All processes of a site are in its namespace.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/internal/sim/link"
+	"github.com/gust-stream/gust/internal/testbed/link"
 )
 
 // Network has machines of their own as far as the network goes: namespaces on a bridge that this machine is on too.

@@ -2,7 +2,7 @@
 
 // This file has what an owner's process does: put records on its disk, bring copies in step, send to them.
 
-package sim
+package replicasim
 
 import "github.com/gust-stream/gust/stateapi/replica"
 

@@ -2,7 +2,7 @@
 
 // This file has the clock, the lines between sites, and what must hold of all sites together.
 
-package manysites
+package sitesim
 
 import (
 	"fmt"

@@ -2,7 +2,7 @@
 
 // This file wipes the cluster state or restores it from an older backup, and lets Nimbus rebuild the record from what the machines store.
 
-package sim
+package replicasim
 
 import (
 	"slices"

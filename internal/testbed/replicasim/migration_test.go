@@ -2,7 +2,7 @@
 
 // This file has planned moves: an heir mirrors the owner's disk until that one yields.
 
-package sim
+package replicasim
 
 import "github.com/gust-stream/gust/stateapi/replica"
 

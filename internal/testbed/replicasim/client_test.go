@@ -2,7 +2,7 @@
 
 // This file has the bolt: it makes changes, and knows what the state may be after what it was answered.
 
-package sim
+package replicasim
 
 import (
 	"slices"

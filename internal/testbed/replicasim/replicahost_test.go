@@ -2,7 +2,7 @@
 
 // This file has keys, and the copies that a machine keeps of them.
 
-package sim
+package replicasim
 
 import (
 	"cmp"

@@ -3,7 +3,7 @@
 // This file takes snapshots to copies, whole or in a round of pieces. The arithmetic is left out: a coded snapshot lies with the world, which gives
 // it to who shows k different pieces.
 
-package sim
+package replicasim
 
 import (
 	"slices"

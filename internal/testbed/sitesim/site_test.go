@@ -2,7 +2,7 @@
 
 // This file is one site: it asks span, balance and the scheduler what a gateway and a Nimbus ask them, and does as it is told.
 
-package manysites
+package sitesim
 
 import (
 	"fmt"

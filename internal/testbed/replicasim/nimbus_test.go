@@ -2,7 +2,7 @@
 
 // This file has Nimbus: it hears reports late, is sometimes wrong about who lives, and sends the task elsewhere with or without a plan.
 
-package sim
+package replicasim
 
 import (
 	"github.com/gust-stream/gust/stateapi"

@@ -2,7 +2,7 @@
 
 // This file runs schedules and judges them.
 
-package sim
+package replicasim
 
 import (
 	"flag"

@@ -2,7 +2,7 @@
 
 // This file makes a state of copies: for a successor, and at any moment to see what one would find.
 
-package sim
+package replicasim
 
 import (
 	"slices"

@@ -2,7 +2,7 @@
 
 // This file tests the policies among a hundred sites.
 
-package manysites
+package sitesim
 
 import (
 	"errors"

@@ -2,7 +2,7 @@
 
 // This file has the machines and the links between them.
 
-package sim
+package replicasim
 
 import (
 	"fmt"
