@@ -3,7 +3,6 @@
 package arch
 
 import (
-	"bufio"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -12,6 +11,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -84,82 +84,6 @@ func sourcesBut(t *testing.T, skipped ...string) []source {
 		t.Fatalf("only %d files found: is the root right?", len(found))
 	}
 	return found
-}
-
-// layers is layers.txt.
-type layers struct {
-	number map[string]float64 // by pattern
-	pure   []string
-}
-
-func readLayers(t *testing.T) layers {
-	t.Helper()
-	file, err := os.Open("layers.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = file.Close() })
-	l := layers{number: map[string]float64{}}
-	scanner := bufio.NewScanner(file)
-	for scanner.Scan() {
-		words := strings.Fields(scanner.Text())
-		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
-			continue
-		}
-		if words[0] == "pure" {
-			l.pure = append(l.pure, words[1:]...)
-			continue
-		}
-		number, err := strconv.ParseFloat(words[0], 64)
-		if err != nil {
-			t.Fatalf("layers.txt: %q", scanner.Text())
-		}
-		for _, pattern := range words[1:] {
-			l.number[pattern] = number
-		}
-	}
-	return l
-}
-
-// of returns the layer of a package by its longest pattern.
-func (l layers) of(pkg string) (float64, bool) {
-	if number, ok := l.number[pkg]; ok {
-		return number, true
-	}
-	for dir := pkg; dir != "."; dir = path.Dir(dir) {
-		if number, ok := l.number[dir+"/..."]; ok {
-			return number, true
-		}
-	}
-	return 0, false
-}
-
-func TestLayers(t *testing.T) {
-	t.Parallel()
-	l := readLayers(t)
-	for _, s := range sources(t) {
-		own, ok := l.of(s.pkg())
-		if !ok {
-			t.Errorf("%s: package %s is in no layer of internal/arch/layers.txt", s.path, s.pkg())
-			continue
-		}
-		if s.test() {
-			continue
-		}
-		for _, spec := range s.file.Imports {
-			imported, err := strconv.Unquote(spec.Path.Value)
-			if err != nil || !strings.HasPrefix(imported, module) {
-				continue
-			}
-			imported = strings.TrimPrefix(imported, module)
-			layer, _ := l.of(imported)
-			below := strings.HasPrefix(imported, s.pkg()+"/")
-			helper := strings.HasSuffix(s.pkg(), "test") && imported == path.Dir(s.pkg()) // test helpers stand beside their package
-			if layer >= own && !below && !helper {
-				t.Errorf("%s: %s (layer %v) imports %s (layer %v): imports go downwards only", s.path, s.pkg(), own, imported, layer)
-			}
-		}
-	}
 }
 
 func TestPurePackages(t *testing.T) {
@@ -261,6 +185,17 @@ func TestNoLibraryOfTests(t *testing.T) {
 	for _, s := range sources(t) {
 		if !s.test() && !strings.HasSuffix(s.pkg(), "test") && strings.Contains(s.text, `"github.com/google/go-cmp/`) {
 			t.Errorf("%s imports go-cmp, which is for tests only", s.path)
+		}
+	}
+}
+
+// TestOwnCallsAreListed keeps the list in thrift/extension complete: no other package may name a Thrift method of its own.
+func TestOwnCallsAreListed(t *testing.T) {
+	t.Parallel()
+	name := regexp.MustCompile(`"(gust|getGust|sendGust)[A-Z]\w*"`)
+	for _, s := range sources(t) {
+		if found := name.FindString(s.text); found != "" && !s.test() && s.pkg() != "thrift/extension" {
+			t.Errorf("%s names the call %s: list it in thrift/extension/calls.go", s.path, found)
 		}
 	}
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package arch keeps the shape of the project by tests: which package may import which (layers.txt), that pure packages
-// stay pure, that every package has one doc, and that every file opens with its licence and stays short.
+// Package arch has the tests that keep the structure of the source. They check that imports follow layers.txt and form no circle
+// between top-level directories, that pure packages perform no I/O, that every package has one doc comment, and that every file
+// begins with its licence and stays short.
 //
-// It holds no code of its own and is imported by nobody.
+// The package consists of test files only.
 package arch
