@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// batchTries bounds how often a batch is laid out anew when others change the same nodes at the same time.
+// batchTries limits how often a batch is retried when others change the same znodes at the same time.
 const batchTries = 8
 
 // Batch collects writes that happen together or not at all. It is not safe for use by several goroutines.
@@ -103,10 +103,10 @@ func (b *Batch) add(dir, name string, w write) {
 	b.writes = append(b.writes, w)
 }
 
-// Commit performs the batch. It looks first which nodes exist and, when somebody changed one of them in between, looks
-// again. The removal of a node with children is refused by the server: such nodes are not for batches.
+// Commit performs the batch. The first attempt assumes that the znodes to write do not exist and that those to remove do. After a conflict,
+// it checks which exist and tries again. A batch cannot remove a znode that has children.
 //
-// A batch that is repeated after a lost connection has the same result. If the error is ErrOutcomeUnknown, it may have been applied.
+// Repeating a batch after a lost connection has the same result. If the error is ErrOutcomeUnknown, the batch may have been applied.
 func (b *Batch) Commit(ctx context.Context) error {
 	if b.err != nil {
 		return b.err
@@ -122,10 +122,10 @@ func (b *Batch) Commit(ctx context.Context) error {
 	for try := 0; ; try++ {
 		var err error
 		if try > 0 {
-			known, err = b.look(ctx)
+			known, err = b.findExisting(ctx)
 		}
 		if err == nil {
-			err = b.send(ctx, b.lay(known))
+			err = b.send(ctx, b.operations(known))
 		}
 		switch {
 		case try > 0 && errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrOutcomeUnknown):
@@ -158,8 +158,8 @@ func (b *Batch) firstNode() string {
 	return b.writes[0].node
 }
 
-// lay turns the writes into operations for the nodes that are known to exist.
-func (b *Batch) lay(known map[string]bool) []any {
+// operations turns the writes into operations for the nodes that are known to exist.
+func (b *Batch) operations(known map[string]bool) []any {
 	var ops []any
 	for _, w := range b.writes {
 		full := b.state.root + w.node
@@ -168,23 +168,23 @@ func (b *Batch) lay(known map[string]bool) []any {
 		case w.drop && looked && !exists, w.keep && exists:
 		case w.drop:
 			ops = append(ops, &zk.DeleteRequest{Path: full, Version: -1})
-		case exists && w.flags == zk.FlagEphemeral: // it may be another session's, so it is made anew
-			ops = append(ops, &zk.DeleteRequest{Path: full, Version: -1}, b.made(full, w))
+		case exists && w.flags == zk.FlagEphemeral: // it may belong to another session, so it is recreated
+			ops = append(ops, &zk.DeleteRequest{Path: full, Version: -1}, b.creation(full, w))
 		case exists:
 			ops = append(ops, &zk.SetDataRequest{Path: full, Data: w.data, Version: -1})
 		default:
-			ops = append(ops, b.made(full, w))
+			ops = append(ops, b.creation(full, w))
 		}
 	}
 	return ops
 }
 
-func (b *Batch) made(full string, w write) *zk.CreateRequest {
+func (b *Batch) creation(full string, w write) *zk.CreateRequest {
 	return &zk.CreateRequest{Path: full, Data: w.data, Acl: b.state.acl, Flags: w.flags}
 }
 
-// look finds out which of the batch's nodes exist, and makes parents that are missing.
-func (b *Batch) look(ctx context.Context) (map[string]bool, error) {
+// findExisting finds out which of the batch's nodes exist, and makes parents that are missing.
+func (b *Batch) findExisting(ctx context.Context) (map[string]bool, error) {
 	inBatch := map[string]bool{}
 	known := map[string]bool{}
 	for _, w := range b.writes {

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package cluster is the one door to Storm's cluster state: every znode path and payload that Nimbus, Supervisor and
-// the workers share, as typed calls over the ZooKeeper protocol.
+// Package cluster is the client of the cluster state, like Storm's StormClusterStateImpl. It holds the ZooKeeper session, and has
+// typed calls for Storm's znodes and for gust's events, migrations and scale-out routes. It works alike with gust's embedded server
+// and with an Apache ZooKeeper ensemble, and it neither decides nor caches anything.
 //
-// State holds one session at a time, and repeats requests after a lost connection (see DESIGN.md). A value
-// that is absent is nil with no error; removing what is not there succeeds. Payloads
-// are gzip over a Thrift binary struct, as the Java workers write and expect them. Several writes that belong together
-// go through a Batch, which is one atomic multi and so one fsync of the server.
+// Two stores use the same session for further znodes: cluster/statestore for keyed state, and federation/sitestore for sites.
 //
-// The package decides nothing and caches nothing: it stands for Storm's StormClusterStateImpl and is used by nimbus and
-// supervisor. It does not care whether the server is gust's embedded one or an Apache ZooKeeper ensemble.
+// A [State] holds one session at a time, and repeats requests after a lost connection (see DESIGN.md). Reading an absent value
+// returns nil and no error, and removing it succeeds. The payloads of Storm's znodes are gzipped Thrift structs, as Java workers
+// expect. Writes that belong together go into a [Batch], which is one atomic transaction and costs the server one fsync.
 package cluster

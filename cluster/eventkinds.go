@@ -4,14 +4,14 @@
 
 package cluster
 
-// The kinds of events that tell of a problem. Their Why has the place and the cause.
+// The kinds of events that report a problem. Their Why has the place and the cause.
 const (
-	// CannotStart tells of a worker whose files cannot be fetched.
+	// CannotStart reports a worker whose files cannot be fetched.
 	CannotStart EventKind = "cannot start"
-	// CrashLoop tells of a worker or a child process that keeps restarting.
+	// CrashLoop reports a worker or a child process that keeps restarting.
 	CrashLoop EventKind = "crash loop"
-	// StateFull tells of a supervisor that has no room for keyed state.
+	// StateFull reports a supervisor that has no room for keyed state.
 	StateFull EventKind = "state full"
-	// StateUnreachable tells of keyed state whose replicas are all on unreachable supervisors.
+	// StateUnreachable reports keyed state whose replicas are all on unreachable supervisors.
 	StateUnreachable EventKind = "state unreachable"
 )

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the log of what a site decided and why. Storm has nothing like it.
+// This file holds the event log, which records what a site detected or decided. Storm has no counterpart.
 
 package cluster
 
@@ -15,53 +15,53 @@ import (
 // eventsNode holds the newest events of the site. The leading Nimbus alone writes it.
 const eventsNode = "/gust-events"
 
-// stragglersNode has, in the same form, an event for each executor that straggles now. It goes with the session of the Nimbus that looks.
+// stragglersNode has an event for each current straggler. It is an ephemeral znode of the Nimbus that detects them.
 const stragglersNode = "/gust-stragglers"
 
-// eventsVersion is the version of the nodes' form. Another kind of event, or another field, does not change it: readers pass over
-// what they do not know.
+// eventsVersion is the version of both znodes' format. A new kind of event or a new field does not change it, because readers ignore what
+// they do not know.
 const eventsVersion = 1
 
 // MostEvents is how many events are kept.
 const MostEvents = 1000
 
-// mostEventBytes bounds the node: what is beyond is dropped, the oldest first.
-const mostEventBytes = 256 << 10
+// maxEventBytes limits the size of the znode. The oldest events are dropped to meet it.
+const maxEventBytes = 256 << 10
 
-// EventKind says what an event tells of.
+// EventKind is the type of an event.
 type EventKind string
 
 // The kinds of events.
 const (
-	// SupervisorLost tells that a supervisor and its workers count as gone.
+	// SupervisorLost reports that a supervisor and its workers count as lost.
 	SupervisorLost EventKind = "supervisor lost"
-	// SupervisorBack tells that one that was silent for that long speaks again.
+	// SupervisorBack reports that a lost supervisor is heard again.
 	SupervisorBack EventKind = "supervisor back"
-	// ExecutorsMoved tells that executors of a topology got other slots.
+	// ExecutorsMoved reports that executors of a topology were assigned to other slots.
 	ExecutorsMoved EventKind = "moved"
-	// MoveAnnounced tells that a target gets ready for executors, MoveGivenUp that they stay where they are after all.
+	// MoveAnnounced reports that a migration target is preparing, and MoveGivenUp that the migration was abandoned.
 	MoveAnnounced EventKind = "move announced"
 	MoveGivenUp   EventKind = "move given up"
-	// MoveByRecovery tells that executors have moved and a keyed state was not handed over: it comes as after a failure.
+	// MoveByRecovery reports that executors have migrated without their keyed state, which is recovered as after a failure.
 	MoveByRecovery EventKind = "move recovers"
-	// TasksSlid tells that tasks of a topology have changed sites.
+	// TasksSlid reports that tasks of a topology have changed sites.
 	TasksSlid EventKind = "slid"
-	// TaskCopied tells that a task shares its tuples with copies in another way, or no more.
+	// TaskCopied reports that a task has started, changed or stopped its use of helper instances.
 	TaskCopied EventKind = "copied"
-	// ExecutorsWaiting tells that executors of a topology have no slot.
+	// ExecutorsWaiting reports that executors of a topology have no slot.
 	ExecutorsWaiting EventKind = "no room"
-	// StateUncopied tells of a topology that was submitted with gust.state.copies 0.
+	// StateUncopied reports that a topology was submitted with gust.state.copies 0, and so has no replicas.
 	StateUncopied EventKind = "no copies"
-	// FewCopies tells at a submit that there are too few supervisors for the copies that keyed states are to have.
+	// FewCopies reports at a submit that there are too few supervisors for the requested replicas.
 	FewCopies EventKind = "few copies"
-	// StragglerFound tells of an executor that holds its component up, StragglerCured that it does no more.
+	// StragglerFound reports a new straggler, and StragglerCured that it has recovered.
 	StragglerFound EventKind = "straggler"
 	StragglerCured EventKind = "straggler cured"
 )
 
-// Event is something that the site decided or found. Fields that say nothing about it are empty.
+// Event is something that the site detected or decided. Fields that do not apply are empty.
 type Event struct {
-	// Number counts all events of the site; gaps tell that some were dropped.
+	// Number counts all events of the site. A gap means that events were dropped.
 	Number uint64 `json:"number"`
 	// Time is in milliseconds since 1970.
 	Time int64     `json:"time"`
@@ -79,7 +79,7 @@ type Event struct {
 	Why string `json:"why,omitempty"`
 }
 
-// Straggler is an executor that holds its component up.
+// Straggler is an executor that is persistently slower than the others of its component.
 type Straggler struct {
 	Component string `json:"component"`
 	FirstTask int32  `json:"first_task"`
@@ -87,21 +87,21 @@ type Straggler struct {
 	Port      int64  `json:"port"`
 	// Cause is "slow machine", "heavy tuples" or "more tuples"; a move helps against the first one only.
 	Cause string `json:"cause"`
-	// Slower is how many times as long as for its siblings a tuple takes, More how many times as many it gets, Busy the part of its time that
-	// it works.
+	// Slower is its time per tuple, and More its number of tuples, each relative to the component's other executors. Busy is the fraction
+	// of its time in which it works.
 	Slower float64 `json:"slower"`
 	More   float64 `json:"more"`
 	Busy   float64 `json:"busy"`
 }
 
-// Move tells how many executors went from one slot to another one.
+// Move counts the executors that went from one slot to another.
 type Move struct {
 	From      Place `json:"from"`
 	To        Place `json:"to"`
 	Executors int   `json:"executors"`
 }
 
-// Place is a slot as people look for it.
+// Place is a slot with the name of its host.
 type Place struct {
 	Supervisor string `json:"supervisor"`
 	Host       string `json:"host"`
@@ -143,7 +143,7 @@ func encodeEvents(events []Event) ([]byte, error) {
 			return nil, err
 		}
 		data, err := Pack(text)
-		if err != nil || len(data) <= mostEventBytes || len(events) <= 1 {
+		if err != nil || len(data) <= maxEventBytes || len(events) <= 1 {
 			return data, err
 		}
 	}
@@ -161,7 +161,7 @@ func (s *State) SetStragglers(ctx context.Context, events []Event) error {
 	return s.setEphemeral(ctx, stragglersNode, data)
 }
 
-// Stragglers returns an event for each executor that straggles now, with the time when it was found and the figures of the last look.
+// Stragglers returns an event for each current straggler, with the time of its detection and the latest figures.
 func (s *State) Stragglers(ctx context.Context) ([]Event, error) {
 	data, err := s.get(ctx, stragglersNode)
 	if err != nil {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What a supervisor tells Nimbus beyond Storm's own fields: how large a frame it takes.
+// This file lets a supervisor report the largest Thrift frame that it accepts.
 
 package cluster
 
@@ -11,11 +11,10 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// frameMeta is the name in a supervisor's scheduler meta under which its bound on frames stands. Storm's schedulers pass over names
-// that they do not know.
+// frameMeta is the key of the frame size limit in a supervisor's scheduler meta. Storm's schedulers ignore keys that they do not know.
 const frameMeta = "gust.thrift.max_buffer_size"
 
-// SetMaxFrame notes in a supervisor's entry how many bytes it takes in one frame, pushed or asked for.
+// SetMaxFrame records in a supervisor's entry the size of the largest Thrift frame that it accepts, as a request or as an answer.
 func SetMaxFrame(info *storm.SupervisorInfo, size int) {
 	meta := maps.Clone(info.SchedulerMeta)
 	if meta == nil {
@@ -25,7 +24,7 @@ func SetMaxFrame(info *storm.SupervisorInfo, size int) {
 	info.SchedulerMeta = meta
 }
 
-// MaxFrame is what a supervisor's entry says of that, or least where it says nothing: it is one of Apache Storm then.
+// MaxFrame returns that size, but no less than least. The entries of Apache Storm's supervisors have none.
 func MaxFrame(info *storm.SupervisorInfo, least int) int {
 	if info == nil {
 		return least

@@ -153,7 +153,7 @@ func (s *State) BlobSequence(ctx context.Context, key string) (int32, error) {
 		return 0, err
 	}
 	if len(data) != 4 {
-		return 0, fmt.Errorf("read %s: %d bytes are no sequence number", node, len(data))
+		return 0, fmt.Errorf("read %s: a sequence number has 4 bytes, not %d", node, len(data))
 	}
 	return int32(binary.BigEndian.Uint32(data)), nil
 }

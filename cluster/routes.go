@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds what Nimbus and Go workers tell each other of bolts that may be copied. Storm has nothing like it.
+// This file holds the znodes through which Nimbus and Go workers coordinate the scale-out of bolts. Storm has no counterpart.
 
 package cluster
 
@@ -14,14 +14,15 @@ import (
 	"github.com/gust-stream/gust/topology/scaleout"
 )
 
-// routesDir has a node for each such topology with its routes, which Nimbus writes, and below that one for each slot with its worker's measures.
+// routesDir has a child for each topology with helper instances. Below it are the routes, which Nimbus writes, and the measures of each
+// slot's worker.
 const (
 	routesDir   = "/gust-routes"
 	routesName  = "/routes"
 	measuresDir = "/measures"
 )
 
-// SetRoutes replaces those of a topology.
+// SetRoutes replaces the routes of a topology.
 func (s *State) SetRoutes(ctx context.Context, topologyID string, routes scaleout.Routes) error {
 	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
@@ -30,7 +31,8 @@ func (s *State) SetRoutes(ctx context.Context, topologyID string, routes scaleou
 	return znode.SetJSON(ctx, s.Nodes(), dir+routesName, routes)
 }
 
-// Routes are those of a topology, never nil. What is not readable is logged and counts as none, with which every result is the same.
+// Routes returns the routes of a topology. Routes that cannot be decoded are logged and count as none, which is safe because routes do not
+// affect results.
 func (s *State) Routes(ctx context.Context, topologyID string) (scaleout.Routes, error) {
 	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
@@ -52,7 +54,7 @@ func (s *State) WatchRoutes(ctx context.Context, topologyID string, changed func
 func (s *State) decodeRoutes(data []byte) scaleout.Routes {
 	routes, err := znode.UnpackJSON[scaleout.Routes](data)
 	if err != nil && data != nil {
-		s.log.Warn("routes are not readable, no copy is used", zap.Error(err))
+		s.log.Warn("scale-out routes cannot be decoded; no helper instances are used", zap.Error(err))
 	}
 	if routes == nil {
 		return scaleout.Routes{}
@@ -60,7 +62,7 @@ func (s *State) decodeRoutes(data []byte) scaleout.Routes {
 	return routes
 }
 
-// SetMeasures replaces those of the worker on a slot.
+// SetMeasures replaces the measures of the worker on a slot.
 func (s *State) SetMeasures(ctx context.Context, topologyID, node string, port int, measures []scaleout.Measure) error {
 	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
@@ -73,7 +75,7 @@ func (s *State) SetMeasures(ctx context.Context, topologyID, node string, port i
 	return znode.SetJSON(ctx, s.Nodes(), own, measures)
 }
 
-// Measures has the latest of each task that has ever told one.
+// Measures returns the latest measure of each task that has reported one.
 func (s *State) Measures(ctx context.Context, topologyID string) (map[int32]scaleout.Measure, error) {
 	dir, err := znode.Child(routesDir, topologyID)
 	if err != nil {
@@ -90,10 +92,10 @@ func (s *State) Measures(ctx context.Context, topologyID string) (map[int32]scal
 	return latest, err
 }
 
-// Routed are the ids of the topologies that have routes or measures.
+// Routed returns the ids of the topologies that have routes or measures.
 func (s *State) Routed(ctx context.Context) ([]string, error) { return s.sorted(ctx, routesDir) }
 
-// RemoveRoutes removes both of a topology.
+// RemoveRoutes removes the routes and the measures of a topology.
 func (s *State) RemoveRoutes(ctx context.Context, topologyID string) error {
 	return s.drop(ctx, routesDir, topologyID)
 }

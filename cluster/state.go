@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file opens a session and holds the plain node operations that the typed calls are made of.
+// This file opens and closes the session.
 
 package cluster
 
@@ -23,11 +23,11 @@ import (
 // ErrClosed tells that the session was closed by Close.
 var ErrClosed = errors.New("cluster state is closed")
 
-// ErrTooLarge tells that a write is more than a server takes. It was not sent: the server would close the connection, and all
-// other calls that are under way with it.
+// ErrTooLarge reports that a write exceeds MaxWrite. It was not sent, because the server would close the connection and so fail all other
+// requests in progress.
 var ErrTooLarge = znode.ErrTooLarge
 
-// MaxWrite is how many bytes one write may have, a batch being one: ZooKeeper's jute.maxbuffer with room for what stands around them.
+// MaxWrite is the size limit of one write or batch in bytes: ZooKeeper's default jute.maxbuffer, less room for the headers.
 const MaxWrite = znode.MaxWrite
 
 // Config says where the cluster state is.
@@ -64,7 +64,7 @@ type State struct {
 	drained chan struct{}
 }
 
-// firstComplaint is when servers that do not answer are first complained of.
+// firstComplaint is the delay before the first warning that the servers do not answer.
 const firstComplaint = 1500 * time.Millisecond
 
 // nodeMark is what Storm's processes put into nodes that have no payload.
@@ -114,7 +114,7 @@ func connect(ctx context.Context, cfg Config, lookup lookupFunc, log *zap.Logger
 	return s, nil
 }
 
-// complain says now and then that the servers do not answer, until ctx ends.
+// complain logs at growing intervals that the servers do not answer, until ctx ends.
 func (s *State) complain(ctx context.Context, servers []string) {
 	started := time.Now()
 	for pause := firstComplaint; clock.Wait(ctx, pause) == nil; pause *= 2 {

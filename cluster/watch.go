@@ -12,7 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// watchPause is how long a watch that could not be set waits, when no new connection wakes it before.
+// watchPause is the delay before a watch that could not be set is tried again, unless a new connection comes first.
 const watchPause = time.Second
 
 // watchChildren calls changed at once and after each change of a node's children, until ctx or the state ends. A node that is absent, as
@@ -54,19 +54,19 @@ func (s *State) watchAbsent(node string) (<-chan zk.Event, error) {
 	return events, err
 }
 
-// errAppeared tells that a node came into being between two looks; the next look finds it.
+// errAppeared means that a znode was created between two requests, so the watch must be set again.
 var errAppeared = errors.New("the node has just appeared")
 
-// keepWatch sets a watch by look and calls changed, again and again. look runs in another goroutine, but never beside changed.
+// keepWatch repeatedly sets a watch with read, and then calls changed. read runs in another goroutine, but never concurrently with changed.
 //
-// Every new connection and every new epoch is followed by a look, so changed may be called although nothing has changed.
-func (s *State) keepWatch(ctx context.Context, look func() (<-chan zk.Event, error), changed func()) error {
+// It also reads after every new connection and every new epoch, so changed may be called although nothing has changed.
+func (s *State) keepWatch(ctx context.Context, read func() (<-chan zk.Event, error), changed func()) error {
 	connected, stop := s.session.listen()
 	defer stop()
 	for {
 		var events <-chan zk.Event
 		err := s.call(ctx, func() (err error) {
-			events, err = look()
+			events, err = read()
 			return err
 		})
 		switch {
@@ -84,7 +84,7 @@ func (s *State) keepWatch(ctx context.Context, look func() (<-chan zk.Event, err
 		}
 		changed()
 		select {
-		case <-events: // a change, or the session broke: either way look again
+		case <-events: // a change or a broken session, and both call for another read
 		case <-connected:
 		case <-ctx.Done():
 			return ctx.Err()

@@ -50,11 +50,12 @@ type Holder struct {
 
 // Conflicts lists those of the states that picks accepts, in the order of their names.
 func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Name) bool) ([]Conflict, error) {
-	claims, err := statestore.New(state).Claims(ctx)
+	store := statestore.New(state)
+	claims, err := store.Claims(ctx)
 	if err != nil || len(claims) == 0 {
 		return []Conflict{}, err
 	}
-	reports, err := statestore.New(state).Inventories(ctx)
+	inventories, err := store.Inventories(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -63,12 +64,12 @@ func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Na
 		if !picks(name) {
 			continue
 		}
-		w, err := statestore.New(state).Record(ctx, name)
+		w, err := store.Record(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		if rivals := w.Rivals(list); len(rivals) > 0 {
-			all = append(all, conflictOf(w.Word, rivals, reports))
+			all = append(all, conflictOf(w.Word, rivals, inventories))
 		}
 	}
 	slices.SortFunc(all, func(a, b Conflict) int {
@@ -77,13 +78,13 @@ func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Na
 	return all, nil
 }
 
-func conflictOf(w replica.Word, rivals []replica.Claim, reports map[string]statestore.Inventory) Conflict {
+func conflictOf(w replica.Word, rivals []replica.Claim, inventories map[string]statestore.Inventory) Conflict {
 	def := rivals[0].Def
 	c := Conflict{Topology: def.Topology, Owner: def.Owner, Component: def.Component, Task: def.Task, def: def, record: w, rivals: rivals}
 	if w.Exists() {
 		node := string(w.Config.Owner)
-		h := Holder{History: w.Config.Stamp().Name(), Current: true, Node: node, Host: reports[node].Host, Role: "primary"}
-		for _, l := range reports[node].Components {
+		h := Holder{History: w.Config.Stamp().Name(), Current: true, Node: node, Host: inventories[node].Host, Role: "primary"}
+		for _, l := range inventories[node].Components {
 			if l.Topology == def.Topology && l.Owner == def.Owner && l.Component == def.Component && slices.Contains(l.Here, def.Task) {
 				h.Entries, h.Opened = l.Entries/uint64(len(l.Here)), l.Opened
 			}
@@ -91,7 +92,7 @@ func conflictOf(w replica.Word, rivals []replica.Claim, reports map[string]state
 		c.Holders = append(c.Holders, h)
 	}
 	for _, r := range rivals {
-		h := Holder{History: r.Stamp.Name(), Node: string(r.From), Host: reports[string(r.From)].Host, Role: "replica"}
+		h := Holder{History: r.Stamp.Name(), Node: string(r.From), Host: inventories[string(r.From)].Host, Role: "replica"}
 		if r.Primary {
 			h.Role, h.Entries, h.Opened = "primary", r.Entries, r.Used
 		}

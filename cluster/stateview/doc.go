@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package stateview puts together, for people, what the cluster state has of keyed states: what supervisors report, and what Nimbus says of
-// copies. It only reads. "gust state ls" and the REST API show it; Storm has nothing like it.
+// Package stateview summarizes a site's keyed states for operators, from the supervisors' inventories and the replica-set records.
+// It only reads. "gust state" and the REST API show its results, and Storm has no counterpart.
 package stateview

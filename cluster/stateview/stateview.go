@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file joins the supervisors' reports with Nimbus's word on copies.
+// This file joins the supervisors' inventories with the replica-set records.
 
 package stateview
 
@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// Line is a component's states on a supervisor.
+// Line summarizes one component's states on one supervisor.
 type Line struct {
 	Node string `json:"node"`
 	Host string `json:"host"`
@@ -29,23 +29,24 @@ type Line struct {
 	Conflict bool `json:"conflict,omitempty"`
 }
 
-// Read lists the states of a site by topology, owner and component. Sizes are what supervisors last told, up to a minute old.
+// Read lists the states of a site by topology, owner and component. The sizes are up to a minute old.
 func Read(ctx context.Context, state *cluster.State) ([]Line, error) {
-	reports, err := statestore.New(state).Inventories(ctx)
+	store := statestore.New(state)
+	inventories, err := store.Inventories(ctx)
 	if err != nil {
 		return nil, err
 	}
 	lines := []Line{}
-	for _, node := range slices.Sorted(maps.Keys(reports)) {
-		for _, c := range reports[node].Components {
-			lines = append(lines, Line{Node: node, Host: reports[node].Host, StateComponent: c})
+	for _, node := range slices.Sorted(maps.Keys(inventories)) {
+		for _, c := range inventories[node].Components {
+			lines = append(lines, Line{Node: node, Host: inventories[node].Host, StateComponent: c})
 		}
 	}
-	words, _, err := statestore.New(state).Records(ctx)
+	records, _, err := store.Records(ctx)
 	if err != nil {
 		return nil, err
 	}
-	lines = addCopies(lines, words)
+	lines = addReplicas(lines, records)
 	conflicts, err := Conflicts(ctx, state, func(stateapi.Name) bool { return true })
 	if err != nil {
 		return nil, err
@@ -62,18 +63,18 @@ func Read(ctx context.Context, state *cluster.State) ([]Line, error) {
 	return lines, nil
 }
 
-// Copies says where the copies of one or several tasks' states are.
+// Copies describes the replicas of one or several tasks' states.
 type Copies struct {
-	Wanted   int            `json:"wanted"`            // beside the owner
-	Complete bool           `json:"complete"`          // every shard has as many
-	Nodes    map[string]int `json:"nodes"`             // shards by the supervisor that keeps them
-	Missing  []replica.Peer `json:"missing,omitempty"` // supervisors for which tasks wait: nobody else has all of their states
-	Data     int            `json:"data,omitempty"`    // the k of the k-of-Wanted erasure code; 0: copies are whole
-	Making   bool           `json:"making,omitempty"`  // copies are on their way
-	Lacking  int            `json:"lacking,omitempty"` // how many more supervisors it takes to have what is wanted
+	Wanted   int            `json:"wanted"`            // the number of replicas wanted, not counting the primary
+	Complete bool           `json:"complete"`          // every shard has that many
+	Nodes    map[string]int `json:"nodes"`             // the number of shards on each replica host
+	Missing  []replica.Peer `json:"missing,omitempty"` // unreachable supervisors without which the states cannot be recovered
+	Data     int            `json:"data,omitempty"`    // the k of the k-of-Wanted erasure code, or 0 for full replicas
+	Making   bool           `json:"making,omitempty"`  // replicas are being created
+	Lacking  int            `json:"lacking,omitempty"` // the number of additional supervisors that Wanted requires
 }
 
-// CopiesOf tells of one task's.
+// CopiesOf describes the replicas in one task's record.
 func CopiesOf(w *replica.Word) *Copies {
 	c := &Copies{Wanted: w.Copies, Data: w.Data, Nodes: map[string]int{}, Missing: w.Missing}
 	c.Making = !w.Config.Opened || w.Config.Need != w.Config.Data
@@ -95,7 +96,7 @@ func CopiesOf(w *replica.Word) *Copies {
 	return c
 }
 
-// with adds another task's.
+// with merges another task's replicas into c, which may be nil.
 func (c *Copies) with(o *Copies) *Copies {
 	if c == nil {
 		return o
@@ -111,7 +112,7 @@ func (c *Copies) with(o *Copies) *Copies {
 	return c
 }
 
-// String is a cell of a table.
+// String returns a short description for a table.
 func (c *Copies) String() string {
 	switch {
 	case c == nil:
@@ -139,14 +140,13 @@ func (c *Copies) String() string {
 	return text
 }
 
-// addCopies puts what Nimbus says of copies into the lines of the supervisors that own the states. Tasks that wait for supervisors which are away
-// have lines of their own.
-func addCopies(lines []Line, words []statestore.Record) []Line {
+// addReplicas adds the replicas to the lines of the primaries. Tasks that wait for unreachable supervisors get lines of their own.
+func addReplicas(lines []Line, records []statestore.Record) []Line {
 	type key struct{ node, topology, owner, component string }
 	by := map[key]*Copies{}
 	lost := map[key]*Line{}
-	for i := range words {
-		w := &words[i].Word
+	for i := range records {
+		w := &records[i].Word
 		k := key{string(w.Config.Owner), w.Def.Topology, w.Def.Owner, w.Def.Component}
 		if len(w.Missing) == 0 {
 			by[k] = by[k].with(CopiesOf(w))

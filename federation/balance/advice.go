@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file chooses what to move, and when.
+// This file chooses which tasks to slide, and when.
 
 package balance
 
@@ -16,16 +16,17 @@ import (
 )
 
 const (
-	// calm is the part of its threshold down to which a site gives work away, and up to which it accepts some. Between the two nothing moves.
+	// A site offers load until it is down to the fraction calm of its threshold, and accepts load up to that fraction. Between that and the
+	// threshold, nothing moves.
 	calm = 0.8
-	// lasting is how long a site must have had too much; rest lets statistics show a move before the next one.
+	// lasting is how long an overload must persist. rest is the pause after a slide, in which the statistics come to reflect it.
 	lasting = 30 * time.Second
 	rest    = 5 * time.Minute
-	// usualTuple is the bytes of one in a topology that has sent none over a border.
+	// usualTuple is the assumed size of a tuple in bytes, until the topology has sent some to another site.
 	usualTuple = 100
 )
 
-// Site is what one knows at a moment.
+// Site is the input of a decision: what a gateway knows at one moment.
 type Site struct {
 	Config
 	Name  string
@@ -38,9 +39,9 @@ type Site struct {
 
 // Advice is what a site should do about its load.
 type Advice struct {
-	// Cores is its load.
+	// Cores is the site's load.
 	Cores float64 `json:"cores"`
-	// Slide is nil for nothing.
+	// Slide is nil if nothing should move.
 	Slide *span.Slide `json:"slide,omitempty"`
 	Why   string      `json:"why"`
 }
@@ -52,7 +53,8 @@ func (s Site) spanOf(id string) span.Span {
 	return span.Span{}
 }
 
-// Spare is how many more cores of a peer's work the site accepts. What it has free is divided, since all may ask at once.
+// Spare returns how many more cores of a peer's load the site accepts. It divides its free capacity among the contracts, because all peers
+// may ask at once.
 func (s Site) Spare(peer string) float64 {
 	agreed := s.Contracts[peer].Cores
 	if agreed == 0 {
@@ -60,7 +62,8 @@ func (s Site) Spare(peer string) float64 {
 	}
 	free, left, all := calm*s.Cores, agreed, 0.0
 	for _, w := range s.Work {
-		if free -= w.Cores; s.spanOf(w.Topology).Home == peer {
+		free -= w.Cores
+		if s.spanOf(w.Topology).Home == peer {
 			left -= w.Cores
 		}
 	}
@@ -70,18 +73,19 @@ func (s Site) Spare(peer string) float64 {
 	return max(0, min(left, free*agreed/all))
 }
 
-// offer is some tasks of one bolt for one peer.
+// offer is a possible slide of some tasks of one bolt to one peer.
 type offer struct {
 	span.Slide
 	cores, price, mbits float64
 }
 
-// Advise looks for the best offer: the one that relieves most, then the cheapest, then the one that asks least of the link.
+// Advise returns the best slide for an overloaded site. It prefers the greatest relief, then the lowest price, and then the least traffic.
 func (s Site) Advise() (a Advice) {
 	for _, w := range s.Work {
 		a.Cores += w.Cores
 	}
-	if a.Why = fmt.Sprintf("site %s has work for %.2f cores, its threshold is %.2f", s.Name, a.Cores, s.Cores); a.Cores <= s.Cores {
+	a.Why = fmt.Sprintf("site %s has work for %.2f cores, its threshold is %.2f", s.Name, a.Cores, s.Cores)
+	if a.Cores <= s.Cores {
 		return a
 	}
 	excess := a.Cores - calm*s.Cores
@@ -111,7 +115,7 @@ func (s Site) offer(peer string, w span.Work, excess float64) (offer, bool) {
 	if seen.Away > 0 || !seen.Terms.Run || seen.Terms.Price > contract.Pay || here == 0 || w.Cores <= 0 || one.Order.Kill != nil {
 		return offer{}, false
 	}
-	// Of one task. What it takes in has to cross, and what it emits may have to come back.
+	// These figures are for one task. Its input must cross the link, and its output may have to come back.
 	cores, mbits := w.Cores/here, (w.In+w.Out)/here*cmp.Or(s.TupleBytes[w.Topology], usualTuple)*8/1e6
 	tasks := min(here, math.Ceil(excess/cores), math.Floor(seen.Terms.Spare/cores))
 	if contract.Mbits > 0 {
@@ -125,10 +129,10 @@ func (s Site) offer(peer string, w span.Work, excess float64) (offer, bool) {
 	return offer{slide, tasks * cores, seen.Terms.Price, tasks * mbits}, err == nil
 }
 
-// Damper keeps a site from acting on a peak, or twice on the same figures. The zero value has seen nothing.
+// Damper keeps a site from reacting to a short peak, or twice to the same statistics. The zero value is ready for use.
 type Damper struct{ notBefore time.Time }
 
-// Due is asked with each advice, and says whether to follow it now.
+// Due reports whether to follow the advice now. It must be called with every advice.
 func (d *Damper) Due(a Advice, now time.Time) bool {
 	if soonest := now.Add(lasting); (a.Slide == nil || d.notBefore.IsZero()) && d.notBefore.Before(soonest) {
 		d.notBefore = soonest

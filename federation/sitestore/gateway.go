@@ -85,7 +85,7 @@ func (s *Store) SetReplicaStorePort(ctx context.Context, port int) error {
 func (s *Store) ReplicaStorePort(ctx context.Context) (int, error) {
 	port, _, err := znode.ReadJSON[int](ctx, s.nodes, replicaStoreNode)
 	if err == nil && port == 0 {
-		err = errors.New("the site's gateway takes no keyed states yet")
+		err = errors.New("the site's gateway has not started its remote replica store yet")
 	}
 	return port, err
 }

@@ -6,32 +6,33 @@ package span
 
 import "github.com/gust-stream/gust/thrift/extension"
 
-// StepCall has a Step taken.
+// StepCall asks Nimbus to carry out a Step.
 func StepCall() extension.Method[Proved[Step], struct{}] {
 	return extension.Bind[Proved[Step], struct{}](extension.Step)
 }
 
-// SlideCall has tasks go to another site. Whoever may rebalance may call it.
+// SlideCall asks Nimbus to transfer tasks to another site.
 func SlideCall() extension.Method[Slide, Slid] {
 	return extension.Bind[Slide, Slid](extension.Slide)
 }
 
-// WorkCall gives what the site's bolts do.
+// WorkCall returns the load of the site's bolts.
 func WorkCall() extension.Method[struct{}, []Work] {
 	return extension.Bind[struct{}, []Work](extension.Work)
 }
 
-// Work is what a bolt's tasks in one site did, on average over the last ten minutes or since their start.
+// Work is the load of a bolt's tasks in one site, averaged over the last ten minutes or since their start.
 type Work struct {
 	Topology  string `json:"topology"`
 	Component string `json:"component"`
-	// Cores is the seconds in execute of each second; In and Out are tuples a second.
+	// Cores is the time spent in execute, in seconds per second. In and Out are in tuples per second.
 	Cores float64 `json:"cores"`
 	In    float64 `json:"in"`
 	Out   float64 `json:"out"`
 }
 
-// Proved is a request of a daemon of the site. Nimbus's port is open to clients, and a Share has the topology's secrets.
+// Proved wraps a request that only the site's own daemons may make. Nimbus's port is open to clients, and a site part contains the
+// topology's secrets.
 type Proved[T any] struct {
 	// Proof is what sitestore.Store.GatewayProof returns.
 	Proof   []byte `json:"proof"`

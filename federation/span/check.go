@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file says which topologies cannot span sites, and why.
+// This file checks whether a topology can run in several sites.
 
 package span
 
@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// mostTasks is what the 16 bits of a task id on the wire can name.
-const mostTasks = math.MaxInt16
+// maxTasks is the highest task id that fits into the 16 bits of the wire format.
+const maxTasks = math.MaxInt16
 
 func check(conf config.Conf, t *storm.StormTopology, tasks int) error {
 	for id := range t.Spouts {
@@ -25,23 +25,23 @@ func check(conf config.Conf, t *storm.StormTopology, tasks int) error {
 	}
 	for _, key := range []string{config.StormMessagingNettyAuthentication, config.StormMessagingNettyTlsEnable} {
 		if conf.Bool(key, false) {
-			return fmt.Errorf("%s is on, which a gateway does not speak with workers", key)
+			return fmt.Errorf("%s is on, which gateways do not support on their connections to workers", key)
 		}
 	}
 	for _, key := range []string{config.TopologyTupleSerializer, config.TopologyKryoFactory} {
 		if class := conf.String(key, ""); class != "" && !strings.HasPrefix(class, "org.apache.storm.serialization.") {
-			return fmt.Errorf("%s is %s, and a gateway speaks with ackers in Storm's own encoding only", key, class)
+			return fmt.Errorf("%s is %s, but gateways support only Storm's own serialization for messages to ackers", key, class)
 		}
 	}
 	var major, minor int
 	if _, err := fmt.Sscanf(t.GetStormVersion(), "%d.%d", &major, &minor); err == nil && major <= 2 && minor < 6 {
-		return fmt.Errorf("it is of Storm %s, and a gateway speaks the wire of 2.6 and newer", t.GetStormVersion())
+		return fmt.Errorf("it was built with Storm %s, but gateways support only the wire format of 2.6 and newer", t.GetStormVersion())
 	}
 	if mode := conf.String(config.GustStateStandby, "none"); mode != "none" && CopyModeOf(conf) == "" {
 		return fmt.Errorf("%s is %q; it takes none, lag or wait", config.GustStateStandby, mode)
 	}
-	if tasks > mostTasks {
-		return fmt.Errorf("it has %d tasks, at most %d can be addressed", tasks, mostTasks)
+	if tasks > maxTasks {
+		return fmt.Errorf("it has %d tasks, at most %d can be addressed", tasks, maxTasks)
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file lets an announced slide end without its home. The home decides in one placement and carries that out in the next, once its deputy
-// knows. So a deputy that knows of no decision may undo the slide, and one that does may finish it: the home cannot have done the other.
+// This file ends a slide that has reached its last step, also when the home site is lost. The package comment explains why the home and its
+// standby cannot end it in different ways.
 
 package span
 
@@ -12,13 +12,13 @@ import (
 	"time"
 )
 
-// hearWithin is how long a decision waits for members other than the deputy.
-const hearWithin = 5 * time.Second
+// decisionWait is how long the home waits for members other than its standby to learn of a decision.
+const decisionWait = 5 * time.Second
 
-// Decided says whether an announced slide can only come to pass.
+// Decided reports whether the announced slide can no longer be abandoned.
 func (p Placement) Decided() bool { return p.Bringing != nil && len(p.Bringing.Came) > 0 }
 
-// concluded is the placement that follows from a decided one. It comes out the same in every site.
+// concluded returns the placement that completes a decided slide. Every site computes the same one.
 func (p Plan) concluded() Placement {
 	slide, next := p.Placement.Bringing, p.Placement.nextOfHome()
 	maps.Copy(next.Came, slide.Came)
@@ -27,23 +27,24 @@ func (p Plan) concluded() Placement {
 	return next
 }
 
-// concludes says whether another placement rests on the end of p's decided slide.
+// concludes reports whether the other placement was made after p's decided slide had completed.
 func (p Placement) concludes(other Placement) bool {
 	return p.Decided() && other.Brought == p.Bringing.Copied
 }
 
-// allKnow says whether the home may conclude its decision. Members that know it can learn of the end from each other.
+// allKnow reports whether the home may complete a decided slide. It waits briefly for all members, because those that have the decision can
+// learn of its completion from each other if the home is lost.
 func (s Span) allKnow(views map[string]View, waited time.Duration) bool {
 	at := s.Plan.Placement
 	late := slices.ContainsFunc(at.Members, func(site string) bool {
 		theirs, held := views[site].Placements[s.ID]
 		return held && theirs.Version() != at.Version()
 	})
-	return s.deputyKeepsStill(views[at.Deputy]) && (!late || waited > hearWithin)
+	return s.standbyIsCurrent(views[at.Deputy]) && (!late || waited > decisionWait)
 }
 
-// overheard is the end of a decided slide that a member has from the home, and the site here has not. Where there is a deputy, only its word
-// counts: it might still undo the slide.
+// overheard returns the completion of a decided slide, if the peer has it and this site has missed it. If the home has a standby, only the
+// standby is believed, because it might still undo the slide.
 func (s Span) overheard(here, peer string, theirs Placement) (Placement, bool) {
 	ours := s.Plan.Placement
 	if s.Ended || here == s.Home || !ours.concludes(theirs) || !ours.Has(peer) || ours.Deputy != "" && peer != ours.Deputy {
@@ -53,7 +54,8 @@ func (s Span) overheard(here, peer string, theirs Placement) (Placement, bool) {
 	return next, next.Version() == theirs.Version()
 }
 
-// settle is the deputy's takeover during a last step. It ends the slide, also if the home's tasks cannot be taken.
+// settle is the takeover by the home's standby during the last step. It completes or undoes the slide, even if it cannot take over the
+// home's tasks.
 func (s Span) settle(r Slide) Placement {
 	at := s.Plan.Placement
 	ended, how := at.successor(), "undoes"
@@ -72,8 +74,9 @@ func (s Span) settle(r Slide) Placement {
 	return ended
 }
 
-// besideDecided carries a decided slide over into the home's next placement. It lasts while the deputy is away, whose tasks may have to go meanwhile.
-func (p Plan) besideDecided(next Placement) (Placement, error) {
+// carryDecision carries a decided slide over into the home's next placement. A slide stays decided while the home's standby is unreachable,
+// and other tasks, such as the standby's, may have to move meanwhile.
+func (p Plan) carryDecision(next Placement) (Placement, error) {
 	slide := *p.Placement.Bringing
 	slide.Sites = maps.Clone(slide.Sites)
 	free := next.Bringing == nil
@@ -82,7 +85,7 @@ func (p Plan) besideDecided(next Placement) (Placement, error) {
 		slide.Sites[m.ID] = next.Sites[m.ID]
 	}
 	if !free {
-		return next, fmt.Errorf("a slide of keyed state to site %s is ending, as soon as the home's standby has heard that; try again", slide.To)
+		return next, fmt.Errorf("a slide of keyed state to site %s is ending, and waits for the standby of the home site to confirm it; try again", slide.To)
 	}
 	next.Bringing = &slide
 	return next, nil

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file gives a component another number of executors in one site. Such a number stands beside the others, under SITE/COMPONENT.
+// This file applies executor counts that hold for one site only. They are stored among the other counts, under the key SITE/COMPONENT.
 
 package span
 
@@ -11,7 +11,7 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// SiteAndComponent takes apart a member, a slash and a component. site is "" for any other text, and for a component that is called just so.
+// SiteAndComponent splits MEMBER/COMPONENT. site is empty for any other text, and if a component has exactly this name.
 func (p Plan) SiteAndComponent(text string) (site, id string) {
 	site, id, ok := strings.Cut(text, "/")
 	if !ok || id == "" || !p.Placement.Has(site) || slices.ContainsFunc(p.Components, func(c Component) bool { return c.ID == text }) {
@@ -20,8 +20,8 @@ func (p Plan) SiteAndComponent(text string) (site, id string) {
 	return site, id
 }
 
-// Executors is topology.Executors with the numbers of single sites, where 0 is none. An executor's tasks follow each other, so a site whose tasks
-// do not may get more.
+// Executors is topology.Executors with the counts of individual sites, in which 0 means unset. An executor's tasks are consecutive, so a
+// site whose tasks are not may get more executors than its count.
 func (p Plan) Executors(tasks topology.Tasks, counts map[string]int32) []topology.Executor {
 	all := topology.Executors(tasks, counts)
 	var begins []bool // by task
@@ -36,7 +36,7 @@ func (p Plan) Executors(tasks topology.Tasks, counts map[string]int32) []topolog
 				begins[e.Start] = true
 			}
 		}
-		c, _ := p.Component(id) // of none, no task is anywhere
+		c, _ := p.Component(id) // an unknown component has no task in any site
 		var own []int32
 		for task := c.First; task <= c.Last; task++ {
 			if p.Placement.SiteOf(c, task) == site {

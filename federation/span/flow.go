@@ -1,49 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what people are shown of a border.
+// This file defines the status of a multi-site topology that commands and the UI show.
 
 package span
 
-// Flow is what passes between this site and another in one topology. Counts are of tuples since the gateway's start or the last slide.
+// Flow is the traffic of one topology between this site and another. Counts are of tuples, since the gateway's start or the last slide.
 type Flow struct {
 	Topology string `json:"topology"`
 	Site     string `json:"site"`
-	// Sent went into the upstream buffer; Dropped found no room there and were not acked.
+	// Sent counts the tuples that entered the outbound buffer. Dropped counts those that found it full, and were not acked.
 	Sent    int64 `json:"sent"`
 	Dropped int64 `json:"dropped"`
-	// SentBytes is the size of those sent. Shed were acked and given up, by component/stream.
+	// SentBytes is the size of the sent tuples. Shed counts, by component/stream, the tuples that were acked and dropped on purpose.
 	SentBytes int64            `json:"sent_bytes"`
 	Shed      map[string]int64 `json:"shed,omitempty"`
-	// Waiting is the lag: bytes in that buffer that the other site has not processed. Blocked says that workers are held back.
+	// Waiting is the number of buffered bytes that the other site has not processed. Blocked means that workers get back-pressure.
 	Waiting int64 `json:"waiting_bytes"`
 	Blocked bool  `json:"blocked"`
-	// Received came from the other site; Repeated counts how often one of them failed or got no answer.
+	// Received counts the tuples from the other site, and Repeated how often one of them failed or timed out.
 	Received int64 `json:"received"`
 	Repeated int64 `json:"repeated"`
-	// Abandoned failed gust.topology.border.failures times.
+	// Abandoned counts the tuples that failed gust.topology.border.failures times.
 	Abandoned int64 `json:"abandoned"`
-	// Why says what keeps tuples from flowing, "" for nothing.
+	// Why is the reason why no tuples flow. It is empty if they do.
 	Why string `json:"why,omitempty"`
 }
 
-// Part is what one member has of a topology, as far as this site knows.
+// Part is the status of one member's site part, as far as this site knows it.
 type Part struct {
 	Topology string `json:"topology"`
 	Home     string `json:"home"`
 	Site     string `json:"site"`
-	// Tasks counts them by component.
+	// Tasks is the number of the member's tasks by component.
 	Tasks map[string]int `json:"tasks"`
-	// Placement is the version that it follows, "" while it has no share; Flows are its own. Stale says that it is away, and both are old.
+	// Placement is the member's placement version, or empty while it has no site part. Flows are as the member reports them. Stale means
+	// that the member is unreachable, so both are out of date.
 	Placement string `json:"placement"`
 	Flows     []Flow `json:"flows"`
 	Stale     bool   `json:"stale"`
-	// Stats is of the numbers that this site's pages show of it; zero in this site's own part.
+	// Stats says how current this site's statistics of the member are. It is zero in this site's own part.
 	Stats Heard `json:"stats,omitzero"`
-	// Refused says why it does not do what this site wants.
+	// Refused is the reason why the member refuses its site part or a change to it.
 	Refused string `json:"refused,omitempty"`
-	// Copies are those that it keeps of other sites' keyed states, by task.
+	// Copies are the member's replicas of other sites' keyed states, by task.
 	Copies map[int32]Copy `json:"copies,omitempty"`
-	// Bringing, its Copied, Brought and Why are those of the placement, in this site's own part.
+	// Bringing, Copied, Brought and Why repeat the placement's fields. They are set only in this site's own part.
 	Bringing bool   `json:"bringing,omitempty"`
 	Copied   string `json:"copied,omitempty"`
 	Brought  string `json:"brought,omitempty"`

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file says which task runs in which site, and makes the first such placement.
+// This file defines which task runs in which site, and computes the first placement.
 
 package span
 
@@ -18,40 +18,48 @@ const (
 	// In gust.topology.sites, rest stands for all components that are not named, and labelMark begins a label.
 	rest      = "*"
 	labelMark = "@"
-	// mostMembers bounds the sites of a topology, mostWhy a reason in bytes.
-	mostMembers = 256
-	mostWhy     = 2000
+	// maxMembers limits the number of a topology's sites, and maxWhy the length of a reason in bytes.
+	maxMembers = 256
+	maxWhy     = 2000
 )
 
-// Placement says where tasks run. The home changes it, or its deputy when the home is lost; tuples pass only between sites that have the same.
+// Placement says where tasks run. Only the home changes it, or the home's standby if the home is lost. Two sites exchange tuples only while
+// their placements have the same Routes.
 type Placement struct {
-	// Term counts the deputy's changes and Number the home's, so that those of a home that was cut off lose.
+	// Term counts the takeovers by the home's standby, and Number the home's changes. Term is compared first, so a takeover wins over the
+	// changes of a home that was cut off.
 	Term   uint32 `json:"term"`
 	Number uint32 `json:"number"`
-	// Sites share the tasks of each of the user's components in runs of nearly equal length. A site may have several runs.
+	// Sites lists, by user component, the sites among which its tasks are divided in consecutive ranges of nearly equal length. A site may
+	// appear more than once.
 	Sites map[string][]string `json:"sites"`
-	// Members, sorted, are the home, its deputy, and all that ever had a task: one that has none left may still hold tuples.
+	// Members is the sorted list of the home, its standby, and all sites that ever had a task. A site stays a member because it may still
+	// have buffered tuples.
 	Members []string `json:"members"`
-	// Had has, by member, a bit for each task that is or was there, from the first change on. It may hold tuples of these.
+	// Had has, by member, a bit for each task that runs or ran there, and whose tuples the member may therefore have buffered. It is empty
+	// in the first placement.
 	Had map[string][]byte `json:"had,omitempty"`
-	// Deputy is the home's standby, or "".
+	// Deputy is the standby of the home site, or empty.
 	Deputy string `json:"deputy,omitempty"`
-	// Came has, by task, how it last changed sites with keyed state. Standbys has, by member, who keeps copies of its states.
+	// Came records, by task, its last arrival in a site with keyed state. Standbys names, by member, the site that stores replicas of the
+	// member's states.
 	Came     map[int32]Arrival `json:"came,omitempty"`
 	Standbys map[string]string `json:"standbys,omitempty"`
-	// Bringing is a slide that waits for its states to be copied. Brought is the version that announced the last one which came to pass.
+	// Bringing is the announced slide, which waits for its states to be replicated. Brought is the version that announced the last
+	// completed slide.
 	Bringing *Bringing `json:"bringing,omitempty"`
 	Brought  string    `json:"brought,omitempty"`
-	// Quiet, where its first is Version, says that nothing has changed for tuples since the version that is its second.
+	// If Quiet[0] is this placement's version, the routing of tuples has not changed since version Quiet[1].
 	Quiet [2]string `json:"quiet,omitzero"`
-	// Why tells people of the last change.
+	// Why explains the last change to operators.
 	Why string `json:"why,omitempty"`
 }
 
-// Version names a placement among those of its topology.
+// Version identifies a placement within its topology.
 func (p Placement) Version() string { return fmt.Sprintf("%d.%d", p.Term, p.Number) }
 
-// Routes is the version by which tuples pass. Borders start anew when it changes, which can cost a checkpoint its timeout.
+// Routes returns the placement version that last changed the routing of tuples. Borders restart when it changes, which can make a
+// checkpoint time out.
 func (p Placement) Routes() string {
 	if p.Quiet[0] == p.Version() {
 		return p.Quiet[1]
@@ -59,19 +67,19 @@ func (p Placement) Routes() string {
 	return p.Version()
 }
 
-// After says whether p takes the place of old.
+// After reports whether p is newer than old.
 func (p Placement) After(old Placement) bool {
 	return cmp.Or(cmp.Compare(p.Term, old.Term), cmp.Compare(p.Number, old.Number)) > 0
 }
 
-// ReachedBy says whether a Version is p's or a later one's.
+// ReachedBy reports whether a version is p's or a later one.
 func (p Placement) ReachedBy(version string) bool {
 	var other Placement
 	_, err := fmt.Sscanf(version, "%d.%d", &other.Term, &other.Number)
 	return err == nil && !p.After(other)
 }
 
-// SiteOf is where one of a component's tasks runs, "" for everywhere.
+// SiteOf returns the site of one of a component's tasks. It returns "" for a system component, which runs in every site.
 func (p Placement) SiteOf(c Component, task int32) string {
 	sites := p.Sites[c.ID]
 	if len(sites) == 0 {
@@ -80,13 +88,13 @@ func (p Placement) SiteOf(c Component, task int32) string {
 	return sites[int(task-c.First)*len(sites)/c.Tasks()]
 }
 
-// Ran says whether Had has a task for a site.
+// Ran reports whether Had records a task for a site.
 func (p Placement) Ran(site string, task uint64) bool {
 	bits := p.Had[site]
 	return task/8 < uint64(len(bits)) && bits[task/8]&(1<<(task%8)) != 0
 }
 
-// hadWith is the Had of a placement that comes after the plan's: all that either of them knows.
+// hadWith returns Had for the placement that follows the plan's. It is the union of what both placements record and assign.
 func (p Plan) hadWith(next Placement) map[string][]byte {
 	had := map[string][]byte{}
 	for _, c := range p.Components {
@@ -103,10 +111,10 @@ func (p Plan) hadWith(next Placement) map[string][]byte {
 	return had
 }
 
-// Has says whether a site is a member.
+// Has reports whether a site is a member.
 func (p Placement) Has(site string) bool { return slices.Contains(p.Members, site) }
 
-// Runs says whether a site has a task.
+// Runs reports whether a site has a task.
 func (p Placement) Runs(site string) bool {
 	for _, sites := range p.Sites {
 		if slices.Contains(sites, site) {
@@ -116,18 +124,18 @@ func (p Placement) Runs(site string) bool {
 	return false
 }
 
-// Neighbours are the other members.
+// Neighbours returns the other members.
 func (p Placement) Neighbours(site string) []string {
 	return slices.DeleteFunc(slices.Clone(p.Members), func(other string) bool { return other == site })
 }
 
-// joined is a new sorted set of names.
+// joined returns the sorted union of names as a new slice.
 func joined(some []string, more ...string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(some, more))))
 }
 
-// FirstPlacement reads gust.topology.sites of a topology's conf; site is the conf of its home. Components that are not named stay there.
-// The error is a sentence for the submitter.
+// FirstPlacement computes the placement that gust.topology.sites in conf asks for. site is the conf of the home site, where all components
+// run that are not named. The error is written for the submitter.
 func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 	home := site.String(config.GustSiteName, "")
 	first := Placement{Sites: map[string][]string{}, Deputy: site.String(config.GustSiteStandby, "")}
@@ -146,7 +154,7 @@ func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 		if !c.placeable() {
 			continue
 		}
-		for _, id := range []string{rest, strings.TrimSuffix(c.ID, topology.CopiesSuffix), c.ID} { // copies begin where their bolt is
+		for _, id := range []string{rest, strings.TrimSuffix(c.ID, topology.CopiesSuffix), c.ID} { // helper instances start in the sites of their bolt
 			if wishes[id] != nil {
 				first.Sites[c.ID] = wishes[id]
 			}
@@ -165,7 +173,8 @@ func (p Plan) FirstPlacement(conf, site config.Conf) (Placement, error) {
 func sitesOf(wish any, labels config.Conf) (sites []string, err error) {
 	text, _ := wish.(string)
 	if label, ok := strings.CutPrefix(text, labelMark); ok {
-		if wish = labels[label]; wish == nil {
+		wish = labels[label]
+		if wish == nil {
 			return nil, fmt.Errorf("there is no label %s; %s has %v", label, config.GustFederationLabels, labels.Keys())
 		}
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what gateways know of a topology, and how its executors are divided among sites.
+// This file defines what gateways know of a topology, and divides its executors among sites.
 
 package span
 
@@ -16,19 +16,19 @@ import (
 
 // Plan is all that a gateway needs to know of a topology. It is the same in every site, and only its Placement ever changes.
 type Plan struct {
-	// Components are those that have tasks, by ascending task id.
+	// Components lists the components that have tasks, in ascending order of task ids.
 	Components []Component `json:"components"`
 	Placement  Placement   `json:"placement"`
 	Shed       []Shed      `json:"shed,omitempty"`
 	// TimeoutSecs is topology.message.timeout.secs, LeaseSecs gust.topology.lease.secs or 0.
 	TimeoutSecs int64 `json:"timeout_secs"`
 	LeaseSecs   int64 `json:"lease_secs,omitempty"`
-	// Pending and Failures are those of gust.topology.border, 0 where unset.
+	// Pending and Failures are gust.topology.border.pending and .failures, or 0 if unset.
 	Pending  int `json:"pending,omitempty"`
 	Failures int `json:"failures,omitempty"`
 }
 
-// Component is a run of tasks, both ends included.
+// Component is a component with its range of task ids, which includes both ends.
 type Component struct {
 	ID    string `json:"id"`
 	First int32  `json:"first"`
@@ -39,18 +39,19 @@ type Component struct {
 	Stateful bool `json:"stateful,omitempty"`
 }
 
-// Tasks is how many it has.
+// Tasks returns the number of tasks.
 func (c Component) Tasks() int { return int(c.Last - c.First + 1) }
 
-// placeable is false for the system's components: every site runs all of their tasks.
+// placeable is false for system components, all of whose tasks run in every site.
 func (c Component) placeable() bool {
 	return !strings.HasPrefix(c.ID, "__") && c.ID != topology.BorderID && c.ID != topology.CheckpointID
 }
 
-// Wanted says whether a topology's conf asks for sites.
+// Wanted reports whether a topology's conf asks for several sites.
 func Wanted(conf config.Conf) bool { return len(conf.Map(config.GustTopologySites)) > 0 }
 
-// NewPlan makes the plan of a system topology that has the border's spout, without a Placement. The error is a sentence for the submitter.
+// NewPlan returns the plan, without a placement, of a system topology that includes the border's spout. The error is written for the
+// submitter.
 func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks) (p Plan, err error) {
 	if err := check(conf, system, len(tasks)); err != nil {
 		return p, err
@@ -71,7 +72,7 @@ func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks
 	return p, err
 }
 
-// Component finds one of the user's. The error names those that there are.
+// Component returns one of the user's components. The error lists those that exist.
 func (p Plan) Component(id string) (Component, error) {
 	var known []string
 	for _, c := range p.Components {
@@ -86,7 +87,7 @@ func (p Plan) Component(id string) (Component, error) {
 	return Component{}, fmt.Errorf("there is no %s; the components are %s", id, strings.Join(known, ", "))
 }
 
-// Those are the ids of the user's components of which something holds.
+// Those returns the ids of the user's components for which holds is true.
 func (p Plan) Those(holds func(id string) bool) (ids []string) {
 	for _, c := range p.Components {
 		if c.placeable() && holds(c.ID) {
@@ -114,8 +115,8 @@ func (p Plan) TasksIn(site string) map[string]int {
 	return count
 }
 
-// Divide cuts executors where their tasks change sites, and sorts them by site as seen from here. The system's run here, the border's spout lies
-// with the first neighbour. A site that runs none of the user's tasks gets nothing.
+// Divide splits executors where their tasks change sites, and groups them by site, for the assignment of the site here. System executors
+// run here, except that the border's spout is assigned to the first other member. The result is empty if this site runs no user task.
 func (p Plan) Divide(here string, executors []topology.Executor) map[string][]topology.Executor {
 	by, at := map[string][]topology.Executor{}, p.Placement
 	if !at.Runs(here) {
@@ -145,26 +146,28 @@ func (p Plan) Divide(here string, executors []topology.Executor) map[string][]to
 	return by
 }
 
-// Check refuses a plan that this package cannot have made, so that whoever read it from outside may index by it. Names of sites become folders:
-// checkName refuses what cannot be one.
+// Check refuses a plan that this package cannot have produced, so that a plan from another site or from ZooKeeper is safe to use for
+// indexing. Site names become directory names, and checkName refuses those that cannot.
 func (p Plan) Check(checkName func(string) error) error {
 	next, placed, at := int32(1), 0, p.Placement
 	for _, c := range p.Components {
-		if c.First != next || c.Last < c.First || c.Last > mostTasks {
+		if c.First != next || c.Last < c.First || c.Last > maxTasks {
 			return fmt.Errorf("component %s has tasks %d to %d, after task %d", c.ID, c.First, c.Last, next-1)
 		}
-		if next = c.Last + 1; !c.placeable() {
+		next = c.Last + 1
+		if !c.placeable() {
 			continue
 		}
 		sites := at.Sites[c.ID]
-		if placed++; len(sites) == 0 || len(sites) > c.Tasks() {
+		placed++
+		if len(sites) == 0 || len(sites) > c.Tasks() {
 			return fmt.Errorf("component %s has %d tasks for %d sites; give it one for each", c.ID, c.Tasks(), len(sites))
 		}
 		if slices.ContainsFunc(sites, func(site string) bool { return !at.Has(site) }) {
 			return fmt.Errorf("component %s runs in a site that is no member", c.ID)
 		}
 	}
-	if placed != len(at.Sites) || len(at.Members) > mostMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > mostWhy {
+	if placed != len(at.Sites) || len(at.Members) > maxMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > maxWhy {
 		return fmt.Errorf("placement of %d components on %d sites is malformed", len(at.Sites), len(at.Members))
 	}
 	for site, bits := range at.Had {

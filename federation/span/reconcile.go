@@ -11,16 +11,17 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// View is what one site tells another, by topology id.
+// View is what one site reports to one peer. The maps are by topology id.
 type View struct {
-	// Offered are all of its own topologies that the other has a share of: one that is missing has ended.
+	// Offered has all topologies of this home of which the peer is a member. A topology that is missing has ended.
 	Offered map[string]Order `json:"offered,omitempty"`
-	// Revisions are those of the offered ones, where they are not 0.
+	// Revisions has the revisions of the offered topologies, unless they are 0.
 	Revisions map[string]int64 `json:"revisions,omitempty"`
-	// Held are those of the other's that it has admitted, Refused why it has not.
+	// Held has the peer's topologies that this site has admitted, and Refused the reasons for those that it has refused.
 	Held    map[string]Order  `json:"held,omitempty"`
 	Refused map[string]string `json:"refused,omitempty"`
-	// Placements, Flows, Keeping and its own entry of Span.Keyed are of all topologies of which both are members.
+	// Placements, Flows, Keyed and Keeping cover all topologies of which both sites are members. Keyed is the reporting site's entry of
+	// Span.Keyed.
 	Placements map[string]Placement `json:"placements,omitempty"`
 	Flows      map[string][]Flow    `json:"flows,omitempty"`
 	Keyed      map[string][]string  `json:"keyed,omitempty"`
@@ -31,21 +32,21 @@ type View struct {
 	HoldingsKnown bool      `json:"holdings_known,omitempty"`
 }
 
-// Terms are what a site would do for one peer.
+// Terms are what a site offers to one peer.
 type Terms struct {
-	// Run says that it runs that peer's topologies. Standby is its gust.site.standby.
+	// Run means that the site runs the peer's topologies. Standby is the site's gust.site.standby.
 	Run     bool   `json:"run"`
 	Standby string `json:"standby,omitempty"`
-	// Workers is the quota of that peer, 0 for none.
+	// Workers is the peer's quota of workers, or 0 if it has none.
 	Workers int `json:"workers,omitempty"`
-	// Slots is how many are free, if it has a share without tasks and knows.
+	// Slots is the number of free slots. It is reported only while the site has a site part without tasks, and knows the number.
 	Slots *int `json:"free_slots,omitempty"`
-	// Spare is how many more cores of work it takes under their contract, at Price for each.
+	// Spare is the additional load in cores that the site accepts under its contract with the peer, at Price for each core.
 	Spare float64 `json:"spare_cores"`
 	Price float64 `json:"price"`
 }
 
-// ViewFor is what the site here, which has these spans, tells a peer.
+// ViewFor returns the view that the site here, which stores these records, reports to a peer.
 func ViewFor(here, peer string, spans []Span) View {
 	v := View{Offered: map[string]Order{}, Held: map[string]Order{}, Placements: map[string]Placement{}, Keyed: map[string][]string{}}
 	v.Revisions = map[string]int64{}
@@ -57,7 +58,8 @@ func ViewFor(here, peer string, spans []Span) View {
 		case s.Home == peer:
 			v.Held[s.ID] = s.Order
 		case s.Home == here && s.Plan.Placement.Has(peer):
-			if v.Offered[s.ID] = s.Order; s.Revision != 0 {
+			v.Offered[s.ID] = s.Order
+			if s.Revision != 0 {
 				v.Revisions[s.ID] = s.Revision
 			}
 		}
@@ -70,28 +72,29 @@ type Verb string
 
 // The steps.
 const (
-	Admit  Verb = "admit"  // fetch the share and run it
-	Renew  Verb = "renew"  // fetch what has changed of its blobs and credentials
-	Obey   Verb = "obey"   // make the order the own one
-	Follow Verb = "follow" // make the placement the own one
+	Admit  Verb = "admit"  // fetch the site part and run it
+	Renew  Verb = "renew"  // fetch the blobs and credentials that have changed
+	Obey   Verb = "obey"   // adopt the order
+	Follow Verb = "follow" // adopt the placement
 	Note   Verb = "note"   // remember which components have keyed state at the peer
-	Place  Verb = "place"  // store what Span.Next has decided; on no peer's word
-	Forget Verb = "forget" // drop the record of a share that has ended
+	Place  Verb = "place"  // store the result of Span.Next; no peer is involved
+	Forget Verb = "forget" // delete the record of a site part that has ended
 )
 
-// Step is something that a site does on the word of Peer.
+// Step is a change that a site makes because of the view of Peer.
 type Step struct {
 	Do    Verb   `json:"do"`
 	Peer  string `json:"peer"`
 	ID    string `json:"id"`
 	Order Order  `json:"order"`
-	// Placement is the peer's, in a Follow; the next one, in a Place.
+	// Placement is the peer's placement in a Follow, and the next placement in a Place.
 	Placement Placement `json:"placement,omitzero"`
 	// Keyed are the components of a Note.
 	Keyed []string `json:"keyed,omitempty"`
 }
 
-// Reconcile says what the site here has to do about a peer's view. steers says whether that peer's orders count for topologies whose home is here.
+// Reconcile returns the steps that the site here must take because of a peer's view. steers says whether that peer may give orders for
+// topologies whose home is here.
 func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step {
 	var steps []Step
 	step := func(do Verb, id string, o Order) { steps = append(steps, Step{Do: do, Peer: peer, ID: id, Order: o}) }
@@ -107,11 +110,12 @@ func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step
 			}
 		}
 		order, offered := theirs.Offered[s.ID]
-		switch _, member := ours[s.ID]; {
+		_, member := ours[s.ID]
+		switch {
 		case member && steers && theirs.Held[s.ID].Site != here && theirs.Held[s.ID].Overrides(s.Order):
 			step(Obey, s.ID, theirs.Held[s.ID])
 		case s.Home != peer:
-		case s.Ended && (!offered || order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0): // or its lease ran out: it begins anew
+		case s.Ended && (!offered || order.Kill == nil && s.Order.Site == peer && s.Order.Number == 0): // after an expired lease, it is admitted again
 			step(Forget, s.ID, Order{})
 		case s.Ended:
 		case !offered && s.Order.Kill == nil:
@@ -131,7 +135,8 @@ func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step
 	return steps
 }
 
-// endedFor is the kill that a member gives its share in the home's name. It has no number, and the home does not obey it.
+// endedFor returns the kill order that a member gives its own site part on behalf of the home. It has no number, and the home does not obey
+// it.
 func endedFor(home string) Order {
 	return Order{Site: home, Kill: &storm.KillOptions{WaitSecs: new(int32)}}
 }

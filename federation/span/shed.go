@@ -12,15 +12,15 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// Policy says which tuples go when an upstream buffer is full.
+// Policy says which tuples are dropped when an outbound buffer is full.
 type Policy string
 
 // The policies.
 const (
-	Newest Policy = "newest" // those that come
-	Oldest Policy = "oldest" // those that have waited longest
-	Random Policy = "random" // of those that come, a part that grows from none at half the size to all
-	Window Policy = "window" // all that come in a second of the clock, or none
+	Newest Policy = "newest" // drop the arriving tuples
+	Oldest Policy = "oldest" // drop the tuples that have waited longest
+	Random Policy = "random" // drop a fraction of the arriving tuples, which grows from none at half the buffer's size to all
+	Window Policy = "window" // drop either all or none of the tuples that arrive within one second
 )
 
 // Shed is an entry of gust.shed.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file changes a placement: slides, splits and fail-overs, and whose word counts for them.
+// This file computes the placement for a slide, a split or a failover, and decides which peers' placements a site adopts.
 
 package span
 
@@ -14,34 +14,34 @@ import (
 	"strings"
 )
 
-// Slide asks for tasks to go to another site.
+// Slide is a request to transfer tasks to another site.
 type Slide struct {
 	// Topology is a name, with or without its home, or an id.
 	Topology string `json:"topology"`
-	// Component "" is all of them, From "" every other site; one of the two is needed.
+	// An empty Component selects all components, and an empty From all sites but To. At least one of the two must be set.
 	Component string `json:"component,omitempty"`
 	From      string `json:"from,omitempty"`
 	To        string `json:"to"`
-	// Tasks above 0 splits the component: only so many go, the last ones.
+	// If Tasks is above 0, the slide is a split: only this many tasks move, those with the highest ids.
 	Tasks int `json:"tasks,omitempty"`
-	// Why is a part of a sentence, for gust events.
+	// Why is the reason that gust events shows, as a clause.
 	Why string `json:"why,omitempty"`
-	// DryRun only asks what would come of it.
+	// DryRun computes the result without storing it.
 	DryRun bool `json:"dry_run,omitempty"`
 
-	// Away are the sites that the deciding one misses, and Copies those that site To keeps. Nimbus adds them.
+	// Away lists the sites that the deciding site cannot reach, and Copies has the replicas in site To. Nimbus fills both in.
 	Away   []string       `json:"-"`
 	Copies map[int32]Copy `json:"-"`
 }
 
-// Slid is what came of a Slide.
+// Slid is the result of a Slide.
 type Slid struct {
 	ID        string    `json:"id"`
 	Placement Placement `json:"placement"`
 }
 
-// Slide is the placement that the site here makes of a request. If keyed state has to be copied first, it only announces the slide.
-// The error is a sentence for operators.
+// Slide returns the placement by which the site here carries out a request. If keyed state must be replicated first, that placement only
+// announces the slide. The error is written for the operator.
 func (s Span) Slide(here string, r Slide) (Placement, error) {
 	next := s.Plan.Placement
 	switch {
@@ -69,7 +69,7 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 		sites, moved := r.apply(s.Plan.Placement, c)
 		switch {
 		case moved < r.Tasks:
-			return next, fmt.Errorf("only %d tasks of %s could go; gust.topology.split.headroom gives more at the submit", moved, c.ID)
+			return next, fmt.Errorf("only %d tasks of %s can slide; to have more, resubmit with a larger gust.topology.split.headroom", moved, c.ID)
 		case moved > 0:
 			next.Sites[c.ID], what = sites, append(what, fmt.Sprintf("%d of %d tasks of %s", moved, c.Tasks(), c.ID))
 		}
@@ -80,12 +80,12 @@ func (s Span) Slide(here string, r Slide) (Placement, error) {
 	next.Why = fmt.Sprintf("%.200s go to site %s: %.250s", strings.Join(what, ", "), r.To, cmp.Or(r.Why, "an operator asked for it"))
 	next, err := s.withStates(here, next, r)
 	if err == nil && s.Plan.Placement.Decided() {
-		return s.Plan.besideDecided(next)
+		return s.Plan.carryDecision(next)
 	}
 	return next, err
 }
 
-// apply gives a component's sites afterwards, and how many tasks change theirs.
+// apply returns a component's sites after the slide, and the number of tasks that move.
 func (r Slide) apply(old Placement, c Component) (sites []string, moved int) {
 	sites = old.byTask(c)
 	for i := range slices.Backward(sites) {
@@ -97,7 +97,7 @@ func (r Slide) apply(old Placement, c Component) (sites []string, moved int) {
 	return shortest(sites), moved
 }
 
-// byTask is a new list with the site of each of a component's tasks.
+// byTask returns the site of each of a component's tasks, as a new slice.
 func (p Placement) byTask(c Component) []string {
 	sites := make([]string, c.Tasks())
 	for i := range sites {
@@ -106,7 +106,7 @@ func (p Placement) byTask(c Component) []string {
 	return sites
 }
 
-// shortest makes an entry of Placement.Sites of such a list.
+// shortest turns the result of byTask into an entry of Placement.Sites.
 func shortest(sites []string) []string {
 	if len(joined(sites)) == 1 {
 		return sites[:1]
@@ -114,7 +114,7 @@ func shortest(sites []string) []string {
 	return sites
 }
 
-// Follow is the placement that the site here takes on when a peer tells of its own, if it does.
+// Follow returns the placement that the site here adopts when a peer reports its own, and whether it adopts one.
 func (s Span) Follow(here, peer string, theirs Placement) (Placement, bool) {
 	if next, ok := s.overheard(here, peer, theirs); ok {
 		return next, true
@@ -123,33 +123,36 @@ func (s Span) Follow(here, peer string, theirs Placement) (Placement, bool) {
 	if s.Ended || !theirs.After(ours) || peer != s.Home && peer != ours.Deputy || !theirs.Has(here) || theirs.Deputy != ours.Deputy {
 		return ours, false
 	}
-	if peer != s.Home && !s.Plan.deputyMay(theirs) {
+	if peer != s.Home && !s.Plan.isPlausibleTakeover(theirs) {
 		return ours, false
 	}
 	if ours.concludes(theirs) {
 		s.Plan.Placement = s.Plan.concluded()
 	}
 	if here != s.Home {
-		if peer != s.Home && s.Plan.fearsForStates(here, theirs) {
+		if peer != s.Home && s.Plan.wouldLoseState(here, theirs) {
 			return ours, false
 		}
 		return theirs, true
 	}
-	// Only the home makes members. It may have made one, or given one a task, that the deputy had not heard of, and which holds tuples by now.
+	// This site is the home, and adopts a takeover. It may have added a member or assigned a task without the standby's knowledge. That
+	// member may have buffered tuples by now, so the home merges its own Members and Had into a new version.
 	next, changed := s.Plan.keepStates(theirs)
 	next.Members = ours.Members
-	if next.Had = s.Plan.hadWith(next); changed || !slices.Equal(next.Members, theirs.Members) || !maps.EqualFunc(next.Had, theirs.Had, bytes.Equal) {
+	next.Had = s.Plan.hadWith(next)
+	if changed || !slices.Equal(next.Members, theirs.Members) || !maps.EqualFunc(next.Had, theirs.Had, bytes.Equal) {
 		next.Number++
 	}
 	return next, true
 }
 
-// mostAhead bounds the changes that a site believes a deputy it has missed, so that the home's counts have room.
-const mostAhead = 1 << 10
+// maxAhead limits how far a takeover's version may be ahead of the known one, so that the standby cannot exhaust the counters.
+const maxAhead = 1 << 10
 
-// deputyMay says whether a placement can be of a takeover. It may rest on changes of the home that this site has missed, so not all can be checked.
-func (p Plan) deputyMay(theirs Placement) bool {
+// isPlausibleTakeover reports whether a placement can be the result of a takeover. The check is partial, because the takeover may build on changes of
+// the home that this site has missed.
+func (p Plan) isPlausibleTakeover(theirs Placement) bool {
 	ours := p.Placement
-	return theirs.Term > ours.Term && theirs.Term-ours.Term < mostAhead && theirs.Number < ours.Number+mostAhead &&
+	return theirs.Term > ours.Term && theirs.Term-ours.Term < maxAhead && theirs.Number < ours.Number+maxAhead &&
 		theirs.Bringing == nil && theirs.Routes() == theirs.Version()
 }

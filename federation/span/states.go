@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decides how keyed state changes sites. It always goes as a copy that the new site has before the task comes: a slide has one made, and
-// a fail-over finds one. Package depot carries it out.
+// This file decides how keyed state changes sites. The new site always has a replica before the task arrives: a slide creates one, and a
+// failover uses the standby's. Package depot carries the decisions out.
 
 package span
 
@@ -17,25 +17,25 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// MostStates bounds the states of one task that change sites, MostStateName the bytes of their Name.Component.
+// MostStates limits the number of states with which a task changes sites, and MostStateName the bytes in each stateapi.Name.Component.
 const (
 	MostStates    = 16
 	MostStateName = 250
 )
 
-// ErrNoState is in the refusal to slide a stateful bolt of whose state its site has not told.
+// ErrNoState is wrapped by the refusal to slide a stateful bolt for which its site has reported no keyed state.
 var ErrNoState = errors.New("no keyed state")
 
-// CopyMode says whether a site's states have a copy in its standby.
+// CopyMode says how a site's keyed states are replicated to its standby.
 type CopyMode string
 
 // The values of gust.state.standby; none is "".
 const (
-	Lag  CopyMode = "lag"  // commits wait for the copy while it keeps up
+	Lag  CopyMode = "lag"  // commits wait for the replica as long as it keeps up
 	Wait CopyMode = "wait" // commits always wait for it
 )
 
-// CopyModeOf reads a topology's conf.
+// CopyModeOf returns the mode that a topology's conf sets.
 func CopyModeOf(conf config.Conf) CopyMode {
 	if mode := CopyMode(conf.String(config.GustStateStandby, "")); mode == Lag || mode == Wait {
 		return mode
@@ -43,61 +43,65 @@ func CopyModeOf(conf config.Conf) CopyMode {
 	return ""
 }
 
-// Arrival is how a task came to its site. Its time there is a tenure, named by Version; the one from the submit on is "".
+// Arrival records how a task came to its site. It begins a placement epoch, which Version identifies. The epoch that begins with the submit
+// has the empty version.
 type Arrival struct {
 	Version string `json:"version"`
-	// Of is the tenure from whose copies its states begin. Those of States must be there; others begin empty if they are not.
+	// Of is the placement epoch from whose replicas the task's states start. Those in States must have a replica, and others start empty if
+	// they have none.
 	Of     string   `json:"of,omitempty"`
 	States []string `json:"states,omitempty"`
 }
 
-// Bringing is an announced slide: Sites and Why as they are to be. It has two steps, so that little depends on the home. During the first, the
-// long one, copies may lag. During the last, commits wait for the copies; decided.go says how it ends.
+// Bringing is an announced slide. Sites and Why are those of the placement that will complete it. During the initial replication, which can
+// be long, the replicas may lag. Only in the short last step do commits depend on the target site. The package comment lists the steps.
 type Bringing struct {
 	To    string              `json:"to"`
 	Sites map[string][]string `json:"sites"`
 	Why   string              `json:"why"`
-	// Copied is set in the last step, to the version of the first.
+	// Copied is set in the last step, to the version that announced the slide.
 	Copied string `json:"copied,omitempty"`
-	// Came is set when the slide is decided, to how its tasks come.
+	// Came is set when the slide is decided, and has the arrival of each task that moves.
 	Came map[int32]Arrival `json:"came,omitempty"`
 }
 
-// Copy is what a site keeps of the states of a task in its present tenure.
+// Copy is the status of a site's replicas of one task's states, in the placement epoch that Tenure names.
 type Copy struct {
 	Tenure string `json:"tenure,omitempty"`
-	// States are their Name.Component, sorted. Whole says that each has been in step, at most BehindMs ago.
+	// States has the sorted stateapi.Name.Component of each replica. Whole means that each was in sync at most BehindMs milliseconds ago.
 	States   []string `json:"states"`
 	Whole    bool     `json:"whole"`
 	BehindMs int64    `json:"behind_ms"`
-	// Promised is the version of an announcement during which it was in step. In the last step, no change is answered any more that it lacks.
+	// Promised is the version of the announcement under which the replicas were in sync. If that is a last step, they have every commit
+	// that the primary answers.
 	Promised string `json:"promised,omitempty"`
-	// Why says why one cannot be kept. Rivals are those that the task's present states may not replace.
+	// Why is the reason why a replica cannot be stored. Rivals are the replicas that the task's current states may not replace.
 	Why    string  `json:"why,omitempty"`
 	Rivals []Rival `json:"rivals,omitempty"`
 }
 
-// Keeping is what a member tells of a topology's states.
+// Keeping is what a member reports about a topology's keyed states.
 type Keeping struct {
-	// Wish says that it has some, and wants copies in its standby.
+	// Wish means that the member has keyed states, and wants them replicated to its standby.
 	Wish   bool           `json:"wish,omitempty"`
 	Copies map[int32]Copy `json:"copies,omitempty"`
-	// Why says why it passes no states at all.
+	// Why is the reason why the member cannot transfer any keyed state.
 	Why string `json:"why,omitempty"`
-	// Leaving has, by task, all states that the announcement with the version Listed takes from it.
+	// Leaving lists, by task, all states that leave the member in the announcement whose version is Listed.
 	Listed  string             `json:"listed,omitempty"`
 	Leaving map[int32][]string `json:"leaving,omitempty"`
 }
 
-// Want is a copy that a state must have.
+// Want is a replica that a state must have in another site.
 type Want struct {
 	Site string
-	// Wait says that commits wait for it however long. Promise is the version of the announcement that it is for, or "".
+	// Wait means that commits wait for the replica without a time limit. Promise is the version of the announcement that needs it, or
+	// empty.
 	Wait    bool
 	Promise string
 }
 
-// Final is the placement with the sites that an announced slide leads to.
+// Final returns the placement with the sites that the tasks will have after the announced slide.
 func (p Placement) Final() Placement {
 	if p.Bringing != nil {
 		p.Sites, p.Bringing = p.Bringing.Sites, nil
@@ -105,27 +109,27 @@ func (p Placement) Final() Placement {
 	return p
 }
 
-// InLastStep says whether commits wait for the copies of an announced slide.
+// InLastStep reports whether commits wait for the replicas of an announced slide without a time limit.
 func (p Placement) InLastStep() bool { return p.Bringing != nil && p.Bringing.Copied != "" }
 
-// MovesStates says whether any state has or had a copy in another site.
+// MovesStates reports whether any state has or had a replica in another site.
 func (p Placement) MovesStates() bool { return p.Bringing != nil || len(p.Came)+len(p.Standbys) > 0 }
 
-// Holder finds one of the user's tasks, if a state by this Name.Component can be its.
+// Holder returns the user component of a state, given its stateapi.Name.Component, and whether the task belongs to that component.
 func (p Plan) Holder(task int32, state string) (Component, bool) {
 	id, _, _ := strings.Cut(state, "/")
 	c, err := p.Component(id)
 	return c, err == nil && task >= c.First && task <= c.Last
 }
 
-// TaskOf is the task that has a state of this site, if it is one of the span's user's.
+// TaskOf returns the component and the task id of a state in this site, and whether the state belongs to this topology.
 func (s Span) TaskOf(d stateapi.Definition) (Component, int32, bool) {
 	id, _, _ := strings.Cut(d.Component, "/")
 	c, err := s.Plan.Component(id)
 	return c, c.First + d.Task, err == nil && d.Topology == s.Name && d.Owner == s.Owner && int(d.Tasks) == c.Tasks() && d.Task >= 0 && d.Task < d.Tasks
 }
 
-// Stamp is the replica.Word.Came of a task's states once they have arrived, "" if they need not.
+// Stamp returns the value of replica.Word.Came that marks a task's states as arrived. It is empty if the task did not arrive with state.
 func (s Span) Stamp(task int32) string {
 	if a, came := s.Plan.Placement.Came[task]; came {
 		return s.ID + "@" + a.Version
@@ -133,7 +137,8 @@ func (s Span) Stamp(task int32) string {
 	return ""
 }
 
-// Wants are the copies that a task's states must have. Only the site that runs the task knows whether commits wait for its standby.
+// Wants returns the replicas that a task's states must have in other sites. Only the site that runs the task knows whether commits wait for
+// its standby.
 func (s Span) Wants(c Component, task int32) (wants []Want) {
 	at := s.Plan.Placement
 	site, next := at.SiteOf(c, task), at.Final().SiteOf(c, task)
@@ -165,12 +170,12 @@ func (p Plan) moves(next Placement) (all []move) {
 	return all
 }
 
-// arrive notes in next that a task comes with these states.
+// arrive records in next that a task arrives with these states.
 func (p Plan) arrive(next *Placement, task int32, states []string) {
 	next.Came[task] = Arrival{Version: next.Version(), Of: p.Placement.Came[task].Version, States: states}
 }
 
-// successor is a placement of the same version whose Came may be changed, and that announces no slide.
+// successor returns a copy of the placement with the same version, its own Came map, and no announced slide.
 func (p Placement) successor() Placement {
 	came := map[int32]Arrival{}
 	maps.Copy(came, p.Came)
@@ -178,14 +183,14 @@ func (p Placement) successor() Placement {
 	return p
 }
 
-// nextOfHome is the successor that counts as the home's next change.
+// nextOfHome returns the successor with the version of the home's next change.
 func (p Placement) nextOfHome() Placement {
 	p.Number++
 	return p.successor()
 }
 
-// quietly completes a placement that moves no task.
-func (p Plan) quietly(next Placement) Placement {
+// keepRoutes completes a placement that moves no task. Unless the members change, it keeps the routing version, so that no border restarts.
+func (p Plan) keepRoutes(next Placement) Placement {
 	if slices.Equal(next.Members, p.Placement.Members) {
 		next.Quiet = [2]string{next.Version(), p.Placement.Routes()}
 	} else {
@@ -194,7 +199,8 @@ func (p Plan) quietly(next Placement) Placement {
 	return next
 }
 
-// withStates completes the placement of a slide, or makes an announcement of it. It ends an earlier announcement.
+// withStates completes the placement of a slide, or turns it into an announcement if keyed state must be replicated first. It abandons an
+// earlier announcement. It refuses a failover unless the standby has a complete replica from the current placement epoch of each task.
 func (s Span) withStates(here string, next Placement, r Slide) (Placement, error) {
 	at := s.Plan.Placement
 	next = next.successor()
@@ -202,7 +208,8 @@ func (s Span) withStates(here string, next Placement, r Slide) (Placement, error
 	for _, m := range s.Plan.moves(next) {
 		came, kept := at.Came[m.task], r.Copies[m.task]
 		keyed := len(came.States)+len(kept.States) > 0 || slices.Contains(s.Keyed[m.from], m.ID)
-		switch lost := slices.Contains(r.Away, m.from); {
+		lost := slices.Contains(r.Away, m.from)
+		switch {
 		case !keyed && m.Stateful:
 			return next, fmt.Errorf("%s is a stateful bolt, and site %s has %w of it: it has not opened one yet, or %s is not gust's",
 				m.ID, m.from, ErrNoState, config.TopologyStateProvider)
@@ -210,21 +217,21 @@ func (s Span) withStates(here string, next Placement, r Slide) (Placement, error
 		case !lost && here == s.Home:
 			announce = true
 		case !lost || r.From != m.from:
-			return next, fmt.Errorf("%s has keyed state in site %s, whose copies count only if it is away and named by --from", m.ID, m.from)
+			return next, fmt.Errorf("%s has keyed state in site %s, whose replicas can be used only if that site is unreachable and named by --from", m.ID, m.from)
 		case at.Standbys[m.from] != r.To || !kept.Whole || kept.Tenure != came.Version || !hasAll(kept.States, came.States):
-			return next, fmt.Errorf("%s has keyed state in site %s, and site %s has no whole copy of task %d; see %s", m.ID, m.from, r.To, m.task, config.GustStateStandby)
+			return next, fmt.Errorf("%s has keyed state in site %s, and site %s has no complete replica of task %d; see %s", m.ID, m.from, r.To, m.task, config.GustStateStandby)
 		default:
 			s.Plan.arrive(&next, m.task, kept.States)
 			behind = max(behind, kept.BehindMs)
 		}
 	}
 	if behind >= 0 {
-		next.Why += fmt.Sprintf("; their states begin from copies that were in step %v ago", (time.Duration(behind) * time.Millisecond).Round(time.Second))
+		next.Why += fmt.Sprintf("; their states start from replicas that were in sync %v ago", (time.Duration(behind) * time.Millisecond).Round(time.Second))
 	}
 	if announce {
 		next.Bringing = &Bringing{To: r.To, Sites: next.Sites, Why: next.Why}
-		next.Sites, next.Why = at.Sites, "keyed state is copied before "+next.Why
-		return s.Plan.quietly(next), nil
+		next.Sites, next.Why = at.Sites, "keyed state is replicated before "+next.Why
+		return s.Plan.keepRoutes(next), nil
 	}
 	next.Had = s.Plan.hadWith(next)
 	return next, nil
@@ -234,57 +241,7 @@ func hasAll(have, needed []string) bool {
 	return !slices.ContainsFunc(needed, func(state string) bool { return !slices.Contains(have, state) })
 }
 
-// slighted are the tasks, known to have state, that a takeover neither leaves where they are nor takes with their copies. from is their site here.
-func (p Plan) slighted(theirs Placement) (all []move) {
-	ours := p.Placement
-	for _, c := range p.Components {
-		for task := c.First; task <= c.Last; task++ {
-			old, next, site := ours.Came[task], theirs.Came[task], ours.SiteOf(c, task)
-			stays := site == theirs.SiteOf(c, task) && old.Version == next.Version
-			taken := theirs.SiteOf(c, task) == ours.Deputy && ours.Standbys[site] == ours.Deputy && next.Version != "" && next.Of == old.Version
-			if (c.Stateful || len(old.States) > 0) && !stays && !taken {
-				all = append(all, move{c, task, site})
-			}
-		}
-	}
-	return all
-}
-
-// fearsForStates says whether a member refuses a takeover. If that rests on changes of the home that it has missed, it can only speak for its own
-// tasks, of which none leaves with its state but after the last step of a slide.
-func (p Plan) fearsForStates(here string, theirs Placement) bool {
-	ours := p.Placement
-	return slices.ContainsFunc(p.slighted(theirs), func(m move) bool {
-		leaving := ours.InLastStep() && ours.Final().SiteOf(m.Component, m.task) != here
-		return theirs.Number <= ours.Number || m.from == here && !leaving
-	})
-}
-
-// keepStates is a takeover with those tasks put back whose newest states it does not know of: the home may have given them to a standby meanwhile.
-func (p Plan) keepStates(theirs Placement) (next Placement, changed bool) {
-	slighted := p.slighted(theirs)
-	if slighted == nil {
-		return theirs, false
-	}
-	next = theirs.successor()
-	next.Sites, next.Why = map[string][]string{}, fmt.Sprintf("%d tasks stay with their keyed states, else %.400s", len(slighted), theirs.Why)
-	maps.Copy(next.Sites, theirs.Sites)
-	for i, m := range slighted {
-		if i == 0 || slighted[i-1].ID != m.ID {
-			next.Sites[m.ID] = theirs.byTask(m.Component)
-		}
-		next.Sites[m.ID][m.task-m.First] = m.from
-		if next.Came[m.task] = p.Placement.Came[m.task]; next.Came[m.task].Version == "" {
-			delete(next.Came, m.task)
-		}
-	}
-	for id, sites := range next.Sites {
-		next.Sites[id] = shortest(sites)
-	}
-	return next, true
-}
-
-// checkStates is the part of Check for what this file adds to a placement.
+// checkStates is the part of Check that covers arrivals, standbys and the announced slide.
 func (p Plan) checkStates(checkName func(string) error) error {
 	at := p.Placement
 	for task, a := range at.Came {
@@ -297,8 +254,8 @@ func (p Plan) checkStates(checkName func(string) error) error {
 			return fmt.Errorf("the standby of site %.100q is malformed", site)
 		}
 	}
-	if at.Routes() != at.Version() && !at.isEarlier(at.Routes()) { // it becomes a folder
-		return fmt.Errorf("version %.30q is none before %s", at.Routes(), at.Version())
+	if at.Routes() != at.Version() && !at.isEarlier(at.Routes()) { // it becomes a directory name
+		return fmt.Errorf("the routing version %.30q is not a placement version before %s", at.Routes(), at.Version())
 	}
 	if at.Bringing == nil {
 		return nil
@@ -315,7 +272,7 @@ func (p Placement) isEarlier(version string) bool {
 	return err == nil && other.Version() == version && p.After(other)
 }
 
-// CanHave says whether a list can be that of a task's states.
+// CanHave reports whether a list of state names is valid for a task.
 func (p Plan) CanHave(task int32, states []string) bool {
 	return len(states) <= MostStates && !slices.ContainsFunc(states, func(state string) bool {
 		_, ok := p.Holder(task, state)

@@ -45,7 +45,7 @@ func TestAnAnnouncedSlide(t *testing.T) {
 		"DeputyUnheard":    {func(v map[string]View) { v["us"] = View{} }, "false"},
 		"DeputyRefuses":    {func(v map[string]View) { v["us"] = View{Refused: map[string]string{id: "no"}} }, "true [asia asia asia eu]"},
 		"DeputyAway":       {func(v map[string]View) { delete(v, "us") }, "true [asia] map[] all stays where it is, since site us"},
-		"SourceAway":       {func(v map[string]View) { delete(v, "asia") }, "true [asia] map[] all stays where it is, since site asia is away"},
+		"SourceAway":       {func(v map[string]View) { delete(v, "asia") }, "true [asia] map[] all stays where it is, since site asia is unreachable"},
 		"TargetCannotKeep": {func(v map[string]View) { v["eu"].Keeping[id].Copies[5] = Copy{Why: "full"} }, "true [asia] map[] all stays"},
 	} {
 		s := keyedWords()
@@ -88,10 +88,10 @@ func TestATakeoverNeedsAWholeCopyOfEachTask(t *testing.T) {
 		want    string
 	}{
 		{whole, "us", "[us] 4 <nil>"},
-		{whole, "", "no whole copy of task 2"}, // of a slide that was given up
-		{Copy{}, "us", "no whole copy of task 5"},
-		{Copy{States: whole.States}, "us", "no whole copy of task 5"},
-		{Copy{States: whole.States, Whole: true, Tenure: "0.7"}, "us", "no whole copy of task 5"},
+		{whole, "", "no complete replica of task 2"}, // of a slide that was given up
+		{Copy{}, "us", "no complete replica of task 5"},
+		{Copy{States: whole.States}, "us", "no complete replica of task 5"},
+		{Copy{States: whole.States, Whole: true, Tenure: "0.7"}, "us", "no complete replica of task 5"},
 	} {
 		s := keyedWords()
 		s.Plan.Placement.Standbys = map[string]string{"asia": c.standby}

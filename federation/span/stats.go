@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the statistics that a site gives the other members of a topology, and what those believe of them.
+// This file defines the statistics that a site gives the other members of a topology, and validates those that it receives.
 
 package span
 
@@ -15,37 +15,37 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// Bounds of Stats, which have to fit into one znode.
+// These limits make Stats fit into one znode.
 const (
-	// mostBeats is bytes of all workers' heartbeats together: some 4,000 busy executors.
-	mostBeats = 600 << 10
-	// mostWorkers is in one site; mostName is the bytes of a worker's host or supervisor.
-	mostWorkers = 1000
-	mostName    = 100
-	// mostErrors are the newest of each component. One has up to mostError characters, and all together up to mostErrorBytes.
-	mostErrors     = 3
-	mostError      = 2000
-	mostErrorBytes = 128 << 10
-	// mostAmount is more MB or percent of a core than any worker has.
-	mostAmount = 1e9
+	// maxBeats is the size of all workers' heartbeats together, which is enough for about 4,000 busy executors.
+	maxBeats = 600 << 10
+	// maxWorkers is the number of workers in one site, and maxName the bytes in a worker's host name or supervisor id.
+	maxWorkers = 1000
+	maxName    = 100
+	// The newest maxErrors of each component are kept. Each has at most maxError characters, and all together maxErrorBytes.
+	maxErrors     = 3
+	maxError      = 2000
+	maxErrorBytes = 128 << 10
+	// maxAmount exceeds any real amount of memory in MB, or of CPU in percent of a core.
+	maxAmount = 1e9
 )
 
-// Stats is what runs of a topology in one site, and what it has counted.
+// Stats holds the workers of a topology in one site, with their heartbeats and errors.
 type Stats struct {
-	// Version differs between Stats of a site that differ.
+	// Version changes whenever a site's statistics change.
 	Version string       `json:"version"`
 	Workers []SiteWorker `json:"workers,omitempty"`
 	// Errors are by component, the newest first.
 	Errors map[string][]*storm.ErrorInfo `json:"errors,omitempty"`
-	// Partial says that workers or heartbeats were left out, for their size.
+	// Partial means that workers or heartbeats were left out because of the limits.
 	Partial bool `json:"partial,omitempty"`
-	// Taken is when the site that stores them got them, by its own clock, in milliseconds since 1970.
+	// Taken is when the storing site received them, by its own clock, in milliseconds since 1970.
 	Taken int64 `json:"taken,omitempty"`
-	// Placement is the version of that by which they were believed.
+	// Placement is the version of the placement against which Believe checked them.
 	Placement string `json:"placement,omitempty"`
 }
 
-// Heard says how current the Stats are that this site has of another.
+// Heard says how current this site's Stats of another site are.
 type Heard struct {
 	// Time is when that site last gave or confirmed them, by this site's clock, in milliseconds since 1970; 0 is never.
 	Time    int64 `json:"time"`
@@ -57,25 +57,26 @@ type SiteWorker struct {
 	Supervisor string `json:"supervisor"`
 	Host       string `json:"host"`
 	Port       uint16 `json:"port"`
-	// Executors are first and last tasks.
+	// Executors has the first and the last task of each executor.
 	Executors [][2]int32 `json:"executors"`
 	// OnHeap and OffHeap are in MB, CPU in percent of a core.
 	OnHeap  float64 `json:"on_heap"`
 	OffHeap float64 `json:"off_heap"`
 	CPU     float64 `json:"cpu"`
-	// Beat is its heartbeat as the cluster state has it. Written tells it from all others of its site, and is higher for a later one; 0 is none.
+	// Beat is the heartbeat as it is stored in the cluster state. Written identifies it within its site, and is higher for a later one.
+	// Zero means that there is none.
 	Beat    []byte `json:"beat,omitempty"`
 	Written int64  `json:"written,omitempty"`
 }
 
-// StatsQuestion asks a site for its Stats, and says what the asking one has.
+// StatsQuestion asks a site for its Stats, and says which ones the caller already has.
 type StatsQuestion struct {
 	ID      string `json:"id"`
 	Version string `json:"version,omitempty"`
 	Written int64  `json:"written,omitempty"`
 }
 
-// Question is what one asks who has s.
+// Question returns the question of a site that already has s.
 func (s Stats) Question(id string) StatsQuestion {
 	q := StatsQuestion{ID: id, Version: s.Version}
 	for _, w := range s.Workers {
@@ -84,7 +85,7 @@ func (s Stats) Question(id string) StatsQuestion {
 	return q
 }
 
-// Answer is s without what the asking site has: only the version if nothing has changed, and no heartbeat twice.
+// Answer returns s without what the caller already has. It is only the version if nothing has changed, and repeats no heartbeat.
 func (s Stats) Answer(q StatsQuestion) Stats {
 	if q.Version == s.Version {
 		return Stats{Version: s.Version}
@@ -98,8 +99,8 @@ func (s Stats) Answer(q StatsQuestion) Stats {
 	return s
 }
 
-// Complete puts the heartbeats of s into an Answer that left them out. If s lacks one, ok is false, and the question has to be asked anew
-// without it.
+// Complete fills in the heartbeats that an Answer has left out, from s. If s lacks one, ok is false and the caller must ask again from
+// scratch.
 func (s Stats) Complete(answer Stats) (whole Stats, ok bool) {
 	beats := map[int64][]byte{}
 	for _, w := range s.Workers {
@@ -108,7 +109,8 @@ func (s Stats) Complete(answer Stats) (whole Stats, ok bool) {
 	answer.Workers = slices.Clone(answer.Workers)
 	for i := range answer.Workers {
 		if w := &answer.Workers[i]; len(w.Beat) == 0 && w.Written != 0 {
-			if w.Beat = beats[w.Written]; w.Beat == nil {
+			w.Beat = beats[w.Written]
+			if w.Beat == nil {
 				return Stats{}, false
 			}
 		}
@@ -116,21 +118,22 @@ func (s Stats) Complete(answer Stats) (whole Stats, ok bool) {
 	return answer, true
 }
 
-// Believe returns what can be true of the Stats of a site, within bounds: each task at most once and only where the placement has it,
-// errors only of its components and not from after Taken, names that are harmless in a link. It does not look into heartbeats.
+// Believe returns the plausible part of another site's Stats, within the size limits. Each task appears at most once, and only if the
+// placement has it in that site. Errors must be of that site's components, and are dated no later than Taken. Names are made safe for
+// links. Heartbeats are not inspected.
 func (p Plan) Believe(site string, told Stats) Stats {
 	out := Stats{Version: fmt.Sprintf("%.64s", told.Version), Partial: told.Partial, Taken: told.Taken, Placement: p.Placement.Version()}
 	if !p.Placement.Runs(site) {
 		return out
 	}
-	free, room := p.tasksOf(site), mostBeats
+	free, room := p.tasksOf(site), maxBeats
 	out.Errors = believeErrors(free, told)
 	for _, w := range told.Workers {
 		w.Executors = slices.DeleteFunc(slices.Clone(w.Executors), func(e [2]int32) bool { return !claim(free, e) })
 		if len(w.Executors) == 0 {
 			continue
 		}
-		if len(out.Workers) == mostWorkers {
+		if len(out.Workers) == maxWorkers {
 			out.Partial = true
 			break
 		}
@@ -139,13 +142,13 @@ func (p Plan) Believe(site string, told Stats) Stats {
 		}
 		room -= len(w.Beat)
 		w.Supervisor, w.Host = harmless(w.Supervisor), harmless(w.Host)
-		w.OnHeap, w.OffHeap, w.CPU = min(max(w.OnHeap, 0), mostAmount), min(max(w.OffHeap, 0), mostAmount), min(max(w.CPU, 0), mostAmount)
+		w.OnHeap, w.OffHeap, w.CPU = min(max(w.OnHeap, 0), maxAmount), min(max(w.OffHeap, 0), maxAmount), min(max(w.CPU, 0), maxAmount)
 		out.Workers = append(out.Workers, w)
 	}
 	return out
 }
 
-// tasksOf has the component of each task that runs in a site, the system's among them.
+// tasksOf returns the component of each task that runs in a site, including the system tasks.
 func (p Plan) tasksOf(site string) map[int32]string {
 	tasks := map[int32]string{}
 	for _, c := range p.Components {
@@ -158,12 +161,13 @@ func (p Plan) tasksOf(site string) map[int32]string {
 	return tasks
 }
 
-// claim takes the tasks of an executor out of free, and says whether all were there and of one component. Those that it has looked at are
-// gone either way, so that no list of executors takes long.
+// claim removes an executor's tasks from free, and reports whether all were there and belong to one component. It removes the tasks that it
+// has visited even if it fails, which bounds the work for any list of executors.
 func claim(free map[int32]string, e [2]int32) bool {
 	component := free[e[0]]
 	for task := e[0]; task <= e[1] && component != "" && free[task] == component; task++ {
-		if delete(free, task); task == e[1] {
+		delete(free, task)
+		if task == e[1] {
 			return true
 		}
 	}
@@ -171,19 +175,20 @@ func claim(free map[int32]string, e [2]int32) bool {
 }
 
 func believeErrors(tasks map[int32]string, told Stats) map[string][]*storm.ErrorInfo {
-	out, room := map[string][]*storm.ErrorInfo{}, mostErrorBytes
+	out, room := map[string][]*storm.ErrorInfo{}, maxErrorBytes
 	components := slices.Compact(slices.Sorted(maps.Values(tasks)))
-	for rank := range mostErrors { // where room is short, each component's newest comes first
+	for rank := range maxErrors { // if room runs out, each component has at least its newest error
 		for _, id := range components {
 			if len(told.Errors[id]) <= rank || told.Errors[id][rank] == nil {
 				continue
 			}
 			e := told.Errors[id][rank]
 			kept := &storm.ErrorInfo{
-				Error: fmt.Sprintf("%.*s", mostError, e.Error), ErrorTimeSecs: int32(min(int64(max(e.ErrorTimeSecs, 0)), told.Taken/1000)), //nolint:gosec // it only falls
+				Error: fmt.Sprintf("%.*s", maxError, e.Error), ErrorTimeSecs: int32(min(int64(max(e.ErrorTimeSecs, 0)), told.Taken/1000)), //nolint:gosec // it only falls
 				Host: new(harmless(e.GetHost())), Port: new(min(max(e.GetPort(), 0), 1<<16-1)),
 			}
-			if room -= len(kept.Error) + mostName; room >= 0 {
+			room -= len(kept.Error) + maxName
+			if room >= 0 {
 				out[id] = append(out[id], kept)
 			}
 		}
@@ -191,12 +196,12 @@ func believeErrors(tasks map[int32]string, told Stats) map[string][]*storm.Error
 	return out
 }
 
-// harmless is a name with only what host names and addresses consist of.
+// harmless replaces each character that cannot occur in a host name or address, and truncates the name.
 func harmless(name string) string {
 	return cmp.Or(strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune(".-_:", r) {
 			return r
 		}
 		return '_'
-	}, name[:min(len(name), mostName)]), "_")
+	}, name[:min(len(name), maxName)]), "_")
 }

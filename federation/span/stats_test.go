@@ -21,7 +21,7 @@ func TestWhatIsBelievedIsBounded(t *testing.T) {
 	}
 	got := plan.Believe("us", told)
 	text, err := json.Marshal(got)
-	if err != nil || len(text) > 1200<<10 || !got.Partial || len(got.Workers) != mostWorkers || len(got.Errors["count"]) != mostErrors {
+	if err != nil || len(text) > 1200<<10 || !got.Partial || len(got.Workers) != maxWorkers || len(got.Errors["count"]) != maxErrors {
 		t.Errorf("%d bytes, %d workers, partial %t, %v", len(text), len(got.Workers), got.Partial, err)
 	}
 	if got := plan.Believe("asia", told); len(got.Workers)+len(got.Errors) != 0 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is both ends of the calls.
+// This file binds the calls that only read to their payloads.
 
 package monitor
 
@@ -14,9 +14,9 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Query says what a call is about. Those of the whole site take an empty one.
+// Query selects the subject of a call. Calls about the whole site take an empty one.
 type Query struct {
-	// ID is a topology's id and nothing else, so that a right that was checked for it holds. Name is a name, SITE/NAME or an id.
+	// ID matches only a topology's id, so that a permission that was checked for that id holds. Name is a name, SITE/NAME or an id.
 	ID   string `json:"id,omitempty"`
 	Name string `json:"name,omitempty"`
 	// Component and After, in seconds since 1970, narrow a history down.
@@ -32,7 +32,8 @@ func (e UnknownError) Error() string { return string(e) }
 // ErrorCode returns [extension.NotFound].
 func (UnknownError) ErrorCode() extension.Code { return extension.NotFound }
 
-// Call is one that gives an A. It only reads, which its name tells clients that ask again after a broken connection.
+// Call is a call that returns an A. It only reads, and the prefix "get" of its name tells clients that they may repeat it after a broken
+// connection.
 type Call[A any] string
 
 // The calls.
@@ -61,7 +62,8 @@ func (c Call[A]) Ask(ctx context.Context, nimbus *storm.NimbusClient, q Query) (
 	return r.Value, err
 }
 
-// Serve has a processor answer the call by do.
+// Serve registers do as the handler of the call. An UnknownError travels in the answer instead of as a refusal, where older clients expect
+// it.
 func (c Call[A]) Serve(p thrift.TProcessor, do func(context.Context, Query) (A, error)) {
 	c.method().Serve(p, func(ctx context.Context, q Query) (reply[A], error) {
 		value, err := do(ctx, q)

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package monitor has the calls by which gust's Nimbus tells what goes on now, and what they carry: the [Overview] of a site, the [Flow] and
-// the [History] of a topology, each [Problem], and the [Marks] that say whether any of it has changed. Storm has nothing like it.
+// Package monitor defines the payloads of the calls that report a site's current condition: the [Overview] of the site, the [Flow]
+// and the [History] of a topology, each [Problem], and the [Marks] that show whether any of these has changed. It also defines what
+// supervisors and Go workers report to Nimbus for them. Storm has no counterpart, and thrift/extension lists the calls.
 //
-// The REST API and the commands with --json hand these values on as they are; docs/reference/rest.md shows them. Rates are tuples a second,
-// latencies milliseconds, times milliseconds since 1970. The package decides nothing: nimbus/rates and nimbus/problems do.
+// The REST API and commands with --json output these values unchanged, as docs/reference/rest.md shows. Rates are in tuples per
+// second, latencies in milliseconds, and times in milliseconds since 1970. nimbus/rates and nimbus/problems compute the values.
 package monitor

@@ -19,19 +19,19 @@ type Shortage struct {
 	Why        string `json:"why"`
 }
 
-func tellShortage() extension.Method[Shortage, struct{}] {
+func shortageCall() extension.Method[Shortage, struct{}] {
 	return extension.Bind[Shortage, struct{}](extension.ReportShortage)
 }
 
-// Tell makes the call.
+// Tell sends the report to Nimbus.
 func (s Shortage) Tell(ctx context.Context, nimbus *storm.NimbusClient) error {
-	_, err := tellShortage().Ask(ctx, nimbus, s)
+	_, err := shortageCall().Ask(ctx, nimbus, s)
 	return err
 }
 
-// ServeShortages has a processor hand them to take.
+// ServeShortages registers take as the handler of these reports.
 func ServeShortages(p thrift.TProcessor, take func(Shortage)) {
-	tellShortage().Serve(p, func(_ context.Context, s Shortage) (struct{}, error) {
+	shortageCall().Serve(p, func(_ context.Context, s Shortage) (struct{}, error) {
 		take(s)
 		return struct{}{}, nil
 	})

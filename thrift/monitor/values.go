@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what the calls carry.
+// This file defines the answers of the calls.
 
 package monitor
 
@@ -27,7 +27,7 @@ type Rates struct {
 	Capacity float64 `json:"capacity"`
 }
 
-// Topology is one in all its sites. Acked, Failed and Latency are those of its spouts.
+// Topology summarizes a topology across all its sites. Acked, Failed and Latency are those of its spouts.
 type Topology struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`
@@ -41,7 +41,7 @@ type Topology struct {
 	Rates
 }
 
-// Flow is a topology with its parts, Storm's own left out.
+// Flow is a topology with its components, streams and workers. It leaves out Storm's system components.
 type Flow struct {
 	Topology
 	// Components has the spouts first, and then the bolts as the streams lead to them.
@@ -63,7 +63,7 @@ type Component struct {
 	Kind      string `json:"kind"`
 	Executors int    `json:"executors"`
 	Tasks     int    `json:"tasks"`
-	// Silent is how many executors are not in the rates, since nothing current is known of them.
+	// Silent is the number of executors that the rates leave out, because they have no current statistics.
 	Silent int `json:"silent"`
 	// Sites are where it runs, if the topology spans sites.
 	Sites    []string `json:"sites,omitempty"`
@@ -85,7 +85,7 @@ type Fault struct {
 	Text string `json:"text"`
 }
 
-// Edge is a stream that a bolt takes.
+// Edge is a bolt's subscription to a stream.
 type Edge struct {
 	From     string   `json:"from"`
 	To       string   `json:"to"`
@@ -95,7 +95,7 @@ type Edge struct {
 	// Rate is what the bolt executes of it, Failed what it fails.
 	Rate   float64 `json:"rate"`
 	Failed float64 `json:"failed"`
-	// BackPressure says that the bolt has it, or that the edge leads over a border that is blocked.
+	// BackPressure means that the bolt has back-pressure, or that the edge crosses a blocked border.
 	BackPressure bool `json:"back_pressure"`
 	CrossesSites bool `json:"crosses_sites,omitempty"`
 }
@@ -126,19 +126,19 @@ const (
 
 // Problem is something that is wrong now.
 type Problem struct {
-	// Key stays for as long as the problem does.
+	// Key identifies the problem for as long as it lasts.
 	Key      string   `json:"key"`
 	Kind     string   `json:"kind"`
 	Severity Severity `json:"severity"`
 	Where
 	Since int64 `json:"since"`
-	// What, Why and Advice are sentences without their ends.
+	// What, Why and Advice are sentences without a final full stop.
 	What   string `json:"what"`
 	Why    string `json:"why"`
 	Advice string `json:"advice"`
 }
 
-// Where has what says anything about the place of a problem.
+// Where locates a problem. Fields that do not apply are empty.
 type Where struct {
 	// Topology is an id, Name its name.
 	Topology   string `json:"topology,omitempty"`
@@ -161,9 +161,9 @@ type History struct {
 	Data   [][]*float64 `json:"data"`
 }
 
-// Marks tell whether there is news: each number changes with what it stands for, and means nothing else.
+// Marks lets a client detect changes cheaply. Each number changes when its subject does, and has no other meaning.
 type Marks struct {
-	// Nimbus is another after its start.
+	// Nimbus changes when Nimbus restarts.
 	Nimbus int64  `json:"nimbus"`
 	Events uint64 `json:"events"`
 	// Topologies are by id. Under "" is the site: its supervisors, and the problems of no topology.

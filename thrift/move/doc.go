@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package move is the call behind "gust move", which gust's Nimbus answers beside Storm's: take executors to another supervisor.
-//
-// What moves where is for package nimbus to say.
+// Package move defines the call behind "gust move", which migrates executors to another supervisor. Nimbus chooses the slots and
+// carries the migration out. thrift/extension lists all of gust's calls and their error codes.
 package move

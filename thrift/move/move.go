@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the request, the answer and the call.
+// This file defines the request and the answer, and binds them to the call.
 
 package move
 
@@ -19,11 +19,11 @@ type Request struct {
 	Topology  string `json:"topology"`
 	Component string `json:"component,omitempty"`
 	Task      int32  `json:"task,omitempty"`
-	// To is a supervisor's id or host; "" is the least loaded one.
+	// To is the id or host of a supervisor. If it is empty, Nimbus takes the least loaded one.
 	To string `json:"to,omitempty"`
 }
 
-// Moved tells of executors that went from one slot to another.
+// Moved lists executors that have migrated from one slot to another.
 type Moved struct {
 	// Executors are given by their first and last task.
 	Executors []storm.ExecutorID `json:"executors"`
@@ -38,12 +38,13 @@ type Place struct {
 	Port       int64  `json:"port"`
 }
 
-// Ask has Nimbus move executors, and returns when the assignment says so. That takes as long as their keyed states need to get there.
+// Ask asks Nimbus to migrate executors. It returns when the new assignment is stored, which includes the time to transfer their keyed
+// states.
 func Ask(ctx context.Context, nimbus *storm.NimbusClient, r Request) ([]Moved, error) {
 	return method().Ask(ctx, nimbus, r)
 }
 
-// Serve has a processor answer the call by do. The caller is told the text of its error.
+// Serve registers do as the handler of the call.
 func Serve(p thrift.TProcessor, do func(context.Context, Request) ([]Moved, error)) {
 	method().Serve(p, do)
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package witness is the one call that gust's supervisors answer beside Storm's: whether another supervisor lives as they see it. Nimbus asks
-// before it takes one that it does not hear for lost, since the way between the two may be all that is broken.
+// Package witness implements the only call that gust's supervisors answer beside Storm's: whether they can reach another supervisor.
+// Nimbus asks a witness before it declares a supervisor lost, because only the network path between the two may be broken.
 //
-// On the wire it has the form of Storm's isTopologyNameAllowed, a string that is answered by a bool. It names a supervisor and no address,
-// so that nobody can use it to try out ports. Who is asked when is for package nimbus to say, where a supervisor is for package supervisor.
+// On the wire, the call has the form of Storm's isTopologyNameAllowed: a string is answered by a bool. The string is a supervisor's
+// id and never an address, so a client cannot use the call to scan ports.
 package witness

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is both ends of the call.
+// This file implements the client and the server of the call.
 
 package witness
 
@@ -33,7 +33,7 @@ func Ask(ctx context.Context, addr, id string) (bool, error) {
 	return answer.GetSuccess(), nil
 }
 
-// Lives calls the supervisor at addr, gust's or Storm's, and says whether it answers. A process that stands still does not.
+// Lives reports whether the supervisor at addr, gust's or Storm's, answers a call. A frozen process does not.
 func Lives(ctx context.Context, addr string) bool {
 	client, err := rpc.Dial(ctx, addr, rpc.ClientConfig{})
 	if err != nil {
@@ -45,7 +45,7 @@ func Lives(ctx context.Context, addr string) bool {
 	return unknown
 }
 
-// Serve has a processor answer the call by lives, which gets the id that a stranger wrote.
+// Serve registers lives as the handler of the call. The id that it receives is untrusted.
 func Serve(p thrift.TProcessor, lives func(ctx context.Context, id string) bool) {
 	p.AddToProcessorMap(method, answering(lives))
 }

@@ -104,11 +104,11 @@ const (
 func (c Request) Decide(measures []Measure, maxHelpers int) (changes []Change, err error) {
 	switch {
 	case c.Copies < 0 || c.Copies > maxHelpers:
-		return nil, fmt.Errorf("a task of %s has room for 1 to %d copies; most in gust.topology.copies gives more at the submit", c.Component, maxHelpers)
+		return nil, fmt.Errorf("a task of %s has room for 1 to %d helper instances; for more, raise \"most\" in gust.topology.copies and resubmit", c.Component, maxHelpers)
 	case c.By != "" && c.By != ByRange && c.By != ByKeys:
-		return nil, fmt.Errorf("a router goes by %s or by %s", ByRange, ByKeys)
+		return nil, fmt.Errorf("tuples can be routed only by %s or by %s", ByRange, ByKeys)
 	case c.Off && (c.Copies > 0 || c.By != ""):
-		return nil, errors.New("off takes neither a number of copies nor a way to route")
+		return nil, errors.New("off takes neither a number of helper instances nor a routing mode")
 	}
 	for _, m := range measures {
 		var r Route
@@ -139,16 +139,16 @@ func choose(m Measure, copies int, by By) Route {
 }
 
 func change(m Measure, r Route, why string) Change {
-	what := "uses no copies"
+	what := "uses no helper instances"
 	switch r.By {
 	case ByRange:
-		what = fmt.Sprintf("shares hash ranges with %d of its copies", r.Copies)
+		what = fmt.Sprintf("shares hash ranges with %d of its helper instances", r.Copies)
 	case ByKeys:
 		var keys []string
 		for _, k := range r.Keys {
 			keys = append(keys, fmt.Sprintf("%q (%.0f %%)", k.Text, 100*k.Share))
 		}
-		what = fmt.Sprintf("shares the hot keys %s with %d of its copies", strings.Join(keys, ", "), r.Copies)
+		what = fmt.Sprintf("shares the hot keys %s with %d of its helper instances", strings.Join(keys, ", "), r.Copies)
 	}
 	if m.Time != 0 {
 		why += fmt.Sprintf("; it gets %.0f tuples a second, and some wait %.0f %% of the time", m.Rate, 100*m.Busy)

@@ -21,7 +21,7 @@ func TestCopyDecides(t *testing.T) {
 		{Request{}, flat, "hash ranges with 3"},
 		{Request{By: ByKeys}, flat, `keep 0.00 task 4 shares the hot keys "the"`},
 		{Request{}, Measure{Task: 4}, "hash ranges with 3"},
-		{Request{Off: true}, skewed, "uses no copies"},
+		{Request{Off: true}, skewed, "uses no helper instances"},
 		{Request{By: ByKeys}, Measure{Task: 4}, "no key had 5 %"},
 		{Request{Copies: 4}, skewed, "room for 1 to 3"},
 		{Request{By: "luck"}, skewed, "by range or by keys"},

@@ -6,42 +6,43 @@ package acker
 
 import "time"
 
-// Kind is what a message says, a stream of Storm's.
+// Kind is the type of a message. Each corresponds to one of Storm's acker streams.
 type Kind uint8
 
-// What spouts and bolts tell an acker, and all but Init what an acker answers.
+// Spouts and bolts send all these kinds to an acker, which answers with all but Init.
 const (
-	// Init is a new tree: its spout's task and the XOR of its edges so far.
+	// Init starts a tree, with its spout's task and the XOR of its first edges.
 	Init Kind = iota + 1
-	// Ack is a tuple that was acked, with its edge XOR those of what was anchored on it; as an answer a tree that is done.
+	// Ack reports an acked tuple, with the XOR of its edge and those anchored to it. As an answer, it means that the tree is complete.
 	Ack
-	// Fail is a tree of which a tuple failed.
+	// Fail means that a tuple of the tree has failed.
 	Fail
-	// Reset is a tree that gets another message timeout.
+	// Reset restarts the tree's message timeout.
 	Reset
 )
 
-// Message is one about a tree, either way. With more than four fields Go would move it through memory and not in registers, at a tenth of a worker's time.
+// Message is a report to an acker or its answer. It must keep to four fields: with more, Go passes it through memory instead of registers,
+// which costs a tenth of a worker's time.
 type Message struct {
 	Root int64
 	// Value is the XOR of Init and Ack. In an answer it is how long the acker has known the tree, in nanoseconds.
 	Value int64
-	// Task is the spout's in Init and in answers, else the one that says it, which only counts.
+	// Task is the spout's task in Init and in answers. Otherwise it is the sender, which matters only for statistics.
 	Task int32
 	Kind Kind
 }
 
-// generations is how many rotations a tree survives, as in Storm. The spout that waits for it has given it up before.
+// generations is the number of rotations after which a tree is forgotten, as in Storm. Its spout has timed it out by then.
 const generations = 3
 
-// tree is what is known of one.
+// tree is the state of one tuple tree.
 type tree struct {
 	value, started int64
-	spout          int32 // its task, once its Init was told
+	spout          int32 // the spout's task, once Init has arrived
 	begun, failed  bool
 }
 
-// Acker is the trees of one task.
+// Acker tracks the trees of one acker task.
 type Acker struct{ trees *Rotating[tree] }
 
 // New makes an acker without trees.
@@ -50,7 +51,7 @@ func New() *Acker { return &Acker{NewRotating[tree](generations)} }
 // Len is how many trees are known.
 func (a *Acker) Len() int { return a.trees.Len() }
 
-// Tell takes a message. If its tree calls for an answer, that is returned. now is nanoseconds of a steady clock.
+// Tell applies a message, and returns the answer for the spout if one is due. now is in nanoseconds of a monotonic clock.
 func (a *Acker) Tell(m Message, now int64) (answer Message, ok bool) {
 	at, isNew := a.trees.put(m.Root)
 	t := &a.trees.places[at].value

@@ -2,13 +2,13 @@
 
 package acker
 
-// This file holds what is known by root id in one flat piece of memory: its look-ups are most of what tracking a tuple costs.
+// This file holds a map by root id in one flat array, because its lookups are most of the cost of tracking a tuple.
 
 import "math/bits"
 
 const minPlaces = 1024
 
-// Rotating is a map by root id whose entries grow old. It stands for Storm's RotatingMap. The zero value is not ready for use.
+// Rotating is a map by root id whose entries expire, like Storm's RotatingMap. Create it with NewRotating.
 type Rotating[V any] struct {
 	places []place[V] // a hash table with linear probing, at most half full
 	shift  uint
@@ -23,14 +23,14 @@ type place[V any] struct {
 	value      V
 }
 
-// NewRotating makes a map whose entries go with the given number of rotations after they were put.
+// NewRotating returns a map whose entries expire after the given number of rotations.
 func NewRotating[V any](generations int) *Rotating[V] {
 	r := &Rotating[V]{now: 1, generations: uint8(generations)}
 	r.clear(minPlaces)
 	return r
 }
 
-// clear takes a power of two.
+// clear empties the table and sets its size, which must be a power of two.
 func (r *Rotating[V]) clear(places int) {
 	r.places, r.count = make([]place[V], places), 0
 	r.shift = uint(64 - bits.TrailingZeros(uint(places)))
@@ -39,7 +39,7 @@ func (r *Rotating[V]) clear(places int) {
 // Len is how many entries there are.
 func (r *Rotating[V]) Len() int { return r.count }
 
-// home is where the search for a root begins. The multiplication keeps roots that somebody chose from all having the same.
+// home returns the index at which the search for a root begins. The multiplication spreads roots that are not random.
 func (r *Rotating[V]) home(root int64) int {
 	return int(uint64(root) * 0x9e3779b97f4a7c15 >> r.shift)
 }
@@ -56,7 +56,7 @@ func (r *Rotating[V]) find(root int64) (int, bool) {
 	}
 }
 
-// Get gives the value of a root, nil if there is none. It is good until the next call of another method.
+// Get returns the value of a root, or nil. The pointer is valid until the next call of another method.
 func (r *Rotating[V]) Get(root int64) *V {
 	if i, ok := r.find(root); ok {
 		return &r.places[i].value
@@ -64,7 +64,7 @@ func (r *Rotating[V]) Get(root int64) *V {
 	return nil
 }
 
-// Put gives the value of a root, a new one if there is none. It is good until the next call of another method.
+// Put returns the value of a root, which it adds if necessary. The pointer is valid until the next call of another method.
 func (r *Rotating[V]) Put(root int64) (value *V, isNew bool) {
 	i, isNew := r.put(root)
 	return &r.places[i].value, isNew
@@ -85,7 +85,7 @@ func (r *Rotating[V]) put(root int64) (i int, isNew bool) {
 	return i, true
 }
 
-// Touch makes the entry of a root young again.
+// Touch restarts the expiry of a root's entry.
 func (r *Rotating[V]) Touch(root int64) {
 	if i, ok := r.find(root); ok {
 		r.places[i].generation = r.now
@@ -103,7 +103,7 @@ func (r *Rotating[V]) Remove(root int64) (value V, ok bool) {
 	return value, true
 }
 
-// free empties a place. Those behind it move up, so that no marks of the removed are needed.
+// free empties a place and shifts the following entries back, so that the table needs no tombstones.
 func (r *Rotating[V]) free(hole int) {
 	r.count--
 	mask := len(r.places) - 1
@@ -117,7 +117,7 @@ func (r *Rotating[V]) free(hole int) {
 	r.places[hole] = place[V]{}
 }
 
-// Rotate makes all entries older and takes the oldest out, telling old of each. old must not call the map.
+// Rotate ages all entries, removes the expired ones and calls old for each of them. old must not use the map.
 func (r *Rotating[V]) Rotate(old func(root int64, value V)) {
 	r.now = r.now%r.generations + 1
 	kept := 0
@@ -149,7 +149,8 @@ func (r *Rotating[V]) Filter(keep func(value V) bool) {
 	}
 }
 
-// rebuild changes the size. With old, entries of the present generation are told to it instead of being kept.
+// rebuild resizes the table. If old is not nil, it receives the expired entries, which have the current generation number, and they are
+// dropped.
 func (r *Rotating[V]) rebuild(size int, old func(root int64, value V)) {
 	before := r.places
 	r.clear(size)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package copies has what a task with copies works out: who gets a tuple, which keys are hot, and the total of what several have emitted.
+// Package copies holds the calculations of a task with helper instances: which instance gets a tuple, which keys are hot, and how
+// the instances' results are merged. The technique is Aurora's box splitting, and Storm has no counterpart.
 //
-// It is pure: worker/executor moves the tuples, federation/balance chooses the routes. It is Aurora's box splitting, and stands for nothing in Storm.
+// The package is pure. worker/executor moves the tuples, and topology/scaleout chooses the routes.
 package copies

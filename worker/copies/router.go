@@ -2,7 +2,7 @@
 
 package copies
 
-// This file follows a route, and counts keys on the way.
+// This file routes a task's tuples, and finds its hot keys.
 
 import (
 	"cmp"
@@ -14,10 +14,10 @@ import (
 	"github.com/gust-stream/gust/topology/scaleout"
 )
 
-// counters is the size of the sketch (Misra and Gries). It counts no key too often, and none too seldom by more than a 65th of all tuples.
+// counters is the size of the Misra-Gries sketch. It never overcounts a key, and undercounts by at most 1/65 of all tuples.
 const counters = 64
 
-// Router is that of one task. The zero Router is ready.
+// Router routes the tuples of one task. The zero value is ready for use.
 type Router struct {
 	text   []byte // scratch
 	turn   int
@@ -25,7 +25,7 @@ type Router struct {
 
 	total  int
 	hashes []uint32
-	counts []counted // beside hashes
+	counts []counted // parallel to hashes
 }
 
 type counted struct {
@@ -34,7 +34,8 @@ type counted struct {
 	key    []int
 }
 
-// Pick counts a tuple and says who gets it: 0 is the task, 1 its first copy. key has the places of the grouping's fields, if it has any.
+// Pick counts a tuple and returns the instance that gets it: 0 is the task, and 1 its first helper. key has the indexes of the grouping's
+// fields, if there are any.
 func (r *Router) Pick(route *scaleout.Route, values []any, key []int) int {
 	r.total++
 	if len(key) == 0 {
@@ -51,7 +52,8 @@ func (r *Router) Pick(route *scaleout.Route, values []any, key []int) int {
 	case !slices.ContainsFunc(route.Keys, func(k scaleout.Key) bool { return k.Hash == h }):
 		return 0
 	}
-	if r.credit += route.Keep; r.credit >= 1 {
+	r.credit += route.Keep
+	if r.credit >= 1 {
 		r.credit--
 		return 0
 	}
@@ -59,7 +61,8 @@ func (r *Router) Pick(route *scaleout.Route, values []any, key []int) int {
 }
 
 func (r *Router) next(among int) int {
-	if r.turn++; r.turn >= among {
+	r.turn++
+	if r.turn >= among {
 		r.turn = 0
 	}
 	return r.turn
@@ -76,7 +79,8 @@ func (r *Router) count(h uint32, values []any, key []int) {
 	}
 	kept := 0
 	for i, c := range r.counts {
-		if c.n--; c.n > 0 {
+		c.n--
+		if c.n > 0 {
 			r.hashes[kept], r.counts[kept] = r.hashes[i], c
 			kept++
 		}
@@ -84,10 +88,10 @@ func (r *Router) count(h uint32, values []any, key []int) {
 	r.hashes, r.counts = r.hashes[:kept], r.counts[:kept]
 }
 
-// leastSeen is how often a key must have come to count. Else the only tuple of a quiet moment would be a key with 100 %.
+// leastSeen is how often a key must occur to be reported. Otherwise the only tuple of a quiet interval would be a hot key.
 const leastSeen = 4
 
-// Take gives how many tuples came since the last call, and the keys that had a fiftieth of them or more.
+// Take returns the number of tuples since the last call, and the keys that had at least 2 % of them.
 func (r *Router) Take() (tuples int, keys []scaleout.Key) {
 	for i, c := range r.counts {
 		if 50*c.n < r.total || c.n < leastSeen {
@@ -104,7 +108,8 @@ func (r *Router) Take() (tuples int, keys []scaleout.Key) {
 	return tuples, keys
 }
 
-// appendKey writes values so that those are alike which the wire between workers may turn into each other, such as integers of any width.
+// appendKey encodes the key's values. Values that serialization between workers may convert into each other, such as integers of different
+// widths, get the same encoding.
 func appendKey(b []byte, values []any, key []int) []byte {
 	for _, at := range key {
 		b = appendValue(b, values[at])
@@ -129,7 +134,7 @@ func appendValue(b []byte, value any) []byte {
 	return fmt.Appendf(b, "(%#v)", value)
 }
 
-// hash is FNV-1a with its high bits mixed. It is not the grouping's, on which all keys of a task agree in part.
+// hash is FNV-1a with its high bits mixed. It differs from the grouping's hash, in which all keys of one task partly agree.
 func hash(text []byte) uint32 {
 	h := uint64(14695981039346656037)
 	for _, b := range text {

@@ -12,8 +12,8 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// Totals merges one stream of one task. It has, for each key, the last value of each who ever emitted it. A copy that has started anew counts as another,
-// so what it had counted before stays counted.
+// Totals merges one stream of one task. For each key, it keeps the last value of every instance that has emitted the key. A restarted
+// helper counts as a new instance, so what it had counted before stays in the total.
 type Totals struct {
 	merge topology.Merge
 	value int
@@ -22,7 +22,8 @@ type Totals struct {
 	parts map[string]*[]part
 }
 
-// Mark says whose an emit is: Life is 0 for the task itself, and Number grows within a life.
+// Mark identifies an emitted value. Life identifies one run of a helper instance, and is 0 for the task itself. Number increases within a
+// run.
 type Mark struct{ Life, Number int64 }
 
 type part struct {
@@ -30,7 +31,7 @@ type part struct {
 	value any
 }
 
-// NewTotals is for a stream with these fields; nil if its tuples pass as they are.
+// NewTotals returns the Totals for a stream with these fields, or nil if its tuples need no merging.
 func NewTotals(c topology.Copies, fields []string) *Totals {
 	t := &Totals{merge: c.Merge, value: slices.Index(fields, c.Value), parts: map[string]*[]part{}}
 	if !c.Merge.Folds() || t.value < 0 {
@@ -50,8 +51,8 @@ func (t *Totals) Check(values []any) error {
 	return nil
 }
 
-// Add takes a tuple that has passed Check, and gives it with the total for its value; values is not changed. One that comes again, or behind a later one,
-// changes no total.
+// Add takes a tuple that has passed Check, and returns it with the total in place of its value. It does not modify values. A duplicate or
+// an outdated tuple changes no total.
 func (t *Totals) Add(from Mark, values []any) []any {
 	t.text = appendKey(t.text[:0], values, t.key)
 	parts := t.parts[string(t.text)]

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decides what follows when a site stays away: a fail-over, or the end of a lease.
+// This file decides what happens when a site stays unreachable: a failover, or the expiry of a lease.
 
 package span
 
@@ -11,19 +11,20 @@ import (
 	"time"
 )
 
-// Seen is a peer as a gateway sees it.
+// Seen is a gateway's knowledge of one peer.
 type Seen struct {
-	// Away is for how long it has answered no heartbeat, 0 while it does.
+	// Away is the time for which the peer has been unreachable, or 0 while it answers heartbeats.
 	Away time.Duration
-	// Silent says that its connection is still there. Away is then the silence that it took to tell, which counts towards a fail-over.
+	// Silent means that the connection is still open. Away then includes the time that the detection took, which counts towards a failover.
 	Silent bool
-	// Sees are the sites whose heartbeats it gets.
+	// Sees lists the sites whose heartbeats the peer receives.
 	Sees []string
-	// Terms are the last that it told.
+	// Terms are the terms that the peer last reported.
 	Terms Terms
 }
 
-// Expired is the step that ends a share whose home has been away for longer than its lease. After a takeover the deputy stands for the home.
+// Expired returns the step that kills a site part, and whether it is due because the home has been unreachable for longer than the lease.
+// After a takeover, contact with the home's standby keeps the lease too.
 func (s Span) Expired(peers map[string]Seen) (Step, bool) {
 	away := peers[s.Home].Away
 	if at := s.Plan.Placement; at.Term > 0 {
@@ -33,11 +34,11 @@ func (s Span) Expired(peers map[string]Seen) (Step, bool) {
 	return Step{Do: Obey, Peer: s.Home, ID: s.ID, Order: endedFor(s.Home)}, over && s.Order.Kill == nil
 }
 
-// Watch remembers since when sites have been missed. The zero value has seen nothing.
+// Watch remembers since when each member has been missing. The zero value is ready for use.
 type Watch struct{ since map[[2]string]time.Time } // by topology id and site
 
-// Failovers are the slides by which the site here gives lost members' tasks to their standbys. A site is lost when for all of patience no peer has
-// seen it, and one of these would have: a site that is cut off itself has no such witness, and one that comes back waits for the others.
+// Failovers returns the slides by which this site gives the tasks of lost members to their standbys. A member is lost when no peer has seen
+// it for the duration of patience, and a witness is reachable. A site that is itself cut off has no witness, and so starts no failover.
 func (w *Watch) Failovers(here string, spans []Span, peers map[string]Seen, now time.Time, patience time.Duration) (due []Slide) {
 	since := map[[2]string]time.Time{}
 	for _, s := range spans {
@@ -50,7 +51,8 @@ func (w *Watch) Failovers(here string, spans []Span, peers map[string]Seen, now 
 			if peers[site].Silent {
 				first = now.Add(-min(peers[site].Away, patience/2))
 			}
-			if first = cmp.Or(w.since[key], first); now.Sub(first) < patience {
+			first = cmp.Or(w.since[key], first)
+			if now.Sub(first) < patience {
 				since[key] = first
 			} else {
 				due = append(due, r)
@@ -61,6 +63,7 @@ func (w *Watch) Failovers(here string, spans []Span, peers map[string]Seen, now 
 	return due
 }
 
+// failover returns the slide that would replace a member, and whether the member is missing and this site may replace it.
 func (s Span) failover(here, site string, peers map[string]Seen) (Slide, bool) {
 	at, standby := s.Plan.Placement, peers[site].Terms.Standby
 	if site == s.Home {
@@ -76,7 +79,7 @@ func (s Span) failover(here, site string, peers map[string]Seen) (Slide, bool) {
 	return Slide{Topology: s.ID, From: site, To: standby, Why: fmt.Sprintf("sites %s and %s both miss site %s", here, witness, site)}, witness != ""
 }
 
-// witnessOf is one of the candidates that is up, or "" if any peer sees the site.
+// witnessOf returns a reachable candidate. It returns "" if there is none, or if any reachable peer still sees the site.
 func witnessOf(site string, peers map[string]Seen, candidates []string) (witness string) {
 	for name, p := range peers {
 		switch {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what a home does unasked about keyed state: it ends an announced slide one way or the other, and names standbys.
+// This file holds the home site's automatic changes of a placement: it advances or abandons an announced slide, and assigns standbys.
 
 package span
 
@@ -10,13 +10,14 @@ import (
 	"time"
 )
 
-// copyWithin is how long the first step of an announced slide may take, endWithin the last, during which commits can be held up.
+// These are the time limits of a slide's initial replication, and of its last step, during which commits can block.
 const (
-	copyWithin = 30 * time.Minute
-	endWithin  = 2 * time.Minute
+	replicationTimeout = 30 * time.Minute
+	lastStepTimeout    = 2 * time.Minute
 )
 
-// Next is the placement that a home makes of the views of the sites that are up, its own too. waited is the age of the present one.
+// Next returns the home's next placement, and whether it is due. views has the views of the reachable sites, including the home's own, and
+// waited is the age of the current placement. The package comment describes the steps.
 func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool) {
 	at := s.Plan.Placement
 	next := at.nextOfHome()
@@ -30,7 +31,7 @@ func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool
 	if why := s.obstacle(views, waited); why != "" {
 		return s.GiveUp(why), true
 	}
-	if at.InLastStep() && !s.deputyKeepsStill(views[at.Deputy]) {
+	if at.InLastStep() && !s.standbyIsCurrent(views[at.Deputy]) {
 		return at, false
 	}
 	target, came := views[at.Bringing.To], map[int32]Arrival{}
@@ -43,21 +44,22 @@ func (s Span) Next(views map[string]View, waited time.Duration) (Placement, bool
 	}
 	due := target.Placements[s.ID].Version() == at.Version()
 	slide := *at.Bringing
-	switch next.Came, next.Bringing = at.Came, &slide; {
+	next.Came, next.Bringing = at.Came, &slide
+	switch {
 	case !at.InLastStep():
-		slide.Copied, next.Why = at.Version(), "the copies have caught up, commits wait for them before "+slide.Why
-	case at.Deputy == "" && slide.To == s.Home: // nobody could end it in the home's place
+		slide.Copied, next.Why = at.Version(), "the replicas have caught up, and commits wait for them before "+slide.Why
+	case at.Deputy == "" && slide.To == s.Home: // no other site could complete the slide for the home
 		slide.Came, s.Plan.Placement.Bringing = came, &slide
 		return s.Plan.concluded(), due
 	default:
 		slide.Came, next.Why = came, "it is decided that "+slide.Why
 	}
-	return s.Plan.quietly(next), due
+	return s.Plan.keepRoutes(next), due
 }
 
-// deputyKeepsStill says whether the deputy would act on the present placement, so that there are never two successors of one tenure: it has that,
-// or has said that it has no share.
-func (s Span) deputyKeepsStill(theirs View) bool {
+// standbyIsCurrent reports whether the home's standby cannot act on an older placement: it has the current one, it has no site part, or
+// there is no standby. Otherwise the home and the standby could each give one state a new primary.
+func (s Span) standbyIsCurrent(theirs View) bool {
 	at := s.Plan.Placement
 	if p, held := theirs.Placements[s.ID]; held {
 		return p.Version() == at.Version()
@@ -65,21 +67,21 @@ func (s Span) deputyKeepsStill(theirs View) bool {
 	return at.Deputy == "" || theirs.Refused[s.ID] != "" || theirs.Held[s.ID].Kill != nil
 }
 
-// GiveUp is the placement that ends an announced slide, which is not Decided, without a change.
+// GiveUp returns the placement that abandons an announced slide and moves no task. The slide must not be decided yet.
 func (s Span) GiveUp(why string) Placement {
 	next := s.Plan.Placement.nextOfHome()
-	next.Why = fmt.Sprintf("all stays where it is, since %.300s. Given up: %.300s", why, s.Plan.Placement.Bringing.Why)
-	return s.Plan.quietly(next)
+	next.Why = fmt.Sprintf("all stays where it is, since %.300s. Abandoned slide: %.300s", why, s.Plan.Placement.Bringing.Why)
+	return s.Plan.keepRoutes(next)
 }
 
-// obstacle is why an announced slide cannot come to pass, or "".
+// obstacle returns the reason why an announced slide cannot complete, or "".
 func (s Span) obstacle(views map[string]View, waited time.Duration) string {
 	at := s.Plan.Placement
 	to := at.Bringing.To
 	needed := []string{to}
 	for _, m := range s.Plan.moves(at.Final()) {
 		if why := views[to].Keeping[s.ID].Copies[m.task].Why; why != "" {
-			return fmt.Sprintf("site %s cannot keep the state of task %d: %q", to, m.task, why)
+			return fmt.Sprintf("site %s cannot store a replica of the state of task %d: %q", to, m.task, why)
 		}
 		if !s.Plan.CanHave(m.task, views[m.from].Keeping[s.ID].Leaving[m.task]) {
 			return fmt.Sprintf("task %d has more than %d states, or one with a name of more than %d bytes", m.task, MostStates, MostStateName)
@@ -89,25 +91,26 @@ func (s Span) obstacle(views map[string]View, waited time.Duration) string {
 	for _, site := range joined(needed) {
 		switch view, up := views[site]; {
 		case !up:
-			return "site " + site + " is away"
+			return "site " + site + " is unreachable"
 		case view.Refused[s.ID] != "" && view.Placements[s.ID].Version() != at.Version():
 			return fmt.Sprintf("site %s refuses: %q", site, view.Refused[s.ID])
 		case view.Keeping[s.ID].Why != "":
-			return fmt.Sprintf("site %s passes no states: %q", site, view.Keeping[s.ID].Why)
+			return fmt.Sprintf("site %s cannot transfer keyed state: %q", site, view.Keeping[s.ID].Why)
 		case view.Held[s.ID].Kill != nil || s.Order.Kill != nil:
 			return "the topology is killed in site " + site
 		}
 	}
 	if _, up := views[at.Deputy]; !up && at.Deputy != "" {
-		return "site " + at.Deputy + ", the home's standby, is away"
+		return "site " + at.Deputy + ", the standby of the home site, is unreachable"
 	}
-	if waited > copyWithin || at.InLastStep() && waited > endWithin {
-		return fmt.Sprintf("the states are not copied after %v", waited.Round(time.Minute))
+	if waited > replicationTimeout || at.InLastStep() && waited > lastStepTimeout {
+		return fmt.Sprintf("the keyed states are still not replicated after %v", waited.Round(time.Minute))
 	}
 	return ""
 }
 
-// withStandby meets the wish of one member. A standby becomes a member, so it has the JAR before it is needed.
+// withStandby updates the standby of the first member whose wish differs from the placement. The standby becomes a member, so that it has
+// the JAR before a failover needs it.
 func (s Span) withStandby(next Placement, views map[string]View) (Placement, bool) {
 	for _, site := range next.Members {
 		standby := views[site].Terms.Standby
@@ -118,12 +121,12 @@ func (s Span) withStandby(next Placement, views map[string]View) (Placement, boo
 		standbys := map[string]string{}
 		maps.Copy(standbys, next.Standbys)
 		delete(standbys, site)
-		next.Standbys, next.Why = standbys, fmt.Sprintf("the keyed states of site %s have no copies in another any more", site)
+		next.Standbys, next.Why = standbys, fmt.Sprintf("the keyed states of site %s are no longer replicated to a standby site", site)
 		if standby != "" {
 			standbys[site] = standby
-			next.Members, next.Why = joined(next.Members, standby), fmt.Sprintf("site %s keeps copies of the keyed states of site %s", standby, site)
+			next.Members, next.Why = joined(next.Members, standby), fmt.Sprintf("site %s stores replicas of the keyed states of site %s", standby, site)
 		}
-		return s.Plan.quietly(next), s.Order.Kill == nil
+		return s.Plan.keepRoutes(next), s.Order.Kill == nil
 	}
 	return s.Plan.Placement, false
 }
