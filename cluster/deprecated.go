@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps the names that have moved to cluster/statestore and federation/sitestore.
+// This file keeps the names that have moved to cluster/statestore and federation/sitestore. The supervisor and the remote replica store
+// still call some of these methods, because their exported interfaces, such as supervisor.ClusterState, list them.
 
 package cluster
 

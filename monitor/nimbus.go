@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -185,11 +186,11 @@ func addRoutes(ctx context.Context, out *scrape, state *cluster.State, topologie
 
 // addCopies tells of the copies of keyed states, also of those whose topology has ended.
 func addCopies(ctx context.Context, out *scrape, state *cluster.State) error {
-	words, _, err := state.StateWords(ctx)
+	words, _, err := statestore.New(state).Records(ctx)
 	if err != nil {
 		return err
 	}
-	slices.SortFunc(words, func(a, b cluster.StateWord) int { return cmp.Compare(a.Def.Component, b.Def.Component) })
+	slices.SortFunc(words, func(a, b statestore.Record) int { return cmp.Compare(a.Def.Component, b.Def.Component) })
 	names, wanted := componentNames{}, map[[2]string]int{}
 	for i := range words {
 		w := &words[i].Word

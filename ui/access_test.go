@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -101,7 +102,7 @@ func TestRights(t *testing.T) {
 			t.Errorf("%s sees %s", user, body)
 		}
 	}
-	must(t, site.State.SetSiteReport(t.Context(), cluster.SiteReport{
+	must(t, sitestore.New(site.State).SetReport(t.Context(), sitestore.Report{
 		Site: "eu", Flows: []span.Flow{{Topology: id}}, Parts: []span.Part{{Topology: id}}, Advice: &balance.Advice{Slide: &span.Slide{}, Why: id},
 	}))
 	for user, want := range map[string]int{"colleague": 0, "reader": 2, "admin": 3} {

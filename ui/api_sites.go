@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 )
 
 // sites is the gateway's last report, without the topologies that the caller may not see.
 func (s *Server) sites(ctx context.Context, _ *http.Request) (any, error) {
-	report, err := s.cluster.SiteReport(ctx)
+	report, err := sitestore.New(s.cluster).Report(ctx)
 	if err == nil && report.Site == "" {
 		return nil, refuse(http.StatusNotFound, "no gateway has run in this cluster")
 	}
@@ -45,11 +46,11 @@ func (s *Server) memberSites(ctx context.Context, id string) ([]object, error) {
 		return nil, err
 	}
 	defer done()
-	shared, err := s.cluster.Span(ctx, id)
+	shared, err := sitestore.New(s.cluster).Span(ctx, id)
 	if shared == nil || err != nil {
 		return nil, err
 	}
-	report, err := s.cluster.SiteReport(ctx)
+	report, err := sitestore.New(s.cluster).Report(ctx)
 	if err != nil {
 		return nil, err
 	}

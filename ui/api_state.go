@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/cluster/stateview"
+	"github.com/gust-stream/gust/federation/sitestore"
 )
 
 // states lists all of the site, those of topologies that have ended too.
@@ -24,7 +25,7 @@ func (s *Server) topologyStates(ctx context.Context, r *http.Request) (any, erro
 	if err != nil {
 		return nil, err
 	}
-	shared, err := s.cluster.Span(ctx, id)
+	shared, err := sitestore.New(s.cluster).Span(ctx, id)
 	if err != nil {
 		return nil, err
 	}

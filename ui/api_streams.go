@@ -8,14 +8,15 @@ import (
 	"context"
 	"net/http"
 
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
 )
 
 // lastStreams is what the gateway wrote last, and whether it is silent.
 func (s *Server) lastStreams(ctx context.Context) (streams []query.Status, stale bool, err error) {
-	report, err := s.cluster.SiteReport(ctx)
+	report, err := sitestore.New(s.cluster).Report(ctx)
 	if err == nil {
-		streams, err = s.cluster.Streams(ctx)
+		streams, err = sitestore.New(s.cluster).Streams(ctx)
 	}
 	return streams, report.Stale, err
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -49,7 +50,7 @@ func (s *Server) bySiteName(ctx context.Context, ids []string, site, name string
 		if base == nil || base.Name != name {
 			continue
 		}
-		span, err := s.cluster.Span(ctx, id)
+		span, err := sitestore.New(s.cluster).Span(ctx, id)
 		if err != nil || span != nil && span.Home == site || span == nil && site != "" && site == s.cfg.conf.String(config.GustSiteName, "") {
 			return id, err
 		}

@@ -20,7 +20,9 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -96,7 +98,7 @@ func TestRoutes(t *testing.T) {
 	}
 	shared := b.cluster.Batch()
 	shared.SetStorm(ctx, "far-us-1-2", &storm.StormBase{Name: "far", Status: storm.TopologyStatus_ACTIVE})
-	shared.SetSpan(&span.Span{ID: "far-us-1-2", Home: "us"})
+	sitestore.SetSpan(shared, &span.Span{ID: "far-us-1-2", Home: "us"})
 	must(t, shared.Commit(ctx))
 	slow := cluster.Event{
 		Time: 2000, Kind: cluster.StragglerFound, Topology: "words-1-2", Supervisor: "s1", Host: "h1", Why: "a move helps",
@@ -104,11 +106,11 @@ func TestRoutes(t *testing.T) {
 	}
 	must(t, b.cluster.SetStragglers(ctx, []cluster.Event{slow, {Topology: "words-1-2"}}),
 		b.cluster.AddEvents(ctx, []cluster.Event{slow, {Time: 3000, Kind: cluster.SupervisorLost, Supervisor: "s2"}}),
-		b.cluster.SetStateReport(ctx, "s1", cluster.StateReport{Host: "h1", Components: []cluster.StateComponent{
+		statestore.New(b.cluster).SetInventory(ctx, "s1", statestore.Inventory{Host: "h1", Components: []statestore.StateComponent{
 			{Topology: "words", Owner: "alice", Component: "count", Tasks: 2, Here: []int32{1}, Entries: 5, Bytes: 640, Opened: 1000},
 			{Topology: "words", Owner: "bob", Component: "count", Tasks: 1, Here: []int32{0}},
 		}}))
-	must(t, b.cluster.SetStreams(ctx, []query.Status{{
+	must(t, sitestore.New(b.cluster).SetStreams(ctx, []query.Status{{
 		Name: "eu/trades", Definition: query.Definition{Schema: query.Schema{{Name: "price", Type: query.Float}}, RetainMB: 64}, Published: 9, Retained: 9,
 		Counts: query.Counts{Sent: 5, Shed: 4}, Grants: []query.Grant{{Site: "us", Rate: 5}}, Subscribers: []query.Subscriber{{Site: "us", Done: 9}},
 	}}))

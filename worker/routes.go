@@ -10,15 +10,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/topology/scaleout"
 	"github.com/gust-stream/gust/worker/executor"
 )
 
 // routing is an Engine whose tasks can be copied.
 type routing interface {
-	SetRoutes(routes balance.Routes)
-	Measures() []balance.Measure
+	SetRoutes(routes scaleout.Routes)
+	Measures() []scaleout.Measure
 }
 
 var _ routing = (*node)(nil)

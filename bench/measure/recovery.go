@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/client"
@@ -195,7 +196,7 @@ func (r *Run) fill(ctx context.Context, m *rig.Machines, name string) error {
 	}
 	defer state.Close()
 	err = testbed.Await(ctx, "all copies", 100*time.Millisecond, func() (bool, error) {
-		words, _, err := state.StateWords(ctx)
+		words, _, err := statestore.New(state).Records(ctx)
 		for _, w := range words {
 			for _, peers := range w.Config.Copies {
 				if len(peers) == 0 {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/bench/report"
 	"github.com/gust-stream/gust/bench/rig"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -122,7 +123,7 @@ func awaitCopy(ctx context.Context, home *rig.Cluster) error {
 	defer state.Close()
 	most, committed := int64(0), false
 	return testbed.Await(ctx, "a whole copy", 250*time.Millisecond, func() (bool, error) {
-		seen, err := state.SiteReport(ctx)
+		seen, err := sitestore.New(state).Report(ctx)
 		for _, f := range seen.Flows {
 			if f.Site == "lost" {
 				most, committed = max(most, f.Waiting), committed || f.Waiting < most

@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/client"
 )
@@ -103,7 +104,7 @@ func (m *Machines) Add(ctx context.Context, egress string, names ...string) erro
 			return false, err
 		}
 		defer state.Close()
-		peers, err := state.StatePeers(ctx)
+		peers, err := statestore.New(state).Hosts(ctx)
 		there := 0
 		for _, p := range peers {
 			for _, address := range added {

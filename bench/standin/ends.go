@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/bench/rig"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -51,8 +52,8 @@ type Ends struct {
 func Run(ctx context.Context, p *rig.Pair, do func(context.Context, *Ends) error) error {
 	var near, far []span.Span
 	err := testbed.Await(ctx, "the topology in both sites", poll, func() (_ bool, err error) {
-		if near, err = p.Near.State.Spans(ctx); err == nil {
-			far, err = p.Far.State.Spans(ctx)
+		if near, err = sitestore.New(p.Near.State).Spans(ctx); err == nil {
+			far, err = sitestore.New(p.Far.State).Spans(ctx)
 		}
 		return len(near) > 0 && len(far) > 0, err
 	})

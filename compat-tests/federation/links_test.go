@@ -19,6 +19,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/netns"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/link"
 )
@@ -91,7 +92,7 @@ func (a apart) asiaIs(t *testing.T, what string, holds func(sites.Status) bool) 
 	must(t, err)
 	defer state.Close()
 	until(t, "asia to be "+what, func() (bool, error) {
-		r, err := state.SiteReport(ctx)
+		r, err := sitestore.New(state).Report(ctx)
 		return slices.ContainsFunc(r.Peers, func(s sites.Status) bool { return s.Name == "asia" && holds(s) }), err
 	})
 }

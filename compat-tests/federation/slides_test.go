@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/ledger"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -106,7 +107,7 @@ func TestEachSiteMakesItsOwnCheckpoints(t *testing.T) {
 	must(t, err)
 	defer state.Close()
 	await("all to be committed and seen", func() bool {
-		r, err := state.SiteReport(ctx)
+		r, err := sitestore.New(state).Report(ctx)
 		return err == nil && r.Flows[0].Waiting == 0 && ledger.Distinct(book["seen"], 4) == rows
 	})
 	// A sum that was not committed is lost with its worker, so a word's last one counts: that of the later start, if it has any.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/ledger"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 )
 
@@ -159,7 +160,7 @@ func TestStateOfAWindowSlidesAndFailsOver(t *testing.T) {
 		})
 		now := time.Now().UnixMilli()
 		until(t, "no tuple to wait", func() (bool, error) {
-			r, err := state.SiteReport(ctx)
+			r, err := sitestore.New(state).Report(ctx)
 			return r.Time > now && !slices.ContainsFunc(r.Flows, func(f span.Flow) bool { return f.Waiting > 0 }), err
 		})
 		return book

@@ -19,7 +19,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/federation/sitestore"
 )
 
 func TestStateIsSplitAndStaysWhereItCannotGo(t *testing.T) {
@@ -32,7 +34,7 @@ func TestStateIsSplitAndStaysWhereItCannotGo(t *testing.T) {
 	must(t, err)
 
 	text, err := try(t, eu, "slide sums sum --to asia")
-	if err == nil || !strings.Contains(text, "all stays where it is, since site asia passes no states") {
+	if err == nil || !strings.Contains(text, "all stays where it is, since site asia cannot transfer keyed state") {
 		t.Fatalf("a slide to a site that cannot keep states: %v: %s", err, text)
 	}
 	out.whole(t)
@@ -47,7 +49,7 @@ func TestStateIsSplitAndStaysWhereItCannotGo(t *testing.T) {
 
 	must(t, us.Crash())
 	awaitText(t, eu, "site ls", "(stale)")
-	if text, err := try(t, eu, "slide sums --from us --to eu"); err == nil || !strings.Contains(text, "no whole copy") {
+	if text, err := try(t, eu, "slide sums --from us --to eu"); err == nil || !strings.Contains(text, "no complete replica") {
 		t.Errorf("a takeover without copies: %v: %s", err, text)
 	}
 }
@@ -96,7 +98,7 @@ func TestTheStandbyEndsTheSlideOfALostHome(t *testing.T) {
 	defer asking.Wait()
 	asking.Go(func() { _, _ = try(t, eu, "slide sums sum --to asia") }) // it fails with its site
 	until(t, "the standby to hear of the decision", func() (bool, error) {
-		spans, err := state.Spans(ctx)
+		spans, err := sitestore.New(state).Spans(ctx)
 		return len(spans) == 1 && spans[0].Plan.Placement.Decided(), err
 	})
 	must(t, eu.Crash())
@@ -167,7 +169,7 @@ func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 	must(t, err)
 	defer state.Close()
 	until(t, "a copy inside the site", func() (bool, error) {
-		words, _, err := state.StateWords(t.Context())
+		words, _, err := statestore.New(state).Records(t.Context())
 		return len(words) == 1 && len(slices.Concat(words[0].Config.Copies...)) == int(words[0].Def.Shards), err
 	})
 	workers, err := us.Workers()

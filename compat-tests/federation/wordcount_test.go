@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/ledger"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -149,7 +150,7 @@ func TestWordCountOverThreeSites(t *testing.T) {
 	defer state.Close()
 	sent, reported := int64(-1), int64(0)
 	until(t, "two reports of a full buffer with no tuple between them", func() (bool, error) {
-		r, err := state.SiteReport(ctx)
+		r, err := sitestore.New(state).Report(ctx)
 		if len(r.Flows) == 0 || !r.Flows[0].Blocked || r.Time == reported {
 			return false, err
 		}

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/move"
@@ -131,7 +132,7 @@ func TestPlannedMovesAreGivenUp(t *testing.T) {
 	} {
 		m.pause(90)
 		m.await("all supervisors to keep state", func() bool {
-			peers, err := state.StatePeers(m.ctx)
+			peers, err := statestore.New(state).Hosts(m.ctx)
 			return err == nil && len(peers) == 3
 		})
 		m.signal(to, syscall.SIGSTOP) // so that the move cannot be over before the fault

@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/netns"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/stateapi"
@@ -53,7 +54,7 @@ func (m *machines) copied(copies int) {
 		return len(peers) < copies || slices.ContainsFunc(peers, func(p replica.Peer) bool { return !runs[p] })
 	}
 	m.await("all copies", func() bool {
-		words, _, err := state.StateWords(m.ctx)
+		words, _, err := statestore.New(state).Records(m.ctx)
 		for _, w := range words {
 			if !w.Config.Opened || slices.ContainsFunc(w.Config.Copies, lacks) {
 				return false

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/gust-stream/gust/cluster/statestore"
 )
 
 // learning says whether some copy is still being made.
@@ -21,7 +23,7 @@ func (w *writer) learning() bool {
 	state, err := w.site.State(w.ctx)
 	w.must(err)
 	defer state.Close()
-	words, _, err := state.StateWords(w.ctx)
+	words, _, err := statestore.New(state).Records(w.ctx)
 	w.must(err)
 	return len(slices.Concat(words[0].Config.Learners...)) > 0
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/netns"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/client"
@@ -63,7 +64,7 @@ func TestLargeStatesOfOneWorkerGoToTwoMachines(t *testing.T) {
 	state, err := w.site.State(w.ctx)
 	w.must(err)
 	defer state.Close()
-	words, _, err := state.StateWords(w.ctx)
+	words, _, err := statestore.New(state).Records(w.ctx)
 	w.must(err)
 	// A further state for each of the two tasks of "ids", as a window would have.
 	large := stateapi.Definition{Name: words[0].Def.Name, Tasks: 2, Shards: 8, Encoder: "bytes"}
@@ -77,10 +78,10 @@ func TestLargeStatesOfOneWorkerGoToTwoMachines(t *testing.T) {
 	}
 	// holders counts the machines that report so many of these states in full size.
 	holders := func(states int) (n int) {
-		reports, err := state.StateReports(w.ctx)
+		reports, err := statestore.New(state).Inventories(w.ctx)
 		w.must(err)
 		for _, r := range reports {
-			if slices.ContainsFunc(r.Components, func(c cluster.StateComponent) bool {
+			if slices.ContainsFunc(r.Components, func(c statestore.StateComponent) bool {
 				return c.Component == large.Component && len(c.Here) == states && c.Bytes >= uint64(states*size)
 			}) {
 				n++

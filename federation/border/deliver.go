@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/gust-stream/gust/messaging/frame"
-	"github.com/gust-stream/gust/worker/acker"
+	"github.com/gust-stream/gust/tuple"
 )
 
 // toAcker returns an acker's worker, or nil if there is none or its output is full. It ignores the acker's back-pressure,
@@ -22,7 +22,7 @@ func (b *Border) toAcker(task int32) *worker {
 	return nil
 }
 
-func (t *tasks) ackerOf(root int64) int32 { return t.ackers[acker.Choose(root, len(t.ackers))] }
+func (t *tasks) ackerOf(root int64) int32 { return t.ackers[tuple.AckerIndex(root, len(t.ackers))] }
 
 // ack acks anchors on behalf of their bolts, and returns those whose acker is not ready.
 func (b *Border) ack(anchors []anchor) []anchor {

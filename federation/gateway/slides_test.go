@@ -64,14 +64,14 @@ func TestAComponentStaysWhileItsStateIsNotReplicated(t *testing.T) {
 	nimbustest.Until(t, "us to list a state that no supervisor sends", func() bool { return len(eu.gateway.reachableViews()["us"].Keeping[id].Leaving) == 1 })
 	us.stop()
 	nimbustest.Until(t, "the slide to be given up", func() bool { return eu.awaitSitePart(t, id).Plan.Placement.Bringing == nil })
-	if at := eu.awaitSitePart(t, id).Plan.Placement; !maps.EqualFunc(at.Sites, before, slices.Equal) || !strings.Contains(at.Why, "site us is away") {
+	if at := eu.awaitSitePart(t, id).Plan.Placement; !maps.EqualFunc(at.Sites, before, slices.Equal) || !strings.Contains(at.Why, "site us is unreachable") {
 		t.Errorf("afterwards: %+v", at)
 	}
 	eu.stop()
 	eu.StopNimbus()
 	eu.StartNimbus(t, nil)
 	eu.start(t, nil)
-	eu.requireRefusal(t, span.Slide{From: "us", To: "eu"}, "site eu has no whole copy")
+	eu.requireRefusal(t, span.Slide{From: "us", To: "eu"}, "site eu has no complete replica")
 	must(t, eu.gateway.requestSlide(t.Context(), span.Slide{Topology: id, Component: "split", To: "eu"})) // split has no state in us
 }
 

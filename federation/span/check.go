@@ -25,7 +25,7 @@ func check(conf config.Conf, t *storm.StormTopology, tasks int) error {
 	}
 	for _, key := range []string{config.StormMessagingNettyAuthentication, config.StormMessagingNettyTlsEnable} {
 		if conf.Bool(key, false) {
-			return fmt.Errorf("%s is on, which gateways do not support on their connections to workers", key)
+			return fmt.Errorf("%s is on, but a gateway does not speak that protocol with workers", key)
 		}
 	}
 	for _, key := range []string{config.TopologyTupleSerializer, config.TopologyKryoFactory} {

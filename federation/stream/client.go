@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
 )
 
@@ -30,8 +31,8 @@ const retryPause = 500 * time.Millisecond
 // local ones. A Client must be used by only one goroutine.
 type Client struct {
 	cluster  cluster.Config
-	refused  error              // set if the configuration has a setting that clients do not support
-	endpoint cluster.StreamDoor // the gateway's address and token, cached until a connection fails
+	refused  error                    // set if the configuration has a setting that clients do not support
+	endpoint sitestore.StreamEndpoint // the gateway's address and token, cached until a connection fails
 }
 
 // NewClient returns a Client for the site whose cluster state conf refers to. It opens nothing.
@@ -50,7 +51,7 @@ func (c *Client) findEndpoint(ctx context.Context) error {
 		return err
 	}
 	defer state.Close()
-	c.endpoint, err = state.StreamDoor(ctx)
+	c.endpoint, err = sitestore.New(state).StreamEndpoint(ctx)
 	if err == nil && c.endpoint.Address == "" {
 		return errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
 	}
@@ -78,7 +79,7 @@ func (c *Client) open(ctx context.Context, name string, r request) (l *lineConn,
 	}
 	if answer.Error == "" {
 		// The gateway may have restarted, which changes its token and possibly its port.
-		c.endpoint = cluster.StreamDoor{}
+		c.endpoint = sitestore.StreamEndpoint{}
 		err = fmt.Errorf("call the gateway: %w", err)
 	}
 	return nil, answer, err

@@ -25,6 +25,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/internal/accept"
 	"github.com/gust-stream/gust/internal/clock"
@@ -89,7 +90,7 @@ func (h *Hub) Run(ctx context.Context, mesh *sites.Mesh) error {
 		return errors.Join(err, ln.Close())
 	}
 	_, port, _ := net.SplitHostPort(ln.Addr().String()) // A TCP address always has a port.
-	endpoint := cluster.StreamDoor{Address: net.JoinHostPort(h.cfg.Host, port), Token: rand.Text()}
+	endpoint := sitestore.StreamEndpoint{Address: net.JoinHostPort(h.cfg.Host, port), Token: rand.Text()}
 	var parts sync.WaitGroup
 	parts.Go(func() { h.keepReporting(ctx, endpoint) })
 	parts.Go(func() { h.keepSaving(ctx) })
@@ -134,17 +135,17 @@ func (h *Hub) load(ctx context.Context) error {
 
 // keepReporting publishes the Hub's address and token in the cluster state, and then the status of its streams. It writes
 // the status only when it has changed, so a site without streams causes no periodic writes.
-func (h *Hub) keepReporting(ctx context.Context, endpoint cluster.StreamDoor) {
-	for h.cluster.SetStreamDoor(ctx, endpoint) != nil {
+func (h *Hub) keepReporting(ctx context.Context, endpoint sitestore.StreamEndpoint) {
+	for sitestore.New(h.cluster).SetStreamEndpoint(ctx, endpoint) != nil {
 		if clock.Wait(ctx, retryPause) != nil {
 			return
 		}
 	}
 	h.log.Info("named streams are served", zap.String("address", endpoint.Address))
 	var written []query.Status
-	for again := true; again; again = clock.Wait(ctx, cluster.SiteReportEvery) == nil {
+	for again := true; again; again = clock.Wait(ctx, sitestore.ReportInterval) == nil {
 		if now := h.list(h.cfg.Site); !reflect.DeepEqual(now, written) {
-			if err := h.cluster.SetStreams(ctx, now); err != nil {
+			if err := sitestore.New(h.cluster).SetStreams(ctx, now); err != nil {
 				h.log.Debug("cannot write the status of the named streams", zap.Error(err))
 				continue
 			}
@@ -154,7 +155,7 @@ func (h *Hub) keepReporting(ctx context.Context, endpoint cluster.StreamDoor) {
 }
 
 func (h *Hub) keepSaving(ctx context.Context) {
-	for clock.Wait(ctx, cluster.SiteReportEvery) == nil {
+	for clock.Wait(ctx, sitestore.ReportInterval) == nil {
 		for _, o := range h.all() {
 			if err := o.save(); err != nil {
 				h.log.Warn("cannot save the positions of subscribers", zap.String("stream", o.name), zap.Error(err))

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
 	"github.com/gust-stream/gust/multilang/component/componenttest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -96,7 +97,7 @@ func TestWindowsCloseByTheClockAndShedRowsAreShown(t *testing.T) {
 	same(t, []any{got.Rows, got.Counts}, "[[[3 97]] {1 97 0}]")
 	eu.restart()
 	nimbustest.Until(t, "the report", func() bool {
-		streams, err := eu.base.State.Streams(t.Context())
+		streams, err := sitestore.New(eu.base.State).Streams(t.Context())
 		return err == nil && len(streams) == 2 && streams[0].Counts == got.Counts
 	})
 }

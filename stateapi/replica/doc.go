@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package replica holds the rules by which a task's keyed state is replicated among the supervisors of a site. It makes decisions and
-// performs no I/O: stateapi/peer carries the rules out, and internal/sim tests them under random schedules.
+// performs no I/O: stateapi/peer carries the rules out, and internal/testbed/replicasim tests them under random schedules.
 // docs/internals/state-replication.md describes the whole path.
 //
 // # Names

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests single rules; internal/sim tests them together.
+// This file tests single rules; internal/testbed/replicasim tests them together.
 
 package replica_test
 

@@ -116,7 +116,7 @@ func (c *core) tell(t *task, m acker.Message) {
 	ackers := c.engine.ackers
 	to := ackers[0]
 	if len(ackers) > 1 {
-		to = ackers[acker.Choose(m.Root, len(ackers))]
+		to = ackers[tuple.AckerIndex(m.Root, len(ackers))]
 	}
 	if t.emits.hit() {
 		t.ackStats[m.Kind].Emitted(1)

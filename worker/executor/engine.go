@@ -15,9 +15,9 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/multilang"
 	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/topology/scaleout"
 	"github.com/gust-stream/gust/tuple"
 	"github.com/gust-stream/gust/worker/grouping"
 	"github.com/gust-stream/gust/worker/transfer"
@@ -41,7 +41,7 @@ type Engine struct {
 	builder   *builder
 	launch    func(runner)       // starts an executor; nil unless the engine runs
 	debugging map[string]float64 // as SetDebug was told
-	routes    balance.Routes     // as SetRoutes was told
+	routes    scaleout.Routes    // as SetRoutes was told
 	killWait  time.Duration      // how long children take to end at most, 0 if there are none
 
 	places atomic.Pointer[grouping.Places]

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/topology"
+	"github.com/gust-stream/gust/topology/scaleout"
 	"github.com/gust-stream/gust/tuple"
 	"github.com/gust-stream/gust/worker/copies"
 	"github.com/gust-stream/gust/worker/transfer"
@@ -33,8 +33,8 @@ type copying struct {
 
 	// Of an original.
 	copies   []int32
-	route    atomic.Pointer[balance.Route]
-	measure  atomic.Pointer[balance.Measure]
+	route    atomic.Pointer[scaleout.Route]
+	measure  atomic.Pointer[scaleout.Measure]
 	picker   copies.Router
 	keys     map[[2]string][]int // the places of the grouping's fields, by component and stream
 	source   *tuple.Source       // of the last tuple
@@ -96,7 +96,7 @@ func (b *builder) equipCopying(t *task, to func(stream string) out) {
 }
 
 // SetRoutes says which tuples go to copies. Tasks that it does not name use none.
-func (e *Engine) SetRoutes(routes balance.Routes) {
+func (e *Engine) SetRoutes(routes scaleout.Routes) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.routes = routes
@@ -110,7 +110,7 @@ func (e *Engine) SetRoutes(routes balance.Routes) {
 }
 
 // Measures gives the latest of each task here that may be copied.
-func (e *Engine) Measures() (all []balance.Measure) {
+func (e *Engine) Measures() (all []scaleout.Measure) {
 	for _, r := range e.crew.Load().runners {
 		for _, t := range r.base().tasks {
 			if t.copying == nil || t.gone.Load() {
@@ -219,7 +219,7 @@ func (c *core) watchCopies(now int64) {
 			continue
 		}
 		tuples, keys := own.picker.Take()
-		own.measure.Store(&balance.Measure{
+		own.measure.Store(&scaleout.Measure{
 			Task: t.id, Time: time.Now().UnixMilli(), Keys: keys,
 			Rate: float64(tuples) / time.Duration(now-own.since).Seconds(), Busy: float64(own.busy) / float64(own.looked),
 		})

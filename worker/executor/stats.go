@@ -130,7 +130,7 @@ func (e *Engine) Refuse(task int32, anchors []tuple.Anchor, err error) {
 
 // tellFail fails a tree in the name of a task, on a goroutine that is not its executor's.
 func (e *Engine) tellFail(router *transfer.Router, t *task, root int64) {
-	to := e.ackers[acker.Choose(root, len(e.ackers))]
+	to := e.ackers[tuple.AckerIndex(root, len(e.ackers))]
 	if router.Local(to) {
 		router.Tell(to, acker.Message{Root: root, Task: t.id, Kind: acker.Fail})
 		return

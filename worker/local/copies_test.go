@@ -14,8 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/federation/balance"
 	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/topology/scaleout"
 	"github.com/gust-stream/gust/worker/executor"
 )
 
@@ -76,9 +76,9 @@ func runCopied(t *testing.T, merge string, declare bool, trouble func(where stri
 		return component.Basic(func(in *component.Tuple, out *component.BasicOutput) error {
 			n, _ := in.Values[1].(int64)
 			if n%500 == 499 {
-				routes, copies := balance.Routes{}, int(n/500+1)%3
+				routes, copies := scaleout.Routes{}, int(n/500+1)%3
 				for task := range int32(12) {
-					routes[task] = balance.Route{Copies: copies, By: balance.ByRange}
+					routes[task] = scaleout.Route{Copies: copies, By: scaleout.ByRange}
 				}
 				engine.SetRoutes(routes)
 			}
@@ -140,7 +140,7 @@ func TestOrderedOutlastsALostTuple(t *testing.T) {
 	top.Spout("rows", func() component.Spout { return spout }).Output("text", "n")
 	top.Bolt("pass", func() component.Bolt { return &loser{lost: &lost} }).From("rows").Shuffle()
 	sum := finish(t, top, func(done func()) { spout = newLedger(100, done) }, Options{started: func(e *executor.Engine) {
-		e.SetRoutes(balance.Routes{2: {Copies: 1, By: balance.ByRange}})
+		e.SetRoutes(scaleout.Routes{2: {Copies: 1, By: scaleout.ByRange}})
 	}})
 	if !lost.Load() || sum.Components["pass"].Failed == 0 {
 		t.Errorf("%+v", sum)
