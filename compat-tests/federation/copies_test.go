@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/site"
-	"github.com/gust-stream/gust/federation/balance"
+	"github.com/gust-stream/gust/topology/scaleout"
 )
 
 const copied = `name: rows
@@ -171,7 +171,7 @@ func TestCopiesInASecondSite(t *testing.T) {
 	far = another(t, us, far)
 
 	t.Log("the hot key is measured, and a dry run changes nothing")
-	var changes []balance.Change
+	var changes []scaleout.Change
 	r.flow("a hot key", func() bool {
 		out, err := try(t, eu, "copy rows sum --by keys --dry-run --json")
 		return err == nil && json.Unmarshal([]byte(out), &changes) == nil
