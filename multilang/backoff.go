@@ -4,7 +4,11 @@ package multilang
 
 // This file says how long to wait before a child is started again.
 
-import "time"
+import (
+	"time"
+
+	"github.com/gust-stream/gust/internal/backoff"
+)
 
 const (
 	firstWait = 100 * time.Millisecond
@@ -14,14 +18,16 @@ const (
 )
 
 // Backoff is the pauses of one task's children. The first restart is at once, further ones wait twice as long each.
-type Backoff struct{ wait time.Duration }
+type Backoff struct{ restarts int }
 
 // Next is the pause before the next child; ran is how long the last one lived.
 func (b *Backoff) Next(ran time.Duration) time.Duration {
 	if ran >= fineRun {
-		b.wait = 0
+		b.restarts = 0
 	}
-	now := b.wait
-	b.wait = min(max(2*b.wait, firstWait), longWait)
-	return now
+	b.restarts++
+	if b.restarts == 1 {
+		return 0
+	}
+	return backoff.Delay(firstWait, longWait, b.restarts-2)
 }

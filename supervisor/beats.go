@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -32,7 +33,7 @@ func (s *Supervisor) tellBeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	failures := outage.New(s.log, "heartbeats cannot be reported; workers keep running", "heartbeats are reported again")
-	retry := firstRetry
+	retries := 0
 	for {
 		select {
 		case <-ctx.Done():
@@ -49,9 +50,10 @@ func (s *Supervisor) tellBeats(ctx context.Context) error {
 		}
 		wait := s.cfg.BeatEvery
 		if err != nil {
-			wait, retry = min(wait, retry), min(2*retry, wait)
+			wait = backoff.Delay(firstRetry, wait, retries)
+			retries++
 		} else {
-			retry = firstRetry
+			retries = 0
 		}
 		timer.Reset(wait)
 	}

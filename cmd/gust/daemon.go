@@ -21,6 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/internal/footprint"
 )
@@ -109,13 +110,13 @@ func connectCluster(ctx context.Context, conf config.Conf, log *zap.Logger) (*cl
 		return nil, err
 	}
 	cfg := cluster.ConfigFrom(conf)
-	for pause := firstPause; ; pause = min(2*pause, lastPause) {
+	for try := 0; ; try++ {
 		state, err := cluster.Connect(ctx, cfg, log.Named("cluster"))
 		if _, unknown := errors.AsType[*net.DNSError](err); err == nil || ctx.Err() != nil || !unknown && !errors.Is(err, context.DeadlineExceeded) {
 			return state, err
 		}
 		log.Warn("cluster state not reached, trying again", zap.Error(err))
-		if err := clock.Wait(ctx, pause); err != nil {
+		if err := clock.Wait(ctx, backoff.Delay(firstPause, lastPause, try)); err != nil {
 			return nil, err
 		}
 	}

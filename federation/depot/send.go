@@ -38,6 +38,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/shard"
@@ -183,14 +184,15 @@ func (s *sender) run(ctx context.Context) {
 		}
 	})
 	logLimit := rate.Sometimes{Interval: time.Minute}
-	for pause := minRetryPause; ; pause = min(2*pause, maxRetryPause) {
+	for try := 0; ; try++ {
 		var p progress
 		err := s.stream(ctx, &p)
 		s.update(func() { s.fault = err })
 		s.allowLag()
 		if p.inSync {
-			pause, p.keysTime = minRetryPause, 0
+			try, p.keysTime = 0, 0
 		}
+		pause := backoff.Delay(minRetryPause, maxRetryPause, try)
 		// Waiting for as long as the keys took means that a stream that keeps failing leaves half of the time to other states.
 		if clock.Wait(ctx, max(pause, p.keysTime)) != nil {
 			return

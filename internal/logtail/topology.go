@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/internal/clock"
 )
 
 const (
@@ -101,7 +103,7 @@ func (t *Topology) Follow(ctx context.Context) error {
 					})
 				}
 			}
-			if !wait(ctx, listEvery, nil) {
+			if clock.Wait(ctx, listEvery) != nil {
 				return ctx.Err()
 			}
 			now, err := t.Workers(ctx)
@@ -148,20 +150,14 @@ func (t *Topology) follow(ctx context.Context, w Worker, tail *Tail, left <-chan
 		case last:
 			return nil
 		default:
-			last = !wait(ctx, readEvery, left)
+			select {
+			case <-time.After(readEvery):
+			case <-ctx.Done():
+			case <-left:
+				last = true
+			}
 		}
 	}
-}
-
-// wait reports whether the time passed before ctx ended or stop was closed.
-func wait(ctx context.Context, d time.Duration, stop <-chan struct{}) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-	case <-stop:
-	}
-	return false
 }
 
 func (t *Topology) print(w Worker, lines []string) error {

@@ -15,6 +15,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/gust-stream/gust/internal/backoff"
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/messaging/native"
@@ -26,12 +28,11 @@ const maxFromServer = 1 << 20
 // Run connects, sends what comes, and connects again where a connection ends, until ctx does; then it sends what is waiting. It
 // returns nil.
 func (c *Client) Run(ctx context.Context) error {
-	wait := c.cfg.MinWait
 	level := zap.WarnLevel
 	began, expected := time.Now(), c.cfg.Expect > 0
-	for ctx.Err() == nil {
+	for try := 0; ctx.Err() == nil; try++ {
 		if c.attempt(ctx, level) {
-			wait = c.cfg.MinWait
+			try = 0
 		}
 		if expected && time.Since(began) >= c.cfg.Expect {
 			expected = false
@@ -39,13 +40,7 @@ func (c *Client) Run(ctx context.Context) error {
 		}
 		// Said once until there was a connection again.
 		level = zap.DebugLevel
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-		case <-timer.C:
-		}
-		timer.Stop()
-		wait = min(2*wait, c.cfg.MaxWait)
+		_ = clock.Wait(ctx, backoff.Delay(c.cfg.MinWait, c.cfg.MaxWait, try)) // the loop checks the context
 	}
 	c.mu.Lock()
 	c.lost.Add(int64(len(c.queue)))

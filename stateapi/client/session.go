@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -85,9 +86,9 @@ func (s *session) reopen() error {
 // is executed twice. That is safe because a session has one request in progress at a time, puts and deletes are
 // absolute, and the server accepts a repeated commit.
 func (s *session) do(ctx context.Context, ask func(*conn) error) error {
-	start, wait, warned := time.Now(), firstPause, false
+	start, warned := time.Now(), false
 	deadline := start.Add(s.cfg.Wait)
-	for {
+	for try := 0; ; try++ {
 		err := s.attempt(deadline, ask)
 		if err == nil {
 			if warned {
@@ -107,10 +108,9 @@ func (s *session) do(ctx context.Context, ask func(*conn) error) error {
 			s.cfg.Log.Warn("waiting for the state server", zap.Stringer("state", s), zap.String("socket", s.cfg.Socket), zap.Error(err))
 			warned = true
 		}
-		if err := clock.Wait(ctx, min(wait, left)); err != nil {
+		if err := clock.Wait(ctx, min(backoff.Delay(firstPause, maxPause, try), left)); err != nil {
 			return fmt.Errorf("%s: %w", s, err)
 		}
-		wait = min(2*wait, maxPause)
 	}
 }
 

@@ -11,11 +11,13 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"math"
 	"os"
 	"syscall"
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/localstate"
 )
@@ -150,7 +152,6 @@ func (l *Localizer) commit(b *blob, s *staged) error {
 
 // fetch downloads and stages a blob, trying again with growing pauses. The caller holds the blob's lock.
 func (l *Localizer) fetch(ctx context.Context, b *blob) (*staged, error) {
-	wait := l.cfg.RetryWait
 	for try := 1; ; try++ {
 		s, err := l.fetchOnce(ctx, b)
 		if err == nil {
@@ -167,10 +168,9 @@ func (l *Localizer) fetch(ctx context.Context, b *blob) (*staged, error) {
 		if errors.Is(err, syscall.ENOSPC) {
 			l.makeRoom()
 		}
-		if err := clock.Wait(ctx, wait); err != nil {
+		if err := clock.Wait(ctx, backoff.Delay(l.cfg.RetryWait, math.MaxInt64, try-1)); err != nil {
 			return nil, err
 		}
-		wait *= 2
 	}
 }
 

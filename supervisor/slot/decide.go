@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -218,13 +219,7 @@ func (m *Machine) quickDeath() {
 	if m.streak < 2 {
 		return
 	}
-	wait := m.cfg.Backoff
-	for range m.streak - 2 {
-		if wait *= 2; wait >= m.cfg.BackoffMax {
-			break
-		}
-	}
-	wait = min(wait, m.cfg.BackoffMax)
+	wait := backoff.Delay(m.cfg.Backoff, m.cfg.BackoffMax, m.streak-2)
 	m.launchAt += wait
 	m.warn("worker dies again and again at its start, waiting before the next launch",
 		fmt.Sprintf("%d deaths in a row, next launch in %s", m.streak, wait))

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -109,13 +110,7 @@ func (m *Machine) discardTwin() {
 func (m *Machine) twinFailed(why string) {
 	m.do(Discard{Seq: m.twin.seq})
 	m.twin = nil
-	wait := m.cfg.TwinRetry
-	for range m.twinFaults {
-		if wait *= 2; wait >= m.cfg.TwinRetryMax {
-			break
-		}
-	}
-	wait = min(wait, m.cfg.TwinRetryMax)
+	wait := backoff.Delay(m.cfg.TwinRetry, m.cfg.TwinRetryMax, m.twinFaults)
 	m.twinFaults++
 	m.twinAt = m.now + wait
 	m.warn("twin of the worker came to nothing, will prepare another", why+", next in "+wait.String())

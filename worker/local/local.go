@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -137,7 +138,7 @@ func run(ctx context.Context, name string, user *storm.StormTopology, conf confi
 		}
 		began = time.Now()
 		if o.For > 0 {
-			pause(ctx, o.For)
+			_ = clock.Wait(ctx, o.For) // the run ends either way
 			cancel()
 		}
 	})
@@ -150,15 +151,6 @@ func run(ctx context.Context, name string, user *storm.StormTopology, conf confi
 		return sum, fmt.Errorf("run topology %s: %w", name, err)
 	}
 	return sum, nil
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // maxErrors bounds the different errors that are kept.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -173,7 +174,7 @@ func TestTrees(t *testing.T) {
 type slowOpener struct{ takes time.Duration }
 
 func (s slowOpener) Open(*component.Context, *component.SpoutOutput) error {
-	pause(context.Background(), s.takes)
+	_ = clock.Wait(context.Background(), s.takes)
 	return nil
 }
 

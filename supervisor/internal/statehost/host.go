@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -134,7 +135,7 @@ func (h *Host) Run(ctx context.Context, node string) error {
 // serveForever runs the state server until ctx ends. It restarts the server at once for a new key or if its files were removed,
 // and with a growing pause after any other failure.
 func (h *Host) serveForever(ctx context.Context, node string, key []byte, keys <-chan []byte) error {
-	for pause := minRetryPause; ; pause = min(2*pause, maxRetryPause) {
+	for try := 0; ; try++ {
 		began := time.Now()
 		serving, stop := context.WithCancel(ctx)
 		var newer []byte
@@ -158,12 +159,13 @@ func (h *Host) serveForever(ctx context.Context, node string, key []byte, keys <
 		}
 		if errors.Is(err, server.ErrVanished) {
 			h.log.Warn("rebuilding the files of keyed state; if a logout removed them, set RemoveIPC=no in logind.conf", zap.Error(err))
-			pause = minRetryPause
+			try = 0
 			continue
 		}
 		if time.Since(began) > maxRetryPause {
-			pause = minRetryPause
+			try = 0
 		}
+		pause := backoff.Delay(minRetryPause, maxRetryPause, try)
 		h.log.Error("the state server failed; tasks with keyed state wait until it restarts", zap.Error(err), zap.Duration("next_try_in", pause))
 		if err := clock.Wait(ctx, pause); err != nil {
 			return nil //nolint:nilerr // it was told to stop
