@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the loop that accepts, with its list of strangers.
+// This file has the accept loop, and the server that limits unauthenticated connections.
 
 package accept
 
@@ -8,17 +8,58 @@ import (
 	"container/list"
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"sync"
 	"time"
+
+	"github.com/gust-stream/gust/internal/backoff"
+	"github.com/gust-stream/gust/internal/clock"
 )
 
-// pause is the rest after an accept that went wrong, mostly for lack of files.
-const pause = 50 * time.Millisecond
+// Retry says what Loop does after Accept has failed, which mostly means that the process is out of file descriptors.
+type Retry struct {
+	// First is the pause after one failure. It doubles with each further failure in a row, up to Max.
+	First, Max time.Duration
+	// Report is called before each pause, unless it is nil.
+	Report func(err error, pause time.Duration)
+}
 
-// Serve calls serve for each connection, on a goroutine of its own, and closes it afterwards. Until serve calls known, a connection is a stranger's:
-// beyond so many of those, the oldest is closed. When ctx ends, Serve closes the listener and all connections, and returns after the last serve.
-func Serve(ctx context.Context, ln net.Listener, strangers int, serve func(conn net.Conn, known func())) {
+// Loop passes each connection of ln to handle, which owns it and must not block. The caller has to close ln when ctx ends; Loop
+// then returns nil. It returns an error if ln is closed before that.
+func Loop(ctx context.Context, ln net.Listener, retry Retry, handle func(net.Conn)) error {
+	failures := 0
+	for {
+		conn, err := ln.Accept()
+		switch {
+		case ctx.Err() != nil:
+			if err == nil {
+				_ = conn.Close() // the peer sees it as it would see a closed port
+			}
+			return nil
+		case errors.Is(err, net.ErrClosed):
+			return fmt.Errorf("accept on %s: %w", ln.Addr(), err)
+		case err != nil:
+			pause := backoff.Delay(retry.First, retry.Max, failures)
+			failures++
+			if retry.Report != nil {
+				retry.Report(err, pause)
+			}
+			_ = clock.Wait(ctx, pause) // the next round checks the context
+		default:
+			failures = 0
+			handle(conn)
+		}
+	}
+}
+
+// servePause is how long Serve waits after Accept has failed.
+const servePause = 50 * time.Millisecond
+
+// Serve calls serve for each connection, on a goroutine of its own, and closes the connection afterwards. A connection counts as
+// unauthenticated until serve calls known; beyond maxUnknown of those, the oldest is closed. When ctx ends, Serve closes the
+// listener and all connections, and returns after the last serve.
+func Serve(ctx context.Context, ln net.Listener, maxUnknown int, serve func(conn net.Conn, known func())) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
 	shut := sync.OnceFunc(func() { _ = ln.Close() })
@@ -26,18 +67,11 @@ func Serve(ctx context.Context, ln net.Listener, strangers int, serve func(conn 
 	defer context.AfterFunc(ctx, shut)()
 	var mu sync.Mutex // guards unknown
 	unknown := list.New()
-	for {
-		conn, err := ln.Accept()
-		if errors.Is(err, net.ErrClosed) {
-			return
-		}
-		if err != nil {
-			<-time.After(pause)
-			continue
-		}
+	// The only error is a closed listener, which is one of the two ways to stop Serve.
+	_ = Loop(ctx, ln, Retry{First: servePause, Max: servePause}, func(conn net.Conn) {
 		mu.Lock()
 		entry := unknown.PushBack(conn)
-		if unknown.Len() > strangers {
+		if unknown.Len() > maxUnknown {
 			if oldest, ok := unknown.Remove(unknown.Front()).(net.Conn); ok {
 				_ = oldest.Close() // its serve sees it
 			}
@@ -54,5 +88,5 @@ func Serve(ctx context.Context, ln net.Listener, strangers int, serve func(conn 
 			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 			serve(conn, known)
 		})
-	}
+	})
 }

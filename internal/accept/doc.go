@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package accept serves a listener so that idle strangers cannot keep out those who belong there. It reads and writes nothing itself; the
-// listeners of the gateway and of keyed states' keepers use it.
+// Package accept has the accept loop of gust's TCP servers, other than those for HTTP.
+//
+// Loop survives a shortage of file descriptors. Serve builds on it, and keeps idle unauthenticated connections from locking out
+// other clients. Neither reads from or writes to a connection.
 package accept

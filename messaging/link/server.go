@@ -7,8 +7,6 @@ package link
 import (
 	"container/list"
 	"context"
-	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"sync"
@@ -18,6 +16,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/gust-stream/gust/internal/accept"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/tuple"
@@ -164,36 +163,16 @@ func (s *Server) Run(ctx context.Context, ln net.Listener) error {
 		<-ctx.Done()
 		_ = ln.Close()
 	})
-	wait := time.Millisecond
-	for {
-		conn, err := ln.Accept()
-		switch {
-		case ctx.Err() != nil:
-			if err == nil {
-				_ = conn.Close()
-			}
-			return nil
-		case errors.Is(err, net.ErrClosed):
-			return fmt.Errorf("accept workers on %s: %w", ln.Addr(), err)
-		case err != nil:
-			// Files run out and come back; the peers that are there go on.
-			s.log.Warn("cannot accept a connection from a worker", zap.Error(err))
-			timer := time.NewTimer(wait)
-			select {
-			case <-timer.C:
-			case <-ctx.Done():
-			}
-			timer.Stop()
-			wait = min(2*wait, time.Second)
-			continue
-		}
-		wait = time.Millisecond
+	retry := accept.Retry{First: time.Millisecond, Max: time.Second, Report: func(err error, _ time.Duration) {
+		s.log.Warn("cannot accept a connection from a worker", zap.Error(err))
+	}}
+	return accept.Loop(ctx, ln, retry, func(conn net.Conn) {
 		p := s.enter(conn)
 		all.Go(func() {
 			defer s.leave(p)
 			p.run(ctx)
 		})
-	}
+	})
 }
 
 // enter notes a new connection. Where there are too many, it takes the place of the one that was silent for longest.

@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap/zapcore"
 	"golang.org/x/sync/semaphore"
 
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/accept"
 )
 
 const (
@@ -140,27 +140,10 @@ func (s *Server) accept(ctx, base context.Context) error {
 	s.mu.Lock()
 	listener := s.listener
 	s.mu.Unlock()
-	pause := firstAcceptPause
-	for {
-		raw, err := listener.Accept()
-		if ctx.Err() != nil {
-			if err == nil {
-				_ = raw.Close() // the peer sees it as it would see a closed port
-			}
-			return nil
-		}
-		if errors.Is(err, net.ErrClosed) {
-			return fmt.Errorf("accept on %s: %w", listener.Addr(), err)
-		}
-		if err != nil {
-			s.log.Warn("accept put off", zap.Duration("pause", pause), zap.Error(err))
-			_ = clock.Wait(ctx, pause) // the listener is closed when the context ends
-			pause = min(2*pause, lastAcceptPause)
-			continue
-		}
-		pause = firstAcceptPause
-		s.welcome(base, raw)
-	}
+	retry := accept.Retry{First: firstAcceptPause, Max: lastAcceptPause, Report: func(err error, pause time.Duration) {
+		s.log.Warn("accept put off", zap.Duration("pause", pause), zap.Error(err))
+	}}
+	return accept.Loop(ctx, listener, retry, func(raw net.Conn) { s.welcome(base, raw) })
 }
 
 // welcome finds a place for a new peer and starts serving it.

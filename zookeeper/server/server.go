@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap/zapcore"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/accept"
 	"github.com/gust-stream/gust/internal/clock"
 )
 
@@ -186,19 +187,11 @@ func (s *Server) again(ctx context.Context, st *store) (recovered, error) {
 
 // accept takes connections until the listener is closed.
 func (s *Server) accept(ctx context.Context) error {
-	for {
-		nc, err := s.listener.Accept()
-		switch {
-		case err == nil:
-			s.start(nc)
-		case ctx.Err() != nil:
-			return nil //nolint:nilerr // the listener was closed because of ctx
-		default:
-			// Out of file descriptors, most likely: connections that end will free some.
-			s.log.Warn("accept connection", zap.Error(err))
-			_ = clock.Wait(ctx, 100*time.Millisecond) // the listener is closed when the context ends
-		}
-	}
+	const pause = 100 * time.Millisecond
+	retry := accept.Retry{First: pause, Max: pause, Report: func(err error, _ time.Duration) {
+		s.log.Warn("accept connection", zap.Error(err))
+	}}
+	return accept.Loop(ctx, s.listener, retry, s.start)
 }
 
 // start registers a connection and its reader, or closes it if there are too many.
