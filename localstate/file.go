@@ -10,7 +10,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/atomicfile"
 )
 
 // TempPrefix begins the name of every temporary file; what carries it after a crash is rubbish.
@@ -25,38 +25,15 @@ func TempName(dir, hint string) string {
 // The data is on disk when WriteFile returns nil.
 func WriteFile(path string, data []byte, mode os.FileMode) error {
 	tmp := TempName(filepath.Dir(path), filepath.Base(path))
-	if err := writeNew(tmp, data, mode); err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	if err := os.Rename(tmp, path); err != nil {
-		_ = os.Remove(tmp)
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	if err := regular.SyncDir(filepath.Dir(path)); err != nil {
+	err := atomicfile.Replace(path, tmp, mode, func(f *os.File) error {
+		if err := f.Chmod(mode); err != nil {
+			return err
+		}
+		_, err := f.Write(data)
+		return err
+	})
+	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
-}
-
-// writeNew creates path, which must not exist, and syncs it. On an error nothing is left.
-func writeNew(path string, data []byte, mode os.FileMode) (err error) {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if cerr := f.Close(); err == nil {
-			err = cerr
-		}
-		if err != nil {
-			_ = os.Remove(path)
-		}
-	}()
-	if err := f.Chmod(mode); err != nil {
-		return err
-	}
-	if _, err := f.Write(data); err != nil {
-		return err
-	}
-	return f.Sync()
 }

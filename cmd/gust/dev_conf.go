@@ -7,7 +7,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/lock"
 )
 
@@ -125,18 +125,14 @@ func writeConf(dir string, conf config.Conf, sources config.Sources) error {
 		return fmt.Errorf("write the conf: %w", err)
 	}
 	fresh := filepath.Join(dir, "storm.yaml.new")
-	if err := os.Remove(fresh); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("write the conf: %w", err)
-	}
-	file, err := os.OpenFile(fresh, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	err = atomicfile.Stage(fresh, 0o600, func(file *os.File) error {
+		_, err := fmt.Fprintf(file, "# Written by gust dev at each start.\n%s", text)
+		return errors.Join(err, file.Sync())
+	})
 	if err != nil {
 		return fmt.Errorf("write the conf: %w", err)
 	}
-	_, err = fmt.Fprintf(file, "# Written by gust dev at each start.\n%s", text)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return fmt.Errorf("write the conf: %w", err)
-	}
-	if err := os.Rename(fresh, filepath.Join(dir, "storm.yaml")); err != nil {
+	if err := atomicfile.Rename(fresh, filepath.Join(dir, "storm.yaml")); err != nil {
 		return fmt.Errorf("write the conf: %w", err)
 	}
 	return nil

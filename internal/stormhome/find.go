@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/atomicfile"
 )
 
 // Origin says how a home was found, in words that follow "found".
@@ -102,11 +103,8 @@ func SetDefault(dataDir, version string) error {
 	link := InDataDir(dataDir, defaultLink)
 	fresh := fmt.Sprintf("%s.%d", link, os.Getpid())
 	_ = os.Remove(fresh) // left by a killed process of the same number; Symlink reports if it stays
-	if err := os.Symlink(version, fresh); err != nil {
+	if err := atomicfile.Symlink(link, fresh, version); err != nil {
 		return fmt.Errorf("make Storm %s the default: %w", version, err)
-	}
-	if err := os.Rename(fresh, link); err != nil {
-		return errors.Join(fmt.Errorf("make Storm %s the default: %w", version, err), os.Remove(fresh))
 	}
 	return nil
 }

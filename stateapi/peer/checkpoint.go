@@ -22,6 +22,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -120,7 +121,8 @@ func (k *Keeper) saveCheckpoint(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("write the checkpoint of the replica store: %w", err)
 	}
-	if err := writeDurably(filepath.Join(k.dir, checkpointFile), withSum(data)); err != nil {
+	path := filepath.Join(k.dir, checkpointFile)
+	if err := atomicfile.Write(path, path+".new", 0o600, withSum(data)); err != nil {
 		return fmt.Errorf("write the checkpoint of the replica store: %w", err)
 	}
 	k.mu.Lock()
@@ -232,21 +234,4 @@ func (k *Keeper) newBase() (*os.File, error) {
 	name := fmt.Sprintf("%s%016x", basePrefix, k.baseFile)
 	k.mu.Unlock()
 	return os.OpenFile(filepath.Join(k.dir, name), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
-}
-
-// writeDurably replaces a file atomically and durably.
-func writeDurably(path string, data []byte) error {
-	f, err := os.OpenFile(path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err != nil {
-		return err
-	}
-	if err := os.Rename(path+".new", path); err != nil {
-		return err
-	}
-	return regular.SyncDir(filepath.Dir(path))
 }

@@ -16,6 +16,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -49,11 +50,8 @@ func (t *Twin) takeArtifacts() error {
 	from, to := twinArtifacts(layout, t.cmd), layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
 	link := filepath.Join(layout.Worker(t.w.id), "artifacts")
 	fresh := localstate.TempName(layout.Worker(t.w.id), "artifacts")
-	if err := os.Symlink(to, fresh); err != nil {
-		return err
-	}
 	// The link first: what the JVM opens from now on is where it belongs.
-	if err := os.Rename(fresh, link); err != nil {
+	if err := atomicfile.Symlink(link, fresh, to); err != nil {
 		return err
 	}
 	entries, err := os.ReadDir(from)

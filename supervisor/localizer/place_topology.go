@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/localstate"
 )
@@ -175,13 +176,5 @@ func replaceLink(tmp, target, path string) error {
 			return nil
 		}
 	}
-	link := localstate.TempName(tmp, "link")
-	if err := os.Symlink(target, link); err != nil {
-		return err
-	}
-	if err := os.Rename(link, path); err != nil {
-		_ = os.Remove(link)
-		return err
-	}
-	return nil
+	return atomicfile.Symlink(path, localstate.TempName(tmp, "link"), target)
 }

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
@@ -86,22 +87,13 @@ func (s *store) loadSnapshot(zxid int64) (*tree.Tree, error) {
 // the file durable and deletes what it replaces. abort is closed when no more will come.
 func (s *store) saveSnapshot(zxid int64, chunks <-chan []byte, abort <-chan struct{}) (err error) {
 	path := filepath.Join(s.dir, snapName(zxid))
-	f, err := os.OpenFile(path+tmpSuffix, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return fmt.Errorf("create snapshot: %w", err)
-	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(fmt.Errorf("save snapshot %s: %w", path, err), os.Remove(path+tmpSuffix))
+			err = fmt.Errorf("save snapshot %s: %w", path, err)
 		}
 	}()
-	if err := errors.Join(writeChunks(f, zxid, chunks, abort), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	if err := os.Rename(path+tmpSuffix, path); err != nil {
-		return err
-	}
-	if err := regular.SyncDir(s.dir); err != nil {
+	err = atomicfile.Replace(path, path+tmpSuffix, 0o600, func(f *os.File) error { return writeChunks(f, zxid, chunks, abort) })
+	if err != nil {
 		return err
 	}
 	defer keepSpare(path) // when there is room

@@ -18,6 +18,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
@@ -112,7 +113,7 @@ func (s *store) identity() error {
 		}
 		b = append(b, secret...)
 		b = appendUint64(b, xxhash.Sum64(secret))
-		if err := writeWhole(path, b); err != nil {
+		if err := atomicfile.Write(path, path+tmpSuffix, 0o600, b); err != nil {
 			return fmt.Errorf("make store: %w", err)
 		}
 	} else if err != nil {
@@ -135,26 +136,6 @@ func refuse(path string, off int64, err error) error {
 		return fmt.Errorf("open %s: %w", path, newer)
 	}
 	return &CorruptError{File: path, Offset: off, Reason: err.Error()}
-}
-
-// writeWhole makes a file appear with its whole content or not at all.
-func writeWhole(path string, b []byte) error {
-	tmp := path + tmpSuffix
-	if err := os.Remove(tmp); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	f, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(b)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(tmp))
-	}
-	if err := os.Rename(tmp, path); err != nil {
-		return err
-	}
-	return regular.SyncDir(filepath.Dir(path))
 }
 
 // files are the numbers in the names of logs and snapshots, in order.
