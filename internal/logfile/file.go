@@ -5,15 +5,14 @@
 package logfile
 
 import (
-	"compress/gzip"
 	"errors"
-	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+
+	"github.com/gust-stream/gust/internal/atomicfile"
 )
 
 // File is a file that is cut when it is full. It is safe for concurrent use.
@@ -82,13 +81,10 @@ func (l *File) Sync() error {
 // cut moves the file away and begins a new one. Callers hold mu.
 func (l *File) cut() error {
 	l.packing.Wait() // a log that fills faster than it is packed waits here
-	for i := l.keep - 1; i >= 1; i-- {
-		err := os.Rename(l.part(i), l.part(i+1))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
+	if err := Shift(l.path, l.keep); err != nil {
+		return err
 	}
-	raw := strings.TrimSuffix(l.part(1), ".gz")
+	raw := strings.TrimSuffix(Part(l.path, 1), ".gz")
 	if err := os.Rename(l.path, raw); err != nil {
 		return err
 	}
@@ -103,8 +99,6 @@ func (l *File) cut() error {
 	return nil
 }
 
-func (l *File) part(i int) string { return fmt.Sprintf("%s.%d.gz", l.path, i) }
-
 // Close ends the log.
 func (l *File) Close() error {
 	l.mu.Lock()
@@ -114,30 +108,18 @@ func (l *File) Close() error {
 }
 
 // pack compresses a file and removes it.
-func pack(from, to string, mode fs.FileMode) (err error) {
+func pack(from, to string, mode fs.FileMode) error {
 	in, err := os.Open(from)
 	if err != nil {
 		return err
 	}
 	defer in.Close() //nolint:errcheck // only read from
 	tmp := filepath.Join(filepath.Dir(to), "_tmp_"+filepath.Base(to))
-	_ = os.Remove(tmp) // left by a process that ended while it packed; the open tells if it stays
-	out, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
+	if err := Compress(in, tmp, mode); err != nil {
 		return err
 	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(tmp)
-		}
-	}()
-	z, err := gzip.NewWriterLevel(out, gzip.BestSpeed)
-	if err == nil {
-		_, err = io.Copy(z, in)
-		err = errors.Join(err, z.Close())
-	}
-	if err = errors.Join(err, out.Close()); err != nil {
+	if err := atomicfile.Rename(tmp, to); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(tmp, to), os.Remove(from))
+	return os.Remove(from)
 }

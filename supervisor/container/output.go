@@ -5,7 +5,6 @@ package container
 // This file bounds the files that hold what workers print.
 
 import (
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +16,8 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/atomicfile"
+	"github.com/gust-stream/gust/internal/logfile"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/localstate"
 )
@@ -73,44 +74,17 @@ func rotate(path string, limit int64, keep int) error {
 	return errors.Join(err, f.Truncate(0), f.Close())
 }
 
-// maxPasses bounds how often a file that grows during the copy is read on: a worker that prints faster than we compress
-// must not hold us.
-const maxPasses = 8
-
 // maxExcess bounds the bytes that are kept beyond the limit: a file with holes can have any size at once.
 const maxExcess = 1 << 30
 
-func keepPart(f io.Reader, path string, keep int) (err error) {
+// keepPart compresses f into the newest old part of the file at path.
+func keepPart(f io.Reader, path string, keep int) error {
 	tmp := localstate.TempName(filepath.Dir(path), filepath.Base(path))
-	part, err := os.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if err != nil {
+	if err := logfile.Compress(f, tmp, 0o644); err != nil {
 		return err
 	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(tmp)
-		}
-	}()
-	z, err := gzip.NewWriterLevel(part, gzip.BestSpeed)
-	for range maxPasses {
-		var n int64
-		if err == nil {
-			n, err = io.Copy(z, f)
-		}
-		if n == 0 || err != nil {
-			break
-		}
+	if err := logfile.Shift(path, keep); err != nil {
+		return errors.Join(err, os.Remove(tmp))
 	}
-	if err = errors.Join(err, z.Close(), part.Close()); err != nil {
-		return err
-	}
-	for i := keep - 1; i >= 1; i-- {
-		err := os.Rename(partName(path, i), partName(path, i+1))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	return os.Rename(tmp, partName(path, 1))
+	return atomicfile.Rename(tmp, logfile.Part(path, 1))
 }
-
-func partName(path string, i int) string { return fmt.Sprintf("%s.%d.gz", path, i) }
