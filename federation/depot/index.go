@@ -32,6 +32,16 @@ type index struct {
 	Entries []*entry
 }
 
+// entryOf returns a copy of the entry of a replica, or the zero entry if there is none.
+func (d *Depot) entryOf(k replicaKey) entry {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if e := d.entries[k]; e != nil {
+		return *e
+	}
+	return entry{}
+}
+
 func checksum(text []byte) []byte {
 	return fmt.Appendf(nil, "%08x\n", crc32.Checksum(text, crc32.MakeTable(crc32.Castagnoli)))
 }

@@ -38,12 +38,7 @@ func (d *Depot) serveRestore(ctx context.Context, from string, hello Hello, conn
 	if err := d.seal(ctx, k); err != nil {
 		return err
 	}
-	var e entry
-	d.mu.Lock()
-	if found := d.entries[k]; found != nil {
-		e = *found
-	}
-	d.mu.Unlock()
+	e := d.entryOf(k)
 	switch {
 	case !e.complete():
 		return errors.New("the replica was just replaced")

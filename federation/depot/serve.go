@@ -83,12 +83,7 @@ func (d *Depot) serveArrival(ctx context.Context, l frameConn, hello Hello) erro
 	if err := d.seal(ctx, k); err != nil {
 		return err
 	}
-	var e entry
-	d.mu.Lock()
-	if found := d.entries[k]; found != nil {
-		e = *found
-	}
-	d.mu.Unlock()
+	e := d.entryOf(k)
 	switch {
 	case hello.Shards == 0:
 		answer := frameHeader{Kind: kindHello, Hello: Hello{Shards: e.Whole.Shards, Encoder: e.Whole.Encoder}, Taken: e.Taken}
