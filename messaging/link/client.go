@@ -5,6 +5,7 @@ package link
 // This file holds what the executors of a worker see of another one.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -52,12 +53,12 @@ type ClientConfig struct {
 var ErrFull = errors.New("too many tuples wait for another worker")
 
 func (c *ClientConfig) setDefaults() {
-	setDefault(&c.MinWait, 100*time.Millisecond)
-	setDefault(&c.MaxWait, time.Second)
-	setDefault(&c.Greet, 4*time.Second)
-	setDefault(&c.Flush, 2*time.Second)
-	setDefault(&c.Mark, 1<<14)
-	setDefault(&c.Hard, 1<<20)
+	c.MinWait = cmp.Or(c.MinWait, 100*time.Millisecond)
+	c.MaxWait = cmp.Or(c.MaxWait, time.Second)
+	c.Greet = cmp.Or(c.Greet, 4*time.Second)
+	c.Flush = cmp.Or(c.Flush, 2*time.Second)
+	c.Mark = cmp.Or(c.Mark, 1<<14)
+	c.Hard = cmp.Or(c.Hard, 1<<20)
 	if c.Notify == nil {
 		c.Notify = func() {}
 	}
@@ -69,13 +70,6 @@ func (c *ClientConfig) setDefaults() {
 		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return dialer.DialContext(ctx, "tcp", address)
 		}
-	}
-}
-
-func setDefault[T comparable](v *T, to T) {
-	var zero T
-	if *v == zero {
-		*v = to
 	}
 }
 

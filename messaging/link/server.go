@@ -5,6 +5,7 @@ package link
 // This file holds the listener of a worker's port, and what it tells all its peers.
 
 import (
+	"cmp"
 	"container/list"
 	"context"
 	"net"
@@ -54,12 +55,12 @@ type ServerConfig struct {
 }
 
 func (c *ServerConfig) setDefaults() {
-	setDefault(&c.LoadEvery, time.Second)
-	setDefault(&c.MaxTuple, 64<<20)
-	setDefault(&c.MaxHeld, 256<<20)
-	setDefault(&c.MaxPeers, 4096)
-	setDefault(&c.MaxOver, 1<<20)
-	setDefault(&c.Stall, time.Minute)
+	c.LoadEvery = cmp.Or(c.LoadEvery, time.Second)
+	c.MaxTuple = cmp.Or(c.MaxTuple, 64<<20)
+	c.MaxHeld = cmp.Or(c.MaxHeld, 256<<20)
+	c.MaxPeers = cmp.Or(c.MaxPeers, 4096)
+	c.MaxOver = cmp.Or(c.MaxOver, 1<<20)
+	c.Stall = cmp.Or(c.Stall, time.Minute)
 	if c.Refused == nil {
 		c.Refused = func(tuple.Message, error) {}
 	}

@@ -5,6 +5,7 @@ package localizer
 // This file declares what a slot and the supervisor see of the localizer.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -72,22 +73,16 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	setDefault(&c.Threads, 5)
-	setDefault(&c.Tries, 3)
-	setDefault(&c.RetryWait, 100*time.Millisecond)
-	setDefault(&c.CheckEvery, 30*time.Second)
-	setDefault(&c.CleanEvery, 30*time.Second)
-	setDefault(&c.AgreeWithin, 3*time.Minute)
-	setDefault(&c.CacheBytes, 10<<30)
-	setDefault(&c.MaxUnpackedBytes, 8<<30)
-	setDefault(&c.MaxUnpackedEntries, 200_000)
+	c.Threads = cmp.Or(c.Threads, 5)
+	c.Tries = cmp.Or(c.Tries, 3)
+	c.RetryWait = cmp.Or(c.RetryWait, 100*time.Millisecond)
+	c.CheckEvery = cmp.Or(c.CheckEvery, 30*time.Second)
+	c.CleanEvery = cmp.Or(c.CleanEvery, 30*time.Second)
+	c.AgreeWithin = cmp.Or(c.AgreeWithin, 3*time.Minute)
+	c.CacheBytes = cmp.Or(c.CacheBytes, 10<<30)
+	c.MaxUnpackedBytes = cmp.Or(c.MaxUnpackedBytes, 8<<30)
+	c.MaxUnpackedEntries = cmp.Or(c.MaxUnpackedEntries, 200_000)
 	return c
-}
-
-func setDefault[T int | int64 | time.Duration](v *T, def T) {
-	if *v == 0 {
-		*v = def
-	}
 }
 
 // Request names what a slot needs.

@@ -5,6 +5,7 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -56,21 +57,15 @@ const (
 
 // withDefaults fills in what is zero.
 func (c Config) withDefaults() Config {
-	set(&c.TickTime, defaultTick)
-	set(&c.MinSessionTimeout, 2*c.TickTime)
-	set(&c.MaxSessionTimeout, 20*c.TickTime)
-	set(&c.MaxFrame, defaultMaxFrame)
-	set(&c.MaxConns, defaultMaxConns)
-	set(&c.HandshakeTimeout, 10*time.Second)
-	set(&c.SnapshotBytes, defaultSnapshot)
-	set(&c.ContainerCheck, time.Minute)
+	c.TickTime = cmp.Or(c.TickTime, defaultTick)
+	c.MinSessionTimeout = cmp.Or(c.MinSessionTimeout, 2*c.TickTime)
+	c.MaxSessionTimeout = cmp.Or(c.MaxSessionTimeout, 20*c.TickTime)
+	c.MaxFrame = cmp.Or(c.MaxFrame, defaultMaxFrame)
+	c.MaxConns = cmp.Or(c.MaxConns, defaultMaxConns)
+	c.HandshakeTimeout = cmp.Or(c.HandshakeTimeout, 10*time.Second)
+	c.SnapshotBytes = cmp.Or(c.SnapshotBytes, defaultSnapshot)
+	c.ContainerCheck = cmp.Or(c.ContainerCheck, time.Minute)
 	return c
-}
-
-func set[T time.Duration | int | int64](v *T, def T) {
-	if *v == 0 {
-		*v = def
-	}
 }
 
 // Validate names all faults at once.
