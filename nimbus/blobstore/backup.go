@@ -42,7 +42,7 @@ type identity struct {
 	Born  int64 // nanoseconds since 1970, or 0
 }
 
-// digest stands for a content.
+// digest is the size and checksum of a file's content.
 type digest struct {
 	Size int64
 	Sum  uint32 // CRC-32C
@@ -74,7 +74,7 @@ func digestOf(content io.Reader) (digest, error) {
 	return digest{Size: size, Sum: hash.Sum32()}, err
 }
 
-// fits says whether a content can be read and is the one that d stands for.
+// fits reports whether content can be read and matches d.
 func (d digest) fits(content io.Reader) bool {
 	got, err := digestOf(content)
 	return err == nil && got == d
@@ -136,8 +136,8 @@ func overwrite(path string, content io.Reader) error {
 	return errors.Join(err, file.Close())
 }
 
-// MakeSpares gives a backup copy to each blob that may lack one: the small ones of submits, for which the journal stands in until then, those of
-// before this process, and those for which there was no room. It costs nothing when there are none, and returns the last error.
+// MakeSpares creates a backup copy of each blob that may lack one: small submitted blobs, which the journal protects until then, blobs from
+// an earlier run, and blobs for which the disk had no room. It returns the last error.
 func (s *Store) MakeSpares(ctx context.Context) (err error) {
 	for _, key := range s.Keys() {
 		if ctx.Err() != nil {
@@ -150,7 +150,7 @@ func (s *Store) MakeSpares(ctx context.Context) (err error) {
 	return err
 }
 
-// backUpUploads is for what the journal does not have. It takes a while, so the caller holds no lock.
+// backUpUploads backs up blobs that bypassed the journal. It is slow, so the caller must not hold a lock.
 func (s *Store) backUpUploads(uploads ...*Upload) {
 	for _, u := range uploads {
 		_ = s.backUpBlob(u.key) // MakeSpares tries again, and reports the error
@@ -165,7 +165,7 @@ func (s *Store) backUpBlob(key string) (err error) {
 		return err
 	}
 	defer func() {
-		if err != nil && !errors.Is(err, ErrDamaged) { // what is damaged gets no better by being read again
+		if err != nil && !errors.Is(err, ErrDamaged) { // retrying does not help a damaged blob
 			e.backedUp.Store(false)
 		}
 	}()

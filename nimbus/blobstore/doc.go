@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package blobstore keeps Nimbus's blobs (topology JARs, code, confs, users' files) in a local directory, in the layout of
-// Storm's LocalFsBlobStore, so that either can open what the other wrote.
+// Package blobstore keeps Nimbus's blobs (topology JARs, code, confs and users' files) in a local directory. It uses the layout of
+// Storm's LocalFsBlobStore, so that each can open what the other wrote.
 //
-// A blob is data and meta, each a file of its own: blobs/<bucket>/data_<key>/data and blobs/<bucket>/meta_<key>/data,
-// where bucket is |Java's String.hashCode of the prefixed name| mod 1024. The version of a blob is the CRC-32C of its
-// content and is computed once for each content, not for each call. A blob appears whole or not at all: content goes to
-// a temporary file, is synced, renamed, and its directories are synced before a write returns. The small blobs of a submit go
-// through a journal instead, with one wait for the disk (journal.go). Damage is distinguished from an update by a checksum (seal.go),
-// and repaired from a backup copy (backup.go).
+// A blob has two files, blobs/<bucket>/data_<key>/data and blobs/<bucket>/meta_<key>/data. The bucket is the absolute value of Java's
+// String.hashCode of the prefixed key, modulo 1024. The version of a blob is the CRC-32C of its content, and is cached.
 //
-// The package knows no access rights and no cluster state: those are package nimbus's, its only user.
+// Writes are atomic: the content goes to a temporary file, which is synced and renamed, and then its directories are synced. The
+// small blobs of a submit go through a journal instead, which needs only one sync (journal.go). A checksum distinguishes damage from
+// an update (seal.go), and a damaged file is repaired from a backup copy (backup.go). Access rights and the cluster state are left to
+// the caller.
 package blobstore

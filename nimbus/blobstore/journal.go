@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the journal, by which the small blobs of one Put become durable with one wait for the disk.
-//
-// A Put appends one record with all its blobs and syncs it; the blobs' own files are then written without a sync. Load
-// writes the files of every record again, so that a crash of the machine loses nothing. When the journal has grown, the
-// file system is synced once and the journal is reset. A key that is deleted or changed while its record is still
-// there gets a record of its deletion, or the journal is reset before the change.
+// This file implements the journal, which makes the small blobs of a Put durable with a single sync. Put appends one record with all
+// its blobs, syncs it, and writes the blobs' own files without syncing them. Load replays all records, so a crash of the machine
+// loses nothing. When the journal has grown, the file system is synced and the journal is reset. A replay must not undo a later
+// change, so deleting a journaled key appends a record, and changing one first resets the journal.
 
 package blobstore
 
@@ -30,20 +28,20 @@ const (
 	journalName   = "gust blobs "
 	journalHead   = journalName + "1\n"
 	recordHead    = 8        // length and CRC-32C of what follows
-	maxRecord     = 4 << 20  // a Put of more bytes goes without the journal
+	maxRecord     = 4 << 20  // a larger Put bypasses the journal
 	longJournal   = 4 << 20  // at this size Trim resets the journal
-	maxJournal    = 32 << 20 // and at this a Put does, which waits for it
+	maxJournal    = 32 << 20 // at this size Put resets it, and waits for the sync
 	recordPut     = 'p'
 	recordDelete  = 'd'
-	journalSuffix = ".journal" // beside the directory: inside, every name is a bucket
+	journalSuffix = ".journal" // beside the store's directory, which holds only buckets
 
-	// journalAdvice is what can be done without the journal. The files of its blobs were written too, only not synced.
+	// journalAdvice tells the operator how to start without the journal. That works because the blobs' files were written too.
 	journalAdvice = "move it away and start again: nothing is lost unless the machine itself crashed since the last submits, " +
 		"whose topologies must be submitted again then"
 )
 
 type journal struct {
-	mu   sync.Mutex // held from a record's append until the files say the same; taken before Store.mu
+	mu   sync.Mutex // held from an append until the blobs' files match it; taken before Store.mu
 	file *os.File   // nil before Load
 	size int64
 	keys map[string]bool // keys with a record
@@ -87,7 +85,7 @@ func decodeRecord(payload []byte) (op byte, blobs []stored, err error) {
 	return payload[0], blobs, err
 }
 
-// append makes a record durable. The caller holds mu and, when it cannot follow the record with its files, calls cut.
+// append makes a record durable. The caller holds mu, and calls cut if it then fails to write the blobs' files.
 func (j *journal) append(record []byte) error {
 	if _, err := j.file.WriteAt(record, j.size); err != nil {
 		return errors.Join(err, j.cut(j.size))
@@ -99,7 +97,7 @@ func (j *journal) append(record []byte) error {
 	return nil
 }
 
-// cut takes back what lies behind size.
+// cut durably truncates the journal to size.
 func (j *journal) cut(size int64) error {
 	if err := j.file.Truncate(size); err != nil {
 		return err
@@ -120,7 +118,7 @@ func (j *journal) renew() error {
 	return nil
 }
 
-// Trim resets a journal that has grown, so that no Put has to wait for all that anybody wrote to the file system.
+// Trim resets the journal if it has grown, so that no Put has to wait for a sync of the whole file system.
 func (s *Store) Trim() error {
 	j := &s.journal
 	j.mu.Lock()
@@ -129,7 +127,7 @@ func (s *Store) Trim() error {
 	if size < longJournal {
 		return nil
 	}
-	if err := platform.SyncFileSystem(file); err != nil { // leaves little for the one under the lock
+	if err := platform.SyncFileSystem(file); err != nil { // shortens the second sync, which holds the lock
 		return fmt.Errorf("sync the file system of %s: %w", file.Name(), err)
 	}
 	j.mu.Lock()
@@ -137,7 +135,7 @@ func (s *Store) Trim() error {
 	return j.renew()
 }
 
-// forget sees to it that no record of a key is left that a replay would take for the truth. The caller holds mu.
+// forget resets the journal if it has a record of key, so that a replay cannot undo the next change. The caller holds mu.
 func (j *journal) forget(key string) error {
 	if !j.keys[key] {
 		return nil
@@ -183,8 +181,8 @@ func (s *Store) openJournal() error {
 	return j.renew()
 }
 
-// replay does again what the records say. A last record that is not whole was never acknowledged. A damaged one before it is
-// passed over: its blobs have their files too, unless the machine crashed as well.
+// replay applies the journal's records. It ignores an incomplete last record, which was never acknowledged. It also skips a damaged
+// earlier record, whose blobs still have their files unless the machine crashed as well.
 func (s *Store) replay(text []byte) error {
 	for at := len(journalHead); at+recordHead < len(text); {
 		size := int(binary.BigEndian.Uint32(text[at:]))
@@ -235,7 +233,7 @@ func (s *Store) redo(op byte, b stored) error {
 	return errors.Join(u.seal(), u.show())
 }
 
-// putJournaled takes uploads through the journal. Their content is in blobs; it goes to their files while the disk takes the record.
+// putJournaled stores blobs through the journal. It writes their temporary files while the record is being synced.
 func (s *Store) putJournaled(uploads []*Upload, blobs []stored) error {
 	j := &s.journal
 	j.mu.Lock()
@@ -250,7 +248,7 @@ func (s *Store) putJournaled(uploads []*Upload, blobs []stored) error {
 	if sealed != nil {
 		return errors.Join(sealed, j.cut(before))
 	}
-	for _, u := range uploads { // only now: what has its name must be in the journal
+	for _, u := range uploads { // a blob may become visible only after it is in the journal
 		if err := u.show(); err != nil {
 			return errors.Join(err, j.cut(before))
 		}

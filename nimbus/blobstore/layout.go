@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file says where a key's files lie and which keys are allowed.
+// This file defines which keys are valid and where their files are stored.
 
 package blobstore
 
@@ -18,15 +18,15 @@ const (
 	buckets    = 1024
 	dataPrefix = "data_"
 	metaPrefix = "meta_"
-	fileName   = "data" // of data and of meta alike
+	fileName   = "data" // for both data and metadata
 	tempSuffix = ".tmp"
 )
 
-// maxKey is the longest key in bytes: with its prefix it is the name of a directory, which has at most 255.
+// maxKey is the maximum length of a key in bytes. The prefixed key is a directory name, which is limited to 255 bytes.
 const maxKey = 255 - len(dataPrefix)
 
-// CheckKey refuses keys that cannot be: they are file names here and names of znodes, and Storm allows only letters, digits, space,
-// tab, '.', '_' and '-'. Of these the tab and letters beyond the first 65,536 characters are no part of a znode's name.
+// CheckKey returns ErrBadKey unless key is valid as a file name, as a znode name and in Storm. Storm allows letters, digits, space,
+// tab, '.', '_' and '-', but a znode name cannot contain a tab or a character above U+FFFF.
 func CheckKey(key string) error {
 	if key == "" || key == "." || key == ".." || !utf8.ValidString(key) {
 		return fmt.Errorf("%w: %q", ErrBadKey, key)
@@ -43,7 +43,7 @@ func CheckKey(key string) error {
 	return nil
 }
 
-// bucket is the number of the directory in which a prefixed key lies.
+// bucket returns the number of the top-level directory of a prefixed key.
 func bucket(prefixed string) int {
 	absolute := int64(int32(java.Hash(prefixed)))
 	if absolute < 0 {
@@ -52,7 +52,7 @@ func bucket(prefixed string) int {
 	return int(absolute % buckets)
 }
 
-// directory is the directory that holds a prefixed key's file.
+// folder returns the directory that holds the file of a prefixed key.
 func (s *Store) folder(prefix, key string) string {
 	return filepath.Join(s.dir, strconv.Itoa(bucket(prefix+key)), prefix+key)
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the seal: the checksum with which a content was stored, so that damage on the disk is distinguished from an update.
-//
-// The seal stands in the meta file, as two more fields at the end of its struct, which Storm's readers skip. It names the
-// inode that it speaks of: a content that somebody else put there since (a stock Nimbus on the same directory, a restored
-// backup) is another file, has no seal, and is taken as it is.
+// This file implements the seal: the checksum with which a blob was stored, which distinguishes disk damage from an update. It is
+// appended to the metadata as two Thrift fields that Storm skips. The seal names the inode of the data file, so it does not apply to
+// a file that Storm's Nimbus or a restore has put there since. Such a file is accepted unchecked.
 
 package blobstore
 
@@ -19,10 +17,10 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 )
 
-// ErrDamaged means that a content is not what was stored; the error it is wrapped in names the file and both checksums.
+// ErrDamaged means that a blob differs from what was stored. The wrapping error names the file and both checksums.
 var ErrDamaged = errors.New("blob is damaged")
 
-// The fields of the seal in the meta's struct, far above those that Storm uses.
+// The seal's Thrift field ids are far above those that Storm uses.
 const (
 	sumField   = 0x7001
 	inodeField = 0x7002
@@ -48,7 +46,7 @@ func (s seal) with(meta []byte) []byte {
 	return append(sealed, thrift.STOP)
 }
 
-// sealOf reads the seal off encoded meta.
+// sealOf extracts the seal from encoded metadata.
 func sealOf(meta []byte) (seal, bool) {
 	at := len(meta) - sealSize - 1
 	if at < 0 || meta[at] != thrift.I64 || binary.BigEndian.Uint16(meta[at+1:]) != sumField ||
@@ -67,7 +65,7 @@ func unsealed(meta []byte) []byte {
 	return append(append(make([]byte, 0, len(bare)+1), bare...), thrift.STOP)
 }
 
-// sealFor makes the seal of a file that holds a whole content.
+// sealFor returns the seal of a completely written file.
 func sealFor(file *os.File, sum uint32) (seal, error) {
 	id, err := identify(file)
 	return seal{sum: int64(sum), inode: id.Inode}, err

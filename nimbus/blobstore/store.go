@@ -25,7 +25,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Errors that a caller decides on; they are wrapped with the key.
+// These errors are returned wrapped, together with the key.
 var (
 	ErrNotFound = errors.New("no blob of this key")
 	ErrExists   = errors.New("a blob of this key exists")
@@ -38,7 +38,7 @@ type Store struct {
 	log *zap.Logger
 
 	mu    sync.RWMutex
-	index map[string]*entry // guarded by mu; also keys that are being made
+	index map[string]*entry // guarded by mu; includes the reserved keys of unfinished uploads
 
 	journal   journal
 	backingUp sync.Mutex // held while backup copies are made, so that an older one never replaces a newer; taken before mu
@@ -48,16 +48,16 @@ type Store struct {
 type entry struct {
 	ready bool // false while the first content is being written; guarded by Store.mu
 
-	content  atomic.Pointer[digest] // nil until a content of before this process was read
+	content  atomic.Pointer[digest] // nil until a blob from an earlier run has been read
 	backedUp atomic.Bool            // its backup copies are made, or being made
 }
 
-// New names the directory of a store; nothing is opened. dir is Storm's <blobstore.dir or storm.local.dir>/blobs.
+// New returns a store for dir, which is Storm's <blobstore.dir or storm.local.dir>/blobs. It does not access the disk.
 func New(dir string, log *zap.Logger) *Store {
 	return &Store{dir: dir, log: log, index: map[string]*entry{}}
 }
 
-// Load makes the directory when it is missing, removes what an interrupted write left, and reads which blobs there are.
+// Load creates the directory if necessary, cleans up after interrupted writes, builds the index and replays the journal.
 func (s *Store) Load() error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return fmt.Errorf("open blob store: %w", err)
@@ -74,7 +74,7 @@ func (s *Store) Load() error {
 	return nil
 }
 
-// look fills the index with what lies in the directory.
+// look rebuilds the index from the directory and removes temporary files.
 func (s *Store) look() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,7 +123,8 @@ type Blob struct {
 	Version int64
 }
 
-// Open opens a blob for reading, which the caller closes. It reads it through first: what is damaged is repaired, or else is ErrDamaged.
+// Open verifies a blob, repairs it if necessary, and opens it for reading. If it cannot be repaired, the error is ErrDamaged. The caller
+// closes the blob.
 func (s *Store) Open(key string) (*Blob, error) {
 	if blob := s.openKnown(key); blob != nil {
 		return blob, nil
@@ -143,14 +144,14 @@ func (s *Store) Open(key string) (*Blob, error) {
 		err = s.checkSeal(key, file, int64(content.Sum))
 	}
 	if err != nil {
-		_ = file.Close() // the fault found is the one to report
+		_ = file.Close() // the earlier error matters more
 		return nil, fmt.Errorf("open blob %q: %w", key, err)
 	}
 	e.content.Store(&content)
 	return &Blob{File: file, Size: content.Size, Version: int64(content.Sum)}, nil
 }
 
-// openKnown opens a blob if it is what this process knows it to be, which it finds out without holding up writers. Else it is nil.
+// openKnown opens a blob that matches its cached digest, without blocking writers while it reads. Otherwise it returns nil.
 func (s *Store) openKnown(key string) *Blob {
 	s.mu.RLock()
 	e, err := s.find(key)
@@ -186,7 +187,7 @@ func (s *Store) Read(key string, limit int64) ([]byte, error) {
 	return content, nil
 }
 
-// Version returns the version of a blob's content, which is read for that once at most.
+// Version returns the version of a blob. It reads the blob only if the version is not cached.
 func (s *Store) Version(key string) (int64, error) {
 	_, version, err := s.Stat(key)
 	return version, err
@@ -230,7 +231,7 @@ func (s *Store) Meta(ctx context.Context, key string) (*storm.SettableBlobMeta, 
 	return meta, nil
 }
 
-// Delete removes a blob. Readers that have it open go on.
+// Delete removes a blob. Readers that have it open are not affected.
 func (s *Store) Delete(key string) error {
 	s.journal.mu.Lock()
 	defer s.journal.mu.Unlock()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the writes: whole blobs that appear together, and uploads that arrive piece by piece.
+// This file implements writes: Put stores several blobs together, and an Upload streams one.
 
 package blobstore
 
@@ -24,7 +24,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Content is one blob to be stored: its bytes, or the name of a file whose content it takes.
+// Content is a blob to store. Its content is read from File if that is set, and is Data otherwise.
 type Content struct {
 	Key  string
 	Meta *storm.SettableBlobMeta
@@ -32,8 +32,7 @@ type Content struct {
 	File string
 }
 
-// Put stores new blobs. When it returns without an error all are durable; else none is there. A key that exists is
-// ErrExists.
+// Put durably stores new blobs, either all or none of them. It returns ErrExists if a key is in use.
 func (s *Store) Put(ctx context.Context, contents ...Content) error {
 	uploads := make([]*Upload, len(contents))
 	defer func() {
@@ -59,8 +58,8 @@ func (s *Store) Put(ctx context.Context, contents ...Content) error {
 	return err
 }
 
-// putAll writes all contents: small ones by the journal, others through the steps of Commit together, so that what one
-// step makes the disk do serves all.
+// putAll writes small contents through the journal. Larger ones take each step of Commit together, so that they share
+// syncs.
 func (s *Store) putAll(uploads []*Upload, contents []Content) error {
 	blobs, small, err := gather(contents)
 	if err != nil {
@@ -103,7 +102,7 @@ func (s *Store) putAll(uploads []*Upload, contents []Content) error {
 	return nil
 }
 
-// gather reads the contents into memory when they are small together.
+// gather reads the contents into memory if together they fit into one journal record.
 func gather(contents []Content) (blobs []stored, small bool, err error) {
 	var total int64
 	for _, content := range contents {
@@ -143,9 +142,9 @@ type Upload struct {
 	hash  hash.Hash32
 	size  int64
 
-	lazy     bool   // the journal has it, so that nothing waits for the disk
-	shown    bool   // the content has its name
-	metaTemp string // the meta's file on its way, "" when there is none
+	lazy     bool   // the blob is journaled, so its files need no sync
+	shown    bool   // the data file has its final name
+	metaTemp string // path of the temporary metadata file, or ""
 }
 
 // Create starts a new blob and reserves its key.
@@ -174,7 +173,7 @@ func (s *Store) Create(ctx context.Context, key string, meta *storm.SettableBlob
 	return upload, nil
 }
 
-// Update starts a new content of an existing blob.
+// Update starts an upload that replaces the content of an existing blob.
 func (s *Store) Update(key string) (*Upload, error) {
 	s.mu.RLock()
 	_, err := s.find(key)
@@ -211,7 +210,7 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 		encoded = mark.with(encoded)
 	}
 	folder := s.folder(metaPrefix, key)
-	if err := os.RemoveAll(filepath.Join(s.dir+backupSuffix, metaPrefix+key)); err != nil { // an inode can come again within one tick of the clock
+	if err := os.RemoveAll(filepath.Join(s.dir+backupSuffix, metaPrefix+key)); err != nil { // an inode can be reused within one clock tick
 		return fmt.Errorf("set meta of blob %q: %w", key, err)
 	}
 	temp, err := s.tempMeta(key, encoded, true)
@@ -244,7 +243,7 @@ func (s *Store) release(key string) {
 	delete(s.index, key)
 }
 
-// Write takes the next piece of the content.
+// Write appends to the content.
 func (u *Upload) Write(piece []byte) (int, error) {
 	if u.file == nil {
 		return 0, fmt.Errorf("write blob %q: the upload has ended", u.key)
@@ -272,7 +271,7 @@ func (u *Upload) fill(content Content) error {
 	return err
 }
 
-// Commit makes the content the blob's, durably. An error leaves the old content in place, or none.
+// Commit durably publishes the uploaded content. After an error the blob has its old content, or none.
 func (u *Upload) Commit() error {
 	if u.file == nil {
 		return fmt.Errorf("write blob %q: the upload has ended", u.key)
@@ -293,7 +292,8 @@ func (u *Upload) Commit() error {
 	return u.settle()
 }
 
-// seal makes the content durable under its temporary name, and for a new blob the meta too.
+// seal syncs the temporary data file, unless the blob is journaled. For a new blob it also writes the temporary
+// metadata file.
 func (u *Upload) seal() error {
 	if u.lazy {
 		if err := u.sealMeta(u.meta); err != nil {
@@ -322,7 +322,7 @@ func (u *Upload) sealMeta(meta []byte) error {
 	return err
 }
 
-// show gives the content its name. A reader may see it before the name is durable; the writer returns only after.
+// show renames the temporary files into place. Readers may see the blob before settle has made the renames durable.
 func (u *Upload) show() error {
 	s := u.store
 	s.mu.Lock()
@@ -336,7 +336,7 @@ func (u *Upload) show() error {
 			return fmt.Errorf("write blob %q: %w", u.key, err)
 		}
 	}
-	if u.metaTemp != "" { // meta first: a blob without meta cannot be read, meta without a blob is not seen
+	if u.metaTemp != "" { // metadata first: it is invisible without data, but data is unreadable without it
 		if err := os.Rename(u.metaTemp, filepath.Join(s.folder(metaPrefix, u.key), fileName)); err != nil {
 			return fmt.Errorf("write blob %q: %w", u.key, err)
 		}
@@ -352,7 +352,7 @@ func (u *Upload) show() error {
 	return nil
 }
 
-// settle makes the names durable.
+// settle makes the renames durable.
 func (u *Upload) settle() error {
 	if err := u.store.syncPath(u.store.folder(metaPrefix, u.key)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
@@ -363,7 +363,7 @@ func (u *Upload) settle() error {
 	return nil
 }
 
-// Abort gives an upload up; after Commit, and on a nil upload, it does nothing.
+// Abort cancels an upload. It does nothing after Commit or on a nil upload.
 func (u *Upload) Abort() {
 	if u == nil || u.file == nil {
 		return
@@ -383,7 +383,7 @@ func (u *Upload) Abort() {
 	}
 }
 
-// tempMeta writes meta under a temporary name, durably where asked, and returns the name.
+// tempMeta writes metadata to a temporary file, syncs it if durable is set, and returns its path.
 func (s *Store) tempMeta(key string, encoded []byte, durable bool) (string, error) {
 	file, err := temporary(s.folder(metaPrefix, key))
 	if err != nil {
@@ -400,9 +400,9 @@ func (s *Store) tempMeta(key string, encoded []byte, durable bool) (string, erro
 	return file.Name(), nil
 }
 
-// syncPath makes the names on the way from the store's directory down to this one durable.
+// syncPath syncs a directory and its parents, up to the store's directory.
 func (s *Store) syncPath(folder string) error {
-	for dir := folder; ; dir = filepath.Dir(dir) { // the directories above may be new too; an old one costs nothing to sync
+	for dir := folder; ; dir = filepath.Dir(dir) { // the parents may be new too; syncing an unchanged one is cheap
 		if err := regular.SyncDir(dir); err != nil {
 			return err
 		}
@@ -412,7 +412,7 @@ func (s *Store) syncPath(folder string) error {
 	}
 }
 
-// temporary makes a new file for content on its way into a directory. Its name ends as Storm's do.
+// temporary creates a temporary file in a directory, with the suffix that Storm uses.
 func temporary(folder string) (*os.File, error) {
 	err := os.Mkdir(folder, 0o700) // most often only the last directory is missing
 	if errors.Is(err, fs.ErrNotExist) {

@@ -47,7 +47,7 @@ func (e Event) String() string {
 	}
 }
 
-// Request is an event with what came with it.
+// Request is an event with its parameters.
 type Request struct {
 	Event Event
 	// WaitSecs is the delay that a Kill asks for, in seconds; nil for MessageTimeoutSecs.
@@ -67,14 +67,13 @@ const (
 	WriteBase Do = iota + 1
 	// Schedule raises Action.Event for this topology after Action.After seconds (0 or less: at once).
 	Schedule
-	// ApplyOverrides rewrites the code and conf blobs with the resource and conf
-	// overrides of Action.Options. Comes only when there are any.
+	// ApplyOverrides rewrites the code and conf blobs with the resource and conf overrides of Action.Options.
+	// It is omitted if there are none.
 	ApplyOverrides
 	// Replace computes the topology's executors again and schedules it with its own slots free.
 	Replace
-	// RemoveTopology deletes the topology's assignment, credentials, log config,
-	// profiler requests and StormBase from the cluster state, tells its
-	// supervisors, and forgets what is known of it.
+	// RemoveTopology deletes the topology's assignment, credentials, log config, profiler requests and
+	// StormBase from the cluster state, notifies its supervisors, and drops it from memory.
 	RemoveTopology
 )
 
@@ -119,10 +118,9 @@ func (e *NoTransitionError) Error() string {
 	return fmt.Sprintf("No transition for event: %v, status: %v storm-id: %s", e.Event, e.Status, e.ID)
 }
 
-// Next says what r does to the topology id, whose StormBase is base. An empty
-// list means that nothing has to be done. base is not changed, and the bases in
-// the actions share nothing with it that a later step changes. The only error
-// is a *NoTransitionError.
+// Next returns the actions that r causes for the topology id, whose StormBase is base. The list may be empty.
+// Next does not modify base, and the bases in the actions share nothing with it that a later step modifies.
+// The only error is a *NoTransitionError.
 func Next(id string, base *storm.StormBase, r Request) ([]Action, error) {
 	running := base.Status == storm.TopologyStatus_ACTIVE || base.Status == storm.TopologyStatus_INACTIVE
 	rebalancing := base.Status == storm.TopologyStatus_REBALANCING
@@ -148,8 +146,8 @@ func Next(id string, base *storm.StormBase, r Request) ([]Action, error) {
 	return nil, &NoTransitionError{Event: r.Event, Status: base.Status, ID: id}
 }
 
-// turn makes a topology active or inactive. Its former status is forgotten, as
-// with every step but a rebalance.
+// turn activates or deactivates a topology. Like every transition except a rebalance, it clears the previous
+// status.
 func turn(base *storm.StormBase, to storm.TopologyStatus) []Action {
 	if base.Status == to {
 		return nil
@@ -159,8 +157,8 @@ func turn(base *storm.StormBase, to storm.TopologyStatus) []Action {
 	return []Action{{Do: WriteBase, Base: &next}}
 }
 
-// kill may come again while the topology waits for its removal: then it is
-// removed when the shorter of the two waits is over.
+// kill marks a topology as killed. If it is killed again while it waits, it is removed when the first wait
+// ends.
 func kill(base *storm.StormBase, r Request) []Action {
 	wait := r.MessageTimeoutSecs
 	if r.WaitSecs != nil {
@@ -223,7 +221,7 @@ func doRebalance(base *storm.StormBase) []Action {
 	return append(actions, Action{Do: Replace}, Action{Do: WriteBase, Base: &done})
 }
 
-// killWait is how long a killed topology waits, for a Nimbus that takes over.
+// killWait returns the delay before a killed topology is removed, for a new leader.
 func killWait(base *storm.StormBase, r Request) int32 {
 	if o := base.TopologyActionOptions; o != nil && o.KillOptions != nil && o.KillOptions.WaitSecs != nil {
 		return *o.KillOptions.WaitSecs

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package nimbustest runs a whole Nimbus in a test's process: an embedded cluster state, the Nimbus, and supervisors that take
-// assignments and beat for their workers without running any. Everything listens on loopback, on ports that the system chooses.
+// Package nimbustest runs a complete Nimbus in a test's process, with an embedded cluster state and mock supervisors that accept
+// assignments and send heartbeats without running workers. Everything listens on free loopback ports.
 //
-// It holds no assertions about Nimbus; tests of nimbus, of the command line and of supervisors use it. It stands for the server half
-// of Storm's LocalCluster.
+// The tests of Nimbus, the command line and the supervisor use it. It corresponds to the server half of Storm's LocalCluster.
 package nimbustest

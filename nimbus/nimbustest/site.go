@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The site: cluster state and Nimbus, started, stopped and started again.
+// This file starts, stops and restarts the cluster state and Nimbus.
 
 package nimbustest
 
@@ -42,8 +42,7 @@ type Site struct {
 	Conf config.Conf
 	// State is a session of the test's own.
 	State *cluster.State
-	// Log is where everything logs to.
-	Log *zap.Logger
+	Log   *zap.Logger
 
 	zookeeper string
 	stopZK    func()
@@ -56,7 +55,7 @@ type Site struct {
 
 // Options change what Start makes.
 type Options struct {
-	// Conf is laid over the conf.
+	// Conf overrides the default conf.
 	Conf config.Conf
 	// Tune changes the settings of Nimbus before it starts.
 	Tune func(*nimbus.Config)
@@ -105,7 +104,7 @@ func Start(tb testing.TB, o Options) *Site {
 	return s
 }
 
-// StartZooKeeper starts the cluster state, on the address and the files of the one before.
+// StartZooKeeper starts the cluster state. After a stop it reuses the same address and files.
 func (s *Site) StartZooKeeper(tb testing.TB) {
 	tb.Helper()
 	if s.zookeeper == "" {
@@ -152,7 +151,7 @@ func (s *Site) connect(tb testing.TB, tune func(*cluster.Config)) *cluster.State
 	return state
 }
 
-// StartNimbus starts a Nimbus on the site's folder, on the port of the one before, and waits until it leads.
+// StartNimbus starts a Nimbus and waits until it leads. After a stop it reuses the same directory and port.
 func (s *Site) StartNimbus(tb testing.TB, tune func(*nimbus.Config)) {
 	tb.Helper()
 	cfg, err := nimbus.ConfigFrom(s.Conf, "", config.TableVersion, Host)
@@ -184,7 +183,6 @@ func (s *Site) StartNimbus(tb testing.TB, tune func(*nimbus.Config)) {
 	Until(tb, "nimbus leads", s.nimbus.Ready)
 }
 
-// portOf is the port of a TCP address.
 func portOf(tb testing.TB, addr net.Addr) int64 {
 	tb.Helper()
 	tcp, ok := addr.(*net.TCPAddr)
@@ -197,7 +195,7 @@ func portOf(tb testing.TB, addr net.Addr) int64 {
 // StopNimbus stops the Nimbus in an orderly way.
 func (s *Site) StopNimbus() { s.end() }
 
-// CrashNimbus stops the Nimbus but leaves its session open, with all that hangs on it, as after a kill -9.
+// CrashNimbus stops Nimbus but leaves its session and ephemeral znodes in place, as kill -9 does.
 func (s *Site) CrashNimbus() { s.crash() }
 
 // Ready reports whether Nimbus leads and answers.
@@ -223,7 +221,7 @@ func (s *Site) Client(tb testing.TB) *storm.NimbusClient {
 	return storm.NewNimbusClient(client)
 }
 
-// Background runs something until the test ends or the returned function is called, which wait for its end.
+// Background runs run in a goroutine until the test ends or stop is called. Both wait for it to return.
 func Background(tb testing.TB, name string, run func(context.Context) error) (stop func()) {
 	tb.Helper()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(tb.Context()))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What workers would tell.
+// This file writes the statistics that workers would report.
 
 package nimbustest
 
@@ -11,8 +11,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Tell writes the heartbeats of all workers that a WordCount has in this site, after 20 s of uptime: each executor has emitted n tuples,
-// and each bolt has taken as many in 2 ms each.
+// Tell writes heartbeats for all workers of a WordCount in this site. They report 20 s of uptime, n tuples emitted by each executor, and
+// n tuples executed by each bolt in 2 ms each.
 func (s *Site) Tell(tb testing.TB, id string, n int64) {
 	tb.Helper()
 	a, err := s.State.Assignment(tb.Context(), id)

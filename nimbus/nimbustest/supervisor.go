@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A supervisor that takes assignments and beats, but runs nothing.
+// This file implements a mock supervisor that accepts assignments and sends heartbeats, but runs no workers.
 
 package nimbustest
 
@@ -24,10 +24,9 @@ import (
 
 // Supervisor is a supervisor without workers.
 type Supervisor struct {
-	// ID is its id.
 	ID    string
 	Ports []int64
-	// MaxFrame is how large a frame it says that it takes, as gust's supervisor does; 0 says nothing, as Storm's.
+	// MaxFrame is the frame size limit that it advertises, as gust's supervisor does. With 0 it advertises none, like Storm's.
 	MaxFrame int
 
 	site *Site
@@ -36,13 +35,13 @@ type Supervisor struct {
 	mu sync.Mutex
 	// pushed is the newest set that Nimbus sent; guarded by mu.
 	pushed map[string]*storm.Assignment
-	// mute makes its workers silent; guarded by mu.
+	// mute suppresses its workers' heartbeats; guarded by mu.
 	mute bool
-	// cut keeps its own heartbeats from Nimbus; guarded by mu.
+	// cut suppresses its own heartbeats; guarded by mu.
 	cut bool
 }
 
-// Supervisor registers a supervisor that beats every 100 ms for itself and for all executors it was told to run.
+// Supervisor registers a supervisor that sends a heartbeat every 100 ms, for itself and for all executors assigned to it.
 func (s *Site) Supervisor(tb testing.TB, id string, ports ...int64) *Supervisor {
 	tb.Helper()
 	v := &Supervisor{ID: id, Ports: ports, site: s}
@@ -51,7 +50,7 @@ func (s *Site) Supervisor(tb testing.TB, id string, ports ...int64) *Supervisor 
 	return v
 }
 
-// awaitKnown waits until Nimbus has heard of a supervisor, so that the next submit finds its slots. One that is away reads it at its start.
+// awaitKnown waits until Nimbus knows a supervisor, so that the next submit finds its slots. It returns at once if Nimbus is down.
 func (s *Site) awaitKnown(tb testing.TB, id string) {
 	tb.Helper()
 	client, err := rpc.Dial(tb.Context(), s.Addr(), rpc.ClientConfig{CallTimeout: Limit})
@@ -107,21 +106,21 @@ func (v *Supervisor) start(tb testing.TB) {
 // Stop ends the supervisor; its entry in the cluster state vanishes at once.
 func (v *Supervisor) Stop() { v.stop() }
 
-// Restart starts it again under its id, with what it was told before.
+// Restart restarts the supervisor with the same id and assignments.
 func (v *Supervisor) Restart(tb testing.TB) {
 	tb.Helper()
 	v.stop()
 	v.start(tb)
 }
 
-// Mute makes its workers silent, or lets them beat again, while it goes on itself.
+// Mute stops or resumes the heartbeats of its workers. The supervisor's own heartbeats continue.
 func (v *Supervisor) Mute(on bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.mute = on
 }
 
-// Cut keeps all that it sends from Nimbus, and only from Nimbus, as a broken link between the two does.
+// Cut simulates a broken link from the supervisor to Nimbus. Other supervisors can still reach it.
 func (v *Supervisor) Cut() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -141,7 +140,7 @@ func (v *Supervisor) Pushed() map[string]*storm.Assignment {
 	return v.pushed
 }
 
-// Executors returns how many executors of a topology it was told to run.
+// Executors returns how many executors of a topology are assigned to it.
 func (v *Supervisor) Executors(id string) int {
 	n := 0
 	if a := v.Pushed()[id]; a != nil {
@@ -175,7 +174,7 @@ func (v *Supervisor) SendSupervisorWorkerHeartbeat(context.Context, *storm.Super
 	return errors.New("no worker runs here")
 }
 
-// beat sends heartbeats until ctx ends. Their time stamp counts up faster than a clock, so that each one differs.
+// beat sends heartbeats until ctx ends. Each has a higher timestamp than the last, so the timestamps run ahead of the clock.
 func (v *Supervisor) beat(ctx context.Context) error {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -191,7 +190,7 @@ func (v *Supervisor) beat(ctx context.Context) error {
 		if cut {
 			continue
 		}
-		// A call that is given up still runs in Nimbus: large ones would pile up there on a busy machine.
+		// The call timeout is long because an abandoned call keeps running in Nimbus, where large ones would pile up on a busy machine.
 		client, err := rpc.Dial(ctx, v.site.Addr(), rpc.ClientConfig{ConnectTimeout: time.Second, CallTimeout: Limit})
 		if err != nil {
 			continue // Nimbus may be down just now

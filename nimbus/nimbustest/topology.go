@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Topologies for tests, and the way a client submits them.
+// This file builds and submits test topologies.
 
 package nimbustest
 
@@ -11,7 +11,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// WordCount is a topology of a spout and two bolts; its objects are no Java objects, so it cannot run.
+// WordCount returns a topology of a spout and two bolts. Its serialized objects are placeholders, so it
+// cannot run.
 func WordCount(spouts, splitters, counters int32) *storm.StormTopology {
 	none := &storm.NullStruct{}
 	object := &storm.ComponentObject{SerializedJava: []byte{0xac, 0xed, 0, 5}}
@@ -39,7 +40,7 @@ func WordCount(spouts, splitters, counters int32) *storm.StormTopology {
 	}
 }
 
-// emptyJar is a JAR without a file in it: the end of a ZIP's directory.
+// emptyJar is an empty ZIP archive, which consists of only the end-of-directory record.
 const emptyJar = "PK\x05\x06" + "\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 
 // Upload puts a small file into the inbox, as storm jar does, and returns its location.

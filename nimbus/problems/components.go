@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Problems of spouts and bolts.
+// This file detects problems of spouts and bolts.
 
 package problems
 

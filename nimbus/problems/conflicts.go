@@ -11,7 +11,7 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// idleConflicts reports those of topologies that do not run, as problems of the site.
+// idleConflicts reports the conflicts of topologies that are not running, as problems of the site.
 func (l check) idleConflicts() {
 	for topology, states := range l.Idle {
 		for _, s := range states {

@@ -47,7 +47,8 @@ type Topology struct {
 	Flow *monitor.Flow
 	// Broken says why its blobs cannot be read.
 	Broken string
-	// Unplaced is how many executors have no slot, Verdict what the scheduler says. Cramped says that it has fewer workers than it asks for.
+	// Unplaced counts the executors without a slot, and Verdict is the scheduler's status. Cramped is true if the topology has fewer
+	// workers than it asks for.
 	Unplaced int
 	Verdict  string
 	Cramped  bool
@@ -69,7 +70,8 @@ type Worker struct {
 	Port             int32
 	// Placed is when it was assigned.
 	Placed time.Time
-	// Silence is the time since its last sign of life, and Dead says that it is too long. Started says that it gave one on this slot.
+	// Silence is the time since its last heartbeat, and Dead is true if that is too long. Started is true once it has sent a heartbeat from
+	// this slot.
 	Silence       time.Duration
 	Dead, Started bool
 	// Lost is true if its supervisor is lost.
@@ -91,11 +93,11 @@ type Crash struct {
 	Why             string
 }
 
-// Straggler is an executor that holds its component up. Where needs no topology.
+// Straggler is an executor that slows its component down. The topology in Where may be left empty.
 type Straggler struct {
 	monitor.Where
 	Since time.Time
-	// Skew says that it gets more tuples than its siblings, Machine that its machine is slow; else its tuples are heavier.
+	// Skew is true if it gets more tuples than its siblings, and Machine if its machine is slow. Otherwise its tuples are more expensive.
 	Skew, Machine bool
 	Why           string
 }
@@ -111,7 +113,7 @@ type Border struct {
 // State counts the tasks of a component whose keyed states are not as they should be.
 type State struct {
 	Component string
-	// Waiting wait for the supervisors in Missing; Recovering are being fetched.
+	// Waiting counts the tasks that wait for the supervisors in Missing, and Recovering those whose state is being fetched.
 	Waiting, Recovering int
 	Missing             []string
 	// Bare counts the tasks that have a shard without any replica, and Short those that have a shard with fewer than Wanted.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Problems of machines, slots, sites and states.
+// This file detects problems of supervisors, workers, sites and keyed state.
 
 package problems
 
@@ -162,7 +162,7 @@ func (l check) shedding(t *Topology, b Border) {
 	}, bursts)
 }
 
-// where is the state's component. A component's further states, such as its windows, have its name, a slash and their own.
+// where returns the state's component. Additional states of a component, such as its windows, are named "component/state".
 func (s *State) where(t *Topology) monitor.Where {
 	if slash := strings.LastIndexByte(s.Component, '/'); slash > 0 &&
 		!slices.ContainsFunc(t.Flow.Components, func(c monitor.Component) bool { return c.ID == s.Component }) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The graph of a topology, and the rates in it.
+// This file builds the graph of a topology and fills it with rates.
 
 package rates
 
@@ -18,15 +18,15 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// fewTuples is below how many between two heartbeats are too few to tell a capacity.
+// fewTuples is the fewest tuples between two heartbeats from which a capacity can be computed.
 const fewTuples = 100
 
-// hidden says whether a component or a stream is Storm's own, those of checkpoints and the border too.
+// hidden reports whether a component or stream is internal: a system one, a checkpoint one, or the border.
 func hidden(id string) bool {
 	return stats.IsSystem(id) || strings.HasPrefix(id, "$checkpoint") || id == topology.BorderID
 }
 
-// Graph has the components and edges of a topology, without sizes and rates.
+// Graph returns the components and edges of a topology, without sizes and rates.
 func Graph(t *storm.StormTopology) monitor.Flow {
 	f := monitor.Flow{Components: []monitor.Component{}, Edges: []monitor.Edge{}, Slots: []monitor.Slot{}}
 	for id, bolt := range t.Bolts {
@@ -66,15 +66,15 @@ func grouping(g *storm.Grouping) string {
 	return strings.TrimSuffix(strings.TrimSuffix(topology.GroupingName(g), "_object"), "_serialized")
 }
 
-// Facts is what Nimbus knows beside the statistics.
+// Facts holds the inputs of Fill other than the statistics.
 type Facts struct {
 	Now time.Time
 	// Site is the name of this site if the topology spans sites.
 	Site string
-	// Down has the workers that are known to be dead, Blocked the sites to which the border takes no more.
+	// Down holds the workers known to be dead, and Blocked the sites whose border buffer accepts no more tuples.
 	Down    map[*stats.Worker]bool
 	Blocked map[string]bool
-	// Limits gives those of a component. It is called only where a bolt is busy.
+	// Limits returns the limits of a component. It is called only if a bolt is busy.
 	Limits func(component string) Limits
 	// Shell reports whether a bolt runs in a child process. It may be nil.
 	Shell func(component string) bool
@@ -124,7 +124,7 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 	}
 }
 
-// addTo adds an executor to its component, whose Latency is milliseconds a second until total divides it.
+// addTo adds an executor's rates to its component. Latency is in milliseconds per second until total divides it by the rate.
 func (e executor) addTo(c *monitor.Component) {
 	c.Silent = max(0, c.Silent-1)
 	c.Emitted += float64(e.sum.Emitted) / e.secs
@@ -138,8 +138,8 @@ func (e executor) addTo(c *monitor.Component) {
 	c.Latency += (taken.CompleteMillis + taken.ExecuteMillis) / e.secs
 }
 
-// capacity is the part of its time that an executor spent in execute. Workers time one tuple in twenty and count it twenty times, so
-// a few slow ones would look like more than all the time: then the last ten minutes tell it.
+// capacity returns the fraction of time that an executor spent in execute. Workers time one tuple in twenty and weight it
+// twentyfold, so a few slow tuples could exceed 100%. With few tuples it therefore uses the last ten minutes.
 func (e executor) capacity(of *stats.Executor) float64 {
 	if e.sum.Executed > 0 && e.sum.Executed < fewTuples {
 		return of.Capacity()
@@ -170,7 +170,7 @@ func finished(r monitor.Rates, tuples float64) monitor.Rates {
 	return out
 }
 
-// round keeps four places, and keeps what a worker may claim within what JSON carries.
+// round rounds to four decimal places, and replaces NaN and huge values so that JSON can encode the result.
 func round(x float64) float64 {
 	if math.IsNaN(x) {
 		return 0

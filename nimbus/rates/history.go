@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// An hour of rates in little memory.
+// This file stores an hour of rates compactly.
 
 package rates
 
@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// Points is how many a history has.
+	// Points is the number of points in a history.
 	Points = 360
-	// MostComponents is how many components of a topology have a history, the first of its flow. Each takes 4 KiB.
+	// MostComponents limits the history to the first components of a topology. Each takes 4 KiB.
 	MostComponents = 200
 	// gap is the shortest time without a point that is shown as such.
 	gap = 5 * time.Second
@@ -26,7 +26,7 @@ type History struct {
 	// Step is the time between two points.
 	Step time.Duration
 
-	// added counts all points; point i is at i % Points, and those from oldest on are there.
+	// added counts all points ever added. Point i is stored at i % Points, and oldest is the first that is still stored.
 	added, oldest int
 	times         [Points]int64 // milliseconds since 1970
 	whole         series
@@ -36,7 +36,7 @@ type History struct {
 // series has each point's rates in the order of the columns, all zero where nothing was known.
 type series [Points][5]small
 
-// Add notes a flow at a time. A clock that was set back takes the points that now lie in the future away.
+// Add records a flow. If the clock was set back, it drops the points that now lie in the future.
 func (h *History) Add(f *monitor.Flow, now time.Time) {
 	at := now.UnixMilli()
 	if h.Step >= 2*time.Second {
@@ -73,9 +73,8 @@ func pointOf(r monitor.Rates) [5]small {
 	return [5]small{shrink(r.Emitted), shrink(r.Acked), shrink(r.Failed), shrink(r.Latency), shrink(r.Capacity)}
 }
 
-// Columns gives the points of a component, or of the topology for "", after a time in seconds since 1970.
-// Where points are missing there is one without values, so
-// that a chart shows the gap.
+// Columns returns the points of a component, or of the topology for "", that are later than after (in seconds since 1970). It inserts an
+// empty point where points are missing, so that a chart shows the gap.
 func (h *History) Columns(component string, after int64) monitor.History {
 	out := monitor.History{
 		Component: component, Step: h.Step.Seconds(), Series: []string{"time", "emitted", "acked", "failed", "latency_ms", "capacity"},
@@ -104,7 +103,8 @@ func (h *History) Columns(component string, after int64) monitor.History {
 	return out
 }
 
-// small is a number from 1e-6 to 1e13 with three good digits: six bits of a float32's exponent and ten of its fraction. 0 is no number, 1 is zero.
+// small is a 16-bit float from 1e-6 to 1e13 with three significant digits: six bits of a float32's exponent and ten of its fraction. The
+// value 0 means unknown, and 1 means zero.
 type small uint16
 
 const (
@@ -122,7 +122,7 @@ func (s small) grow() *float64 {
 		return nil
 	}
 	x := 0.0
-	if s > 1 { // a text that FormatFloat made parses
+	if s > 1 { // the output of FormatFloat always parses
 		x, _ = strconv.ParseFloat(strconv.FormatFloat(float64(math.Float32frombits((uint32(s)+lowest)<<dropped)), 'e', 2, 32), 64)
 	}
 	return &x

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How loaded a bolt is. The time in execute says it only for a bolt that does its work there, which a shell bolt does not.
+// This file estimates the load of bolts. The time in execute is not enough for a shell bolt, which works in a child process.
 
 package rates
 
@@ -11,19 +11,19 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// missedSamples is after how many of its usual gaps between two sampled tuples a slow bolt counts as idle.
+// missedSamples is how many usual sampling intervals may pass without a tuple before a slow bolt counts as idle.
 const missedSamples = 3
 
-// strain is what is known of a bolt's load beyond the fields of its component.
+// strain holds the load figures of a bolt that monitor.Component has no fields for.
 type strain struct {
-	// measured is the highest capacity of its executors that is no estimate.
+	// measured is the highest measured, not estimated, capacity of its executors.
 	measured float64
 	// processMillis is the longest process latency of the executors whose capacity is an estimate.
 	processMillis float64
 }
 
-// addLoad adds the capacity and the queue of an executor to its bolt. For a shell bolt it also adds the time that the children work to
-// the latency, which is milliseconds a second until total divides it.
+// addLoad adds an executor's capacity and queue length to its bolt. For a shell bolt it also adds the busy time of the child processes
+// to the latency, in the same unit as addTo.
 func (e executor) addLoad(of *stats.Executor, c *monitor.Component, s *strain, isShell func(string) bool) {
 	capacity, children := e.capacity(of), 0.0
 	s.measured = max(s.measured, capacity)
@@ -33,7 +33,8 @@ func (e executor) addLoad(of *stats.Executor, c *monitor.Component, s *strain, i
 			children, s.measured = *g.Busy, max(s.measured, *g.Busy)
 		}
 	} else if pending, millis := e.pending(of); pending > 0 && isShell != nil && isShell(c.ID) {
-		// A child that has a tuple on average is never idle. That is an upper bound: tuples may come in bursts, or be kept for a batch.
+		// A child process with one pending tuple on average counts as fully busy. That is an upper bound, because tuples may arrive in
+		// bursts or be held for a batch.
 		children = min(pending/float64(of.Tasks()), 1)
 		c.Queued, s.processMillis = c.Queued+int64(math.Round(min(pending, 1e12))), max(s.processMillis, millis)
 	}
@@ -80,7 +81,7 @@ func (m *Meter) Crashes(facts Facts) (list []Crash) {
 	return list
 }
 
-// believed reports whether the last heartbeat of a worker still stands for what it does.
+// believed reports whether a worker is alive and its last heartbeat is recent.
 func (m *Meter) believed(w *stats.Worker, facts Facts) bool {
 	return !facts.Down[w] && m.workers[keyOf(w)].current(facts.Now)
 }

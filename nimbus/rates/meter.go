@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// From one heartbeat and the one before to rates.
+// This file computes rates from consecutive heartbeats.
 
 package rates
 
@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	// slowestBeat is Storm's default of the time between heartbeats, and usualBeat what gust's supervisor puts in its place.
+	// slowestBeat is Storm's default interval between statistics heartbeats, and usualBeat is what gust's supervisor sets instead.
 	slowestBeat, usualBeat = time.Minute, 5 * time.Second
-	// lateness is how much longer than two of its periods a worker may be silent before its rates are not believed.
+	// lateness is how long after two heartbeat intervals a worker's rates become stale.
 	lateness = 5 * time.Second
 	// slack is by how many seconds the time and the uptime of a heartbeat may drift apart: both are whole seconds.
 	slack = 2
@@ -43,18 +43,18 @@ func keyOf(w *stats.Worker) workerKey { return workerKey{w.Site, w.Supervisor, w
 // worker is the last heartbeat of a slot.
 type worker struct {
 	time, uptime int32
-	// seen is when it came, period the time between two. That is assumed until measured is set.
+	// seen is when the heartbeat arrived. period is the heartbeat interval, which is a guess until measured is set.
 	seen     time.Time
 	period   time.Duration
 	measured bool
-	// span is how many seconds it is ahead of the one that the last reading had: 0 if it is the same, -1 if they are not of one process.
+	// span is the seconds since the heartbeat of the previous reading: 0 if it is the same one, -1 if it is from another process.
 	span     int32
 	restarts []Restart
 }
 
 // Restart is a worker that took the place of another on its slot.
 type Restart struct {
-	// Before is when the other had started, At when this one did.
+	// Before is the start time of the previous worker, and At is that of the new one.
 	Before, At time.Time
 }
 
@@ -75,7 +75,7 @@ type input struct {
 	stats.Sum
 }
 
-// Read takes in a topology's statistics, and says whether they are others than the last.
+// Read updates the meter with a topology's statistics, and reports whether they are new.
 func (m *Meter) Read(t *stats.Topology, now time.Time) bool {
 	if t == m.last {
 		return false
@@ -107,8 +107,8 @@ func (m *Meter) Read(t *stats.Topology, now time.Time) bool {
 	return true
 }
 
-// assumedPeriod is the time between the heartbeats of a worker of which only one is known. Nimbus learns by other means that a worker
-// of its own site has died, so it can afford to wait for long. Other sites run gust's supervisors.
+// assumedPeriod guesses the heartbeat interval of a worker from which only one heartbeat is known. For a local worker it can be long,
+// because Nimbus detects its death by other means. Other sites run gust's supervisors.
 func (m *Meter) assumedPeriod(w *stats.Worker) time.Duration {
 	switch {
 	case w.Site == "":
@@ -122,12 +122,13 @@ func (m *Meter) assumedPeriod(w *stats.Worker) time.Duration {
 func (k *worker) read(w *stats.Worker, now time.Time) {
 	k.span = w.Uptime - k.uptime
 	switch {
-	case w.Time == 0 && w.Uptime == 0, w.Time == k.time && k.span == 0: // it has not reported, or not again
+	case w.Time == 0 && w.Uptime == 0, w.Time == k.time && k.span == 0: // no new heartbeat
 		k.span = 0
 		return
 	case k.seen.IsZero():
 		k.span = -1
-	// An uptime may also grow over a restart, but by less than the time. So it does when a clock is set: then more time has passed than here.
+	// After a restart the uptime may still be higher, but it has grown less than the clock. A clock change looks the same, except that the
+	// worker's clock has then advanced further than ours.
 	case k.span < 0, w.Time-k.time > k.span+slack && w.Time-w.Uptime >= k.time-slack && seconds(w.Time-k.time) <= now.Sub(k.seen)+k.period+slowestBeat:
 		k.span, k.measured = -1, false
 		k.restarts = slices.DeleteFunc(k.restarts, func(r Restart) bool { return now.Sub(r.At) > restartsKept })
@@ -144,13 +145,13 @@ func (k *worker) read(w *stats.Worker, now time.Time) {
 
 func seconds(n int32) time.Duration { return time.Duration(n) * time.Second }
 
-// current says whether the worker's last heartbeat still stands for what it does.
+// current reports whether the worker's last heartbeat is recent enough to use.
 func (k *worker) current(now time.Time) bool {
 	return !k.seen.IsZero() && now.Sub(k.seen) <= 2*k.period+lateness
 }
 
-// next is the executor after a heartbeat that is span seconds ahead. Without counts to start from, or with some that went back, its rates
-// are those of its last ten minutes: for a new worker that is all its life.
+// next returns the executor's rates after a heartbeat that is span seconds newer. If there are no earlier counts, or a count has decreased,
+// it uses the last ten minutes, which for a new worker are its whole lifetime.
 func (e executor) next(now *stats.Executor, span int32) executor {
 	if e.counts != nil && span == 0 {
 		return e
@@ -183,7 +184,7 @@ func inputsOf(c *stats.Counts, w stats.Window) (inputs []input) {
 	return inputs
 }
 
-// minus is what was counted between two sums; it is zero and not ok if a count went back. Times are means multiplied out, and may fall a little.
+// minus returns a - b, or zero and false if a count has decreased. Times are derived from means, so they may decrease slightly.
 func minus(a, b stats.Sum) (sum stats.Sum, ok bool) {
 	sum = stats.Sum{
 		Emitted: a.Emitted - b.Emitted, Acked: a.Acked - b.Acked, Failed: a.Failed - b.Failed, Executed: a.Executed - b.Executed,
@@ -196,8 +197,8 @@ func minus(a, b stats.Sum) (sum stats.Sum, ok bool) {
 	return sum, true
 }
 
-// Restarts lists when a worker of the last reading restarted within ten minutes, leaving out where the one before had started before
-// placed: that one had to make way for another assignment.
+// Restarts returns the times at which a worker of the last reading restarted within the last ten minutes. It omits the replacement of a
+// worker that had started before placed, because a new assignment caused that.
 func (m *Meter) Restarts(w *stats.Worker, placed, now time.Time) (times []time.Time) {
 	for _, r := range m.workers[keyOf(w)].restarts {
 		if now.Sub(r.At) <= restartsKept && !r.Before.Before(placed.Add(-seconds(slack))) {
@@ -207,7 +208,7 @@ func (m *Meter) Restarts(w *stats.Worker, placed, now time.Time) (times []time.T
 	return times
 }
 
-// Told is when a worker of the last reading last had new statistics, zero for never, and whether they are still believed.
+// Told returns when a worker of the last reading last reported new statistics (zero if never), and whether they are still current.
 func (m *Meter) Told(w *stats.Worker, now time.Time) (seen time.Time, current bool) {
 	k := m.workers[keyOf(w)]
 	return k.seen, k.current(now)

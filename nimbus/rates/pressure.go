@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Which bolts hold up those who send to them. A queue fills only if no topology.max.spout.pending stops the spouts before, and Java workers
-// do not report theirs. But a spout's heartbeat says how long its tuples are under way, and a rate times that is how many are.
+// This file detects which bolts cause back pressure. Queue lengths are not enough: topology.max.spout.pending may stop the spouts before a
+// queue fills, and Java workers do not report their queues. So it estimates the tuples in flight as a spout's rate times its complete
+// latency.
 
 package rates
 
@@ -14,8 +15,8 @@ import (
 const (
 	// full is the capacity from which a bolt is busy.
 	full = 0.9
-	// longWait is the complete latency, in milliseconds, from which tuples are taken to stand in line, unless that is less than
-	// longLine times what the bolt needs for one.
+	// longWait is the complete latency, in milliseconds, above which tuples count as queueing, provided that it is also at least longLine
+	// times the bolt's own latency.
 	longWait, longLine = 1000, 10
 )
 
@@ -56,7 +57,7 @@ func findBackPressure(f *monitor.Flow, strains map[string]*strain, limits func(c
 	}
 }
 
-// upstream has all components from which tuples come to one.
+// upstream returns all components that feed id, directly or indirectly.
 func upstream(senders map[string][]string, id string) map[string]bool {
 	found := map[string]bool{}
 	for next := []string{id}; len(next) > 0; next = next[1:] {
@@ -69,16 +70,16 @@ func upstream(senders map[string][]string, id string) map[string]bool {
 	return found
 }
 
-// unhindered says whether a spout's tuples come back so soon that neither it nor the bolt's queue is half way to its limit. Without
-// ackers a spout's tuples are acked at once, with a latency of 0, which shows nothing.
+// unhindered reports whether a spout's tuples complete so quickly that neither its pending tuples nor the bolt's queue can be at half of
+// their limit. Without ackers the latency is 0, which proves nothing.
 func unhindered(spout *monitor.Component, pending int64, bolt *monitor.Component, queue int64) bool {
 	secs := spout.Latency / 1000
 	return spout.Silent == 0 && spout.Latency > 0 && spout.Latency < max(longWait, longLine*bolt.Latency) &&
 		(pending == 0 || (spout.Acked+spout.Failed)*secs < float64(pending)*float64(spout.Tasks)/2) && bolt.Executed*secs < float64(queue)/2
 }
 
-// heldUp says whether a spout waits for a bolt with that process latency: its tuples spend half of their time there, and it is half
-// way to its limit or they time out.
+// heldUp reports whether a bolt with this process latency throttles a spout: tuples spend at least half of their time in the bolt, and the
+// spout is at half of its pending limit or its tuples time out.
 func heldUp(spout *monitor.Component, pending int64, processMillis float64) bool {
 	underWay := (spout.Acked + spout.Failed) * spout.Latency / 1000
 	return processMillis >= spout.Latency/2 &&

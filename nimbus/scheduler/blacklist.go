@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps supervisors that fail again and again out of scheduling for a while.
+// This file temporarily excludes supervisors that fail repeatedly from scheduling.
 
 package scheduler
 
@@ -22,9 +22,8 @@ type BlacklistLimits struct {
 	// BadSlots makes a dead worker a fault of its supervisor
 	// (blacklist.scheduler.assume.supervisor.bad.based.on.bad.slot).
 	BadSlots bool
-	// Merge is the time in seconds within which faults of one supervisor are one
-	// fault, so that several workers that die together, found dead by several
-	// passes, do not add up (nimbus.monitor.freq.secs, the length of Storm's pass).
+	// Merge is the time in seconds within which faults of a supervisor count as one, because workers that die
+	// together may be noticed in different passes (nimbus.monitor.freq.secs, the interval of Storm's passes).
 	Merge int64
 }
 
@@ -33,8 +32,8 @@ func DefaultBlacklistLimits() BlacklistLimits {
 	return BlacklistLimits{Faults: 3, Window: 300, Resume: 1800, BadSlots: true, Merge: 10}
 }
 
-// Blacklist is what is remembered about supervisors between passes, by id. It
-// is a value: a pass makes a new one and leaves the old one as it was.
+// Blacklist holds the fault history of each supervisor, by id. A pass returns a new one and does not modify
+// the old one.
 type Blacklist map[string]Record
 
 // Record is what is remembered about one supervisor.
@@ -63,9 +62,9 @@ func (b Blacklist) Blacklisted() []string {
 	return out
 }
 
-// observe makes the next list from what the pass sees: who is gone, whose slots
-// died. When all are gone at once, that is the network's or the cluster state's
-// fault and not held against them.
+// observe returns the next blacklist, with a fault for each supervisor that has vanished or has a newly dead
+// slot. If all supervisors vanish at once, the network or the cluster state is the likely cause, and no fault
+// is counted.
 func (b Blacklist) observe(now int64, l BlacklistLimits, p *pass) Blacklist {
 	if l.Faults <= 0 {
 		return nil
@@ -120,8 +119,8 @@ func withFault(faults []int64, now, merge int64) []int64 {
 	return append(slices.Clone(faults), now)
 }
 
-// release takes supervisors off the list while the topologies lack slots: the
-// one that was put on it first goes first. Its faults are forgotten.
+// release takes supervisors off the list, oldest entry first, for as long as topologies lack slots. It clears
+// their faults.
 func (b Blacklist) release(p *pass) (Blacklist, []string) {
 	barred := b.Blacklisted()
 	barred = slices.DeleteFunc(barred, func(id string) bool {
@@ -169,7 +168,7 @@ func (p *pass) deadPorts(n *node) []int32 {
 	return out
 }
 
-// hasNew says whether ports has one that before has not.
+// hasNew reports whether ports contains a port that is not in before.
 func hasNew(ports, before []int32) bool {
 	return slices.ContainsFunc(ports, func(p int32) bool { return !slices.Contains(before, p) })
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps executors of different engines on different slots: a worker
-// is one process, and that is a JVM or it is not.
+// This file keeps executors of different engines on different slots, because a worker process runs only one
+// engine.
 
 package scheduler
 
@@ -12,10 +12,10 @@ import (
 	"strings"
 )
 
-// Engine names what a worker is; "" is Java.
+// Engine names a worker implementation. The empty string means Java.
 type Engine string
 
-// split gives the executors of each engine, the engines in the order of their names.
+// split groups executors by engine, sorted by engine name.
 func split(executors []Executor, engines map[Executor]Engine) ([]Engine, [][]Executor) {
 	by := map[Engine][]Executor{}
 	for _, e := range executors {
@@ -29,10 +29,9 @@ func split(executors []Executor, engines map[Executor]Engine) ([]Engine, [][]Exe
 	return names, groups
 }
 
-// shares divides a topology's workers among its engines by their numbers of
-// executors, with at least one for each, though that be more than it asked for,
-// and no more than an engine can fill. The result depends on nothing else, so
-// it stays the same from pass to pass.
+// shares divides a topology's workers among its engines in proportion to their executors. Each engine gets at
+// least one, even if that exceeds workers, and at most one per executor. The result is the same in every
+// pass.
 func shares(workers int, groups [][]Executor) []int {
 	out := make([]int, len(groups))
 	if workers <= 0 {
@@ -42,7 +41,7 @@ func shares(workers int, groups [][]Executor) []int {
 		out[i] = 1
 	}
 	for left := workers - len(groups); left > 0; left-- {
-		// The next worker goes where the workers are fullest.
+		// The next worker goes to the engine with the most executors per worker.
 		best := -1
 		for i := range groups {
 			if out[i] < len(groups[i]) && (best < 0 || len(groups[i])*out[best] > len(groups[best])*out[i]) {
@@ -68,8 +67,8 @@ func slotsOfEngine(t *Topology, engine Engine) int {
 	return len(slots)
 }
 
-// spare is how many of the free slots topology i may take: it leaves one to each
-// later engine of its topology that has none yet, but one it always may have.
+// spare returns how many free slots topology i may take. It reserves one for each later engine of the same
+// topology that has no slot yet, but never denies i its first slot.
 func (p *pass) spare(i int32) int {
 	w := &p.topologies[i]
 	others := 0
@@ -93,7 +92,7 @@ func (p *pass) releaseAll(w *wish) {
 	p.release(w, drop)
 }
 
-// needs says what a topology needs beyond the workers that it asked for, or "".
+// needs describes the extra workers that a topology's engines require, or returns "".
 func (a *asked) needs() string {
 	if a.workers <= 0 || len(a.engines) <= a.workers {
 		return ""

@@ -13,10 +13,9 @@ func (w *wish) needsWork() bool { return w.workers > len(w.used) || w.unplaced >
 // lacking is how many more slots a topology could fill.
 func (w *wish) lacking() int { return max(0, min(w.workers, len(w.executors))-len(w.used)) }
 
-// balance frees badly filled slots and places, one topology after the other.
-// Each turn serves every topology that needs work by then, not only the one
-// whose slots were just freed: a topology whose turn comes later may have
-// what it needs already and then keeps its slots. Storm does the same.
+// balance takes the topologies in turn, frees their unevenly filled slots, and places executors. As in Storm,
+// each turn places the executors of all topologies, so a later topology may be complete before its own turn,
+// and then keeps its slots.
 func (p *pass) balance() {
 	var turns []int32
 	for i := range p.topologies {
@@ -74,10 +73,9 @@ func (p *pass) given(targets []slotRef) {
 	p.free -= len(targets)
 }
 
-// nextSlots gives the first n free slots in the order of giving: nodes with the
-// most free slots first (equal ones by id), one port of each, lowest first,
-// then the second port of each, and so on; slow nodes after all others. n is at
-// most p.free.
+// nextSlots returns n free slots, where n is at most p.free. It orders the nodes by most free slots and then
+// by id, and takes the lowest free port of each, then the second of each, and so on. Slow nodes are used
+// last.
 func (p *pass) nextSlots(n int) []slotRef {
 	order := p.bySpace()
 	out := make([]slotRef, 0, n)
@@ -100,7 +98,7 @@ func (p *pass) nextSlots(n int) []slotRef {
 	return out
 }
 
-// freeSlot gives the free slot of a node that has skip free ones before it.
+// freeSlot returns a node's next free slot after skipping skip free ones.
 func (p *pass) freeSlot(n *node, skip int32) slotRef {
 	for s := n.first; s < n.end; s++ {
 		if !p.givable(s) {
@@ -114,8 +112,8 @@ func (p *pass) freeSlot(n *node, skip int32) slotRef {
 	return none
 }
 
-// bySpace sorts the nodes by falling number of free slots, stable. It counts
-// instead of comparing: it runs once for each topology that is placed.
+// bySpace returns the nodes in stable order of descending free slots. It is a counting sort, because it runs
+// for each topology.
 func (p *pass) bySpace() []int32 {
 	most := int32(0)
 	for i := range p.nodes {
@@ -139,8 +137,8 @@ func (p *pass) bySpace() []int32 {
 	return p.order
 }
 
-// freeBadSlots frees those slots of topology i whose number of executors an
-// even split over the slots it can have would not give to any, or not to so many.
+// freeBadSlots frees the slots of topology i whose executor counts do not fit an even split over the slots
+// that it can get.
 func (p *pass) freeBadSlots(i int32) {
 	w := &p.topologies[i]
 	usable := 0
@@ -153,7 +151,7 @@ func (p *pass) freeBadSlots(i int32) {
 	if len(w.states) > 0 {
 		layouts := w.layouts()
 		if len(layouts) > 1 {
-			return // its executors cannot be mixed
+			return // executors of different state layouts cannot share a slot
 		}
 		slots, _ := p.room(layouts[0])
 		spare = min(spare, slots)
@@ -163,7 +161,7 @@ func (p *pass) freeBadSlots(i int32) {
 		return
 	}
 	if total == w.had && total > len(w.used) {
-		return // each worker that died gets a successor, and the others stay as moves left them
+		return // dead workers are replaced, and the others keep the result of migrations
 	}
 	small := int32(len(w.executors) / total)
 	bigLeft := len(w.executors) % total

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file orders slots as Java's hash map would list them, because Storm's
-// choice between equally filled slots is that order.
+// This file reproduces the iteration order of Java's HashMap, which decides Storm's choice between equally
+// filled slots.
 
 package scheduler
 
@@ -12,9 +12,9 @@ import (
 	"github.com/gust-stream/gust/internal/java"
 )
 
-// inHashOrder gives the slots that a topology uses in the order in which Storm
-// meets them: by bucket of a hash map with default load, and within a bucket by
-// the first of their executors in such a map.
+// inHashOrder returns a topology's slots in the order in which Storm iterates over them: by bucket in a
+// HashMap with the default load factor, and within a bucket by the position of their first executor in such a
+// map.
 func (p *pass) inHashOrder(w *wish) []slotRef {
 	type entry struct {
 		bucket, rank uint32

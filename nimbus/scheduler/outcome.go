@@ -9,8 +9,7 @@ import (
 	"slices"
 )
 
-// fullyScheduled is the status of a topology that has all it asked for; clients
-// of Storm look for these words.
+// fullyScheduled is the status of a completely scheduled topology. Storm's clients match this text.
 const fullyScheduled = "Fully Scheduled"
 
 func (p *pass) outcome(a *asked) Outcome {
@@ -82,7 +81,7 @@ func (p *pass) status(a *asked, o *Outcome) string {
 	}
 }
 
-// why says what keeps a topology from more slots.
+// why explains why a topology cannot get more slots.
 func (p *pass) why(workers int) string {
 	if workers <= 0 {
 		return fmt.Sprintf("the topology asks for %d workers", workers)

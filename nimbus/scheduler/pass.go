@@ -30,29 +30,29 @@ type slot struct {
 type node struct {
 	id         string
 	first, end slotRef
-	free       int32 // slots that can be given
+	free       int32 // slots that can be assigned
 	barred     bool  // blacklisted
 	slow       bool
 	layout     int
-	fetches    int32 // workers that it got in this pass and has to fetch states for
+	fetches    int32 // workers placed here in this pass that must fetch state
 }
 
-// wish is a topology during a pass, or the part of one that runs on one engine.
-// Executors are by ascending first task, and place has the slot of each.
+// wish is the scheduling state of a topology, or of its part that runs on one engine. Its executors are
+// sorted by first task, and place holds the slot of each.
 type wish struct {
 	workers   int
 	executors []Executor
 	place     []slotRef
 	used      []slotRef // distinct slots in place
 	unplaced  int
-	had       int   // slots that moves or a spread may have filled, with a living worker or not; 0 where there is neither
-	last      int32 // index behind the last wish of the same topology
+	had       int   // slots in the current assignment, dead or alive, if migrations or a Spread may have shaped it; else 0
+	last      int32 // index after the last wish of the same topology
 	stateful  bool
 	states    map[Executor]State
 	spread    Spread
 }
 
-// asked is a topology of the input with its wishes, topologies[first:last] of the pass.
+// asked is a topology of the input. Its wishes are pass.topologies[first:last].
 type asked struct {
 	id          string
 	workers     int
@@ -61,14 +61,13 @@ type asked struct {
 	first, last int32
 }
 
-// pass is the working state. The counters (node.free, free, slot.count,
-// wish.unplaced) always agree with the rest, so that "is there anything to do
-// for this topology" costs nothing.
+// pass is the working state of one scheduling pass. The counters node.free, free, slot.count and
+// wish.unplaced are kept up to date, so that checking whether a topology needs work takes constant time.
 type pass struct {
 	nodes      []node // by id, in Java's string order
 	index      map[string]int32
 	slots      []slot
-	foreign    map[Slot]slotRef // slots in assignments that nobody offers any more
+	foreign    map[Slot]slotRef // assigned slots that no supervisor offers any more
 	asked      []asked
 	topologies []wish
 	free       int
@@ -171,7 +170,7 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 	}
 }
 
-// keepPlaced puts executors where they are, if they are alive there.
+// keepPlaced keeps live executors on their current slots, and marks the slots of dead ones.
 func (p *pass) keepPlaced(i int32, current []Current) {
 	w := &p.topologies[i]
 	k := 0
@@ -193,8 +192,8 @@ func (p *pass) keepPlaced(i int32, current []Current) {
 	}
 }
 
-// find gives the slot's place in slots, making one for a slot that no present
-// supervisor offers (its executors may still run and are left alone).
+// find returns the index of a slot. It adds an entry for a slot that no supervisor offers, whose executors
+// may still be running.
 func (p *pass) find(at Slot) slotRef {
 	if n, ok := p.index[at.Node]; ok {
 		own := p.slots[p.nodes[n].first:p.nodes[n].end]
@@ -214,7 +213,7 @@ func (p *pass) find(at Slot) slotRef {
 	return s
 }
 
-// take puts executor k of topology i on slot s. The node's free count is kept by the caller.
+// take puts executor k of topology i on slot s. The caller updates the node's free count.
 func (p *pass) take(i int32, k int, s slotRef) {
 	w := &p.topologies[i]
 	if p.slots[s].owner == -1 {
@@ -226,7 +225,7 @@ func (p *pass) take(i int32, k int, s slotRef) {
 	w.unplaced--
 }
 
-// recount sets the number of slots that can be given on n, and the total.
+// recount updates the number of free slots of n, and the total.
 func (p *pass) recount(n *node) {
 	p.free -= int(n.free)
 	n.free = 0

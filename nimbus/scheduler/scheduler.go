@@ -10,8 +10,7 @@ import (
 	"slices"
 )
 
-// Executor is a run of tasks that live in one thread of one worker: the first
-// and the last task id, both included.
+// Executor is a range of tasks that run in one thread. Both Start and End are inclusive.
 type Executor struct {
 	Start, End int32
 }
@@ -28,23 +27,22 @@ type Placement struct {
 	Slot     Slot
 }
 
-// Current is one line of a topology's present assignment. Alive says whether the
-// executor's worker still heartbeats (or is still within its time to start).
+// Current is one entry of a topology's assignment. Alive is true if the worker sends heartbeats or still has
+// time to start.
 type Current struct {
 	Placement
 	Alive bool
 }
 
-// Supervisor is one supervisor that is present in the cluster state, with all
-// ports it offers, used or not, in any order. Nothing here looks at the host:
-// supervisors of one host are judged one by one.
+// Supervisor is a registered supervisor with all its ports, used or not, in any order. The scheduler ignores
+// Host, so supervisors on the same host are treated independently.
 type Supervisor struct {
 	ID    string
 	Host  string
 	Ports []int32
 	// Slow says that it gets work only when no other has a free slot.
 	Slow bool
-	// Layout is that of the keyed states that it takes; 0: any.
+	// Layout is the layout of the keyed states that it can host, or 0 for any.
 	Layout int
 }
 
@@ -58,17 +56,17 @@ type Topology struct {
 	// Engines names the engine of each executor that does not run on Java; executors
 	// of different engines never share a slot.
 	Engines map[Executor]Engine
-	// Moves says that executors which do not run on Java may have been moved one by
-	// one. Their slots are kept though they be filled unevenly, or more than Workers.
+	// Moves is true if non-Java executors may have been migrated individually. Their slots are then kept even
+	// if they are unevenly filled or outnumber Workers.
 	Moves bool
 	// Current is its assignment as last written, in any order; empty if none.
 	Current []Current
-	// Rebalance drops Current: all executors are placed from scratch, and the slots that
-	// they hold are free for this very pass.
+	// Rebalance ignores Current: all executors are placed from scratch, and their slots are free in this same
+	// pass.
 	Rebalance bool
-	// Stateful says that keyed states follow its executors over the network.
+	// Stateful is true if its executors have keyed state that must be transferred when they move.
 	Stateful bool
-	// States has those of its executors of whose states something is known.
+	// States describes the keyed state of each executor for which it is known.
 	States map[Executor]State
 	// Spread lets it have more than Workers after the loss of large states.
 	Spread Spread
@@ -99,9 +97,8 @@ type Output struct {
 	// Released are the supervisors that this pass took off the blacklist before
 	// their time because slots were lacking, sorted.
 	Released []string
-	// Again says that a topology lacks slots while slots are held back because
-	// a worker died on them: those may be used by the next pass, so make one
-	// once this one's assignments are written.
+	// Again is true if a topology lacks slots while some are withheld because a worker died on them. The next
+	// pass may use those, so the caller should run one after writing the assignments.
 	Again bool
 }
 
@@ -124,9 +121,9 @@ type Outcome struct {
 // ErrDuplicate marks an input that names a supervisor or a topology twice.
 var ErrDuplicate = errors.New("named twice")
 
-// Schedule makes one pass. The only error is an input that names a supervisor
-// or a topology twice; everything else that is odd (an executor listed twice,
-// two topologies on one slot, an unknown node) costs only the odd entry its place.
+// Schedule runs one pass. It fails only if the input names a supervisor or a topology twice. Other
+// inconsistencies, such as a duplicate executor, two topologies on one slot or an unknown node, affect only
+// the entry concerned.
 func Schedule(in Input) (Output, error) {
 	p, err := newPass(in)
 	if err != nil {

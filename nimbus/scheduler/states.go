@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file places executors whose keyed states follow them. A state comes from many peers at once, so the receiver's link is the
-// limit; and it comes only to a supervisor of its own layout.
+// This file places executors that have keyed state. A state is fetched from many peers at once, so the receiver's network link is the
+// bottleneck. A supervisor can only receive states of its own layout.
 
 package scheduler
 
@@ -11,25 +11,26 @@ import (
 	"slices"
 )
 
-// State is what matters of the keyed states of one executor.
+// State describes the keyed states of one executor.
 type State struct {
-	// Lost is how many bytes they had on a supervisor that is lost.
+	// Lost is their size in bytes on a supervisor that was lost.
 	Lost uint64
 	// Layout is that of the supervisors that have them; 0 fits all.
 	Layout int
 }
 
-// Spread says when a topology gets more workers than it asked for, so that more links carry its lost states. They stay until a rebalance.
+// Spread gives a topology more workers than it asked for, so that its lost states are recovered over more network links. The extra workers
+// stay until a rebalance.
 type Spread struct {
-	// Above is how many bytes one worker may have to fetch; 0: any.
+	// Above is the most bytes that one worker should have to fetch, or 0 for no limit.
 	Above uint64
-	// Most bounds the topology's workers; 0: nothing does.
+	// Most is the maximum number of workers, or 0 for no limit.
 	Most int
 }
 
 func (w *wish) state(e int) State { return w.states[w.executors[e]] }
 
-// layouts are those of a topology's states, ascending; only 0 if none matters.
+// layouts returns the layouts of a topology's states in ascending order, or just 0 if no state has one.
 func (w *wish) layouts() []int {
 	var all []int
 	for e := range w.executors {
@@ -46,7 +47,7 @@ func (w *wish) layouts() []int {
 
 func (n *node) fits(layout int) bool { return layout == 0 || n.layout == 0 || n.layout == layout }
 
-// room counts the free slots for states of a layout, and the quick nodes with such slots that fetch nothing so far.
+// room counts the free slots for a layout, and the nodes with such slots that are not slow and have nothing to fetch yet.
 func (p *pass) room(layout int) (slots, idle int) {
 	for i := range p.nodes {
 		if n := &p.nodes[i]; n.free > 0 && n.fits(layout) {
@@ -59,7 +60,7 @@ func (p *pass) room(layout int) (slots, idle int) {
 	return slots, idle
 }
 
-// releaseMisfits frees slots to which a state cannot come: a supervisor may get work before it has reported its layout.
+// releaseMisfits frees slots whose supervisor has the wrong layout. A supervisor may get work before it reports its layout.
 func (p *pass) releaseMisfits(w *wish) {
 	if len(w.states) == 0 {
 		return
@@ -73,7 +74,7 @@ func (p *pass) releaseMisfits(w *wish) {
 	p.release(w, drop)
 }
 
-// waiting gives the executors without a slot by their layout. Those without one go with the first that have.
+// waiting groups the unplaced executors by layout. Executors without a layout join the first group that has one.
 func (w *wish) waiting() map[int][]int {
 	first := 0
 	for e, s := range w.place {
@@ -91,7 +92,8 @@ func (w *wish) waiting() map[int][]int {
 	return groups
 }
 
-// placeStateful is place for a topology with keyed states that is due n more slots. Each layout gets its share of them, at least one.
+// placeStateful is place for a topology with keyed state that may take n more slots. Each layout gets a proportional share, and at least
+// one slot.
 func (p *pass) placeStateful(i int32, n int) {
 	w := &p.topologies[i]
 	groups, left := w.waiting(), w.unplaced
@@ -119,7 +121,8 @@ func (p *pass) placeStateful(i int32, n int) {
 	}
 }
 
-// bySize sorts executors by what they fetch, the most first, and gives that. Where it is little in all, it counts as nothing.
+// bySize sorts executors by the bytes they must fetch, largest first, and returns those sizes. If the total is within the Spread's limit,
+// all sizes are zero.
 func (w *wish) bySize(group []int) []uint64 {
 	sizes, sum := make([]uint64, len(group)), uint64(0)
 	for _, e := range group {
@@ -135,7 +138,7 @@ func (w *wish) bySize(group []int) []uint64 {
 	return sizes
 }
 
-// surplus is how many slots topology i may take beyond its due: none that another one lacks.
+// surplus returns how many extra slots topology i may take without depriving another topology.
 func (p *pass) surplus(i int32) int {
 	w := &p.topologies[i]
 	free, own := p.free, 0
@@ -152,7 +155,8 @@ func (p *pass) surplus(i int32) int {
 	return free
 }
 
-// receiversFor says how many workers, from least to most, shall fetch these sizes. More must take an eighth off the longest fetch.
+// receiversFor returns how many workers, between least and most, should fetch states of these sizes. It adds workers only if that shortens
+// the longest fetch by more than an eighth.
 func receiversFor(sizes []uint64, enough uint64, least, most int) int {
 	best := least
 	_, longest := deal(sizes, best)
@@ -164,7 +168,8 @@ func receiversFor(sizes []uint64, enough uint64, least, most int) int {
 	return best
 }
 
-// deal says which of n workers gets each of the falling sizes: the one with the least so far, and for a size of 0 the one with the fewest.
+// deal assigns sizes, sorted in descending order, to n workers. Each goes to the worker with the fewest bytes so far, or, if it is 0, to
+// the one with the fewest executors. longest is the largest total.
 func deal(sizes []uint64, n int) (to []int, longest uint64) {
 	bytes, counts := make([]uint64, n), make([]uint64, n)
 	to = make([]int, len(sizes))
@@ -180,8 +185,8 @@ func deal(sizes []uint64, n int) (to []int, longest uint64) {
 	return to, slices.Max(bytes)
 }
 
-// nextReceivers is nextSlots for workers whose states are fetched: each slot is on the node that fetches least so far, for whichever
-// topology, then on the emptiest. n is at most the layout's room.
+// nextReceivers is nextSlots for workers that fetch state. It prefers the node with the fewest fetches for any topology, and then the one
+// with the most free slots. n must not exceed the free slots for the layout.
 func (p *pass) nextReceivers(n, layout int) []slotRef {
 	order := p.bySpace()
 	given := make([]int32, len(p.nodes))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What one executor has counted, and sums of that.
+// This file defines the counters of an executor and their sums.
 
 package stats
 
@@ -22,14 +22,14 @@ const (
 	ThreeHours
 	OneDay
 	AllTime
-	// noWindow is any other: nothing was counted in it.
+	// noWindow stands for any unknown window, and is always empty.
 	noWindow
 )
 
 // String is Storm's key for the window.
 func (w Window) String() string { return [...]string{"600", "10800", "86400", ":all-time", ""}[w] }
 
-// WindowOf finds a window by Storm's key. For any other text it gives one in which all sums are zero.
+// WindowOf returns the window for one of Storm's keys. For an unknown key it returns a window whose sums are all zero.
 func WindowOf(key string) Window {
 	w := TenMinutes
 	for w < noWindow && w.String() != key {
@@ -52,7 +52,7 @@ const (
 	metrics
 )
 
-// set holds metrics or windows.
+// set is a bit set of metrics or of windows.
 type set uint8
 
 func (s set) metric(m metric) bool { return s&(1<<m) != 0 }
@@ -73,29 +73,29 @@ type cell struct {
 type stream struct {
 	id    *streamID
 	cells [noWindow]cell
-	// told says which metrics the worker named: pages leave out what it did not.
+	// told holds the metrics that the worker reported. Pages omit the others.
 	told [noWindow]set
 }
 
 // Counts is what one executor has counted. A nil one has counted nothing.
 type Counts struct {
-	// Spout says what kind of executor the worker takes it for.
+	// Spout is true if the worker reports the executor as a spout.
 	Spout bool
-	// windows says in which the worker named each metric.
+	// windows holds, for each metric, the windows in which it was reported.
 	windows [metrics]set
 	rate    float64
 	streams []stream
 	gauge   *monitor.Gauge
 }
 
-// Sum is tuples, and the milliseconds that they took together. Nothing in it is negative, infinite or NaN.
+// Sum holds tuple counts and their total times in milliseconds. No value is negative, infinite or NaN.
 type Sum struct {
 	Emitted, Transferred, Acked, Failed, Executed int64
 	// CompleteMillis is of spouts, the other two are of bolts.
 	CompleteMillis, ExecuteMillis, ProcessMillis float64
 }
 
-// Add adds another sum. Counts stop at the largest number.
+// Add adds another sum. Counts saturate instead of overflowing.
 func (s *Sum) Add(o Sum) {
 	s.Emitted, s.Transferred, s.Executed = plus(s.Emitted, o.Emitted), plus(s.Transferred, o.Transferred), plus(s.Executed, o.Executed)
 	s.Acked, s.Failed = plus(s.Acked, o.Acked), plus(s.Failed, o.Failed)
@@ -125,7 +125,7 @@ func mean(total float64, n int64) float64 {
 // IsSystem says whether a component or a stream is one of Storm's own, which pages show only on request.
 func IsSystem(id string) bool { return strings.HasPrefix(id, "__") }
 
-// sum is one stream's part. Without sys, what went out on the system's streams is left out; what came in on them counts, as in Storm.
+// sum returns the stream's totals. Without sys it omits tuples emitted on system streams, but counts those received, as Storm does.
 func (s *stream) sum(w Window, sys bool) Sum {
 	c := &s.cells[w]
 	out := Sum{Acked: c.counts[acked], Failed: c.counts[failed], Executed: c.counts[executed]}
@@ -161,7 +161,7 @@ func (c *Counts) Sum(w Window, sys bool) (sum Sum) {
 	return sum
 }
 
-// Only returns the counts of the streams that keep wants, nil for nil. Those that an executor emits have no source.
+// Only returns the counts of the streams that keep accepts, or nil if c is nil. The source of an output stream is "".
 func (c *Counts) Only(keep func(source, stream string) bool) *Counts {
 	unwanted := func(s stream) bool { return s.id.input == (s.id.source == "") || !keep(s.id.source, s.id.name) }
 	if c == nil || !slices.ContainsFunc(c.streams, unwanted) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// From the bytes of a heartbeat to Counts. The generated code would make some forty maps for each executor on the way.
+// This file decodes heartbeats directly into Counts. The generated Thrift code would allocate about forty maps per executor.
 
 package stats
 
@@ -16,23 +16,23 @@ import (
 
 // Beat is what a worker reported about its executors.
 type Beat struct {
-	// Time is when, by its own clock, in seconds since 1970; Uptime is how many seconds it had run by then.
+	// Time is the worker's clock in seconds since 1970, and Uptime is how many seconds it had been running.
 	Time, Uptime int32
-	// EverySecs is the time between two of its beats, 0 if it does not say.
+	// EverySecs is the heartbeat interval, or 0 if the worker does not report it.
 	EverySecs int32
 	Executors map[storm.ExecutorID]*Counts
 	// Size is how much memory it takes, roughly, in bytes.
 	Size int
 }
 
-// What things take in memory, roughly, in bytes.
+// These are approximate sizes in memory, in bytes.
 const (
 	executorSize = 128
 	streamSize   = 240
 	nameSize     = 128
 )
 
-// maxMillis is more than any mean of real times: thirty years.
+// maxMillis, about thirty years, exceeds any plausible latency.
 const maxMillis = 1e12
 
 var (
@@ -40,8 +40,8 @@ var (
 	errTooLarge  = errors.New("decode heartbeat: too many executors and streams")
 )
 
-// Decode reads a ClusterWorkerHeartbeat in Thrift's binary protocol. Users' code writes these, so they may be anything: numbers that
-// cannot be true become zero, unknown windows are left out, and a beat whose Size would be above limit is an error.
+// Decode reads a ClusterWorkerHeartbeat in Thrift's binary protocol. The input is untrusted, because workers run users' code:
+// impossible numbers become zero, unknown windows are dropped, and a Size above limit is an error.
 func Decode(data []byte, limit int) (*Beat, error) {
 	d := decoder{data: data, limit: limit, beat: &Beat{Executors: map[storm.ExecutorID]*Counts{}}, names: [2]map[string]*name{{}, {}}}
 	complete := false
@@ -74,7 +74,7 @@ func Decode(data []byte, limit int) (*Beat, error) {
 	return d.beat, nil
 }
 
-// name is a stream that the beat has named, and where the executor that named it last has it.
+// name is an interned stream id, with its index in the streams of the executor that used it last.
 type name struct {
 	id    *streamID
 	owner *Counts
@@ -147,7 +147,7 @@ func (d *decoder) executor() *Counts {
 	return c
 }
 
-// specific reads the union of a bolt's and a spout's tables, and says how many of the two it held.
+// specific reads the union of bolt and spout statistics, and returns how many of its members were set.
 func (d *decoder) specific(c *Counts) (kinds int) {
 	for kind, which := d.field(); kind != tStop; kind, which = d.field() {
 		if kind != tStruct || which < 1 || which > 2 {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package stats turns what workers report about their executors into the numbers that people look at. It stands for Storm's StatsUtil and
-// gives the same numbers, odd ones included.
+// Package stats aggregates the executor statistics that workers report. It corresponds to Storm's StatsUtil and returns the same numbers,
+// including its quirks.
 //
-// [Decode] makes a compact [Beat] of a worker's heartbeat. Nimbus puts the [Counts] of those together with the assignment into a
-// [Topology], whose methods add them up by component, stream and [Window]. Nothing is changed once it is made, so all of it may be shared.
-//
-// The package is pure: it reads no cluster state, keeps no history and knows no clock.
+// [Decode] turns a worker's heartbeat into a compact [Beat]. Nimbus combines the [Counts] in those with the assignment into a [Topology],
+// whose methods sum them by component, stream and [Window]. All values are immutable and may be shared. The package is pure: it reads no
+// cluster state and no clock, and keeps no history.
 package stats

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The gauges that Go workers add to a heartbeat.
+// This file decodes the gauges that Go workers add to a heartbeat.
 
 package stats
 
@@ -12,11 +12,10 @@ import (
 )
 
 const (
-	// gaugeGrowth is the most memory that a byte of JSON takes as a gauge.
+	// gaugeGrowth is the most bytes of memory that one byte of JSON takes once decoded.
 	gaugeGrowth = 24
-	// maxQueued is more tuples than any queue holds, and small enough to add up.
-	maxQueued = 1 << 40
-	// maxEverySecs is a day.
+	// maxQueued exceeds any real queue length, but is small enough that sums do not overflow.
+	maxQueued    = 1 << 40
 	maxEverySecs = 86400
 )
 
@@ -53,5 +52,5 @@ func (c *Counts) Gauge() *monitor.Gauge {
 	return c.gauge
 }
 
-// SampleRate is how many tuples each one that the worker has sampled stands for.
+// SampleRate returns how many tuples each sampled tuple represents.
 func (c *Counts) SampleRate() float64 { return max(c.rate, 1) }

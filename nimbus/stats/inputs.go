@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What a bolt has counted of each stream that it takes.
+// This file exposes a bolt's counters by input stream.
 
 package stats
 
 import "iter"
 
-// Input is a stream that a bolt takes.
+// Input is an input stream of a bolt.
 type Input struct{ Source, Stream string }
 
-// Inputs yields the sum of each in a window; none for a spout or for nil.
+// Inputs yields the sum of each input stream in a window. It yields nothing for a spout or if c is nil.
 func (c *Counts) Inputs(w Window) iter.Seq2[Input, Sum] {
 	return func(yield func(Input, Sum) bool) {
 		if c == nil || w >= noWindow {

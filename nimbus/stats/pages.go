@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The sums in the structs of Nimbus's calls. Storm's UI fails on a number that is not set, so all are, if only to zero.
+// This file converts sums to the Thrift structs that Nimbus returns. Storm's UI fails on an unset number, so all are set.
 
 package stats
 
@@ -36,8 +36,8 @@ func kindOf(spout bool) storm.ComponentType {
 	return storm.ComponentType_BOLT
 }
 
-// Page returns the part of a topology's page that heartbeats decide: its components in one window, its totals in all, and how many
-// executors it has. Its number of workers is of those that have reported on an executor that counts.
+// Page returns the part of a topology's page that comes from heartbeats: its components in window w, its totals in all windows, and its
+// number of executors. It counts only workers that have reported on an executor that the page includes.
 func (t *Topology) Page(w Window, sys bool) *storm.TopologyPageInfo {
 	var spouts, bolts windowed
 	workers := make(map[*Worker]struct{}, len(t.Workers))
@@ -66,7 +66,7 @@ func (t *Topology) Page(w Window, sys bool) *storm.TopologyPageInfo {
 	return page
 }
 
-// totals are what all components emit, and what becomes of the spouts' tuples.
+// totals returns the tuples that all components emitted and transferred, and the spouts' acks, failures and latency.
 func totals(spouts, bolts *windowed) *storm.TopologyStats {
 	out := &storm.TopologyStats{
 		WindowToEmitted: map[string]int64{}, WindowToTransferred: map[string]int64{}, WindowToAcked: map[string]int64{},
@@ -93,8 +93,8 @@ func totals(spouts, bolts *windowed) *storm.TopologyStats {
 	return out
 }
 
-// ComponentPage returns the part of a component's page that heartbeats decide: its totals in all windows, its streams and
-// executors in one. Executors that have not reported are neither listed nor counted, nor without sys are those of the system's components.
+// ComponentPage returns the part of a component's page that comes from heartbeats: its totals in all windows, and its streams and
+// executors in window w. It omits executors that have not reported and, unless sys is set, those of system components.
 func (t *Topology) ComponentPage(component string, spout bool, w Window, sys bool) *storm.ComponentPageInfo {
 	page := &storm.ComponentPageInfo{
 		ComponentID: component, ComponentType: kindOf(spout), NumExecutors: new(int32), NumTasks: new(int32), ExecStats: []*storm.ExecutorAggregateStats{},
@@ -159,8 +159,8 @@ func (t *Topology) ExecutorSummaries() []*storm.ExecutorSummary {
 	return out
 }
 
-// WorkerSummaries lists the workers in the order of Workers, without what names the topology. Tasks of the system's components are
-// counted only with sys, their executors always.
+// WorkerSummaries lists the workers in the order of Workers, without the topology's id and name. Executors of system components are always
+// counted, but their tasks only if sys is set.
 func (t *Topology) WorkerSummaries(sys bool) []*storm.WorkerSummary {
 	out := make([]*storm.WorkerSummary, len(t.Workers))
 	of := make(map[*Worker]*storm.WorkerSummary, len(t.Workers))

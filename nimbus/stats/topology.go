@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A topology at one moment: who runs where, and what each has counted.
+// This file defines a snapshot of a topology's placement and counters.
 
 package stats
 
 // Topology is the assigned executors of a topology with what their workers reported last.
 type Topology struct {
-	// Workers are by site, host and port.
+	// Workers are sorted by site, host and port.
 	Workers []*Worker
-	// Executors are by ascending first task, so those of a component follow each other. The system's may be there once for each site.
+	// Executors are sorted by first task, so those of a component are adjacent. System executors may appear once per site.
 	Executors []Executor
 }
 
@@ -20,7 +20,7 @@ type Worker struct {
 	Port             int32
 	// Time and Uptime are those of its Beat, zero without one. All-time counts restart where Uptime falls.
 	Time, Uptime int32
-	// EverySecs is the time between two of its beats, 0 if it does not say.
+	// EverySecs is the heartbeat interval, or 0 if the worker does not report it.
 	EverySecs int32
 	// OnHeap and OffHeap are the memory that it was given in MB, CPU is in percent of a core.
 	OnHeap, OffHeap, CPU float64
@@ -35,7 +35,7 @@ type Executor struct {
 	Counts *Counts
 }
 
-// Tasks is how many it runs.
+// Tasks returns the executor's number of tasks.
 func (e *Executor) Tasks() int32 { return e.Last - e.First + 1 }
 
 // Uptime is how many seconds its Counts cover.
@@ -49,8 +49,8 @@ func (e *Executor) Uptime() int32 {
 // RecentSecs is how many seconds its window of TenMinutes covers.
 func (e *Executor) RecentSecs() int32 { return min(e.Uptime(), 600) }
 
-// Capacity is the part of the last ten minutes that a bolt spent in execute: near 1 it holds others up. A shell bolt does its work
-// outside execute, so where a Go worker has measured its children, it is their busy share since the heartbeat before.
+// Capacity returns the fraction of the last ten minutes that a bolt spent in execute. Near 1, the bolt is a bottleneck. A shell bolt
+// works outside execute, so for one on a Go worker it returns how busy its child processes were since the previous heartbeat.
 func (e *Executor) Capacity() float64 {
 	if g := e.Counts.Gauge(); g != nil && g.Busy != nil {
 		return *g.Busy
@@ -97,10 +97,10 @@ func (t *Topology) components(w Window, sys bool, round func(float64) float64) m
 	return out
 }
 
-// windowed is executors added up in every window.
+// windowed holds the sums of several executors in every window.
 type windowed struct {
 	sums [noWindow]Sum
-	// told says in which windows any of them named each metric.
+	// told holds, for each metric, the windows in which any executor reported it.
 	told [metrics]set
 }
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The parts of Thrift's binary protocol that a heartbeat is made of.
+// This file decodes the subset of Thrift's binary protocol that heartbeats use.
 
 package stats
 
 import "encoding/binary"
 
-// The kinds of values.
+// These are Thrift's type codes.
 const (
 	tStop   = 0
 	tBool   = 2
@@ -22,7 +22,7 @@ const (
 	tList   = 15
 )
 
-// maxDepth bounds how deep values that are passed over may lie in each other.
+// maxDepth limits the nesting of skipped values.
 const maxDepth = 16
 
 func (d *decoder) fail(err error) {
@@ -31,7 +31,7 @@ func (d *decoder) fail(err error) {
 	}
 }
 
-// fixed takes up to eight bytes.
+// fixed consumes n bytes, where n is at most eight.
 func (d *decoder) fixed(n int) []byte {
 	if len(d.data) < n {
 		d.fail(errMalformed)

@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package straggler finds executors that hold their component up: slower than their siblings, or given more to do. It is pure: a
-// [Watch] is handed what executors reported and answers which of them straggle, and why. It reads no clock and decides
-// nothing about moves.
+// Package straggler finds executors that slow their component down, because they are slower than their siblings (the component's other
+// executors) or get more tuples. It is pure: a [Watch] takes the executors' statistics and returns the stragglers with their causes. It
+// reads no clock and does not decide on migrations. Storm has no equivalent.
 //
-// # What counts
+// # Rules
 //
-// An executor's executions within the last minute are compared with those of its siblings, the other executors of its component. It
-// straggles when it is busy most of the time and either
+// An executor's last minute is compared with that of its siblings. It straggles if it is busy most of the time and either
 //
-//   - a tuple takes it twice as long as siblings on other supervisors, while it gets no more of them: [SlowMachine], where a move helps; or
-//     [HeavyTuples] where its neighbours on the supervisor are as fast as their own siblings, or where it was as slow on another one; or
-//   - it gets half as many tuples again as they do: [MoreTuples].
+//   - it gets at least 1.5 times as many tuples as they do ([MoreTuples]), or
+//   - a tuple takes it at least twice as long as on other supervisors. The cause is [HeavyTuples] if the other executors on its
+//     supervisor keep up with their own siblings, or if it was also slow on another supervisor. Otherwise it is [SlowMachine].
 //
-// It must do so at [looks] readings in a row, and be well at as many before it counts as cured. What a worker does in its first minute does
-// not count: a JVM compiles then. A spout never straggles here: its statistics do not say how long it works.
-//
-// Storm has nothing like it.
+// It takes [looks] consecutive readings to mark a straggler, and as many to clear it. A worker's first minute is ignored, because the JVM
+// is still compiling. Spouts never straggle, because their statistics do not include their working time.
 package straggler

@@ -10,21 +10,21 @@ import (
 )
 
 const (
-	// window is how many seconds of work are looked at, or the time between two readings if that is longer.
+	// window is how many seconds of work are compared. It is longer if two readings are further apart.
 	window = 60
 	// warmUp is how many seconds of a worker's life do not count.
 	warmUp = 60
-	// looks is how many readings in a row make a straggler, and as many cure it.
+	// looks is how many consecutive readings mark an executor as a straggler, or clear it.
 	looks = 3
-	// held is the part of its time that an executor must be busy to hold others up. The rest goes into taking tuples and sending them.
+	// held is the fraction of time that an executor must spend in execute to be a bottleneck. It also needs time to receive and send.
 	held = 0.6
-	// slow is how many times as long as a sibling's a tuple must take, and well is below what it must be for the executor to be cured.
+	// slow is the latency, relative to its siblings, at which an executor straggles. It has recovered below well.
 	slow, well = 2.0, 1.5
-	// more is how many times as many tuples as a sibling gets are more than its share.
+	// more is the tuple rate, relative to its siblings, at which an executor's input counts as skewed.
 	more = 1.5
-	// least is how many tuples say anything: Storm measures one in twenty.
+	// least is the fewest tuples that give a usable latency, since Storm samples one in twenty.
 	least = 100
-	// idle is the part of its time that an executor must be busy to tell how fast its supervisor is.
+	// idle is the busy fraction below which an executor says nothing about the speed of its supervisor.
 	idle = 0.02
 )
 
@@ -33,7 +33,7 @@ type Cause string
 
 // The causes.
 const (
-	// SlowMachine is the only one that a move helps against.
+	// SlowMachine is the only cause that a migration can fix.
 	SlowMachine Cause = "slow machine"
 	HeavyTuples Cause = "heavy tuples"
 	MoreTuples  Cause = "more tuples"
@@ -51,7 +51,7 @@ type Reading struct {
 	// Supervisor and Port are where it runs.
 	Supervisor string
 	Port       int64
-	// Uptime is the worker's, in seconds. A reading with that of the one before is the same one.
+	// Uptime is the worker's uptime in seconds. A reading with an unchanged uptime is ignored as a duplicate.
 	Uptime int32
 	// Executed is how many tuples it executed, Millis how long that took.
 	Executed, Millis float64
@@ -63,18 +63,18 @@ type Straggler struct {
 	Supervisor string
 	Port       int64
 	Cause      Cause
-	// Slower is how many times as long as a sibling's a tuple takes, More how many times as many tuples it gets.
+	// Slower and More are its latency and its tuple rate, as multiples of those of its siblings.
 	Slower, More float64
-	// Busy is the part of its time that it executes.
+	// Busy is the fraction of time that it spends in execute.
 	Busy float64
 }
 
 // work is what an executor did within a window.
 type work struct {
-	rate   float64 // tuples a second and task
-	millis float64 // for a tuple
-	busy   float64 // part of the time
-	// measure says whether there was enough of it to tell how long a tuple takes.
+	rate   float64 // tuples per second and task
+	millis float64 // per tuple
+	busy   float64 // fraction of the time
+	// measure is true if there were enough tuples for millis to be meaningful.
 	measure bool
 }
 
@@ -83,19 +83,19 @@ type history struct {
 	readings []Reading // on its present worker, the oldest first
 	work     work
 	fresh    bool // whether the last call of Look had a new reading
-	ill, fit int  // readings in a row
+	ill, fit int  // consecutive bad and good readings
 	found    *Straggler
-	// before is the supervisor on which it was slow when it left it.
+	// before is the supervisor that it was moved away from as a SlowMachine straggler.
 	before string
 }
 
-// Watch remembers readings from one call of Look to the next. The zero value is ready; it is for one goroutine.
+// Watch keeps readings between calls of Look. The zero value is ready to use. It is not safe for concurrent use.
 type Watch struct {
 	known map[Executor]*history
 }
 
-// Look takes the newest readings of all executors that have a slot; one that reported nothing yet has no uptime. Those that are missing are
-// forgotten. It answers all stragglers, by topology and task.
+// Look takes the latest readings of all assigned executors, and returns the stragglers sorted by topology and task. An executor that has
+// not reported yet has an uptime of 0. Executors without a reading are forgotten.
 func (w *Watch) Look(readings []Reading) []Straggler {
 	known := make(map[Executor]*history, len(readings))
 	components := map[component][]*history{}
@@ -184,7 +184,7 @@ func (h *history) judge(s *siblings, neighbours []*history) {
 	}
 }
 
-// compare says how an executor does beside its siblings, and whether that is ill.
+// compare measures an executor against its siblings, and reports whether it straggles in this reading.
 func (h *history) compare(s *siblings, neighbours []*history) (now Straggler, ill bool) {
 	r := h.last()
 	now = Straggler{Executor: r.Executor, Supervisor: r.Supervisor, Port: r.Port, Busy: h.work.busy}
@@ -201,7 +201,7 @@ func (h *history) compare(s *siblings, neighbours []*history) (now Straggler, il
 	case h.work.busy < held:
 		return now, false
 	case now.More >= more:
-		now.Cause = MoreTuples // however slow: a slow machine does not get more
+		now.Cause = MoreTuples // whatever its latency, since a slow machine does not cause skew
 	case now.Slower < slow:
 		return now, false
 	case elsewhere.measure && h.machineIsSlow(s, neighbours):
@@ -212,8 +212,8 @@ func (h *history) compare(s *siblings, neighbours []*history) (now Straggler, il
 	return now, true
 }
 
-// machineIsSlow asks the other executors on a supervisor, of whatever topology, how they do beside their siblings elsewhere. If none can
-// tell, the machine is slow unless the executor was as slow on another one.
+// machineIsSlow reports whether the supervisor's other executors, of any topology, are also slower than their siblings elsewhere. Without
+// such evidence it blames the machine, unless the executor was also slow on another supervisor.
 func (h *history) machineIsSlow(s *siblings, neighbours []*history) bool {
 	var slower []float64
 	for _, n := range neighbours {
@@ -227,10 +227,10 @@ func (h *history) machineIsSlow(s *siblings, neighbours []*history) bool {
 	return median(slower) >= well
 }
 
-// times is how many times b goes into a, as far as anybody wants to know.
+// times returns a / b, capped at 1000.
 func times(a, b float64) float64 { return min(a/max(b, 1e-9), 1000) }
 
-// siblings computes what is usual in a component.
+// siblings computes and caches the median work of components.
 type siblings struct {
 	components map[component][]*history
 	medians    map[part]work
@@ -238,14 +238,14 @@ type siblings struct {
 
 type component struct{ topology, name string }
 
-// part is a component without what it has on one supervisor, "" for all of it.
+// part is a component without its executors on one supervisor. If without is "", it is the whole component.
 type part struct {
 	component
 	without string
 }
 
-// usual gives the median work of an executor's component, elsewhere that of what runs on other supervisors only. It measures nothing
-// where there is no sibling to compare with.
+// usual returns the median work of an executor's component. If elsewhere is set, only executors on other supervisors count. The result's
+// measure is false if there is no sibling to compare with.
 func (s *siblings) usual(h *history, elsewhere bool) work {
 	r := h.last()
 	p := part{component: component{r.Topology, r.Component}}
@@ -270,7 +270,7 @@ func (s *siblings) usual(h *history, elsewhere bool) work {
 	return w
 }
 
-// median is the lower one of an even number: of two siblings the faster one is right.
+// median returns the lower median, so that the faster of two siblings is the reference.
 func median(values []float64) float64 {
 	if len(values) == 0 {
 		return 0

@@ -83,8 +83,8 @@ func AnswerOf(out scheduler.Output) Answer {
 	return a
 }
 
-// Generate makes a case: a small cluster that has lived for some passes, in
-// which supervisors came and went, workers died and topologies were rebalanced.
+// Generate returns a small random cluster after a few passes, during which supervisors joined and left,
+// workers died and topologies were rebalanced.
 func Generate(r *rand.Rand) (Case, error) {
 	c := Case{}
 	for range 1 + r.IntN(7) {
@@ -178,7 +178,7 @@ func (c *Case) settle(a Answer) {
 	}
 }
 
-// shake lets something happen to the cluster.
+// shake applies up to three random changes to the cluster.
 func (c *Case) shake(r *rand.Rand) {
 	for range 1 + r.IntN(3) {
 		switch r.IntN(8) {
@@ -207,7 +207,7 @@ func (c *Case) shake(r *rand.Rand) {
 	}
 }
 
-// loseSupervisor removes one; its executors are dead or not yet known to be.
+// loseSupervisor removes a random supervisor. Its executors may or may not be marked dead yet.
 func (c *Case) loseSupervisor(r *rand.Rand) {
 	if len(c.Supervisors) == 0 {
 		return

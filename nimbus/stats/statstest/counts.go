@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What one executor tells.
+// This file builds the statistics of one executor.
 
 package statstest
 
@@ -17,8 +17,8 @@ func always[K comparable, V any](byStream map[K]V) map[string]map[K]V {
 	return out
 }
 
-// Steady is an executor that in every window has emitted n tuples and as many to the ackers. A spout's were acked after so many
-// milliseconds; a bolt has taken n tuples from "spout", each for that long.
+// Steady returns the statistics of an executor that, in every window, emitted n tuples and n more to the ackers. For a spout,
+// millis is the complete latency. A bolt has executed n tuples from "spout", which took millis each.
 func Steady(spout bool, n int64, millis float64) *storm.ExecutorStats {
 	out := always(map[string]int64{"default": n, "__ack_ack": n})
 	s := &storm.ExecutorStats{Emitted: out, Transferred: out, Rate: 20, Specific: &storm.ExecutorSpecificStats{}}
