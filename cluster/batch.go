@@ -66,14 +66,14 @@ func (b *Batch) RemoveCredentials(topologyID string) { b.remove(credentialsDir, 
 // RemoveLogConfig adds the removal of a topology's log levels.
 func (b *Batch) RemoveLogConfig(topologyID string) { b.remove(logConfigsDir, topologyID) }
 
-// MakeTopology adds the places where a topology's workers write statistics and errors.
+// MakeTopology adds the znodes below which a topology's workers write statistics and errors.
 func (b *Batch) MakeTopology(topologyID string) {
 	for _, dir := range []string{workerBeatsDir, errorsDir} {
 		b.add(dir, topologyID, write{data: nodeMark(), keep: true})
 	}
 }
 
-// AddBlob adds the mark that a Nimbus holds a blob.
+// AddBlob adds the znode that registers a Nimbus as a holder of a blob.
 func (b *Batch) AddBlob(key string, id NimbusID, sequence int32) {
 	b.add(blobstoreDir, key, write{data: nodeMark(), keep: true})
 	b.add(blobSequencesDir, key, write{data: binary.BigEndian.AppendUint32(nil, uint32(sequence))})
@@ -113,12 +113,12 @@ func (b *Batch) Commit(ctx context.Context) error {
 	}
 	size := 0
 	for _, w := range b.writes {
-		size += len(w.data) + 2*(len(b.state.root)+len(w.node)+znode.OpCost) // an ephemeral node is removed and made
+		size += len(w.data) + 2*(len(b.state.root)+len(w.node)+znode.OpCost) // an ephemeral znode is deleted and recreated
 	}
 	if err := znode.CheckSize(b.firstNode(), size); err != nil {
 		return err
 	}
-	known := map[string]bool{} // optimism first: nothing is there yet
+	known := map[string]bool{} // the first attempt assumes that no znode exists
 	for try := 0; ; try++ {
 		var err error
 		if try > 0 {
@@ -129,7 +129,7 @@ func (b *Batch) Commit(ctx context.Context) error {
 		}
 		switch {
 		case try > 0 && errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrOutcomeUnknown):
-			return b.state.outcomeUnknown(err) // the conflict may have been with an attempt of its own whose answer was lost
+			return b.state.outcomeUnknown(err) // it may have conflicted with its own earlier attempt, whose answer was lost
 		case !errors.Is(err, zk.ErrNodeExists) && !errors.Is(err, zk.ErrNoNode) || try == batchTries-1:
 			return err
 		}

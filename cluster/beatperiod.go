@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// beatMeta is a name in a supervisor's scheduler meta.
+// beatMeta is a key in a supervisor's scheduler meta.
 const beatMeta = "gust.worker.heartbeat.frequency.secs"
 
 // SetWorkerBeatPeriod notes worker.heartbeat.frequency.secs in a supervisor's entry.
@@ -23,7 +23,7 @@ func SetWorkerBeatPeriod(info *storm.SupervisorInfo, secs int64) {
 	info.SchedulerMeta = meta
 }
 
-// WorkerBeatPeriod returns what a supervisor's entry says of that, or 0. The entry may be nil.
+// WorkerBeatPeriod returns the interval that SetWorkerBeatPeriod recorded, or 0. The entry may be nil.
 func WorkerBeatPeriod(info *storm.SupervisorInfo) time.Duration {
 	if info == nil {
 		return 0

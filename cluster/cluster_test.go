@@ -118,7 +118,7 @@ func (z *zk) connect() *cluster.State {
 	return s
 }
 
-// await waits until a condition holds; each look is made after a pause that the clock of no test depends on.
+// await polls until a condition holds. No test depends on the length of the pause between polls.
 func await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	ticker := time.NewTicker(10 * time.Millisecond)
@@ -294,7 +294,8 @@ func TestBatchIsAtomic(t *testing.T) {
 	}
 }
 
-// TestTooLargeIsNotSent checks that what no server takes is refused here: sent, it would cost all others the connection.
+// TestTooLargeIsNotSent checks that an oversized write is refused locally, because the server would close the shared
+// connection.
 func TestTooLargeIsNotSent(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -344,7 +345,7 @@ func TestSupervisorEntryIsTakenOver(t *testing.T) {
 	if err := young.SetSupervisor(ctx, "node", info); err != nil {
 		t.Fatal(err)
 	}
-	old.Close() // must not take the entry along
+	old.Close() // this must not remove the entry
 	got := must(watcher.Supervisors(ctx))(t)
 	if got["node"] == nil || got["node"].TimeSecs != 2 {
 		t.Fatalf("Supervisors = %v", got)
@@ -365,7 +366,7 @@ func TestWatchOutlivesTheServer(t *testing.T) {
 	before := seen.Load()
 	z.stop()
 	z.start()
-	// Changes of the time without connection may not have been told, so there is a look without any.
+	// Changes during the disconnection may have been missed, so the watch fires even without one.
 	await(t, "a look after the restart", func() bool { return seen.Load() > before })
 	other := z.connect()
 	before = seen.Load()
@@ -417,7 +418,7 @@ func TestElection(t *testing.T) {
 	await(t, "the next leader", func() bool { return leader(again) == a.String() })
 }
 
-// TestMuteServerKeepsNobody connects to a server that takes connections and says nothing: it ends with the context.
+// TestMuteServerKeepsNobody checks that the wait for a server that never answers ends with the context.
 func TestMuteServerKeepsNobody(t *testing.T) {
 	t.Parallel()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -465,7 +466,7 @@ func TestConnectSaysWhereNobodyListens(t *testing.T) {
 	}
 }
 
-// The race detector judges: the answer to a read that was given up comes all the same.
+// The answer to a cancelled read still arrives. The race detector checks that this is safe.
 func TestReadsThatAreGivenUp(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()

@@ -61,7 +61,7 @@ func Decode(ctx context.Context, data []byte, value thrift.TStruct) error {
 		limit = maxError
 	}
 	plain, err := znode.UnpackLimit(data, limit)
-	if isFault && errors.Is(err, znode.ErrExpands) { // its time and place come after its text
+	if isFault && errors.Is(err, znode.ErrExpands) { // its time, host and port follow the text, so they are lost
 		*fault = storm.ErrorInfo{Error: "an error of more than 1 MiB was reported; the worker.log has it"}
 		return nil
 	}

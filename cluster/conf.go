@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads from a conf where the cluster state is.
+// This file reads the ZooKeeper settings from a conf.
 
 package cluster
 

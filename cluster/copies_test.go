@@ -30,7 +30,7 @@ func wordOn(task int32, epoch uint64, owner replica.Peer) replica.Word {
 	return replica.Word{Def: stateOf(task), Copies: 1, Config: replica.Config{Epoch: epoch, Owner: owner}}
 }
 
-// post is what a supervisor got.
+// post collects the records that were delivered to a supervisor.
 type post struct {
 	mu  sync.Mutex
 	got []replica.Word
@@ -92,7 +92,7 @@ func TestWordsAnswerReports(t *testing.T) {
 		t.Fatalf("the report is still there: %v, %v", left, err)
 	}
 
-	// What was decided upon a report that was withdrawn, or upon an older word, does not come to pass.
+	// An update that is based on a withdrawn report or an outdated record is not applied.
 	report.Epoch = 5
 	if err := statestore.New(supervisor).SendReport(t.Context(), report); err != nil {
 		t.Fatal(err)
@@ -125,7 +125,7 @@ func TestWordsAnswerReports(t *testing.T) {
 	}
 }
 
-// TestManyLargeWords has more in one step than a server takes in one write.
+// TestManyLargeWords applies more records at once than fit into one write.
 func TestManyLargeWords(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()
@@ -196,7 +196,7 @@ func TestDamagedNodesAboutCopies(t *testing.T) {
 	if reports, err := statestore.New(s).Reports(t.Context()); err != nil || len(reports) != 1 {
 		t.Errorf("reports: %v, %v", reports, err)
 	}
-	// Behind letters that nobody can read, the words themselves are read.
+	// If a notification is unreadable, the records themselves are read instead.
 	var p post
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)

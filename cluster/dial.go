@@ -97,7 +97,7 @@ func (d *dialer) dial(network, server string, timeout time.Duration) (net.Conn, 
 	}
 	d.conn, d.err = conn, errSilent
 	if d.closed {
-		_ = conn.Close() // the library finds that out and ends
+		_ = conn.Close() // the library notices this and stops
 	}
 	// One name can stand for a whole ensemble, as that of a headless service in Kubernetes does.
 	share := d.session.timeout() / time.Duration(max(len(d.servers), addresses))
@@ -124,7 +124,7 @@ func (d *dialer) connect(ctx context.Context, network, server string, timeout ti
 	return nil, 0, err
 }
 
-// errSilent stands for a server that takes the connection and says nothing.
+// errSilent is the error for a server that accepts the connection but does not answer.
 var errSilent = errors.New("connected, and no session yet")
 
 // failed notes why an attempt failed after its connection was open.
@@ -141,7 +141,7 @@ func (d *dialer) fault() error {
 	return d.err
 }
 
-// close ends the newest connection and all later attempts, so that Close need not wait for a server that says nothing.
+// close closes the newest connection and prevents further attempts, so that Close need not wait for an unresponsive server.
 func (d *dialer) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

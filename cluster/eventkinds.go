@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the kinds of events that Nimbus makes of critical problems.
+// This file declares the kinds of events that Nimbus records for critical problems.
 
 package cluster
 

@@ -71,7 +71,7 @@ type Event struct {
 	// Supervisor is a supervisor's id, Host the name of its machine.
 	Supervisor string `json:"supervisor,omitempty"`
 	Host       string `json:"host,omitempty"`
-	// Moves says from where to where executors went; a long list is cut, Executors counts them all.
+	// Moves lists the source and target slots. A long list is truncated, but Executors counts all moved executors.
 	Moves     []Move     `json:"moves,omitempty"`
 	Executors int        `json:"executors,omitempty"`
 	Straggler *Straggler `json:"straggler,omitempty"`
@@ -85,7 +85,7 @@ type Straggler struct {
 	FirstTask int32  `json:"first_task"`
 	LastTask  int32  `json:"last_task"`
 	Port      int64  `json:"port"`
-	// Cause is "slow machine", "heavy tuples" or "more tuples"; a move helps against the first one only.
+	// Cause is "slow machine", "heavy tuples" or "more tuples"; a migration helps only with the first.
 	Cause string `json:"cause"`
 	// Slower is its time per tuple, and More its number of tuples, each relative to the component's other executors. Busy is the fraction
 	// of its time in which it works.
@@ -113,7 +113,7 @@ type eventLog struct {
 	Events  []Event `json:"events"`
 }
 
-// AddEvents numbers events and appends them to the site's log, which loses its oldest ones where it would grow too large.
+// AddEvents numbers events and appends them to the site's log. It drops the oldest events if the log grows too large.
 func (s *State) AddEvents(ctx context.Context, added []Event) error {
 	events, err := s.Events(ctx)
 	if err != nil {
@@ -135,7 +135,7 @@ func (s *State) AddEvents(ctx context.Context, added []Event) error {
 	return s.set(ctx, eventsNode, data)
 }
 
-// encodeEvents leaves out the first events where there are too many.
+// encodeEvents encodes events, without the oldest ones if there are too many.
 func encodeEvents(events []Event) ([]byte, error) {
 	for events = events[max(0, len(events)-MostEvents):]; ; events = events[len(events)/2:] {
 		text, err := json.Marshal(eventLog{eventsVersion, events})
@@ -149,7 +149,7 @@ func encodeEvents(events []Event) ([]byte, error) {
 	}
 }
 
-// SetStragglers says which executors straggle now, for as long as this session lasts.
+// SetStragglers stores the current stragglers for the lifetime of this session.
 func (s *State) SetStragglers(ctx context.Context, events []Event) error {
 	if len(events) == 0 {
 		return s.remove(ctx, stragglersNode)
@@ -179,7 +179,7 @@ func (s *State) Events(ctx context.Context) ([]Event, error) {
 	return s.decodeEvents(data), nil
 }
 
-// WatchEvents calls changed with what Events returns, at once and after each change, until ctx ends; it returns then.
+// WatchEvents calls changed with what Events returns, at once and after each change, until ctx ends.
 func (s *State) WatchEvents(ctx context.Context, changed func([]Event)) error {
 	return s.watchData(ctx, eventsNode, func(data []byte) { changed(s.decodeEvents(data)) })
 }

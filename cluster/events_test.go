@@ -44,7 +44,7 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// What cannot be packed small must not fill the cluster state either.
+// Incompressible events must not fill the cluster state either.
 func TestEventsAreBoundedInBytes(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()

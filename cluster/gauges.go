@@ -36,7 +36,8 @@ type gaugedBeat struct {
 	gauges []byte
 }
 
-// Write puts the field first, which the binary protocol allows: it has no mark at the start of a struct, and no order of fields.
+// Write writes the extra field first. That is valid in the binary protocol, where a struct has no header and fields have no
+// order.
 func (b gaugedBeat) Write(ctx context.Context, out thrift.TProtocol) error {
 	return errors.Join(out.WriteFieldBegin(ctx, "gauges", thrift.STRING, monitor.GaugesField), out.WriteBinary(ctx, b.gauges), out.WriteFieldEnd(ctx),
 		b.ClusterWorkerHeartbeat.Write(ctx, out))

@@ -10,7 +10,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// javaMeta is a name in a supervisor's scheduler meta, and javaMissing its only value.
+// javaMeta is a key in a supervisor's scheduler meta, and javaMissing its only value.
 const javaMeta, javaMissing = "gust.java", "missing"
 
 // SetNoJava notes in a supervisor's entry that it has no Java or no Storm home.

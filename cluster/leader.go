@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the nodes by which a Nimbus shows itself: its summary, its place in the election, its blobs.
+// This file holds the znodes that a Nimbus registers: its summary, its entry in the election, and its blobs.
 
 package cluster
 
@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// NimbusID is a Nimbus in the form in which it stands in the cluster state: host:port:tlsPort.
+// NimbusID identifies a Nimbus. The cluster state stores it as host:port:tlsPort.
 type NimbusID struct {
 	Host    string
 	Port    int
@@ -48,8 +48,8 @@ func (s *State) SetNimbus(ctx context.Context, summary *storm.NimbusSummary) err
 	return s.setEphemeral(ctx, node, data)
 }
 
-// JoinElection enters this Nimbus into the leader election, in the form of Curator's LeaderLatch, and returns its node.
-// Entries that an earlier process of the same host and port left are removed: it is gone, since we hold its port.
+// JoinElection enters this Nimbus into the leader election, in the format of Curator's LeaderLatch, and returns its znode. It removes
+// earlier entries with the same address, whose process must be gone because this one holds the port.
 func (s *State) JoinElection(ctx context.Context, id NimbusID) (string, error) {
 	names, err := s.children(ctx, leaderLockDir)
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *State) JoinElection(ctx context.Context, id NimbusID) (string, error) {
 	var made string
 	sent := false
 	err = s.change(ctx, func() (err error) {
-		if sent { // the answer was lost, and a second entry of ours would stand before the one that we know
+		if sent { // the first attempt may have created an entry, which would rank ahead of a second one
 			if made, err = s.findChild(dir, prefix); made != "" || err != nil {
 				return err
 			}
@@ -102,7 +102,7 @@ func (s *State) findChild(dir, prefix string) (string, error) {
 	return "", err
 }
 
-// Leader returns the Nimbus that holds the election's oldest entry and that entry's node, or "" when nobody stands.
+// Leader returns the Nimbus with the oldest election entry, and that entry's znode. Both are "" if there is no candidate.
 func (s *State) Leader(ctx context.Context) (id, node string, err error) {
 	names, err := s.children(ctx, leaderLockDir)
 	if err != nil {
@@ -130,14 +130,14 @@ func (s *State) WatchElection(ctx context.Context, changed func()) error {
 // BlobKeys returns the keys of all blobs that some Nimbus holds, sorted.
 func (s *State) BlobKeys(ctx context.Context) ([]string, error) { return s.sorted(ctx, blobstoreDir) }
 
-// AddBlob tells that this Nimbus holds a blob; sequence starts at 1 and grows with each change of the content.
+// AddBlob registers a Nimbus as a holder of a blob. sequence starts at 1 and grows with each change of the content.
 func (s *State) AddBlob(ctx context.Context, key string, id NimbusID, sequence int32) error {
 	batch := s.Batch()
 	batch.AddBlob(key, id, sequence)
 	return batch.Commit(ctx)
 }
 
-// RemoveBlob forgets a blob.
+// RemoveBlob unregisters a blob.
 func (s *State) RemoveBlob(ctx context.Context, key string) error {
 	return errors.Join(s.drop(ctx, blobstoreDir, key), s.drop(ctx, blobSequencesDir, key))
 }

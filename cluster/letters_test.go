@@ -37,7 +37,7 @@ func TestLettersThatNobodyCollectsGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	var absent []string
-	for _, want := range [][]string{{"cut", "gone"}, nil, nil} { // noted, removed, no folder left
+	for _, want := range [][]string{{"cut", "gone"}, nil, nil} { // first noted, then removed, and then no znode is left
 		var err error
 		if absent, err = statestore.New(s).PruneNotifications(ctx, absent); err != nil || !slices.Equal(absent, want) {
 			t.Fatalf("absent are %v, want %v: %v", absent, want, err)

@@ -57,7 +57,7 @@ func (s *State) getSince(ctx context.Context, node string, known int64) ([]byte,
 	return data, stat.Mzxid, nil
 }
 
-// set writes a node, made with its parents when it is absent.
+// set writes a node, and creates it and its parents if necessary.
 func (s *State) set(ctx context.Context, node string, data []byte) error {
 	if err := znode.CheckSize(node, len(data)); err != nil {
 		return err
@@ -160,8 +160,8 @@ func (s *State) remove(ctx context.Context, node string) error {
 	return nil
 }
 
-// setEphemeral makes a node that lives as long as this session. A node of the same name that another session left (a
-// process that was killed and is back before its session ran out) is replaced.
+// setEphemeral creates a node for the lifetime of this session. It replaces a node of the same name from another session, which
+// happens if a killed process restarts before its old session has expired.
 func (s *State) setEphemeral(ctx context.Context, node string, data []byte) error {
 	if err := znode.CheckSize(node, len(data)); err != nil {
 		return err
@@ -181,7 +181,7 @@ func (s *State) setEphemeral(ctx context.Context, node string, data []byte) erro
 // tryEphemeral fails with ErrNodeExists or ErrNoNode if the node came or went between two of its requests.
 func (s *State) tryEphemeral(ctx context.Context, node string, data []byte) error {
 	var stat *zk.Stat
-	err := s.call(ctx, func() (err error) { // it is meant for whichever session there is
+	err := s.call(ctx, func() (err error) { // unlike other writes, this may be retried in a new session
 		stat, err = s.conn.Set(s.root+node, data, -1)
 		return err
 	})
@@ -191,12 +191,12 @@ func (s *State) tryEphemeral(ctx context.Context, node string, data []byte) erro
 	case err != nil || stat.EphemeralOwner == s.conn.SessionID():
 		return err
 	}
-	err = s.call(ctx, func() error { // in one step, so that nobody sees the node missing
+	err = s.call(ctx, func() error { // one transaction, so that the node never appears to be missing
 		_, err := s.conn.Multi(&zk.DeleteRequest{Path: s.root + node, Version: -1},
 			&zk.CreateRequest{Path: s.root + node, Data: data, Acl: s.acl, Flags: zk.FlagEphemeral})
 		return err
 	})
-	if errors.Is(err, zk.ErrNotEmpty) { // somebody has put a persistent node with children in its place
+	if errors.Is(err, zk.ErrNotEmpty) { // it was replaced by a persistent node with children
 		return errors.Join(s.remove(ctx, node), s.create(ctx, node, data, zk.FlagEphemeral))
 	}
 	return err

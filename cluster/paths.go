@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the znode paths below the root, and the check that keeps a foreign name from becoming another path.
+// This file defines the znode paths below the root.
 
 package cluster
 
@@ -39,7 +39,7 @@ func roots() []string {
 	}
 }
 
-// componentNode is the form in which a component id stands in a path: Java's URLEncoder, which differs from Go's in two
+// componentNode encodes a component id for a path like Java's URLEncoder, which differs from Go's encoding in two
 // characters.
 func componentNode(component string) string {
 	return strings.NewReplacer("%2A", "*", "~", "%7E").Replace(url.QueryEscape(component))

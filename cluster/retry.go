@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the one place where requests are sent and, after a lost connection, sent again, and where their errors get a type.
+// This file sends all requests, retries them after a lost connection, and classifies their errors.
 
 package cluster
 
@@ -16,10 +16,10 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// ErrUnreachable tells that no server answered a request, in spite of all retries.
+// ErrUnreachable means that no server answered a request, in spite of all retries.
 var ErrUnreachable = errors.New("ZooKeeper cannot be reached")
 
-// ErrOutcomeUnknown tells that a write was sent and its answer was lost, so that it may or may not have been applied. An error that is
+// ErrOutcomeUnknown means that a write was sent and its answer was lost, so that it may or may not have been applied. An error that is
 // ErrOutcomeUnknown is also [ErrUnreachable].
 var ErrOutcomeUnknown = errors.New("the write may or may not have been applied")
 
@@ -64,8 +64,8 @@ func (s *State) call(ctx context.Context, do func() error) error {
 	return nil
 }
 
-// change is call for a write. do must be safe to repeat when its first attempt was applied after all. A write is not carried over into
-// another session, since its caller may have lost the lead with the old one. If its outcome stays unknown, it ends the epoch.
+// change is like call for a write. do must be safe to repeat even if its first attempt was applied. A write is not retried in another
+// session, because its caller may have lost leadership with the old one. If its outcome stays unknown, the epoch ends.
 func (s *State) change(ctx context.Context, do func() error) error {
 	sent, err := s.repeat(ctx, s.session.id.Load(), do)
 	if err == nil {
@@ -119,7 +119,7 @@ func (s *State) repeat(ctx context.Context, session uint64, do func() error) (se
 	}
 }
 
-// unreachable makes the error of a request that is given up for the given cause.
+// unreachable returns the error for a request that is abandoned for the given cause.
 func (s *State) unreachable(cause error) error {
 	if fault := s.dial.fault(); fault != nil {
 		return fmt.Errorf("%w: %w; last attempt to connect: %w", ErrUnreachable, cause, fault)

@@ -139,8 +139,8 @@ func (s *session) listen() (marks <-chan struct{}, stop func()) {
 // Connected says whether there is a session with a server at this moment.
 func (s *State) Connected() bool { return s.conn.State() == zk.StateHasSession }
 
-// Sessions returns a channel that receives a mark each time a connection was established or a new [State.Epoch] began: whoever holds
-// ephemeral nodes then writes them again. Marks that nobody has taken yet are merged.
+// Sessions returns a channel that is signalled whenever a connection is established or a new [State.Epoch] begins. Owners of
+// ephemeral nodes must then write them again. Pending signals are merged.
 func (s *State) Sessions() <-chan struct{} {
 	marks, _ := s.session.listen()
 	return marks

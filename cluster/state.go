@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/internal/znode"
 )
 
-// ErrClosed tells that the session was closed by Close.
+// ErrClosed is returned after Close.
 var ErrClosed = errors.New("cluster state is closed")
 
 // ErrTooLarge reports that a write exceeds MaxWrite. It was not sent, because the server would close the connection and so fail all other
@@ -34,9 +34,9 @@ const MaxWrite = znode.MaxWrite
 type Config struct {
 	// Servers are host:port pairs (storm.zookeeper.servers and storm.zookeeper.port).
 	Servers []string
-	// Root is the path below which everything lies (storm.zookeeper.root); "" is the server's root.
+	// Root is the parent of all znodes (storm.zookeeper.root), or "" for the server's root.
 	Root string
-	// SessionTimeout is asked of the server (storm.zookeeper.session.timeout); zero is 20 s.
+	// SessionTimeout is the timeout to request from the server (storm.zookeeper.session.timeout). Zero means 20 s.
 	SessionTimeout time.Duration
 	// ConnectTimeout bounds the wait for the first session, and that of each request for a connection
 	// (storm.zookeeper.connection.timeout); zero is 15 s.

@@ -63,7 +63,7 @@ func refuse(conn net.Conn, code int32) {
 	}
 }
 
-// TestFullDiskHasAName tells a cluster state without room from one that cannot be reached.
+// TestFullDiskHasAName checks that a server with a full disk is distinguished from an unreachable one.
 func TestFullDiskHasAName(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Servers: []string{refuser(t, int32(jute.OperationTimeout))}, ConnectTimeout: time.Minute}

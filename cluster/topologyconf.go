@@ -16,7 +16,7 @@ func (s *State) Credentials(ctx context.Context, topologyID string) (*storm.Cred
 	return read(ctx, s, credentialsDir, topologyID, storm.NewCredentials())
 }
 
-// SetCredentials writes the credentials of a topology whole.
+// SetCredentials replaces the credentials of a topology.
 func (s *State) SetCredentials(ctx context.Context, topologyID string, credentials *storm.Credentials) error {
 	return s.put(ctx, credentialsDir, topologyID, credentials)
 }
@@ -82,7 +82,7 @@ func (s *State) RemoveProfileRequest(ctx context.Context, topologyID string, req
 	return s.remove(ctx, node)
 }
 
-// ProfileTopologies returns the ids of topologies that have a place for profiling requests, dead ones included.
+// ProfileTopologies returns the ids of topologies that have a znode for profiling requests, dead ones included.
 func (s *State) ProfileTopologies(ctx context.Context) ([]string, error) {
 	return s.sorted(ctx, profilerDir)
 }

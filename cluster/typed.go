@@ -27,7 +27,7 @@ func (s *State) Storm(ctx context.Context, topologyID string) (*storm.StormBase,
 	return read(ctx, s, stormsDir, topologyID, storm.NewStormBase())
 }
 
-// SetStorm writes the state of a topology whole.
+// SetStorm replaces the state of a topology.
 func (s *State) SetStorm(ctx context.Context, topologyID string, base *storm.StormBase) error {
 	return s.put(ctx, stormsDir, topologyID, base)
 }
@@ -42,7 +42,7 @@ func (s *State) Assignment(ctx context.Context, topologyID string) (*storm.Assig
 	return read(ctx, s, assignmentsDir, topologyID, storm.NewAssignment())
 }
 
-// SetAssignment writes the assignment of a topology whole.
+// SetAssignment replaces the assignment of a topology.
 func (s *State) SetAssignment(ctx context.Context, topologyID string, assignment *storm.Assignment) error {
 	return s.put(ctx, assignmentsDir, topologyID, assignment)
 }
@@ -101,8 +101,8 @@ func (s *State) RemoveSupervisor(ctx context.Context, id string) error {
 	return s.drop(ctx, supervisorsDir, id)
 }
 
-// WatchSupervisors calls changed after each arrival or loss of a supervisor, until ctx ends; it returns then. The first
-// call comes at once. A session that breaks is watched again.
+// WatchSupervisors calls changed at once and whenever a supervisor joins or leaves, until ctx ends. The watch survives a lost
+// session.
 func (s *State) WatchSupervisors(ctx context.Context, changed func()) error {
 	return s.watchChildren(ctx, supervisorsDir, changed)
 }
@@ -116,8 +116,8 @@ func (s *State) WorkerBeat(ctx context.Context, topologyID, node string, port in
 	return read(ctx, s, dir, fmt.Sprintf("%s-%d", node, port), storm.NewClusterWorkerHeartbeat())
 }
 
-// WorkerBeatSince returns the version of what the worker on a slot last wrote, 0 if there is nothing, and its bytes for Unpack unless
-// that version is the known one.
+// WorkerBeatSince returns the version of a slot's heartbeat, or 0 if there is none. If the version differs from the known one, it
+// also returns the bytes, which Unpack decompresses.
 func (s *State) WorkerBeatSince(ctx context.Context, topologyID, node string, port, known int64) (packed []byte, version int64, err error) {
 	dir, err := znode.Child(workerBeatsDir, topologyID)
 	if err != nil {
@@ -130,7 +130,7 @@ func (s *State) WorkerBeatSince(ctx context.Context, topologyID, node string, po
 	return s.getSince(ctx, path, known)
 }
 
-// WorkerBeatTopologies returns the ids of topologies that have a place for statistics, dead ones included.
+// WorkerBeatTopologies returns the ids of topologies that have a znode for statistics, dead ones included.
 func (s *State) WorkerBeatTopologies(ctx context.Context) ([]string, error) {
 	return s.sorted(ctx, workerBeatsDir)
 }
@@ -154,7 +154,7 @@ func (s *State) Errors(ctx context.Context, topologyID, component string) ([]*st
 	return found, nil
 }
 
-// Faulty returns the components of a topology that ever reported an error: few of many, as a rule.
+// Faulty returns the components of a topology that have ever reported an error.
 func (s *State) Faulty(ctx context.Context, topologyID string) (map[string]bool, error) {
 	dir, err := znode.Child(errorsDir, topologyID)
 	if err != nil {
@@ -170,7 +170,7 @@ func (s *State) Faulty(ctx context.Context, topologyID string) (map[string]bool,
 			faulty[component] = true
 		}
 		if component, err := url.QueryUnescape(name); err == nil {
-			faulty[component] = true // a component's own name may end so
+			faulty[component] = true // the suffix may be part of the component's own name
 		}
 	}
 	return faulty, nil
@@ -185,7 +185,7 @@ func (s *State) LastError(ctx context.Context, topologyID, component string) (*s
 	return read(ctx, s, dir, componentNode(component)+lastErrorSuffix, storm.NewErrorInfo())
 }
 
-// ErrorTopologies returns the ids of topologies that have a place for errors, dead ones included.
+// ErrorTopologies returns the ids of topologies that have a znode for errors, dead ones included.
 func (s *State) ErrorTopologies(ctx context.Context) ([]string, error) {
 	return s.sorted(ctx, errorsDir)
 }

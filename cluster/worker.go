@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds what only workers write, and what they watch.
+// This file holds the znodes that workers write and watch.
 
 package cluster
 
@@ -17,7 +17,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// errorPrefix begins the name of a kept error; the cluster state appends a number.
+// errorPrefix begins the name of an error's znode. ZooKeeper appends a sequence number.
 const errorPrefix = "e"
 
 // SetWorkerBeat writes the statistics of the worker on a slot.
@@ -38,8 +38,8 @@ func (s *State) RemoveWorkerBeat(ctx context.Context, topologyID, node string, p
 	return s.drop(ctx, dir, fmt.Sprintf("%s-%d", node, port))
 }
 
-// AddError adds an error that a component reported and makes it the last one; only the newest keep are kept. As with Storm's
-// workers, the added one vanishes with this session, and the last one stays.
+// AddError stores a component's error, also as its last error, and retains only the newest keep errors. As with Storm's workers, the
+// added error is ephemeral, but the last error outlasts the session.
 func (s *State) AddError(ctx context.Context, topologyID, component string, info *storm.ErrorInfo, keep int) error {
 	dir, err := errorsPath(topologyID, component)
 	if err != nil {
@@ -68,8 +68,8 @@ func (s *State) AddError(ctx context.Context, topologyID, component string, info
 	return nil
 }
 
-// WatchStorm calls changed with the state of a topology, nil if it is gone, at once and after each change, until ctx ends; it returns
-// then. A session that breaks is watched again.
+// WatchStorm calls changed with the state of a topology, or nil if it is gone, at once and after each change, until ctx ends. The
+// watch survives a lost session.
 func (s *State) WatchStorm(ctx context.Context, topologyID string, changed func(*storm.StormBase)) error {
 	return watch(ctx, s, stormsDir, topologyID, storm.NewStormBase, changed)
 }
@@ -98,7 +98,7 @@ func (s *State) WatchCredentials(ctx context.Context, topologyID string, changed
 	return watch(ctx, s, credentialsDir, topologyID, storm.NewCredentials, changed)
 }
 
-// watch passes the decoded content of a child of dir on. What cannot be read is logged and passed over.
+// watch calls changed with the decoded content of a child of dir. It logs and skips content that cannot be decoded.
 func watch[T any, P structOf[T]](ctx context.Context, s *State, dir, name string, fresh func() P, changed func(P)) error {
 	node, err := znode.Child(dir, name)
 	if err != nil {

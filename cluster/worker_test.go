@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// stormWatch notes what a watch of a topology's state tells.
+// stormWatch records what a watch of a topology's state reports.
 type stormWatch struct {
 	mu   sync.Mutex
 	seen []string // names, "" where there was none
@@ -106,7 +106,7 @@ func TestErrorsOfAComponent(t *testing.T) {
 	if diff := cmp.Diff([]string{"e4", "e3", "e2"}, texts()); diff != "" {
 		t.Error(diff)
 	}
-	// Errors go with the session that wrote them, but for the last one.
+	// Errors vanish with the session that wrote them, except for the last one.
 	add(reader, 5)
 	writer.Close()
 	await(t, "the errors of the session that ended to go", func() bool { return cmp.Equal([]string{"e5"}, texts()) })
@@ -139,7 +139,8 @@ func TestWorkerBeat(t *testing.T) {
 	}
 }
 
-// A few packed bytes of a worker's must not become gigabytes in Nimbus, which reads the last errors of all topologies by itself.
+// A few compressed bytes from a worker must not expand to gigabytes in Nimbus, which periodically reads the errors of all
+// topologies.
 func TestHugeErrors(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Access to blobs: the access lists that clients set, brought into the form that Storm stores.
+// The access lists of blobs: their normalization to the form that Storm stores, and their enforcement.
 
 package nimbus
 
@@ -21,9 +21,9 @@ const (
 	accessAll         = accessRead | accessWrite | accessAdmin
 )
 
-// normalizeACL returns the access list that is stored for what a caller without a name asked for: entries for others without any
-// right are dropped, a user named twice is refused, and because nobody owns the blob, an entry is added by which everybody may do
-// everything with it. What was asked for stays in the list, so that commands show the list that Storm's Nimbus would.
+// normalizeACL returns the access list to store for an unauthenticated caller. It drops empty entries for other users and refuses
+// duplicate users. The blob has no owner, so it adds an entry that gives everybody full access. The requested entries stay, so
+// that commands show the same list as with Storm.
 func normalizeACL(meta *storm.SettableBlobMeta) (*storm.SettableBlobMeta, error) {
 	out := &storm.SettableBlobMeta{Acl: []*storm.AccessControl{}}
 	if meta == nil {
@@ -56,8 +56,8 @@ func normalizeACL(meta *storm.SettableBlobMeta) (*storm.SettableBlobMeta, error)
 	return out, nil
 }
 
-// mayBlob checks that a blob exists and that the caller has the rights named by bits. Callers have no names yet, so lists are
-// enforced only where the cluster asks for it, against the rights of others.
+// mayBlob checks that a blob exists and, if access lists are enforced, that it grants the rights in bits. Callers are treated as
+// anonymous, so only the entries for other users count.
 func (n *Nimbus) mayBlob(ctx context.Context, key string, bits int32) error {
 	if err := n.election.CheckLoaded(); err != nil {
 		return err

@@ -74,7 +74,7 @@ func BenchmarkSubmitToPush(b *testing.B) {
 	}
 }
 
-// BenchmarkTopologyPage asks for the page of 2,000 executors in 40 workers whose heartbeats stay.
+// BenchmarkTopologyPage requests the page of 2,000 executors in 40 workers whose heartbeats do not change.
 func BenchmarkTopologyPage(b *testing.B) {
 	site := nimbustest.Start(b, nimbustest.Options{Quiet: true})
 	c := site.Client(b)

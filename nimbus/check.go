@@ -75,7 +75,7 @@ func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology, ha
 	return checkVersion(topo, n.cfg.Version)
 }
 
-// checkClasses refuses a scheduling strategy that nobody knows: it would otherwise be a class name of the caller's choice.
+// checkClasses refuses an unknown scheduling strategy, so that a caller cannot supply an arbitrary class name.
 func checkClasses(submitted config.Conf) error {
 	name := submitted.String(config.TopologySchedulerStrategy, "")
 	if name != "" && !slices.Contains(config.KnownClasses(config.TopologySchedulerStrategy), name) {
@@ -84,7 +84,7 @@ func checkClasses(submitted config.Conf) error {
 	return nil
 }
 
-// checkBlobs wants every blob that the topology names to be there, and local names that stay in the worker's directory.
+// checkBlobs checks that every blob that the topology names exists, and that its local name stays inside the worker's directory.
 func checkBlobs(submitted config.Conf, topo *storm.StormTopology, has func(key string) bool) error {
 	for key, options := range model.BlobMap(submitted) {
 		if !has(key) {

@@ -31,23 +31,22 @@ type Config struct {
 	Host string
 	// Server holds the address and the limits of the Thrift server. With port 0 the system chooses.
 	Server rpc.Config
-	// TLS is the same for a second server, which speaks TLS; nil is none.
+	// TLS holds the same for the TLS server, or is nil if there is none.
 	TLS *rpc.Config
 	// LocalDir is the absolute path of storm.local.dir, which holds the inbox and the history.
 	LocalDir string
-	// User is the operating system's user: the owner of topologies whose submitters have no names.
+	// User is the operating system user, who owns the topologies of unauthenticated submitters.
 	User string
-	// CertificateUser finds a user in the common name of a client's certificate, by its first group that is not empty; nil finds none.
+	// CertificateUser extracts the user from the common name of a client certificate, as its first non-empty group. It may be nil.
 	CertificateUser *regexp.Regexp
-	// Version is the Storm release that this Nimbus says it is.
+	// Version is the Storm release that this Nimbus reports.
 	Version string
-	// NoJava says that Java workers could not start on this machine, which stands for the supervisors while none is registered.
-	NoJava bool
-	// Scheduler is the scheduling strategy.
+	// NoJava is true if this machine cannot start Java workers. It is assumed of supervisors too, until one registers.
+	NoJava    bool
 	Scheduler scheduler.Kind
-	// Blacklist says when supervisors are kept out.
+	// Blacklist determines when supervisors are excluded from scheduling.
 	Blacklist scheduler.BlacklistLimits
-	// EnforceACL makes the access lists of blobs count.
+	// EnforceACL enables the access lists of blobs.
 	EnforceACL bool
 
 	// Detection is the silence after which a supervisor whose workers are silent too is lost.
@@ -56,7 +55,7 @@ type Config struct {
 	TaskTimeout time.Duration
 	// LaunchTimeout is how long an executor may take until its first heartbeat.
 	LaunchTimeout time.Duration
-	// RecoveryTimeout is how long after a start the executors of a registered supervisor that says nothing count as alive.
+	// RecoveryTimeout is how long after a takeover the executors of a registered supervisor count as alive without a heartbeat.
 	RecoveryTimeout time.Duration
 	// StragglersEvery is the time between two checks for stragglers.
 	StragglersEvery time.Duration
@@ -64,7 +63,7 @@ type Config struct {
 	HistoryEvery time.Duration
 	// MonitorEvery is the time between two periodic scheduling passes.
 	MonitorEvery time.Duration
-	// InboxEvery and InboxKeep are how often old JARs are looked for, and from which age they go.
+	// InboxEvery is the interval between cleanups of the inbox, and InboxKeep is the age at which a JAR is removed.
 	InboxEvery, InboxKeep time.Duration
 	// SessionTimeout ends uploads, downloads and listings that their clients have abandoned.
 	SessionTimeout time.Duration
@@ -77,11 +76,11 @@ type Config struct {
 	GatewayPorts [2]int
 }
 
-// sessionTimeout is Storm's nimbus.file.copy.expiration.secs where the conf has none.
+// sessionTimeout is the default of nimbus.file.copy.expiration.secs.
 const sessionTimeout = 600
 
-// ConfigFrom reads the settings from a conf. stormHome is what relative directories are relative to, stormVersion the release that
-// the defaults in conf belong to. listen is the address that the Thrift port binds to, "" for all.
+// ConfigFrom reads the settings from a conf. Relative directories are resolved against stormHome, and stormVersion is the release that
+// the conf's defaults come from. listen is the address that the Thrift port binds to, or "" for all.
 func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Config, error) {
 	kind, err := scheduler.ParseKind(conf.String(config.StormScheduler, ""))
 	_, err2 := config.ParseStragglerPolicy(conf[config.GustStragglerPolicy])
@@ -142,7 +141,8 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 }
 
 // processUser returns the name of the user that runs this process. Supervisors use a topology's owner as a directory name, so the
-// numeric uid stands in where the user has no name, as in a container with an arbitrary uid, or one that cannot be a directory's.
+// numeric uid stands in where the user has no name, as in a container with an arbitrary uid, or its name is not a valid directory
+// name.
 func processUser() string {
 	if u, err := user.Current(); err == nil && localstate.CheckName("user", u.Username) == nil {
 		return u.Username

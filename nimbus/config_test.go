@@ -31,7 +31,7 @@ func TestConfigFrom(t *testing.T) {
 	}
 }
 
-// What the owner of a cluster wants to be refused must not be let through in silence.
+// A plug-in that is meant to refuse requests must not be ignored silently.
 func TestUnknownPluginsAreRefused(t *testing.T) {
 	t.Parallel()
 	conf := config.Conf{

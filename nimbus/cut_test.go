@@ -24,7 +24,7 @@ import (
 	"github.com/gust-stream/gust/zookeeper/jute"
 )
 
-// patient makes a Nimbus that gives no worker up during a test, and acts only on events.
+// patient configures a Nimbus that never declares a worker dead during a test, and schedules only on events.
 func patient(c *nimbus.Config) { c.Detection, c.MonitorEvery = nimbustest.Limit, time.Hour }
 
 // cutSite is a site with one running topology, whose Nimbus reaches ZooKeeper through a proxy.
@@ -135,7 +135,7 @@ func cutEverywhere(t *testing.T, servers []string) {
 			cut(func() { s.kill(t, name, id) })
 		},
 	}
-	var all sync.WaitGroup // they mostly wait, so they need no place among the parallel tests
+	var all sync.WaitGroup // the cases mostly wait, so they do not take slots from parallel tests
 	defer all.Wait()
 	for what, operate := range operations {
 		for _, applied := range []bool{false, true} {
@@ -178,7 +178,7 @@ func TestLostConnectionIsNotTakenForDamage(t *testing.T) {
 	}
 }
 
-// toldOfZooKeeper fails unless an error is the exception that Storm's clients expect, with these words.
+// toldOfZooKeeper fails unless err is the exception that Storm's clients expect, and contains the given text.
 func toldOfZooKeeper(t *testing.T, err error, words string) {
 	t.Helper()
 	app, ok := errors.AsType[thrift.TApplicationException](err)

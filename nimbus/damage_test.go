@@ -30,7 +30,7 @@ func TestDamagedBlobsStopNobody(t *testing.T) {
 		t.Fatal(err)
 	}
 	site.StopNimbus()
-	// Either would mend what is damaged here.
+	// Either would repair the damage that this test causes.
 	for _, name := range []string{"blobs.journal", "blobs.spare"} {
 		if err := os.RemoveAll(filepath.Join(config.BlobRoot(site.Conf, ""), name)); err != nil {
 			t.Fatal(err)

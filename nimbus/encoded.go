@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Answers that are encoded once and sent many times: pages of the UI and scripts ask for the same lists again and again.
+// Cached, pre-encoded answers to the calls that the UI and scripts poll.
 
 package nimbus
 
@@ -16,10 +16,10 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// headRoom is more than the head of a message takes in its frame, in bytes.
+// headRoom is an upper bound on the size of a message header, in bytes.
 const headRoom = 256
 
-// replyAge is how old an encoded answer may be: it holds uptimes in seconds, and nothing else that changes by itself.
+// replyAge is how long an answer is cached. Its uptimes, which are in seconds, are all that changes without a model update.
 const replyAge = time.Second
 
 // reply is an encoded answer and what it was made from.
@@ -40,7 +40,7 @@ func (r *reply) get(ctx context.Context, version uint64, now time.Time, build fu
 	}
 	data, err := rpc.Encode(ctx, build())
 	if err != nil {
-		return nil, false // the ordinary way reports it
+		return nil, false // the ordinary handler reports the error
 	}
 	r.data, r.version, r.made = data, version, now
 	return data, true

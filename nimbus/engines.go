@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Which components of a topology run on Go: decided once and kept in its conf, so that the scheduler, supervisors and workers agree.
+// The choice of an engine for each component. It is stored in the topology's conf, so that the scheduler, supervisors and workers
+// agree.
 
 package nimbus
 
@@ -82,8 +83,7 @@ func (n *Nimbus) homes() []string {
 	return versions
 }
 
-// jarFS is the content of a JAR, which is opened when something is asked of it: most topologies ask for nothing. It is closed by
-// whoever made it.
+// jarFS is the content of a JAR. It opens the file lazily, because most topologies never need it. Its creator must close it.
 type jarFS struct {
 	open func() (*os.File, error)
 
@@ -107,7 +107,7 @@ func (n *Nimbus) jarBlob(id string) *jarFS {
 	}}
 }
 
-// Open opens a file in the JAR.
+// Open implements fs.FS.
 func (j *jarFS) Open(name string) (fs.File, error) {
 	j.once.Do(j.read)
 	if j.err != nil {
@@ -133,7 +133,7 @@ func (j *jarFS) close() {
 	}
 }
 
-// decideEngines decides for a topology that is submitted.
+// decideEngines chooses the engines of a submitted topology.
 func (n *Nimbus) decideEngines(s *model.Submission) error {
 	jar := jarFile(s.Jar)
 	defer jar.close()

@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// shells makes components of a word count child processes.
+// shells turns components of a word count into shell components.
 func shells(topology *storm.StormTopology, ids ...string) *storm.StormTopology {
 	object := func(id string) *storm.ComponentObject {
 		return &storm.ComponentObject{Shell: &storm.ShellComponent{ExecutionCommand: "python3", Script: id + ".py"}}
@@ -164,7 +164,8 @@ func TestEnginesAreDecidedAnewByARebalance(t *testing.T) {
 	})
 }
 
-// TestOldHomesMeetNoGoWorkers submits with a new client.
+// TestOldHomesMeetNoGoWorkers checks that Go workers are not mixed with the Java workers of an old Storm
+// release.
 func TestOldHomesMeetNoGoWorkers(t *testing.T) {
 	t.Parallel()
 	for name, options := range map[string]nimbustest.Options{

@@ -21,7 +21,7 @@ func TestMoveWaitsForItsTarget(t *testing.T) {
 	nimbustest.Until(t, "the topology runs", func() bool { return source.Executors(id) > 0 })
 	target := site.Supervisor(t, "target", 6701)
 	target.Stop()
-	target.MaxFrame = 1 << 20 // as one of gust's
+	target.MaxFrame = 1 << 20 // this marks it as a gust supervisor
 	target.Restart(t)
 	answer := func(refusal string) func(cluster.Announcement) {
 		return func(a cluster.Announcement) {

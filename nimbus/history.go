@@ -34,8 +34,8 @@ func newHistory(dir string, log *zap.Logger) *history {
 	return &history{store: localstate.New(dir, time.Now, log)}
 }
 
-// load reads the newest whole version, if there is one. A directory in which none can be read is set aside, so that a new history
-// can be begun; the error says so.
+// load reads the newest intact version, if there is one. If no version is readable, it moves the directory aside so that a new
+// history can start, and returns an error that says so.
 func (h *history) load() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -52,7 +52,6 @@ func (h *history) load() error {
 	return nil
 }
 
-// add appends a topology.
 func (h *history) add(entry *storm.LSTopoHistory) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -73,7 +72,6 @@ func (h *history) Expire(keep time.Duration, now time.Time) error {
 	return h.write()
 }
 
-// ids returns the ids of the topologies in it.
 func (h *history) ids() []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()

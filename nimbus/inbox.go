@@ -23,7 +23,7 @@ import (
 // inbox is the directory of uploaded JARs.
 type inbox struct{ dir string }
 
-// create makes a new, empty file that nobody else can have prepared.
+// create creates an empty file that no client can have prepared in advance.
 func (i inbox) create() (*os.File, error) {
 	if err := os.MkdirAll(i.dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make inbox: %w", err)
@@ -76,10 +76,10 @@ func inside(dir, path string) bool {
 	return err == nil && filepath.IsLocal(rel) && rel != "."
 }
 
-// dropIncomplete removes the uploads of an earlier process that are not whole JARs. Uploads are not synced, so a power loss cuts
-// them short; a client that then submits one is told that it does not exist, instead of getting a topology that cannot start.
+// dropIncomplete removes truncated JARs that an earlier process left behind. Uploads are not synced, so a power loss can cut them
+// short. A submit of such a JAR then fails, instead of creating a topology that cannot start.
 func (i inbox) dropIncomplete(log *zap.Logger) {
-	entries, _ := os.ReadDir(i.dir) // clean reports an inbox that cannot be read
+	entries, _ := os.ReadDir(i.dir) // Clean reports an unreadable inbox
 	for _, entry := range entries {
 		if !entry.Type().IsRegular() || !strings.HasSuffix(entry.Name(), ".jar") {
 			continue

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Assignments that are larger than Storm's bound on frames.
+// Tests of pages and assignments that exceed Storm's frame size limit.
 
 package nimbus_test
 
@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// TestLargePages asks for a page of 8,000 components, of which neither Storm's clients nor this Nimbus take one frame.
+// TestLargePages requests a page of 8,000 components, which exceeds the frame size limits of Storm's clients and of this Nimbus.
 func TestLargePages(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.NimbusThriftMaxBufferSize: int64(8 << 20)}}) // for the submit
@@ -56,8 +56,8 @@ func TestLargePages(t *testing.T) {
 	}
 }
 
-// TestLargeAssignments has 40,000 executors of two topologies on a supervisor that takes frames as Storm's does, and then on one that
-// says it takes larger ones.
+// TestLargeAssignments assigns 40,000 executors of two topologies, first to a supervisor with Storm's frame size limit and then to
+// one that advertises a larger limit.
 func TestLargeAssignments(t *testing.T) {
 	t.Parallel()
 	const each = 20_000

@@ -191,7 +191,7 @@ func TestRefusedRebalances(t *testing.T) {
 	}
 }
 
-// TestStateOfATopologyStaysSmall fills the state of a topology with what callers may add to it: it can still be killed.
+// TestStateOfATopologyStaysSmall checks that a topology can still be killed after callers have filled its StormBase.
 func TestStateOfATopologyStaysSmall(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
@@ -205,7 +205,7 @@ func TestStateOfATopologyStaysSmall(t *testing.T) {
 	if refused, ok := errors.AsType[*storm.InvalidTopologyException](err); !ok || !strings.Contains(refused.Msg, "at most") {
 		t.Errorf("a rebalance that the state has no room for says %v", err)
 	}
-	for _, size := range []int{100_000, 1000, 10} { // until not even a little fits
+	for _, size := range []int{100_000, 1000, 10} { // until even a small addition is refused
 		for debugged := 0; c.Debug(t.Context(), "wc", noise(size), true, 1) == nil; debugged++ {
 			if debugged > 1000 {
 				t.Fatalf("%d components of %d characters are debugged", debugged, size)
@@ -222,7 +222,7 @@ func TestStateOfATopologyStaysSmall(t *testing.T) {
 	})
 }
 
-// noise is text that does not get shorter by more than a quarter when it is packed.
+// noise returns text that compresses by at most a quarter.
 func noise(size int) string {
 	out := make([]byte, size)
 	for i := range out {

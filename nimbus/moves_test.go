@@ -116,8 +116,8 @@ func TestGoBoltsMoveAlone(t *testing.T) {
 	s.Supervisor(t, "c", 1)
 	s.awaitSupervisors(3)
 	s.move(move.Request{Task: 1}, "c1 b1 a1 b1")
-	s.move(move.Request{Task: 1, To: "b"}, "b1 b1 a1 b1") // its worker was one to spare
-	s.move(move.Request{Task: 3, To: "b"}, "b1 b1 b2 b1") // this one is not
+	s.move(move.Request{Task: 1, To: "b"}, "b1 b1 a1 b1") // its worker was surplus, so it joins another
+	s.move(move.Request{Task: 3, To: "b"}, "b1 b1 b2 b1") // this worker is not, so it gets a free slot
 	s.move(move.Request{Component: "spout", To: "a"}, "a1 a1 b2 a1")
 	s.move(move.Request{Component: "count", To: "b"}, "b2 b2 b2 a1")
 }
@@ -131,7 +131,7 @@ func TestGoStragglerMovesAlone(t *testing.T) {
 		tellStats(t, s.Site, s.id, uptime, "b")
 		return s.slots() == "a1 a1 a1 b1"
 	})
-	// Nothing straggles there any more, and it is remembered as slow.
+	// The supervisor has no stragglers any more, but still counts as slow.
 	if _, err := move.Ask(t.Context(), s.Client(t), move.Request{Topology: "wc", Task: 1}); err == nil || !strings.Contains(err.Error(), "no other supervisor") {
 		t.Errorf("a move to the slow machine: %v", err)
 	}

@@ -41,23 +41,22 @@ import (
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
-// Bounds on transfers that are open at once.
+// These limit the number of open transfers.
 const (
 	maxTransfers = 4096
 	maxListings  = 1024
 )
 
-// Deps are what Nimbus works with. Cluster and Blobs are open already and are closed by whoever opened them.
+// Deps holds the dependencies of Nimbus. The caller opens Cluster and Blobs, and closes them.
 type Deps struct {
 	// Cluster is the session with the cluster state.
 	Cluster *cluster.State
 	// Blobs is the blob store; Run loads it.
 	Blobs *blobstore.Store
-	// Files are the files that this process may have open; nil is no bound but those on numbers.
+	// Files limits the open files of this process. If it is nil, only the number of transfers is limited.
 	Files *openfiles.Pool
-	// Log is where it logs to.
-	Log *zap.Logger
-	// Now is the clock; nil is time.Now. Ages use its monotonic reading.
+	Log   *zap.Logger
+	// Now is the clock, or nil for time.Now. Ages use its monotonic reading.
 	Now func() time.Time
 }
 
@@ -152,7 +151,7 @@ func New(cfg Config, deps Deps) *Nimbus {
 // Ready reports whether this Nimbus is the leader, has read the cluster state and still has its session, so that it answers all calls.
 func (n *Nimbus) Ready() bool { return n.election.Ready() }
 
-// Listen binds the Thrift port and returns its address; calls are answered once Run runs. Called again it returns the same address.
+// Listen binds the Thrift port and returns its address. Calls are answered once Run has started. Listen may be called again.
 func (n *Nimbus) Listen() (net.Addr, error) {
 	addr, err := n.server.Listen()
 	if err != nil {
@@ -164,7 +163,7 @@ func (n *Nimbus) Listen() (net.Addr, error) {
 	return addr, nil
 }
 
-// ListenTLS does the same for the port of clients that speak TLS; nil is none.
+// ListenTLS is like Listen for the TLS port. It returns nil if none is configured.
 func (n *Nimbus) ListenTLS() (net.Addr, error) {
 	if n.tls == nil {
 		return nil, nil //nolint:nilnil // the port is optional

@@ -24,8 +24,8 @@ type submission struct {
 	principal string
 }
 
-// savedConf returns the conf that is stored: Nimbus's own below the submitted one, normalized, with the keys replaced or removed that
-// a submitter does not decide. The arguments are not changed.
+// savedConf returns the conf to store: the submitted conf merged over Nimbus's own and normalized, with the keys that a submitter may
+// not set replaced or removed. It does not modify its arguments.
 func savedConf(nimbus, submitted config.Conf, topo *storm.StormTopology, sub submission) (config.Conf, error) {
 	own, err := topology.NormalizeConf(nimbus, submitted, topo)
 	if err != nil {
@@ -34,7 +34,7 @@ func savedConf(nimbus, submitted config.Conf, topo *storm.StormTopology, sub sub
 	return withSite(nimbus, own, sub), nil
 }
 
-// withSite completes a topology's own conf, which it changes, with what the cluster that runs it decides.
+// withSite adds the settings that this cluster determines to a topology's own conf, which it modifies.
 func withSite(nimbus, own config.Conf, sub submission) config.Conf {
 	own[config.StormId] = sub.id
 	own[config.TopologyName] = sub.name
@@ -69,7 +69,7 @@ func withUser(users []string, principal string) []any {
 	return out
 }
 
-// logUsers and logGroups are who may see the logs of a topology: logs.users and topology.users, or the same for groups.
+// logUsers returns who may see a topology's logs: logs.users and topology.users. logGroups does the same for groups.
 func logUsers(conf config.Conf) []string {
 	return union(conf.Strings(config.LogsUsers), conf.Strings(config.TopologyUsers))
 }

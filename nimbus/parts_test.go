@@ -53,7 +53,7 @@ func TestSessions(t *testing.T) {
 	}
 }
 
-// TestSessionsShareFiles has tables with room for many transfers and a process that may open few files.
+// TestSessionsShareFiles uses tables that allow many transfers in a process that may open only a few files.
 func TestSessionsShareFiles(t *testing.T) {
 	t.Parallel()
 	files := openfiles.New(16) // four are held back, one is each table's own

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file asks a running Nimbus where keyed states and their copies go.
+// This file tests where a running Nimbus places keyed states and their replicas.
 
 package nimbus_test
 
@@ -21,7 +21,7 @@ import (
 	"github.com/gust-stream/gust/thrift/move"
 )
 
-// keepsCopies registers a supervisor as one that takes in copies.
+// keepsCopies registers a supervisor as a replica host.
 func keepsCopies(t *testing.T, site *nimbustest.Site, id string, peer statestore.Host) {
 	t.Helper()
 	if err := statestore.New(site.State).SetHost(t.Context(), id, peer); err != nil {
@@ -29,7 +29,7 @@ func keepsCopies(t *testing.T, site *nimbustest.Site, id string, peer statestore
 	}
 }
 
-// stateIsOn has the supervisor "a" ask for a topology's state, and waits until Nimbus names just these for it and its copies.
+// stateIsOn makes supervisor "a" request a topology's state, and waits until its primary and replica hosts are exactly these.
 func stateIsOn(t *testing.T, site *nimbustest.Site, topology string, want ...replica.Peer) {
 	t.Helper()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: topology, Component: "count"}, Tasks: 1, Shards: 32}

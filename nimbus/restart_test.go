@@ -44,7 +44,7 @@ func restartMovesNobody(t *testing.T, stop func(*nimbustest.Site)) {
 	if err != nil || !polled.StormAssignment[id].Equals(before) {
 		t.Errorf("after the restart sup-1 polls %v, %v", polled, err)
 	}
-	// The other topology proves that scheduling goes on; the first one must not move by it.
+	// The second topology proves that scheduling continues. It must not move the first one.
 	other := nimbustest.Submit(t, c, "other", nil, nimbustest.WordCount(1, 1, 1))
 	nimbustest.Until(t, "the scheduler has seen both", func() bool {
 		s, err := c.GetTopologySummaryByName(t.Context(), "other")
@@ -115,7 +115,7 @@ func TestSupervisorThatDiedAloneKeepsItsWorkers(t *testing.T) {
 	nimbustest.Until(t, "the work has moved", func() bool { return two.Executors(id) == 4 })
 }
 
-// A supervisor that only Nimbus does not hear keeps its work while another one reaches it.
+// A supervisor that is cut off only from Nimbus keeps its executors while a witness reaches it.
 func TestSupervisorBehindABrokenLinkKeepsItsWork(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) {
@@ -191,7 +191,7 @@ func TestHeartbeatsOfOthersDoNotCount(t *testing.T) {
 	nimbustest.Until(t, "it is assigned", func() bool { return one.Executors(id) == 4 })
 	two := site.Supervisor(t, "sup-2", 6700)
 	one.Stop()
-	// Somebody else, who does not run the executors, beats for them.
+	// A supervisor that does not run the executors sends heartbeats for them.
 	nimbustest.Background(t, "impostor", func(ctx context.Context) error {
 		for stamp := int32(1); ctx.Err() == nil; stamp++ {
 			_ = c.SendSupervisorWorkerHeartbeats(ctx, &storm.SupervisorWorkerHeartbeats{
@@ -215,7 +215,7 @@ func TestLeftoversAreRemoved(t *testing.T) {
 	putBlob(t, c, "dep-shared", "x")
 	putBlob(t, c, "words", "x")
 	first := nimbustest.WordCount(1, 1, 1)
-	first.DependencyJars = []string{"dep-mine", "dep-shared", "words"} // the last one is not of the kind that goes with a topology
+	first.DependencyJars = []string{"dep-mine", "dep-shared", "words"} // the last key lacks the dependency prefix, so it must survive
 	second := nimbustest.WordCount(1, 1, 1)
 	second.DependencyJars = []string{"dep-shared"}
 	nimbustest.Submit(t, c, "wc", nil, first)

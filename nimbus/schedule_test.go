@@ -16,7 +16,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// quick makes silences count after a short while.
+// quick shortens the failure detector's timeouts.
 func quick(c *nimbus.Config) {
 	c.Detection = time.Second
 	c.MonitorEvery = time.Hour // what happens must happen because of an event
@@ -94,7 +94,7 @@ func TestLostSupervisor(t *testing.T) {
 		if e.Number != uint64(i+1) {
 			t.Errorf("event %d has number %d", i+1, e.Number)
 		}
-		// Whether nobody had room for a moment is up to chance, and so is a second between two heartbeats.
+		// These two events depend on timing: slots may be short for a moment, and a heartbeat may be late.
 		if e.Kind != cluster.ExecutorsWaiting && e.Kind != cluster.SupervisorBack {
 			kinds = append(kinds, string(e.Kind)+" "+e.Supervisor)
 		}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The blob store's calls: what supervisors download, and what users put beside their topologies.
+// The blob store's calls, with which users manage their files and supervisors download them.
 
 package nimbus
 
@@ -43,7 +43,7 @@ func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.Se
 	return n.openUpload(key, upload, true), nil
 }
 
-// BeginUpdateBlob starts a new content of an existing blob.
+// BeginUpdateBlob starts an upload that replaces an existing blob, and returns its session.
 func (n *Nimbus) BeginUpdateBlob(ctx context.Context, key string) (string, error) {
 	if err := n.mayBlob(ctx, key, accessWrite); err != nil {
 		return "", err
@@ -61,7 +61,7 @@ func (n *Nimbus) openUpload(key string, upload *blobstore.Upload, fresh bool) (s
 	return session
 }
 
-// blobUpload is a blob on its way in.
+// blobUpload is an upload in progress.
 type blobUpload struct {
 	key    string
 	fresh  bool
@@ -76,8 +76,8 @@ func (n *Nimbus) UploadBlobChunk(_ context.Context, session string, chunk []byte
 	})
 }
 
-// FinishBlobUpload makes an uploaded blob the content of its key, durably. A new key is announced in the cluster state here, not
-// only by the createStateInZookeeper that follows: a crash between the two calls must not lose an acknowledged blob.
+// FinishBlobUpload durably stores an uploaded blob. It also registers a new key in the cluster state, so that a crash before the
+// client's createStateInZookeeper cannot lose an acknowledged blob.
 func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 	u, err := n.blobUploads.end(session)
 	if err != nil {
@@ -94,7 +94,7 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 	})
 }
 
-// CancelBlobUpload gives an upload up.
+// CancelBlobUpload cancels an upload.
 func (n *Nimbus) CancelBlobUpload(_ context.Context, session string) error {
 	u, err := n.blobUploads.end(session)
 	if err != nil {
@@ -141,7 +141,7 @@ func (n *Nimbus) SetBlobMeta(ctx context.Context, key string, meta *storm.Settab
 	return apierr.FromBlobStore(key, n.blobs.SetMeta(ctx, key, acl))
 }
 
-// BeginBlobDownload opens a blob and returns its session with the size, which supervisors compare with what they got.
+// BeginBlobDownload opens a blob, and returns a session and the size, against which supervisors check the download.
 func (n *Nimbus) BeginBlobDownload(ctx context.Context, key string) (*storm.BeginDownloadResult_, error) {
 	if err := n.mayBlob(ctx, key, accessRead); err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (n *Nimbus) BeginBlobDownload(ctx context.Context, key string) (*storm.Begi
 	return &storm.BeginDownloadResult_{Version: blob.Version, Session: session, DataSize: &blob.Size}, nil
 }
 
-// DownloadBlobChunk returns the next bytes of a blob; none means that it is complete, and ends the session.
+// DownloadBlobChunk returns the next bytes of a blob. An empty result means that the download is complete, and ends the session.
 func (n *Nimbus) DownloadBlobChunk(_ context.Context, session string) ([]byte, error) {
 	chunk := make([]byte, downloadChunk)
 	err := n.blobDownloads.use(session, n.now(), func(blob **blobstore.Blob) error {
@@ -177,7 +177,7 @@ func (n *Nimbus) DownloadBlobChunk(_ context.Context, session string) ([]byte, e
 	return chunk, nil
 }
 
-// DeleteBlob removes a blob, unless a living topology needs it.
+// DeleteBlob removes a blob, unless a running topology needs it.
 func (n *Nimbus) DeleteBlob(ctx context.Context, key string) error {
 	if err := n.mayBlob(ctx, key, accessWrite); err != nil {
 		return err
@@ -191,7 +191,8 @@ func (n *Nimbus) DeleteBlob(ctx context.Context, key string) error {
 	return n.catalog.Remove(ctx, key)
 }
 
-// ListBlobs returns up to a hundred keys, those the caller may read, and the session to go on with; no key ends it.
+// ListBlobs returns the next hundred keys that the caller may read, and the session to continue with. An empty page ends the
+// session.
 func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlobsResult_, error) {
 	if session == "" {
 		var keys []string
@@ -213,13 +214,13 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 		return nil, fmt.Errorf("list blobs: %w", err)
 	}
 	if len(page) == 0 {
-		_, _ = n.blobLists.end(session) // it may have ended by time in between, which is the same
+		_, _ = n.blobLists.end(session) // it may have expired already
 		page = []string{}
 	}
 	return &storm.ListBlobsResult_{Keys: page, Session: session}, nil
 }
 
-// GetBlobReplication is the number of Nimbuses that hold a blob: here always one.
+// GetBlobReplication returns the number of Nimbus instances that hold a blob, which is always one.
 func (n *Nimbus) GetBlobReplication(ctx context.Context, key string) (int32, error) {
 	if err := n.mayBlob(ctx, key, accessRead); err != nil {
 		return 0, err
@@ -227,7 +228,7 @@ func (n *Nimbus) GetBlobReplication(ctx context.Context, key string) (int32, err
 	return 1, nil
 }
 
-// UpdateBlobReplication cannot change what the local store does; Storm's local store refuses it as well.
+// UpdateBlobReplication always fails, as it does with Storm's local blob store.
 func (n *Nimbus) UpdateBlobReplication(ctx context.Context, key string, _ int32) (int32, error) {
 	if err := n.mayBlob(ctx, key, accessAdmin); err != nil {
 		return 0, err

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What clients ask about the cluster and its topologies: lists, confs, code, history.
+// The calls that return the summaries, confs, code and history of the cluster and its topologies.
 
 package nimbus
 

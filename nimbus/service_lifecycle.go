@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Kill, activate, deactivate, rebalance and debug: what operators do to a running topology.
+// The calls that kill, activate, deactivate, rebalance and debug a topology.
 
 package nimbus
 
@@ -87,7 +87,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 	if options != nil {
 		checked = *options
 	}
-	checked.Principal = nil // callers do not say who they are
+	checked.Principal = nil // the caller is not authenticated
 	plain := storm.RebalanceOptions{NumExecutors: maps.Clone(checked.NumExecutors)}
 	maps.DeleteFunc(plain.NumExecutors, func(key string, _ int32) bool {
 		site, _ := t.SiteAndComponent(key)
@@ -119,7 +119,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 			return nil, err
 		}
 	}
-	asked := *t.Base // as it will be when the options are applied, which it keeps
+	asked := *t.Base // the base after the rebalance, which still includes the options
 	asked.TopologyActionOptions = &storm.TopologyActionOptions{RebalanceOptions: &checked}
 	asked.ComponentExecutors = map[string]int32{}
 	maps.Copy(asked.ComponentExecutors, t.Base.ComponentExecutors)
@@ -139,8 +139,8 @@ func notOverridden() []string {
 	}
 }
 
-// checkOverrides lets conf overrides through the same checks as a submitted conf, and returns what may be applied. Storm does not
-// check them, so a rebalance could store what a submit refuses.
+// checkOverrides checks conf overrides like a submitted conf, and returns what may be applied. Storm does not check them, so a
+// rebalance could store what a submit refuses.
 func (n *Nimbus) checkOverrides(t *model.Topology, text string) (string, error) {
 	overrides, err := config.ParseJSON([]byte(text))
 	if err != nil {
@@ -152,7 +152,7 @@ func (n *Nimbus) checkOverrides(t *model.Topology, text string) (string, error) 
 	if !n.cfg.Conf.Bool(config.StormTopologyClasspathBeginningEnabled, false) {
 		delete(overrides, config.TopologyClasspathBeginning)
 	}
-	// The saved conf is normalized, which a submitted one is not, so only the overrides are held against the rules for keys.
+	// Only the overrides are validated key by key, because the rules apply to a submitted conf and the saved one is normalized.
 	if err := cmp.Or(config.ValidateTopology(overrides), config.ValidateOwn(overrides)); err != nil {
 		return "", apierr.AsInvalid(err)
 	}

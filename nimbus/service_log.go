@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Log levels and profiling: what is asked of running workers.
+// The calls that change the log levels of workers and request profiling.
 
 package nimbus
 
@@ -15,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// SetLogConfig changes the log levels of a topology's workers: entries of the call are set or removed, older ones stay.
+// SetLogConfig sets or removes the given log levels of a topology's workers, and keeps the others.
 func (n *Nimbus) SetLogConfig(ctx context.Context, id string, change *storm.LogConfig) error {
 	t, err := n.existing(id)
 	if err != nil {
@@ -38,7 +38,7 @@ func (n *Nimbus) SetLogConfig(ctx context.Context, id string, change *storm.LogC
 	return n.multisite.Order(ctx, t, func() error { return n.model.Change(t.ID, write) }, func(o *span.Order) { o.Levels = next })
 }
 
-// mergeLogConfig applies a change to the log levels as they are. Neither is changed.
+// mergeLogConfig returns the log levels after a change. It does not modify its arguments.
 func mergeLogConfig(old, change *storm.LogConfig, now time.Time) (*storm.LogConfig, error) {
 	next := storm.NewLogConfig()
 	levels := map[string]*storm.LogLevel{}
@@ -100,7 +100,7 @@ func (n *Nimbus) SetWorkerProfiler(ctx context.Context, id string, request *stor
 	return n.cluster.SetProfileRequest(ctx, t.ID, request)
 }
 
-// GetComponentPendingProfileActions returns, for each worker of a component, the newest request of a kind that is not done.
+// GetComponentPendingProfileActions returns the newest pending request of one kind for each worker of a component.
 func (n *Nimbus) GetComponentPendingProfileActions(ctx context.Context, id, component string, action storm.ProfileAction) ([]*storm.ProfileRequest, error) {
 	t, err := n.existing(id)
 	if err != nil {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The pages of the UI: one topology, one component, one supervisor. Package stats adds up the tuples; this file adds what Nimbus knows.
+// The pages of the UI: one topology, one component, one supervisor. Package stats sums the counters, and this file adds the rest.
 
 package nimbus
 
@@ -70,7 +70,7 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 	return page, nil
 }
 
-// resourcesOf is what one executor of a component asks for.
+// resourcesOf returns the resources that one executor of a component requests.
 func resourcesOf(t *model.Topology, component string) map[string]float64 {
 	r := t.Code.Requests[component]
 	resources := map[string]float64{"cpu.pcore.percent": r.CPU, "onheap.memory.mb": r.OnHeap, "offheap.memory.mb": r.OffHeap}
@@ -107,7 +107,7 @@ func (n *Nimbus) GetComponentPageInfo(ctx context.Context, id, component, window
 	return page, nil
 }
 
-// componentNamed finds a component by its name as it is, or as Storm's UI hands it on: encoded for a URL.
+// componentNamed finds a component by its name, which may be URL-encoded as Storm's UI sends it.
 func componentNamed(t *model.Topology, asked string) (string, error) {
 	decoded, _ := url.QueryUnescape(asked)
 	for _, name := range []string{asked, decoded} {
@@ -118,7 +118,7 @@ func componentNamed(t *model.Topology, asked string) (string, error) {
 	return "", apierr.Refuse("topology %s has no component %s", t.ID, asked)
 }
 
-// eventLogger is the worker that logs the sampled tuples of a component, or nil. They are grouped by the component's name.
+// eventLogger returns the worker that logs a component's sampled tuples, or nil. They are grouped by the component's name.
 func eventLogger(now *stats.Topology, component string) *stats.Worker {
 	var byTask []*stats.Worker
 	for _, e := range now.Executors {
@@ -129,7 +129,7 @@ func eventLogger(now *stats.Topology, component string) *stats.Worker {
 	if len(byTask) == 0 {
 		return nil
 	}
-	var hash int32 // Java's of the name; that of a list of it alone is 31 more
+	var hash int32 // Java's String.hashCode; the hash of a one-element list is 31 more
 	for _, unit := range utf16.Encode([]rune(component)) {
 		hash = 31*hash + int32(unit)
 	}

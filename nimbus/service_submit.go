@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Submitting a topology: from the call to the moment at which it is stored and the scheduler knows it.
+// The submit of a topology, from the call until it is stored and can be scheduled.
 
 package nimbus
 
@@ -31,7 +31,7 @@ import (
 // settleTimeout is how long a submit tries to find out whether its write happened.
 const settleTimeout = 30 * time.Second
 
-// SubmitTopology takes in a topology that is active from the start.
+// SubmitTopology submits a topology that is active from the start.
 func (n *Nimbus) SubmitTopology(ctx context.Context, name, jar, jsonConf string, topo *storm.StormTopology) error {
 	return n.SubmitTopologyWithOpts(ctx, name, jar, jsonConf, topo, &storm.SubmitOptions{InitialStatus: storm.TopologyInitialStatus_ACTIVE})
 }
@@ -44,8 +44,8 @@ func (n *Nimbus) IsTopologyNameAllowed(_ context.Context, name string) (bool, er
 	return checkName(name) == nil && n.model.ByName(name) == nil, nil
 }
 
-// SubmitTopologyWithOpts takes in a topology. When it returns without an error, everything is stored durably; with one, nothing is,
-// unless the error is cluster.ErrOutcomeUnknown.
+// SubmitTopologyWithOpts submits a topology. On success everything is stored durably. After an error nothing is stored, unless the
+// error is cluster.ErrOutcomeUnknown.
 func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf string, topo *storm.StormTopology, options *storm.SubmitOptions) error {
 	if err := n.election.AssertLeader(); err != nil {
 		return err
@@ -251,7 +251,7 @@ func (n *Nimbus) register(ctx context.Context, s *model.Submission) error {
 	return nil
 }
 
-// storeState writes what the cluster state gets of a new topology.
+// storeState writes the znodes of a new topology.
 func (n *Nimbus) storeState(ctx context.Context, s *model.Submission) error {
 	batch := n.cluster.Batch()
 	for _, key := range slices.AppendSeq(model.TopologyKeys(s.ID), maps.Keys(s.Blobs)) {
@@ -278,7 +278,7 @@ func (n *Nimbus) storeState(ctx context.Context, s *model.Submission) error {
 		n.catalog.Discard(s.ID)
 		return err
 	}
-	// The wait for the answer may have been ended by the context: what counts is whether the write happened.
+	// The context may have ended while the write was in flight, so check whether it was applied.
 	switch stored, readErr := n.settled(ctx, s.ID); {
 	case readErr != nil:
 		n.log.Error("cannot determine whether a topology was stored; reloading the cluster state", zap.String("topology_id", s.ID), zap.Error(readErr))

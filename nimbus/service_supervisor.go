@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What supervisors and workers call: heartbeats, assignments, the leader, metrics.
+// The calls that supervisors and workers make.
 
 package nimbus
 
@@ -39,7 +39,7 @@ func (n *Nimbus) SendSupervisorWorkerHeartbeats(_ context.Context, beats *storm.
 	return nil
 }
 
-// SendSupervisorWorkerHeartbeat takes in the heartbeat of a worker that cannot reach its supervisor.
+// SendSupervisorWorkerHeartbeat records the heartbeat of a worker that cannot reach its supervisor.
 func (n *Nimbus) SendSupervisorWorkerHeartbeat(_ context.Context, hb *storm.SupervisorWorkerHeartbeat) error {
 	if !n.Ready() || hb == nil {
 		return nil
@@ -68,5 +68,5 @@ func (n *Nimbus) GetSupervisorAssignments(_ context.Context, node string) (*stor
 	return &storm.SupervisorAssignments{StormAssignment: set}, nil
 }
 
-// ProcessWorkerMetrics is where workers' metrics would be stored; nothing of ours reads them.
+// ProcessWorkerMetrics discards a worker's metrics, because nothing in gust reads them.
 func (n *Nimbus) ProcessWorkerMetrics(context.Context, *storm.WorkerMetrics) error { return nil }

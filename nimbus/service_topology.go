@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What a running topology does: its executors and errors.
+// The calls that return the executors and errors of a topology.
 
 package nimbus
 

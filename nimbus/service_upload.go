@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The legacy upload of a JAR: beginFileUpload, uploadChunk, finishFileUpload, and downloadChunk which nobody can use any more.
+// The calls that upload a JAR to the inbox, and the obsolete downloadChunk.
 
 package nimbus
 
@@ -12,7 +12,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 )
 
-// BeginFileUpload opens a new file in the inbox; the answer is its path and names the transfer.
+// BeginFileUpload creates a file in the inbox and returns its path, which also identifies the transfer.
 func (n *Nimbus) BeginFileUpload(_ context.Context) (string, error) {
 	if err := n.election.AssertLeader(); err != nil {
 		return "", err
@@ -47,14 +47,14 @@ func (n *Nimbus) FinishFileUpload(_ context.Context, location string) error {
 	return nil
 }
 
-// DownloadChunk belongs to a download that no call opens any more; there is never such a session.
+// DownloadChunk always fails, because Storm's interface no longer has a call that starts such a download.
 func (n *Nimbus) DownloadChunk(_ context.Context, id string) ([]byte, error) {
 	return nil, apierr.Refuse("download session %q: %w", id, errNoSession)
 }
 
-// dropUpload gives back an upload that was never finished.
+// dropUpload closes and deletes an unfinished upload.
 func dropUpload(file *os.File) {
 	name := file.Name()
-	_ = file.Close()    // its content is thrown away in the next line
-	_ = os.Remove(name) // what stays is removed by the inbox cleaner
+	_ = file.Close()    // the file is deleted next
+	_ = os.Remove(name) // the inbox cleaner removes it if this fails
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 )
 
-// errNoSession is what a call gets that names a transfer which does not exist or has expired.
+// errNoSession is returned for a transfer that does not exist or has expired.
 var errNoSession = errors.New("no such session is open")
 
 // session is one transfer: value is used by one call at a time.
@@ -22,7 +22,8 @@ type session[T any] struct {
 	value T
 	// ended is guarded by mu.
 	ended bool
-	// used and counted, which says that a file was taken for it, are guarded by the mutex of the table.
+	// used is the time of the last call, and counted is true if it holds one of the table's files. The table's mutex guards
+	// both.
 	used    time.Time
 	counted bool
 }
@@ -31,8 +32,8 @@ type session[T any] struct {
 type sessions[T any] struct {
 	ttl   time.Duration
 	limit int
-	files *openfiles.Share // one taken for each transfer
-	// drop gives back what a transfer holds that is not finished.
+	files *openfiles.Share // each transfer takes one file descriptor
+	// drop releases the resources of an unfinished transfer.
 	drop func(T)
 
 	mu sync.Mutex
@@ -61,7 +62,7 @@ func (s *sessions[T]) open(key string, value T, now time.Time) {
 	}
 }
 
-// takeOldest removes the transfer from the table that was not used for longest; the caller holds mu.
+// takeOldest removes and returns the least recently used transfer. The caller holds mu.
 func (s *sessions[T]) takeOldest() *session[T] {
 	var oldest string
 	for key, t := range s.byKey {
@@ -74,7 +75,7 @@ func (s *sessions[T]) takeOldest() *session[T] {
 	return t
 }
 
-// remove takes a transfer out of the table and gives its file back; the caller holds mu.
+// remove removes a transfer from the table and releases its file descriptor. The caller holds mu.
 func (s *sessions[T]) remove(key string) *session[T] {
 	t := s.byKey[key]
 	delete(s.byKey, key)
@@ -111,7 +112,7 @@ func (s *sessions[T]) use(key string, now time.Time, f func(*T) error) error {
 	return f(&t.value)
 }
 
-// end takes a transfer out of the table and hands over its value; what it holds is now the caller's.
+// end removes a transfer from the table and returns its value, which the caller then owns.
 func (s *sessions[T]) end(key string) (T, error) {
 	var none T
 	s.mu.Lock()
@@ -126,7 +127,7 @@ func (s *sessions[T]) end(key string) (T, error) {
 	return t.value, nil
 }
 
-// expire drops the transfers that nobody has used for the time to live.
+// expire drops the transfers that have been idle for ttl.
 func (s *sessions[T]) expire(now time.Time) {
 	s.dropWhere(func(t *session[T]) bool { return now.Sub(t.used) >= s.ttl })
 }

@@ -132,7 +132,8 @@ func TestOldStatesHinderNobody(t *testing.T) {
 	nimbustest.Submit(t, c, "wc", nil, stateful(2))
 }
 
-// TestStateReportsOfLostSupervisorsGo when their states would have gone too, and not before.
+// TestStateReportsOfLostSupervisorsGo checks that an inventory is removed when its states expire, and not
+// before.
 func TestStateReportsOfLostSupervisorsGo(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.NimbusCleanupInboxFreqSecs: int64(1)}})
@@ -151,7 +152,8 @@ func TestStateReportsOfLostSupervisorsGo(t *testing.T) {
 	})
 }
 
-// TestStatesThatAreKeptForEverCount has no end after which a state would be removed.
+// TestStatesThatAreKeptForEverCount checks that with unlimited retention even a very old state blocks a
+// change of the task count.
 func TestStatesThatAreKeptForEverCount(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Conf: config.Conf{config.GustStateRetainSecs: int64(0)}})

@@ -15,7 +15,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// tellStats writes statistics of all workers of a topology in which a tuple takes a millisecond, on one supervisor ten.
+// tellStats writes statistics for all workers of a topology. A tuple takes 1 ms, except on one supervisor, where it
+// takes 10 ms.
 func tellStats(t *testing.T, site *nimbustest.Site, id string, uptime int32, slow string) {
 	t.Helper()
 	a, err := site.State.Assignment(t.Context(), id)
@@ -128,7 +129,7 @@ func TestStragglersAreTold(t *testing.T) {
 	}
 }
 
-// TestStragglersOfAnEarlierNimbusGo has the list of a Nimbus whose session has not ended yet.
+// TestStragglersOfAnEarlierNimbusGo starts with the stragglers of an earlier Nimbus whose session is still open.
 func TestStragglersOfAnEarlierNimbusGo(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})

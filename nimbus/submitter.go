@@ -16,13 +16,14 @@ import (
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
-// Storm's plug-in that takes a user's name out of a certificate, and its key, which is in no table of Storm's.
+// These name Storm's plug-in that extracts the user from a certificate, and its conf key, which Storm's defaults do not list.
 const (
 	certificatePlugin = "org.apache.storm.security.auth.X509CertPrincipalToLocal"
 	certificateKey    = "x509.cert.principal.to.local.regex"
 )
 
-// certificateUser reads how a user is found in a certificate's common name; nil if certificates name nobody.
+// certificateUser returns the pattern that extracts the user from a certificate's common name, or nil if certificates do not name
+// users.
 func certificateUser(conf config.Conf) (*regexp.Regexp, error) {
 	if conf.String(config.StormPrincipalTolocal, "") != certificatePlugin {
 		return nil, nil

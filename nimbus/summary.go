@@ -90,7 +90,7 @@ func (n *Nimbus) topologySummary(t *model.Topology) *storm.TopologySummary {
 	return s
 }
 
-// summary is this Nimbus's own entry.
+// summary returns this Nimbus's own entry.
 func (n *Nimbus) summary() *storm.NimbusSummary {
 	tls := int32(n.self.TLSPort)
 	return &storm.NimbusSummary{
@@ -108,7 +108,7 @@ func (n *Nimbus) nimbusSummaries() []*storm.NimbusSummary {
 	return out
 }
 
-// shown is an entry as a client sees it: with an uptime in place of the start.
+// shown returns an entry as clients see it, with the uptime instead of the start time.
 func (n *Nimbus) shown(s *storm.NimbusSummary, leads bool) *storm.NimbusSummary {
 	out := *s
 	out.UptimeSecs = int32(max(0, n.now().Unix()-int64(s.UptimeSecs)))
@@ -128,7 +128,7 @@ type amounts struct {
 	Other                map[string]float64
 }
 
-// requested is what all executors of a topology ask for, and the memory that components share.
+// requested returns the resources that a topology's executors request, including memory that components share.
 func requested(t *model.Topology) amounts {
 	sum := amounts{Other: map[string]float64{}}
 	for _, id := range t.Executors {
@@ -147,7 +147,7 @@ func requested(t *model.Topology) amounts {
 	return sum
 }
 
-// assigned is what all workers of a topology were given.
+// assigned returns the resources assigned to a topology's workers.
 func assigned(t *model.Topology) amounts {
 	sum := amounts{Other: map[string]float64{}}
 	if t.Assignment == nil {

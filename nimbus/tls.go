@@ -16,7 +16,7 @@ import (
 
 const tlsPlugin = "org.apache.storm.security.auth.tls.TlsTransportPlugin"
 
-// tlsServer reads the settings of the TLS port from a conf; nil is none.
+// tlsServer reads the settings of the TLS port from a conf. It returns nil if no port is configured.
 func tlsServer(conf config.Conf, listen string) (*rpc.Config, error) {
 	if conf.Bool(config.NimbusThriftTlsServerOnly, false) {
 		return nil, fmt.Errorf("%s: true is not supported, supervisors and workers need %s", config.NimbusThriftTlsServerOnly, config.NimbusThriftPort)
@@ -50,7 +50,7 @@ func tlsServer(conf config.Conf, listen string) (*rpc.Config, error) {
 	}
 	return &rpc.Config{
 		Addr: net.JoinHostPort(listen, strconv.FormatInt(port, 10)), TLS: settings, Unframed: true,
-		// Without frames Storm knows no such bound here, and answers may be large.
+		// Storm does not limit messages on this unframed port, and answers may be large.
 		MaxFrame: max(rpc.LargeFrame, int(conf.Int(config.NimbusThriftTlsMaxBufferSize, 0))), FrameKey: config.NimbusThriftTlsMaxBufferSize,
 		MaxBuffered: tlsBuffered,
 		Workers:     int(conf.Int(config.NimbusThriftTlsThreads, rpc.DefaultWorkers)),

@@ -23,7 +23,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// TestProblemsComeAndGo has everything go wrong that Nimbus learns of without statistics.
+// TestProblemsComeAndGo causes each problem that Nimbus can detect without statistics.
 func TestProblemsComeAndGo(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Tune: func(c *nimbus.Config) {
@@ -84,7 +84,7 @@ func TestProblemsComeAndGo(t *testing.T) {
 	expect("border-blocked site-away skew supervisor-lost")
 }
 
-// TestLockedNodesHideNoOtherTopology has a worker that takes Nimbus's right to read what it writes.
+// TestLockedNodesHideNoOtherTopology uses a worker that makes its znodes unreadable for Nimbus.
 func TestLockedNodesHideNoOtherTopology(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Tune: quick})
@@ -111,7 +111,7 @@ func TestLockedNodesHideNoOtherTopology(t *testing.T) {
 	}
 }
 
-// The site's list of problems quotes errors, and has to fit into one answer whatever a worker calls its host.
+// The list of problems quotes errors, and must fit into one answer however long a host name a worker reports.
 func TestErrorsAreQuotedShort(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{Quiet: true})

@@ -26,7 +26,7 @@ func setWorkerSecrets(nimbus, own config.Conf) {
 		}
 	case scheme != "": // the daemons' login is withheld; gust.unenforced.keys has allowed that
 	case own.Bool(config.StormMessagingNettyAuthentication, false):
-		// The payload is also the secret that workers prove to each other. Without a scheme they do not send it to ZooKeeper.
+		// Workers also use the payload to authenticate each other. Without a scheme they do not send it to ZooKeeper.
 		delete(own, config.StormZookeeperTopologyAuthScheme)
 		if own.String(config.StormZookeeperTopologyAuthPayload, "") == "" {
 			own[config.StormZookeeperTopologyAuthPayload] = rand.Text() + ":" + rand.Text()

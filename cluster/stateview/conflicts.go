@@ -48,7 +48,7 @@ type Holder struct {
 	Opened  int64  `json:"opened,omitempty"`
 }
 
-// Conflicts lists those of the states that picks accepts, in the order of their names.
+// Conflicts lists the conflicts of the states that picks accepts, sorted by name.
 func Conflicts(ctx context.Context, state *cluster.State, picks func(stateapi.Name) bool) ([]Conflict, error) {
 	store := statestore.New(state)
 	claims, err := store.Claims(ctx)
@@ -104,8 +104,8 @@ func conflictOf(w replica.Word, rivals []replica.Claim, inventories map[string]s
 // Recorded reports whether the task has a record, and with it a current history.
 func (c Conflict) Recorded() bool { return c.record.Exists() }
 
-// Choice is the report that asks Nimbus to keep one history and to discard the others. keep is "current", KeepOther, replica.KeepNone for a
-// task without a record, or the Node or Host of a holder. The error is a sentence for operators.
+// Choice returns the report that asks Nimbus to keep one history and to discard the others. keep is "current", KeepOther, replica.KeepNone
+// for a task without a record, or the Node or Host of a holder. The error is a sentence for operators.
 func (c Conflict) Choice(keep string) (replica.Report, error) {
 	report := replica.Report{Def: c.def, Seen: c.record.Config.Stamp(), Keep: replica.Peer(keep)}
 	task := fmt.Sprintf("task %d of %s", c.Task, c.Component)
@@ -139,7 +139,7 @@ func (c Conflict) Choice(keep string) (replica.Report, error) {
 	return report, nil
 }
 
-// newestOfOne picks the claim that has most of a history, and refuses claims on several histories.
+// newestOfOne returns the primary's claim, or otherwise the newest. It fails if the claims are on different histories.
 func newestOfOne(claims []replica.Claim) (replica.Claim, error) {
 	rank := func(c replica.Claim) int {
 		if c.Primary {

@@ -29,7 +29,7 @@ func scribble(t *testing.T, path string, at int, value byte) {
 	must(t, errors.Join(err, file.Close()))
 }
 
-// backedUp is a store with the blob "a", which has backup copies and is in the journal no more.
+// backedUp returns a store with the blob "a", which has backup copies and is no longer in the journal.
 func backedUp(t *testing.T) (*Store, *storm.SettableBlobMeta) {
 	t.Helper()
 	s := open(t, filepath.Join(t.TempDir(), "blobs"))

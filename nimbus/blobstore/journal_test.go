@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 )
 
-// crashed returns the directory of a store as a crash of the machine would leave it at its worst: of what only the journal made
-// durable, nothing else is there.
+// crashed returns a store's directory after the worst possible machine crash, in which the journaled blobs have lost their own
+// files.
 func crashed(t *testing.T, dir string, lost ...string) string {
 	t.Helper()
 	journal, err := os.ReadFile(dir + journalSuffix)
@@ -68,7 +68,7 @@ func TestJournalBringsBackWhatWasPut(t *testing.T) {
 	if got := read(t, after, "a") + " " + read(t, after, "c"); got != "first third" {
 		t.Fatalf("after the crash: %q", got)
 	}
-	again := open(t, after.dir) // the journal began anew, so nothing is done twice
+	again := open(t, after.dir) // the journal was reset, so nothing is replayed twice
 	if diff := cmp.Diff([]string{"a", "c"}, again.Keys()); diff != "" {
 		t.Fatal(diff)
 	}

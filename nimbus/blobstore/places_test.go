@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file puts pipes in the place of the store's files: each must be an error, and none may hang.
+// This file replaces the store's files with named pipes. Each must cause an error, and none may cause a hang.
 
 package blobstore
 
@@ -37,7 +37,7 @@ func TestPipesInPlaceOfFiles(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "blobs")
 	put(t, open(t, dir), "a", "content")
 
-	s := open(t, dir) // measures anew
+	s := open(t, dir) // a new store has no cached digest
 	data, meta := filepath.Join(s.folder(dataPrefix, "a"), fileName), filepath.Join(s.folder(metaPrefix, "a"), fileName)
 	pipe(t, meta)
 	_, err := s.Meta(t.Context(), "a")

@@ -244,7 +244,7 @@ func TestDamageIsNoUpdate(t *testing.T) {
 			if _, err := open(t, dir).Open("a"); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), path) {
 				t.Fatalf("Open = %v, want ErrDamaged that names %s", err, path)
 			}
-			// Another file in its place is no damage: somebody put it there whole.
+			// A file that was replaced as a whole does not count as damaged.
 			if err := os.WriteFile(path+".other", []byte("from elsewhere"), 0o600); err != nil {
 				t.Fatal(err)
 			}

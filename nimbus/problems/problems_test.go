@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// "go test -rewrite" writes testdata/looks.txt anew.
+// "go test -rewrite" regenerates testdata/looks.txt.
 
 package problems_test
 
@@ -17,7 +17,8 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
-// TestLooks shows one Watch a Site in JSON at each "look at=SECONDS". All times are on the first day of 1970.
+// TestLooks passes a Site, given as JSON, to one Watch at each "look at=SECONDS". All times are on the first
+// day of 1970.
 func TestLooks(t *testing.T) {
 	t.Parallel()
 	var w problems.Watch

@@ -22,7 +22,7 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// told is an executor alone in a worker whose heartbeat says that it has handled n tuples in millis each.
+// told returns the only executor of a worker whose heartbeat reports n tuples that took millis each.
 func told(t *testing.T, component string, w stats.Worker, n int64, millis float64) stats.Executor {
 	t.Helper()
 	plain, err := thrift.NewTSerializer().Write(t.Context(), &storm.ClusterWorkerHeartbeat{

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests that engines keep apart.
+// This file tests that engines never share a slot.
 
 package scheduler_test
 
@@ -96,7 +96,7 @@ func TestEnginesShareTheWorkers(t *testing.T) {
 	}
 }
 
-// A topology of before, or one whose engines were changed, has both on one slot.
+// A topology from an older release, or one whose engines were changed, may have both engines on one slot.
 func TestMixedSlotIsParted(t *testing.T) {
 	t.Parallel()
 	topology := mixed(1, 4, 2)
@@ -160,8 +160,8 @@ func TestEngineProperties(t *testing.T) {
 	})
 }
 
-// checkEngines: no slot has two engines, no more slots are taken than asked for or there are engines, and none of them goes
-// without while a slot is free.
+// checkEngines checks that no slot has two engines, that a topology uses no more slots than its workers or engines require,
+// and that no engine lacks a slot while one is free.
 func checkEngines(t *rapid.T, topology scheduler.Topology, o scheduler.Outcome, free int) {
 	engine := map[scheduler.Slot]scheduler.Engine{}
 	slots := map[scheduler.Engine]int{}
@@ -212,7 +212,7 @@ func freeSlots(in scheduler.Input, out scheduler.Output) int {
 	return free
 }
 
-// checkSettles: passes over the result of passes come to rest.
+// checkSettles checks that repeated passes converge.
 func checkSettles(t *rapid.T, in scheduler.Input) {
 	for range 6 {
 		out, err := scheduler.Schedule(in)

@@ -81,7 +81,7 @@ func TestProperties(t *testing.T) {
 	})
 }
 
-// checkSlots: a slot has one topology, and only offered slots are newly given.
+// checkSlots checks that a slot has one topology, and only offered slots are newly assigned.
 func checkSlots(t *rapid.T, in scheduler.Input, out scheduler.Output) {
 	offered := map[scheduler.Slot]bool{}
 	for _, s := range in.Supervisors {
@@ -114,7 +114,7 @@ func checkSlots(t *rapid.T, in scheduler.Input, out scheduler.Output) {
 	}
 }
 
-// checkExecutors: each wanted executor is placed once or reported as unplaced, no other is.
+// checkExecutors checks that exactly the wanted executors are either placed once or reported as unplaced.
 func checkExecutors(t *rapid.T, in scheduler.Input, out scheduler.Output) {
 	for i, o := range out.Topologies {
 		seen := map[scheduler.Executor]bool{}
@@ -142,8 +142,8 @@ func checkExecutors(t *rapid.T, in scheduler.Input, out scheduler.Output) {
 	}
 }
 
-// checkStable: a topology that has all it asked for is untouched, and a second
-// pass over the result changes nothing unless held-back slots came free.
+// checkStable checks that a topology that has all it asked for is untouched, and a second pass over the
+// result changes nothing unless held-back slots came free.
 func checkStable(t *rapid.T, in scheduler.Input, out scheduler.Output) {
 	held := false
 	next := in

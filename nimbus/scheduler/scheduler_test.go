@@ -237,7 +237,7 @@ func BenchmarkOneChange(b *testing.B) {
 	}
 }
 
-// BenchmarkNoSlots is the worst case: everything wants, nothing is free.
+// BenchmarkNoSlots is the worst case: every topology needs slots, and none is free.
 func BenchmarkNoSlots(b *testing.B) {
 	in := big()
 	for i := range in.Topologies {

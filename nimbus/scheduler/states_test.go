@@ -10,7 +10,8 @@ import (
 	"github.com/gust-stream/gust/nimbus/scheduler"
 )
 
-// keyed has the supervisors a to d with two slots each, and an executor on the node of each letter of on; x is lost.
+// keyed returns supervisors a to d with two slots each, and one executor per letter of on, placed on that node. Node
+// x is lost.
 func keyed(workers int, on string, state func(executor int) scheduler.State) scheduler.Input {
 	t := scheduler.Topology{
 		ID: "t", Workers: workers, Stateful: true, States: map[scheduler.Executor]scheduler.State{}, Spread: scheduler.Spread{Above: 100},
@@ -28,7 +29,8 @@ func keyed(workers int, on string, state func(executor int) scheduler.State) sch
 	return in
 }
 
-// settlesOn wants the executors on the nodes of these letters, - for none, and a second pass to change nothing.
+// settlesOn checks that executors end up on the nodes that want lists ("-" for none), and that a second pass changes
+// nothing.
 func settlesOn(t *testing.T, in scheduler.Input, want string) {
 	t.Helper()
 	for pass := range 2 {

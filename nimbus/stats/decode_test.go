@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The numbers are compared with Storm's in compat-tests/stats. Here are heartbeats that no honest worker writes.
+// This file tests malformed heartbeats. compat-tests/stats compares the numbers of valid ones with Storm's.
 
 package stats_test
 

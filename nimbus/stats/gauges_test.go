@@ -15,7 +15,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// FuzzGauges checks that no gauges cost a heartbeat its counts, and that none that get through are out of range.
+// FuzzGauges checks that bad gauges never cause the loss of a heartbeat's counts, and that accepted gauges are
+// in range.
 func FuzzGauges(f *testing.F) {
 	for _, seed := range []string{
 		`{"every_secs": 5, "executors": [{"task": 1, "busy": 0.5, "queued": 3}]}`, ``, `{"executors": [{"task": 1`, `null`, `{"executors": [{"task": 9}]}`,

@@ -9,11 +9,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// actor is an executor of a made-up history.
+// actor is a simulated executor.
 type actor struct {
 	component string
 	node      string
-	// millis is what a tuple takes, rate how many come a second; what does not fit into a second is not done.
+	// millis is the time per tuple, and rate the tuples per second. Tuples that do not fit into a second are
+	// not executed.
 	millis, rate float64
 
 	task             int32
@@ -21,7 +22,7 @@ type actor struct {
 	executed, worked float64
 }
 
-// play is a history: actors live, and a watch looks at them every step seconds.
+// play is a simulation in which a Watch reads the actors every step seconds.
 type play struct {
 	t      *testing.T
 	watch  Watch
@@ -37,7 +38,7 @@ func start(t *testing.T, step int32, actors ...*actor) *play {
 	return &play{t: t, step: step, actors: actors}
 }
 
-// run lets some seconds go by and gives what the last look said, as "task cause".
+// run advances the simulation and returns the stragglers of the last reading, as "task cause".
 func (p *play) run(seconds int32) []string {
 	p.t.Helper()
 	said := []string{}
@@ -61,7 +62,7 @@ func (p *play) run(seconds int32) []string {
 	return said
 }
 
-// move starts an actor anew on another supervisor.
+// move restarts an actor on another supervisor.
 func (a *actor) move(node string) { a.node, a.uptime, a.executed, a.worked = node, 0, 0, 0 }
 
 func (p *play) want(seconds int32, want ...string) {
@@ -129,7 +130,7 @@ func TestOneSlowMomentDoesNotCount(t *testing.T) {
 	p := start(t, 10, one, &actor{component: "count", node: "b", millis: 5, rate: 100})
 	p.want(600)
 	for range 5 {
-		one.millis = 40 // for twenty seconds, as long as a few collections of garbage
+		one.millis = 40 // for twenty seconds, like a few garbage collections
 		p.want(10)
 		p.want(10)
 		one.millis = 5
@@ -138,7 +139,7 @@ func TestOneSlowMomentDoesNotCount(t *testing.T) {
 	one.millis = 40
 	p.want(60, "1 slow machine")
 	one.millis = 5
-	p.want(20, "1 slow machine") // a good moment does not count either
+	p.want(20, "1 slow machine") // a brief recovery does not count either
 	p.want(120)
 }
 

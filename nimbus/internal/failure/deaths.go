@@ -75,7 +75,7 @@ func (fd *Detector) AddWorkerErrors(t *model.Topology, faults map[string][]*stor
 		if fault == nil {
 			continue
 		}
-		// The suspects are the components that have reported an error themselves, else all of the user's.
+		// Blame the components that have reported an error themselves, or otherwise all of the user's components.
 		components = preferring(preferring(components, func(c string) bool { return !stats.IsSystem(c) }), recent)
 		for _, component := range components {
 			switch list, asked := faults[component]; {
@@ -93,7 +93,7 @@ func (fd *Detector) AddWorkerErrors(t *model.Topology, faults map[string][]*stor
 	}
 }
 
-// preferring returns the members of a list that are wanted, or all of it if there are none.
+// preferring returns the wanted members of a list, or the whole list if none is wanted.
 func preferring(list []string, wanted func(string) bool) []string {
 	if !slices.ContainsFunc(list, wanted) {
 		return list

@@ -14,11 +14,11 @@ import (
 
 // beat is the last sign of life of one executor.
 type beat struct {
-	// reported is the worker's own time stamp: a beat counts only if it changed.
+	// reported is the worker's own timestamp. A heartbeat counts only if this has changed.
 	reported int32
 	// seen is when it last changed, by our clock.
 	seen time.Time
-	// answered is when its worker last took a connection.
+	// answered is when its worker last accepted a connection.
 	answered time.Time
 }
 

@@ -24,11 +24,11 @@ type timeouts struct {
 type silences interface {
 	// executorSilence is the time since an executor's last heartbeat, or since silence began to count.
 	executorSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration
-	// workerSilence is the same for any sign of life of its worker.
+	// WorkerSilence is the same for any sign of life of its worker.
 	WorkerSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration
-	// supervisorSilence is the same for a supervisor. reported is true if it has sent a heartbeat since the takeover.
+	// SupervisorSilence is the same for a supervisor. reported is true if it has sent a heartbeat since the takeover.
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
-	// peerSilence is the time since another supervisor last said that it reaches this one.
+	// PeerSilence is the time since a witness last reached the supervisor.
 	PeerSilence(node string, now time.Time) time.Duration
 	// leading is the time since this Nimbus began to lead.
 	leading(now time.Time) time.Duration

@@ -123,7 +123,7 @@ func TestWitnesses(t *testing.T) {
 	}
 }
 
-// A heartbeat counts only when the worker's own time stamp changed: a supervisor repeats what the file of a hanging worker says.
+// A heartbeat counts only if the worker's timestamp has changed, because a supervisor keeps forwarding that of a hung worker.
 func TestRepeatedBeatDoesNotCount(t *testing.T) {
 	t.Parallel()
 	start := time.Now()
@@ -147,7 +147,7 @@ func TestRepeatedBeatDoesNotCount(t *testing.T) {
 	}
 }
 
-// A port answers for a process that stands still, so what it says is believed for as long as a heartbeat may be late, and no longer.
+// The port of a frozen process still accepts connections, so a probe counts only for as long as a heartbeat may be late.
 func TestAnswersOfAPort(t *testing.T) {
 	t.Parallel()
 	start := time.Now()

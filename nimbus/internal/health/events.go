@@ -18,7 +18,7 @@ import (
 // every few minutes, and its problem is gone for a moment each time.
 const recordedTTL = 5 * time.Minute
 
-// eventOf returns the kind of event that a critical problem of a kind makes, or "".
+// eventOf returns the kind of event to record for a critical problem of this kind, or "".
 func eventOf(kind string) cluster.EventKind {
 	switch kind {
 	case "cannot-start":

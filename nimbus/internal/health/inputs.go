@@ -28,9 +28,9 @@ import (
 )
 
 const (
-	// faultsAge is how long errors are not read again while there are no new statistics.
+	// faultsAge is how long errors are cached while there are no new statistics.
 	faultsAge = 5 * time.Second
-	// maxFaultText and longestHost bound the text and the host of an error in a flow, in characters.
+	// maxFaultText and maxFaultHost bound the text and the host of an error in a flow, in characters.
 	maxFaultText, maxFaultHost = 1000, 255
 	// lostKept is how long a lost supervisor without executors is shown as a problem.
 	lostKept = time.Hour
@@ -236,7 +236,7 @@ func quoted(all map[string][]*storm.ErrorInfo) map[string]*monitor.Fault {
 	return faults
 }
 
-// shortened cuts a long error. A trace has its cause at the end, so its gist takes the place of its first line.
+// shortened truncates a long error. A stack trace ends with its cause, so a summary of the cause replaces the first line.
 func shortened(text string) string {
 	if cut := fmt.Sprintf("%.*s", maxFaultText, text); cut == text {
 		return text

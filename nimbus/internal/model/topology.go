@@ -154,7 +154,7 @@ func (t *Topology) TaskCount(component string) (tasks int32) {
 func (t *Topology) ExecutorOfState(name stateapi.Name) (storm.ExecutorID, bool) {
 	component, _, _ := strings.Cut(name.Component, "/")
 	first := t.FirstTask[component]
-	id := first + int64(name.Task) // a state goes by its task's place in the component
+	id := first + int64(name.Task) // a state is named by its task's index within the component
 	i, _ := slices.BinarySearchFunc(t.Executors, id, func(e storm.ExecutorID, task int64) int { return int(e[1] - task) })
 	if first == 0 || i == len(t.Executors) || t.Components[t.Executors[i]] != component {
 		return storm.ExecutorID{}, false

@@ -36,7 +36,7 @@ func TestPlacedBefore(t *testing.T) {
 	}
 }
 
-// TestStatesLiveWithTheirTasks has more counters than there are tasks before them: a state goes by its task's place in the component, not by its id.
+// TestStatesLiveWithTheirTasks checks that a state is found by its task's index within the component, not by the task id.
 func TestStatesLiveWithTheirTasks(t *testing.T) {
 	t.Parallel()
 	state := &Topology{

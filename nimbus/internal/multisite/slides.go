@@ -175,7 +175,7 @@ func (co *Coordinator) Work(ctx context.Context, _ struct{}) ([]span.Work, error
 		if err != nil {
 			return nil, err
 		}
-		for _, e := range now.Executors { // those of a component follow each other
+		for _, e := range now.Executors { // a component's executors are adjacent
 			sum := e.Counts.Sum(stats.TenMinutes, false)
 			if sum.Executed == 0 {
 				continue

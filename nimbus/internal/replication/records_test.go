@@ -14,7 +14,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// TestAWordThatWasNotWrittenIsSaidAgain loses a supervisor with copies while the cluster state does not answer.
+// TestAWordThatWasNotWrittenIsSaidAgain loses a replica host while writes to the cluster state fail.
 func TestAWordThatWasNotWrittenIsSaidAgain(t *testing.T) {
 	t.Parallel()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
@@ -40,7 +40,8 @@ func TestAWordThatWasNotWrittenIsSaidAgain(t *testing.T) {
 	}
 }
 
-// TestStatesOfOtherTasksAreForgotten has a component submitted with another number of tasks, which begins anew, while its states are on other supervisors.
+// TestStatesOfOtherTasksAreForgotten resubmits a component with a different number of tasks, so that it starts from scratch while its old
+// states are on other supervisors.
 func TestStatesOfOtherTasksAreForgotten(t *testing.T) {
 	t.Parallel()
 	s := newRecordSet()

@@ -62,7 +62,7 @@ func (rc *Controller) newSurvey(ctx context.Context) (survey, error) {
 	session := time.Duration(rc.cfg.Conf.Int(config.StormZookeeperSessionTimeout, 0)) * time.Millisecond
 	u.rejoinUntil = rc.Now().Add(session + rc.cfg.TaskTimeout)
 	before, err := rc.States.Survey(ctx)
-	host, _, _ := net.SplitHostPort(rc.cfg.ListenAddr)  // on loopback there are no other machines to listen for
+	host, _, _ := net.SplitHostPort(rc.cfg.ListenAddr)  // on loopback, no supervisor on another machine can report
 	if before == 0 && !net.ParseIP(host).IsLoopback() { // a new cluster state looks the same as a wiped one
 		u.listenUntil = rc.Now().Add(u.grace)
 	}
@@ -125,8 +125,8 @@ type confirmation uint8
 
 const (
 	confirmed confirmation = iota
-	awaited                // not before a supervisor has answered, or a deadline has passed
-	parked                 // not before a supervisor has answered, or somebody wants the state
+	awaited                // wait until a supervisor answers or a deadline passes
+	parked                 // wait until a supervisor answers or a task needs the state
 )
 
 // confirm checks whether every supervisor that could contradict a task's record has answered or timed out. wanted is true if the

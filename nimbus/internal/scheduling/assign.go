@@ -26,7 +26,7 @@ type placement struct {
 	dir string
 	// now is the time in epoch seconds.
 	now int64
-	// minCPU is the least CPU that a worker is booked with.
+	// minCPU is the minimum CPU that a worker is assigned.
 	minCPU float64
 }
 
@@ -88,7 +88,7 @@ func (p placement) startTimes(old *storm.Assignment, bySlot map[model.Slot][]sto
 	}
 	now := p.now
 	if before := p.topology.Assignment; before != nil && len(p.topology.Engines) > 0 {
-		for _, at := range before.ExecutorStartTimeSecs { // A Go worker takes an unchanged time for a migration, so it must grow.
+		for _, at := range before.ExecutorStartTimeSecs { // A Go worker treats an unchanged start time as a migration, so it must grow.
 			now = max(now, at+1)
 		}
 	}

@@ -35,7 +35,7 @@ func (d *delays) add(e delayedEvent) {
 		if a.at.After(b.at) {
 			return 1
 		}
-		return -1 // equal times keep the order in which they came
+		return -1 // events with equal times stay in order of arrival
 	})
 	d.waiting = slices.Insert(d.waiting, at, e)
 }

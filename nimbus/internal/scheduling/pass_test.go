@@ -46,7 +46,7 @@ func large(now func() time.Time) *Loop {
 	return sl
 }
 
-// decide makes a whole pass but for the writes, and returns what would be written.
+// decide runs a pass without the writes, and returns what it would write.
 func (sl *Loop) decide(tb testing.TB) []model.Reassignment {
 	tb.Helper()
 	now := sl.Now()
@@ -65,7 +65,7 @@ func (sl *Loop) decide(tb testing.TB) []model.Reassignment {
 	return changes
 }
 
-// keep makes the model know changes as if they were written.
+// keep applies changes to the model as if they had been written.
 func (sl *Loop) keep(changes []model.Reassignment) {
 	for _, c := range changes {
 		sl.Model.Update(c.Topology.ID, func(t model.Topology) model.Topology {

@@ -136,7 +136,7 @@ func send(ctx context.Context, to pushTarget) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = client.Close() }() // whether it was delivered is known by then
+	defer func() { _ = client.Close() }() // the outcome is already known
 	if err := storm.NewSupervisorClient(client).SendSupervisorAssignments(ctx, to.assignments); err != nil {
 		return fmt.Errorf("send assignments: %w", err)
 	}

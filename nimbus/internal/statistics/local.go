@@ -36,7 +36,7 @@ const (
 type entry struct {
 	lastUsed time.Time // guarded by Cache.mu
 
-	// mu is held while the cluster state is read, so that callers at the same time share one reading. It guards the rest.
+	// mu is held while the cluster state is read, so that concurrent callers share one read. It guards the remaining fields.
 	mu sync.Mutex
 	// read is when the last reading began.
 	read time.Time
@@ -44,7 +44,7 @@ type entry struct {
 	of    *model.Topology
 	slots map[model.Slot]*slotBeat
 	own   *stats.Topology
-	// sites and whole are of a topology that spans sites.
+	// sites and whole are set only for a multi-site topology.
 	sites map[string]*sitePart
 	whole *model.CombinedStats
 	// conf is the redacted conf of confOf.
@@ -128,7 +128,7 @@ func (st *Cache) readBeats(ctx context.Context, b *entry) error {
 	for slot, known := range b.slots {
 		group.Go(func() error {
 			packed, version, err := st.Store.WorkerBeatSince(ctx, b.of.ID, slot.Node, slot.Port, known.version)
-			if err != nil && !apierr.Damaged(ctx, err) { // a node that its worker has locked counts as none
+			if err != nil && !apierr.Damaged(ctx, err) { // a znode that its worker has made unreadable counts as absent
 				return err
 			}
 			if version == known.version {

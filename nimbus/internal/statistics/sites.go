@@ -18,7 +18,7 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// What another site's heartbeats of one topology may take together, in bytes: unpacked, and decoded.
+// These limit the total size of another site's heartbeats for one topology, in bytes: decompressed, and decoded.
 const (
 	maxSitePlain = 32 << 20
 	maxSiteBeats = 16 << 20
