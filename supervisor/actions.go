@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file carries out the actions of a slot's machine.
+// This file executes the actions that a slot's state machine returns.
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// checkTimeout bounds the wait for a Nimbus that does not answer, while a port stands still.
+// checkTimeout limits how long an unresponsive Nimbus can stall a slot that checks for new blobs.
 const checkTimeout = 3 * time.Second
 
 func (p *port) carryOut(a slot.Action) {
@@ -65,7 +65,7 @@ func (p *port) localize(attempt int, a *storm.LocalAssignment) {
 	})
 }
 
-// localized takes in the answer to an attempt, unless it is late.
+// localized turns the result of a download into an event. It returns nil if a newer attempt has replaced this one.
 func (p *port) localized(attempt int, a *storm.LocalAssignment, topology *localizer.Topology, err error) slot.Event {
 	f := p.files[a.TopologyID]
 	if f == nil || f.attempt != attempt {
@@ -82,7 +82,7 @@ func (p *port) request(a *storm.LocalAssignment) localizer.Request {
 	return localizer.Request{TopologyID: a.TopologyID, Owner: a.GetOwner(), Port: p.number, Changed: p.changed}
 }
 
-// changed is called by the localizer, in its goroutine.
+// changed queues a blob change for the slot. The localizer calls it from its own goroutine.
 func (p *port) changed(c *localizer.Change) {
 	p.post(func() slot.Event {
 		f := p.files[c.TopologyID]
@@ -95,9 +95,9 @@ func (p *port) changed(c *localizer.Change) {
 	})
 }
 
-// updateBlobs agrees to all changes that were offered, waits until they are made, and looks at the files anew, since
-// the conf may be another one. With no change offered it has Nimbus asked first; a change found so is offered before
-// the answer to this attempt, and the machine orders another.
+// updateBlobs agrees to all offered changes, waits until they are applied, and localizes the topology again, because
+// its conf may have changed. If no change was offered, it first asks Nimbus. A change found that way arrives before
+// the result of this attempt, so the state machine starts another attempt.
 func (p *port) updateBlobs(attempt int, a *storm.LocalAssignment) {
 	f := p.files[a.TopologyID]
 	if f == nil {
@@ -156,7 +156,7 @@ func (p *port) launch(order slot.Launch) {
 	topology := f.topology
 	p.jobs.run(func(ctx context.Context) {
 		p.awaitEnding(ctx, a.TopologyID)
-		if order.Plain { // the last workers did not start, and damaged files may be why
+		if order.Plain { // the last workers did not start, possibly because of damaged files
 			if err := p.blobs.Repair(ctx, a.TopologyID, p.number); err != nil {
 				p.log.Warn("damaged files of the topology could not be fetched again", zap.String("topology_id", a.TopologyID), zap.Error(err))
 			}
@@ -186,15 +186,15 @@ func (p *port) refuse(seq int, err error) report {
 	return func() slot.Event { return slot.LaunchFailed{Seq: seq, Reason: err.Error()} }
 }
 
-// start approves a new worker id and starts the process: in this order, because a process that is not approved is ended by
-// the next supervisor.
+// start approves a new worker id and then starts the process. The order matters, because the next supervisor kills any
+// worker that is not approved.
 func (p *port) start(topology *localizer.Topology, order slot.Launch) (*running, error) {
 	a := order.Assignment
 	cmd, err := p.freshCommand(topology, a)
 	if err != nil {
 		return nil, err
 	}
-	cmd.NoArchive = order.Plain // a damaged one would end them all
+	cmd.NoArchive = order.Plain // a damaged archive would crash every launch
 	id := cmd.WorkerID
 	if err := p.store.ApproveWorker(id, int32(p.number)); err != nil { //nolint:gosec // a port
 		return nil, err
@@ -209,7 +209,7 @@ func (p *port) start(topology *localizer.Topology, order slot.Launch) (*running,
 	return &running{id: id, topologyID: a.TopologyID, process: process}, nil
 }
 
-// freshCommand is the command of a worker with an id that no other ever had.
+// freshCommand returns the command for a worker with a new, unique id.
 func (p *port) freshCommand(topology *localizer.Topology, a *storm.LocalAssignment) (container.Command, error) {
 	random, err := uuid.NewRandom()
 	if err != nil {
@@ -224,7 +224,7 @@ func (p *port) freshCommand(topology *localizer.Topology, a *storm.LocalAssignme
 	}), nil
 }
 
-// abandon removes what a launch that went wrong has left.
+// abandon cleans up after a failed launch.
 func (p *port) abandon(id string) error {
 	left, err := p.workers.Adopt(id)
 	if err == nil {
@@ -264,7 +264,7 @@ func (p *port) stopWorker(a slot.Stop) {
 func (p *port) remove(seq int) {
 	w := p.alive[seq]
 	if w == nil {
-		return // it was never there
+		return // its launch produced no process
 	}
 	delete(p.alive, seq)
 	p.board.setBeat(p.number, nil)

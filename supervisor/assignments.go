@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file cuts the assignments of topologies down to the ports of one node.
+// This file extracts from the topologies' assignments what each port of one node has to run.
 
 import (
 	"cmp"
@@ -15,8 +15,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// slotsOf gives what each port of a node shall run. Assignments of other nodes are in the set and are passed over; an
-// assignment that cannot be served is left out and is one of the faults, and does not touch the others.
+// slotsOf returns the assignment of each port of a node, and skips those of other nodes. An invalid assignment is
+// left out and reported as an error, without affecting the others.
 func slotsOf(nodeID string, assignments map[string]*storm.Assignment) (map[int]*storm.LocalAssignment, []error) {
 	slots := map[int]*storm.LocalAssignment{}
 	var faults []error
@@ -40,7 +40,7 @@ func slotsOf(nodeID string, assignments map[string]*storm.Assignment) (map[int]*
 	return slots, faults
 }
 
-// checkAssignment refuses names that must not become paths.
+// checkAssignment rejects a topology id or an owner that is unsafe in a path.
 func checkAssignment(topologyID string, a *storm.Assignment) error {
 	if err := localstate.CheckName("topology id", topologyID); err != nil {
 		return fmt.Errorf("assignment: %w", err)
@@ -54,7 +54,7 @@ func checkAssignment(topologyID string, a *storm.Assignment) error {
 	return nil
 }
 
-// localAssignments gives the part of one topology that runs on a node, by port.
+// localAssignments returns one topology's assignments on a node, by port.
 func localAssignments(nodeID, topologyID string, a *storm.Assignment) map[int]*storm.LocalAssignment {
 	locals := map[int]*storm.LocalAssignment{}
 	for executor, at := range a.ExecutorNodePort {
@@ -94,7 +94,7 @@ func localAssignments(nodeID, topologyID string, a *storm.Assignment) map[int]*s
 	return locals
 }
 
-// sinceOf is the start time of a slot's executors, 0 if it has none or Nimbus has not told yet.
+// sinceOf returns the start time of a slot's executors, or 0 if it has none or Nimbus has not sent it yet.
 func sinceOf(assignments map[string]*storm.Assignment, local *storm.LocalAssignment) int64 {
 	if local == nil || len(local.Executors) == 0 || assignments[local.TopologyID] == nil {
 		return 0
@@ -103,7 +103,8 @@ func sinceOf(assignments map[string]*storm.Assignment, local *storm.LocalAssignm
 	return assignments[local.TopologyID].ExecutorStartTimeSecs[storm.ExecutorID{int64(first.TaskStart), int64(first.TaskEnd)}]
 }
 
-// isNode says whether node is this supervisor or a NUMA zone of it; zones have ids that begin with the supervisor's.
+// isNode reports whether node is this supervisor or a NUMA zone of it; zones have ids that begin with the
+// supervisor's.
 func isNode(node, id string) bool {
 	rest, ok := strings.CutPrefix(node, id)
 	return ok && (rest == "" || strings.HasPrefix(rest, "-"))

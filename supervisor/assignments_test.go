@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file checks how assignments are cut down to the ports of one node.
+// This file checks how assignments are split among the ports of one node.
 
 import (
 	"strings"

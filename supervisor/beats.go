@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file tells Nimbus each second which workers live, and which have died.
+// This file reports the heartbeats and the deaths of workers to Nimbus every second.
 
 import (
 	"context"
@@ -17,18 +17,18 @@ import (
 )
 
 const (
-	// nimbusConnectTimeout and nimbusCallTimeout bound how long a silent Nimbus holds up a loop.
+	// nimbusConnectTimeout and nimbusCallTimeout bound how long an unresponsive Nimbus holds up a loop.
 	nimbusConnectTimeout = 5 * time.Second
 	nimbusCallTimeout    = 30 * time.Second
-	// firstRetry is the pause after the first report that went wrong, so that a Nimbus that is just starting, as in gust
-	// dev, does not cost a second. Each further pause is twice as long, up to the usual one.
+	// firstRetry is the pause after the first failed report. It is short so that a Nimbus that is just starting, as in
+	// gust dev, does not cost a second. Each further pause doubles, up to the regular interval.
 	firstRetry = 20 * time.Millisecond
 	// beatTimeout is shorter, because a late heartbeat is worth less than the next one.
 	beatTimeout = 5 * time.Second
 )
 
-// tellBeats reports all heartbeats until ctx ends. The report goes out with no worker too: a restarted Nimbus waits for
-// a word from every supervisor before it moves anything.
+// tellBeats reports all heartbeats until ctx ends. It reports even if there are no workers, because a restarted Nimbus
+// waits to hear from every supervisor before it reassigns anything.
 func (s *Supervisor) tellBeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -46,7 +46,7 @@ func (s *Supervisor) tellBeats(ctx context.Context) error {
 		}
 		s.heard.Store(err == nil)
 		if failures.Report(err) {
-			s.askNow() // Nimbus may have been away while something changed
+			s.askNow() // an assignment may have changed while Nimbus was unreachable
 		}
 		wait := s.cfg.BeatEvery
 		if err != nil {
@@ -80,7 +80,7 @@ func (s *Supervisor) tellBeatsOnce(ctx context.Context) error {
 	return nil
 }
 
-// tellShortage reports that keyed state has no room here, if that is so.
+// tellShortage reports to Nimbus if this machine has no room for keyed state.
 func (s *Supervisor) tellShortage(ctx context.Context) {
 	machine := s.states.Machine()
 	if machine == nil {
@@ -93,10 +93,10 @@ func (s *Supervisor) tellShortage(ctx context.Context) {
 	}
 }
 
-// maxBeats is how many executors stand in one report. Each takes 15 bytes, and Nimbus takes 1 MiB.
+// maxBeats limits the executors in one report. Each takes 15 bytes, and Nimbus accepts 1 MiB.
 const maxBeats = 32_000
 
-// inParts splits heartbeats into reports of at most most executors; there is one report at least.
+// inParts splits heartbeats into reports with a limited number of executors each. It returns at least one report.
 func inParts(beats []*storm.SupervisorWorkerHeartbeat, most int) [][]*storm.SupervisorWorkerHeartbeat {
 	parts := [][]*storm.SupervisorWorkerHeartbeat{{}}
 	room := most

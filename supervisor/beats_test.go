@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file checks what is said about faults that come in rows.
+// This file checks how heartbeats are reported.
 
 import (
 	"errors"
@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// TestHeartbeatsInParts splits what is too much for one report, so that no executor is lost or told of twice.
+// TestHeartbeatsInParts splits what is too much for one report, so that no executor is lost or reported twice.
 func TestHeartbeatsInParts(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file is where the ports write what the rest of the supervisor tells Nimbus.
+// This file holds the status that the ports publish and that the supervisor reports to Nimbus.
 
 import (
 	"fmt"
@@ -24,7 +24,7 @@ type board struct {
 	dead    map[int]dead
 }
 
-// dead are the workers that a port has lost of a topology.
+// dead lists the worker deaths of one topology on one port.
 type dead struct {
 	topologyID string
 	deaths     []slot.Death
@@ -71,7 +71,8 @@ func (b *board) setDeaths(port int, of *storm.LocalAssignment, deaths []slot.Dea
 	b.dead[port] = dead{of.TopologyID, deaths, obstacle}
 }
 
-// deaths gives the recent ones of each port that has any; now is by the clock of the slots.
+// deaths returns a report for each port with recent deaths or a failed download. The argument now is on the slots'
+// clock.
 func (b *board) deaths(supervisor string, now time.Duration) (list []monitor.Deaths) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -90,7 +91,8 @@ func (b *board) deaths(supervisor string, now time.Duration) (list []monitor.Dea
 	return list
 }
 
-// heartbeats gives the newest of each worker, by port; never nil, because an empty list tells Nimbus something too.
+// heartbeats returns the newest heartbeat of each worker, sorted by port. It never returns nil, because an empty list
+// is reported too.
 func (b *board) heartbeats() []*storm.SupervisorWorkerHeartbeat {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -102,7 +104,7 @@ func (b *board) heartbeats() []*storm.SupervisorWorkerHeartbeat {
 	return list
 }
 
-// usedPorts gives the ports with a current assignment, ascending.
+// usedPorts returns the ports with a current assignment, ascending.
 func (b *board) usedPorts() []int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -113,7 +115,7 @@ func (b *board) usedPorts() []int64 {
 	return ports
 }
 
-// serves says whether a topology has a current assignment on a port here.
+// serves reports whether a topology has a current assignment on a port here.
 func (b *board) serves(topologyID string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -125,7 +127,7 @@ func (b *board) serves(topologyID string) bool {
 	return false
 }
 
-// topologies gives the ids of the topologies that have a current assignment here, ascending.
+// topologies returns the ids of the topologies that have a current assignment here, ascending.
 func (b *board) topologies() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file says what a supervisor is told, and reads it from a conf.
+// This file defines a supervisor's settings, and reads them from a conf.
 
 import (
 	"errors"
@@ -20,39 +20,40 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Config is what a supervisor is told. FromConf fills it; the fields may be changed before New.
+// Config holds a supervisor's settings. FromConf fills it; the fields may be changed before New.
 type Config struct {
 	// Conf is the supervisor's whole conf; workers' command lines and limits come from it.
 	Conf config.Conf
-	// StormHome is the folder of the Storm that workers are run from, StormVersion the version of its jars, ConfDir the
-	// folder of storm.yaml, which goes on the workers' class path.
+	// StormHome is the Storm installation that workers run from, and StormVersion is the version of its jars. ConfDir is
+	// the directory of storm.yaml, which goes on the workers' class path.
 	StormHome, StormVersion, ConfDir string
 	// ConfFile is the absolute path of the file that was read in place of storm.yaml, "" if there is none. Java workers read it too.
 	ConfFile string
-	// Layout says where on the disk everything lies, LogDir is storm.log.dir.
+	// Layout gives the paths of the supervisor's files. LogDir is storm.log.dir.
 	Layout localstate.Layout
 	LogDir string
 	// JavaHome is the JDK of the workers, "" takes java from the PATH; ExtClassPath goes on their class path; Environ is
 	// what they inherit.
 	JavaHome, ExtClassPath string
 	Environ                []string
-	// Users are those whom workers run as, each as its topology's owner; with nil they run as this process does.
+	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
+	// this process's user.
 	Users account.Users
-	// CacheDir is the cache folder of this supervisor's user, "" if there is none.
+	// CacheDir is the cache directory of this supervisor's user, "" if there is none.
 	CacheDir string
 	// GoWorker is the program of Go workers, unless a topology brings its own.
 	GoWorker string
-	// Overrides are the keys that the supervisor's own command line sets; workers get them too, on theirs, where all users
-	// of the machine can read them: so no secrets.
+	// Overrides are the keys set on the supervisor's command line. They are passed on the workers' command lines, which
+	// all users of the machine can read, so they must not hold secrets.
 	Overrides config.Conf
 	// Private are the keys of Conf that no component gets: those of storm-cluster-auth.yaml, and secrets from the command line.
 	Private []string
 	// NoJava says that Java workers cannot start here. Nimbus is told, and does not prefer them to Go workers.
 	NoJava bool
-	// Intervals are seconds that workers shall take in place of Storm's defaults, by conf key.
+	// Intervals replace some of Storm's default intervals for workers. The values are seconds, by conf key.
 	Intervals map[string]int
 
-	// Hostname is what others reach this machine by.
+	// Hostname is the name by which other machines reach this one.
 	Hostname string
 	// BindHost is the address that the Thrift server and Go workers listen on; "" is all. ThriftPort 0 takes a free port.
 	BindHost   string
@@ -73,22 +74,22 @@ type Config struct {
 	NimbusPort     int
 	NimbusMaxFrame int
 
-	// InfoEvery, PollEvery, BeatEvery and ProfileEvery are the pauses between two writes of the supervisor's entry, two
-	// polls of the assignments, two reports of heartbeats, and two looks for profile requests.
+	// InfoEvery, PollEvery, BeatEvery and ProfileEvery are the intervals for writing the supervisor's entry, polling
+	// assignments, reporting heartbeats and polling profile requests.
 	InfoEvery, PollEvery, BeatEvery, ProfileEvery time.Duration
 
 	// StartTimeout is the longest time to a worker's first heartbeat, WorkerTimeout that between two heartbeats; both are
 	// raised by a topology's own timeout.
 	StartTimeout, WorkerTimeout time.Duration
-	// Slot holds the times of the slots.
+	// Slot holds the timeouts and delays of the slots.
 	Slot slot.Config
 
-	// Health is the check of this machine.
+	// Health configures the health checks of this machine.
 	Health Health
 
 	// State says where keyed state is kept; the zero value keeps none.
 	State server.MachineConfig
-	// Copies says how its copies come and go.
+	// Copies configures the replication of keyed state.
 	Copies CopiesConfig
 
 	// Enabled is false when no worker may be launched here (supervisor.enable).
@@ -106,8 +107,8 @@ type Health struct {
 	FailOnTimeout bool
 }
 
-// FromConf reads a supervisor's settings from a conf and from what config.Load tells about it. The error names every key
-// that cannot work.
+// FromConf reads a supervisor's settings from a conf and from the sources that config.Load reports. The error names
+// every invalid key.
 func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 	var faults []error
 	hostname, err := config.Hostname(conf)
@@ -142,7 +143,7 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 
 		InfoEvery:    secs(config.SupervisorHeartbeatFrequencySecs, 5),
 		PollEvery:    10 * time.Second,
-		BeatEvery:    min(time.Second, secs(config.GustNimbusDetectionTimeoutSecs, 5)/4), // one may be late, one get lost,
+		BeatEvery:    min(time.Second, secs(config.GustNimbusDetectionTimeoutSecs, 5)/4), // tolerates a late and a lost report
 		ProfileEvery: 3 * time.Second,
 
 		StartTimeout:  secs(config.SupervisorWorkerStartTimeoutSecs, 120),
@@ -183,13 +184,14 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 	return cfg, errors.Join(append(faults, cfg.check())...)
 }
 
-// intervals are what workers do more often than Storm's do: look for their peers' new places, and tell their statistics, which pages
-// show and by which Nimbus finds stragglers. Those get half of the 10 s within which a number is to be on the screen.
+// intervals returns the intervals that are shorter than in Storm: refreshing the addresses of their peers, and reporting
+// statistics, which the UI shows and Nimbus uses to find stragglers. Statistics get half of the 10 s within which a number should
+// reach the screen.
 func intervals() map[string]int {
 	return map[string]int{config.TaskRefreshPollSecs: 1, config.ExecutorMetricsFrequencySecs: 5}
 }
 
-// check gathers everything that cannot work.
+// check returns an error that lists every invalid setting.
 func (c Config) check() error {
 	var faults []error
 	need := func(ok bool, format string, args ...any) {
@@ -215,8 +217,9 @@ func (c Config) check() error {
 	return errors.Join(faults...)
 }
 
-// limits gives the ages at which a worker counts as hung, with a topology's own timeout taken in, and whether it has a twin,
-// which the machine's conf and the topology's can both ask for. A Go worker starts faster than a twin takes over.
+// limits returns the heartbeat timeouts of a worker, which the topology's own timeout can raise, and whether it gets a warm
+// standby JVM. Either the supervisor's or the topology's conf can ask for one. A Go worker gets none, because it starts
+// faster than a standby JVM takes over.
 func (c Config) limits(t *localizer.Topology, a *storm.LocalAssignment) slot.Limits {
 	beat := max(c.WorkerTimeout, time.Duration(t.Conf.Int(config.TopologyWorkerTimeoutSecs, 0))*time.Second)
 	twin := c.Conf.Bool(config.GustWorkerTwinEnabled, false) || t.Conf.Bool(config.GustWorkerTwinEnabled, false)

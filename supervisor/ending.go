@@ -2,8 +2,9 @@
 
 package supervisor
 
-// This file holds a new worker back while an old one of its topology ends on a port that stays with it, as after a rebalance. A stock worker
-// listens until it is gone, so the new one would take it for its successor, and what it sent there would be lost.
+// This file delays a new worker while an old worker of its topology is stopping on a port that the topology keeps, as after a
+// rebalance. A Storm worker listens until it exits, so the new worker would mistake it for its successor, and the tuples sent to
+// it would be lost.
 
 import (
 	"context"
@@ -14,13 +15,14 @@ import (
 )
 
 const (
-	// endingPatience is how long after its grace an old worker is waited for, endingPause the time between two looks.
+	// endingPatience is how long a launch waits for an old worker beyond its grace period. endingPause is the polling
+	// interval.
 	endingPatience = 5 * time.Second
 	endingPause    = 20 * time.Millisecond
 )
 
-// othersEnd says whether another port has a topology's worker that is to make way for one of the same topology. A port that is itself to change
-// waits for none: its worker is ended only after its launch.
+// othersEnd reports whether another port has a worker of the topology that is about to be replaced by one of the same topology.
+// It returns false if the port own is itself to be replaced, because that worker is stopped only after its launch.
 func (s *Supervisor) othersEnd(topologyID string, own int) (ending bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

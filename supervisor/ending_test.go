@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file has a topology's executors change ports while its old worker takes its time to end.
+// This file moves a topology's executors to another port while its old worker is slow to exit.
 
 import (
 	"syscall"

@@ -21,8 +21,8 @@ import (
 // onGo is the value of a component in gust.topology.engines.
 const onGo = "go"
 
-// program gives what the worker of an assignment is run from, "" for a Java worker. Nimbus decides for each component and
-// gives no slot two kinds of them; one that has both could be run by nobody.
+// program returns the executable of the assignment's Go worker, or "" for a Java worker. Nimbus chooses an engine for
+// each component and never mixes engines in a slot, so a mixed assignment is an error.
 func (c Config) program(t *localizer.Topology, a *storm.LocalAssignment) (string, error) {
 	engines := t.Conf.Map(config.GustTopologyEngines)
 	if len(engines) == 0 {
@@ -53,7 +53,7 @@ func (c Config) program(t *localizer.Topology, a *storm.LocalAssignment) (string
 	return c.goProgram(t)
 }
 
-// goProgram is the topology's own program if it has one, and else this one.
+// goProgram returns the topology's own executable if it has one, and Config.GoWorker otherwise.
 func (c Config) goProgram(t *localizer.Topology) (string, error) {
 	name := t.Conf.String(config.GustTopologyGoBinary, "")
 	if name == "" {
@@ -79,14 +79,14 @@ func wrongSystem(program string, refusal error) error {
 		system, platform.ThisSystem(), refusal)
 }
 
-// makeExecutable makes a file below a folder a program: not every tool that packs a JAR keeps that bit. A link that leads out of the folder is an
-// error, since a worker of before may have put it there.
+// makeExecutable sets the executable bits of a file below dir, because not every tool that packs a JAR keeps them. A link that
+// leads out of dir is an error, since an earlier worker may have planted it.
 func makeExecutable(dir, name string) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = root.Close() }() // only looked into
+	defer func() { _ = root.Close() }() // nothing is buffered
 	info, err := root.Stat(name)
 	switch {
 	case err != nil:

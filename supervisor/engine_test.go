@@ -32,7 +32,7 @@ func TestProgramOfASlot(t *testing.T) {
 		engines map[string]any
 		binary  string
 		tasks   []int32
-		want    string // program below the topology's folder, "gust", "" for Java
+		want    string // program below the topology's directory, "gust", "" for Java
 		fault   string
 	}{
 		"Java":         {nil, "", []int32{1, 2, 3}, "", ""},
@@ -85,7 +85,7 @@ func TestProgramIsMadeExecutable(t *testing.T) {
 	}
 }
 
-// TestProgramBehindALink has the program's place taken by a link to a file that is nobody's program.
+// TestProgramBehindALink replaces the program by a link to an unrelated file.
 func TestProgramBehindALink(t *testing.T) {
 	t.Parallel()
 	topology := laidOut(t, map[string]any{"spout": onGo}, "sub/topology")

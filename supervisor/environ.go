@@ -12,7 +12,8 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// workersEnviron is the supervisor's own. In a site PATH ends with the folder of this program, which is the spout and the bolt of named streams.
+// workersEnviron returns the supervisor's environment. In a site it appends this executable's directory to PATH, because the
+// spout and the bolt of named streams run this executable.
 func workersEnviron(conf config.Conf, self string) []string {
 	environ := os.Environ()
 	for i, entry := range environ {

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file gets a port ready for a worker that Nimbus has announced, and tells Nimbus when it is.
+// This file prepares a port for a worker that is about to migrate here, and reports to Nimbus when it is ready.
 
 import (
 	"context"
@@ -21,30 +21,32 @@ import (
 const answerTimeout = 10 * time.Second
 
 const (
-	// expectLook is the pause between two looks whether the port is ready.
+	// expectLook is the interval at which the port's readiness is polled.
 	expectLook = 50 * time.Millisecond
-	// filesWithin is when a move is refused whose files have not come, warmWithin when its twin is no longer waited for.
+	// filesWithin is how long the download may take before the migration is refused. After warmWithin, the migration
+	// goes ahead without waiting for the standby JVM.
 	filesWithin = 5 * time.Minute
 	warmWithin  = 30 * time.Second
-	// expectLinger is how long a port stays ready after the announcement: the assignment comes another way, and may come later.
+	// expectLinger is how long a port stays ready after the announcement is withdrawn. The assignment travels by another path
+	// and may arrive later.
 	expectLinger = 5 * time.Second
 )
 
-// MoveControl is what Nimbus and the target of a move tell each other; see package cluster.
+// MoveControl is what Nimbus and a migration target exchange; see package cluster.
 type MoveControl interface {
 	WatchAnnouncement(ctx context.Context, changed func(cluster.Announcement)) error
 	AnswerMove(ctx context.Context, answer cluster.MoveAnswer) error
 }
 
-// expectation is an announced worker.
+// expectation is a worker that Nimbus is about to migrate here.
 type expectation struct {
 	id      string
 	since   time.Time
-	port    *port // nil: it is refused
+	port    *port // nil if the migration is refused
 	refusal error
 }
 
-// expectMoves gets ready for the moves that lead here, until ctx ends.
+// expectMoves prepares for migrations to this supervisor until ctx ends.
 func (s *Supervisor) expectMoves(ctx context.Context) error {
 	news := make(chan cluster.Announcement)
 	go func() { // the loop below reads until this has ended
@@ -76,7 +78,7 @@ func (s *Supervisor) expectMoves(ctx context.Context) error {
 	}
 }
 
-// expect tells a port of its next worker.
+// expect passes the announced worker to its port, or refuses the migration.
 func (s *Supervisor) expect(a cluster.Announcement) expectation {
 	e, number := expectation{id: a.ID, since: time.Now()}, int(a.Move.To.Port)
 	if e.refusal = checkAssignment(a.Worker.TopologyID, &storm.Assignment{Owner: a.Worker.Owner}); e.refusal != nil {
@@ -102,7 +104,8 @@ func (e expectation) end() {
 	}
 }
 
-// answerMove tells Nimbus that the port is ready or will not be, and says whether it did.
+// answerMove reports to Nimbus that the port is ready or that the migration is refused. It returns false if there is
+// no answer yet or the write failed.
 func (s *Supervisor) answerMove(ctx context.Context, e expectation) bool {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
@@ -120,7 +123,7 @@ func (s *Supervisor) answerMove(ctx context.Context, e expectation) bool {
 	return s.state.AnswerMove(ctx, answer) == nil
 }
 
-// readiness asks the port's goroutine; a twin that has warmed up makes the port Ready.
+// readiness asks the port's goroutine how ready the slot is. A standby JVM that has warmed up makes it Ready.
 func (p *port) readiness(ctx context.Context) slot.Readiness {
 	answer := make(chan slot.Readiness, 1)
 	p.post(func() slot.Event {

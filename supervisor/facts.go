@@ -9,13 +9,13 @@ import (
 	"github.com/gust-stream/gust/supervisor/slot"
 )
 
-// Facts is a supervisor at one moment.
+// Facts is a snapshot of a supervisor's metrics.
 type Facts struct {
-	// Started says that it serves, Nimbus that its last report of heartbeats was taken.
+	// Started is set once the supervisor serves. Nimbus is set if Nimbus accepted the last report of heartbeats.
 	Started, Nimbus bool
-	// Slots counts them by state.
+	// Slots counts the slots in each state.
 	Slots map[slot.State]int
-	// Launches counts the workers that were to start, Relaunches the times that one died, hung or did not come up.
+	// Launches counts attempts to start a worker. Relaunches counts how often a worker died, hung or did not come up.
 	Launches, Relaunches int64
 	// StateMemory is the directory of the in-memory state tables, or "" if keyed state is disabled. StateServed is set while the
 	// state server is ready.
@@ -23,7 +23,7 @@ type Facts struct {
 	StateServed bool
 }
 
-// Facts may be called at any time, and waits for no disk and no peer.
+// Facts returns a metrics snapshot. It may be called at any time, and does no I/O.
 func (s *Supervisor) Facts() Facts {
 	f := Facts{
 		Started: closed(s.ready), Nimbus: s.heard.Load(), Slots: map[slot.State]int{},

@@ -2,7 +2,8 @@
 
 package supervisor
 
-// This file holds back the workers of a topology that spans sites until the site's gateway answers: they would wait for it, and say nothing.
+// This file delays the workers of a multi-site topology until the site's gateway answers. Otherwise they would wait for it
+// without reporting why.
 
 import (
 	"context"
@@ -18,7 +19,8 @@ import (
 // gatewayPatience is how long one launch waits; the slot tries again.
 const gatewayPatience = 5 * time.Second
 
-// gatewayOf is one of a topology's ports at the gateway, which open together, or "".
+// gatewayOf returns the address of one of the topology's ports at the gateway, or "" if it has none. One is enough,
+// because the gateway opens them together.
 func (s *Supervisor) gatewayOf(topologyID string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

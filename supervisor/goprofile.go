@@ -19,18 +19,18 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// goProfileTimeout bounds the wait for a Go worker's answer, goProfileLook is the pause between two looks for it.
+// goProfileTimeout bounds the wait for a Go worker's answer, goProfileLook is the polling interval.
 const (
 	goProfileTimeout = time.Minute
 	goProfileLook    = 20 * time.Millisecond
 )
 
-// goProfiler asks one Go worker.
+// goProfiler requests profiles from one Go worker.
 type goProfiler struct {
 	signal  func() error
 	user    *account.Account
 	pid     int
-	worker  string // its folder
+	worker  string // its directory
 	results string // where dumps go
 }
 

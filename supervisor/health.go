@@ -31,7 +31,7 @@ func healthDir(dir, stormHome string) string {
 	return filepath.Join(stormHome, dir)
 }
 
-// watch runs the scripts again and again until one finds a fault; it then returns an error that wraps ErrUnhealthy.
+// watch runs the scripts periodically until one finds a fault; it then returns an error that wraps ErrUnhealthy.
 func (h Health) watch(ctx context.Context, logger *zap.Logger) error {
 	if h.Dir == "" {
 		return nil
@@ -126,7 +126,7 @@ func (h Health) run(ctx context.Context, script string) (output head, timedOut b
 	defer cancel()
 	cmd := exec.CommandContext(ctx, script)
 	cmd.Stdout, cmd.Stderr = &output, &output
-	// Its children go with it, and hold our reading of its output no longer than a moment.
+	// On a timeout the script's children are killed too. One that keeps the output open delays us by at most a second.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second

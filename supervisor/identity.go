@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file gives a supervisor its id, once for the life of its disk.
+// This file creates a supervisor's id, which lasts as long as its local directory.
 
 import (
 	"fmt"

@@ -16,8 +16,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// tellInfo writes the entry at once, whenever a session was made, and every few seconds. Nimbus schedules nothing here
-// without it.
+// tellInfo writes the supervisor's entry at once, for each new session, and every few seconds. Nimbus schedules
+// nothing here without it.
 func (s *Supervisor) tellInfo(ctx context.Context) error {
 	if s.cfg.Resources[memoryResource] <= 0 || s.cfg.Resources[cpuResource] <= 0 || len(s.cfg.Ports) == 0 {
 		s.log.Warn("supervisor offers no ports, memory or cpu, so it is not registered",
@@ -45,7 +45,7 @@ func (s *Supervisor) tellInfo(ctx context.Context) error {
 	}
 }
 
-// info is the entry as it is now.
+// info returns the current content of the entry.
 func (s *Supervisor) info() *storm.SupervisorInfo {
 	uptime := int64(time.Since(s.origin).Seconds())
 	port := int32(s.serverPort) //nolint:gosec // a port

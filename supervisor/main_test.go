@@ -28,7 +28,7 @@ import (
 const (
 	// playEnv names the program that the test binary plays.
 	playEnv = "GUST_TEST_PLAY"
-	// playDir is the folder of files that tell a played worker what to do.
+	// playDir is the directory of files that tell a played worker what to do.
 	playDir = "GUST_TEST_DIR"
 )
 
@@ -43,9 +43,9 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// playWorker does what a supervisor sees of a Java worker: it writes its pid and heartbeats. Files in playDir change that:
-// die ends it at once, brittle only if it is given a class-data archive, mute keeps it from heartbeating, stubborn makes it deaf to
-// SIGTERM, child gives it a child.
+// playWorker imitates a Java worker by writing its pid and heartbeats. Files in playDir change that: "die" makes it exit at once,
+// "brittle" does so only if it has a class-data archive, "mute" stops its heartbeats, "stubborn" makes it ignore SIGTERM, and
+// "child" gives it a child process.
 func playWorker(args []string) {
 	told := func(what string) bool {
 		_, err := os.Stat(filepath.Join(os.Getenv(playDir), what))
@@ -93,8 +93,8 @@ func playWorker(args []string) {
 	}
 }
 
-// playTwin stands by as launcher/Twin.java does. Files in playDir change that: barren ends it at once, deaf keeps it from
-// answering.
+// playTwin imitates launcher/Twin.java. Files in playDir change that: "barren" makes it exit at once, and "deaf" keeps it
+// from answering.
 func playTwin(told func(string) bool) {
 	if told("barren") {
 		os.Exit(3) //nolint:forbidigo // it plays a program

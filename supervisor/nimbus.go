@@ -23,7 +23,7 @@ import (
 // maxIdle is how many connections to Nimbus are kept for the next call: one for each loop and each download thread.
 const maxIdle = 8
 
-// maxFrame bounds what Nimbus sends: assignments, pushed or asked for. Storm's bound holds about 20,000 executors.
+// maxFrame bounds what Nimbus sends: assignments, pushed or polled. Storm's bound holds about 20,000 executors.
 const maxFrame = rpc.LargeFrame
 
 // nimbus keeps connections to the leader. It is safe for use by several goroutines.
@@ -43,7 +43,7 @@ func newNimbus(cfg Config) *nimbus {
 }
 
 // call runs do with a connection to the leader. When a connection that has been idle turns out to be dead, do runs again
-// with a new one; so it must be a call that may be made twice.
+// with a new one; so the call must be safe to repeat.
 func (n *nimbus) call(ctx context.Context, do func(context.Context, *leader.Nimbus) error) error {
 	for {
 		c, reused, err := n.take(ctx)
@@ -58,7 +58,7 @@ func (n *nimbus) call(ctx context.Context, do func(context.Context, *leader.Nimb
 	}
 }
 
-// take returns an idle connection or opens one. Whoever takes one gives it back.
+// take returns an idle connection or opens one. The caller must pass it to give.
 func (n *nimbus) take(ctx context.Context) (c *leader.Nimbus, reused bool, err error) {
 	n.mu.Lock()
 	if last := len(n.idle) - 1; last >= 0 {
@@ -72,8 +72,8 @@ func (n *nimbus) take(ctx context.Context) (c *leader.Nimbus, reused bool, err e
 	return c, false, err
 }
 
-// give keeps a connection for the next call, unless the call left it broken: then the others are most likely dead as
-// well, and another Nimbus may lead now.
+// give keeps a connection for the next call. If the call broke it, give closes the idle connections as well, because
+// they are probably dead too and another Nimbus may lead now.
 func (n *nimbus) give(c *leader.Nimbus, err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -82,14 +82,14 @@ func (n *nimbus) give(c *leader.Nimbus, err error) {
 		n.forget()
 	}
 	if broken || n.closed || len(n.idle) >= maxIdle {
-		_ = c.Close() // it is given up anyway
+		_ = c.Close() // the connection is not used again
 		return
 	}
 	n.idle = append(n.idle, c)
 }
 
-// confirm asks the leader whether it still leads, and gives up all connections if not: a Nimbus that has lost the lead
-// takes heartbeats and drops them.
+// confirm asks the connected Nimbus whether it still leads, and closes all connections if not. A former leader accepts
+// heartbeats but discards them.
 func (n *nimbus) confirm(ctx context.Context) error {
 	return n.call(ctx, func(ctx context.Context, c *leader.Nimbus) error {
 		summary, err := c.GetLeader(ctx)
@@ -104,14 +104,14 @@ func (n *nimbus) confirm(ctx context.Context) error {
 	})
 }
 
-// errMoved tells that another Nimbus leads than the one that is connected. It is no answer, so the connections are given
-// up and the next call finds the leader.
+// errMoved means that the connected Nimbus is no longer the leader. isAnswer is false for it, so the connections are
+// closed and the next call finds the leader.
 var errMoved = errors.New("the leader is another")
 
 // forget closes the idle connections. Callers hold mu.
 func (n *nimbus) forget() {
 	for _, c := range n.idle {
-		_ = c.Close() // it is given up anyway
+		_ = c.Close() // the connection is not used again
 	}
 	n.idle = nil
 }
@@ -124,7 +124,7 @@ func (n *nimbus) close() {
 	n.closed = true
 }
 
-// isAnswer says whether an error came out of the other side's handler, so that the connection is as good as before.
+// isAnswer reports whether an error came from the server's handler, in which case the connection is still usable.
 func isAnswer(err error) bool {
 	if application, ok := errors.AsType[thrift.TApplicationException](err); ok {
 		return !slices.Contains([]int32{

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file takes assignments from Nimbus, pushed or asked for, and hands each port its own.
+// This file receives assignments from Nimbus, pushed or polled, and passes each port its own.
 
 import (
 	"context"
@@ -20,8 +20,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// pollAssignments asks Nimbus for this node's assignments at once and then again and again, in case a push was lost. No
-// answer, for whatever reason, leaves everything as it is.
+// pollAssignments asks Nimbus for this node's assignments at once and then periodically, in case a push was lost. A
+// failed poll changes nothing.
 func (s *Supervisor) pollAssignments(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.PollEvery)
 	defer ticker.Stop()
@@ -64,7 +64,7 @@ func (s *Supervisor) pollOnce(ctx context.Context) error {
 	}
 }
 
-// askNow has the assignments polled without waiting for the next time.
+// askNow triggers an immediate poll of the assignments.
 func (s *Supervisor) askNow() {
 	select {
 	case s.poll <- struct{}{}:
@@ -86,8 +86,8 @@ func (s *Supervisor) pushed(assignments map[string]*storm.Assignment) {
 	s.deliver()
 }
 
-// polled takes an answer, unless a push has come since it was asked for: which of the two is newer cannot be told, so it
-// is asked for again.
+// polled applies the result of a poll. If a push has arrived since the poll began, either may be newer, so it returns
+// false and the caller polls again.
 func (s *Supervisor) polled(assignments map[string]*storm.Assignment, pushes int) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,7 +99,7 @@ func (s *Supervisor) polled(assignments map[string]*storm.Assignment, pushes int
 	return true
 }
 
-// deliver tells every port what it shall run. Callers hold mu.
+// deliver sends each port its assignment if that has changed. Callers hold mu.
 func (s *Supervisor) deliver() {
 	if s.start == nil || !s.cleared || !s.cfg.Enabled {
 		return
@@ -128,7 +128,7 @@ func (s *Supervisor) deliver() {
 	}
 }
 
-// sameAssignment says whether nothing at all differs, so that a port need not be told.
+// sameAssignment reports whether two assignments are identical. Either may be nil.
 func sameAssignment(a, b *storm.LocalAssignment) bool {
 	if a == nil || b == nil {
 		return a == b

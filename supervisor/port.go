@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file drives one slot: it feeds the machine with what happens, in one goroutine, and carries out what it orders.
+// This file drives one slot. A single goroutine feeds events to the slot's state machine and executes its actions.
 
 import (
 	"context"
@@ -25,8 +25,8 @@ import (
 // report is what a job hands to the port's goroutine: it may change the port and returns the event for the machine.
 type report func() slot.Event
 
-// port is the driver of one slot. Everything below inbox belongs to the goroutine of run, or to whoever prepares the
-// port before run.
+// port is the driver of one slot. The fields from machine to saved belong to the goroutine of run, or to whoever
+// prepares the port before run.
 type port struct {
 	number  int
 	cfg     Config
@@ -43,24 +43,24 @@ type port struct {
 
 	mu    sync.Mutex
 	inbox []report      // guarded by mu
-	wake  chan struct{} // holds one mark while inbox is not empty
+	wake  chan struct{} // signals that inbox is not empty
 
 	machine  *slot.Machine
 	origin   time.Time // the machine's time is counted from here
-	jobs     *jobs     // since run
+	jobs     *jobs     // set by run
 	stopping bool      // no job may start any more
 	alive    map[int]*running
-	twins    map[int]*twin // by the number of their Prepare
+	twins    map[int]*twin // standby JVMs, by the Seq of their Prepare
 	files    map[string]*files
 	last     map[string]chan struct{} // closed when the last job on a topology's files has ended
 	profiles map[string]*profile
-	struck   time.Time // when a profile request was last struck off
+	struck   time.Time // when a profile request was last removed
 	unsaved  bool      // the last Save did not reach the disk
 	saved    *storm.LocalAssignment
 
 	killOnStop atomic.Bool
 	refused    atomic.Int64 // launches without a process so far
-	// shown is for [Supervisor.Facts].
+	// shown holds the metrics that [Supervisor.Facts] reads.
 	shown struct{ state, launches, relaunches atomic.Int64 }
 }
 
@@ -71,12 +71,12 @@ type running struct {
 	topologyID string
 	process    *container.Worker
 	version    int64 // of the newest heartbeat seen
-	excused    bool  // it is silent, and the clock is to blame: see excuse
+	excused    bool  // its heartbeats pause because the clock was set back; see excuse
 }
 
 // files is what the port knows about the files of a topology that it holds.
 type files struct {
-	attempt  int // the newest one; answers to others are late
+	attempt  int // the newest attempt; results of older ones are ignored
 	cancel   context.CancelFunc
 	topology *localizer.Topology
 	changes  []*localizer.Change // offered and not agreed to
@@ -146,7 +146,7 @@ func (p *port) run(ctx context.Context) error {
 	}
 }
 
-// read takes in what was posted.
+// read processes all posted reports.
 func (p *port) read() {
 	for _, r := range p.takeInbox() {
 		if ev := r(); ev != nil {
@@ -177,7 +177,7 @@ func (p *port) step(ev slot.Event) {
 	}
 }
 
-// withCause adds to the end of a worker what its logs say about it.
+// withCause adds to an exit event the cause that the worker's logs give.
 func (p *port) withCause(ev slot.Exited) slot.Exited {
 	if w := p.alive[ev.Seq]; w != nil {
 		if words := w.process.LastWords(); words != "" {
@@ -187,7 +187,7 @@ func (p *port) withCause(ev slot.Exited) slot.Exited {
 	return ev
 }
 
-// tick looks at the worker's heartbeats, and tries again what the disk refused.
+// tick polls the workers' heartbeats, and retries a failed save of the assignment.
 func (p *port) tick() {
 	if p.unsaved {
 		p.save(p.saved)
@@ -197,7 +197,7 @@ func (p *port) tick() {
 		if err != nil {
 			p.log.Warn("worker heartbeat cannot be read", zap.String("worker_id", w.id), zap.Error(err))
 		}
-		if beat == nil || beat.TopologyID != w.topologyID { // no worker speaks for another topology
+		if beat == nil || beat.TopologyID != w.topologyID { // a worker cannot report for another topology
 			continue
 		}
 		told := &beat.LSWorkerHeartbeat
@@ -214,9 +214,9 @@ func (p *port) tick() {
 	}
 }
 
-// excuse speaks for a worker that is silent because the machine's clock was set back, and gives nil for all others. Storm's workers set
-// each next heartbeat for a time of day: until the clock is there again they send none, and work on. Whether one hangs
-// meanwhile cannot be told; that its process ends is seen as ever.
+// excuse returns a substitute heartbeat for a worker that has stopped sending them because the clock was set back, and nil for
+// any other worker. Storm's workers schedule each heartbeat by the wall clock, so they keep working but send none until the clock
+// catches up. A hang cannot be detected during that time, but an exit still is.
 func (p *port) excuse(w *running, last *storm.LSWorkerHeartbeat, now time.Time) *storm.LSWorkerHeartbeat {
 	due := time.Unix(int64(last.TimeSecs), 0)
 	if !due.After(now) {
@@ -232,8 +232,8 @@ func (p *port) excuse(w *running, last *storm.LSWorkerHeartbeat, now time.Time) 
 	return &told
 }
 
-// stop waits for the jobs and then ends the twins, and the workers if that is wanted. Otherwise they are left for the next
-// supervisor.
+// stop waits for the jobs and stops the standby JVMs. It kills the workers if killOnStop is set, and otherwise leaves them
+// for the next supervisor.
 func (p *port) stop(ctx context.Context) {
 	p.stopping = true
 	p.jobs.stop()
@@ -265,7 +265,7 @@ func (p *port) discard(w *running) {
 	}
 }
 
-// jobs runs what takes time beside a port's goroutine.
+// jobs runs slow operations outside a port's goroutine.
 type jobs struct {
 	run  func(do func(context.Context))
 	part func() (context.Context, context.CancelFunc) // a context for one job that may be cancelled alone
@@ -285,7 +285,7 @@ func startJobs(ctx context.Context) *jobs {
 	}
 }
 
-// inTurn is jobs.run for what concerns the files of one topology: such jobs run one after the other.
+// inTurn is like jobs.run, but runs the jobs of one topology one after the other, because they share its files.
 func (p *port) inTurn(topologyID string, do func(ctx context.Context)) {
 	before, done := p.last[topologyID], make(chan struct{})
 	p.last[topologyID] = done

@@ -33,7 +33,7 @@ const (
 	profileTries = 5
 )
 
-// followProfiles looks for requests of the topologies that run here.
+// followProfiles polls for profile requests of the topologies that run here.
 func (s *Supervisor) followProfiles(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.ProfileEvery)
 	defer ticker.Stop()
@@ -70,7 +70,7 @@ func (s *Supervisor) lookForProfiles(ctx context.Context) error {
 }
 
 // passProfile hands a request to its port, if that is one of ours. Requests name the host, and a host may have several
-// supervisors. read is when the reading of it began.
+// supervisors. The argument read is when the poll began.
 func (s *Supervisor) passProfile(topologyID string, request *storm.ProfileRequest, read time.Time) {
 	if request.NodeInfo == nil || request.NodeInfo.Node != s.cfg.Hostname {
 		return
@@ -84,18 +84,19 @@ func (s *Supervisor) passProfile(topologyID string, request *storm.ProfileReques
 	}
 }
 
-// profile is one request on its way through a port. It belongs to the port's goroutine.
+// profile is the progress of one profile request. Only the port's goroutine uses it.
 type profile struct {
-	busy    bool // a command runs, or the request is being struck off
+	busy    bool // a command runs, or the request is being removed
 	begun   bool // the recording that it will stop was started
 	tries   int
-	dropped bool // it only has to be struck off
+	dropped bool // it has failed too often and only has to be removed
 }
 
-// profile serves a request as far as it can be now; it comes again until it is struck off.
+// profile takes the next step of a request. Each poll delivers the request again until it is removed from the cluster
+// state.
 func (p *port) profile(state ClusterState, topologyID string, request *storm.ProfileRequest, read time.Time) slot.Event {
 	if read.Before(p.struck) {
-		return nil // it may be the one that was struck off since, and must not be served twice
+		return nil // it may have been removed since, and must not be served twice
 	}
 	key := fmt.Sprint(topologyID, request.Action, request.GetTimeStamp())
 	do := p.profiles[key]
@@ -153,7 +154,7 @@ func (p *port) runProfile(do *profile, w *running, request *storm.ProfileRequest
 		err := p.profiler(w)(ctx, action)
 		p.post(func() slot.Event {
 			logger := p.log.With(zap.String("worker_id", w.id), zap.String("topology_id", w.topologyID), zap.Stringer("action", request.Action))
-			do.busy = err == nil && last // until it is struck off
+			do.busy = err == nil && last // until it is removed
 			switch {
 			case err == nil && last:
 				logger.Info("profile request served")
@@ -187,8 +188,8 @@ func (p *port) profiler(w *running) func(context.Context, storm.ProfileAction) e
 
 // profiler runs commands on one JVM.
 type profiler struct {
-	script string // Storm's, used if it is there
-	java   string // JDK folder, or ""
+	script string // Storm's profiler script, used if it exists
+	java   string // JDK directory, or ""
 	pid    int
 	dir    string // where dumps go
 	user   *account.Account
@@ -251,7 +252,7 @@ func (r profiler) scriptArgs(action storm.ProfileAction) []string {
 	}
 }
 
-// output runs a command and gives what it printed; if it went wrong, the end of that is in the error.
+// output runs a command and returns what it printed. If the command fails, the error holds the end of that output.
 func (r profiler) output(ctx context.Context, name string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	if r.user != nil {

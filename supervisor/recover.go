@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file finds at a start what an earlier supervisor, gust's or Storm's, has left: workers to adopt and workers to end.
+// This file finds the workers that an earlier supervisor, gust's or Storm's, has left, and adopts or kills them.
 
 import (
 	"context"
@@ -21,7 +21,7 @@ import (
 )
 
 // recover adopts every worker that runs for a saved assignment, makes and starts the ports, and returns the ids of the
-// workers that are nobody's.
+// workers that are orphaned.
 func (s *Supervisor) recover(ctx context.Context) (strays []string) {
 	assignments, approved := s.readState()
 	ids, err := s.workers.ListWorkers()
@@ -54,8 +54,8 @@ func (s *Supervisor) recover(ctx context.Context) (strays []string) {
 	return strays
 }
 
-// readState reads what was saved. What cannot be read, even from its spare, is set aside, and this supervisor begins anew: then
-// running workers are ended as strays, and Nimbus says what to run.
+// readState reads the saved assignments and the approved workers. If they cannot be read even from the backup copy, it sets the
+// files aside and starts from scratch. Running workers are then killed as orphans, and Nimbus says what to run.
 func (s *Supervisor) readState() (map[int]*storm.LocalAssignment, map[string]int32) {
 	saved, err := s.store.LocalAssignments()
 	approved, err2 := s.store.ApprovedWorkers()
@@ -126,8 +126,8 @@ func (p *port) adopt(w *container.Worker, a *storm.LocalAssignment, topology *lo
 	p.alive[r.seq] = r
 }
 
-// endStrays ends all workers that are nobody's and removes what is left of them, so that their ports are free. One that
-// does not end in good time is given up: the worker that follows it will say that the port is taken.
+// endStrays kills orphaned workers and removes their files, so that their ports are free. It gives up on one that does
+// not exit in time; the next worker on that port then reports that the port is taken.
 func (s *Supervisor) endStrays(ctx context.Context, ids []string) {
 	var all sync.WaitGroup
 	defer all.Wait()

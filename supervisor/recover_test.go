@@ -40,7 +40,7 @@ func TestKilledSupervisorsWorkerIsAdopted(t *testing.T) {
 	id, pid := site.oneWorker(true)
 	site.kill(process)
 
-	// The limits are so long that only the end of its process can tell that the adopted worker is dead.
+	// The timeouts are so long that only the exit of its process can reveal that the adopted worker is dead.
 	sup, stop := site.start(patient)
 	site.until("Nimbus hears of the adopted worker", func() bool {
 		beats := site.Nimbus.lastBeats()
@@ -131,7 +131,7 @@ func (s *site) onlyID() string {
 	return id
 }
 
-// A worker that its user blobs, conf or code outgrew is restarted on the new ones.
+// A worker is restarted when its user blobs, conf or code change.
 func TestChangedBlobRestartsTheWorker(t *testing.T) {
 	t.Parallel()
 	site := newSite(t, 2, map[string]any{"supervisor.localizer.update.blob.interval.secs": int64(1)})
@@ -182,7 +182,7 @@ func TestChangedExecutorsAndConfAreOneRestart(t *testing.T) {
 	}
 }
 
-// A disk that takes nothing is played by a file where a folder must be.
+// A file in the place of a directory simulates a disk that refuses writes.
 func TestDiskThatRefusesIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	site := newSite(t, 1, nil)

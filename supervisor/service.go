@@ -23,7 +23,7 @@ type service struct{ s *Supervisor }
 
 var _ storm.Supervisor = (*service)(nil)
 
-// SendSupervisorAssignments takes the whole set of this host's assignments in place of the one before.
+// SendSupervisorAssignments replaces the whole set of this host's assignments.
 func (v *service) SendSupervisorAssignments(_ context.Context, assignments *storm.SupervisorAssignments) error {
 	if assignments == nil {
 		return errors.New("no assignments were sent")
@@ -34,7 +34,7 @@ func (v *service) SendSupervisorAssignments(_ context.Context, assignments *stor
 }
 
 // GetLocalAssignmentForStorm tells a worker where its topology runs. A worker that gets an exception reads the cluster
-// state instead, so this does not.
+// state instead, so this method need not.
 func (v *service) GetLocalAssignmentForStorm(_ context.Context, id string) (*storm.Assignment, error) {
 	v.s.mu.Lock()
 	defer v.s.mu.Unlock()
@@ -57,10 +57,10 @@ func (v *service) SendSupervisorWorkerHeartbeat(_ context.Context, heartbeat *st
 	return nil
 }
 
-// livesTimeout bounds the look at another supervisor: Nimbus decides without the answer about then.
+// livesTimeout limits the probe of another supervisor. After about that time, Nimbus decides without the answer.
 const livesTimeout = time.Second
 
-// lives says whether another supervisor, by its id, answers this one.
+// lives reports whether another supervisor, by its id, answers this one.
 func (s *Supervisor) lives(ctx context.Context, id string) bool {
 	ctx, cancel := context.WithTimeout(ctx, livesTimeout)
 	defer cancel()

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file calls a supervisor as Nimbus, workers and strangers do.
+// This file calls a supervisor as Nimbus, workers and unauthenticated clients do.
 
 import (
 	"errors"
@@ -59,7 +59,7 @@ func TestServiceAnswersWorkers(t *testing.T) {
 	}))
 }
 
-// TestServiceTellsWhoLives asks about the only supervisor that there is, and about what no supervisor is.
+// TestServiceTellsWhoLives asks about the only supervisor that there is, and about unknown ids.
 func TestServiceTellsWhoLives(t *testing.T) {
 	t.Parallel()
 	site := newSite(t, 1, nil)
@@ -177,7 +177,7 @@ func TestProfileRequests(t *testing.T) {
 		t.Errorf("worker was restarted twice")
 	}
 
-	// A look that has read the request just before it was struck off hands it on afterwards.
+	// A poll that read the request just before its removal delivers it afterwards.
 	sup.mu.Lock()
 	p := sup.ports[site.plan.Ports[0]]
 	sup.mu.Unlock()

@@ -2,8 +2,8 @@
 
 package supervisor
 
-// This file sets up what a supervisor under test lives in: the embedded cluster state, a small Nimbus, and a Java that is
-// the test binary. Processes, files, Thrift and ZooKeeper are real.
+// This file sets up the environment of a supervisor under test: the embedded cluster state, a small Nimbus, and a Java
+// that is the test binary. Processes, files, Thrift and ZooKeeper are real.
 
 import (
 	"archive/zip"
@@ -122,7 +122,7 @@ func (s *site) makeJava() {
 	s.ok(os.WriteFile(filepath.Join(s.Dir, "home/conf/storm.yaml"), []byte("{}\n"), 0o600))
 }
 
-// tell has all workers from now on (or, undone, no longer) behave in one of playWorker's ways.
+// tell turns one of playWorker's behaviors on or off for all later workers.
 func (s *site) tell(what string, on bool) {
 	path := filepath.Join(s.Dir, "play", what)
 	if on {
@@ -163,7 +163,7 @@ func (plan sitePlan) supervisor(ctx context.Context, log *zap.Logger, change fun
 		return nil, nil, err
 	}
 	cfg.BindHost, cfg.JavaHome = "127.0.0.1", filepath.Join(plan.Dir, "jdk")
-	cfg.CacheDir = "" // this user's own is none of a test's business
+	cfg.CacheDir = "" // a test must not use this user's cache
 	cfg.InfoEvery, cfg.PollEvery, cfg.BeatEvery, cfg.ProfileEvery = 200*time.Millisecond, time.Second, 50*time.Millisecond, 50*time.Millisecond
 	if change != nil {
 		change(&cfg)
@@ -239,7 +239,7 @@ func (s *site) layout() localstate.Layout {
 	return localstate.Layout{Local: filepath.Join(s.Dir, "local"), Artifacts: filepath.Join(s.Dir, "logs/workers-artifacts")}
 }
 
-// workerPids gives the pids of the workers that run, by worker id, of those that have heartbeated if beating.
+// workerPids returns the pids of the workers that run, by worker id, of those that have heartbeated if beating.
 func (s *site) workerPids(beating bool) map[string]int {
 	launcher := container.New(container.Config{Layout: s.layout()}, zap.NewNop())
 	ids, err := launcher.ListWorkers()
@@ -260,7 +260,7 @@ func (s *site) workerPids(beating bool) map[string]int {
 	return pids
 }
 
-// lives says whether a process runs; one that only waits for its parent's attention does not.
+// lives reports whether a process runs; a zombie does not.
 func lives(pid int) bool {
 	stat, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "stat"))
 	_, after, ok := strings.Cut(string(stat), ") ")

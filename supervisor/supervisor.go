@@ -40,13 +40,13 @@ import (
 type ClusterState interface {
 	// SetSupervisor writes the supervisor's entry, which lives as long as the session.
 	SetSupervisor(ctx context.Context, id string, info *storm.SupervisorInfo) error
-	// Supervisor gives another one's, nil if it has none.
+	// Supervisor returns the entry of another supervisor, or nil if it has none.
 	Supervisor(ctx context.Context, id string) (*storm.SupervisorInfo, error)
-	// Sessions gives a mark each time a session was established.
+	// Sessions signals each time a session was established.
 	Sessions() <-chan struct{}
-	// ProfileRequests gives what was asked for of a topology's workers.
+	// ProfileRequests returns the pending profile requests for a topology's workers.
 	ProfileRequests(ctx context.Context, topologyID string) ([]*storm.ProfileRequest, error)
-	// RemoveProfileRequest strikes off one that is done.
+	// RemoveProfileRequest removes a finished request.
 	RemoveProfileRequest(ctx context.Context, topologyID string, request *storm.ProfileRequest) error
 	// SetStateReport writes which keyed states a supervisor has. StateReports returns the reports of all supervisors.
 	SetStateReport(ctx context.Context, supervisorID string, report statestore.Inventory) error
@@ -81,7 +81,7 @@ type Supervisor struct {
 	board   *board
 	states  *statehost.Host
 	server  *rpc.Server
-	poll    chan struct{} // holds a mark when assignments shall be asked for now
+	poll    chan struct{} // signals that assignments should be polled now
 	ready   chan struct{} // closed when Run serves
 	heard   atomic.Bool   // Nimbus took the last report of heartbeats
 
@@ -91,22 +91,22 @@ type Supervisor struct {
 	serverPort   int
 
 	mu          sync.Mutex
-	assignments map[string]*storm.Assignment // what Nimbus said last; nil before it said anything
+	assignments map[string]*storm.Assignment // the last that Nimbus sent; nil before the first
 	pushes      int                          // how often Nimbus pushed
 	saved       map[int]*storm.LocalAssignment
-	cleared     bool                  // no worker of an earlier supervisor is left but those adopted
+	cleared     bool                  // all orphaned workers have been dealt with
 	ports       map[int]*port         // by number
-	given       map[int]slot.Assigned // what each port was told last
+	given       map[int]slot.Assigned // the last assignment sent to each port
 	start       func(*port)           // runs a port; nil before Run
 }
 
-// Deps are what a supervisor is given to work with.
+// Deps are a supervisor's dependencies.
 type Deps struct {
 	// Cluster is closed by whoever opened it, after Run has ended.
 	Cluster ClusterState
-	// Files are those that connections of peers may take; nil is no bound but that on their number.
+	// Files is the share of file descriptors for Thrift connections. If it is nil, only the connection limit applies.
 	Files *openfiles.Share
-	// StateFiles are those that clients of keyed state may take.
+	// StateFiles is the share of file descriptors for clients of keyed state.
 	StateFiles *openfiles.Share
 	Log        *zap.Logger
 }
@@ -162,8 +162,8 @@ func (s *Supervisor) ID() string { return s.id }
 func (s *Supervisor) Addr() (net.Addr, error) { return s.server.Listen() }
 
 // Run serves until ctx ends or the machine is found unhealthy; in that case the error wraps ErrUnhealthy and no worker is
-// left. Otherwise workers are left running, unless Config.KillWorkersOnStop says no.
-// While another supervisor works in the same local directory, it waits.
+// left. Otherwise workers are left running, unless Config.KillWorkersOnStop is set. While another supervisor works in the
+// same local directory, it waits.
 func (s *Supervisor) Run(ctx context.Context) error {
 	if err := s.cfg.shareFolders(); err != nil {
 		return fmt.Errorf("start supervisor with %s: %w", config.SupervisorRunWorkerAsUser, err)
@@ -184,7 +184,7 @@ func (s *Supervisor) run(ctx context.Context) error {
 		return errors.Join(fmt.Errorf("start supervisor: %w", err), s.server.Close())
 	}
 	defer s.nimbus.close()
-	// The watch over the processes and the state server outlive the ports, which end their workers on the way out.
+	// The process watcher and the state server outlive the ports, which may kill their workers as they stop.
 	below, stopBelow := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopBelow()
 	var lower errgroup.Group
@@ -232,7 +232,7 @@ func (s *Supervisor) serve(ctx context.Context) error {
 
 // prepare makes the directories, reads the id and opens the Thrift port.
 func (s *Supervisor) prepare() error {
-	// JARs and what workers are started with may hold secrets; logs are for whoever looks after the machine.
+	// JARs and the workers' startup files may hold secrets, whereas operators need to read the logs.
 	err := errors.Join(os.MkdirAll(s.cfg.Layout.Supervisor(), 0o750), os.MkdirAll(s.cfg.Layout.Workers(), 0o750),
 		os.MkdirAll(s.cfg.Layout.Artifacts, 0o755))
 	if err != nil {
@@ -256,7 +256,7 @@ func (s *Supervisor) prepare() error {
 	return nil
 }
 
-// giveUp has all workers ended when the ports stop.
+// giveUp makes every port kill its worker when it stops.
 func (s *Supervisor) giveUp() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -21,7 +21,7 @@ import (
 
 const topology = "wc-1-1700000000"
 
-// patient makes every limit so long that a test which needs one fails: then only what is seen at once can help.
+// patient makes every timeout so long that a test fails if it depends on one.
 func patient(cfg *Config) {
 	cfg.StartTimeout, cfg.WorkerTimeout = time.Hour, time.Hour
 }
@@ -31,7 +31,7 @@ func TestWorkerRunsForPushedAssignment(t *testing.T) {
 	site := newSite(t, 2, nil)
 	sup, _ := site.start(func(cfg *Config) {
 		patient(cfg)
-		cfg.PollEvery = time.Hour // a push has to do
+		cfg.PollEvery = time.Hour // only a push can deliver the assignment
 	})
 	site.Nimbus.submit(topology, nil)
 	port := site.plan.Ports[1]

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file carries out what a slot's machine orders about twins.
+// This file starts, activates and stops warm standby JVMs, which the code calls twins.
 
 import (
 	"context"
@@ -16,14 +16,15 @@ import (
 	"github.com/gust-stream/gust/supervisor/slot"
 )
 
-// twin is a process that stands by, or is about to.
+// twin is a warm standby JVM that is running or starting.
 type twin struct {
 	process *container.Twin // nil until it was started
-	dropped bool            // it is to be ended as soon as it was started
+	dropped bool            // it must be stopped as soon as it has started
 	warm    atomic.Bool     // it has loaded what a worker needs
 }
 
-// prepareTwin starts a twin and follows it until it has ended or is used. Its id is not approved before that.
+// prepareTwin starts a standby JVM and watches it until it exits or becomes the worker. Its id is approved only in
+// the latter case.
 func (p *port) prepareTwin(order slot.Prepare) {
 	seq, f := order.Seq, p.files[order.Assignment.TopologyID]
 	if f == nil || f.topology == nil {
@@ -78,10 +79,11 @@ func twinEnded(seq int, why string) report {
 	return func() slot.Event { return slot.TwinEnded{Seq: seq, Reason: why} }
 }
 
-// discardTwin ends a twin that is not to be used.
+// discardTwin ends a standby JVM that is not to be used.
 func (p *port) discardTwin(seq int) { p.endTwin(p.takeTwin(seq)) }
 
-// takeTwin gives the twin of that number, which is then nobody else's, or nil.
+// takeTwin removes the standby JVM with that number from the port and returns it. It returns nil if there is none or
+// it has not started yet; in that case it is stopped once it has.
 func (p *port) takeTwin(seq int) *twin {
 	t := p.twins[seq]
 	if t != nil && t.process != nil {
@@ -93,7 +95,7 @@ func (p *port) takeTwin(seq int) *twin {
 	return t
 }
 
-// endTwin ends a twin that was taken, if there is one.
+// endTwin ends a standby JVM that was taken, if there is one.
 func (p *port) endTwin(t *twin) {
 	if t == nil {
 		return
@@ -105,12 +107,12 @@ func (p *port) discardProcess(ctx context.Context, t *container.Twin) {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Slot.KillGrace+p.cfg.Slot.KillRetry)
 	defer cancel()
 	if err := t.Discard(ctx); err != nil {
-		// It ends with this supervisor, and the next one removes its folder.
+		// It ends with this supervisor, and the next one removes its directory.
 		p.log.Warn("warm standby JVM could not be stopped", zap.String("worker_id", t.ID()), zap.Error(err))
 	}
 }
 
-// stopTwins ends all twins at the end of the port.
+// stopTwins stops all standby JVMs when the port shuts down.
 func (p *port) stopTwins(ctx context.Context) {
 	for _, t := range p.twins {
 		if t.process != nil {
@@ -119,14 +121,14 @@ func (p *port) stopTwins(ctx context.Context) {
 	}
 }
 
-// startOrRelease makes the twin the worker if there is one and it can be, and else starts a process.
+// startOrRelease turns the standby JVM t into the worker. If t is nil or that fails, it starts a new process.
 func (p *port) startOrRelease(ctx context.Context, t *twin, topology *localizer.Topology, order slot.Launch) (*running, error) {
 	if t == nil {
 		return p.start(topology, order)
 	}
 	id := t.process.ID()
-	// As with any worker, the id is approved first: a supervisor that dies in between is followed by one that finds the twin
-	// working, or a dead one, for without its supervisor it ends.
+	// As with any worker, the id is approved first. If the supervisor crashes here, the next one finds either a running
+	// worker or a dead process, because a standby JVM exits with its supervisor.
 	err := p.store.ApproveWorker(id, int32(p.number)) //nolint:gosec // a port
 	if err == nil {
 		var process *container.Worker
@@ -136,7 +138,7 @@ func (p *port) startOrRelease(ctx context.Context, t *twin, topology *localizer.
 	}
 	p.log.Warn("warm standby JVM could not become the worker; starting a new JVM", zap.String("worker_id", id), zap.Error(err))
 	if err := t.process.Discard(ctx); err != nil {
-		return nil, err // it might be working, and there must not be two
+		return nil, err // it might be running as the worker, and a slot must not have two
 	}
 	return p.start(topology, order)
 }

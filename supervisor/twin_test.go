@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file checks that twins stand by, take the place of workers, and never outlive their use.
+// This file checks that warm standby JVMs start, replace workers, and are stopped when no longer needed.
 
 import (
 	"os"
@@ -21,7 +21,7 @@ import (
 	"github.com/gust-stream/gust/supervisor/slot"
 )
 
-// twinned asks for twins at a pace for tests.
+// twinned asks for standby JVMs at a pace for tests.
 func twinned(cfg *Config) {
 	patient(cfg)
 	cfg.Slot.TwinDelay, cfg.Slot.TwinRetry = 10*time.Millisecond, 50*time.Millisecond
@@ -29,7 +29,7 @@ func twinned(cfg *Config) {
 
 var twinConf = map[string]any{config.GustWorkerTwinEnabled: true}
 
-// twins gives the pids of all twins that stand by, by worker id: processes with a worker's id whose worker has no pids.
+// twins returns the pids of all standby JVMs by worker id. They are the processes with a worker's id but no pid files.
 func (s *site) twins() map[string]int {
 	found := map[string]int{}
 	entries, err := os.ReadDir("/proc")
@@ -49,7 +49,7 @@ func (s *site) twins() map[string]int {
 	return found
 }
 
-// oneTwin waits for exactly one twin, other than those in not.
+// oneTwin waits for exactly one standby JVM, other than those in not.
 func (s *site) oneTwin(not ...int) (id string, pid int) {
 	s.t.Helper()
 	s.until("one new twin stands by", func() bool {
@@ -129,7 +129,7 @@ func TestTwinTakesTheWorkersPlace(t *testing.T) {
 	}
 }
 
-// awaitUp waits until the slot's twin would be used.
+// awaitUp waits until the slot's standby JVM would be used.
 func (s *site) awaitUp(sup *Supervisor, port int) {
 	s.until("the twin is up", func() bool {
 		sup.mu.Lock()
@@ -192,7 +192,7 @@ func TestTwinEndsWithTheSupervisor(t *testing.T) {
 		t.Errorf("folders of workers (-want +got):\n%s", diff)
 	}
 
-	// One that has no time to end its twin is outlived by the worker alone, and the next one clears up.
+	// A supervisor that is killed leaves only the worker running, and the next one cleans up after its standby JVM.
 	killed := site.startProcess()
 	_, twin = site.oneTwin(twin)
 	site.kill(killed)

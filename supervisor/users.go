@@ -2,7 +2,8 @@
 
 package supervisor
 
-// This file readies a supervisor whose workers run as the owners of their topologies; docs/operate/security.md has the whole.
+// This file sets up a supervisor whose workers run as the owners of their topologies; docs/operate/security.md describes this
+// mode.
 
 import (
 	"errors"
@@ -14,8 +15,8 @@ import (
 	"github.com/gust-stream/gust/internal/account"
 )
 
-// workerUsers finds whom workers may run as, for a supervisor of that user id. They have to be listed, for nobody proves who sends an
-// assignment: without a list every account of the machine would be open to the network.
+// workerUsers returns the accounts that workers may run as, for a supervisor with that user id. They must be listed because
+// assignments are not authenticated: without a list, anybody on the network could use every account of the machine.
 func workerUsers(conf config.Conf, uid int) (account.Users, error) {
 	if !conf.Bool(config.SupervisorRunWorkerAsUser, false) {
 		return nil, nil
@@ -44,7 +45,8 @@ func workerUsers(conf config.Conf, uid int) (account.Users, error) {
 	return users, errors.Join(faults...)
 }
 
-// shareFolders lets users pass through to what is theirs, closes the rest, and refuses folders in which they could lay traps for root.
+// shareFolders lets users traverse the directories that lead to their own, and closes the others. It rejects directories in which
+// users could plant files or links that root would use.
 func (c Config) shareFolders() error {
 	if c.Users == nil {
 		return nil
@@ -53,7 +55,7 @@ func (c Config) shareFolders() error {
 	l := c.Layout
 	dirs := []string{l.Local, l.Artifacts}
 	if c.State.Dir != "" && c.State.Memory != "" {
-		dirs = append(dirs, c.State.Memory) // who had made it first could play the state server
+		dirs = append(dirs, c.State.Memory) // a user who created it first could impersonate the state server
 	}
 	for _, dir := range dirs {
 		if err := account.RootFolder(dir); err != nil {

@@ -27,7 +27,7 @@ import (
 )
 
 // classList names the classes that a worker of the reference version loaded until its spout was open, recorded with
-// -XX:DumpLoadedClassList. Names that another version does not have are passed over by the JVM.
+// -XX:DumpLoadedClassList. Names that another version does not have are skipped by the JVM.
 //
 //go:embed classlist.txt
 var classList string
@@ -50,7 +50,7 @@ type Archive struct {
 //	lock           held by the process that makes one
 //
 // The key stands for the JDK and for the names, sizes and times of the jars, so that a changed home gets a new archive. All
-// supervisors of one user share the folder.
+// supervisors of one user share the directory.
 type archives struct {
 	dir     func() string
 	environ []string
@@ -72,8 +72,8 @@ func newArchives(cfg Config, log *zap.Logger) *archives {
 	}
 }
 
-// find returns the archive for a host's Storm home and JDK if it is ready, and else sees to it that it is made. It is quick
-// and has no errors: a worker without an archive starts too.
+// find returns the archive for a host's Storm home and JDK if it is ready, and otherwise requests that it is made. It is
+// quick and has no errors: a worker without an archive starts too.
 func (a *archives) find(host Host) *Archive {
 	spec, err := newArchiveSpec(host)
 	if err != nil {
@@ -88,7 +88,7 @@ func (a *archives) find(host Host) *Archive {
 	if !a.gaveUp(spec) {
 		select {
 		case a.wanted <- spec:
-		default: // enough is wanted already; the next worker asks again
+		default: // the queue is full; the next worker asks again
 		}
 	}
 	return nil
@@ -98,10 +98,11 @@ func (a *archives) file(spec archiveSpec) string { return filepath.Join(a.dir(),
 
 func (a *archives) failed(spec archiveSpec) string { return filepath.Join(a.dir(), spec.key+".failed") }
 
-// archiveRetry is how long a failure counts. It can be the JDK's, which stays, but also that of a full disk or a killed process.
+// archiveRetry is how long a failure prevents further attempts. The cause may be permanent, like an unsuitable JDK, or
+// temporary, like a full disk or a killed process.
 const archiveRetry = 24 * time.Hour
 
-// gaveUp says whether making the archive has failed lately.
+// gaveUp reports whether making the archive has failed lately.
 func (a *archives) gaveUp(spec archiveSpec) bool {
 	info, err := os.Stat(a.failed(spec))
 	return err == nil && time.Since(info.ModTime()) < archiveRetry
@@ -166,7 +167,7 @@ func (a *archives) run(ctx context.Context) error {
 	}
 }
 
-// archiveTries is how often a JVM may crash over an archive before none is made.
+// archiveTries is how many attempts are made while the JVM keeps crashing.
 const archiveTries = 3
 
 // provide makes the archive unless it is there or has failed. While another process makes one, it waits: that may be the same.
@@ -203,8 +204,8 @@ func (a *archives) provideAlone(ctx context.Context, spec archiveSpec) error {
 // keepArchives is how many older archives stay beside a new one; each takes some 40 MB.
 const keepArchives = 5
 
-// dropOld removes what crashes left, and the archives that were not used for longest: those of removed Storm homes go this way.
-// A JVM that has one mapped goes on.
+// dropOld removes leftovers of crashes and the least recently used archives, which eventually include those of removed Storm
+// homes. A JVM that has mapped one keeps running.
 func (a *archives) dropOld() error {
 	entries, err := os.ReadDir(a.dir())
 	if err != nil {

@@ -2,7 +2,7 @@
 
 package container
 
-// This file chooses the folder of class-data archives.
+// This file chooses the directory of class-data archives.
 
 import (
 	"errors"
@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// archiveDir is a folder in the user's cache folder, so that supervisors share what they make, or else, where nobody but this
-// user must be able to write and somebody can, one in the supervisor's own folder.
+// archiveDir returns a directory in the user's cache, so that supervisors share their archives. If other users could write
+// there, or this user cannot, it returns one in the supervisor's own directory.
 func archiveDir(cfg Config, log *zap.Logger) string {
 	if cfg.CacheDir == "" || cfg.Users != nil { // root's cache is closed to others
 		return cfg.Layout.ClassData()
@@ -27,7 +27,7 @@ func archiveDir(cfg Config, log *zap.Logger) string {
 		err = os.MkdirAll(dir, 0o750)
 	}
 	found := dir
-	if err == nil { // by this name it stays the same folder, whoever may change the links that lead to it
+	if err == nil { // the resolved path stays valid even if somebody changes the links
 		found, err = filepath.EvalSymlinks(dir)
 	}
 	if err == nil {
@@ -40,8 +40,8 @@ func archiveDir(cfg Config, log *zap.Logger) string {
 	return found
 }
 
-// trusted refuses a folder in which other users could put an archive of theirs, for workers run what is in it. One that does not
-// exist yet is judged by the folder that it will lie in.
+// trusted refuses a directory in which other users could put an archive of theirs, because workers execute its content. One
+// that does not exist yet is judged by its nearest existing parent.
 func trusted(dir string) error {
 	found, err := filepath.EvalSymlinks(dir)
 	if errors.Is(err, fs.ErrNotExist) && dir != filepath.Dir(dir) {
@@ -58,7 +58,7 @@ func trusted(dir string) error {
 		if s.Uid != 0 && int(s.Uid) != os.Geteuid() {
 			return fmt.Errorf("%s belongs to another user", path)
 		}
-		// In a folder like /tmp others cannot touch what is not theirs, but they can add to it.
+		// In a directory like /tmp others cannot touch what is not theirs, but they can add to it.
 		if s.Mode&0o022 != 0 && (path == found || s.Mode&unix.S_ISVTX == 0) {
 			return fmt.Errorf("others may write into %s", path)
 		}

@@ -38,13 +38,13 @@ func (e *archiveError) Error() string {
 
 func (e *archiveError) Unwrap() error { return e.err }
 
-// crashed says whether a JVM was ended by a signal, its own or another's. That need not happen again, unlike a refusal.
+// crashed reports whether a JVM was ended by a signal. Unlike an error exit, that may not happen again.
 func crashed(err error) bool {
 	exit, ok := errors.AsType[*exec.ExitError](err)
 	return ok && exit.ExitCode() < 0
 }
 
-// make writes the archive under a temporary name, has a JVM accept it, and gives it its name.
+// make writes the archive under a temporary name, checks that a JVM accepts it, and renames it.
 func (a *archives) make(ctx context.Context, spec archiveSpec) error {
 	ctx, cancel := context.WithTimeout(ctx, archiveTimeout)
 	defer cancel()
@@ -87,7 +87,7 @@ func (a *archives) make(ctx context.Context, spec archiveSpec) error {
 // allClasses is the list of the JDK's own common classes, if it has one, and ours.
 func allClasses(java string) string {
 	home, ours := filepath.Dir(filepath.Dir(java)), classList
-	// Our list was made with JDK 17. Its lines about lambdas name that one's insides, and JDK 21 crashes on them.
+	// Our list was made with JDK 17. Its lines about lambdas name internals of that JDK, and JDK 21 crashes on them.
 	if release, err := os.ReadFile(filepath.Join(home, "release")); err == nil && !strings.Contains(string(release), `JAVA_VERSION="17`) {
 		ours = strings.Join(slices.DeleteFunc(strings.Split(ours, "\n"), func(line string) bool { return strings.HasPrefix(line, "@") }), "\n")
 	}

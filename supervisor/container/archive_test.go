@@ -68,7 +68,7 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 		must(t, os.WriteFile(old, nil, 0o600))
 		must(t, os.Chtimes(old, time.Time{}, time.Now().Add(-time.Duration(age+1)*time.Hour)))
 	}
-	// A supervisor with a local folder of its own shares it.
+	// A supervisor with a local directory of its own shares it.
 	second := newSite(t, makesArchives, classData, func(c *Config) { c.CacheDir = s.cfg.CacheDir })
 	second.host = s.host
 	second.archives.find(s.host)
@@ -98,7 +98,7 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 	}
 }
 
-// TestArchiveIsUsedAgain has the archive that is used live longest.
+// TestArchiveIsUsedAgain checks that an archive in use is kept longest.
 func TestArchiveIsUsedAgain(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, makesArchives, classData)
@@ -115,7 +115,7 @@ func TestArchiveIsUsedAgain(t *testing.T) {
 	}
 }
 
-// TestArchiveFolder says which cache folders are used. Everything else ends in the supervisor's own folder.
+// TestArchiveFolder says which cache directories are used. Everything else ends in the supervisor's own directory.
 func TestArchiveFolder(t *testing.T) {
 	t.Parallel()
 	type folder struct {
@@ -200,7 +200,7 @@ func TestArchiveFailureIsRemembered(t *testing.T) {
 			if text := content(t, s.archives.failed(spec)); !strings.Contains(text, "exit status 1") {
 				t.Errorf("remembered %q", text)
 			}
-			// Not for ever: it may have been the disk.
+			// The failure expires, because a full disk may have caused it.
 			must(t, os.Chtimes(s.archives.failed(spec), time.Time{}, time.Now().Add(-archiveRetry)))
 			s.archives.find(s.host)
 			await(t, "another try", func() bool { return len(s.calls(t)) > calls })

@@ -17,14 +17,14 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// WorkerIDVariable is the environment variable by which a worker's children are known as its own, whatever session or
-// parent they come to have.
+// WorkerIDVariable is the environment variable that identifies a worker's descendants, even if they change their
+// session or parent.
 const WorkerIDVariable = "GUST_WORKER_ID"
 
 // defaultHeapMB is a worker's heap when neither assignment nor topology say.
 const defaultHeapMB = 768
 
-// Build answers what to execute. It fails only on values that cannot be meant, such as a class path entry of a wrong type.
+// Build returns what to execute. It fails only on invalid values, such as a class path entry of the wrong type.
 func (c Command) Build() (*Invocation, error) {
 	if c.Program != "" {
 		return c.buildGo(), nil
@@ -93,7 +93,7 @@ func (c Command) memory() memory {
 	return m
 }
 
-// jvmOptions are the options whose values depend on conf, in stock's order.
+// jvmOptions are the options whose values depend on conf, in Storm's order.
 func (c Command) jvmOptions(m memory) []string {
 	host, conf := c.Host, c.Topology.Conf
 	options := []string{
@@ -144,7 +144,7 @@ func (c Command) loggingConfig() string {
 func (c Command) childOptions(value any, m memory) []string {
 	port := strconv.Itoa(c.Port)
 	pairs := []string{"%ID%", port, "%WORKER-ID%", c.WorkerID, "%TOPOLOGY-ID%", c.Topology.ID, "%WORKER-PORT%", port}
-	// A placeholder without a number stays: the JVM's complaint then shows what is missing.
+	// A placeholder without a number stays: the JVM's error then shows what is missing.
 	if m.heap > 0 {
 		heap := strconv.FormatInt(m.heap, 10)
 		pairs = append(pairs, "%HEAP-MEM%", heap, "%LIMIT-MEM%", heap)
@@ -192,8 +192,8 @@ func (c Command) environment() map[string]string {
 	return env
 }
 
-// stormOptions is the value of -Dstorm.options: what the supervisor itself was given, and the intervals. Workers before 2.6 die of
-// the numbers; they get the keys in a storm.yaml, see WorkerConfDir.
+// stormOptions is the value of -Dstorm.options: what the supervisor itself was given, and the intervals. Workers before 2.6 crash
+// on numeric options, so they get the keys in a storm.yaml; see useConfDirCopy.
 func (c Command) stormOptions() string {
 	var options []string
 	if c.Host.StormOptions != "" {
@@ -207,7 +207,7 @@ func (c Command) stormOptions() string {
 	return strings.Join(options, ",")
 }
 
-// numbersByOption says whether a worker of that Storm version takes numbers by -Dstorm.options.
+// numbersByOption reports whether a worker of that Storm version takes numbers by -Dstorm.options.
 func numbersByOption(version string) bool {
 	return !parseVersion(version).less(stormVersion{major: 2, minor: 6})
 }

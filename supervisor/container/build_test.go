@@ -2,7 +2,7 @@
 
 package container
 
-// Tests of the command line against what stock 2.8.3 executed (compat-tests/container asks it about many more), and of what
+// Tests of the command line against what Storm 2.8.3 executed (compat-tests/container asks it about many more), and of what
 // gust adds to it.
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// recorded is the command whose arguments stock's worker had in testdata/stock-2.8.3/argv.txt.
+// recorded is the command whose arguments Storm's worker had in testdata/stock-2.8.3/argv.txt.
 func recorded(t *testing.T) Command {
 	t.Helper()
 	conf, err := config.Builtin()

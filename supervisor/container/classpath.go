@@ -80,7 +80,8 @@ func (c Command) mainClass(version stormVersion) (string, error) {
 	return "org.apache.storm.daemon.worker.Worker", nil
 }
 
-// forVersion looks a version up in a map of the supervisor's conf. The home's own line needs no entry and heeds none.
+// forVersion looks a version up in a map of the supervisor's conf. An entry for the release line of the Storm home is
+// ignored.
 func (c Command) forVersion(key string, version stormVersion) (string, bool, error) {
 	own := parseVersion(c.Host.StormVersion)
 	byVersion := map[string]string{c.Host.StormVersion: ""}
@@ -118,7 +119,8 @@ func stringList(conf config.Conf, key string) ([]string, error) {
 	return nil, fmt.Errorf("%s is neither a string nor a list of strings", key)
 }
 
-// sharesClassData says whether JVM options name a class-data archive of their own or change what an archive depends on.
+// sharesClassData reports whether JVM options name a class-data archive of their own or change what an archive depends
+// on.
 func sharesClassData(options []string) bool {
 	for _, option := range options {
 		for _, prefix := range []string{

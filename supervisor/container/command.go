@@ -30,30 +30,30 @@ type Command struct {
 	Program string
 	// StateJar is the JAR of the keyed state provider, or "" for none. A launcher sets it for every Java worker.
 	StateJar string
-	// TwinJar is the jar of the class that a twin begins with, "" for the command line of a worker.
+	// TwinJar is the JAR with the main class of a standby JVM. It is "" for an ordinary worker.
 	TwinJar string
-	// Awaited says that a move waits for the twin, so that it loads with a worker's priority.
+	// Awaited is set if a migration waits for the standby JVM, which then loads at a worker's priority.
 	Awaited bool
 }
 
-// Host is what is the same for all workers of a supervisor.
+// Host holds the settings common to all workers of a supervisor.
 type Host struct {
 	// Conf is the supervisor's conf: storm.yaml over the defaults.
 	Conf config.Conf
 	// Private are the keys of Conf that Java workers do not get, so that components on Go workers do not get them either.
 	Private []string
-	// JavaHome is the JDK's folder; if empty, java is looked up in the PATH as stock does without JAVA_HOME.
+	// JavaHome is the JDK's directory; if empty, java is looked up in the PATH as Storm does without JAVA_HOME.
 	JavaHome string
-	// StormHome is the folder that holds lib-worker, extlib, log4j2 and conf.
+	// StormHome is the directory that holds lib-worker, extlib, log4j2 and conf.
 	StormHome string
 	// StormVersion is the version of the jars in StormHome, e.g. "2.8.3".
 	StormVersion string
-	// ConfDir is the folder of storm.yaml, on the worker's class path. (A worker of Storm before 2.6 gets a copy of it
-	// that adds Intervals; WorkerConfDir makes it.)
+	// ConfDir is the directory of storm.yaml, on the worker's class path. (A worker of Storm before 2.6 gets a copy of
+	// it that adds Intervals; useConfDirCopy makes it.)
 	ConfDir string
-	// LogDir is storm.log.dir, LocalDir is storm.local.dir, Artifacts is the folder of all workers' artifacts.
+	// LogDir is storm.log.dir, LocalDir is storm.local.dir, Artifacts is the directory of all workers' artifacts.
 	LogDir, LocalDir, Artifacts string
-	// Hostname is what others reach this machine by.
+	// Hostname is the name by which other machines reach this one.
 	Hostname string
 	// Bind is the address that Go workers listen on, "" for all. Java workers cannot be told one.
 	Bind string
@@ -62,15 +62,15 @@ type Host struct {
 	// StormOptions is what the supervisor's own command line adds to the conf, in the form of -Dstorm.options: key=value
 	// pairs, each URL-encoded, joined by commas. StormConfFile is its -Dstorm.conf.file. Both are normally empty.
 	StormOptions, StormConfFile string
-	// Intervals are what workers shall do more often than Storm's defaults say: seconds by conf key. The caller leaves out keys
-	// that the user set.
+	// Intervals replace some of Storm's default intervals, in seconds by conf key. The caller leaves out keys that the user
+	// set.
 	Intervals map[string]int
-	// OSName and OSArch are Java's os.name and os.arch, e.g. "Linux" and "amd64"; they name the folder of native libraries
-	// inside a topology's resources.
+	// OSName and OSArch are Java's os.name and os.arch, e.g. "Linux" and "amd64"; they name the directory of native
+	// libraries inside a topology's resources.
 	OSName, OSArch string
 }
 
-// Topology is what the topology decides. Package localizer fills it from the blobs.
+// Topology holds the settings that come from the topology. Package localizer fills it from the blobs.
 type Topology struct {
 	// ID is the topology's id.
 	ID string
@@ -80,11 +80,11 @@ type Topology struct {
 	Version string
 	// Owner is the user on whose behalf the worker runs.
 	Owner string
-	// Dir is the folder of the topology's blobs.
+	// Dir is the directory of the topology's blobs.
 	Dir string
 	// Dependencies are the absolute paths of dependency jars and artifacts, in class path order.
 	Dependencies []string
-	// Links are the names in Dir that the worker's folder gets a link to.
+	// Links are the names in Dir that the worker's directory gets a link to.
 	Links []string
 }
 

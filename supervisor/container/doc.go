@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package container runs worker processes: it builds a worker's command line, lays out its folder, starts it, tells when it
-// ends, kills all that belongs to it, and finds it again after the supervisor was restarted.
+// Package container runs worker processes: it builds a worker's command line, lays out its directory, starts it, detects
+// its exit, kills all that belongs to it, and finds it again after the supervisor was restarted.
 //
 // The main types:
 //
@@ -21,21 +21,21 @@
 // copying a full one away, compressed, and truncating it in place: the worker's open file goes on at the beginning. What is
 // printed between the end of the copy and the truncation (microseconds) is lost; log4j's own files are not concerned.
 //
-// # Who belongs to a worker
+// # Which processes belong to a worker
 //
 // A pid on disk proves nothing. A process belongs to a worker if it is the process that was started (same pid and same
 // start time), or descends from it, or is in its session and not older, or carries the worker's id in its environment or
-// command line, or is listed in pids/, works in this supervisor's folders and is older than its entry. Signals go through
-// pidfds whose process was checked after they were opened, so a recycled pid is never hit. Where workers run as other
-// users, only processes of the worker's user count, and their descendants.
+// command line, or is listed in pids/, works in this supervisor's directories and is older than its entry. Signals go
+// through pidfds whose process was checked after they were opened, so a recycled pid is never hit. Where workers run as
+// other users, only processes of the worker's user count, and their descendants.
 //
-// # A twin does not
+// # A standby JVM does not outlive its supervisor
 //
-// Twin is a process that stands by to become a worker (gust.worker.twin.enabled). It listens on a socket to its supervisor and
-// ends with it. Until it is released it has a folder and an id like a worker, and no part in the slot; its JVM begins with
-// launcher/Twin.java, whose class file is part of this package, so that no build needs a JDK.
+// Twin is a warm standby JVM, a process that waits to become a worker (gust.worker.twin.enabled). It listens on a socket to
+// its supervisor and exits with it. Until it is released, it has a directory and an id like a worker, but does not occupy the
+// slot. Its main class is launcher/Twin.java, whose class file is part of this package so that no build needs a JDK.
 //
 // The package does not decide when to start or kill (package slot does) and does not fetch blobs (package localizer does).
 //
-// It stands for Storm's Container, BasicContainer, their launchers and LogWriter. Package supervisor calls it.
+// It replaces Storm's Container, BasicContainer, their launchers and LogWriter. Package supervisor calls it.
 package container

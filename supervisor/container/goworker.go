@@ -2,8 +2,8 @@
 
 package container
 
-// This file builds the command line of a Go worker: the arguments of a Java worker behind one word, and a file for what
-// Java is told by system properties.
+// This file builds the command line of a Go worker. It has a subcommand and then the arguments of a Java worker. A file
+// replaces Java's system properties.
 
 import (
 	"slices"
@@ -13,7 +13,7 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// goWord is the first argument of a Go worker: "gust worker", and the same of a topology's own program.
+// goWord is the first argument of a Go worker, whether it runs as "gust worker" or from a topology's own program.
 const goWord = "worker"
 
 func (c Command) buildGo() *Invocation {
@@ -24,7 +24,7 @@ func (c Command) buildGo() *Invocation {
 	}
 }
 
-// writeGoWorker writes what the worker is told beyond its arguments. The worker's folder must be there.
+// writeGoWorker writes the settings that are not on the command line. The worker's directory must be there.
 func (c Command) writeGoWorker(layout localstate.Layout) error {
 	conf := config.Merge(c.Host.Conf, nil)
 	private := slices.Clone(c.Host.Private)
@@ -42,7 +42,7 @@ func (c Command) writeGoWorker(layout localstate.Layout) error {
 	}.Write(layout.GoWorker(c.WorkerID))
 }
 
-// isGoWorker says whether these are the arguments of the Go worker of that id.
+// isGoWorker reports whether these are the arguments of the Go worker of that id.
 func isGoWorker(args []string, workerID string) bool {
 	return len(args) > 2 && args[1] == goWord && slices.Index(args, workerID) == len(args)-1
 }

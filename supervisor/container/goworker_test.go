@@ -17,7 +17,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// goCommand is a Go worker whose program is the shell: its first argument is the word "worker", here a script in its folder.
+// goCommand is a Go worker whose program is the shell: its first argument is the word "worker", here a script in its
+// directory.
 func (s *site) goCommand(t *testing.T, script string) Command {
 	t.Helper()
 	cmd := s.command()

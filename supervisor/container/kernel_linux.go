@@ -12,7 +12,7 @@ func pidfdSignal(fd int, sig unix.Signal) error { return unix.PidfdSendSignal(fd
 
 func eventfd() (int, error) { return unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK) }
 
-// mayRaise says whether this process may set another's niceness to n again.
+// mayRaise reports whether this process may set another's niceness to n again.
 func mayRaise(n int) bool {
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
 	var sets [2]unix.CapUserData

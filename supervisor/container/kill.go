@@ -27,7 +27,7 @@ func (w *Worker) kill(ctx context.Context, grace time.Duration) error {
 	ctxGrace, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
 	if w.IsGo() {
-		// It ends its children itself, and would take their death for a fault if it came first.
+		// A Go worker stops its own children, and would treat their earlier exit as a failure.
 		if err := w.terminateMain(ctxGrace); err != nil {
 			return err
 		}
@@ -37,7 +37,7 @@ func (w *Worker) kill(ctx context.Context, grace time.Duration) error {
 		if ctx.Err() != nil {
 			return fmt.Errorf("%d processes are left: %w", left, context.Cause(ctx))
 		}
-		// What a process starts on its way out is found by looking again.
+		// Each round lists the processes again, to find those that were started in the meantime.
 		round, cancel := context.WithTimeout(ctx, time.Second)
 		left, err = w.signalAll(round, syscall.SIGKILL)
 		cancel()
@@ -98,7 +98,7 @@ func waitGone(ctx context.Context, handles []*handle) {
 		for _, h := range waiting {
 			fds = append(fds, unix.PollFd{Fd: int32(h.pollFD()), Events: unix.POLLIN}) //nolint:gosec // a descriptor
 		}
-		_, _ = unix.Poll(fds, int(killStep.Milliseconds())) // whatever it says, who is gone is looked up below
+		_, _ = unix.Poll(fds, int(killStep.Milliseconds())) // exits are checked below, whatever the result
 		left := waiting[:0]
 		for _, h := range waiting {
 			if !h.gone() {

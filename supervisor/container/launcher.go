@@ -31,16 +31,17 @@ type Config struct {
 	Layout localstate.Layout
 	// Environ is the environment that workers inherit, as os.Environ gives it.
 	Environ []string
-	// Users are those whom workers run as, each as its topology's owner; with nil they run as this process does.
+	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
+	// this process's user.
 	Users account.Users
 	// OutputBytes is the size at which worker.log.out and worker.log.err are cut, OutputKeep how many compressed older
-	// parts stay, OutputEvery the time between two looks: 4 MiB, 4 and 1 s.
+	// parts stay, OutputEvery the polling interval: 4 MiB, 4 and 1 s.
 	OutputBytes int64
 	OutputKeep  int
 	OutputEvery time.Duration
 	// ClassData lets the launcher make and use class-data archives.
 	ClassData bool
-	// CacheDir is this user's cache folder, where all supervisors share the archives; "" keeps them in Layout.
+	// CacheDir is this user's cache directory, where all supervisors share the archives; "" keeps them in Layout.
 	CacheDir string
 }
 
@@ -123,8 +124,8 @@ func (l *Launcher) remove(w *Worker) {
 	delete(l.workers, w)
 }
 
-// Launch lays out the worker's folder and starts the worker. The topology's blobs must be on disk. It returns as soon as the
-// process exists, which says nothing about how far it will come: watch Worker.Done and Worker.Heartbeat. The caller has
+// Launch lays out the worker's directory and starts the worker. The topology's blobs must be on disk. It returns as soon as
+// the process exists, which says nothing about how far it will come: watch Worker.Done and Worker.Heartbeat. The caller has
 // written the worker id into the approved workers before, so that a crash in between leaves no unknown worker.
 func (l *Launcher) Launch(cmd Command) (*Worker, error) {
 	w, err := l.launch(cmd)
@@ -178,7 +179,7 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 	}
 	if err != nil {
 		w.finish(Exit{})
-		return nil, errors.Join(err, w.CleanUp()) // each try has a new id: what it left would pile up
+		return nil, errors.Join(err, w.CleanUp()) // each attempt has a new id, so leftovers would pile up
 	}
 	l.add(w)
 	return w, nil
@@ -200,7 +201,7 @@ func checkNames(cmd Command) error {
 	)
 }
 
-// Adopt returns the worker of that id as it is now. If its process runs, Done tells its end from now on, as for one that was
+// Adopt returns the worker of that id as it is now. If its process runs, Done is closed when it exits, as for one that was
 // started here; if not, Done is closed already, and Kill and CleanUp remove what is left of it.
 func (l *Launcher) Adopt(workerID string) (*Worker, error) {
 	if err := localstate.CheckName("worker id", workerID); err != nil {
@@ -228,7 +229,8 @@ func (l *Launcher) Adopt(workerID string) (*Worker, error) {
 	return w, nil
 }
 
-// ListWorkers lists the ids of all workers that have a folder, sorted. Names that are no worker ids are passed over.
+// ListWorkers lists the ids of all workers that have a directory, sorted. Entries that are not directories are
+// skipped.
 func (l *Launcher) ListWorkers() ([]string, error) {
 	entries, err := os.ReadDir(l.cfg.Layout.Workers())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -251,8 +253,8 @@ func (l *Launcher) newWorker(workerID string, user *account.Account) *Worker {
 	}
 }
 
-// start executes the invocation in a session of its own, with its output in files in the folder artifacts. Its input is
-// empty if stdin is nil.
+// start executes the invocation in a session of its own, with its output in files in the directory artifacts. Its input
+// is empty if stdin is nil.
 func (w *Worker) start(path string, invocation *Invocation, environ []string, artifacts string, stdin *os.File) (err error) {
 	dir := w.l.cfg.Layout.Worker(w.id)
 	var files []*os.File
@@ -275,7 +277,8 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 		{filepath.Join(artifacts, outputName), output},
 		{filepath.Join(artifacts, errorName), output},
 	} {
-		// Without waiting for a reader, should a worker have put a pipe there; the descriptor that it gets blocks again.
+		// Open without blocking, in case a worker has put a pipe there. The descriptor that the child gets is blocking
+		// again.
 		var f *os.File
 		err := w.user.Do(func() (err error) {
 			f, err = os.OpenFile(open.path, open.flag|syscall.O_NONBLOCK, 0o644)
@@ -303,7 +306,7 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 		_, waited := process.Wait()
 		return errors.Join(err, killed, waited)
 	}
-	w.handle, _ = openProcess(w.main) // not there any more: the watch finds that out
+	w.handle, _ = openProcess(w.main) // if it has exited already, the watcher notices
 	return nil
 }
 

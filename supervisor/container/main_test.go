@@ -141,7 +141,7 @@ func awaitDone(t *testing.T, w *Worker) {
 	}
 }
 
-// awaitPid waits for a file in the worker's folder that holds a pid.
+// awaitPid waits for a file in the worker's directory that holds a pid.
 func (s *site) awaitPid(t *testing.T, w *Worker, name string) int {
 	t.Helper()
 	pid := 0

@@ -2,7 +2,7 @@
 
 package container
 
-// This file tells which processes belong to a worker.
+// This file determines which processes belong to a worker.
 
 import (
 	"os"
@@ -15,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// logWriter is the program that stock puts between supervisor and worker; it carries the worker's whole command line.
+// logWriter is the program that Storm puts between supervisor and worker; it carries the worker's whole command line.
 const logWriter = "org.apache.storm.LogWriter"
 
 // findMain looks for the worker's own process: the one with the worker's id among its arguments.
@@ -92,7 +92,7 @@ func (w *Worker) members() ([]identity, error) {
 func (w *Worker) isMember(s status, listedAt time.Time) bool {
 	older := s.start < w.main.start
 	if w.main.pid != 0 && older {
-		return hasWorkerID(argv(s.pid), w.id) // stock's log writer
+		return hasWorkerID(argv(s.pid), w.id) // Storm's log writer
 	}
 	return (w.main.pid != 0 && s.session == w.main.pid) ||
 		slices.Contains(environ(s.pid), WorkerIDVariable+"="+w.id) ||
@@ -100,7 +100,7 @@ func (w *Worker) isMember(s status, listedAt time.Time) bool {
 		(!listedAt.IsZero() && w.worksHere(s, listedAt))
 }
 
-// listed gives the pids that the worker wrote down, with the time of the entry.
+// listed returns the pids that the worker wrote down, with the time of the entry.
 func (w *Worker) listed() map[int]time.Time {
 	dir := w.l.cfg.Layout.WorkerPids(w.id)
 	pids, err := localstate.Pids(dir)
@@ -116,8 +116,8 @@ func (w *Worker) listed() map[int]time.Time {
 	return listed
 }
 
-// worksHere says whether a listed process can be the one that was meant: it was started before its pid was written down and
-// works in one of the supervisor's folders. It finds the children of a dead worker that stock had started.
+// worksHere reports whether a listed process can be the one that was meant: it was started before its pid was written down
+// and works in one of the supervisor's directories. It finds the children of a dead worker that Storm had started.
 func (w *Worker) worksHere(s status, listedAt time.Time) bool {
 	dir, err := os.Readlink("/proc/" + strconv.Itoa(s.pid) + "/cwd")
 	if err != nil || !strings.HasPrefix(dir, filepath.Clean(w.l.cfg.Layout.Local)+"/") {

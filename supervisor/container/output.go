@@ -27,7 +27,7 @@ const (
 	errorName  = "worker.log.err"
 )
 
-// boundOutputs looks at the output of every running worker from time to time, until ctx ends.
+// boundOutputs periodically rotates the output files of running workers, until ctx ends.
 func (l *Launcher) boundOutputs(ctx context.Context) error {
 	ticker := time.NewTicker(l.cfg.OutputEvery)
 	defer ticker.Stop()
@@ -74,7 +74,7 @@ func rotate(path string, limit int64, keep int) error {
 	return errors.Join(err, f.Truncate(0), f.Close())
 }
 
-// maxExcess bounds the bytes that are kept beyond the limit: a file with holes can have any size at once.
+// maxExcess bounds the bytes that are kept beyond the limit: a sparse file can reach any size instantly.
 const maxExcess = 1 << 30
 
 // keepPart compresses f into the newest old part of the file at path.

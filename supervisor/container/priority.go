@@ -2,7 +2,7 @@
 
 package container
 
-// This file lowers the priority of a twin while it loads, where it can be raised again.
+// This file lowers the priority of a standby JVM while it loads, where it can be raised again.
 
 import (
 	"errors"
@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// twinNice is the priority of a twin: enough to yield to the worker, and not so low that it never comes up.
+// twinNice is the priority of a standby JVM: enough to yield to the worker, and not so low that it never comes up.
 const twinNice = 15
 
 // slowDown lowers the priority of a process that has just been started and says whether it did. It does so only if this

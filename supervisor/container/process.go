@@ -2,7 +2,8 @@
 
 package container
 
-// This file knows processes by pid and start time, and holds on to one so that its pid cannot come to mean another.
+// This file identifies processes by pid and start time, and holds them so that a reused pid is never mistaken for
+// them.
 
 import (
 	"bytes"
@@ -17,13 +18,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// identity names a process for good: the kernel gives a pid again, but not with the same start time.
+// identity identifies a process permanently. The kernel reuses pids, but not with the same start time.
 type identity struct {
 	pid   int
 	start uint64 // in clock ticks since boot
 }
 
-// status is what /proc/<pid>/stat tells.
+// status holds fields of /proc/<pid>/stat.
 type status struct {
 	identity
 	parent  int
@@ -63,7 +64,7 @@ func identify(pid int) (identity, error) {
 	return s.identity, err
 }
 
-// alive says whether this very process runs.
+// alive reports whether this very process runs.
 func (i identity) alive() bool {
 	if i.pid == 0 {
 		return false
@@ -72,8 +73,8 @@ func (i identity) alive() bool {
 	return err == nil && s.identity == i && !s.dead
 }
 
-// handle holds a process. Where the kernel has no pidfds, every use checks the identity anew, which leaves a gap of
-// microseconds in which the pid could come to mean another process.
+// handle holds a process. Where the kernel has no pidfds, every use checks the identity again, which leaves a gap of
+// microseconds in which the pid could be reused.
 type handle struct {
 	identity
 
@@ -88,7 +89,7 @@ func openProcess(i identity) (h *handle, ok bool) {
 		fd = -1
 	}
 	h = &handle{identity: i, fd: fd}
-	// The pidfd may be that of a later process of the same pid, so look after opening: from here on it cannot change.
+	// The pid may have been reused, so check the identity after opening the pidfd. From then on it cannot change.
 	if errors.Is(err, unix.ESRCH) || !i.alive() {
 		h.close()
 		return nil, false
@@ -112,7 +113,7 @@ func (h *handle) pollFD() int {
 	return h.fd
 }
 
-// gone says whether the process has ended.
+// gone reports whether the process has ended.
 func (h *handle) gone() bool { return !h.alive() }
 
 // signal sends sig; that the process has ended is no error.

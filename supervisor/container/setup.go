@@ -2,7 +2,7 @@
 
 package container
 
-// This file lays out a worker's folder and marks the slot as its own before the worker starts.
+// This file lays out a worker's directory and marks the slot as its own before the worker starts.
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// setUp makes the worker's folder, its artifacts folder, the notes beside them, and the links.
+// setUp makes the worker's directory, its artifacts directory, the metadata files, and the links.
 func (w *Worker) setUp(cmd Command) error {
 	layout := w.l.cfg.Layout
 	if err := w.takeSlot(cmd); err != nil {
@@ -28,13 +28,13 @@ func (w *Worker) setUp(cmd Command) error {
 	return w.user.Do(func() error { return makeFolder(layout, cmd, layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)) })
 }
 
-// giveFolders makes the two folders that a worker writes into.
+// giveFolders makes the two directories that a worker writes into.
 func (w *Worker) giveFolders(cmd Command) error {
 	layout := w.l.cfg.Layout
 	return errors.Join(w.user.Give(layout.Worker(w.id)), w.user.Give(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)))
 }
 
-// takeSlot makes what belongs to a worker only when it is the slot's one.
+// takeSlot creates the files that only the slot's active worker has, and a standby JVM lacks.
 func (w *Worker) takeSlot(cmd Command) error {
 	layout := w.l.cfg.Layout
 	if err := errors.Join(w.giveFolders(cmd), os.MkdirAll(layout.WorkerUsers(), 0o755)); err != nil {
@@ -46,7 +46,7 @@ func (w *Worker) takeSlot(cmd Command) error {
 	return localstate.WriteFile(layout.WorkerUser(w.id), []byte(cmd.Topology.Owner), 0o644)
 }
 
-// markSlot is the part of takeSlot that lies in the worker's own folders.
+// markSlot is the part of takeSlot that lies in the worker's own directories.
 func markSlot(layout localstate.Layout, cmd Command) error {
 	id := cmd.WorkerID
 	artifacts := layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)
@@ -128,9 +128,9 @@ func union(conf config.Conf, keys ...string) []string {
 	return slices.Compact(names)
 }
 
-// useConfDirCopy gives workers that do not take intervals as options (Storm before 2.6) a folder that is like the user's conf folder
-// but for a storm.yaml with them. Storm allows one storm.yaml on a class path, so adding a folder would not do.
-// Workers that run as other users, the strangers, always get one, without the daemons' secrets.
+// useConfDirCopy gives workers a copy of the conf directory with a changed storm.yaml. Workers before Storm 2.6 need it because
+// they do not take intervals as options, and Storm allows only one storm.yaml on a class path. Workers that run as other users
+// (strangers is set) always get a copy, without the daemons' secrets.
 func useConfDirCopy(layout localstate.Layout, host *Host, strangers bool) error {
 	if !strangers && (len(host.Intervals) == 0 || numbersByOption(host.StormVersion)) && !javaRefuses(host) {
 		return nil
@@ -204,7 +204,8 @@ func confDirCopy(layout localstate.Layout, from, file string, intervals map[stri
 	return to, localstate.WriteFile(filepath.Join(to, stormYAML), text, mode)
 }
 
-// forStrangers writes a storm.yaml anew, with the intervals and without the daemons' secrets or any comment.
+// forStrangers rewrites a storm.yaml for workers that run as other users. It adds the intervals, and drops the
+// daemons' secrets and all comments.
 func forStrangers(text []byte, intervals map[string]int) ([]byte, error) {
 	conf, err := config.ParseYAML(text)
 	if err != nil {

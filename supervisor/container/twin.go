@@ -2,7 +2,8 @@
 
 package container
 
-// This file starts twins: JVMs that stand by with a worker's command line and become that worker when they are told.
+// This file starts warm standby JVMs, which the code calls twins. Each has a worker's command line, and becomes that
+// worker when it is released.
 
 import (
 	"context"
@@ -20,50 +21,50 @@ import (
 	"github.com/gust-stream/gust/internal/platform"
 )
 
-// Words on the socket between a twin and its supervisor; launcher/Twin.java speaks them too.
+// These are the one-byte messages between a standby JVM and its supervisor. launcher/Twin.java uses the same values.
 const (
 	wordUp    = 'u' // the JVM runs and listens
 	wordWarm  = 'w' // all classes are loaded
-	wordGo    = 'g' // to the twin: be the worker
+	wordGo    = 'g' // the only one that the supervisor sends: become the worker
 	wordBegun = 'b' // it is the worker now
 )
 
-// twinGrace is how long a twin that is not needed gets to end by itself.
+// twinGrace is how long a standby JVM that is not needed gets to end by itself.
 const twinGrace = time.Second
 
-// releaseLimit is how long a twin may take from the word to its answer. It takes some tens of milliseconds; one that is
+// releaseLimit is how long a standby JVM may take to answer wordGo. It takes some tens of milliseconds; one that is
 // stuck must not cost more than a worker's own start.
 const releaseLimit = 2 * time.Second
 
-// Stage is how far a twin has come.
+// Stage is the startup progress of a standby JVM.
 type Stage int
 
 // The stages, in their order.
 const (
-	// Up: the JVM runs, and the twin can be released.
+	// Up: the JVM runs and can be released.
 	Up Stage = iota + 1
-	// Warm: it will not become any faster.
+	// Warm: the JVM has loaded all classes.
 	Warm
 )
 
-// Twin is a process that stands by. It has a worker's id and folder, but no pids, no heartbeats and no part in the slot. It
-// ends when its supervisor does, however that happens, because its standard input is a socket to it.
+// Twin is a warm standby JVM. It has a worker's id and directory, but writes no pids or heartbeats and does not occupy the
+// slot. It ends when its supervisor does, however that happens, because its standard input is a socket to it.
 type Twin struct {
 	l     *Launcher
 	w     *Worker
 	cmd   Command
 	conn  net.Conn
-	host  Host    // as it was given
-	state []stamp // of the files that it may have read and that nobody tells us about
+	host  Host    // before useConfDirCopy changed it
+	state []stamp // detects changes to the files that it may have read
 	slow  bool    // its priority was lowered
 
 	quiet     chan struct{} // closed when nobody listens on conn any more
 	quietOnce sync.Once
 }
 
-// Prepare starts a twin for a worker of that command line. The topology's blobs must be on disk. The worker's id must not
-// be among the approved ones yet, so that the next supervisor ends the twin as nobody's. The caller runs Listen, and calls
-// Release or Discard in the end.
+// Prepare starts a standby JVM for a worker of that command line. The topology's blobs must be on disk. The worker's id
+// must not be among the approved ones yet, so that the next supervisor kills it as an orphan. The caller runs Listen, and
+// calls Release or Discard in the end.
 func (l *Launcher) Prepare(cmd Command) (*Twin, error) {
 	t, err := l.prepare(cmd)
 	if err != nil {
@@ -138,7 +139,7 @@ func (t *Twin) start(path string, invocation *Invocation) error {
 	return nil
 }
 
-// socketPair makes two ends of which no other process inherits one.
+// socketPair returns a connected pair of sockets that child processes do not inherit.
 func socketPair() (net.Conn, *os.File, error) {
 	fds, err := platform.SocketPair()
 	if err != nil {
@@ -152,21 +153,21 @@ func socketPair() (net.Conn, *os.File, error) {
 	return conn, theirs, nil
 }
 
-// ID is the id of the worker that the twin may become.
+// ID is the id of the worker that the standby JVM may become.
 func (t *Twin) ID() string { return t.w.id }
 
-// Pid is the twin's process.
+// Pid returns the process id.
 func (t *Twin) Pid() int { return t.w.main.pid }
 
-// Listen tells what stage the twin reaches, and returns true when it has ended, false when it was released or ctx ended. It
-// must be called once.
+// Listen calls tell for each stage that the JVM reaches. It returns true if the JVM has exited, and false if it was
+// released or ctx ended. It must be called exactly once.
 func (t *Twin) Listen(ctx context.Context, tell func(Stage)) (ended bool) {
 	defer t.quietOnce.Do(func() { close(t.quiet) })
 	stop := context.AfterFunc(ctx, t.interrupt)
 	defer stop()
 	heard := make(chan struct{})
 	defer close(heard)
-	go func() { // a child that outlives the twin may hold its end of the socket open, so the end of the process counts too
+	go func() { // a child that outlives the standby JVM may hold its end of the socket open, so the end of the process counts too
 		select {
 		case <-t.w.Done():
 			t.interrupt()
@@ -204,7 +205,7 @@ func (t *Twin) read() (byte, error) {
 // interrupt makes a Listen return.
 func (t *Twin) interrupt() { _ = t.conn.SetReadDeadline(time.Unix(1, 0)) }
 
-// Exit waits until the process of a twin that has ended is gone, or ctx ends, and says how it ended.
+// Exit waits until the process of a standby JVM that has ended is gone, or ctx ends, and says how it ended.
 func (t *Twin) Exit(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, twinGrace)
 	defer cancel()
@@ -216,8 +217,9 @@ func (t *Twin) Exit(ctx context.Context) string {
 	}
 }
 
-// Release makes the twin the slot's worker, which must have none, and returns when it is. The worker's id is approved
-// before. After an error the twin may be anything, and the caller has to Discard it before another worker is started.
+// Release turns the standby JVM into the slot's worker, and returns when the JVM has confirmed that. The slot must
+// have no worker, and the id must be approved already. After an error the JVM may or may not be running as the
+// worker, so the caller must Discard it before starting another.
 func (t *Twin) Release() (*Worker, error) {
 	if err := t.release(); err != nil {
 		return nil, fmt.Errorf("release twin %s: %w", t.w.id, err)
@@ -261,9 +263,9 @@ func (t *Twin) release() error {
 	}
 }
 
-// Discard ends the twin and removes its folder. It may be called again after an error.
+// Discard ends the standby JVM and removes its directory. It may be called again after an error.
 func (t *Twin) Discard(ctx context.Context) error {
-	_ = t.conn.Close() // the twin ends by that; closed twice is fine
+	_ = t.conn.Close() // this makes the JVM exit; closing twice is harmless
 	if err := t.w.Kill(ctx, twinGrace); err != nil {
 		return err
 	}

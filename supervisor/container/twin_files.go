@@ -2,7 +2,7 @@
 
 package container
 
-// This file keeps a twin's files apart from those of the worker that runs, and its launcher's jar on the disk.
+// This file keeps a standby JVM's files apart from those of the worker that runs, and its launcher's jar on the disk.
 
 import (
 	"archive/zip"
@@ -20,17 +20,18 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// twinClass is the class that a twin begins with; launcher/make.sh compiles it, and lists the classes that it loads.
+// twinClass is the class that a standby JVM begins with; launcher/make.sh compiles it, and lists the classes that it
+// loads.
 const twinClass = "org.gust.launcher.Twin"
 
 //go:embed launcher/Twin.class launcher/classes.txt launcher/quiet.xml
 var twinFiles embed.FS
 
-// twinPrefix begins the name of the folder that a twin has for artifacts.
+// twinPrefix begins the name of the directory that a standby JVM has for artifacts.
 const twinPrefix = ".twin-"
 
-// twinArtifacts is where the JVM of a twin writes what a worker's writes to artifacts: its log of garbage collections, for
-// one, which it opens before any class is loaded. It lies beside the real files, so that they can be moved there.
+// twinArtifacts returns the artifacts directory of a standby JVM. It needs its own because it opens some files, such as
+// the GC log, before any class is loaded. The directory is inside the slot's, so that the files can be moved there.
 func twinArtifacts(layout localstate.Layout, cmd Command) string {
 	return filepath.Join(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port), twinPrefix+cmd.WorkerID)
 }
@@ -43,14 +44,14 @@ func (t *Twin) makeFolder() error {
 	return makeFolder(t.l.cfg.Layout, t.cmd, artifacts)
 }
 
-// takeArtifacts moves the twin's files to the slot's, and its link there. What the slot's last worker left under such a name
-// is kept as <name>.old.
+// takeArtifacts moves the standby JVM's files into the slot's artifacts directory, and points its link there. An existing
+// file of the same name is kept as <name>.old.
 func (t *Twin) takeArtifacts() error {
 	layout := t.l.cfg.Layout
 	from, to := twinArtifacts(layout, t.cmd), layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
 	link := filepath.Join(layout.Worker(t.w.id), "artifacts")
 	fresh := localstate.TempName(layout.Worker(t.w.id), "artifacts")
-	// The link first: what the JVM opens from now on is where it belongs.
+	// The link changes first, so that files that the JVM opens from now on are in the right place.
 	if err := atomicfile.Symlink(link, fresh, to); err != nil {
 		return err
 	}
@@ -70,13 +71,14 @@ func (t *Twin) takeArtifacts() error {
 	return os.Remove(from)
 }
 
-// removeTwinArtifacts removes the folder of a twin that was never released.
+// removeTwinArtifacts removes the directory of a standby JVM that was never released.
 func (w *Worker) removeTwinArtifacts() error {
 	target, err := os.Readlink(filepath.Join(w.l.cfg.Layout.Worker(w.id), "artifacts"))
 	if err != nil || filepath.Base(target) != twinPrefix+w.id {
 		return nil //nolint:nilerr // a worker's folder may lack the link
 	}
-	// The worker says where the link leads, and os.RemoveAll would wait for a pipe in the place of the folder above.
+	// The worker controls the link's target, and os.RemoveAll would block if the parent directory were replaced by a
+	// pipe.
 	above, err := os.OpenRoot(filepath.Dir(target) + "/.")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -87,7 +89,7 @@ func (w *Worker) removeTwinArtifacts() error {
 	return errors.Join(above.RemoveAll(filepath.Base(target)), above.Close())
 }
 
-// twinJar writes the jar of the twin's class, unless it is there, and gives its path.
+// twinJar writes the jar of the standby JVM's class, unless it is there, and returns its path.
 func twinJar(layout localstate.Layout) (string, error) {
 	jar, err := packTwin()
 	if err != nil {
@@ -96,7 +98,7 @@ func twinJar(layout localstate.Layout) (string, error) {
 	return placeJar(layout, "gust-twin", jar)
 }
 
-// packTwin makes the same bytes every time.
+// packTwin builds the JAR, with the same bytes every time.
 func packTwin() ([]byte, error) {
 	var jar bytes.Buffer
 	z := zip.NewWriter(&jar)
@@ -121,8 +123,8 @@ func packTwin() ([]byte, error) {
 	return jar.Bytes(), err
 }
 
-// twinObstacle says why a worker of that command line cannot have a twin: the JVM itself, before any class of ours, would
-// take what only one process can have, or touch files of the running worker.
+// twinObstacle returns an error if the worker's JVM options rule out a standby JVM. Before any class of ours runs, such a
+// JVM would take a resource that only one process can have, or touch files of the running worker.
 func (c Command) twinObstacle(environ []string) error {
 	options := c.jvmOptions(c.memory())
 	for _, entry := range mergeEnv(environ, c.environment()) {
@@ -138,7 +140,8 @@ func (c Command) twinObstacle(environ []string) error {
 	return nil
 }
 
-// standsTwice says whether two JVMs of a slot can have an option at a time. Relative paths lead into a folder of each one's.
+// standsTwice reports whether two JVMs of a slot can use an option at the same time. Relative paths are safe, because each
+// JVM has its own working directory.
 func (c Command) standsTwice(option string) bool {
 	for _, prefix := range []string{
 		"-agentlib:", "-agentpath:", "-javaagent:", "-Xrunjdwp", "-Dcom.sun.management.jmxremote.port", "-Dcom.sun.management.jmxremote.rmi.port",
@@ -154,7 +157,7 @@ func (c Command) standsTwice(option string) bool {
 	return !logs || !absolute || own
 }
 
-// stamp tells whether a file is still the one that it was.
+// stamp holds the file attributes by which a change is detected.
 type stamp struct {
 	path string
 	file uint64
@@ -162,7 +165,8 @@ type stamp struct {
 	time int64
 }
 
-// stamps looks at what a JVM of this host reads at its start beyond the topology's blobs, which the slot knows about.
+// stamps returns stamps of the files that a JVM reads at startup, apart from the topology's blobs, which the slot
+// tracks.
 func stamps(host Host) []stamp {
 	var list []stamp
 	for _, path := range []string{

@@ -2,7 +2,7 @@
 
 package container
 
-// Tests of twins: with scripts in place of a JVM, and once with the real one and Storm's classes.
+// Tests of standby JVMs: with scripts in place of a JVM, and once with the real one and Storm's classes.
 
 import (
 	"context"
@@ -23,7 +23,8 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// standsBy is a "java" that writes a log as a JVM does before any class is loaded, and then does as a twin does.
+// standsBy is a "java" that writes a log as a JVM does before any class is loaded, and then behaves like a standby
+// JVM.
 const standsBy = `echo gc > artifacts/gc.log
 printf uw >&0
 [ "$(head -c 1)" = g ] || exit 0
@@ -32,8 +33,8 @@ echo works
 echo more >> artifacts/later.log
 exec sleep 1000`
 
-// prepare starts a twin that is gone at the end of the test, and listens until it is warm. The channel tells what Listen
-// answers.
+// prepare starts a standby JVM that is gone at the end of the test, and listens until it is warm. The channel tells what
+// Listen answers.
 func (s *site) prepare(t *testing.T, cmd Command) (*Twin, <-chan bool) {
 	t.Helper()
 	twin, err := s.Prepare(cmd)
@@ -165,7 +166,7 @@ func TestTwinEndsByItself(t *testing.T) {
 			s.run(t)
 			twin, ended := s.prepare(t, s.command())
 			tc.end(t, twin)
-			// Of a socket that was closed here, there is nothing to hear.
+			// Nothing can be read from a socket that was closed here.
 			if got := <-ended; got != (name != "Supervisor gone") {
 				t.Errorf("Listen says %t", got)
 			}

@@ -18,10 +18,12 @@ import (
 	"github.com/gust-stream/gust/internal/account"
 )
 
-// User is whom the worker runs as, nil for this process's own user. Whoever touches the worker's folders does so inside its Do.
+// User returns the account that the worker runs as, or nil for this process's own user. Every access to the worker's
+// directories must happen inside its Do.
 func (w *Worker) User() *account.Account { return w.user }
 
-// userFor is whom a worker shall run as. It names what he cannot reach: a JVM would only say that it finds no class.
+// userFor returns the account that a worker should run as. It fails with the path if that account cannot reach a
+// required directory, because a JVM would only report a missing class.
 func (l *Launcher) userFor(cmd Command, program string) (*account.Account, error) {
 	user, err := l.cfg.Users.Of(cmd.Topology.Owner)
 	if user == nil {
@@ -41,7 +43,8 @@ func (l *Launcher) userFor(cmd Command, program string) (*account.Account, error
 	})
 }
 
-// userOf is whom a worker was started as: the owner of its folder, which he can neither give away nor exchange.
+// userOf returns the account that a worker was started as. That is the owner of its directory, which the user can
+// neither give away nor replace.
 func (l *Launcher) userOf(workerID string) (*account.Account, error) {
 	if l.cfg.Users == nil {
 		return nil, nil
@@ -55,11 +58,12 @@ func (l *Launcher) userOf(workerID string) (*account.Account, error) {
 			return user, nil
 		}
 	}
-	// Not listed any more, or root: what is left of the worker has to be ended all the same.
+	// The owner is root or no longer listed, but the worker's remaining processes must still be killed.
 	return &account.Account{Name: strconv.Itoa(int(s.Uid)), UID: int(s.Uid), GID: int(s.Gid)}, nil
 }
 
-// mayHave says whether a process is of the worker's user. Anybody can carry a worker's id, and a worker can write down anybody's pid.
+// mayHave reports whether a process runs as the worker's user. Anybody can carry a worker's id, and a worker can write
+// down anybody's pid.
 func (w *Worker) mayHave(pid int) bool {
 	if w.user == nil {
 		return true

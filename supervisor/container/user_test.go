@@ -89,7 +89,7 @@ ln -sfn $roots/.twin-$GUST_WORKER_ID artifacts`)
 	must(t, os.WriteFile(filepath.Join(roots, "file"), []byte(text), 0o600))
 	must(t, localstate.NewHeartbeatWriter(roots).Write(time.Now(), &storm.LSWorkerHeartbeat{}))
 	w := s.launch(t, cmd)
-	awaitDone(t, w) // between the two cuts of its errors its output was looked at
+	awaitDone(t, w) // its output was checked between the two rotations of its errors
 	if beat, err := w.Heartbeat(); beat != nil || !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("heartbeat %v, %v", beat, err)
 	}

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lookEvery is how often workers are looked at where the kernel has no pidfds.
+// lookEvery is how often workers are polled where the kernel has no pidfds.
 const lookEvery = 100 * time.Millisecond
 
 // watch sleeps until a worker ends or it is woken.
@@ -62,7 +62,7 @@ func (w *watch) run(ctx context.Context, workers func() []*Worker) error {
 			return fmt.Errorf("wait for workers: %w", err)
 		}
 		var drain [8]byte
-		_, _ = unix.Read(w.event, drain[:]) // empty is fine
+		_, _ = unix.Read(w.event, drain[:]) // it is fine if nothing is pending
 		for _, worker := range watched {
 			if worker.ended() {
 				worker.reap()

@@ -40,7 +40,7 @@ type Worker struct {
 
 // Exit is how a worker's process ended.
 type Exit struct {
-	// Known is false for an adopted worker: the kernel tells only the parent.
+	// Known is false for an adopted worker: only the parent learns the exit status.
 	Known bool
 	// Code is the exit code, or -1 if a signal ended the process.
 	Code int
@@ -65,7 +65,7 @@ func (w *Worker) ID() string { return w.id }
 // Pid is the process's id, or 0 if the worker was gone when it was adopted. It may be somebody else's after Done.
 func (w *Worker) Pid() int { return w.main.pid }
 
-// IsGo says whether it is a Go worker that runs.
+// IsGo reports whether the process is a running Go worker.
 func (w *Worker) IsGo() bool { return w.main.alive() && isGoWorker(argv(w.main.pid), w.id) }
 
 // Signal sends a signal to the worker's own process; one that has ended gets none.
@@ -90,7 +90,7 @@ func (w *Worker) Exit() Exit {
 }
 
 // Heartbeat returns the worker's newest readable heartbeat, or nil if there is none yet. It is cheap enough for once a
-// second. Judge a hang by Heartbeat.Seen, which no clock change disturbs.
+// second. Detect a hang with Heartbeat.Seen, which no clock change disturbs.
 func (w *Worker) Heartbeat() (beat *localstate.Heartbeat, err error) {
 	w.beatsMu.Lock()
 	defer w.beatsMu.Unlock()
@@ -112,7 +112,8 @@ func (w *Worker) Kill(ctx context.Context, grace time.Duration) error {
 	return nil
 }
 
-// CleanUp removes the worker's folder and the note of its user; its artifacts stay. It refuses while the process runs.
+// CleanUp removes the worker's directory and the file that names its user; its artifacts stay. It refuses while the
+// process runs.
 func (w *Worker) CleanUp() error {
 	select {
 	case <-w.done:
@@ -122,10 +123,10 @@ func (w *Worker) CleanUp() error {
 		}
 	}
 	layout := w.l.cfg.Layout
-	if err := w.user.Do(w.removeTwinArtifacts); err != nil { // its user can see to that, and must not keep the rest by it
+	if err := w.user.Do(w.removeTwinArtifacts); err != nil { // the user can make this fail, which must not block the rest
 		w.l.log.Warn("cannot remove the artifacts of a warm standby JVM", zap.String("worker_id", w.id), zap.Error(err))
 	}
-	// The folder goes last: as long as it is there, a restarted supervisor finds the worker and cleans up again.
+	// The directory goes last: as long as it is there, a restarted supervisor finds the worker and cleans up again.
 	err := errors.Join(
 		os.RemoveAll(layout.WorkerUser(w.id)),
 		os.RemoveAll(layout.WorkerHeartbeats(w.id)),
@@ -141,7 +142,7 @@ func (w *Worker) CleanUp() error {
 	return nil
 }
 
-// ended says whether the process has ended. It does not block.
+// ended reports whether the process has ended. It does not block.
 func (w *Worker) ended() bool { return w.handle == nil || w.handle.gone() }
 
 // reap notes the end of a process that has ended.
@@ -166,7 +167,7 @@ func (w *Worker) reap() {
 // finish notes the end without waiting for the process.
 func (w *Worker) finish(exit Exit) { w.doneOnce.Do(func() { w.end(exit) }) }
 
-// end runs once.
+// end records the exit and closes done. It must run inside doneOnce.
 func (w *Worker) end(exit Exit) {
 	w.exit = exit
 	w.l.remove(w)

@@ -288,7 +288,7 @@ func TestAdopt(t *testing.T) {
 	}
 }
 
-// TestRecycledPid leaves the numbers of living strangers where a dead worker's pids lie: they must not be touched.
+// TestRecycledPid lists the pids of unrelated processes as those of a dead worker. They must not be killed.
 func TestRecycledPid(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "exit 0")
@@ -338,7 +338,7 @@ func TestAdoptPassesOverTheLogWriter(t *testing.T) {
 	id := s.command().WorkerID
 	dir := s.layout.Worker(id)
 	must(t, os.MkdirAll(dir, 0o755))
-	// As stock starts a worker: a log writer of the supervisor's session, which runs the worker as its child.
+	// As Storm starts a worker: a log writer of the supervisor's session, which runs the worker as its child.
 	c := exec.CommandContext(t.Context(), java, "x", logWriter, "-Dworker.id="+id, "Worker")
 	c.Dir = dir
 	must(t, c.Start())
@@ -377,7 +377,8 @@ func TestHeartbeat(t *testing.T) {
 
 func TestOutputIsBounded(t *testing.T) {
 	t.Parallel()
-	// It waits for the cut after every 300 lines, so that there are more parts than are kept, however slow the launcher is.
+	// It waits for a rotation after every 300 lines, so that there are more parts than are kept, however slow the launcher
+	// is.
 	s := newSite(t, `i=0; while [ $i -lt 3000 ]; do i=$((i+1)); echo "line $i of what a worker prints"
   while [ $((i % 300)) = 0 ] && [ "$(wc -c < artifacts/worker.log.out)" -ge 4096 ]; do sleep 0.01; done
 done; echo $$ > pid; exec sleep 1000`,

@@ -22,14 +22,15 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// blob is something that somebody holds.
+// blob is a blob that a slot or an update holds.
 type blob struct {
 	key   string
 	place place
 	lock  chan struct{} // holds one element while the blob's files are changed
-	// trusted tells that the content on disk was checked, was just fetched, or is in use by an adopted worker. Guarded by lock.
+	// trusted reports that the content on disk was checked, was just fetched, or is in use by an adopted worker. Guarded by
+	// lock.
 	trusted bool
-	// lost tells that it was damaged while in use, and has not been fetched again yet. Guarded by lock.
+	// lost reports that it was damaged while in use, and has not been fetched again yet. Guarded by lock.
 	lost bool
 
 	// Guarded by Localizer.mu.
@@ -37,7 +38,7 @@ type blob struct {
 	update *update      // a change that waits for slots to agree
 }
 
-// updating is the hold of an update under way.
+// updating returns the hold that keeps a blob during an update.
 func updating() hold { return hold{port: -1} }
 
 // place is where on disk a blob lies and how it gets there. Its methods are called by one goroutine at a time.
@@ -50,13 +51,13 @@ type place interface {
 	suspect() bool
 	// verify returns an error if the content on disk is damaged. It repairs what needs no download, and logs that.
 	verify(ctx context.Context, want expected, log *zap.Logger) error
-	// stage makes a downloaded file ready for commit, in the tmp folder.
+	// stage makes a downloaded file ready for commit, in the tmp directory.
 	stage(s *staged) error
 	// commit puts what was staged in place of what is there. A crash in between leaves the old, or nothing complete.
 	commit(s *staged) error
 }
 
-// staged is a downloaded blob in the tmp folder.
+// staged is a downloaded blob in the tmp directory.
 type staged struct {
 	version int64
 	file    string // "" once the file was moved or is needed no more
@@ -65,7 +66,7 @@ type staged struct {
 	inventory []byte
 }
 
-// discard removes what is left in the tmp folder.
+// discard removes what is left in the tmp directory.
 func (s *staged) discard() {
 	for _, path := range []string{s.file, s.dir} {
 		if path != "" {
@@ -83,7 +84,7 @@ func (b *blob) acquire(ctx context.Context) error {
 	}
 }
 
-// tryAcquire is acquire for whoever can do without.
+// tryAcquire is like acquire, but returns false instead of waiting.
 func (b *blob) tryAcquire() bool {
 	select {
 	case b.lock <- struct{}{}:
@@ -95,7 +96,7 @@ func (b *blob) tryAcquire() bool {
 
 func (b *blob) release() { <-b.lock }
 
-// present only looks whether the blob is there.
+// present checks that the blob is on disk, without asking Nimbus.
 func (l *Localizer) present(ctx context.Context, b *blob) error {
 	if err := b.acquire(ctx); err != nil {
 		return err
@@ -130,7 +131,8 @@ func (l *Localizer) shared(b *blob) bool {
 	return len(b.holds) > 1
 }
 
-// outdated asks Nimbus. What is complete on disk is good enough when Nimbus cannot say.
+// outdated reports whether Nimbus has another version. If Nimbus does not answer, the version on disk counts as
+// current.
 func (l *Localizer) outdated(ctx context.Context, b *blob, local int64) bool {
 	remote, err := l.nimbus.BlobVersion(ctx, b.key)
 	if err != nil {
@@ -174,7 +176,7 @@ func (l *Localizer) fetch(ctx context.Context, b *blob) (*staged, error) {
 	}
 }
 
-// fetchOnce takes one of the download places for the time of the transfer; unpacking is part of it, as both load the disk.
+// fetchOnce occupies one of the limited download threads. Unpacking counts as part of the download, as both load the disk.
 func (l *Localizer) fetchOnce(ctx context.Context, b *blob) (*staged, error) {
 	select {
 	case l.downloads <- struct{}{}:
@@ -201,8 +203,8 @@ func (l *Localizer) fetchOnce(ctx context.Context, b *blob) (*staged, error) {
 	return s, nil
 }
 
-// save writes the download to path and checks that Nimbus sent as many bytes as it announced, and those that the version
-// stands for: bits that have flipped on Nimbus's disk must not run.
+// save writes the download to path and checks that Nimbus sent as many bytes as it announced, and that their checksum
+// matches the version, so that a blob damaged on Nimbus's disk is never run.
 func (l *Localizer) save(path string, remote *Blob) (err error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {

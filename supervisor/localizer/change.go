@@ -74,7 +74,7 @@ func (l *Localizer) check(ctx context.Context) {
 	var blobs []*blob
 	for _, b := range l.blobs {
 		if b.update == nil {
-			b.holds[updating()]++ // so that it stays the one blob at its place
+			b.holds[updating()]++ // keeps the blob registered during the check
 			blobs = append(blobs, b)
 		}
 	}
@@ -126,7 +126,7 @@ func (l *Localizer) checkBlob(ctx context.Context, b *blob) error {
 	return nil
 }
 
-// notice is a change and whom to tell.
+// notice is a change and the callback that receives it.
 type notice struct {
 	changed func(*Change)
 	change  *Change
@@ -138,7 +138,7 @@ func send(notices []notice) {
 	}
 }
 
-// offer makes s the blob's update if slots must be asked, and says which.
+// offer registers s as the blob's pending update if any slots must agree to it, and returns the notices for them.
 func (l *Localizer) offer(b *blob, s *staged) (*update, []notice) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -193,7 +193,7 @@ func (l *Localizer) finish(ctx context.Context, b *blob, u *update) {
 	close(u.done)
 }
 
-// commitUpdate passes over a version that a Localize has brought in the meantime.
+// commitUpdate skips a version that a Localize has brought in the meantime.
 func (l *Localizer) commitUpdate(b *blob, u *update) error {
 	if local, ok := b.place.version(); ok && local == u.staged.version {
 		u.staged.discard()

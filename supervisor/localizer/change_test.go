@@ -85,7 +85,7 @@ func TestChangeWaitsForAllSlots(t *testing.T) {
 		s.localize(t, 4, changed4)
 		third.Agree()
 		fourth := <-told4
-		s.Release(topologyID, 4) // giving up is agreeing
+		s.Release(topologyID, 4) // releasing counts as agreeing
 		<-first.Done()
 		<-fourth.Done()
 		if err := first.Err(); err != nil {

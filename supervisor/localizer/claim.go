@@ -37,7 +37,8 @@ func (c *claim) read(b *blob) {
 	c.versions[b] = version
 }
 
-// torn says whether a change was put in place while the claim read conf, code and jar, so that they may not fit together.
+// torn reports whether a change was put in place while the claim read conf, code and jar, so that they may not fit
+// together.
 func (c *claim) torn() bool {
 	for b, version := range c.versions {
 		if now, ok := b.place.version(); !ok || now != version {
@@ -75,8 +76,8 @@ func (c *claim) take(key string, place place, restart bool) *blob {
 	return b
 }
 
-// keep makes the claim the slot's holder. What the slot held before and needs no more is given up. The slot joins those
-// whom a change already under way waits for; the answer says whom to tell of that.
+// keep makes the claim the slot's holder. What the slot held before and needs no more is given up. If a change is
+// already pending, it also waits for this slot, and keep returns the notices to send.
 func (c *claim) keep() []notice {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
@@ -119,13 +120,13 @@ func (l *Localizer) drop(b *blob, id hold) {
 	}
 }
 
-// held says whether anybody holds a blob at this place. The caller holds mu.
+// held reports whether anybody holds a blob at this place. The caller holds mu.
 func (l *Localizer) held(id string) bool {
 	_, ok := l.blobs[id]
 	return ok
 }
 
-// topologyHeld says whether anybody holds a blob of the topology. The caller holds mu.
+// topologyHeld reports whether anybody holds a blob of the topology. The caller holds mu.
 func (l *Localizer) topologyHeld(topologyID string) bool {
 	for _, name := range []string{localstate.TopologyJar, localstate.TopologyCode, localstate.TopologyConf} {
 		if l.held(newTopologyPlace(l.cfg, topologyID, name).id()) {

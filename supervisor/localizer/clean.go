@@ -30,9 +30,9 @@ func (l *Localizer) recover() error {
 	return l.recoverErr
 }
 
-// emptyTmp empties the tmp folder and removes temporary files in the owners' folders, and what stock's own localizer leaves
-// unfinished beside a topology's blobs. A topology whose version file is missing is made complete by the next Localize, or
-// removed by clean.
+// emptyTmp empties the tmp directory and removes temporary files in the owners' directories, and what Storm's own localizer
+// leaves unfinished beside a topology's blobs. A topology whose version file is missing is made complete by the next
+// Localize, or removed by clean.
 func (l *Localizer) emptyTmp() error {
 	layout := l.cfg.Layout
 	if err := os.RemoveAll(layout.Tmp()); err != nil {
@@ -64,10 +64,10 @@ func (l *Localizer) emptyTmp() error {
 
 // unused is something on disk that no slot holds.
 type unused struct {
-	id       string   // what held is asked with
+	id       string   // the argument for held
 	topology string   // the topology's id, or ""
 	paths    []string // what to remove
-	key      string   // the blob whose existence decides
+	key      string   // the blob to ask Nimbus about
 	size     int64
 	used     time.Time
 }
@@ -92,7 +92,7 @@ func (l *Localizer) clean(ctx context.Context) {
 	}
 }
 
-// makeRoom removes everything unused, for the disk is full.
+// makeRoom removes everything unused when the disk is full.
 func (l *Localizer) makeRoom() {
 	topologies, _ := l.unusedTopologies()
 	blobs, _ := l.unusedBlobs()
@@ -125,7 +125,7 @@ func (l *Localizer) remove(c unused) bool {
 	return len(moved) > 0
 }
 
-// unusedTopologies lists the topology folders that no slot holds; the size is that of all folders.
+// unusedTopologies lists the topology directories that no slot holds; the size is that of all directories.
 func (l *Localizer) unusedTopologies() (found []unused, total int64) {
 	dir := l.cfg.Layout.Topologies()
 	entries, err := os.ReadDir(dir)
@@ -186,7 +186,7 @@ func (l *Localizer) unusedBlobs() (found []unused, total int64) {
 	return found, total
 }
 
-// groupByKey reads a folder of blobs and gives for each key the paths that belong to it, the current link first.
+// groupByKey reads a directory of blobs and gives for each key the paths that belong to it, the current link first.
 func groupByKey(dir string) map[string][]string {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -195,7 +195,7 @@ func groupByKey(dir string) map[string][]string {
 	groups := map[string][]string{}
 	for _, entry := range entries {
 		dot := strings.LastIndexByte(entry.Name(), '.')
-		if dot <= 0 || strings.HasPrefix(entry.Name(), localstate.TempPrefix) { // somebody writes it just now
+		if dot <= 0 || strings.HasPrefix(entry.Name(), localstate.TempPrefix) { // it is being written
 			continue
 		}
 		key, path := entry.Name()[:dot], filepath.Join(dir, entry.Name())
@@ -235,7 +235,8 @@ func (l *Localizer) dropOldVersions(b *blob, place *userPlace, paths []string) {
 	}
 }
 
-// measure gives the size of all files below path and the time of the newest change. What vanishes meanwhile counts nothing.
+// measure returns the size of all files below path and the time of the newest change. What vanishes meanwhile counts
+// nothing.
 func measure(path string) (size int64, used time.Time) {
 	_ = filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil {

@@ -9,10 +9,10 @@
 // is downloaded first, then offered to every slot that holds it as a Change, and put in place once all have agreed
 // (their workers are stopped) or three minutes have passed.
 //
-// What is on disk is always whole: a file is written under a temporary name in the supervisor's tmp folder, synced, and
-// renamed; a topology blob counts only with its .version file, which is written last and removed first. Run begins by
-// removing what a crash left unfinished. Blobs that nobody holds are removed when Nimbus no longer has them, else the
-// least recently used first once the cache is above its size.
+// What is on disk is always whole: a file is written under a temporary name in the supervisor's tmp directory, synced,
+// and renamed; a topology blob counts only with its .version file, which is written last and removed first. Run begins
+// by removing what a crash left unfinished. Blobs that nobody holds are removed when Nimbus no longer has them, else
+// the least recently used first once the cache is above its size.
 //
 // A blob that is found on disk is checked before its first use, and again by Repair: a file against its version, which is its
 // checksum, the resources against the jar, and an unpacked archive against its inventory. What is damaged is fetched again.
@@ -22,6 +22,6 @@
 // link may point anywhere, as the interpreter of a Python virtual environment does, but the localizer never follows one that
 // leads outside.
 //
-// The package does not talk Thrift: Nimbus is an interface of two methods, implemented by package supervisor.
-// It stands for Storm's AsyncLocalizer, LocallyCachedTopologyBlob and LocalizedResource.
+// The package does not talk Thrift: Nimbus is an interface of two methods, implemented by package supervisor. It
+// replaces Storm's AsyncLocalizer, LocallyCachedTopologyBlob and LocalizedResource.
 package localizer

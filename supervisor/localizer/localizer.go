@@ -47,7 +47,8 @@ type Blob struct {
 type Config struct {
 	// Layout says where on disk things go.
 	Layout localstate.Layout
-	// Users are those whom workers run as, each as its topology's owner; with nil they run as this process does.
+	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
+	// this process's user.
 	Users account.Users
 	// Threads bounds downloads at a time: supervisor.blobstore.download.thread.count, 5.
 	Threads int
@@ -55,7 +56,8 @@ type Config struct {
 	// wait twice the one before.
 	Tries     int
 	RetryWait time.Duration
-	// CheckEvery is the time between two looks for new versions, CleanEvery that between two for unused blobs: 30 s both.
+	// CheckEvery is the interval for polling new versions, and CleanEvery that for removing unused blobs. Both default to
+	// 30 s.
 	CheckEvery, CleanEvery time.Duration
 	// AgreeWithin bounds the wait for slots to agree to a change: 3 min.
 	AgreeWithin time.Duration
@@ -88,7 +90,7 @@ func (c Config) withDefaults() Config {
 // Request names what a slot needs.
 type Request struct {
 	TopologyID string
-	// Owner is the topology's owner; the user blobs lie in the owner's folder.
+	// Owner is the topology's owner; the user blobs lie in the owner's directory.
 	Owner string
 	// Port is the slot.
 	Port int
@@ -168,13 +170,13 @@ func (l *Localizer) Localize(ctx context.Context, req Request) (*Topology, error
 	return l.localize(ctx, req, (*Localizer).ensure)
 }
 
-// Adopt is Localize for a worker that is running already: it uses what is on disk and asks nobody. The error wraps
-// ErrIncomplete if something is missing.
+// Adopt is Localize for a worker that is running already: it uses what is on disk and does not ask Nimbus. The error
+// wraps ErrIncomplete if something is missing.
 func (l *Localizer) Adopt(ctx context.Context, req Request) (*Topology, error) {
 	return l.localize(ctx, req, (*Localizer).present)
 }
 
-// Release gives up what the slot holds of the topology. A change that waits for the slot's agreement has it with that.
+// Release gives up what the slot holds of the topology. This counts as agreement to any pending change.
 func (l *Localizer) Release(topologyID string, port int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

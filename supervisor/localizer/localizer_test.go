@@ -223,7 +223,7 @@ type failingBody struct {
 	io.Closer
 }
 
-// failing gives half a blob and then an error.
+// failing returns half a blob and then an error.
 func failing(b *Blob, err error) io.ReadCloser {
 	return failingBody{io.MultiReader(io.LimitReader(b.Body, b.Size/2), errReader{err}), b.Body}
 }

@@ -2,7 +2,8 @@
 
 package localizer
 
-// This file lays out the three blobs of a topology: <name> beside <name>.version, and for the jar its resources folder.
+// This file lays out the three blobs of a topology: <name> beside <name>.version, and for the jar its resources
+// directory.
 
 import (
 	"context"
@@ -23,7 +24,7 @@ import (
 )
 
 type topologyPlace struct {
-	dir      string // the topology's folder
+	dir      string // the topology's directory
 	name     string
 	tmp      string
 	limits   limits
@@ -126,7 +127,8 @@ func (p *topologyPlace) commit(s *staged) error {
 	return localstate.WriteFile(p.versionFile(), strconv.AppendInt(nil, s.version, 10), 0o640)
 }
 
-// replaceDir puts the folder from in the place of to. The old folder is moved away first, as folders cannot be replaced.
+// replaceDir puts the directory from in the place of to. The old directory is moved away first, as directories cannot be
+// replaced.
 func replaceDir(tmp, from, to string) error {
 	old := localstate.TempName(tmp, "old")
 	err := os.Rename(to, old)

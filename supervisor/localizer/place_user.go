@@ -52,7 +52,7 @@ func (p *userPlace) data(version int64) string {
 	return p.id() + "." + strconv.FormatInt(version, 10)
 }
 
-// version believes the link and not the .version file: a crash between the two leaves the link, and with it the running
+// version trusts the link and not the .version file: a crash between the two leaves the link, and with it the running
 // workers, at the old version, which is complete.
 func (p *userPlace) version() (int64, bool) {
 	target, err := os.Readlink(p.current())
@@ -111,7 +111,7 @@ func (p *userPlace) stage(s *staged) (err error) {
 }
 
 func (p *userPlace) commit(s *staged) error {
-	// Other users' files are nobody's business: the owner's folder is closed to the world.
+	// The owner's directory is closed to other users.
 	if err := os.MkdirAll(p.dir, 0o700); err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (p *userPlace) commit(s *staged) error {
 	return regular.SyncDir(p.dir)
 }
 
-// removeIfDir clears the way for a file where a folder of the same name is left from a blob of another kind.
+// removeIfDir clears the way for a file where a directory of the same name is left from a blob of another kind.
 func removeIfDir(tmp, path string) error {
 	info, err := os.Lstat(path)
 	if errors.Is(err, fs.ErrNotExist) || (err == nil && !info.IsDir()) {

@@ -27,15 +27,15 @@ type Topology struct {
 	Version string
 	// Owner is the user on whose behalf the worker runs.
 	Owner string
-	// Dir is the folder of the topology's blobs.
+	// Dir is the directory of the topology's blobs.
 	Dir string
 	// Dependencies are the absolute paths of dependency jars and artifacts, in class path order.
 	Dependencies []string
-	// Links are the names in Dir that the worker's folder gets a link to.
+	// Links are the names in Dir that the worker's directory gets a link to.
 	Links []string
 }
 
-// bring is how a blob comes to be on disk for a claim: ensure or present.
+// bring is the method that puts a claim's blob on disk: ensure or present.
 type bring func(l *Localizer, ctx context.Context, b *blob) error
 
 func (l *Localizer) localize(ctx context.Context, req Request, how bring) (*Topology, error) {
@@ -122,7 +122,7 @@ func (c *claim) bringAll(ctx context.Context, how bring, blobs []userBlob) error
 	return group.Wait()
 }
 
-// link makes the topology's folder complete: a link for each user blob and dependency.
+// link makes the topology's directory complete: a link for each user blob and dependency.
 func (c *claim) link(topology *Topology, users, dependencies []userBlob) error {
 	for _, b := range slices.Concat(users, dependencies) {
 		target := newUserPlace(c.l.cfg.Layout, topology.Owner, b.key, b.unpack).current()
@@ -139,7 +139,7 @@ func (c *claim) link(topology *Topology, users, dependencies []userBlob) error {
 	return nil
 }
 
-// sharedDir is the folder inside a topology's folder that Storm offers to its workers for sharing files.
+// sharedDir is the directory inside a topology's directory that Storm offers to its workers for sharing files.
 const sharedDir = "shared_by_topology"
 
 // userBlob is a blob that belongs to the owner and not to one topology: an entry of topology.blobstore.map, or a dependency.
@@ -150,7 +150,7 @@ type userBlob struct {
 	restart   bool
 }
 
-// reserved are names that have a meaning in the topology's or the worker's folder, so that no link may take them.
+// reserved are names that have a meaning in the topology's or the worker's directory, so that no link may take them.
 func reserved(name string) bool {
 	switch name {
 	case localstate.TopologyJar, localstate.TopologyCode, localstate.TopologyConf,

@@ -45,7 +45,7 @@ func formatOf(key string) string {
 	return ""
 }
 
-// unpackArchive unpacks file into the new folder dir.
+// unpackArchive unpacks file into the new directory dir.
 func unpackArchive(file, format, dir string, limits limits) error {
 	if format == "zip" {
 		return unpackZip(file, "", dir, limits)
@@ -66,12 +66,13 @@ func unpackArchive(file, format, dir string, limits limits) error {
 	return unpackTar(r, dir, limits)
 }
 
-// unpackResources unpacks what a jar holds below resources/ into the new folder dir, which is made even if that is nothing.
+// unpackResources unpacks what a jar holds below resources/ into the new directory dir, which is made even if that is
+// nothing.
 func unpackResources(jar, dir string, limits limits) error {
 	return unpackZip(jar, localstate.Resources+"/", dir, limits)
 }
 
-// sink is the folder being unpacked into.
+// sink is the directory being unpacked into.
 type sink struct {
 	root   *os.Root
 	limits limits
@@ -94,7 +95,7 @@ func newSink(dir string, limits limits) (*sink, error) {
 // close ends the unpacking, and returns err if there was one.
 func (s *sink) close(err error) error { return cmp.Or(err, s.root.Close()) }
 
-// enter checks an entry's name and makes its folder. It returns "" for the folder itself.
+// enter checks an entry's name and makes its directory. It returns "" for the directory itself.
 func (s *sink) enter(name string) (string, error) {
 	if s.entries++; s.entries > s.limits.entries {
 		return "", fmt.Errorf("%w: it has more than %d entries", errRefused, s.limits.entries)
@@ -188,7 +189,7 @@ func (s *sink) zipEntry(name string, entry *zip.File) error {
 	if folder {
 		return s.folder(name)
 	}
-	// Links and devices become plain files that hold what the entry holds, as with stock.
+	// Links and devices become plain files that hold what the entry holds, as with Storm.
 	r, err := entry.Open()
 	if err != nil {
 		return fmt.Errorf("entry %s: %w", name, err)

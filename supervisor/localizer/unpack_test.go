@@ -2,7 +2,7 @@
 
 package localizer
 
-// Tests of unpacking what nobody vouches for.
+// Tests of unpacking untrusted archives.
 
 import (
 	"archive/tar"
@@ -133,7 +133,7 @@ func TestUnpackRefuses(t *testing.T) {
 	}
 }
 
-// onlyOutside keeps what lies neither in the folder nor is the secret.
+// onlyOutside keeps what lies neither in the directory nor is the secret.
 func onlyOutside(list []string) []string {
 	var outside []string
 	for _, path := range list {

@@ -2,7 +2,8 @@
 
 package localizer
 
-// This file opens a topology's files to the user that its workers run as. They stay root's, so he can lay no links where root writes.
+// This file opens a topology's files to the user that its workers run as. They stay root's, so that the user cannot plant links
+// where root writes.
 
 import (
 	"errors"
@@ -16,7 +17,8 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// readable is added to the modes of blobs. Where workers run as other users it is the folder of a topology, or of an owner, that keeps others out.
+// readable is added to the modes of blobs. Where workers run as other users it is the directory of a topology, or of an owner,
+// that keeps others out.
 func (c Config) readable() fs.FileMode {
 	if c.Users == nil {
 		return 0
@@ -24,10 +26,11 @@ func (c Config) readable() fs.FileMode {
 	return 0o044
 }
 
-// admit opens the folders of a topology and of its owner's blobs, and makes the one in which its workers share files.
+// admit opens the directories of a topology and of its owner's blobs, and makes the one in which its workers share
+// files.
 func (c Config) admit(user *account.Account, t *Topology) error {
 	if user != nil {
-		// Anybody can send an assignment; the conf is from Nimbus.
+		// Anybody can send an assignment, whereas the conf comes from Nimbus.
 		if submitter := t.Conf.String(config.TopologySubmitterUser, ""); stateapi.UserOf(submitter) != user.Name {
 			return fmt.Errorf("its assignment names the owner %q, its conf %q", user.Name, submitter)
 		}

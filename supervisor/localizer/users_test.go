@@ -2,7 +2,7 @@
 
 package localizer
 
-// Tests of who is let into a topology's folder.
+// Tests of who is let into a topology's directory.
 
 import (
 	"strings"

@@ -36,7 +36,8 @@ func (l *Localizer) Repair(ctx context.Context, topologyID string, port int) err
 	return errors.Join(errs...)
 }
 
-// repair checks a blob in full if wanted, which is called under the blob's lock, says so.
+// repair verifies a blob and downloads it again if it is damaged. It does nothing unless wanted, which it calls under
+// the blob's lock, returns true.
 func (l *Localizer) repair(ctx context.Context, b *blob, wanted func() bool) error {
 	if err := b.acquire(ctx); err != nil {
 		return err

@@ -2,7 +2,7 @@
 
 package slot
 
-// This file lists what a machine can order.
+// This file lists the actions that a Machine can return.
 
 import (
 	"time"
@@ -10,63 +10,63 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Action is one thing that the supervisor shall do. Actions of one step are carried out in their order; Localize,
-// UpdateBlobs, Launch and Kill are answered by an event.
+// Action is one thing that the supervisor shall do. The actions of one step are carried out in their order; Localize,
+// UpdateBlobs, Launch and Stop are answered by an event.
 type Action interface{ action() }
 
-// Localize orders the files of a topology onto the disk, newest version, and a reference that keeps them there.
-// Answer: Localized or LocalizationFailed.
+// Localize downloads the newest version of a topology's files, and takes a reference that keeps them on disk. It is
+// answered by Localized or LocalizationFailed.
 type Localize struct {
 	Attempt    int
 	Assignment *storm.LocalAssignment
 }
 
-// Retain orders a reference on files that are on the disk already, those of an adopted worker. No answer.
+// Retain takes a reference on the files of an adopted worker, which are on disk already. It has no answer.
 type Retain struct{ Assignment *storm.LocalAssignment }
 
-// Release orders the reference on a topology's files given back. No answer.
+// Release drops the reference on a topology's files. It has no answer.
 type Release struct{ TopologyID string }
 
-// UpdateBlobs orders that Nimbus is asked for newer files, and those in use exchanged for them once no other slot runs on
-// the old ones. Answer as for Localize.
+// UpdateBlobs asks Nimbus for newer files, and installs them once no other slot runs on the old ones. It is answered like
+// Localize.
 type UpdateBlobs struct {
 	Attempt    int
 	Assignment *storm.LocalAssignment
 }
 
-// Save orders the port's assignment written down for the next supervisor; nil means none. No answer.
+// Save stores the port's assignment, or nil for none, for the next supervisor. It has no answer.
 type Save struct{ Assignment *storm.LocalAssignment }
 
-// Launch orders a new worker. Answer: Started or LaunchFailed, and later Exited.
+// Launch starts a new worker. It is answered by Started or LaunchFailed, and later by Exited.
 type Launch struct {
 	Seq        int
 	Assignment *storm.LocalAssignment
-	// Twin is the Seq of the twin that becomes the worker, or 0. The twin is used up by this, whether it works or not: if it
-	// cannot be used, the worker is started anew under the same order.
+	// Twin is the Seq of the standby JVM that becomes the worker, or 0. If that JVM turns out to be unusable, it is
+	// discarded and this same action starts a new process.
 	Twin int
-	// Plain asks for a worker without anything that is only there for speed: those before it did not come up.
+	// Plain disables startup optimizations, because the previous workers did not come up.
 	Plain bool
 }
 
-// Prepare orders a twin: a JVM that stands by to become the worker of that assignment. Answer: Prepared, and TwinEnded
-// when there is none, or none any more.
+// Prepare starts a warm standby JVM for that assignment. It is answered by Prepared, and by TwinEnded if the JVM fails
+// to start or exits.
 type Prepare struct {
 	Seq        int
 	Assignment *storm.LocalAssignment
-	// Awaited says that it is for an expected worker: a move waits for it.
+	// Awaited is set if a migration waits for this JVM.
 	Awaited bool
 }
 
-// Discard orders the end of a twin that was not used, and its directories removed. No answer.
+// Discard stops an unused standby JVM and removes its directories. It has no answer.
 type Discard struct{ Seq int }
 
-// Stop orders the end of a worker and all its children, by force once the grace is over. Answer: Gone or KillFailed.
+// Stop stops a worker and all its children, by force after the grace period. It is answered by Gone or KillFailed.
 type Stop struct {
 	Seq   int
 	Grace time.Duration
 }
 
-// Remove orders the directories of a worker that is gone removed. No answer.
+// Remove deletes the directories of a worker that has exited. It has no answer.
 type Remove struct{ Seq int }
 
 // Note is a line for the log: a constant Text, and what differs from case to case in Detail.

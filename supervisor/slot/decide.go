@@ -42,7 +42,7 @@ func (m *Machine) decideLocalization() bool {
 	return m.launch(m.want)
 }
 
-// decideAlive finds the first reason, by weight, for which a launched worker cannot stay.
+// decideAlive checks the reasons for stopping a launched worker, the most important first.
 func (m *Machine) decideAlive() bool {
 	w := m.worker
 	switch {
@@ -52,7 +52,7 @@ func (m *Machine) decideAlive() bool {
 		m.diedEarly()
 		m.died(w.exited)
 		m.warn("worker died, launching another", w.exited)
-		// The process is gone; what may be left are its children, and nothing is to be waited for.
+		// The process has exited and at most its children are left, so there is no grace period.
 		return m.stopWorker(KillAndRelaunch, 0, w.exited)
 	case w.restart != "":
 		m.died(w.restart)
@@ -111,8 +111,8 @@ func (m *Machine) decideBlobUpdate() bool {
 	return m.exchanged(m.cur) && m.launch(m.want)
 }
 
-// exchanged says whether the files of an assignment are the newest, and orders their exchange if they are not. It is
-// asked only while no worker runs on them here; after too long a wait for the other slots the old files do.
+// exchanged reports whether the slot can launch on the files of an assignment, and requests an update if they are
+// stale. It is called only while the slot has no worker. If the other slots take too long, the old files are used.
 func (m *Machine) exchanged(a *storm.LocalAssignment) bool {
 	h := m.held[a.TopologyID]
 	switch {
@@ -131,7 +131,8 @@ func (m *Machine) exchanged(a *storm.LocalAssignment) bool {
 	return true
 }
 
-// plainAfter is how many quick deaths in a row it takes for a plain worker. One is what a fault of the moment costs.
+// plainAfter is the number of consecutive quick deaths after which Launch.Plain is set. A single one may be a
+// transient fault.
 const plainAfter = 2
 
 // launch orders a worker. The assignment is saved first, so that a supervisor that dies in between finds its worker.
@@ -203,7 +204,7 @@ func (m *Machine) enter(s State, why string) bool {
 	return true
 }
 
-// diedEarly counts a death at start, or ends the row after a life that was long enough.
+// diedEarly counts a death soon after the start, or resets the count if the worker ran long enough.
 func (m *Machine) diedEarly() {
 	if m.worker.adopted || m.now-m.worker.since >= m.cfg.QuickDeath {
 		m.streak, m.launchAt = 0, 0
@@ -212,7 +213,7 @@ func (m *Machine) diedEarly() {
 	m.quickDeath()
 }
 
-// quickDeath sets the time of the next launch: at once after the first death, then later and later.
+// quickDeath sets the time of the next launch: at once after the first death, then with exponential back-off.
 func (m *Machine) quickDeath() {
 	m.streak++
 	m.launchAt = m.now
@@ -228,8 +229,8 @@ func (m *Machine) quickDeath() {
 // mostDoublings bounds how often the limit of the first heartbeat is doubled.
 const mostDoublings = 3
 
-// hungAt is when a silent worker counts as hung. Each one that sent no heartbeat at all doubles the time of the next, so that a machine
-// on which no worker starts in time gets one up in the end.
+// hungAt returns when a worker without new heartbeats counts as hung. Each worker that never sent one doubles the start timeout
+// of the next, so that a slow machine eventually gets a worker up.
 func (m *Machine) hungAt() time.Duration {
 	limits := m.held[m.cur.TopologyID].limits
 	if m.worker.beating {

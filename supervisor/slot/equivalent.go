@@ -2,7 +2,7 @@
 
 package slot
 
-// This file says which two assignments a worker cannot tell apart.
+// This file decides whether a change of assignment matters to a worker.
 
 import (
 	"maps"
@@ -10,7 +10,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Equivalent says whether a worker launched for a serves b as well: same topology, same set of executors, same
+// Equivalent reports whether a worker launched for a serves b as well: same topology, same set of executors, same
 // resources. Owner and memory shared over the node do not count. Storm's class for this is EquivalenceUtils.
 func Equivalent(a, b *storm.LocalAssignment) bool {
 	if a == nil || b == nil {

@@ -2,7 +2,7 @@
 
 package slot
 
-// This file lists what a machine can be told.
+// This file lists the events that a Machine accepts.
 
 import "github.com/gust-stream/gust/thrift/storm"
 
@@ -10,15 +10,16 @@ import "github.com/gust-stream/gust/thrift/storm"
 // Adopted), events about files the Attempt of the Localize or UpdateBlobs; an event with an old number is ignored.
 type Event interface{ event() }
 
-// Assigned tells the assignment that Nimbus wants on this port now; nil wants none. The machine keeps the pointer, so
-// the struct must not change afterwards.
+// Assigned carries Nimbus's current assignment for this port, or nil for none. The machine keeps the pointer, so the
+// struct must not change afterwards.
 type Assigned struct {
 	Assignment *storm.LocalAssignment
 	// Since is the start time that Nimbus gave the slot's executors, 0 if it is not known. It stays the same when an executor is moved.
 	Since int64
 }
 
-// Adopted tells a worker that was running before this supervisor started. It is meant to be the first event, if any.
+// Adopted reports a worker that was running before this supervisor started. It is meant to be the first event, if
+// any.
 type Adopted struct {
 	Assignment *storm.LocalAssignment
 	Limits     Limits
@@ -26,49 +27,49 @@ type Adopted struct {
 	Beating bool
 }
 
-// Localized tells that all files of a topology are on the disk.
+// Localized reports that all files of a topology are on the disk.
 type Localized struct {
 	Attempt int
 	Limits  Limits
 }
 
-// LocalizationFailed tells why they are not, or why an exchange of files did not happen.
+// LocalizationFailed reports why a download or an update of a topology's files failed.
 type LocalizationFailed struct {
 	Attempt int
 	Reason  string
 }
 
-// Started tells that the process of a launch exists.
+// Started reports that the process of a launch exists.
 type Started struct{ Seq int }
 
-// LaunchFailed tells that no process came out of a launch.
+// LaunchFailed reports that no process came out of a launch.
 type LaunchFailed struct {
 	Seq    int
 	Reason string
 }
 
-// Prepared tells that a twin is up and may become a worker.
+// Prepared reports that a standby JVM is up and may become a worker.
 type Prepared struct{ Seq int }
 
-// TwinEnded tells that a twin could not be started, or has ended before it was used.
+// TwinEnded reports that a standby JVM could not be started, or has ended before it was used.
 type TwinEnded struct {
 	Seq    int
 	Reason string
 }
 
-// Heartbeat tells that a new heartbeat of the worker was found.
+// Heartbeat reports that a new heartbeat of the worker was found.
 type Heartbeat struct{ Seq int }
 
-// Exited tells that the worker's own process has ended, whereas its children may live.
+// Exited reports that the worker's own process has ended, whereas its children may live.
 type Exited struct {
 	Seq    int
 	Reason string
 }
 
-// Gone tells that neither the worker nor any child of it lives.
+// Gone reports that neither the worker nor any child of it lives.
 type Gone struct{ Seq int }
 
-// KillFailed tells that an ordered kill could not be carried out; the machine orders it again later.
+// KillFailed reports that an ordered kill could not be carried out; the machine orders it again later.
 type KillFailed struct {
 	Seq    int
 	Reason string
@@ -80,10 +81,10 @@ type Restart struct {
 	Reason string
 }
 
-// BlobsChanged tells that there are newer files of a topology, which a running worker must be restarted for.
+// BlobsChanged reports that there are newer files of a topology, which a running worker must be restarted for.
 type BlobsChanged struct{ TopologyID string }
 
-// Tick tells nothing but the time.
+// Tick only advances the time.
 type Tick struct{}
 
 func (Assigned) event()           {}

@@ -2,23 +2,25 @@
 
 package slot
 
-// This file gets an empty slot ready for a worker that is announced to move here: its files, and a twin.
+// This file prepares an empty slot for a worker that is about to migrate here, by downloading its files and starting
+// a standby JVM.
 
 import "github.com/gust-stream/gust/thrift/storm"
 
-// Expected tells what Nimbus is about to assign to this port; nil: nothing any more. A port that has an assignment ignores it.
+// Expected announces what Nimbus is about to assign to this port, and nil withdraws the announcement. A port that has an
+// assignment ignores it.
 type Expected struct{ Assignment *storm.LocalAssignment }
 
 func (Expected) event() {}
 
-// Readiness is how far a slot has come with what it expects.
+// Readiness is how far a slot's preparation for an expected worker has come.
 type Readiness int
 
 // The degrees of readiness.
 const (
 	// Unready: the files are not here, or the worker before has not ended.
 	Unready Readiness = iota
-	// Twinning: the files are here and a twin was ordered; Twin says when it is up.
+	// Twinning: the files are here and a standby JVM was requested. Machine.Twin shows when it is up.
 	Twinning
 	// Ready: nothing more is done before the assignment comes.
 	Ready
@@ -50,7 +52,7 @@ func (m *Machine) tendExpected() {
 	}
 }
 
-// expectedHere says whether the slot is empty and has the files of what it expects.
+// expectedHere reports whether the slot is empty and has the files of what it expects.
 func (m *Machine) expectedHere() bool {
 	return m.expected != nil && m.state == Empty && m.held[m.expected.TopologyID].ready
 }

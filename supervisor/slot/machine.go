@@ -2,7 +2,8 @@
 
 package slot
 
-// This file is the machine's memory, and how each event changes what it knows; decide.go says what follows from that.
+// This file defines the state machine's data and how each event changes it. decide.go has the transitions that
+// follow.
 
 import (
 	"cmp"
@@ -23,7 +24,7 @@ type Machine struct {
 	state State
 	// want is what Nimbus assigned last, cur is what the worker was launched for and what is saved.
 	want, cur *storm.LocalAssignment
-	since     int64 // of want, see Assigned
+	since     int64 // the start time of want; see Assigned.Since
 	// expected is what Nimbus has announced for a port without an assignment, see expect.go.
 	expected *storm.LocalAssignment
 	// held are the topologies whose files this slot has a reference on: those of want, cur and expected.
@@ -35,11 +36,11 @@ type Machine struct {
 	launchAt time.Duration
 	// mute counts the workers of cur's topology in a row that sent no heartbeat in time.
 	mute int
-	// deaths are the last of the workers for want.
+	// deaths lists the latest worker deaths under the assignment want.
 	deaths []Death
 
-	// twin stands by for worker, twinAt is when the next one may be prepared, twinFaults counts those in a row that came to
-	// nothing.
+	// twin is the standby JVM, and twinAt is when the next one may be started. twinFaults counts their consecutive
+	// failures.
 	twin       *twin
 	twinAt     time.Duration
 	twinFaults int
@@ -63,8 +64,8 @@ type worker struct {
 	seq     int
 	started bool // the launch was answered
 	adopted bool
-	since   time.Duration // of the launch
-	beat    time.Duration // of the last heartbeat
+	since   time.Duration // when it was launched
+	beat    time.Duration // when its last heartbeat was seen
 	beating bool
 	exited  string // why the process ended, or ""
 	restart string // why a new one was asked for, or ""
@@ -83,7 +84,7 @@ func New(cfg Config) *Machine {
 	return &Machine{cfg: cfg, held: map[string]*holding{}}
 }
 
-// State tells where the slot stands.
+// State returns the slot's current state.
 func (m *Machine) State() State { return m.state }
 
 // Current returns the assignment that the slot's worker serves, or nil.
@@ -100,7 +101,7 @@ func (m *Machine) Worker() int {
 	return m.worker.seq
 }
 
-// Twin returns the Seq of the twin that is up, or 0 when there is none.
+// Twin returns the Seq of the standby JVM that is up, or 0 when there is none.
 func (m *Machine) Twin() int {
 	if m.twin == nil || !m.twin.up {
 		return 0
@@ -110,14 +111,14 @@ func (m *Machine) Twin() int {
 
 // Death is a worker that ended, hung, could not be launched or was restarted on request, although its assignment stayed.
 type Death struct {
-	At  time.Duration // as Step's now
+	At  time.Duration // on the clock that Step is given
 	Why string
 }
 
-// mostDeaths is how many are remembered.
+// mostDeaths limits how many deaths are remembered.
 const mostDeaths = 100
 
-// Deaths returns the last ones since the assignment changed, the oldest first. The list is never changed.
+// Deaths returns the latest deaths since the assignment changed, the oldest first. The list is never changed.
 func (m *Machine) Deaths() []Death { return m.deaths }
 
 // Obstacle returns why the files of the wanted assignment could not be fetched, or "" if nothing is known to be in the way.
@@ -133,7 +134,7 @@ func (m *Machine) died(why string) {
 }
 
 // Step takes one event at the time now and returns what to do about it. Time is counted from any fixed moment by a clock
-// that never runs backwards; a now before an earlier one is taken for that one.
+// that never runs backwards; a now before an earlier one is treated as that one.
 func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.now = max(m.now, now)
 	m.out = nil
@@ -190,7 +191,7 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 	return at, ok
 }
 
-// learn takes an event into the machine's memory, or drops it when it speaks of what is past.
+// learn records an event, or ignores it if it concerns an earlier worker or attempt.
 func (m *Machine) learn(ev Event) {
 	switch ev := ev.(type) {
 	case Assigned:
@@ -248,7 +249,8 @@ func (m *Machine) learn(ev Event) {
 	}
 }
 
-// follows says whether an assignment is the worker's own but for executors that were moved, which it opens and closes by itself.
+// follows reports whether an assignment differs from the worker's only by migrated executors, which a Go worker opens and closes
+// without a restart.
 func (m *Machine) follows(ev Assigned) bool {
 	return (m.state == WaitingForWorkerStart || m.state == Running) && ev.Assignment != nil && ev.Assignment.TopologyID == m.cur.TopologyID &&
 		m.held[m.cur.TopologyID].limits.Follows && ev.Since != 0 && ev.Since == m.since
@@ -268,8 +270,7 @@ func (m *Machine) assigned(ev Assigned) {
 		m.deaths = nil
 	}
 	m.want = a
-	// A rebalance writes a new conf before it moves executors. Looked for now, it does not cost a second restart when it is
-	// found later.
+	// A rebalance writes a new conf before it moves executors. Checking for it now avoids a second restart later.
 	if a != nil && m.cur != nil && a.TopologyID == m.cur.TopologyID && !Equivalent(a, m.cur) {
 		m.held[a.TopologyID].stale = true
 	}
@@ -282,7 +283,8 @@ func (m *Machine) adopted(ev Adopted) {
 	m.count++
 	m.want, m.cur = ev.Assignment, ev.Assignment
 	m.held[ev.Assignment.TopologyID] = &holding{ready: true, limits: ev.Limits}
-	// The age of the heartbeat it left is by a wall clock that may have been set, so it gets a whole limit from now.
+	// The time of its last heartbeat is unreliable, because the wall clock may have been set, so it gets a full timeout
+	// from now.
 	m.worker = &worker{seq: m.count, started: true, adopted: true, since: m.now, beat: m.now, beating: ev.Beating}
 	m.do(Retain{Assignment: ev.Assignment})
 	m.do(Save{Assignment: ev.Assignment})
@@ -315,7 +317,7 @@ func (m *Machine) localizationFailed(ev LocalizationFailed) {
 	}
 }
 
-// launchFailed treats a launch without a process like a death at start, and has the files looked at again, because a
+// launchFailed treats a launch without a process like a death at start, and localizes the files again, because a
 // missing one is the likeliest cause.
 func (m *Machine) launchFailed(ev LaunchFailed) {
 	if m.workerOf(ev.Seq) == nil {

@@ -24,7 +24,7 @@ type world struct {
 	saved   *storm.LocalAssignment
 	worker  *process
 	twin    *process // that was not used yet
-	ended   []int    // twins whose end was not told yet
+	ended   []int    // standby JVMs whose exit is not reported yet
 	dead    []int    // workers whose directories are to be removed
 	held    []string
 	onDisk  map[string]bool
@@ -36,7 +36,7 @@ type process struct {
 	started  bool
 	stopping bool
 	serves   *storm.LocalAssignment
-	up       bool // for a twin
+	up       bool // for a standby JVM
 }
 
 func (w *world) step(ev Event) {
@@ -113,7 +113,7 @@ func (w *world) launch(a Launch) {
 		w.t.Fatalf("worker launched without files of %s", a.Assignment.TopologyID)
 	}
 	if a.Twin != 0 {
-		// It may have ended untold; then the driver starts another process for the same order.
+		// It may have exited unreported. The driver then starts another process for the same Launch.
 		if w.twin == nil || w.twin.seq != a.Twin || !w.twin.up || !Equivalent(w.twin.serves, a.Assignment) {
 			w.t.Fatalf("launch with a twin %d that cannot be used", a.Twin)
 		}
@@ -227,7 +227,7 @@ func drawAssignment(t *rapid.T) *storm.LocalAssignment {
 	return a
 }
 
-// testLimits has a twin for every topology.
+// testLimits has a standby JVM for every topology.
 var testLimits = Limits{FirstHeartbeat: time.Minute, Heartbeat: 10 * time.Second, Twin: true}
 
 func TestMachineProperties(t *testing.T) {

@@ -32,7 +32,7 @@ const (
 	WaitingForBlobUpdate
 )
 
-// String gives Storm's name of the state.
+// String returns Storm's name of the state.
 func (s State) String() string {
 	switch s {
 	case Empty:
@@ -55,16 +55,16 @@ func (s State) String() string {
 	return "State(" + strconv.Itoa(int(s)) + ")"
 }
 
-// Limits are the ages at which a worker of one topology counts as hung, and whether it has a twin. They come from the supervisor's and the
-// topology's conf together, so they are known once the topology's conf is on the disk.
+// Limits are the ages at which a worker of one topology counts as hung, and whether it has a standby JVM. They come from the
+// supervisor's and the topology's conf together, so they are known once the topology's conf is on the disk.
 type Limits struct {
-	// Java says that the worker is a JVM, so that one that is expected gets a twin whatever Twin says.
+	// Java is set if the worker is a JVM. A migrating one gets a standby JVM even if Twin is false.
 	Java bool
 	// FirstHeartbeat is the longest time from launch to the first heartbeat.
 	FirstHeartbeat time.Duration
 	// Heartbeat is the longest time between two heartbeats.
 	Heartbeat time.Duration
-	// Twin says that a twin shall stand by for the worker.
+	// Twin is set if the worker should have a warm standby JVM.
 	Twin bool
 	// Follows says that the worker follows moves of executors by itself: it is a Go worker.
 	Follows bool
@@ -80,15 +80,15 @@ type Config struct {
 	LocalizeRetry time.Duration
 	// BlobUpdateLimit is how long a slot waits for an exchange of files before it goes on with those it has.
 	BlobUpdateLimit time.Duration
-	// QuickDeath is the life below which a worker's end counts towards the backoff.
+	// QuickDeath is the lifetime below which a worker's end counts towards the backoff.
 	QuickDeath time.Duration
 	// Backoff is the wait after the second quick death in a row; each further one doubles it.
 	Backoff time.Duration
 	// BackoffMax bounds that wait.
 	BackoffMax time.Duration
-	// TwinDelay is how long a worker runs before its twin is prepared, so that the two do not start side by side.
+	// TwinDelay is how long a worker runs before its standby JVM is prepared, so that the two do not start side by side.
 	TwinDelay time.Duration
-	// TwinRetry is the wait after a twin that came to nothing; each further one in a row doubles it, up to TwinRetryMax.
+	// TwinRetry is the wait after a standby JVM has failed. Each consecutive failure doubles it, up to TwinRetryMax.
 	TwinRetry, TwinRetryMax time.Duration
 }
 

@@ -2,7 +2,7 @@
 
 package slot
 
-// This file decides when a twin stands by for the worker, and when it becomes one.
+// This file decides when a warm standby JVM, which the code calls a twin, is started, and when it becomes the worker.
 
 import (
 	"cmp"
@@ -12,17 +12,17 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// twin is a JVM that does nothing yet.
+// twin is a warm standby JVM.
 type twin struct {
 	seq        int
 	assignment *storm.LocalAssignment
-	since      time.Duration // of the Prepare
+	since      time.Duration // when Prepare was returned
 	up         bool
 	first      bool // it is for an expected worker
 }
 
-// scheduleTwin sets the time of the twin of a worker that has just begun to run. One whose forerunners died at their start
-// has to outlive a quick death first: a twin would then only be more work for the machine.
+// scheduleTwin sets when a worker that has just come up gets its standby JVM. If earlier workers died at startup, this one
+// must first survive QuickDeath, since a standby JVM would otherwise only add load.
 func (m *Machine) scheduleTwin() {
 	m.twinAt = max(m.twinAt, m.now+m.cfg.TwinDelay)
 	if m.streak > 0 {
@@ -30,14 +30,14 @@ func (m *Machine) scheduleTwin() {
 	}
 }
 
-// dropTwin ends a twin that cannot be used any more.
+// dropTwin ends a standby JVM that cannot be used any more.
 func (m *Machine) dropTwin() {
 	if m.twin != nil && !m.twinFits() {
 		m.discardTwin()
 	}
 }
 
-// tendTwin ends a twin that is of no use and orders one where it is due.
+// tendTwin stops an unusable standby JVM, and starts one when it is due.
 func (m *Machine) tendTwin() {
 	m.dropTwin()
 	if m.twin != nil && m.now >= m.twinHungAt() {
@@ -50,7 +50,7 @@ func (m *Machine) tendTwin() {
 	}
 }
 
-// twinFits says whether a worker launched next would be what the twin was prepared for, on the same files.
+// twinFits reports whether the standby JVM still matches the assignment and the files of the next launch.
 func (m *Machine) twinFits() bool {
 	first := m.twin.first && (m.state == Empty || m.state == WaitingForBlobLocalization)
 	if !first && m.state != Running && m.state != KillAndRelaunch {
@@ -66,7 +66,7 @@ func (m *Machine) twinDue() bool {
 	return m.state == Running && m.held[m.cur.TopologyID].limits.Twin
 }
 
-// twinHungAt is when a twin that is not up yet counts as hung. One that is up is asked when it is used.
+// twinHungAt is when a standby JVM that is not up yet counts as hung. One that is up is checked only when it is used.
 func (m *Machine) twinHungAt() time.Duration {
 	if m.twin.up {
 		return m.now + 1
@@ -85,8 +85,8 @@ func (m *Machine) twinDeadline() (time.Duration, bool) {
 	return m.twinHungAt(), true
 }
 
-// takeTwin gives the Seq of the twin to launch, or 0, and leaves none: one that is not up would only compete with the
-// worker for the processors.
+// takeTwin returns the Seq of the standby JVM to launch, or 0. One that is unusable or not up yet is discarded,
+// because it would only compete with the worker for CPU.
 func (m *Machine) takeTwin(a *storm.LocalAssignment) int {
 	t := m.twin
 	if t == nil {
@@ -100,13 +100,13 @@ func (m *Machine) takeTwin(a *storm.LocalAssignment) int {
 	return t.seq
 }
 
-// discardTwin orders the end of a twin that is nobody's fault.
+// discardTwin stops the standby JVM without counting a failure.
 func (m *Machine) discardTwin() {
 	m.do(Discard{Seq: m.twin.seq})
 	m.twin, m.twinFaults, m.twinAt = nil, 0, m.now
 }
 
-// twinFailed removes what is left of a twin and has the next one wait, longer each time.
+// twinFailed discards a failed standby JVM and delays the next one with exponential back-off.
 func (m *Machine) twinFailed(why string) {
 	m.do(Discard{Seq: m.twin.seq})
 	m.twin = nil

@@ -16,7 +16,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/server"
 )
 
-// TestDropSparesStatesThatCameWithTheirTasks begins a topology where states of its new tasks are already, come from a supervisor that was lost.
+// TestDropSparesStatesThatCameWithTheirTasks starts a topology on a machine that already has states of its new tasks, recovered
+// from a lost supervisor.
 func TestDropSparesStatesThatCameWithTheirTasks(t *testing.T) {
 	t.Parallel()
 	memory, err := os.MkdirTemp("/dev/shm", "gust-drop-") //nolint:usetesting // memory

@@ -112,7 +112,7 @@ func summarize(all []shard.Info, seen commits) []statestore.StateComponent {
 	return lines
 }
 
-// sameStates says whether two reports differ at most in sizes and in the time of the last commit.
+// sameStates reports whether two reports differ at most in sizes and in the time of the last commit.
 func sameStates(a, b statestore.Inventory) bool {
 	return slices.EqualFunc(a.Components, b.Components, func(x, y statestore.StateComponent) bool {
 		return x.Topology == y.Topology && x.Owner == y.Owner && x.Component == y.Component && x.Tasks == y.Tasks && x.Opened == y.Opened &&
