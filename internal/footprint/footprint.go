@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file finds the program's own mappings and lets go of them.
+// This file finds the program's own mappings and releases their pages.
 
 package footprint
 
@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Shrink gives back what it can. An error means that the program file's pages stay mapped, which harms nobody.
+// Shrink releases unused memory. An error is harmless, and means that the executable's pages stay resident.
 func Shrink() error {
-	runtime.GC() // what lies in a sync.Pool outlives one collection
+	runtime.GC() // the content of a sync.Pool survives one collection
 	debug.FreeOSMemory()
 	program, err := os.Readlink("/proc/self/exe")
 	if err != nil {
@@ -44,7 +44,7 @@ func Shrink() error {
 
 type span struct{ start, end uintptr }
 
-// unchanged lists the mappings of a file that can not be written to: their pages are the file's.
+// unchanged lists the read-only mappings of a file, whose pages can be read back from it.
 func unchanged(maps io.Reader, file string) ([]span, error) {
 	var out []span
 	lines := bufio.NewScanner(maps)

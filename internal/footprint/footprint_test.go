@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests which mappings are let go, and that a program goes on without them.
+// This file tests which mappings are released, and that a program goes on without them.
 
 package footprint
 
@@ -40,7 +40,7 @@ func TestShrinkLetsGoOfTheProgramsPages(t *testing.T) {
 	if after := mapped(t); after >= before {
 		t.Errorf("%d KiB of the program were mapped before, %d after", before, after)
 	}
-	// Code and tables that were let go still work.
+	// Code and tables that were released still work.
 	if text, err := json.Marshal(map[string]any{"a": []int{1}}); err != nil || string(text) != `{"a":[1]}` {
 		t.Errorf("got %s, %v", text, err)
 	}

@@ -75,7 +75,7 @@ func ask(ctx context.Context, addr string, cfg rpc.ClientConfig) (*Nimbus, error
 	}
 	summary, err := seed.GetLeader(ctx)
 	if err != nil {
-		_ = seed.Close() // it is given up anyway
+		_ = seed.Close() // the connection is not used again
 		return nil, err  // it names method and address
 	}
 	port := summary.Port

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is what a Go worker adds to its statistics. Storm's have counts and latencies only, which say nothing of queues and children.
+// This file defines what a Go worker adds to its statistics. Storm's have counts and latencies only, which say nothing of queues
+// and children.
 
 package monitor
 

@@ -11,7 +11,7 @@ type Overview struct {
 	Supervisors int    `json:"supervisors"`
 	Slots       int    `json:"slots"`
 	UsedSlots   int    `json:"used_slots"`
-	// Topologies are by name, Problems the worst first.
+	// Topologies are sorted by name, and Problems by severity, the worst first.
 	Topologies []Topology `json:"topologies"`
 	Problems   []Problem  `json:"problems"`
 }
@@ -33,7 +33,7 @@ type Topology struct {
 	Name   string `json:"name"`
 	Status string `json:"status"`
 	Uptime int32  `json:"uptime_secs"`
-	// Workers and Executors, the system's too, are those that are assigned.
+	// Workers and Executors count those that are assigned, including system executors.
 	Workers   int `json:"workers"`
 	Executors int `json:"executors"`
 	// Time is that of the newest heartbeat, 0 before the first.
@@ -92,7 +92,7 @@ type Edge struct {
 	Stream   string   `json:"stream"`
 	Grouping string   `json:"grouping"`
 	Fields   []string `json:"fields,omitempty"`
-	// Rate is what the bolt executes of it, Failed what it fails.
+	// Rate and Failed are the rates at which the bolt executes and fails tuples of this stream.
 	Rate   float64 `json:"rate"`
 	Failed float64 `json:"failed"`
 	// BackPressure means that the bolt has back-pressure, or that the edge crosses a blocked border.
@@ -117,7 +117,8 @@ type Slot struct {
 // Severity says how bad a problem is.
 type Severity string
 
-// Critical is what stops tuples or loses them, Warning what slows them down or may get critical, Notice what is good to know.
+// The severities. A Critical problem stops or loses tuples. A Warning slows them down or may become critical. A Notice is
+// only informative.
 const (
 	Critical Severity = "critical"
 	Warning  Severity = "warning"
@@ -166,11 +167,11 @@ type Marks struct {
 	// Nimbus changes when Nimbus restarts.
 	Nimbus int64  `json:"nimbus"`
 	Events uint64 `json:"events"`
-	// Topologies are by id. Under "" is the site: its supervisors, and the problems of no topology.
+	// Topologies are keyed by id. The key "" covers the site: its supervisors, and problems that belong to no topology.
 	Topologies map[string]Mark `json:"topologies"`
 }
 
-// Mark is the marks of one topology.
+// Mark holds the marks of one topology.
 type Mark struct {
 	Stats    uint32 `json:"stats"`
 	Status   uint32 `json:"status"`

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What a call costs: small ones, a cluster summary made anew, and one made before.
+// This file benchmarks small calls, and a cluster summary that is either encoded each time or cached.
 
 package rpc
 

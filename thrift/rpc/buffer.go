@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Buffers for frames: a few sizes, each four times the one before, pooled by size.
+// This file pools frame buffers in a few sizes, each four times the one before.
 
 package rpc
 
 import "sync"
 
-// smallestBuffer is the first step for a frame that does not fit into its
-// connection's own bytes. Each connection may hold one without asking.
+// smallestBuffer is the first size for a frame that does not fit into frameReader.head. Each connection may hold one
+// without charging the memory budget.
 const smallestBuffer = 4 << 10
 
 // buffer is pooled memory of one of the sizes.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// One call: finding its handler, a place to run, and an answer in every case.
+// This file serves one call: it finds the handler, waits until the call may run, and answers even if the handler
+// fails.
 
 package rpc
 
@@ -17,12 +18,12 @@ import (
 )
 
 const (
-	// maxName bounds the name of a method; Storm's longest has 36 bytes. A
-	// longer one is noise, and would come back twice in its answer.
+	// maxName bounds the name of a method; Storm's longest has 36 bytes. A longer one is garbage, and would be echoed
+	// twice in the answer.
 	maxName = 256
-	// internalError is how Storm's answer to a fault of its own begins; the method follows.
+	// internalError is the start of Storm's answer to an internal error. The method name follows.
 	internalError = "Internal error processing "
-	// smallReply is what a reply may hold, in bytes, without asking the budget.
+	// smallReply is the size in bytes up to which a reply is not charged to the memory budget.
 	smallReply = smallestBuffer
 )
 
@@ -32,14 +33,14 @@ type stormException interface {
 	GetMsg() string
 }
 
-// header is the head of a message.
+// header is the header of a Thrift message.
 type header struct {
 	method string
 	kind   thrift.TMessageType
 	seq    int32
 }
 
-// call answers one frame. False means that the connection cannot go on.
+// call answers one frame. It returns false if the connection must be closed.
 func (c *conn) call(ctx context.Context, fr *frame) bool {
 	s := c.server
 	m, _ := s.messages.Get().(*message)
@@ -65,10 +66,9 @@ func (c *conn) call(ctx context.Context, fr *frame) bool {
 		s.leavePlace()
 		return false
 	}
-	// A peer that reads slowly must not keep others from being served, nor
-	// may many of them keep their replies in memory without bound. So a call
-	// leaves its place before the reply is written, unless there are too many
-	// bytes of such replies already.
+	// A peer that reads slowly must not block other calls, and many such peers must not use unbounded memory. So a call
+	// stops counting against Config.Workers before its reply is written, unless the reply does not fit into the memory
+	// budget.
 	size := int64(len(m.mem.out) + len(body))
 	if size <= smallReply {
 		s.leavePlace()
@@ -116,7 +116,7 @@ func (s *Server) takePlace(ctx context.Context) error {
 
 func (s *Server) leavePlace() { <-s.places }
 
-// readHeader reads the head of a message, versioned or not.
+// readHeader reads a message header, with or without a version.
 func readHeader(ctx context.Context, m *message) (header, error) {
 	name, kind, seq, err := m.prot.ReadMessageBegin(ctx)
 	switch {
@@ -130,9 +130,8 @@ func readHeader(ctx context.Context, m *message) (header, error) {
 	return header{method: name, kind: kind, seq: seq}, nil
 }
 
-// answer runs the handler and leaves the reply in m, or its head there and
-// the rest in body. False means that there is none and the peer must see
-// that by losing its connection.
+// answer runs the handler and leaves the reply in m, or its header in m and the rest in body. It returns false if
+// there is no reply and the connection must be closed.
 func (s *Server) answer(ctx context.Context, c *conn, m *message, h header) (body []byte, ok bool) {
 	defer func() {
 		if fault := recover(); fault != nil {
@@ -162,8 +161,8 @@ func (s *Server) answer(ctx context.Context, c *conn, m *message, h header) (bod
 	return nil, s.settle(ctx, c, m, h, err)
 }
 
-// settle looks at what generated code left behind, and makes it what Storm's
-// server would have sent.
+// settle replaces what the generated code has written, where necessary, by what Storm's server would have sent. It
+// returns false if the connection must be closed.
 func (s *Server) settle(ctx context.Context, c *conn, m *message, h header, err error) bool {
 	if m.mem.over > 0 {
 		s.tooLarge(c, m, h, m.mem.over, s.cfg.MaxFrame)
@@ -177,7 +176,7 @@ func (s *Server) settle(ctx context.Context, c *conn, m *message, h header, err 
 	}
 	fields := []zap.Field{zap.String("method", h.method), zap.Stringer("peer", c.peer.Addr), zap.Error(err)}
 	switch kindOf(ctx, m.mem.written()) {
-	case isReply: // a declared exception, which is nobody's fault
+	case isReply: // a declared exception is a regular answer
 		s.log.Debug("call refused", fields...)
 		return true
 	case thrift.PROTOCOL_ERROR:
@@ -190,15 +189,14 @@ func (s *Server) settle(ctx context.Context, c *conn, m *message, h header, err 
 		m.except(h, app.TypeId(), app.Error())
 		return true
 	}
-	// One of Storm's exceptions is meant for the peer, also where the method does not declare it.
+	// One of Storm's exceptions is passed to the peer, even if the method does not declare it.
 	if e, ok := errors.AsType[stormException](err); ok {
 		kind := fmt.Sprintf("%T", e)
 		m.except(h, thrift.INTERNAL_ERROR, kind[strings.LastIndexByte(kind, '.')+1:]+": "+e.GetMsg())
 		return true
 	}
-	// The generated answer carries the text of the error: that is for the
-	// log, not for the peer. Only that the disk is full says nothing of what
-	// lies on it, and helps whoever must make room.
+	// The generated answer contains the error's text, which belongs in the log and not with the peer. A full disk is the
+	// exception, because it reveals nothing and tells the operator what to fix.
 	if errors.Is(err, syscall.ENOSPC) {
 		m.except(h, thrift.INTERNAL_ERROR, internalError+h.method+": "+syscall.ENOSPC.Error())
 		return true
@@ -219,7 +217,7 @@ func (s *Server) tooLarge(c *conn, m *message, h header, size, limit int) {
 	m.except(h, thrift.INTERNAL_ERROR, text)
 }
 
-// fail makes the answer to a call whose handler went wrong.
+// fail writes the answer to a call whose handler failed.
 func (m *message) fail(h header) {
 	m.except(h, thrift.INTERNAL_ERROR, internalError+h.method)
 }
@@ -232,14 +230,14 @@ func (m *message) except(h header, kind int32, text string) {
 	}
 }
 
-// What an encoded message can be besides an exception of one of Thrift's types.
+// These are the results of kindOf for a message that is not an application exception.
 const (
 	isReply   int32 = -1
 	isNothing int32 = -2
 )
 
-// kindOf tells what generated code has written: a reply, an exception of some
-// type, or nothing that a client could read.
+// kindOf returns what generated code has written: a reply, an exception of some type, or nothing that a client could
+// read.
 func kindOf(ctx context.Context, encoded []byte) int32 {
 	m := newMessage(len(encoded))
 	m.mem.reset(encoded)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The client: one connection, one call at a time.
+// This file implements the client, which has one connection and makes one call at a time.
 
 package rpc
 
@@ -17,11 +17,11 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 )
 
-// ErrBusy is the answer to a call that was made while another one ran.
+// ErrBusy is returned for a call that was made while another one ran.
 var ErrBusy = errors.New("another call is running on this connection")
 
-// ErrBroken is the answer to every call after one that left the connection in
-// the middle of a message: by a timeout, a cancelled context, or a bad reply.
+// ErrBroken is returned for every call after one that left the connection in the middle of a message, through a
+// timeout, a cancelled context, or a bad reply.
 var ErrBroken = errors.New("connection was broken by an earlier call")
 
 // Client is a connection to a Thrift server, for generated clients:
@@ -44,8 +44,8 @@ type Client struct {
 
 var _ thrift.TClient = (*Client)(nil)
 
-// Dial connects to host:port. It returns when the connection stands, with TLS
-// after the handshake, or with an error that names the address.
+// Dial connects to host:port. It returns once the connection and any TLS handshake are complete, or with an error
+// that names the address.
 func Dial(ctx context.Context, addr string, cfg ClientConfig) (*Client, error) {
 	cfg = cfg.withDefaults()
 	if cfg.MaxFrame < 0 {
@@ -53,7 +53,7 @@ func Dial(ctx context.Context, addr string, cfg ClientConfig) (*Client, error) {
 	}
 	nc, err := dial(ctx, addr, cfg)
 	if _, told := errors.AsType[*net.OpError](err); told {
-		return nil, err // it says where to
+		return nil, err // it already names the address
 	}
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", addr, err)
@@ -87,10 +87,9 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// Call sends a call and waits for its answer, which it decodes into result; a
-// nil result makes it a oneway call. Every error names the method and the
-// peer. A TApplicationException of the server, a *FrameSizeError for a request
-// or reply above the bound, and the context's error can be found in it.
+// Call sends a call and waits for its answer, which it decodes into result; a nil result makes it a oneway call.
+// Every error names the method and the peer. It may wrap the server's TApplicationException, a *FrameSizeError for an
+// oversized request or reply, or the context's error.
 func (c *Client) Call(ctx context.Context, method string, args, result thrift.TStruct) (thrift.ResponseMeta, error) {
 	if err := c.call(ctx, method, args, result); err != nil {
 		return thrift.ResponseMeta{}, fmt.Errorf("call %s of %s: %w", method, c.peer, err)
@@ -135,7 +134,7 @@ func (c *Client) encode(ctx context.Context, method string, args thrift.TStruct,
 	}
 	c.msg.mem.out = appendHeader(c.msg.mem.out, kind, method, c.seq)
 	if err := args.Write(ctx, c.msg.prot); err != nil {
-		if c.msg.mem.over > 0 { // generated code wraps the cause beyond recognition
+		if c.msg.mem.over > 0 { // generated code does not preserve the cause
 			return &FrameSizeError{Size: int64(c.msg.mem.over), Limit: c.cfg.MaxFrame}
 		}
 		return err
@@ -157,11 +156,11 @@ func (c *Client) exchange(ctx context.Context, oneway bool) (frame, error) {
 	interrupted := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {
 		defer close(interrupted)
-		_ = c.nc.SetDeadline(time.Unix(1, 0)) // a closed connection has ended as well
+		_ = c.nc.SetDeadline(time.Unix(1, 0)) // it fails only if the connection is closed already
 	})
 	fr, err := c.transfer(ctx, until, oneway)
 	if !stop() {
-		<-interrupted // or it could still strike at the next call
+		<-interrupted // otherwise the deadline could hit the next call
 	}
 	if err == nil {
 		return fr, nil
@@ -193,8 +192,8 @@ func (c *Client) transfer(ctx context.Context, until time.Time, oneway bool) (fr
 	return fr, nil
 }
 
-// decode reads an answer. What is wrong with its head breaks the connection:
-// nobody knows what the next frame would be an answer to.
+// decode reads an answer. A bad header breaks the connection, because later answers could no longer be matched to
+// their calls.
 func (c *Client) decode(ctx context.Context, data []byte, method string, result thrift.TStruct) error {
 	c.msg.mem.reset(data)
 	name, kind, seq, err := c.msg.prot.ReadMessageBegin(ctx)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The client against servers that answer late, wrongly or not at all.
+// This file tests the client against servers that answer late, wrongly or not at all.
 
 package rpc
 

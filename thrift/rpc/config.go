@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The settings of a Server and of a Client, and what stands in for those left out.
+// This file defines the settings of a Server and of a Client, and their defaults.
 
 package rpc
 
@@ -20,8 +20,8 @@ import (
 const (
 	// DefaultMaxFrame is Storm's nimbus.thrift.max_buffer_size in bytes.
 	DefaultMaxFrame = 1 << 20
-	// LargeFrame is the largest frame that gust's own daemons take of each
-	// other where Storm's bound is too low, in bytes.
+	// LargeFrame is the largest frame that gust's own daemons accept from each other where Storm's bound is too low, in
+	// bytes.
 	LargeFrame = 16 << 20
 	// DefaultWorkers is Storm's nimbus.thrift.threads.
 	DefaultWorkers = 64
@@ -30,8 +30,8 @@ const (
 	// DefaultMaxConns leaves room for ten thousand idle peers below the usual
 	// limit of open files.
 	DefaultMaxConns = 16_384
-	// DefaultReadIdleTimeout is Storm's nimbus.thrift.client.socket timeout:
-	// no stock client keeps an unused connection for longer.
+	// DefaultReadIdleTimeout is Storm's nimbus.thrift.client.socket timeout: no Storm client keeps an unused connection
+	// for longer.
 	DefaultReadIdleTimeout = 10 * time.Minute
 	// DefaultFrameTimeout bounds the time between a frame's first byte and its last.
 	DefaultFrameTimeout = 30 * time.Second
@@ -52,20 +52,18 @@ type Config struct {
 	Addr string
 	// MaxFrame bounds a frame in bytes, its length prefix not counted, in both directions.
 	MaxFrame int
-	// FrameKey is the conf key that MaxFrame comes from, for those who are
-	// told that a reply is above it; "" is none.
+	// FrameKey is the conf key of MaxFrame, which the error for an oversized reply names. It may be empty.
 	FrameKey string
-	// MaxRequest and MaxEncoded, where they are more, bound the frames of
-	// peers and the answers of Encoded handlers in its place.
+	// MaxRequest and MaxEncoded replace MaxFrame for requests and for the answers of Encoded handlers, if they are
+	// larger.
 	MaxRequest, MaxEncoded int
 	// Workers is how many calls run at once.
 	Workers int
-	// MaxConns is how many connections are open at once. At the bound a new
-	// peer takes the place of the one that has been idle longest, or is
-	// turned away when none is idle.
+	// MaxConns is how many connections are open at once. At the limit a new connection evicts the one that has been idle
+	// longest, or is refused when none is idle.
 	MaxConns int
-	// Files, where set, bounds connections together with what else this
-	// process has open, in the same way as MaxConns.
+	// Files, if set, limits connections to a share of the process's file descriptors, with the same eviction as
+	// MaxConns.
 	Files *openfiles.Share
 	// QueueLen is how many calls may wait for one of the Workers; further
 	// calls are answered with an exception at once.
@@ -81,27 +79,24 @@ type Config struct {
 	FrameTimeout time.Duration
 	// WriteTimeout is how long a peer may take to accept a reply.
 	WriteTimeout time.Duration
-	// ShutdownGrace is how long running calls may go on after Run is told to
-	// stop. As long again they get to notice that their context has ended.
+	// ShutdownGrace is how long running calls may go on after Run is told to stop. Their contexts are then cancelled,
+	// and they get the same time again to return.
 	ShutdownGrace time.Duration
-	// TLS, where set, is spoken on every connection.
+	// TLS, if set, is used on every connection.
 	TLS *tls.Config
-	// Unframed is for peers that send and want messages without frames, which
-	// Storm's own do over TLS. The bounds of frames are those of messages then.
+	// Unframed sends and expects messages without frames, as Storm does over TLS. The frame limits then apply to
+	// messages.
 	Unframed bool
 	// Encoded holds, by method name, handlers that may answer without
 	// decoding and encoding. See EncodedFunc.
 	Encoded map[string]EncodedFunc
 }
 
-// EncodedFunc answers a call with bytes made earlier. The argument is the
-// encoded argument struct; it is only valid during the call and must not be
-// changed. The answer is the encoded result struct of the method, as Encode
-// makes it from the generated XxxResult; it must not be changed afterwards,
-// since it may still be on its way to a peer. False hands the call to the
-// ordinary processor. It runs in one of the Workers, and its context is that
-// of an ordinary call. An answer may be as large as Config.MaxEncoded; whether
-// the peer takes more than MaxFrame is for the handler to know.
+// EncodedFunc answers a call with bytes that were encoded earlier. args is the encoded argument struct, which is
+// valid only during the call and must not be changed. result is the method's XxxResult struct as Encode returns it.
+// It must not be changed afterwards, since it may still be being sent. Returning false passes the call to the
+// ordinary processor. The function counts against Config.Workers and gets the context of an ordinary call. A result
+// may be as large as Config.MaxEncoded, but the function must know whether the peer accepts more than MaxFrame.
 type EncodedFunc func(ctx context.Context, args []byte) (result []byte, ok bool)
 
 // withDefaults fills what was left out.
@@ -119,7 +114,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// check reports every setting that cannot work, all of them in one error.
+// check returns an error that lists every invalid setting.
 func (c Config) check() error {
 	var faults []error
 	for _, size := range []int{c.MaxFrame, c.MaxRequest, c.MaxEncoded} {
@@ -156,9 +151,9 @@ type ClientConfig struct {
 	CallTimeout time.Duration
 	// MaxFrame bounds a frame in bytes, its length prefix not counted, in both directions.
 	MaxFrame int
-	// TLS, where set, is spoken on the connection. Its ServerName defaults to the dialled host.
+	// TLS, if set, is used on the connection. Its ServerName defaults to the dialled host.
 	TLS *tls.Config
-	// Unframed leaves out the frames, as Storm's servers want it over TLS.
+	// Unframed leaves out the frames, as Storm's servers expect over TLS.
 	Unframed bool
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// One connection of the server: frames in, replies out, one call at a time.
+// This file serves one connection, one call at a time.
 
 package rpc
 
@@ -22,7 +22,7 @@ import (
 type conn struct {
 	server *Server
 	raw    net.Conn // the TCP connection
-	nc     net.Conn // what calls are spoken on: raw or TLS over it
+	nc     net.Conn // raw, or TLS over raw
 	peer   PeerInfo
 	frames frameReader
 	vector net.Buffers // for a reply in two pieces
@@ -61,7 +61,7 @@ func (c *conn) serve(base context.Context) {
 	}
 }
 
-// handshake speaks TLS where it is asked for.
+// handshake performs the TLS handshake, if the connection uses TLS.
 func (c *conn) handshake(ctx context.Context) error {
 	tc, ok := c.nc.(*tls.Conn)
 	if !ok {
@@ -78,15 +78,14 @@ func (c *conn) handshake(ctx context.Context) error {
 	return nil
 }
 
-// next waits for a frame. io.EOF stands for every regular end.
+// next waits for a frame. It returns io.EOF whenever the connection ends between calls.
 func (c *conn) next(ctx context.Context) (frame, error) {
 	cfg := &c.server.cfg
 	if err := c.nc.SetReadDeadline(time.Now().Add(cfg.ReadIdleTimeout)); err != nil {
 		return frame{}, io.EOF // closed by the server meanwhile
 	}
 	if err := c.frames.wait(); err != nil {
-		// Closed by the peer or the server, reset, or idle for too long: all
-		// of them end a connection on which nothing was asked.
+		// The connection was closed, reset or idle for too long. No call is in progress, so this is a regular end.
 		return frame{}, io.EOF
 	}
 	if !c.server.conns.busy(c) {
@@ -99,7 +98,7 @@ func (c *conn) next(ctx context.Context) (frame, error) {
 	return c.frames.read(ctx, until)
 }
 
-// logEnd tells why a connection ended, where somebody should know.
+// logEnd logs why a connection ended, unless it ended regularly.
 func (c *conn) logEnd(err error) {
 	var size *FrameSizeError
 	switch {
@@ -115,7 +114,8 @@ func (c *conn) logEnd(err error) {
 	}
 }
 
-// reply writes a message that is complete in framed, behind room for its length, or goes on in body.
+// reply writes a message that consists of framed, which begins with room for the length prefix, and body, which may
+// be empty.
 func (c *conn) reply(framed, body []byte) error {
 	if err := c.nc.SetWriteDeadline(time.Now().Add(c.server.cfg.WriteTimeout)); err != nil {
 		return fmt.Errorf("set deadline: %w", err)
@@ -129,12 +129,12 @@ func (c *conn) reply(framed, body []byte) error {
 		_, err := c.nc.Write(framed)
 		return err
 	}
-	if c.nc != c.raw { // TLS cannot gather: one copy is cheaper than one more record
+	if c.nc != c.raw { // TLS has no vectored write, and a copy is cheaper than another record
 		_, err := c.nc.Write(append(framed, body...))
 		return err
 	}
 	c.vector = append(c.vector[:0], framed, body)
-	kept := c.vector // WriteTo eats what it has written
+	kept := c.vector // WriteTo consumes the vector
 	_, err := c.vector.WriteTo(c.nc)
 	c.vector = kept[:0]
 	clear(kept)

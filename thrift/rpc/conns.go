@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The open connections of a server, the idle ones in order of age.
+// This file tracks the open connections of a server, and orders the idle ones by age.
 
 package rpc
 
@@ -10,9 +10,8 @@ import (
 	"github.com/gust-stream/gust/internal/openfiles"
 )
 
-// conns knows every open connection. Idle ones stand in a ring, the longest
-// idle first, so that a new peer can take its place at the bound and a
-// stopping server can close them without touching running calls.
+// conns holds every open connection. The idle ones are also in a list, the longest idle first, so that a new
+// connection can evict one at the limit and a stopping server can close them without touching running calls.
 type conns struct {
 	limit int
 	files *openfiles.Share // one taken for each connection
@@ -32,8 +31,8 @@ func newConns(limit int, files *openfiles.Share) *conns {
 	return &conns{limit: limit, files: files, all: make(map[*conn]struct{})}
 }
 
-// add takes in a new connection, idle. At the bound it closes and returns the
-// one that was idle longest, or refuses.
+// add registers a new connection as idle. At the limit it closes and returns the longest idle one, or returns false
+// if none is idle.
 func (s *conns) add(c *conn) (evicted *conn, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -45,7 +44,7 @@ func (s *conns) add(c *conn) (evicted *conn, ok bool) {
 		if evicted == nil {
 			return nil, false
 		}
-		s.end(evicted) // the new one has its file now
+		s.end(evicted) // the new connection inherits its share of files
 	}
 	s.all[c] = struct{}{}
 	s.idle.push(c)
@@ -110,7 +109,7 @@ func (s *conns) len() int {
 	return len(s.all)
 }
 
-// drop ends a connection that has not ended yet; it needs mu.
+// drop closes a connection unless it is closed already. The caller holds mu.
 func (s *conns) drop(c *conn) {
 	if _, ok := s.all[c]; ok {
 		s.end(c)
@@ -118,8 +117,8 @@ func (s *conns) drop(c *conn) {
 	}
 }
 
-// end needs mu. It closes the TCP connection below TLS: a farewell could
-// block on a peer that reads nothing.
+// end closes the TCP connection below TLS, because a TLS close alert could block on a peer that does not read. The
+// caller holds mu.
 func (s *conns) end(c *conn) {
 	delete(s.all, c)
 	s.idle.remove(c)

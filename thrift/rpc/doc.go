@@ -4,22 +4,17 @@
 // frames with a four-byte length, each holding one TBinaryProtocol message.
 // Over TLS Storm leaves out the frames; Config.Unframed does so too.
 //
-// Server runs a generated processor behind one TCP or TLS listener. It stands
-// for Storm's SimpleTransportPlugin with Thrift's THsHaServer below it: frames
-// are bounded in both directions, calls share a bounded number of places,
-// unknown methods and faults of a handler become the TApplicationException
-// that Storm's own server would send, and no peer can end the daemon, hold a
-// place for ever, or make it take memory for bytes that it has not sent.
+// Server runs a generated processor behind one TCP or TLS listener. It replaces Storm's SimpleTransportPlugin and
+// Thrift's THsHaServer. It limits the size of frames in both directions and the number of concurrent calls. Unknown
+// methods and failed handlers get the TApplicationException that Storm's server would send. No peer can crash the
+// daemon, block other calls forever, or make it allocate memory for bytes that it has not sent.
 //
-// Client is one connection to such a server and implements thrift.TClient, so
-// it fits every generated client constructor. It stands for the transport half
-// of Storm's ThriftClient; finding the leader and trying again are the
-// caller's business.
+// Client is one connection to such a server and implements thrift.TClient, so it fits every generated client
+// constructor. It replaces the transport half of Storm's ThriftClient; finding the leader and retrying are left to
+// the caller.
 //
-// Encode and Config.Encoded let a handler answer with bytes that it has made
-// before. Peer tells a handler who calls.
+// Encode and Config.Encoded let a handler answer with cached bytes. Peer identifies the caller to a handler.
 //
-// The package knows no Thrift service, does no SASL and decides no access: it
-// is used by cmd/gust, nimbus, supervisor and their tests, and what they serve
-// comes in as a thrift.TProcessor.
+// The package knows no Thrift service, and does neither SASL nor authorization. Its users supply the service as a
+// thrift.TProcessor.
 package rpc

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Reading frames from a stream, with memory that follows the bytes received.
+// This file reads frames from a stream. Memory grows with the bytes received, not with the announced length.
 
 package rpc
 
@@ -17,8 +17,7 @@ import (
 const (
 	// prefixLen is the length prefix of a frame, big-endian.
 	prefixLen = 4
-	// headLen is what each connection holds while idle: most requests fit, so
-	// they cost one read and no buffer.
+	// headLen is the buffer size of an idle connection. Most requests fit, so they need one read and no pooled buffer.
 	headLen = 256
 )
 
@@ -31,7 +30,7 @@ type FrameSizeError struct {
 	Limit int
 }
 
-// Error tells both numbers.
+// Error describes the size and the limit.
 func (e *FrameSizeError) Error() string {
 	if e.Size <= 0 {
 		return fmt.Sprintf("frame of %d bytes", e.Size)
@@ -67,7 +66,7 @@ type frameReader struct {
 	r      io.Reader
 	limit  int
 	pool   *bufferPool
-	budget *semaphore.Weighted // nil: the limit of one frame is bound enough
+	budget *semaphore.Weighted // if nil, only the limit per frame applies
 	// unframed makes read return messages that come without frames.
 	unframed bool
 
@@ -75,8 +74,7 @@ type frameReader struct {
 	start, end int // unread part of head
 }
 
-// wait blocks until a byte of the next frame is there. A stream that ends
-// before is io.EOF.
+// wait blocks until a byte of the next frame has arrived. It returns io.EOF if the stream ends first.
 func (f *frameReader) wait() error {
 	if f.start < f.end {
 		return nil
@@ -185,8 +183,7 @@ func (f *frameReader) take(ctx context.Context, until time.Time, n int64) error 
 	return f.budget.Acquire(ctx, n)
 }
 
-// noEOF makes an end inside a frame an error of its own: only an end between
-// frames is a regular one.
+// noEOF turns io.EOF into io.ErrUnexpectedEOF, because a stream may end only between frames.
 func noEOF(err error) error {
 	if err == io.EOF { //nolint:errorlint // io readers hand out the bare value
 		return io.ErrUnexpectedEOF

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The frame reader by itself: what it cuts out, and what it holds meanwhile.
+// This file tests which frames the reader returns, and how much memory it holds meanwhile.
 
 package rpc
 

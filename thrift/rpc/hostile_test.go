@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What peers do that mean harm, are broken, or speak something else.
+// This file tests peers that are malicious, broken, or speak another protocol.
 
 package rpc
 
@@ -249,7 +249,7 @@ func TestSlowReaderLeavesItsPlace(t *testing.T) {
 	for name, cfg := range map[string]Config{
 		// The replies fit into the budget: nobody waits for the reader.
 		"WithinBudget": {Workers: 1, WriteTimeout: time.Hour},
-		// They do not: the place is free again when the reader is given up.
+		// They do not fit, so other calls wait until the slow reader times out.
 		"BeyondBudget": {Workers: 1, WriteTimeout: 100 * time.Millisecond, MaxBuffered: 1},
 	} {
 		t.Run(name, func(t *testing.T) {

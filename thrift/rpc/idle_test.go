@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Ten thousand peers that only are there. They live in a process of their own,
-// since one process may not have the files for both ends.
+// This file tests ten thousand idle peers. They run in a separate process, since one process may lack the file
+// descriptors for both ends.
 
 package rpc
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Encoding of what the server itself puts around or in place of a handler's answer.
+// This file encodes structs, message headers and exceptions.
 
 package rpc
 
@@ -13,9 +13,8 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 )
 
-// Encode returns the bytes of a struct as they stand in a message, for
-// EncodedFunc. For a method's answer hand in the generated result struct, for
-// example &storm.NimbusGetClusterInfoResult{Success: summary}.
+// Encode returns the bytes of a struct as they appear in a message, for EncodedFunc. For a method's answer pass the
+// generated result struct, for example &storm.NimbusGetClusterInfoResult{Success: summary}.
 func Encode(ctx context.Context, s thrift.TStruct) ([]byte, error) {
 	m := newMessage(math.MaxInt32)
 	m.mem.reset(nil)
@@ -35,7 +34,7 @@ func Decode(ctx context.Context, data []byte, s thrift.TStruct) error {
 	return nil
 }
 
-// appendHeader appends the head of a versioned message.
+// appendHeader appends the header of a versioned message.
 func appendHeader(b []byte, kind thrift.TMessageType, method string, seq int32) []byte {
 	b = binary.BigEndian.AppendUint32(b, thrift.VERSION_1|uint32(kind)) //nolint:gosec // kinds are small
 	b = binary.BigEndian.AppendUint32(b, uint32(len(method)))           //nolint:gosec // bounded by maxName
@@ -55,7 +54,7 @@ func appendException(b []byte, method string, seq, kind int32, text string) []by
 	return append(b, thrift.STOP)
 }
 
-// seal writes the length of what follows into the prefix.
+// seal writes the length prefix of a frame that continues with extra bytes beyond framed.
 func seal(framed []byte, extra int) {
 	binary.BigEndian.PutUint32(framed, uint32(len(framed)-prefixLen+extra)) //nolint:gosec // bounded by the frame limit
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Who calls: what the server knows about the other end, for handlers.
+// This file gives handlers the address and the TLS state of their caller.
 
 package rpc
 

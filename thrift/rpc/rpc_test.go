@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What all tests of this package share: a Nimbus made of functions, and a
-// server around it.
+// This file has what all tests of this package share: a Nimbus made of functions, and a server around it.
 
 package rpc
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The server as a whole: listening, accepting, stopping.
+// This file starts and stops the server, and accepts connections.
 
 package rpc
 
@@ -22,12 +22,11 @@ import (
 )
 
 const (
-	// firstAcceptPause and lastAcceptPause frame the growing pause after an
-	// accept that failed, for example because no more files may be opened.
+	// firstAcceptPause and lastAcceptPause bound the growing pause after an accept that failed, for example because no
+	// more files may be opened.
 	firstAcceptPause = 5 * time.Millisecond
 	lastAcceptPause  = time.Second
-	// sameLogs is how many log entries of one text a second pass: peers
-	// decide how many there would be.
+	// sameLogs limits the log entries per second with the same text, because peers could otherwise flood the log.
 	sameLogs = 10
 )
 
@@ -46,16 +45,15 @@ type Server struct {
 	budget   *semaphore.Weighted
 	messages sync.Pool
 	places   chan struct{} // holds one value for each call that runs
-	waiting  atomic.Int64  // calls that wait for a place
+	waiting  atomic.Int64  // calls that wait for one of the Workers
 	running  sync.WaitGroup
 
 	mu       sync.Mutex
 	listener net.Listener // guarded by mu; nil before Listen
 }
 
-// New makes a server for a generated processor. It opens nothing; a setting
-// that cannot work is reported by Listen and Run. The processor's map of
-// methods is read here and must not change later.
+// New makes a server for a generated processor. It opens nothing; an invalid setting is reported by Listen and Run.
+// The processor's map of methods is read here and must not change later.
 func New(cfg Config, processor thrift.TProcessor, logger *zap.Logger) *Server {
 	cfg = cfg.withDefaults()
 	logger = logger.WithOptions(zap.WrapCore(func(core zapcore.Core) zapcore.Core {
@@ -63,7 +61,7 @@ func New(cfg Config, processor thrift.TProcessor, logger *zap.Logger) *Server {
 	}))
 	s := &Server{cfg: cfg, fault: cfg.check(), methods: processor.ProcessorMap(), log: logger, lastGrace: cfg.ShutdownGrace}
 	if s.fault != nil {
-		return s // good for nothing but telling why
+		return s // Listen and Run report the error
 	}
 	s.conns = newConns(cfg.MaxConns, cfg.Files)
 	s.buffers = newBufferPool(cfg.MaxRequest)
@@ -91,13 +89,13 @@ func (s *Server) Listen() (net.Addr, error) {
 	}
 	l, err := net.Listen("tcp", s.cfg.Addr) //nolint:noctx // binding does not wait
 	if err != nil {
-		return nil, err // it says where
+		return nil, err // it already names the address
 	}
 	s.listener = l
 	return l.Addr(), nil
 }
 
-// Close gives the address back where Run will not be called after Listen.
+// Close releases the address. It is needed only if Listen is not followed by Run.
 func (s *Server) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -110,11 +108,9 @@ func (s *Server) Close() error {
 	return nil
 }
 
-// Run serves until ctx ends. Then it accepts nobody, closes idle connections,
-// lets running calls end and their replies leave within Config.ShutdownGrace,
-// ends the contexts of those that are left, and returns when all have
-// returned. An error after that says that calls did not return although their
-// context had ended. Run is called once.
+// Run serves until ctx ends. It then stops accepting, closes idle connections, and gives running calls
+// Config.ShutdownGrace to finish and reply. After that it cancels their contexts, and returns an error if some still
+// do not return. Run must be called only once.
 func (s *Server) Run(ctx context.Context) error {
 	if _, err := s.Listen(); err != nil {
 		return err
@@ -146,7 +142,7 @@ func (s *Server) accept(ctx, base context.Context) error {
 	return accept.Loop(ctx, listener, retry, func(raw net.Conn) { s.welcome(base, raw) })
 }
 
-// welcome finds a place for a new peer and starts serving it.
+// welcome admits a new connection, evicting an idle one if necessary, and starts serving it.
 func (s *Server) welcome(base context.Context, raw net.Conn) {
 	c := newConn(s, raw)
 	evicted, ok := s.conns.add(c)
@@ -161,7 +157,7 @@ func (s *Server) welcome(base context.Context, raw net.Conn) {
 	s.running.Go(func() { c.serve(base) })
 }
 
-// finish waits for the connections to end, with less and less patience.
+// finish waits for running calls during the grace period, then cancels them and waits once more.
 func (s *Server) finish(cutOff context.CancelFunc) error {
 	s.conns.drain()
 	ended := make(chan struct{})

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What a well-behaved client sees.
+// This file tests what a well-behaved client sees.
 
 package rpc
 

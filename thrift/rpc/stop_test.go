@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How a server stops, and what it does with settings that cannot work.
+// This file tests how a server stops, and how it handles invalid settings.
 
 package rpc
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Reading messages that come without frames, as Storm's own peers send them
-// over TLS: a message ends where its last field does, so the reader walks
-// through the fields and keeps their bytes.
+// This file reads messages without frames, which Storm sends over TLS. Such a message ends with its last field, so
+// the reader walks through the fields and keeps their bytes.
 
 package rpc
 
@@ -16,14 +15,13 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 )
 
-// maxDepth bounds how deep a value may lie in others, as Thrift's own readers do.
+// maxDepth bounds the nesting of values, as Thrift's own readers do.
 const maxDepth = thrift.DEFAULT_RECURSION_DEPTH
 
-// errMalformed is in the error when what came is no Thrift message.
+// errMalformed is wrapped by the error for bytes that are not a Thrift message.
 var errMalformed = errors.New("no Thrift message")
 
-// walker receives one message. Its memory follows the bytes received, like
-// that of a frame.
+// walker receives one message. Its memory grows with the bytes received, like that of a frame.
 type walker struct {
 	ctx   context.Context //nolint:containedctx // of this message alone
 	until time.Time
@@ -43,8 +41,7 @@ func (f *frameReader) readMessage(ctx context.Context, until time.Time) (frame, 
 	return w.fr, nil
 }
 
-// message walks through a head, with a version or without, and the struct of
-// arguments or results that follows.
+// message walks through a header, with a version or without, and the struct of arguments or results that follows.
 func (w *walker) message() error {
 	size, err := w.size()
 	if err != nil {
@@ -138,9 +135,8 @@ func (w *walker) value(kind thrift.TType, depth int) error {
 	return fmt.Errorf("%w: value of kind %d", errMalformed, kind)
 }
 
-// values walks through the elements of a container, each of which has one
-// value of each kind. Every value has at least one byte, so that a number that
-// is too high ends with the bytes.
+// values walks through the elements of a container, each of which has one value of each kind. Every value has at
+// least one byte, so an inflated count cannot loop for longer than the input lasts.
 func (w *walker) values(depth int, kinds ...thrift.TType) error {
 	count, err := w.size()
 	if err != nil {
@@ -200,7 +196,7 @@ func (w *walker) take(n int) ([]byte, error) {
 	return w.fr.buf.b[start:w.have], nil
 }
 
-// readSome reads what is there, through head where p is short.
+// readSome reads the available bytes. It buffers through head if p is short.
 func (f *frameReader) readSome(p []byte) (int, error) {
 	if f.start == f.end {
 		if len(p) >= headLen {

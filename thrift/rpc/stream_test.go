@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Messages without frames: what the reader cuts out, what it refuses, and
-// calls between our own two sides.
+// This file tests messages without frames: what the reader accepts and refuses, and calls from our client to our
+// server.
 
 package rpc
 

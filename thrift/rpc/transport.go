@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The transport that protocols of this package read from and write to: one
-// message in memory.
+// This file implements the in-memory transport that holds one received and one outgoing message.
 
 package rpc
 
@@ -82,8 +81,8 @@ func (m *memory) WriteString(s string) (int, error) {
 	return len(s), nil
 }
 
-// room fails a write that the peer could not accept anyway, so that encoding
-// stops there and takes no more memory.
+// room returns an error if n more bytes would exceed the frame limit, so that encoding stops and takes no more
+// memory.
 func (m *memory) room(n int) error {
 	if size := len(m.out) - prefixLen + n; size > m.limit {
 		m.over = size
@@ -98,7 +97,7 @@ func (m *memory) Open() error                 { return nil }
 func (m *memory) Close() error                { return nil }
 func (m *memory) IsOpen() bool                { return true }
 
-// message is a pair of protocols over one memory, used again and again.
+// message is a reusable binary protocol over a memory transport.
 type message struct {
 	mem  memory
 	prot *thrift.TBinaryProtocol
@@ -115,7 +114,7 @@ func newMessage(limit int) *message {
 	return m
 }
 
-// forget lets go of everything that should not live as long as the message.
+// forget drops the input and any oversized output buffer before the message is reused.
 func (m *message) forget() {
 	if cap(m.mem.out) > maxKeptOut {
 		m.mem.out = nil

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The bytes between client and server: answers made before, oneway calls,
-// unversioned messages, several at once, TLS, and who calls.
+// This file tests the wire format: cached answers, oneway calls, unversioned and pipelined messages, TLS, and the
+// caller's identity.
 
 package rpc
 
@@ -134,7 +134,7 @@ func TestSeveralCallsInOneWrite(t *testing.T) {
 	}
 }
 
-// oneway is a method without an answer. Storm has none, so it is made by hand.
+// oneway is a method without an answer. Storm has none, so it is defined here.
 type oneway func(ctx context.Context) error
 
 func (f oneway) Process(ctx context.Context, _ int32, in, _ thrift.TProtocol) (bool, thrift.TException) {

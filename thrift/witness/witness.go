@@ -19,7 +19,7 @@ import (
 // method is the name of the call. Storm's supervisors answer that they do not know it.
 const method = string(extension.SupervisorLives)
 
-// Ask asks the supervisor at addr whether the one with this id lives.
+// Ask asks the supervisor at addr whether the one with this id is alive.
 func Ask(ctx context.Context, addr, id string) (bool, error) {
 	client, err := rpc.Dial(ctx, addr, rpc.ClientConfig{})
 	if err != nil {
