@@ -71,7 +71,8 @@ func TestAPeakMovesNothing(t *testing.T) {
 	}
 }
 
-// Sites in a ring, each with contracts with four others, decide all at once over links of which a third is cut. Every fifth has too much.
+// This test has sites in a ring, each with contracts with four others. All decide at once, a third of the links are cut, and
+// every fifth site is overloaded.
 func TestAHundredSitesSettle(t *testing.T) {
 	const n, threshold = 100, 10
 	random := rand.New(rand.NewPCG(1, 0))

@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// sliding is what each site has stored while the state of task 2 slides. Copies catch up at once.
+// sliding is what each site has stored while the state of task 2 slides. Replicas catch up at once.
 type sliding struct {
 	*testing.T
 	name     string
 	from, to string
 	held     map[string]*Span
-	// owners are the sites that have ever had the task after the announcement with no need of a copy in the target.
+	// owners are the sites that have ever had the task after the announcement with no need of a replica in the target.
 	owners map[string]bool
 }
 
@@ -76,7 +76,7 @@ func (w *sliding) lead(away string, waited time.Duration) {
 	}
 }
 
-// takeOver does what the deputy's gateway would while the home is lost.
+// takeOver does what the standby's gateway would while the home is lost.
 func (w *sliding) takeOver() {
 	s := w.held["us"]
 	if r, due := s.failover("us", "eu", map[string]Seen{"eu": {Away: time.Hour}, "asia": {}}); due {
@@ -105,7 +105,7 @@ func (w *sliding) agree(sites ...string) Placement {
 	return want
 }
 
-// The home may be only cut off, and go on with any of the others.
+// The home may be merely partitioned, and continue with any of the other sites.
 func TestTheDeputyEndsALastStepAndTheStateHasOneOwner(t *testing.T) {
 	t.Parallel()
 	names, ends := []string{"asia", "eu", "mars", "us"}, map[string]int{}

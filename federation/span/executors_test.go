@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests numbers of executors that are for one site.
+// This file tests executor counts that apply to one site.
 
 package span
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what sites tell each other about keyed state that outlives a topology, and what a submit makes of it.
+// This file has what sites report to each other about keyed state that outlives a topology, and what a submit makes
+// of it.
 
 package span
 

@@ -107,7 +107,7 @@ func TestSilenceCountsTowardsAFailover(t *testing.T) {
 	}
 }
 
-// Whatever the home and its deputy decide while they hear little of each other, one version means one placement, and all end with the same.
+// Whatever the home and its standby decide during partitions, one version means one placement, and all end with the same.
 func TestSitesAgreeAfterPartitions(t *testing.T) {
 	names := []string{"asia", "eu", "us", "mars", "moon"}
 	for seed := range uint64(300) {

@@ -140,7 +140,7 @@ func TestASiteThatMissedTheEndOfASlideFollowsATakeover(t *testing.T) {
 	}
 }
 
-// The home and its deputy each have a witness, and give the other's tasks away.
+// The home and its standby each have a witness, and give the other's tasks away.
 func TestTwoFailOversAtOnceEndInOnePlacement(t *testing.T) {
 	home, whole := keyedWords(), Copy{States: []string{"count"}, Whole: true}
 	home.Plan.Placement.Standbys = map[string]string{"asia": "eu"}

@@ -2,7 +2,8 @@
 
 package client_test
 
-// This file plays the contract over a real server process, which is killed, stopped and robbed of its arena.
+// This file runs the contract tests against a real server process, which is killed, stopped and deprived of its
+// arena.
 
 import (
 	"bufio"

@@ -10,7 +10,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/client"
 )
 
-// TestDefinitionOf has task ids shift, since another component has more tasks: the states stay whose they were.
+// TestDefinitionOf shifts task ids by giving another component more tasks. Each state must stay with its task.
 func TestDefinitionOf(t *testing.T) {
 	t.Parallel()
 	want := stateapi.Definition{

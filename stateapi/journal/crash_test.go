@@ -116,7 +116,7 @@ func TestFlippedByte(t *testing.T) {
 			hit++
 		}
 		body := positions[hit] + headSize + headerSize
-		if at < body || at >= body+uint64(len(bodies[hit])) { // a head has a twin
+		if at < body || at >= body+uint64(len(bodies[hit])) { // a record's header is stored twice
 			if cmp.Diff(bodies, got) != "" || damage != nil {
 				t.Fatalf("byte %d, in a head: %q, %v", at, got, damage)
 			}
@@ -139,7 +139,7 @@ func TestFlippedByte(t *testing.T) {
 	}
 }
 
-// TestDamageBeforeTheMarkIsNoTail takes away the mark too: the records behind say that the damaged one had been durable.
+// TestDamageWithoutMark also removes the mark. The later records show that the damaged one had been durable.
 func TestDamageWithoutMark(t *testing.T) {
 	t.Parallel()
 	dir, bodies, positions := written(t, 5, 0)
@@ -158,7 +158,7 @@ func TestDamageWithoutMark(t *testing.T) {
 	}
 }
 
-// TestLostPage zeroes a whole stretch: nobody can say whose records it was, and reading goes on behind it.
+// TestLostPage zeroes a whole stretch. Its records cannot be identified, and reading continues after it.
 func TestLostPage(t *testing.T) {
 	t.Parallel()
 	dir, bodies, positions := written(t, 8, 0)
@@ -183,7 +183,7 @@ func TestLostPage(t *testing.T) {
 	}
 }
 
-// TestShortenedFile cuts what had been durable: it is missed, not forgotten, and its positions are not used again.
+// TestShortenedFile truncates durable records. Their loss is reported, and their positions are not reused.
 func TestShortenedFile(t *testing.T) {
 	t.Parallel()
 	for cut := range uint64(40) {
@@ -299,7 +299,7 @@ func TestKillNine(t *testing.T) {
 	}
 }
 
-// FuzzOpen opens and reads what nobody wrote.
+// FuzzOpen opens and reads arbitrary bytes.
 func FuzzOpen(f *testing.F) {
 	dir := f.TempDir()
 	j := open(f, dir, Options{})

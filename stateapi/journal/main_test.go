@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Shared by all tests: journals, and what is read back from them.
+// This file has helpers that create journals and read them back.
 
 package journal
 
@@ -18,7 +18,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// childEnv makes this test binary a process that appends to the journal in this folder and can be killed.
+// childEnv makes this test binary a process that appends to the journal in this directory and can be killed.
 const childEnv = "GUST_JOURNAL_CHILD"
 
 func TestMain(m *testing.M) {
@@ -114,7 +114,7 @@ func read(tb testing.TB, j *Journal, from uint64) ([]string, []*DamageError) {
 	return bodies, damage
 }
 
-// memory is a folder where fsync costs nothing, for tests that open a thousand times.
+// memory is a directory where fsync costs nothing, for tests that open a thousand times.
 func memory(tb testing.TB) string {
 	tb.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "journal") //nolint:usetesting // on tmpfs

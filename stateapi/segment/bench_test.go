@@ -155,7 +155,7 @@ func (h *hashed) entries() (n int) {
 // wanted is how many entries benchmarks use.
 const wanted = 4 << 20
 
-// scattered is a number of i that no pattern is left in.
+// scattered maps i to a number without a pattern.
 func scattered(i uint64) uint64 { return i * 0x9E3779B97F4A7C15 }
 
 func benchKey16(key []byte, i uint64) []byte {
@@ -310,7 +310,7 @@ func benchMap(b *testing.B, m map[uint64]uint64, key func(uint64) uint64, insert
 	})
 }
 
-// TestSizes keeps the bytes of an entry at any sixteenth of growth where they are.
+// TestSizes checks the bytes per entry at each sixteenth of a table's growth.
 func TestSizes(t *testing.T) {
 	t.Parallel()
 	for kind, most := range map[string]float64{"Numbers": 22, "Strings16": 32, "Strings16Packed": 31.9, "Words": 13.5} {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps the layout where it is: the same steps must make the bytes in testdata, which readers in other languages may be tested with too. A .json
-// beside each .segment has what is in it, in hex. After a wanted change: go test ./stateapi/segment -run TestGolden -update
+// This file pins the layout: the same steps must make the bytes in testdata, which readers in other languages may be tested with
+// too. A .json beside each .segment has what is in it, in hex. After a wanted change: go test ./stateapi/segment -run TestGolden
+// -update
 
 package segment
 
@@ -263,7 +264,7 @@ func readsGolden(t *testing.T, seg, text []byte) {
 	}
 }
 
-// TestGoldenHasAll sees to it that the files show what the layout has.
+// TestGoldenHasAll checks that the files cover every feature of the layout.
 func TestGoldenHasAll(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"fixed", "packed"} {

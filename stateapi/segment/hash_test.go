@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the short cuts of the hash against the library.
+// This file compares the hash's fast paths with the library.
 
 package segment
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file gives segments of unknown origin to all that reads them.
+// This file feeds arbitrary bytes to everything that reads segments.
 
 package segment
 

@@ -92,7 +92,7 @@ func (g *grower) put(key, value []byte, flags byte) (bool, error) {
 	return false, fmt.Errorf("put of %d and %d bytes never fits in %+v", len(key), len(value), ShapeOf(g.seg))
 }
 
-// saved is an Undo that sees to it that what is saved is inside of the segment.
+// saved is an Undo that checks that what is saved is inside of the segment.
 func saved(seg []byte) Undo {
 	return func(start, length int) {
 		_ = bytes.Clone(seg[start : start+length])

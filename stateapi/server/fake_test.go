@@ -161,7 +161,7 @@ func start(t *testing.T, store server.Store, change func(*server.Config, *server
 	return cfg.Socket
 }
 
-// talk is a client that says what it is told to.
+// talk is a client that sends raw requests.
 type talk struct {
 	t       *testing.T
 	conn    net.Conn

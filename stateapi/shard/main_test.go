@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Shared by all tests: stores that run, and a process that writes until it is killed.
+// This file has the shared test helpers: running stores, and a process that writes until it is killed.
 
 package shard
 
@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// childEnv makes this test binary a process that writes into the store in this folder and can be killed.
+// childEnv makes this test binary a process that writes into the store in this directory and can be killed.
 const childEnv = "GUST_SHARD_CHILD"
 
 func TestMain(m *testing.M) {
@@ -161,7 +161,7 @@ func filling(count int, number byte) []byte {
 
 func fillingKey(i int) []byte { return fmt.Appendf(nil, "filling %08d", i) }
 
-// filled says whether a state has what filling wrote last.
+// filled reports whether a state has what filling wrote last.
 func filled(s *Store, session uint64, count int, number byte) error {
 	for i := range count {
 		if value, _, err := s.Get(context.Background(), session, nil, fillingKey(i)); err != nil || !bytes.Equal(value, []byte{number}) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has opens that wait for a recovery, and go on in another order than they came.
+// This file tests opens that wait for a recovery and finish out of order.
 
 package shard
 

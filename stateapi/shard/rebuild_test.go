@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/arena"
 )
 
-// has says whether a state has what filling wrote last.
+// has reports whether a state has what filling wrote last.
 func (r *running) has(tb testing.TB, session uint64, count int, number byte) {
 	tb.Helper()
 	if err := filled(r.Store, session, count, number); err != nil {
@@ -163,7 +163,8 @@ func TestShortenedArena(t *testing.T) {
 	r.has(t, o.Session, 50_000, 1)
 }
 
-// TestStartCutShort kills a process while it reads the disk into memory. Who starts next must not take what there is in memory by then for the whole.
+// TestStartCutShort kills a process while it reads the disk into memory. The next process must not mistake the partial tables for
+// complete ones.
 func TestStartCutShort(t *testing.T) {
 	t.Parallel()
 	base := folders(t).ArenaDir

@@ -307,7 +307,8 @@ func beforeSweep(t *testing.T, r *running) func() {
 	return func() {}
 }
 
-// TestOlderLayout opens a folder that a program with snapshots of version 1 has left, goes on with it, and opens it again.
+// TestOlderLayout opens a directory that a program with snapshots of version 1 has left, goes on with it, and opens it
+// again.
 func TestOlderLayout(t *testing.T) {
 	t.Parallel()
 	c := folders(t)
@@ -344,7 +345,7 @@ func TestOlderLayout(t *testing.T) {
 	}
 }
 
-// TestUnknownLayout refuses a newer program's folder and leaves it as it is.
+// TestUnknownLayout refuses a newer program's directory and leaves it as it is.
 func TestUnknownLayout(t *testing.T) {
 	t.Parallel()
 	c := folders(t)

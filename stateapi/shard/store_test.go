@@ -16,8 +16,8 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// TestDamageOnDisk flips a byte of each file in turn. While memory is whole, Verify names the file and mends it; a start without memory then has
-// everything. Without Verify the start names it, unless the twin stands in.
+// TestDamageOnDisk flips a byte of each file in turn. While memory is intact, Verify names the file and repairs it, so a start
+// without memory has everything. Without Verify the start names the file, unless a backup copy replaces it.
 func TestDamageOnDisk(t *testing.T) {
 	t.Parallel()
 	for _, what := range []string{manifestFile, manifestBackup, imagesPrefix + "*", "journal-*"} {
@@ -73,7 +73,7 @@ func flip(t *testing.T, pattern string) string {
 		t.Fatal(err)
 	}
 	at := len(bytes.TrimRight(b, "\x00")) * 3 / 4
-	if in := bytes.Index(b[at:], []byte(`"Kind"`)); in >= 0 { // in a journal's record, not in its head, which has a twin
+	if in := bytes.Index(b[at:], []byte(`"Kind"`)); in >= 0 { // in a journal's record, not in its header, which is stored twice
 		at += in
 	}
 	b[at] ^= 0x10

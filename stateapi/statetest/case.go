@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads the cases.
+// This file reads the contract's test cases.
 
 package statetest
 

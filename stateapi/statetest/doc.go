@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package statetest is the contract of keyed state as tests. testdata/cases.json has them as steps with what each must answer, for clients
-// in any language; [Run] plays them against a client in Go. [Memory] is the contract in memory: the model of property tests, and a
-// state for tests of bolts.
+// Package statetest defines the contract of keyed state as tests. testdata/cases.json lists their steps and expected results for
+// clients in any language, and [Run] runs them against a Go client. [Memory] implements the contract in memory, as the model for
+// property tests and as a state for tests of bolts.
 //
-// A case has a number that stays, a name, and steps. A case begins with a state that nobody has used: topology "case-<number>-" with something
-// random, owner "alice", component "count", task 4 of 4 tasks, the default number of shards, encoder "bytes". A step does one thing ("do") on the state
-// that the handle "by" has open ("a" where nothing is said). It must fail with "error" (fenced, unknownPrepare, encoder, tasks, tooLarge), or, without
-// one, succeed.
+// A case has a stable number, a name, and steps. A case begins with a state that nobody has used: topology "case-<number>-" with
+// something random, owner "alice", component "count", task 4 of 4 tasks, the default number of shards, encoder "bytes". A step
+// does one thing ("do") on the state that the handle "by" has open ("a" where nothing is said). It must fail with "error"
+// (fenced, unknownPrepare, encoder, tasks, tooLarge), or, without one, succeed.
 //
 //	open       opens; topology (a suffix), owner, component, task, tasks, encoder differ from the above if they are given
 //	close      closes the handle's state
@@ -28,6 +28,6 @@
 //	stop       the server ends in order and is started again
 //	retire     the server ends, loses its arena, and makes another one from its files
 //
-// Keys and values are strings, of which the UTF-8 counts; or {"hex": digits}; or {"repeat": string, "length": bytes}, the string over
-// and over, cut at length.
+// Keys and values are given as a UTF-8 string, as {"hex": digits}, or as {"repeat": string, "length": bytes}, which repeats the
+// string up to that length.
 package statetest

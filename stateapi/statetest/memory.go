@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the contract in memory.
+// This file implements the contract in memory.
 
 package statetest
 
@@ -23,7 +23,7 @@ type Memory struct {
 	states map[stateapi.Name]*kept
 }
 
-// NewMemory makes one with no states.
+// NewMemory returns a Memory without states.
 func NewMemory() *Memory { return &Memory{states: map[stateapi.Name]*kept{}} }
 
 // kept is what outlives a session.
@@ -33,7 +33,7 @@ type kept struct {
 	values     map[string]string
 	prepared   map[string]*string // nil value: deleted
 	txid       int64              // of prepared
-	pending    bool               // there is something prepared, maybe nothing
+	pending    bool               // a transaction is prepared, possibly an empty one
 	last       *int64             // the last committed txid
 }
 

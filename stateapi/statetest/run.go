@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file plays cases.
+// This file runs the test cases.
 
 package statetest
 
@@ -16,17 +16,17 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// Restart is how a server goes and comes back.
+// Restart is the way in which a server is ended before it starts again.
 type Restart int
 
-// The ways of a server to go.
+// The ways to end a server.
 const (
 	Kill   Restart = iota // SIGKILL
 	Stop                  // SIGTERM
 	Retire                // its arena is lost with it
 )
 
-// Bed is what cases are played on: a client and a server that can be started again.
+// Bed is the system under test: a client and a server that can be restarted.
 type Bed interface {
 	// Open opens a state, which the test closes.
 	Open(d stateapi.Definition) (stateapi.State, error)
@@ -34,7 +34,7 @@ type Bed interface {
 	Restart(how Restart) error
 }
 
-// Run plays all cases, each as a subtest.
+// Run runs all cases, each as a subtest.
 func Run(t *testing.T, bed Bed) {
 	t.Helper()
 	cases, err := Cases()
@@ -46,7 +46,7 @@ func Run(t *testing.T, bed Bed) {
 	}
 }
 
-// Play plays one case.
+// Play runs one case.
 func Play(t *testing.T, bed Bed, c Case) {
 	t.Helper()
 	p := &player{bed: bed, topology: fmt.Sprintf("case-%d-%s", c.Number, rand.Text()), open: map[string]stateapi.State{}}
@@ -198,7 +198,7 @@ func (p *player) check(state stateapi.State, key []byte, want *Bytes) error {
 	return nil
 }
 
-// short is enough of a key or value to know it.
+// short abbreviates a key or value for a message.
 func short(b []byte) string {
 	if len(b) > 40 {
 		return fmt.Sprintf("%q... (%d bytes)", b[:40], len(b))

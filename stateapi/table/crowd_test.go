@@ -12,8 +12,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// TestKeysOfOneShard fills a table as a keeper or a successor does, with keys whose hashes begin alike; then their values change in length. With one
-// shard the table cannot know why they are alike.
+// TestKeysOfOneShard fills a table as a replica host or a new primary does, with keys whose hashes begin alike; then their values
+// change in length. With one shard the table cannot know why they are alike.
 func TestKeysOfOneShard(t *testing.T) {
 	t.Parallel()
 	var keys [][]byte

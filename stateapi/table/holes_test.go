@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestReadersTouchNoHoles reads a table that has grown, and so left holes: on a tmpfs, who reads one allocates it.
+// TestReadersTouchNoHoles reads a table that has grown, and so left holes: on a tmpfs, reading one allocates it.
 func TestReadersTouchNoHoles(t *testing.T) {
 	t.Parallel()
 	const entries = 30_000

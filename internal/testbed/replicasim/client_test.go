@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the bolt: it makes changes, and knows what the state may be after what it was answered.
+// This file simulates the bolt, which makes changes and tracks which states are valid given the acknowledgements it
+// received.
 
 package replicasim
 
@@ -33,15 +34,15 @@ func (s state) after(kind replica.Kind, txid int64, batch keys) state {
 
 // client is the one bolt of the task, wherever it runs.
 type client struct {
-	at      *node // nil: nowhere
+	at      *node // nil if the state is not open
 	session *server
 	truth   state   // as it has read and changed it
-	may     []state // what was answered for, and what became of that by whole changes without an answer
+	may     []state // the acknowledged state, and that state after each unacknowledged change
 	asking  bool
 	changes int16
 }
 
-// step lets the bolt do something. It goes on for a while where its task was, whoever owns the state by now.
+// step lets the bolt act once. After its task has moved, it may continue on the old machine for a while.
 func (c *client) step(w *world) {
 	home := w.node(w.nimbus.view.Home)
 	switch {
@@ -57,7 +58,7 @@ func (c *client) step(w *world) {
 	}
 }
 
-// open reads the state on a machine that has the newest word.
+// open reads the state on a machine that has the newest replica-set record.
 func (c *client) open(w *world, n *node) {
 	c.at = nil
 	if w.read(n); n.server == nil || n.config.Stamp() != w.nimbus.Config.Stamp() {
@@ -66,10 +67,10 @@ func (c *client) open(w *world, n *node) {
 	w.tell("the bolt opens at %d", n.id)
 	c.at, c.session, c.truth = n, n.server, n.own.state
 	c.judge(w, "the owner has", c.truth)
-	c.asking = w.oneIn(2) // as for a commit that is repeated: it is answered without a record
+	c.asking = w.oneIn(2) // like a repeated commit, which is acknowledged without a new record
 }
 
-// judge fails unless a state has all that was answered for, and the rest wholly or not at all.
+// judge fails unless a state has every acknowledged change, and each other change either completely or not at all.
 func (c *client) judge(w *world, who string, s state) {
 	if !slices.Contains(c.may, s) {
 		w.fail("%s %v, possible are %v", who, s, c.may)

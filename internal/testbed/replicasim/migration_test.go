@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has planned moves: an heir mirrors the owner's disk until that one yields.
+// This file simulates migrations, in which the target mirrors the primary's disk until the primary yields.
 
 package replicasim
 
 import "github.com/gust-stream/gust/stateapi/replica"
 
-// attempt is what an heir's process knows of the move; Stage is how far it has come.
+// attempt is a migration as the target's process knows it. Stage is its progress.
 type attempt struct {
 	replica.Heir
-	source *server // that feeds it; nil: none has yet
+	source *server // the primary that feeds it; nil before the first answer
 	asking bool
 }
 
-// inherit is an heir's next step. A process makes each attempt once, and only from its beginning.
+// inherit takes a migration target's next step. A process makes each attempt once, and only from its beginning.
 func (w *world) inherit(n *node) {
 	a := &n.attempt
 	if h := n.config.Heir; a.Since != h.Since {
@@ -25,13 +25,13 @@ func (w *world) inherit(n *node) {
 	if a.Stage != replica.Copying {
 		w.nimbus.report(n, replica.Report{Heir: a.Heir})
 	}
-	// Its own connection would hold up no other requests, so it leaves them room.
+	// A real migration has its own connection, so leave gaps for other requests on this link.
 	if a.Stage < replica.Complete && !a.asking && w.oneIn(2) {
 		w.follow(n, w.node(n.config.Owner))
 	}
 }
 
-// follow asks the owner for all that it has by now.
+// follow asks the primary for its current state.
 func (w *world) follow(n, owner *node) {
 	asked := n.attempt
 	n.attempt.asking = true
@@ -45,7 +45,7 @@ func (w *world) follow(n, owner *node) {
 	}
 	failed := answer(replica.Failed, nil, n.own)
 	w.call(n, owner, func() func() {
-		if asked.source == nil { // the first request waits for the owner's letter
+		if asked.source == nil { // the first request waits until the primary is notified
 			w.read(owner)
 		}
 		s, h := owner.server, owner.config.Heir
@@ -59,7 +59,7 @@ func (w *world) follow(n, owner *node) {
 	}, failed)
 }
 
-// countKill notes who is killed at which stage of a move.
+// countKill counts which role is killed at which stage of a migration.
 func (w *world) countKill(n *node) {
 	c := &w.nimbus.Config
 	if !c.Heir.Active() || !n.up {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has Nimbus: it hears reports late, is sometimes wrong about who lives, and sends the task elsewhere with or without a plan.
+// This file simulates Nimbus, which receives reports late, sometimes misjudges which machines are alive, and moves the task with
+// or without a migration.
 
 package replicasim
 
@@ -11,7 +12,7 @@ import (
 
 type nimbus struct {
 	replica.Word
-	view, decided replica.View               // what it sees, and what it saw at its last word
+	view, decided replica.View               // its current view, and the view of its last decision
 	reports       [mostNodes]*replica.Report // each machine's last
 	wrong         *node                      // taken for dead if it is up, and for alive if it is down
 	down          bool
@@ -27,7 +28,7 @@ func (b *nimbus) begin(w *world, coded bool) {
 	b.backup = b.Word
 }
 
-// want is a submit with whole copies or with a code.
+// want simulates a submit that asks for full replicas or for an erasure code.
 func (b *nimbus) want(w *world, coded bool) {
 	b.view.Data = 0
 	if coded {
@@ -41,7 +42,7 @@ func (b *nimbus) report(from *node, r replica.Report) {
 	b.reports[from.id] = &r
 }
 
-// look is one pass. As the real one, it decides only after a report or when it sees something new.
+// look runs one pass. Like the real Nimbus, it decides only after a report or a change of its view.
 func (b *nimbus) look(w *world) {
 	if b.down {
 		return
@@ -76,7 +77,7 @@ func (b *nimbus) look(w *world) {
 	}
 }
 
-// schedule carries an announced move on, and takes the task off a machine that is lost.
+// schedule advances a migration, and reassigns the task if its machine is lost.
 func (b *nimbus) schedule(w *world) {
 	v, c := &b.view, &b.Config
 	switch {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what an owner's process does: put records on its disk, bring copies in step, send to them.
+// This file simulates the primary, which writes records to its disk, synchronizes replicas and sends them the
+// records.
 
 package replicasim
 
 import "github.com/gust-stream/gust/stateapi/replica"
 
-// ownDisk is what an owner has on its disk. It does not say whether the last record was answered for.
+// ownDisk is the disk of a primary. It does not show whether the last record was acknowledged.
 type ownDisk struct {
 	state                           // with the last record
 	at     [shards]replica.Position // without it
@@ -15,13 +16,13 @@ type ownDisk struct {
 	batch  keys
 }
 
-// server is the memory of an owner's process.
+// server is the in-memory state of a primary.
 type server struct {
 	*replica.Owner
 	transfers []*transfer
 }
 
-// serve has a machine own what is on its disk, under the word that it has read.
+// serve makes a machine the primary of the state on its disk, under the replica-set record that it has read.
 func (n *node) serve() {
 	if n.server == nil || n.server.Fenced() {
 		n.server = &server{Owner: replica.NewOwner(n.own.at[:], n.own.number, n.own.last)}
@@ -33,7 +34,7 @@ func (n *node) serve() {
 	}
 }
 
-// propose puts a record on the owner's disk.
+// propose puts a record on the primary's disk.
 func (w *world) propose(n *node, kind replica.Kind, txid int64, batch keys) {
 	d, pending := n.own, n.server.Position(0).Pending
 	var touched uint64
@@ -49,7 +50,7 @@ func (w *world) propose(n *node, kind replica.Kind, txid int64, batch keys) {
 	w.tell("%d begins %x with %v", n.id, d.last, batch)
 }
 
-// spread begins every request that is due, and ends the record under way when it is everywhere.
+// spread sends every request that is due, and completes the current record once all replicas have it.
 func (w *world) spread(n *node, s *server) {
 	if n.config.Doubted {
 		w.nimbus.report(n, replica.Report{HasState: true})

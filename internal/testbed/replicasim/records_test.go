@@ -33,7 +33,7 @@ func (n *node) admit(w replica.Word) bool {
 	return true
 }
 
-// hears is a replica host that is shown a peer's record. An older one is left to the epochs of the shards.
+// hears checks a peer's record on a replica host. An older record is left for the shards' epochs to reject.
 func (w *world) hears(n *node, record *replica.Word) {
 	if !n.admit(*record) && !n.record.Supersedes(*record) {
 		w.fail("%d has %+v and is shown another history: %+v", n.id, n.record.Config, record.Config)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes a state of copies: for a successor, and at any moment to see what one would find.
+// This file rebuilds a state from replicas, for a new primary and for audits of what a new primary would find.
 
 package replicasim
 
@@ -10,16 +10,16 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// offered are copies of a shard by machine, nil where none was read.
+// offered are replicas of a shard by machine, nil where none was read.
 type offered [mostNodes]*diskCopy
 
-// recovery is a successor at work.
+// recovery is a new primary's recovery in progress.
 type recovery struct {
 	offers [shards]offered
 	done   bool
 }
 
-// recover seals and reads copies. It does with the first that are enough, as if the others could not be reached.
+// recover seals and reads replicas. It uses the first ones that suffice, as if the others were unreachable.
 func (w *world) recover(n *node, r *recovery) {
 	if r.done {
 		w.nimbus.report(n, replica.Report{HasState: true})
@@ -65,7 +65,7 @@ func (w *world) recover(n *node, r *recovery) {
 	}
 }
 
-// gather makes a shard in any of the ways that there are; it is not Complete if there is none.
+// gather rebuilds a shard in a random one of the possible ways. The result is not Complete if there is none.
 func (w *world) gather(copies offered) diskCopy {
 	offers := make([]replica.Offer, 0, mostNodes)
 	for i, c := range copies {
@@ -94,7 +94,7 @@ func (w *world) gather(copies offered) diskCopy {
 	return c
 }
 
-// resolve is what a successor writes down of one copy of each shard.
+// resolve returns the disk that a new primary builds from one replica of each shard.
 func (w *world) resolve(found *[shards]diskCopy) *ownDisk {
 	var copies [shards]replica.Copy
 	for i := range found {
@@ -118,8 +118,8 @@ func (w *world) resolve(found *[shards]diskCopy) *ownDisk {
 	return own
 }
 
-// audit checks Nimbus's promise on a random choice: any Need of the copies that it counts make their shard, and those a state that the bolt accepts.
-// So an old owner that still answers is found out too.
+// audit checks Nimbus's guarantee on a random sample: any Need of the replicas that it counts rebuild their shard, and the shards
+// form a state that the bolt accepts. This also detects an old primary that still acknowledges changes.
 func (w *world) audit() {
 	if w.nimbus.replaced != nil {
 		return
@@ -143,7 +143,7 @@ func (w *world) audit() {
 	w.client.judge(w, "a successor would find", w.resolve(&found).state)
 }
 
-// counted are the copies of a shard that a successor would rely on, and that no fault has destroyed.
+// counted are the replicas of a shard that a new primary would rely on, and that no fault has destroyed.
 func (w *world) counted(shard int) []replica.Peer {
 	c := &w.nimbus.Config
 	peers := c.Copies[shard]

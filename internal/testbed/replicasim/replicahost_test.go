@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has keys, and the copies that a machine keeps of them.
+// This file models keys, and the replicas of them that a machine stores.
 
 package replicasim
 
@@ -11,10 +11,10 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// keys has by key the number of the client's batch that set it, 0: none. Key i is of shard i % shards.
+// keys maps each key to the number of the batch that set it, or to 0. Key i belongs to shard i % shards.
 type keys [3 * shards]int16
 
-// with is the keys after a batch.
+// with returns the keys after a batch is applied.
 func (k keys) with(batch keys) keys {
 	for i, v := range batch {
 		if v != 0 {
@@ -24,7 +24,7 @@ func (k keys) with(batch keys) keys {
 	return k
 }
 
-// of is one shard's part.
+// of returns the keys of one shard.
 func (k keys) of(shard int) (part keys) {
 	for i := shard; i < len(k); i += shards {
 		part[i] = k[i]
@@ -32,23 +32,23 @@ func (k keys) of(shard int) (part keys) {
 	return part
 }
 
-// diskCopy is a copy of a shard on a disk.
+// diskCopy is a replica of a shard on a disk.
 type diskCopy struct {
 	replica.Copy
 	replica.Shelf
-	keys             keys // the snapshot, where it is whole
+	keys             keys // the snapshot, unless it is erasure-coded
 	tail             []batch
 	writing, pending keys
 	damaged          bool
 }
 
-// batch is one that counts, behind a copy's snapshot.
+// batch is an applied batch that follows a replica's snapshot.
 type batch struct {
 	level replica.Level
 	keys  keys
 }
 
-// take takes an Effect on a copy; part is the own one of the record of that kind.
+// take applies an Effect to a replica. part is this shard's part of the record, which is of that kind.
 func (c *diskCopy) take(e replica.Effect, kind replica.Kind, part keys) {
 	if e.Writing == replica.Apply {
 		c.tail = append(c.tail, batch{replica.Level{Written: c.Written}, c.writing})
@@ -70,7 +70,7 @@ func (c *diskCopy) take(e replica.Effect, kind replica.Kind, part keys) {
 	}
 }
 
-// merge brings the tail into the keys, as a keeper does with a whole snapshot.
+// merge compacts the tail into the keys, as a replica host does with a full snapshot.
 func (c *diskCopy) merge() {
 	for _, b := range c.tail {
 		c.keys, c.Floor = c.keys.with(b.keys), c.Floor.With(b.level)
@@ -78,7 +78,7 @@ func (c *diskCopy) merge() {
 	c.tail = nil
 }
 
-// tidy is a keeper that finds a tail too long.
+// tidy simulates a replica host that finds a tail too long.
 func (w *world) tidy(n *node) {
 	shard := w.rng.IntN(shards)
 	c, s := &n.copies[shard], w.node(w.nimbus.Config.Owner).server
@@ -89,7 +89,7 @@ func (w *world) tidy(n *node) {
 	}
 }
 
-// forget is a machine removing copies that Nimbus's word does not name; which epochs it has seen stays.
+// forget makes a machine remove the replicas that the replica-set record does not name. It keeps their epochs.
 func (w *world) forget(n *node) {
 	record := w.nimbus.visible()
 	if !n.up || !n.admit(record) {
@@ -103,7 +103,7 @@ func (w *world) forget(n *node) {
 	}
 }
 
-// damage is a keeper that starts again and cannot read its journal.
+// damage restarts a replica host with an unreadable journal.
 func (w *world) damage(n *node) {
 	w.tell("the copies of %d are damaged", n.id)
 	w.seen["damaged keepers"]++
@@ -114,7 +114,7 @@ func (w *world) damage(n *node) {
 	w.restart(n)
 }
 
-// damaged says whether Nimbus may count on a copy that is not there.
+// damaged reports whether Nimbus may count on a replica that is damaged.
 func (w *world) damaged() bool {
 	if w.holder().gone { // it did not then, and no learner has joined since
 		return false
@@ -127,5 +127,5 @@ func (w *world) damaged() bool {
 	return false
 }
 
-// holder is the last owner that Nimbus knows to have had the state.
+// holder is the last primary that Nimbus knows to have had the state.
 func (w *world) holder() *node { return w.node(cmp.Or(w.nimbus.Config.Former, w.nimbus.Config.Owner)) }

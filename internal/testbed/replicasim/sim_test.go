@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file runs schedules and judges them.
+// This file runs schedules and checks their results.
 
 package replicasim
 
@@ -47,8 +47,8 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
-// run plays one schedule. Calm spells let rounds and moves get far before the next blows. Half end with the loss of as many
-// machines as may be, the owner first.
+// run plays one schedule. Fault-free periods let rounds and migrations progress before the next faults. Half of the
+// schedules end by losing as many machines as the replicas tolerate, the primary first.
 func run(seed uint64, telling bool) *world {
 	coded, moves := seed%2 == 0, seed%3 != 0
 	w := newWorld(seed, coded, telling)
@@ -59,7 +59,7 @@ func run(seed uint64, telling bool) *world {
 			b.view.Heir = w.anyNode().name
 		}
 		for range w.rng.IntN(250) {
-			if w.calm(); b.Config.Heir.Stage == replica.Yielding && w.oneIn(60) { // it is short, and has most that can go wrong
+			if w.calm(); b.Config.Heir.Stage == replica.Yielding && w.oneIn(60) { // this stage is short and the most delicate
 				w.crash([]*node{w.node(b.Config.Owner), w.node(b.Config.Heir.Peer), w.anyNode()}[w.rng.IntN(3)], false)
 			}
 		}
@@ -109,7 +109,7 @@ func (w *world) calm() {
 	}
 }
 
-// chaos is one step of a bad day.
+// chaos is one step that may inject a fault.
 func (w *world) chaos() {
 	n, b := w.anyNode(), &w.nimbus
 	switch p := w.rng.IntN(400); {
@@ -123,7 +123,7 @@ func (w *world) chaos() {
 		}
 	case p < 31:
 		w.cut(n, w.anyNode())
-	case p < 33: // the next leader knows of no announcement
+	case p < 33: // the next leader does not know of the migration
 		b.down, b.view.Heir = !b.down, ""
 	case p < 37:
 		b.wrong = n
@@ -146,10 +146,10 @@ func (w *world) chaos() {
 	}
 }
 
-// lose takes a machine away for good if that leaves enough of every shard: more is not what copies are for.
+// lose removes a machine permanently, unless that would lose more of a shard than the replicas are meant to tolerate.
 func (w *world) lose(n *node) {
 	b := &w.nimbus
-	if b.reports[n.id] != nil { // it may be what makes this machine the owner
+	if b.reports[n.id] != nil { // it may be what makes this machine the primary
 		b.down = false
 		b.look(w)
 	}
@@ -176,7 +176,7 @@ func (w *world) wake() {
 	}
 }
 
-// heal sees that the bolt goes on and the state comes to rest once nothing breaks any more.
+// heal checks that the bolt makes progress and the state converges once the faults stop.
 func (w *world) heal() {
 	w.tell("healing")
 	w.wake()
@@ -192,7 +192,7 @@ func (w *world) heal() {
 	w.fail("no rest, after %d answers: %+v", w.seen["answers"]-before, w.nimbus.Config)
 }
 
-// atRest says whether the state is where its task is, with the copies and the code that it should have.
+// atRest reports whether the state is where its task is, with the replicas and the code that it should have.
 func (w *world) atRest() bool {
 	v, c := &w.nimbus.view, &w.nimbus.Config
 	want := replica.Redundancy{Copies: v.Copies, Data: v.Data}.On(len(v.Live) - 1)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes snapshots to copies, whole or in a round of pieces. The arithmetic is left out: a coded snapshot lies with the world, which gives
-// it to who shows k different pieces.
+// This file transfers snapshots to replicas, either whole or as a round of erasure-coded pieces. The coding is not computed: the
+// simulation stores each coded snapshot, and returns it to whoever has k different pieces.
 
 package replicasim
 
@@ -11,7 +11,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// transfer is a snapshot on its way. Without Peers it is no round, but an image for the one in Gaps.
+// transfer is a snapshot in transit. If Peers is nil it is not a round, but a full image for the single peer in Gaps.
 type transfer struct {
 	replica.Round
 	keys, pending keys
@@ -21,7 +21,7 @@ type transfer struct {
 	over          bool           // no more are sent
 }
 
-// replaces says whether a peer's copy is about to be replaced.
+// replaces reports whether a peer's replica is about to be replaced.
 func (s *server) replaces(p replica.Peer, shard int) bool {
 	return slices.ContainsFunc(s.transfers, func(t *transfer) bool { return t.Shard == shard && slices.Contains(t.Gaps, p) })
 }

@@ -30,10 +30,10 @@ type world struct {
 
 	replacing bool // the cluster state is wiped and restored
 
-	telling bool // the story is kept, which is slow
+	telling bool // a trace is recorded, which is slow
 	story   []string
 	problem string
-	seen    map[string]int // how often what is worth testing has happened
+	seen    map[string]int // counts the scenarios that have occurred
 }
 
 type link struct{ from, to int }
@@ -41,7 +41,7 @@ type link struct{ from, to int }
 // message is a step to be taken at the receiving machine.
 type message struct {
 	deliver func()
-	lost    func() // the asker gives up; may be nil
+	lost    func() // called if the request fails; may be nil
 }
 
 // node is a machine: a disk that survives its processes, and a state server's memory that does not.
@@ -96,7 +96,7 @@ func (w *world) fail(format string, args ...any) {
 	}
 }
 
-// call sends a request. serve runs at the other machine and returns what the asker does with the answer.
+// call sends a request. serve runs at the other machine and returns what the caller does with the answer.
 func (w *world) call(from, to *node, serve func() func(), lost func()) {
 	w.post(link{from.id, to.id}, message{lost: lost, deliver: func() {
 		w.post(link{to.id, from.id}, message{lost: lost, deliver: serve()})
@@ -110,7 +110,7 @@ func (w *world) post(l link, m message) {
 	}
 }
 
-// quiet says whether nothing is on the way between two machines: else what was asked may still be answered.
+// quiet reports whether no request or answer is in transit between two machines.
 func (w *world) quiet(a, b *node) bool { return len(w.links[a.id][b.id])+len(w.links[b.id][a.id]) == 0 }
 
 // deliver takes the first messages of a random link that has any.
@@ -134,7 +134,7 @@ func (w *world) deliver() {
 	}
 }
 
-// cut breaks the connection between two machines: what is on it is lost, and an owner notices.
+// cut breaks the connection between two machines. Messages in transit are lost, and a primary notices.
 func (w *world) cut(a, b *node) {
 	for _, l := range []link{{a.id, b.id}, {b.id, a.id}} {
 		q := &w.links[l.from][l.to]
@@ -166,7 +166,7 @@ func (w *world) restart(n *node) {
 	n.up, w.nimbus.reports[n.id] = true, nil
 }
 
-// read is a machine learning Nimbus's newest word; it misses those in between.
+// read lets a machine read the newest replica-set record, skipping any in between.
 func (w *world) read(n *node) {
 	if !n.up || w.nimbus.replaced == nil && n.config.Stamp() == w.nimbus.Config.Stamp() {
 		return

@@ -20,7 +20,8 @@ import (
 
 var seeds = flag.Uint64("seeds", 1, "how many worlds each test runs")
 
-// hop is the longest that news take to a peer: an answer that has just missed them, a pause, and the next.
+// hop is the longest time that a change takes to reach a peer: an answer that just missed it, a pause, and the next
+// answer.
 const hop = 2*(2*slowest+tick) + viewEvery
 
 func worlds(t *testing.T, test func(*world)) {
@@ -44,7 +45,7 @@ func (w *world) wantSlides(n int, after string) {
 	}
 }
 
-// settle heals all lines, and wants agreement and then rest.
+// settle heals all links, and checks that the sites agree and then stop changing.
 func (w *world) settle() {
 	w.heal()
 	w.run(5 * hop)
@@ -110,7 +111,7 @@ func TestLoadGoesToTheCheaperNeighbourWithoutOverloadingIt(t *testing.T) {
 	})
 }
 
-// shake lets something happen at each tick, and gives the order that should count for each topology that got one.
+// shake causes a random event at each tick, and returns the order that should prevail for each topology that got one.
 func (w *world) shake(d time.Duration) map[string]span.Order {
 	last := map[string]span.Order{}
 	for end := w.now + d; w.now < end; w.run(tick) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is one site: it asks span, balance and the scheduler what a gateway and a Nimbus ask them, and does as it is told.
+// This file simulates one site. It consults span, balance and the scheduler as a gateway and Nimbus do, and applies their
+// decisions.
 
 package sitesim
 
@@ -18,10 +19,10 @@ import (
 )
 
 const (
-	// threshold is gust.balance.cores, usualCores what a bolt's task takes.
+	// threshold is gust.balance.cores, and usualCores is the normal load of a bolt's task.
 	threshold  = 20
 	usualCores = 0.25
-	// The user's tasks in each topology, of which each is an executor, and its workers in each site.
+	// Each topology has these user tasks, one per executor, and this many workers in each site.
 	firstTask, lastTask = 3, 20
 	workers             = 8
 )
@@ -42,7 +43,7 @@ type site struct {
 	spans       []span.Span
 	supervisors []scheduler.Supervisor
 	assigned    map[string][]scheduler.Placement // by topology id
-	// changes counts what its Nimbus was asked or has noticed; the last pass knew of scheduled of them.
+	// changes counts the changes that its Nimbus has seen, and scheduled is that count at the last scheduler pass.
 	changes, scheduled int
 }
 
@@ -74,7 +75,7 @@ func (s *site) submit(counting string) {
 	s.place(s.find(s.name), first)
 }
 
-// find gives nil, or a record that is good until the next is added or forgotten.
+// find returns a topology's record, or nil. The pointer is valid until a record is added or removed.
 func (s *site) find(id string) *span.Span {
 	for i := range s.spans {
 		if s.spans[i].ID == id {
@@ -118,14 +119,14 @@ func (s *site) reconcile(peer *site, theirs span.View) {
 	}
 }
 
-// order is an operator's in this site.
+// order simulates an operator's command in this site.
 func (s *site) order(own *span.Span, o span.Order) {
 	o.Number, o.Site = max(own.Order.Number+1, s.world.now.Milliseconds()), s.name
 	s.changes++
 	s.obey(own, o)
 }
 
-// obey kills without a wait.
+// obey applies an order. A kill takes effect without the usual wait.
 func (s *site) obey(own *span.Span, o span.Order) {
 	if own.Order, own.Ended = o, o.Kill != nil; own.Ended && own.Home == s.name {
 		s.forget(own.ID)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has the clock, the lines between sites, and what must hold of all sites together.
+// This file has the clock, the links between sites, and what must hold of all sites together.
 
 package sitesim
 
@@ -17,7 +17,7 @@ import (
 
 const (
 	tick = 100 * time.Millisecond
-	// These are a gateway's, with the default of gust.site.failover.secs.
+	// These are the gateway's intervals, and the default of gust.site.failover.secs.
 	viewEvery = 500 * time.Millisecond
 	loadEvery = 10 * time.Second
 	failover  = 5 * time.Second
@@ -37,12 +37,12 @@ type world struct {
 	heat map[string]float64
 	// versions are all placements that a site ever had, by topology id and version.
 	versions map[[2]string]span.Placement
-	// story tells of each slide.
+	// story logs each slide.
 	story  []string
 	faults []error
 }
 
-// line is how a site hears of one peer. As in a gateway, the next question waits for the answer to the last.
+// line is a site's link to one peer. As in a gateway, each request waits for the answer to the previous one.
 type line struct {
 	peer    *site
 	latency time.Duration
@@ -53,7 +53,7 @@ type line struct {
 	answer answer
 	heard  time.Duration
 	last   answer
-	// compared are the changes of both ends at the last Reconcile, which is pure and need not be asked the same twice.
+	// compared holds the change counts of both ends at the last Reconcile, which is pure and need not be repeated.
 	compared [2]int
 }
 
@@ -64,7 +64,7 @@ type answer struct {
 	sees    []string
 }
 
-// newWorld takes more than twice reach sites.
+// newWorld needs more than 2*reach sites.
 func newWorld(seed uint64, sites, supervisors int) *world {
 	w := &world{
 		random: rand.New(rand.NewPCG(seed, 0)), heat: map[string]float64{}, versions: map[[2]string]span.Placement{},
@@ -96,7 +96,7 @@ func (w *world) fault(format string, args ...any) {
 	w.faults = append(w.faults, fmt.Errorf("at %v: %s", w.now, fmt.Sprintf(format, args...)))
 }
 
-// partition leaves n sites in a row only each other. They run on.
+// partition isolates n neighboring sites from the rest. They keep running.
 func (w *world) partition(first, n int) {
 	w.sides++
 	for i := range n {
@@ -104,7 +104,7 @@ func (w *world) partition(first, n int) {
 	}
 }
 
-// cut breaks the line between two sites. A question and its answer need both directions, so a cut of one is the same.
+// cut breaks the link between two sites. A one-way cut would be the same, because a call needs both directions.
 func cut(a, b *site) {
 	for _, l := range slices.Concat(a.lines, b.lines) {
 		l.cut = l.cut || l.peer == a || l.peer == b
@@ -157,7 +157,7 @@ func (w *world) carry(s *site, l *line) {
 	}
 }
 
-// changes counts all that any Nimbus had to do.
+// changes sums the change counts of all sites.
 func (w *world) changes() (sum int) {
 	for _, s := range w.sites {
 		sum += s.changes
@@ -165,7 +165,8 @@ func (w *world) changes() (sum int) {
 	return sum
 }
 
-// checkAgreement wants, of all sites that are in no partition, the same placement and order, and each task on one slot of a living supervisor.
+// checkAgreement checks that all sites outside partitions have the same placement and order, and that each task runs in one slot
+// of a live supervisor.
 func (w *world) checkAgreement() {
 	first, running := map[string]span.Span{}, map[string][]int32{}
 	for _, s := range w.sites {
