@@ -250,7 +250,7 @@ func TestClusterStateIsWipedUnderNimbus(t *testing.T) {
 	s.Supervisor(t, "sup-2", 6700)
 	nimbustest.Submit(t, c, "second", nil, nimbustest.WordCount(1, 1, 1))
 	s.StopNimbus()
-	s.StartNimbus(t, patient) // a start deletes the blobs that the cluster state does not know
+	s.StartNimbus(t, patient) // a start reconciles the blobs with the cluster state
 	if _, err := s.Client(t).GetBlobMeta(t.Context(), "mine"); err != nil {
 		t.Errorf("the user's blob is gone: %v", err)
 	}

@@ -31,9 +31,9 @@ func (bc *Catalog) Reconcile(ctx context.Context, ids []string) error {
 	return nil
 }
 
-// reconcileAtStart deletes the local blobs that the cluster state does not list, because their deletion or upload was interrupted.
-// If the cluster state has no blobs and no topologies at all, it is new or was lost, and nothing is deleted. Users' blobs are then
-// registered again, and topologies' blobs are kept until somebody deletes them.
+// reconcileAtStart handles the local blobs that the cluster state does not list. Users' blobs are registered again, because the cluster
+// state may come from an older backup. Those of unknown topologies are left from an interrupted submit or kill, and are deleted, unless
+// the cluster state has no blobs and no topologies at all. It is then new or was lost, and they are kept until somebody deletes them.
 func (bc *Catalog) reconcileAtStart(ctx context.Context, ids []string) error {
 	announced, err := bc.Store.BlobKeys(ctx)
 	if err != nil {
@@ -53,11 +53,11 @@ func (bc *Catalog) reconcileAtStart(ctx context.Context, ids []string) error {
 		switch {
 		case fresh && ofTopology:
 			kept[id] = true
-		case fresh:
+		case !ofTopology:
 			if err := bc.Register(ctx, key); err != nil {
 				return err
 			}
-		case ofTopology && slices.Contains(ids, id):
+		case slices.Contains(ids, id):
 			bc.Log.Warn("a topology's blob is not listed in the cluster state; registering it", zap.String("blob", key))
 			if err := bc.Register(ctx, key); err != nil {
 				return err

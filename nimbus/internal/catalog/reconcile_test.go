@@ -17,15 +17,17 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-func TestUnlistedBlobsAreDeletedOnlyAtAStartWithAnIntactClusterState(t *testing.T) {
+func TestOnlyUnlistedBlobsOfTopologiesAreDeletedAndOnlyAtAStart(t *testing.T) {
 	t.Parallel()
 	const jar = "old-1-1-stormjar.jar"
+	all := []string{"data", "first", "later"} // the users' blobs
 	for name, c := range map[string]struct {
 		listed, left, registered []string
 		retained                 bool
 	}{
-		"Intact": {listed: []string{"data"}, left: []string{"data", "later"}, registered: []string{"data", "later"}},
-		"Lost":   {left: []string{"data", "later", jar}, registered: []string{"data", "later"}, retained: true},
+		"Intact": {listed: []string{"data", "first"}, left: all, registered: all},
+		"Older":  {listed: []string{"first"}, left: all, registered: all},
+		"Lost":   {left: append(slices.Clone(all), jar), registered: all, retained: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -36,6 +38,7 @@ func TestUnlistedBlobsAreDeletedOnlyAtAStartWithAnIntactClusterState(t *testing.
 				parttest.Must(t, blobs.Put(t.Context(), blobstore.Content{Key: key, Meta: meta, Data: []byte(key)}))
 			}
 			put("data")
+			put("first")
 			put(jar)
 			bc := catalog.New(catalog.Config{})
 			bc.Deps = catalog.Deps{
