@@ -200,7 +200,7 @@ func (b *Batch) findExisting(ctx context.Context) (map[string]bool, error) {
 			return err
 		})
 		if err != nil {
-			return nil, fmt.Errorf("look at %s: %w", w.node, err)
+			return nil, fmt.Errorf("inspect %s: %w", w.node, err)
 		}
 	}
 	return known, nil

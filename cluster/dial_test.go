@@ -126,7 +126,7 @@ func TestConnectNamesWhatIsWrong(t *testing.T) {
 	listen(t, "127.0.0.22", port, "\x00\x00\x00\x14"+"\x00\x00\x00\x00"+"\x00\x00\x00\x00"+"session!"+"\x00\x00\x00\x00")
 	dns.Store("web", "127.0.0.21")
 	dns.Store("timeless", "127.0.0.22")
-	for host, want := range map[string]string{"typo": "lookup typo: no such host", "web": "no ZooKeeper server", "timeless": "not positive"} {
+	for host, want := range map[string]string{"typo": "lookup typo: no such host", "web": "not a ZooKeeper server", "timeless": "not positive"} {
 		t.Run(host, func(t *testing.T) {
 			t.Parallel()
 			cfg := Config{Servers: []string{fmt.Sprint(host, ":", port)}, ConnectTimeout: 500 * time.Millisecond}

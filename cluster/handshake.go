@@ -51,7 +51,7 @@ func (c *serverConn) readAnswer() ([]byte, error) {
 	}
 	length := binary.BigEndian.Uint32(answer)
 	if length < minHandshake || length > maxHandshake {
-		return nil, fmt.Errorf("its answer begins with %q, so it is no ZooKeeper server", answer)
+		return nil, fmt.Errorf("its answer begins with %q, so it is not a ZooKeeper server", answer)
 	}
 	answer = answer[:4+length]
 	if _, err := io.ReadFull(c.Conn, answer[4:]); err != nil {

@@ -181,7 +181,7 @@ func named(err error) error {
 	case "unknown error: -4":
 		return zk.ErrConnectionClosed
 	case "unknown error: -7":
-		return fmt.Errorf("the cluster state takes no changes: %w", syscall.ENOSPC)
+		return fmt.Errorf("the cluster state accepts no changes: %w", syscall.ENOSPC)
 	default:
 		return err
 	}

@@ -46,7 +46,7 @@ func TestLargePages(t *testing.T) {
 	} {
 		err := call()
 		want := "Internal error processing " + name + ": the reply is above the limit of 1048576 bytes; " +
-			"raise nimbus.thrift.max_buffer_size here and where you ask from"
+			"raise nimbus.thrift.max_buffer_size on both the server and the client"
 		if app, ok := errors.AsType[thrift.TApplicationException](err); !ok || app.Error() != want {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}

@@ -187,7 +187,7 @@ func (n *Nimbus) closePorts() error {
 // directory.
 func (n *Nimbus) Run(ctx context.Context) error {
 	held, err := lock.Take(ctx, filepath.Join(n.cfg.LocalDir, "nimbus"), func(busy *lock.BusyError) {
-		n.log.Warn("another nimbus works in the same "+config.StormLocalDir+", waiting for its end",
+		n.log.Warn("another nimbus uses the same "+config.StormLocalDir+"; waiting for it to exit",
 			zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))
 	})
 	if err != nil {

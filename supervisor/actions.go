@@ -123,7 +123,7 @@ func (p *port) updateBlobs(attempt int, a *storm.LocalAssignment) {
 			case <-ctx.Done():
 			}
 			if err := c.Err(); err != nil {
-				p.log.Warn("blob was not exchanged", zap.String("key", c.Key), zap.String("topology_id", c.TopologyID), zap.Error(err))
+				p.log.Warn("blob was not updated", zap.String("key", c.Key), zap.String("topology_id", c.TopologyID), zap.Error(err))
 			}
 		}
 		topology, err := p.blobs.Localize(ctx, p.request(a))

@@ -92,7 +92,7 @@ func makeExecutable(dir, name string) error {
 	case err != nil:
 		return err
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("%s is no file", name)
+		return fmt.Errorf("%s is not a regular file", name)
 	case info.Mode()&0o111 == 0:
 		return root.Chmod(name, 0o755)
 	}

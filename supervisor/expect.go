@@ -93,7 +93,7 @@ func (s *Supervisor) expect(a cluster.Announcement) expectation {
 		e.refusal = fmt.Errorf("the target runs no such worker on port %d", number)
 		return e
 	}
-	e.port.log.Info("a worker is announced", zap.String("topology_id", a.Topology))
+	e.port.log.Info("preparing for a worker that migrates here", zap.String("topology_id", a.Topology))
 	e.port.post(func() slot.Event { return slot.Expected{Assignment: a.Worker} })
 	return e
 }
@@ -118,7 +118,7 @@ func (s *Supervisor) answerMove(ctx context.Context, e expectation) bool {
 	case r == slot.Unready && age < filesWithin, r == slot.Twinning && age < warmWithin:
 		return false
 	case r == slot.Unready:
-		answer.Refusal = fmt.Sprintf("the topology's files have not come to the target within %v", filesWithin)
+		answer.Refusal = fmt.Sprintf("the topology's files did not reach the target within %v", filesWithin)
 	}
 	return s.state.AnswerMove(ctx, answer) == nil
 }

@@ -106,7 +106,7 @@ func (n *nimbus) confirm(ctx context.Context) error {
 
 // errMoved means that the connected Nimbus is no longer the leader. isAnswer is false for it, so the connections are
 // closed and the next call finds the leader.
-var errMoved = errors.New("the leader is another")
+var errMoved = errors.New("another Nimbus is the leader")
 
 // forget closes the idle connections. Callers hold mu.
 func (n *nimbus) forget() {

@@ -165,7 +165,7 @@ func (p *port) runProfile(do *profile, w *running, request *storm.ProfileRequest
 			default:
 				do.tries++
 				do.dropped = do.tries >= profileTries
-				logger.Warn("profile request went wrong", zap.Int("try", do.tries), zap.Bool("dropped", do.dropped), zap.Error(err))
+				logger.Warn("profile request failed", zap.Int("try", do.tries), zap.Bool("dropped", do.dropped), zap.Error(err))
 			}
 			return nil
 		})

@@ -169,7 +169,7 @@ func (s *Supervisor) Run(ctx context.Context) error {
 		return fmt.Errorf("start supervisor with %s: %w", config.SupervisorRunWorkerAsUser, err)
 	}
 	held, err := lock.Take(ctx, s.cfg.Layout.Supervisor(), func(busy *lock.BusyError) {
-		s.log.Warn("another supervisor works in the same "+config.StormLocalDir+", waiting for its end",
+		s.log.Warn("another supervisor uses the same "+config.StormLocalDir+"; waiting for it to exit",
 			zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))
 	})
 	if err != nil {

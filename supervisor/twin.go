@@ -57,7 +57,7 @@ func (p *port) prepareTwin(order slot.Prepare) {
 				p.post(func() slot.Event { return slot.Prepared{Seq: seq} })
 			case container.Warm:
 				t.warm.Store(true)
-				p.log.Info("twin stands by", zap.String("worker_id", process.ID()), zap.Duration("took", time.Since(start)))
+				p.log.Info("warm standby JVM is ready", zap.String("worker_id", process.ID()), zap.Duration("took", time.Since(start)))
 			}
 		})
 		if ended {

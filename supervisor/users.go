@@ -29,7 +29,7 @@ func workerUsers(conf config.Conf, uid int) (account.Users, error) {
 		refuse("the supervisor must run as root; gust has no setuid launcher")
 	}
 	if conf.String(config.StormZookeeperAuthScheme, "") != "" {
-		refuse("cannot be had with " + config.StormZookeeperAuthScheme + " yet: workers would need the supervisor's login")
+		refuse("cannot be combined with " + config.StormZookeeperAuthScheme + " yet: workers would need the supervisor's login")
 	}
 	names := conf.Strings(config.GustSupervisorWorkerUsers)
 	if len(names) == 0 {

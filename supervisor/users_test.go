@@ -23,7 +23,7 @@ func TestUsersThatCannotWork(t *testing.T) {
 	_, err := workerUsers(config.Conf{
 		config.SupervisorRunWorkerAsUser: true, config.GustSupervisorWorkerUsers: []any{"root", "no-such-user"}, config.StormZookeeperAuthScheme: "digest",
 	}, 1000)
-	for _, want := range []string{"must run as root", "no worker runs as root", `"no-such-user" is no user`, config.StormZookeeperAuthScheme} {
+	for _, want := range []string{"must run as root", "no worker runs as root", `"no-such-user" is not a user`, config.StormZookeeperAuthScheme} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error does not say %q: %v", want, err)
 		}

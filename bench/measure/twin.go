@@ -54,7 +54,7 @@ func (s *side) twinned(ctx context.Context, so int) bool {
 	ctx, cancel := context.WithTimeout(ctx, twinLimit)
 	defer cancel()
 	return testbed.Await(ctx, "a twin", 100*time.Millisecond, func() (bool, error) {
-		n, err := s.Logged("twin stands by")
+		n, err := s.Logged("warm standby JVM is ready")
 		return n >= so, err
 	}) == nil
 }

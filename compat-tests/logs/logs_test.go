@@ -132,7 +132,7 @@ func (b *bed) follow(k kind) {
 	}
 	// Nothing records now. jcmd says so and succeeds.
 	act("dumpprofile", "")
-	b.awaitLogged("profile request went wrong", "JPROFILE_DUMP")
+	b.awaitLogged("profile request failed", "JPROFILE_DUMP")
 	act("restartworker", "")
 	b.awaitNewWorker(id)
 }

@@ -91,7 +91,7 @@ func TestPlannedMovesWithoutCopies(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Logf("%s moved: no ack for %v", component, m.pause(90))
-		if !m.logged(to, "state is mirrored for a move") || !m.logged(to, "twin started") || m.logged(to, "state was recovered from its replicas") {
+		if !m.logged(to, "state is mirrored for a move") || !m.logged(to, "warm standby JVM started") || m.logged(to, "state was recovered from its replicas") {
 			t.Errorf("%s did not get ready before the switch:\n%s", to, m.gust("events"))
 		}
 	}

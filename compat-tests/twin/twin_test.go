@@ -143,7 +143,7 @@ func (r *rig) standsBy(pid int) bool {
 	text, err := os.ReadFile(filepath.Join(r.Settings().Dir, "gust.out"))
 	check(r.t, err)
 	for line := range strings.Lines(string(text)) {
-		if strings.Contains(line, "twin stands by") && strings.Contains(line, id) {
+		if strings.Contains(line, "warm standby JVM is ready") && strings.Contains(line, id) {
 			return true
 		}
 	}

@@ -222,9 +222,10 @@ func TestWindowsAreShedWhole(t *testing.T) {
 		h := batchBuilder{batch: good.appendToBatch(nil), tuples: 1}
 		must(t, q.applyShedding(&h, time.UnixMilli(1000+500*half)))
 		kept = append(kept, h.tuples)
-		if half == 0 {
+		switch half {
+		case 0:
 			must(t, buffer.add(h.batch))
-		} else if half == 2 {
+		case 2:
 			must(t, buffer.release(buffer.end))
 		}
 	}

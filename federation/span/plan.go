@@ -164,7 +164,7 @@ func (p Plan) Check(checkName func(string) error) error {
 			return fmt.Errorf("component %s has %d tasks for %d sites; give it one for each", c.ID, c.Tasks(), len(sites))
 		}
 		if slices.ContainsFunc(sites, func(site string) bool { return !at.Has(site) }) {
-			return fmt.Errorf("component %s runs in a site that is no member", c.ID)
+			return fmt.Errorf("component %s runs in a site that is not a member", c.ID)
 		}
 	}
 	if placed != len(at.Sites) || len(at.Members) > maxMembers || !slices.Equal(at.Members, joined(at.Members)) || len(at.Why) > maxWhy {

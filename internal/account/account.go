@@ -25,7 +25,7 @@ type Account struct {
 func Lookup(name string) (*Account, error) {
 	u, err := user.Lookup(name)
 	if err != nil {
-		return nil, fmt.Errorf("%q is no user of this machine: %w", name, err)
+		return nil, fmt.Errorf("%q is not a user of this machine: %w", name, err)
 	}
 	groups, err := u.GroupIds()
 	first, err2 := user.LookupId(u.Uid)

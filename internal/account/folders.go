@@ -35,7 +35,7 @@ func onlyRoots(path string, passed bool) error {
 	var s unix.Stat_t
 	switch err := unix.Lstat(path, &s); {
 	case err != nil:
-		return fmt.Errorf("look at %s: %w", path, err)
+		return fmt.Errorf("inspect %s: %w", path, err)
 	case s.Uid != 0:
 		return fmt.Errorf("%s belongs to user %d, not to root", path, s.Uid)
 	case s.Mode&unix.S_IFMT == unix.S_IFLNK:
@@ -68,9 +68,9 @@ func (a *Account) Give(dir string) error {
 	var s unix.Stat_t
 	switch err := unix.Lstat(dir, &s); {
 	case err != nil:
-		return fmt.Errorf("look at %s: %w", dir, err)
+		return fmt.Errorf("inspect %s: %w", dir, err)
 	case s.Mode&unix.S_IFMT != unix.S_IFDIR:
-		return fmt.Errorf("%s is no folder", dir)
+		return fmt.Errorf("%s is not a directory", dir)
 	case int(s.Uid) == a.UID:
 		return nil
 	case s.Uid != 0:

@@ -36,7 +36,7 @@ func Shrink() error {
 	}
 	for _, r := range ranges {
 		if _, _, errno := unix.Syscall(unix.SYS_MADVISE, r.start, r.end-r.start, unix.MADV_DONTNEED); errno != 0 {
-			return fmt.Errorf("let go of %x-%x: %w", r.start, r.end, errno)
+			return fmt.Errorf("release pages %x-%x: %w", r.start, r.end, errno)
 		}
 	}
 	return nil

@@ -14,6 +14,8 @@ import (
 )
 
 // callbackName is compiled on first use, because the counted repetition takes over 100 KB.
+//
+//nolint:gochecknoglobals // it is a constant that is computed late
 var callbackName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z_$][\w$.]{0,127}$`) })
 
 // Callback is the name of a function that an answer calls; "" is plain JSON.

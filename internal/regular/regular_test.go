@@ -33,7 +33,7 @@ func TestOtherKinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.Close() })
-	for path, want := range map[string]string{pipe: "a named pipe", link: "a named pipe", sock: "a socket", "/dev/zero": "a device", dir: "a folder"} {
+	for path, want := range map[string]string{pipe: "a named pipe", link: "a named pipe", sock: "a socket", "/dev/zero": "a device", dir: "a directory"} {
 		for _, flag := range []int{os.O_RDONLY, os.O_RDWR, os.O_RDWR | os.O_CREATE, os.O_WRONLY | os.O_CREATE, os.O_WRONLY | os.O_APPEND} {
 			f, err := regular.OpenFile(path, flag, 0o600)
 			if err == nil {

@@ -33,10 +33,10 @@ const maxName = 4 << 10
 // Child joins a parent path and an untrusted name. A name that would leave the parent, or is too long, is an error.
 func Child(dir, name string) (string, error) {
 	if len(name) > maxName {
-		return "", fmt.Errorf("%.20q... is no name for a child of %s: %d bytes, at most %d", name, dir, len(name), maxName)
+		return "", fmt.Errorf("%.20q... is not a valid name for a child of %s: %d bytes, at most %d", name, dir, len(name), maxName)
 	}
 	if name == "" || name == "." || name == ".." || strings.ContainsAny(name, "/\x00") {
-		return "", fmt.Errorf("%q is no name for a child of %s", name, dir)
+		return "", fmt.Errorf("%q is not a valid name for a child of %s", name, dir)
 	}
 	return dir + "/" + name, nil
 }

@@ -168,7 +168,7 @@ func (s *Store) openJournal() error {
 	}
 	if head := text[:len(journalHead)]; string(head) != journalHead {
 		if version, ours := bytes.CutPrefix(head, []byte(journalName)); ours && version[0] > '1' && version[0] <= '9' {
-			return fmt.Errorf("%s is no journal of this version; if a newer gust wrote it, start that one, else %s", j.file.Name(), journalAdvice)
+			return fmt.Errorf("%s is not a journal of this version; if a newer gust wrote it, start that one, else %s", j.file.Name(), journalAdvice)
 		}
 		s.log.Warn("rewrote the damaged header of the blob store's journal", zap.String("file", j.file.Name()))
 		if _, err := j.file.WriteAt([]byte(journalHead), 0); err != nil {
@@ -195,7 +195,7 @@ func (s *Store) replay(text []byte) error {
 			if end == len(text) {
 				return nil
 			}
-			s.log.Warn("damaged record of the blobs' journal passed over", zap.String("file", s.journal.file.Name()), zap.Int("offset", at))
+			s.log.Warn("skipped a damaged record in the blob journal", zap.String("file", s.journal.file.Name()), zap.Int("offset", at))
 			at = end
 			continue
 		}

@@ -177,7 +177,7 @@ func TestNewerJournalIsRefused(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "blobs")
 	open(t, dir)
 	scribble(t, dir+journalSuffix, len(journalName), '2')
-	if err := New(dir, zap.NewNop()).Load(); err == nil || !strings.Contains(err.Error(), dir+journalSuffix+" is no journal of this version") {
+	if err := New(dir, zap.NewNop()).Load(); err == nil || !strings.Contains(err.Error(), dir+journalSuffix+" is not a journal of this version") {
 		t.Errorf("Load = %v", err)
 	}
 }

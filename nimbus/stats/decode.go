@@ -36,7 +36,7 @@ const (
 const maxMillis = 1e12
 
 var (
-	errMalformed = errors.New("decode heartbeat: it is cut short or no heartbeat")
+	errMalformed = errors.New("decode heartbeat: it is truncated or not a heartbeat")
 	errTooLarge  = errors.New("decode heartbeat: too many executors and streams")
 )
 

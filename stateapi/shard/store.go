@@ -256,7 +256,7 @@ func (s *Store) Prepare(ctx context.Context, session uint64, txid int64, batch [
 	return err
 }
 
-// AnyTx, as the last committed txid, matches the txid of any commit while nothing is prepared. A state that
+// AnyTx is a last committed txid that matches the txid of any commit while nothing is prepared. A state that
 // came from another site may receive the commit of a checkpoint whose prepare it never saw.
 const AnyTx = math.MinInt64
 

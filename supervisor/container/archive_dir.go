@@ -53,7 +53,7 @@ func trusted(dir string) error {
 	for path := found; ; path = filepath.Dir(path) {
 		var s unix.Stat_t
 		if err := unix.Stat(path, &s); err != nil {
-			return fmt.Errorf("look at %s: %w", path, err)
+			return fmt.Errorf("inspect %s: %w", path, err)
 		}
 		if s.Uid != 0 && int(s.Uid) != os.Geteuid() {
 			return fmt.Errorf("%s belongs to another user", path)

@@ -88,7 +88,7 @@ func (c Command) forVersion(key string, version stormVersion) (string, bool, err
 	for v, value := range c.Host.Conf.Map(key) {
 		text, ok := value.(string)
 		if !ok {
-			return "", false, fmt.Errorf("%s: the value for %s is no string", key, v)
+			return "", false, fmt.Errorf("%s: the value for %s is not a string", key, v)
 		}
 		if parseVersion(v).compare(own) != 0 {
 			byVersion[v] = text

@@ -68,9 +68,9 @@ type Twin struct {
 func (l *Launcher) Prepare(cmd Command) (*Twin, error) {
 	t, err := l.prepare(cmd)
 	if err != nil {
-		return nil, fmt.Errorf("prepare twin %s: %w", cmd.WorkerID, err)
+		return nil, fmt.Errorf("prepare warm standby JVM %s: %w", cmd.WorkerID, err)
 	}
-	l.log.Info("twin started", zap.String("worker_id", t.w.id), zap.String("topology_id", cmd.Topology.ID),
+	l.log.Info("warm standby JVM started", zap.String("worker_id", t.w.id), zap.String("topology_id", cmd.Topology.ID),
 		zap.Int("port", cmd.Port), zap.Int("pid", t.w.main.pid))
 	return t, nil
 }
@@ -222,7 +222,7 @@ func (t *Twin) Exit(ctx context.Context) string {
 // worker, so the caller must Discard it before starting another.
 func (t *Twin) Release() (*Worker, error) {
 	if err := t.release(); err != nil {
-		return nil, fmt.Errorf("release twin %s: %w", t.w.id, err)
+		return nil, fmt.Errorf("activate warm standby JVM %s: %w", t.w.id, err)
 	}
 	t.l.log.Info("worker started from its warm standby JVM", zap.String("worker_id", t.w.id), zap.String("topology_id", t.cmd.Topology.ID),
 		zap.Int("port", t.cmd.Port), zap.Int("pid", t.w.main.pid))

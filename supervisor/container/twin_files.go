@@ -93,7 +93,7 @@ func (w *Worker) removeTwinArtifacts() error {
 func twinJar(layout localstate.Layout) (string, error) {
 	jar, err := packTwin()
 	if err != nil {
-		return "", fmt.Errorf("pack the twin's classes: %w", err)
+		return "", fmt.Errorf("pack the classes of the warm standby JVM: %w", err)
 	}
 	return placeJar(layout, "gust-twin", jar)
 }

@@ -184,7 +184,7 @@ func (l *Localizer) finish(ctx context.Context, b *blob, u *update) {
 	}
 	if u.err != nil {
 		u.staged.discard()
-		l.log.Warn("blob change given up", zap.String("key", b.key), zap.Error(u.err))
+		l.log.Warn("blob update abandoned", zap.String("key", b.key), zap.Error(u.err))
 	}
 	l.mu.Lock()
 	b.update = nil

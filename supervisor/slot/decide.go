@@ -127,7 +127,7 @@ func (m *Machine) exchanged(a *storm.LocalAssignment) bool {
 		return false
 	}
 	h.updating, h.stale = 0, false
-	m.warn("blobs were not exchanged, going on with the old ones", a.TopologyID+": time is over")
+	m.warn("blobs were not updated; continuing with the old ones", a.TopologyID+": timed out")
 	return true
 }
 

@@ -312,7 +312,7 @@ func (m *Machine) localizationFailed(ev LocalizationFailed) {
 			m.warn("blobs could not be localized, will try again", fmt.Sprintf("%s: %s", id, ev.Reason))
 		case h.updating:
 			h.updating, h.stale = 0, false
-			m.warn("blobs were not exchanged, going on with the old ones", fmt.Sprintf("%s: %s", id, ev.Reason))
+			m.warn("blobs were not updated; continuing with the old ones", fmt.Sprintf("%s: %s", id, ev.Reason))
 		}
 	}
 }

@@ -113,5 +113,5 @@ func (m *Machine) twinFailed(why string) {
 	wait := backoff.Delay(m.cfg.TwinRetry, m.cfg.TwinRetryMax, m.twinFaults)
 	m.twinFaults++
 	m.twinAt = m.now + wait
-	m.warn("twin of the worker came to nothing, will prepare another", why+", next in "+wait.String())
+	m.warn("warm standby JVM failed; another will be prepared", why+", next in "+wait.String())
 }

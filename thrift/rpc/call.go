@@ -56,7 +56,7 @@ func (c *conn) call(ctx context.Context, fr *frame) bool {
 		return false
 	}
 	if err := s.takePlace(ctx); err != nil {
-		s.log.Warn("call turned away", zap.String("method", h.method), zap.Stringer("peer", c.peer.Addr), zap.Error(err))
+		s.log.Warn("call refused", zap.String("method", h.method), zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 		m.except(h, thrift.INTERNAL_ERROR, fmt.Sprintf("%s: %v", h.method, err))
 		return c.send(m, nil)
 	}
@@ -212,7 +212,7 @@ func (s *Server) tooLarge(c *conn, m *message, h header, size, limit int) {
 		zap.Int("bytes", size), zap.Int("limit", limit))
 	text := fmt.Sprintf("%s%s: the reply is above the limit of %d bytes", internalError, h.method, limit)
 	if s.cfg.FrameKey != "" {
-		text += fmt.Sprintf("; raise %s here and where you ask from", s.cfg.FrameKey)
+		text += fmt.Sprintf("; raise %s on both the server and the client", s.cfg.FrameKey)
 	}
 	m.except(h, thrift.INTERNAL_ERROR, text)
 }

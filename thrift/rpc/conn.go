@@ -108,7 +108,7 @@ func (c *conn) logEnd(err error) {
 	case errors.Is(err, errMalformed):
 		c.server.log.Warn("message refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
-		c.server.log.Warn("frame given up", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
+		c.server.log.Warn("incomplete frame discarded", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 	default:
 		c.server.log.Debug("connection lost", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 	}

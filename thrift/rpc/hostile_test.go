@@ -125,7 +125,7 @@ func TestHalfFramesAreGivenUp(t *testing.T) {
 	for _, c := range peers {
 		closedBy(t, c)
 	}
-	if n := s.logs.FilterMessage("frame given up").Len(); n == 0 {
+	if n := s.logs.FilterMessage("incomplete frame discarded").Len(); n == 0 {
 		t.Error("nothing was logged")
 	}
 	alive(t, s.addr)

@@ -137,7 +137,7 @@ func (s *Server) accept(ctx, base context.Context) error {
 	listener := s.listener
 	s.mu.Unlock()
 	retry := accept.Retry{First: firstAcceptPause, Max: lastAcceptPause, Report: func(err error, pause time.Duration) {
-		s.log.Warn("accept put off", zap.Duration("pause", pause), zap.Error(err))
+		s.log.Warn("accept failed; pausing", zap.Duration("pause", pause), zap.Error(err))
 	}}
 	return accept.Loop(ctx, listener, retry, func(raw net.Conn) { s.welcome(base, raw) })
 }
@@ -168,7 +168,7 @@ func (s *Server) finish(cutOff context.CancelFunc) error {
 	if endsWithin(ended, s.cfg.ShutdownGrace) {
 		return nil
 	}
-	s.log.Warn("calls cut off", zap.Int("connections", s.conns.len()), zap.Duration("grace", s.cfg.ShutdownGrace))
+	s.log.Warn("unfinished calls aborted at shutdown", zap.Int("connections", s.conns.len()), zap.Duration("grace", s.cfg.ShutdownGrace))
 	cutOff()
 	s.conns.closeAll()
 	if endsWithin(ended, s.lastGrace) {

@@ -19,7 +19,7 @@ import (
 const maxDepth = thrift.DEFAULT_RECURSION_DEPTH
 
 // errMalformed is wrapped by the error for bytes that are not a Thrift message.
-var errMalformed = errors.New("no Thrift message")
+var errMalformed = errors.New("not a Thrift message")
 
 // walker receives one message. Its memory grows with the bytes received, like that of a frame.
 type walker struct {

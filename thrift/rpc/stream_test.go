@@ -172,7 +172,7 @@ func TestHalfMessagesAreGivenUp(t *testing.T) {
 	for _, c := range peers {
 		closedBy(t, c)
 	}
-	if n := s.logs.FilterMessage("frame given up").Len(); n != len(peers) {
+	if n := s.logs.FilterMessage("incomplete frame discarded").Len(); n != len(peers) {
 		t.Errorf("%d of %d were logged", n, len(peers))
 	}
 }

@@ -21,6 +21,9 @@ type claimStore interface {
 	RemoveStateClaim(ctx context.Context, name stateapi.Name, from replica.Peer) error
 }
 
+// The real cluster state must stay a claimStore, or claims would be turned off without an error.
+var _ claimStore = (*cluster.State)(nil)
+
 // claims writes one supervisor's claims. A claim reports data on its disk that no replica-set record accounts for.
 type claims struct {
 	store claimStore
