@@ -108,7 +108,9 @@ type job interface {
 	Run(ctx context.Context) error
 }
 
-// jobs returns everything that Run starts. Jobs also run on a Nimbus that is not the leader, so each checks that before it acts.
+// jobs returns everything that Run starts. Jobs also run on a Nimbus that is not the leader, so a job that makes decisions
+// for the cluster checks that first. The catalog's job touches only local files, and the event log's only stores what others have queued,
+// so neither checks.
 func (n *Nimbus) jobs() []job {
 	jobs := []job{
 		n.server,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file fills a state whose task has moved here from another site, which is the last step of a slide or failover. It also
+// This file fills a state whose task has moved here from another site, which completes a slide or failover. It also
 // fills a state that is restored (restore.go).
 //
 //  1. The new primary opens the state, which fences any worker from an earlier placement epoch.

@@ -53,8 +53,8 @@ func (d *Depot) Keeping(s span.Span) span.Keeping {
 }
 
 // listLeaving lists the states that announced slides will take from this site, once for each placement. The home waits for a
-// promise for each of them. A state that is created after the listing is safe too: in the last step, its commits wait for the
-// replica from the first one on.
+// promise for each of them. A state that is created after the listing is safe too: in the synchronous phase, its commits wait
+// for the replica from the first one on.
 func (d *Depot) listLeaving(ctx context.Context, spans []span.Span) error {
 	lists := map[string]span.Keeping{}
 	for _, s := range spans {

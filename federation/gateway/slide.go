@@ -11,8 +11,8 @@
 //  3. Announcement. Nimbus stores a placement with Bringing. The tasks keep running, and the primary of each of their states
 //     replicates it to the target's remote replica store (send.go in federation/depot). A replica that is in sync under the
 //     current placement is reported as promised, but may still fall behind.
-//  4. Last step. When the target reports a promise for every state that the source lists, driveSlides has a placement with
-//     Bringing.Copied stored. Commits now wait for the replicas without a time limit.
+//  4. Synchronous phase. When the target reports a promise for every state that the source lists, driveSlides has a placement
+//     with Bringing.Copied stored. Commits now wait for the replicas without a time limit.
 //  5. Decision. When every state is promised again under that placement and the home's standby has it, driveSlides has a
 //     placement with Bringing.Came stored. The home can no longer abandon the slide. A home that is the target and has no
 //     standby skips this step.

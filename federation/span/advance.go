@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// These are the time limits of a slide's initial replication, and of its last step, during which commits can block.
+// These are the time limits of a slide's initial replication, and of its synchronous phase, during which commits can block.
 const (
 	replicationTimeout = 30 * time.Minute
 	lastStepTimeout    = 2 * time.Minute

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file ends a slide that has reached its last step, also when the home site is lost. The package comment explains why the home and its
-// standby cannot end it in different ways.
+// This file ends a slide that has reached its synchronous phase, also when the home site is lost. The package comment explains why the home
+// and its standby cannot end it in different ways.
 
 package span
 
@@ -54,8 +54,8 @@ func (s Span) overheard(here, peer string, theirs Placement) (Placement, bool) {
 	return next, next.Version() == theirs.Version()
 }
 
-// settle is the takeover by the home's standby during the last step. It completes or undoes the slide, even if it cannot take over the
-// home's tasks.
+// settle is the takeover by the home's standby during the synchronous phase. It completes or undoes the slide, even if it cannot take
+// over the home's tasks.
 func (s Span) settle(r Slide) Placement {
 	at := s.Plan.Placement
 	ended, how := at.successor(), "undoes"

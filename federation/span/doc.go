@@ -25,8 +25,8 @@
 //
 //  1. Announcement. [Placement.Bringing] describes the slide, and the tasks keep running in the source site while their states are
 //     replicated to the target site.
-//  2. Last step. [Bringing.Copied] is set once every replica has caught up. Commits now wait for the replicas without a time limit,
-//     so a replica that confirms this placement has every answered commit.
+//  2. Synchronous phase. [Bringing.Copied] is set once every replica has caught up. Commits now wait for the replicas without a time
+//     limit, so a replica that confirms this placement has every answered commit.
 //  3. Decision. [Bringing.Came] is set once every replica has confirmed step 2 and the home's standby has that placement. Until
 //     now the home could abandon the slide, and from now on it cannot.
 //  4. Switch. The home moves the tasks, once its standby has the decision.

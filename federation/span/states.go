@@ -54,12 +54,13 @@ type Arrival struct {
 }
 
 // Bringing is an announced slide. Sites and Why are those of the placement that will complete it. During the initial replication, which can
-// be long, the replicas may lag. Only in the short last step do commits depend on the target site. The package comment lists the steps.
+// be long, the replicas may lag. Only in the short synchronous phase do commits depend on the target site. The package comment lists the
+// steps.
 type Bringing struct {
 	To    string              `json:"to"`
 	Sites map[string][]string `json:"sites"`
 	Why   string              `json:"why"`
-	// Copied is set in the last step, to the version that announced the slide.
+	// Copied is set in the synchronous phase, to the version that announced the slide.
 	Copied string `json:"copied,omitempty"`
 	// Came is set when the slide is decided, and has the arrival of each task that moves.
 	Came map[int32]Arrival `json:"came,omitempty"`
@@ -72,8 +73,8 @@ type Copy struct {
 	States   []string `json:"states"`
 	Whole    bool     `json:"whole"`
 	BehindMs int64    `json:"behind_ms"`
-	// Promised is the version of the announcement under which the replicas were in sync. If that is a last step, they have every commit
-	// that the primary answers.
+	// Promised is the version of the announcement under which the replicas were in sync. If it is that of the synchronous phase, they
+	// have every commit that the primary answers.
 	Promised string `json:"promised,omitempty"`
 	// Why is the reason why a replica cannot be stored. Rivals are the replicas that the task's current states may not replace.
 	Why    string  `json:"why,omitempty"`
