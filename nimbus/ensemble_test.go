@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/zookeeper/jute"
 )
 
 // TestOnAnEnsemble puts Nimbus on three servers of Apache ZooKeeper.
@@ -63,10 +64,24 @@ func TestOnAnEnsemble(t *testing.T) {
 			cfg.Servers, cfg.SessionTimeout, cfg.ConnectTimeout = cfg.Servers[:zktest.Members], 9*time.Second, 5*time.Second
 		})
 		c := s.Client(t)
-		jar := nimbustest.Upload(t, c)
-		e.Freeze(1)
-		e.Freeze(2)
-		err := c.SubmitTopology(t.Context(), "wc", jar, "{}", nimbustest.WordCount(1, 1, 1))
+		// The outcome is unknown only if the write was sent, so the quorum is lost while it is in flight. Until then, a slow
+		// ensemble can make Nimbus refuse the submit.
+		frozen := make(chan struct{})
+		s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Instead: func() {
+			e.Freeze(1)
+			e.Freeze(2)
+			close(frozen)
+		}})
+		var err error
+		nimbustest.Until(t, "the submit is sent to ZooKeeper", func() bool {
+			err = c.SubmitTopology(t.Context(), "wc", nimbustest.Upload(t, c), "{}", nimbustest.WordCount(1, 1, 1))
+			select {
+			case <-frozen:
+				return true
+			default:
+				return false
+			}
+		})
 		restore(t)
 		toldOfZooKeeper(t, err, "outcome is unknown")
 		nimbustest.Until(t, "nimbus lists what is stored", func() bool {

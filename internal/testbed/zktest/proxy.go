@@ -26,6 +26,9 @@ type Cut struct {
 	Applied bool
 	// Block makes the proxy refuse further connections, as [Proxy.Block] does.
 	Block bool
+	// Instead, if set, is called in place of the cut, and the request is then forwarded. It lets a test cause a fault of its own
+	// exactly while a request is in flight.
+	Instead func()
 }
 
 // Proxy forwards ZooKeeper's protocol to the servers of one ensemble, each connection to the next. It ends with its test.
@@ -139,6 +142,10 @@ func (p *Proxy) serve(ctx context.Context, client net.Conn, addr string) {
 	})
 	relay(client, server, func(frame []byte) bool {
 		c := p.due(jute.Op(int32(binary.BigEndian.Uint32(frame[8:]))))
+		if c != nil && c.Instead != nil {
+			c.Instead()
+			return true
+		}
 		if c != nil && c.Applied {
 			dropped.Store(xid(frame))
 		}
