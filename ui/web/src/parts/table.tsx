@@ -39,6 +39,17 @@ function compare(a: Value, b: Value) {
   return typeof a === "string" || typeof b === "string" ? collator.compare(String(a ?? ""), String(b ?? "")) : (a ?? -1) - (b ?? -1);
 }
 
+/** keyed identifies rows by their first column, so that a link that has the focus or is being clicked keeps its target when the rows are reordered. */
+function keyed<Row>(rows: Row[], first: Column<Row>): [string, Row][] {
+  const seen = new Map<Value, number>();
+  return rows.map((row) => {
+    const value = first.value(row);
+    const earlier = seen.get(value) ?? 0;
+    seen.set(value, earlier + 1);
+    return [`${earlier} ${value}`, row];
+  });
+}
+
 interface Props<Row> {
   title: string;
   rows: Row[];
@@ -100,8 +111,8 @@ export function Table<Row>(p: Props<Row>) {
               </tr>
             </thead>
             <tbody>
-              {rows.slice(page * pageSize, (page + 1) * pageSize).map((row) => (
-                <tr>
+              {keyed(rows.slice(page * pageSize, (page + 1) * pageSize), columns[0]).map(([key, row]) => (
+                <tr key={key}>
                   {columns.map((c) => (
                     <td key={c.name} class={c.kind}>
                       {(c.show ?? c.value)(row)}
