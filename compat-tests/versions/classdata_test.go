@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
@@ -57,6 +58,7 @@ func (s site) share(t *testing.T, feature, cache string, before []string) string
 	first := w.acking(t)
 	var archive string
 	w.await(t, "an archive", func() (bool, error) {
+		raisePriority(cache)
 		archives, err := filepath.Glob(filepath.Join(cache, "gust", "class-data", "*.jsa"))
 		archives = slices.DeleteFunc(archives, func(file string) bool { return slices.Contains(before, file) })
 		if len(archives) > 0 {
@@ -102,6 +104,23 @@ func (s site) share(t *testing.T, feature, cache string, before []string) string
 		}
 	}
 	return archive
+}
+
+// raisePriority gives the JVMs that build an archive in the cache the normal priority. The supervisor runs them at the lowest, at which
+// they get almost no processor time while other tests keep the machine busy.
+func raisePriority(cache string) {
+	processes, _ := filepath.Glob("/proc/[0-9]*") // the pattern is well-formed
+	for _, process := range processes {
+		if dir, err := os.Readlink(filepath.Join(process, "cwd")); err != nil || !strings.HasPrefix(dir, cache) {
+			continue
+		}
+		threads, _ := os.ReadDir(filepath.Join(process, "task")) // the process may have ended
+		for _, thread := range threads {
+			if id, err := strconv.Atoi(thread.Name()); err == nil {
+				_ = syscall.Setpriority(syscall.PRIO_PROCESS, id, 0) // so may the thread
+			}
+		}
+	}
 }
 
 // usedBy is the archive that a process was told to use, "" if none.
