@@ -217,7 +217,7 @@ func TestNamesStayBelowTheirParent(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()
 	for _, name := range []string{"", ".", "..", "../x", "a/b", "a\x00b"} {
-		if err := s.SetStorm(t.Context(), name, base("x")); err == nil || !strings.Contains(err.Error(), "no name") {
+		if err := s.SetStorm(t.Context(), name, base("x")); err == nil || !strings.Contains(err.Error(), "not a valid name") {
 			t.Errorf("SetStorm(%q) = %v", name, err)
 		}
 	}
