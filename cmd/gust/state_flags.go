@@ -62,16 +62,7 @@ func (s *stateSettings) with(ctx context.Context, do func(*statectl.Client) erro
 
 // withCluster connects to the cluster state for the time of a call.
 func (s *stateSettings) withCluster(ctx context.Context, do func(*cluster.State) error) error {
-	conf, _, err := s.load()
-	if err != nil {
-		return err
-	}
-	state, err := connectClusterOnce(ctx, conf)
-	if err != nil {
-		return err
-	}
-	defer state.Close()
-	return do(state)
+	return s.withClusterState(ctx, func(state *cluster.State, _ config.Conf, _ config.Sources) error { return do(state) })
 }
 
 // stateFilter holds the arguments that select states.
