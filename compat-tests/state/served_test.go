@@ -53,7 +53,7 @@ func newServed(tb testing.TB, d *driver, remote bool) *bed {
 	}
 	b.memory = func(tb testing.TB) int64 {
 		tb.Helper()
-		bytes, err := process.PSS()
+		bytes, err := process.DataMemory()
 		if err != nil {
 			tb.Fatal(err)
 		}

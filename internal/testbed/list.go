@@ -102,7 +102,7 @@ func Kill(pid int) error {
 func PSS(pids ...int) (int64, error) {
 	var sum int64
 	for _, pid := range pids {
-		kib, err := pss(pid)
+		kib, err := rollup(pid, "Pss:")
 		if err != nil {
 			return 0, fmt.Errorf("read memory of process %d: %w", pid, err)
 		}
@@ -114,15 +114,33 @@ func PSS(pids ...int) (int64, error) {
 // PSS is the process's memory in bytes, with what it shares with others counted in parts.
 func (p *Process) PSS() (int64, error) { return PSS(p.PID()) }
 
-func pss(pid int) (kib int64, err error) {
+// DataMemory is the part of the PSS that is anonymous or shared memory. Use it to measure growth: the rest are pages of files,
+// whose share rises whenever another process that runs the same program ends.
+func (p *Process) DataMemory() (int64, error) {
+	kib, err := rollup(p.PID(), "Pss_Anon:", "Pss_Shmem:")
+	if err != nil {
+		return 0, fmt.Errorf("read memory of process %d: %w", p.PID(), err)
+	}
+	return kib << 10, nil
+}
+
+// rollup adds up the named lines of a process's smaps_rollup.
+func rollup(pid int, names ...string) (kib int64, err error) {
 	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "smaps_rollup"))
 	if err != nil {
 		return 0, err
 	}
-	for line := range strings.Lines(string(text)) {
-		if fields := strings.Fields(line); len(fields) >= 2 && fields[0] == "Pss:" {
-			return strconv.ParseInt(fields[1], 10, 64)
+	for _, name := range names {
+		_, rest, found := strings.Cut(string(text), "\n"+name)
+		if !found {
+			return 0, errors.New("smaps_rollup has no line " + name)
 		}
+		value, _, _ := strings.Cut(rest, "kB")
+		n, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)
+		if err != nil {
+			return 0, err
+		}
+		kib += n
 	}
-	return 0, errors.New("smaps_rollup has no line Pss")
+	return kib, nil
 }
