@@ -44,6 +44,7 @@ func Examine(ctx context.Context, in Input) Report {
 		checkLimits(),
 		checkPorts(in, found.includes(in.Conf)),
 		checkNetwork(ctx, in),
+		checkTridentRoot(in),
 		ofCluster,
 	))
 }

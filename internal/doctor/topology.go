@@ -32,6 +32,7 @@ func (s snapshot) judgeTopology(t running, in Input, java int) (f Finding, usesJ
 		f.note(Differs, strings.TrimSpace("it has no workers. "+t.summary.GetSchedStatus()), "Check that the supervisors have free slots.")
 	}
 	s.noteConf(&f, t.conf)
+	s.noteTrident(&f, t, in)
 	usesJava = s.noteComponents(&f, t, in)
 	version, own := t.summary.GetStormVersion(), in.Sources.StormVersion
 	switch theirs, ours := release(version), release(own); {

@@ -37,12 +37,24 @@ func (silent) Printf(string, ...any) {}
 
 // Connect waits for a session for at most cfg.ConnectTimeout.
 func Connect(ctx context.Context, cfg cluster.Config) (*Shell, error) {
+	conn, err := Dial(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	s := &Shell{conn: conn, root: cfg.Root, acl: zk.WorldACL(zk.PermAll)}
+	if cfg.Scheme != "" {
+		s.acl = zk.AuthACL(zk.PermAll)
+	}
+	return s, nil
+}
+
+// Dial is like Connect, but returns the bare session, to which cfg.Root does not apply.
+func Dial(ctx context.Context, cfg cluster.Config) (*zk.Conn, error) {
 	servers := strings.Join(cfg.Servers, ",")
 	conn, events, err := zk.Connect(cfg.Servers, cfg.SessionTimeout, zk.WithLogger(silent{}))
 	if err != nil {
 		return nil, fmt.Errorf("connect to ZooKeeper at %s: %w", servers, err)
 	}
-	s := &Shell{conn: conn, root: cfg.Root, acl: zk.WorldACL(zk.PermAll)}
 	timeout := time.After(cfg.ConnectTimeout)
 	for err == nil && conn.State() != zk.StateHasSession {
 		select {
@@ -54,13 +66,13 @@ func Connect(ctx context.Context, cfg cluster.Config) (*Shell, error) {
 		}
 	}
 	if err == nil && cfg.Scheme != "" {
-		s.acl, err = zk.AuthACL(zk.PermAll), conn.AddAuth(cfg.Scheme, cfg.Auth)
+		err = conn.AddAuth(cfg.Scheme, cfg.Auth)
 	}
 	if err != nil {
 		conn.Close()
 		return nil, fmt.Errorf("connect to ZooKeeper at %s: %w", servers, err)
 	}
-	return s, nil
+	return conn, nil
 }
 
 // Close ends the session.
