@@ -15,7 +15,7 @@ export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis zookeeper kafka topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -46,6 +46,11 @@ storm-stock: setup ## lay out stock Storm's own daemons too, for comparison
 storm-redis: setup ## lay out Storm's Redis state from Maven, for comparison
 	@scripts/setup --redis
 	@scripts/storm-redis $(STORM_VERSION) $(STORM_REDIS_DIR)
+
+storm-hdfs: setup ## lay out Storm's HDFS blob store from Maven, for the test of a migration from it
+	@[ -f build/storm-hdfs/storm-hdfs-blobstore-$(STORM_VERSION).jar ] || scripts/maven-jars build/storm-hdfs \
+		-DincludeArtifactIds=storm-hdfs-blobstore,hadoop-client-api,hadoop-client-runtime,storm-autocreds,guava,failureaccess,commons-logging \
+		org.apache.storm:storm-hdfs-blobstore:$(STORM_VERSION)
 
 zookeeper: setup ## lay out Apache ZooKeeper from Maven, for the tests on an ensemble
 	@[ -f build/zookeeper/zookeeper-$(ZOOKEEPER_VERSION).jar ] || scripts/maven-jars build/zookeeper \
@@ -102,7 +107,7 @@ test: ## what CI runs: the checks and all tests but the slow ones
 	@scripts/test $(ARGS)
 
 test-all: ## every check, test and fuzz target; skips what has passed on this source (ARGS=-resume: on any)
-	@$(MAKE) -s -j2 test-go-parts test-other-parts MORE_PARTS="storm-older storm-redis zookeeper kafka jres debian-root"
+	@$(MAKE) -s -j2 test-go-parts test-other-parts MORE_PARTS="storm-older storm-redis storm-hdfs zookeeper kafka jres debian-root"
 	@$(MAKE) -s test-dist
 	@scripts/test -all $(ARGS)
 
@@ -118,7 +123,7 @@ gen: setup ## regenerate thrift/storm.thrift, its Go code and the tables
 gen-check: gen ## prove that the generated code is current
 	@git diff --exit-code -- thrift config docs/reference/config.md internal/jars
 
-compat: build released storm-home storm-older storm-stock storm-redis zookeeper kafka topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
+compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
 	@scripts/compat all
 
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers
