@@ -75,7 +75,12 @@ func (b *Batch) MakeTopology(topologyID string) {
 
 // AddBlob adds the znode that registers a Nimbus as a holder of a blob.
 func (b *Batch) AddBlob(key string, id NimbusID, sequence int32) {
-	b.add(blobstoreDir, key, write{data: nodeMark(), keep: true})
+	b.addBlob(key, id, sequence, write{data: nodeMark(), keep: true})
+}
+
+// addBlob is AddBlob with the write of the znode that lists the blob.
+func (b *Batch) addBlob(key string, id NimbusID, sequence int32, listing write) {
+	b.add(blobstoreDir, key, listing)
 	b.add(blobSequencesDir, key, write{data: binary.BigEndian.AppendUint32(nil, uint32(sequence))})
 	if b.err == nil {
 		b.add(blobstoreDir+"/"+key, fmt.Sprintf("%s-%d", id, sequence), write{data: nodeMark(), flags: zk.FlagEphemeral})
@@ -128,7 +133,7 @@ func (b *Batch) Commit(ctx context.Context) error {
 			err = b.send(ctx, b.operations(known))
 		}
 		switch {
-		case try > 0 && errors.Is(err, ErrUnreachable) && !errors.Is(err, ErrOutcomeUnknown):
+		case try > 0 && abandoned(err) && !errors.Is(err, ErrOutcomeUnknown):
 			return b.state.outcomeUnknown(err) // it may have conflicted with its own earlier attempt, whose answer was lost
 		case !errors.Is(err, zk.ErrNodeExists) && !errors.Is(err, zk.ErrNoNode) || try == batchTries-1:
 			return err
@@ -142,7 +147,7 @@ func (b *Batch) send(ctx context.Context, ops []any) error {
 		return nil
 	}
 	err := b.state.change(ctx, func() error {
-		_, err := b.state.conn.Multi(ops...)
+		_, err := b.state.multi(ops...)
 		return err
 	})
 	if err != nil {
@@ -169,18 +174,14 @@ func (b *Batch) operations(known map[string]bool) []any {
 		case w.drop:
 			ops = append(ops, &zk.DeleteRequest{Path: full, Version: -1})
 		case exists && w.flags == zk.FlagEphemeral: // it may belong to another session, so it is recreated
-			ops = append(ops, &zk.DeleteRequest{Path: full, Version: -1}, b.creation(full, w))
+			ops = append(ops, &zk.DeleteRequest{Path: full, Version: -1}, b.state.creation(full, w.data, w.flags))
 		case exists:
 			ops = append(ops, &zk.SetDataRequest{Path: full, Data: w.data, Version: -1})
 		default:
-			ops = append(ops, b.creation(full, w))
+			ops = append(ops, b.state.creation(full, w.data, w.flags))
 		}
 	}
 	return ops
-}
-
-func (b *Batch) creation(full string, w write) *zk.CreateRequest {
-	return &zk.CreateRequest{Path: full, Data: w.data, Acl: b.state.acl, Flags: w.flags}
 }
 
 // findExisting finds out which of the batch's nodes exist, and makes parents that are missing.

@@ -67,7 +67,7 @@ func (c *serverConn) Read(p []byte) (n int, err error) {
 	n, err = c.Conn.Read(p[:min(int64(len(p)), c.body)])
 	c.body -= int64(n)
 	if n > 0 {
-		c.session.hear()
+		c.session.receive()
 	}
 	return n, err
 }
@@ -82,7 +82,7 @@ func (c *serverConn) readHeader() error {
 	if length < answerHeaderSize-lengthSize {
 		return fmt.Errorf("%s sent an answer of only %d bytes", c.RemoteAddr(), length)
 	}
-	c.session.hear()
+	c.session.receive()
 	request := int32(binary.BigEndian.Uint32(header[lengthSize:])) //nolint:gosec // it is signed; pings and notifications are negative
 	zxid := binary.BigEndian.Uint64(header[answerZxidOffset:])
 	if request >= 0 && int64(zxid) > 0 { //nolint:gosec // it is signed too

@@ -18,21 +18,28 @@ import (
 
 // get returns a node's data, or nil and no error when the node is absent.
 func (s *State) get(ctx context.Context, node string) ([]byte, error) {
+	data, stat, err := s.getStat(ctx, node)
+	if stat != nil && data == nil {
+		data = []byte{}
+	}
+	return data, err
+}
+
+// getStat returns a node's data and its state, which is nil when the node is absent.
+func (s *State) getStat(ctx context.Context, node string) ([]byte, *zk.Stat, error) {
 	var data []byte
+	var stat *zk.Stat
 	err := s.call(ctx, func() (err error) {
-		data, _, err = s.conn.Get(s.root + node)
+		data, stat, err = s.conn.Get(s.root + node)
 		return err
 	})
 	if errors.Is(err, zk.ErrNoNode) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", node, err)
+		return nil, nil, fmt.Errorf("read %s: %w", node, err)
 	}
-	if data == nil {
-		data = []byte{}
-	}
-	return data, nil
+	return data, stat, nil
 }
 
 // getSince returns the id of a node's last change, 0 when it is absent, and its data unless that id is the known one.
@@ -63,7 +70,7 @@ func (s *State) set(ctx context.Context, node string, data []byte) error {
 		return err
 	}
 	err := s.change(ctx, func() error {
-		_, err := s.conn.Set(s.root+node, data, -1)
+		_, err := s.apply(&zk.SetDataRequest{Path: s.root + node, Data: data, Version: -1})
 		return err
 	})
 	if errors.Is(err, zk.ErrNoNode) {
@@ -85,7 +92,7 @@ func (s *State) create(ctx context.Context, node string, data []byte, flags int3
 		return err
 	}
 	request := func() error {
-		_, err := s.conn.Create(s.root+node, data, flags, s.acl)
+		_, err := s.apply(s.creation(s.root+node, data, flags))
 		return err
 	}
 	err := s.change(ctx, request)
@@ -96,6 +103,11 @@ func (s *State) create(ctx context.Context, node string, data []byte, flags int3
 		err = s.change(ctx, request)
 	}
 	return err
+}
+
+// creation returns the operation that creates a node, given its full path.
+func (s *State) creation(full string, data []byte, flags int32) *zk.CreateRequest {
+	return &zk.CreateRequest{Path: full, Data: data, Acl: s.acl, Flags: flags}
 }
 
 // mkdir makes a node and its parents; one that exists is left alone.
@@ -113,7 +125,7 @@ func (s *State) mkdir(ctx context.Context, node string) error {
 			if err != nil || exists {
 				return err
 			}
-			_, err = s.conn.Create(full[:end], nodeMark(), 0, s.acl)
+			_, err = s.apply(s.creation(full[:end], nodeMark(), 0))
 			return err
 		})
 		if err != nil && !errors.Is(err, zk.ErrNodeExists) {
@@ -141,7 +153,10 @@ func (s *State) children(ctx context.Context, node string) ([]string, error) {
 
 // remove deletes a node and everything below it; one that is absent is no error.
 func (s *State) remove(ctx context.Context, node string) error {
-	err := s.change(ctx, func() error { return s.conn.Delete(s.root+node, -1) })
+	err := s.change(ctx, func() error {
+		_, err := s.apply(&zk.DeleteRequest{Path: s.root + node, Version: -1})
+		return err
+	})
 	if errors.Is(err, zk.ErrNotEmpty) {
 		names, err := s.children(ctx, node)
 		if err != nil {
@@ -180,20 +195,19 @@ func (s *State) setEphemeral(ctx context.Context, node string, data []byte) erro
 
 // tryEphemeral fails with ErrNodeExists or ErrNoNode if the node came or went between two of its requests.
 func (s *State) tryEphemeral(ctx context.Context, node string, data []byte) error {
-	var stat *zk.Stat
+	var written zk.MultiResponse
 	err := s.call(ctx, func() (err error) { // unlike other writes, this may be retried in a new session
-		stat, err = s.conn.Set(s.root+node, data, -1)
+		written, err = s.apply(&zk.SetDataRequest{Path: s.root + node, Data: data, Version: -1})
 		return err
 	})
 	switch {
 	case errors.Is(err, zk.ErrNoNode):
 		return s.create(ctx, node, data, zk.FlagEphemeral)
-	case err != nil || stat.EphemeralOwner == s.conn.SessionID():
+	case err != nil || written.Stat.EphemeralOwner == s.conn.SessionID():
 		return err
 	}
 	err = s.call(ctx, func() error { // one transaction, so that the node never appears to be missing
-		_, err := s.conn.Multi(&zk.DeleteRequest{Path: s.root + node, Version: -1},
-			&zk.CreateRequest{Path: s.root + node, Data: data, Acl: s.acl, Flags: zk.FlagEphemeral})
+		_, err := s.multi(&zk.DeleteRequest{Path: s.root + node, Version: -1}, s.creation(s.root+node, data, zk.FlagEphemeral))
 		return err
 	})
 	if errors.Is(err, zk.ErrNotEmpty) { // it was replaced by a persistent node with children

@@ -20,7 +20,7 @@ import (
 var ErrUnreachable = errors.New("ZooKeeper cannot be reached")
 
 // ErrOutcomeUnknown means that a write was sent and its answer was lost, so that it may or may not have been applied. An error that is
-// ErrOutcomeUnknown is also [ErrUnreachable].
+// ErrOutcomeUnknown is also [ErrUnreachable] or, on a fenced State, [ErrFenced].
 var ErrOutcomeUnknown = errors.New("the write may or may not have been applied")
 
 // Retry says how a request is repeated after a lost connection (storm.zookeeper.retry.*).
@@ -71,11 +71,14 @@ func (s *State) change(ctx context.Context, do func() error) error {
 	if err == nil {
 		return nil
 	}
-	if sent && errors.Is(err, ErrUnreachable) {
+	if sent && abandoned(err) {
 		err = s.outcomeUnknown(err)
 	}
 	return requestError{err}
 }
+
+// abandoned reports whether an error leaves open what became of the earlier attempts at a write.
+func abandoned(err error) bool { return errors.Is(err, ErrUnreachable) || errors.Is(err, ErrFenced) }
 
 // outcomeUnknown ends the epoch, and adds ErrOutcomeUnknown to an error.
 func (s *State) outcomeUnknown(err error) error {

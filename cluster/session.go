@@ -42,6 +42,18 @@ func (s *session) timeout() time.Duration { return time.Duration(s.negotiated.Lo
 // hear notes that a server has sent something.
 func (s *session) hear() { s.heard.Store(int64(time.Since(s.origin))) }
 
+// receive is like hear for the answers within a connection. After a pause of this process, the first to arrive may be older than the
+// expiry of the session, so they must not make the old epoch valid again.
+func (s *session) receive() {
+	if !s.lapsed() {
+		s.hear()
+		return
+	}
+	s.epoch.Add(1) // before the session looks alive again
+	s.hear()
+	s.endEpoch()
+}
+
 // lapsed reports whether no server has been heard for so long that the session may have expired.
 func (s *session) lapsed() bool {
 	return time.Since(s.origin)-time.Duration(s.heard.Load()) >= s.timeout()

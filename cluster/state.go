@@ -56,6 +56,7 @@ type State struct {
 	root    string
 	acl     []zk.ACL
 	log     *zap.Logger
+	fence   *fence // nil unless the State comes from Fenced
 
 	connectTimeout time.Duration
 	retry          Retry

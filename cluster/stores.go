@@ -77,7 +77,12 @@ func (n nodes) RecreateEphemeral(ctx context.Context, dir, name string, data []b
 	return batch.Commit(ctx)
 }
 
-func (n nodes) ZK() *zk.Conn     { return n.state.conn }
+func (n nodes) Multi(ops ...any) error {
+	_, err := n.state.multi(ops...)
+	return err
+}
+
+func (n nodes) ZK() znode.Reader { return n.state.conn }
 func (n nodes) Root() string     { return n.state.root }
 func (n nodes) ACL() []zk.ACL    { return n.state.acl }
 func (n nodes) Log() *zap.Logger { return n.state.log }

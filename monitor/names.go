@@ -33,6 +33,10 @@ func families() []family {
 		{"gust_zookeeper_transactions_total", "", "Number of the last change (zxid)."},
 
 		{"gust_nimbus_leader", "", "1 while this Nimbus is the leader and has read the cluster state. Only then does it export site, topology and component metrics."},
+		{"gust_nimbus_lacking_blobs", "", "Blobs whose latest version this Nimbus has yet to fetch from another one."},
+		{"gust_cluster_nimbuses", "", "Running Nimbuses, including the leader."},
+		{"gust_cluster_missing_blobs", "", "Blobs whose latest version no running Nimbus has."},
+		{"gust_cluster_under_replicated_blobs", "", "Blobs that a running Nimbus has lacked for 30 s or more."},
 		{"gust_cluster_supervisors", "", "Registered supervisors."},
 		{"gust_cluster_blacklisted_supervisors", "", "Supervisors that the scheduler has blacklisted."},
 		{"gust_cluster_slots", "", "Slots of all supervisors."},

@@ -33,13 +33,20 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 	s.add(daemon{
 		name: "nimbus", folders: map[string]string{"local": local},
 		checks: func(context.Context) []check {
-			return []check{connected(state), holds("leading", n.Ready(), "not leading: another Nimbus is the leader, or this one has not read the cluster state yet")}
+			if n.Standby() {
+				return []check{connected(state), holds("standby", n.BlobFacts().Complete, "this standby Nimbus has not fetched all blobs yet")}
+			}
+			return []check{connected(state), holds("leading", n.Ready(), "not leading: this Nimbus has not won the election or read the cluster state yet")}
 		},
 		collect: func(ctx context.Context, out *scrape) {
-			leads := n.Ready()
+			leads, blobs := n.Ready(), n.BlobFacts()
+			out.add("gust_nimbus_lacking_blobs", float64(blobs.Lacking))
 			if out.add("gust_nimbus_leader", one(leads)); !leads {
 				return
 			}
+			out.add("gust_cluster_nimbuses", float64(blobs.Nimbuses))
+			out.add("gust_cluster_missing_blobs", float64(blobs.Missing))
+			out.add("gust_cluster_under_replicated_blobs", float64(blobs.UnderReplicated))
 			f := n.Facts()
 			addCluster(out, f)
 			out.dropped += max(len(f.Topologies)-mostTopologies, 0)

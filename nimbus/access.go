@@ -59,14 +59,8 @@ func normalizeACL(meta *storm.SettableBlobMeta) (*storm.SettableBlobMeta, error)
 // mayBlob checks that a blob exists and, if access lists are enforced, that it grants the rights in bits. Callers are treated as
 // anonymous, so only the entries for other users count.
 func (n *Nimbus) mayBlob(ctx context.Context, key string, bits int32) error {
-	if err := n.election.CheckLoaded(); err != nil {
+	if err := n.findBlob(ctx, key, bits == accessRead); err != nil {
 		return err
-	}
-	if err := blobstore.CheckKey(key); err != nil {
-		return apierr.FromBlobStore(key, err)
-	}
-	if !n.blobs.Has(key) {
-		return &storm.KeyNotFoundException{Msg: key}
 	}
 	if !n.cfg.EnforceACL {
 		return nil
@@ -81,4 +75,27 @@ func (n *Nimbus) mayBlob(ctx context.Context, key string, bits int32) error {
 		}
 	}
 	return apierr.Denied(fmt.Sprintf("the caller does not have access %d to blob %s", bits, key))
+}
+
+// findBlob checks that this Nimbus has a blob. The leader first fetches one that it lacks. A standby serves only reads, and only of
+// the latest version; it never says that a blob does not exist, because it may be behind.
+func (n *Nimbus) findBlob(ctx context.Context, key string, reading bool) error {
+	if err := n.election.CheckLoaded(); err != nil {
+		if reading && n.blobsync.Holds(key) && n.blobs.Has(key) {
+			return nil
+		}
+		return err
+	}
+	if err := blobstore.CheckKey(key); err != nil {
+		return apierr.FromBlobStore(key, err)
+	}
+	err := n.blobsync.Ensure(ctx, key)
+	switch {
+	case n.blobs.Has(key):
+		return nil
+	case err != nil:
+		return apierr.Refuse("%s", err.Error()) // not the other Nimbus's exception
+	default:
+		return &storm.KeyNotFoundException{Msg: key}
+	}
 }

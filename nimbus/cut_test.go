@@ -67,7 +67,13 @@ func startCutSite(t *testing.T, servers []string, tune func(*cluster.Config)) *c
 // unharmed fails unless the running topology is listed and has the assignment that it had.
 func (s *cutSite) unharmed(t *testing.T) {
 	t.Helper()
-	set, err := s.Client(t).GetSupervisorAssignments(t.Context(), "sup-1")
+	s.unharmedOn(t, s.Site)
+}
+
+// unharmedOn is unharmed for another leader.
+func (s *cutSite) unharmedOn(t *testing.T, leader *nimbustest.Site) {
+	t.Helper()
+	set, err := leader.Client(t).GetSupervisorAssignments(t.Context(), "sup-1")
 	if err != nil || !s.placed.Equals(set.StormAssignment[s.id]) {
 		t.Fatalf("the supervisor is to run %v, %v", set, err)
 	}
@@ -204,7 +210,7 @@ func TestUnknownOutcomeIsToldAndThenFoundOut(t *testing.T) {
 	s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Applied: true, Block: true})
 	toldOfZooKeeper(t, c.SubmitTopology(t.Context(), "wc", jar, "{}", nimbustest.WordCount(1, 1, 1)), "outcome is unknown")
 	status("ACTIVE")
-	s.proxy.Arm(zktest.Cut{Only: jute.OpSetData, Applied: true, Block: true})
+	s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Applied: true, Block: true})
 	toldOfZooKeeper(t, c.Deactivate(t.Context(), "wc"), "outcome is unknown")
 	status("INACTIVE")
 	s.unharmed(t)

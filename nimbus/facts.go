@@ -48,3 +48,21 @@ func (n *Nimbus) Facts() Facts {
 	}
 	return f
 }
+
+// BlobFacts is a metrics snapshot of the replication of blobs.
+type BlobFacts struct {
+	// Nimbuses counts those that are running, and Lacking the blobs that this one has yet to fetch from the others.
+	Nimbuses, Lacking int
+	// Complete is true if this Nimbus has compared its blobs with those of the others, and lacks none.
+	Complete bool
+	// Missing counts the blobs that no running Nimbus has, and UnderReplicated those that one has lacked for a while. Both are
+	// meaningful only while Nimbus is Ready.
+	Missing, UnderReplicated int
+}
+
+// BlobFacts returns a metrics snapshot without blocking, also on a standby.
+func (n *Nimbus) BlobFacts() BlobFacts {
+	surveyed := n.blobsync.Surveyed()
+	s := n.blobsync.Status()
+	return BlobFacts{Nimbuses: s.Nimbuses, Lacking: s.Lacking, Complete: surveyed && s.Lacking == 0, Missing: len(s.Missing), UnderReplicated: s.Short}
+}

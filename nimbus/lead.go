@@ -21,10 +21,10 @@ import (
 // loaders is how many topologies are read at once at a start.
 const loaders = 8
 
-// takeOver loads the model, resumes interrupted kills and rebalances, and starts scheduling.
-func (n *Nimbus) takeOver(ctx context.Context) error {
+// takeOver loads the model, resumes interrupted kills and rebalances, and starts scheduling. entry is this Nimbus's in the election.
+func (n *Nimbus) takeOver(ctx context.Context, entry string) error {
 	began := n.now()
-	if err := n.loadModel(ctx); err != nil {
+	if err := n.loadModel(ctx, entry); err != nil {
 		return err
 	}
 	topologies := n.model.All()
@@ -44,11 +44,14 @@ func (n *Nimbus) takeOver(ctx context.Context) error {
 }
 
 // loadModel replaces the model with the content of the cluster state. Its locks make it wait for writes that began in an earlier
-// session, so that none of them can land between the read and the replacement.
-func (n *Nimbus) loadModel(ctx context.Context) error {
+// session, so that none of them can land between the read and the replacement, or pass the new fence.
+func (n *Nimbus) loadModel(ctx context.Context, entry string) error {
 	n.storing.Lock()
 	defer n.storing.Unlock()
-	return n.model.ChangeAll(func() error { return n.readModel(ctx) })
+	return n.model.ChangeAll(func() error {
+		n.cluster.SetFence(entry)
+		return n.readModel(ctx)
+	})
 }
 
 // readModel does the work of loadModel, which holds the locks.

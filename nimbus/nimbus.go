@@ -25,6 +25,7 @@ import (
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
 	"github.com/gust-stream/gust/nimbus/internal/election"
@@ -63,7 +64,8 @@ type Deps struct {
 // Nimbus is Storm's Thrift service of that name. It validates and answers calls, and connects the parts that do the background work.
 // It is safe for concurrent use.
 type Nimbus struct {
-	cfg     Config
+	cfg Config
+	// cluster is fenced, so its writes fail unless this Nimbus leads. No part may get the session in any other form.
 	cluster *cluster.State
 	states  *statestore.Store
 	blobs   *blobstore.Store
@@ -83,6 +85,7 @@ type Nimbus struct {
 	statistics  *statistics.Cache
 	health      *health.Monitor
 	catalog     *catalog.Catalog
+	blobsync    *blobsync.Replicator
 	cleaner     *cleanup.Cleaner
 
 	server  *rpc.Server
@@ -112,10 +115,11 @@ func New(cfg Config, deps Deps) *Nimbus {
 		now = time.Now
 	}
 	log := deps.Log.Named("nimbus")
+	state := deps.Cluster.Fenced()
 	n := &Nimbus{
 		cfg:     cfg,
-		cluster: deps.Cluster,
-		states:  statestore.New(deps.Cluster),
+		cluster: state,
+		states:  statestore.New(state),
 		blobs:   deps.Blobs,
 		log:     log,
 		now:     now,
@@ -150,6 +154,9 @@ func New(cfg Config, deps Deps) *Nimbus {
 
 // Ready reports whether this Nimbus is the leader, has read the cluster state and still has its session, so that it answers all calls.
 func (n *Nimbus) Ready() bool { return n.election.Ready() }
+
+// Standby reports whether another Nimbus is the leader and this one is waiting in the election.
+func (n *Nimbus) Standby() bool { return n.cluster.Epoch() != 0 && n.election.OtherLeader() != "" }
 
 // Listen binds the Thrift port and returns its address. Calls are answered once Run has started. Listen may be called again.
 func (n *Nimbus) Listen() (net.Addr, error) {

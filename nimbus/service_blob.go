@@ -29,7 +29,7 @@ const (
 
 // BeginCreateBlob starts the upload of a new blob and returns its session.
 func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.SettableBlobMeta) (string, error) {
-	if err := n.election.CheckLoaded(); err != nil {
+	if err := n.findBlob(ctx, key, false); err != nil && !apierr.IsKeyNotFound(err) { // The key may be in use on another Nimbus.
 		return "", err
 	}
 	acl, err := normalizeACL(meta)
@@ -76,18 +76,22 @@ func (n *Nimbus) UploadBlobChunk(_ context.Context, session string, chunk []byte
 	})
 }
 
-// FinishBlobUpload durably stores an uploaded blob. It also registers a new key in the cluster state, so that a crash before the
-// client's createStateInZookeeper cannot lose an acknowledged blob.
+// FinishBlobUpload durably stores an uploaded blob. It also registers and replicates it, so that a crash before the client's
+// createStateInZookeeper cannot lose an acknowledged blob.
 func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 	u, err := n.blobUploads.end(session)
 	if err != nil {
 		return err
 	}
-	if err := u.upload.Commit(); err != nil {
-		return apierr.FromBlobStore(u.key, err)
+	defer u.upload.Abort()
+	if err := n.election.AssertLeader(); err != nil {
+		return err
 	}
-	if u.fresh {
-		return n.catalog.Register(ctx, u.key)
+	if err := n.catalog.Publish(ctx, u.key, u.upload.Commit); err != nil {
+		return err
+	}
+	if err := n.replicateBlob(ctx, u.key); err != nil || u.fresh {
+		return err
 	}
 	return n.multisite.Revise(ctx, func(t *model.Topology) bool {
 		return slices.Contains(model.NamedBlobs(t.Code.Conf, t.Code.User), u.key)
@@ -104,18 +108,17 @@ func (n *Nimbus) CancelBlobUpload(_ context.Context, session string) error {
 	return nil
 }
 
-// CreateStateInZookeeper announces the new content of a blob to the other Nimbuses. An unknown key is only logged, as in Storm.
-func (n *Nimbus) CreateStateInZookeeper(ctx context.Context, key string) error {
+// CreateStateInZookeeper has nothing to do, because FinishBlobUpload has announced the blob. An unknown key is only logged, as in Storm.
+func (n *Nimbus) CreateStateInZookeeper(_ context.Context, key string) error {
 	if !n.blobs.Has(key) {
 		n.log.Warn("state of an unknown blob asked for", zap.String("blob", key))
-		return nil
 	}
-	return n.catalog.Register(ctx, key)
+	return nil
 }
 
 // GetBlobMeta returns the access list and the version of a blob.
 func (n *Nimbus) GetBlobMeta(ctx context.Context, key string) (*storm.ReadableBlobMeta, error) {
-	if err := n.election.CheckLoaded(); err != nil {
+	if err := n.findBlob(ctx, key, true); err != nil {
 		return nil, err
 	}
 	meta, err := n.blobs.Meta(ctx, key)
@@ -138,7 +141,13 @@ func (n *Nimbus) SetBlobMeta(ctx context.Context, key string, meta *storm.Settab
 	if err != nil {
 		return err
 	}
-	return apierr.FromBlobStore(key, n.blobs.SetMeta(ctx, key, acl))
+	if n.blobsync.Lacks(key) {
+		return apierr.Refuse("change the metadata of blob %q: this Nimbus does not have its latest content", key)
+	}
+	if err := n.catalog.Publish(ctx, key, func() error { return n.blobs.SetMeta(ctx, key, acl) }); err != nil {
+		return err
+	}
+	return n.replicateBlob(ctx, key)
 }
 
 // BeginBlobDownload opens a blob, and returns a session and the size, against which supervisors check the download.
@@ -179,7 +188,7 @@ func (n *Nimbus) DownloadBlobChunk(_ context.Context, session string) ([]byte, e
 
 // DeleteBlob removes a blob, unless a running topology needs it.
 func (n *Nimbus) DeleteBlob(ctx context.Context, key string) error {
-	if err := n.mayBlob(ctx, key, accessWrite); err != nil {
+	if err := n.mayBlob(ctx, key, accessWrite); err != nil && !apierr.IsKeyNotFound(err) { // A lost blob may still be listed.
 		return err
 	}
 	if id, ok := model.TopologyOfKey(key); ok && n.model.NeedsBlobs(id) {
@@ -195,6 +204,9 @@ func (n *Nimbus) DeleteBlob(ctx context.Context, key string) error {
 // session.
 func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlobsResult_, error) {
 	if session == "" {
+		if err := n.election.CheckLoaded(); err != nil {
+			return nil, err
+		}
 		var keys []string
 		for _, key := range n.blobs.Keys() {
 			if n.mayBlob(ctx, key, accessRead) == nil {
@@ -220,12 +232,13 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 	return &storm.ListBlobsResult_{Keys: page, Session: session}, nil
 }
 
-// GetBlobReplication returns the number of Nimbus instances that hold a blob, which is always one.
+// GetBlobReplication returns the number of running Nimbuses that hold the latest version of a blob.
 func (n *Nimbus) GetBlobReplication(ctx context.Context, key string) (int32, error) {
 	if err := n.mayBlob(ctx, key, accessRead); err != nil {
 		return 0, err
 	}
-	return 1, nil
+	count, err := n.blobsync.Count(ctx, []string{key})
+	return int32(count), err
 }
 
 // UpdateBlobReplication always fails, as it does with Storm's local blob store.
@@ -233,7 +246,7 @@ func (n *Nimbus) UpdateBlobReplication(ctx context.Context, key string, _ int32)
 	if err := n.mayBlob(ctx, key, accessAdmin); err != nil {
 		return 0, err
 	}
-	return 0, apierr.Refuse("change the replication of blob %q: the local blob store holds one copy", key)
+	return 0, apierr.Refuse("change the replication of blob %q: every Nimbus holds one replica", key)
 }
 
 // IsRemoteBlobExists reports whether there is a blob of this key.
@@ -241,5 +254,5 @@ func (n *Nimbus) IsRemoteBlobExists(_ context.Context, key string) (bool, error)
 	if err := n.election.CheckLoaded(); err != nil {
 		return false, err
 	}
-	return n.blobs.Has(key), nil
+	return n.blobs.Has(key) || n.blobsync.Lacks(key), nil
 }

@@ -226,7 +226,11 @@ func (n *Nimbus) applyOverrides(ctx context.Context, id string, options *storm.R
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(n.catalog.Rewrite(model.CodeKey(id), codeBlob), n.catalog.Rewrite(model.ConfKey(id), confBlob)); err != nil {
+	if err := errors.Join(n.catalog.Rewrite(ctx, model.CodeKey(id), codeBlob), n.catalog.Rewrite(ctx, model.ConfKey(id), confBlob)); err != nil {
+		return err
+	}
+	// No topology can change meanwhile, so this waits only briefly for a standby.
+	if _, err := n.blobsync.Await(ctx, []string{model.CodeKey(id), model.ConfKey(id)}, 1, 0); err != nil {
 		return err
 	}
 	n.model.Update(id, func(t model.Topology) model.Topology {

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -102,7 +101,7 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 		}
 		stem += "-" + n.cfg.Site.Name // The id must be unique across sites.
 	}
-	sub := submission{id: newTopologyID(stem, n.submitted.Add(1), n.now()), name: name}
+	sub := submission{id: n.newID(stem), name: name}
 	if sub.owner, sub.principal, err = n.submitter(ctx); err != nil {
 		return nil, err
 	}
@@ -200,7 +199,8 @@ func (n *Nimbus) store(ctx context.Context, s *model.Submission) error {
 }
 
 // writeTopology first writes the blobs, which no client sees yet, and then all znodes in one transaction. The topology exists from that
-// transaction on. A crash before it leaves only unregistered blobs, which the next start deletes.
+// transaction on. A crash before it leaves only unregistered blobs, which the next start deletes. With several Nimbuses, the blobs are
+// registered and replicated in between, and the next leader's cleaner deletes those of an interrupted submit.
 func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
 	defer n.model.ExpectBlobs(s.ID)()
 	conf, encoded, err := s.State.Code.Encode(ctx)
@@ -224,7 +224,12 @@ func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
 	if err != nil {
 		return fmt.Errorf("store topology %s: %w", s.ID, err)
 	}
-	if err := n.register(ctx, s); err != nil {
+	registered, err := n.replicateTopology(ctx, s)
+	if err != nil {
+		n.catalog.Withdraw(ctx, s.ID)
+		return fmt.Errorf("replicate the blobs of topology %s: %w", s.ID, err)
+	}
+	if err := n.register(ctx, s, registered); err != nil {
 		return fmt.Errorf("store topology %s: %w", s.ID, err)
 	}
 	n.log.Info("topology submitted", zap.String("topology_id", s.ID), zap.String("storm_version", s.State.Code.User.GetStormVersion()))
@@ -233,7 +238,7 @@ func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
 }
 
 // register puts a topology into the cluster state and into the model, with no takeover in between.
-func (n *Nimbus) register(ctx context.Context, s *model.Submission) error {
+func (n *Nimbus) register(ctx context.Context, s *model.Submission, blobsRegistered bool) error {
 	n.storing.RLock()
 	defer n.storing.RUnlock()
 	err := n.election.AssertLeader()
@@ -244,7 +249,7 @@ func (n *Nimbus) register(ctx context.Context, s *model.Submission) error {
 		n.catalog.Discard(s.ID)
 		return err
 	}
-	if err := n.storeState(ctx, s); err != nil {
+	if err := n.storeState(ctx, s, blobsRegistered); err != nil {
 		return err
 	}
 	n.model.Put(s.State)
@@ -252,10 +257,12 @@ func (n *Nimbus) register(ctx context.Context, s *model.Submission) error {
 }
 
 // storeState writes the znodes of a new topology.
-func (n *Nimbus) storeState(ctx context.Context, s *model.Submission) error {
+func (n *Nimbus) storeState(ctx context.Context, s *model.Submission, blobsRegistered bool) error {
 	batch := n.cluster.Batch()
-	for _, key := range slices.AppendSeq(model.TopologyKeys(s.ID), maps.Keys(s.Blobs)) {
-		batch.AddBlob(key, n.self, 1)
+	if !blobsRegistered {
+		for _, key := range s.Keys() {
+			batch.AddBlob(key, n.self, 1)
+		}
 	}
 	if s.Creds != nil {
 		batch.SetCredentials(ctx, s.ID, s.Creds)
@@ -274,7 +281,7 @@ func (n *Nimbus) storeState(ctx context.Context, s *model.Submission) error {
 		return apierr.Invalid("Topology %s and its credentials cannot be stored: %v", s.State.Name(), err)
 	case errors.Is(err, cluster.ErrOutcomeUnknown):
 		return err // the blobs stay; Nimbus reads everything again when it has a connection
-	case errors.Is(err, cluster.ErrUnreachable): // nothing was sent
+	case errors.Is(err, cluster.ErrUnreachable), errors.Is(err, cluster.ErrFenced): // nothing was written
 		n.catalog.Discard(s.ID)
 		return err
 	}

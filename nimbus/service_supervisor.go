@@ -29,10 +29,13 @@ func (n *Nimbus) GetLeader(context.Context) (*storm.NimbusSummary, error) {
 	return nil, nil
 }
 
-// SendSupervisorWorkerHeartbeats records the heartbeats that a supervisor has collected. It does nothing unless this Nimbus is the
-// leader.
+// SendSupervisorWorkerHeartbeats records the heartbeats that a supervisor has collected. A standby refuses them, so that the
+// supervisor looks for the leader, and a Nimbus that is taking over discards them.
 func (n *Nimbus) SendSupervisorWorkerHeartbeats(_ context.Context, beats *storm.SupervisorWorkerHeartbeats) error {
 	if !n.Ready() || beats == nil {
+		if leader := n.election.OtherLeader(); leader != "" {
+			return apierr.NotLeader(leader)
+		}
 		return nil
 	}
 	n.detector.SupervisorHeartbeat(beats)

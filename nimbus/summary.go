@@ -80,7 +80,7 @@ func (n *Nimbus) topologySummary(t *model.Topology) *storm.TopologySummary {
 	if t.Status != "" {
 		s.SchedStatus = &t.Status
 	}
-	replicas := int32(1)
+	replicas := int32(n.blobsync.Replicas(model.TopologyKeys(t.ID)))
 	s.ReplicationCount = &replicas
 	wanted, given := requested(t), assigned(t)
 	s.RequestedMemonheap, s.RequestedMemoffheap, s.RequestedCPU = &wanted.OnHeap, &wanted.OffHeap, &wanted.CPU

@@ -6,9 +6,12 @@ package nimbus
 
 import (
 	"context"
+	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
 	"github.com/gust-stream/gust/nimbus/internal/election"
@@ -51,6 +54,9 @@ func (n *Nimbus) createParts() {
 		Conf: cfg.Conf, Detection: cfg.Detection, HistoryEvery: cfg.HistoryEvery, Site: cfg.Site,
 	}, n.started)
 	n.catalog = catalog.New(catalog.Config{MonitorEvery: cfg.MonitorEvery})
+	n.blobsync = blobsync.New(blobsync.Config{
+		Several: len(cfg.Conf.Strings(config.NimbusSeeds)) > 1, SyncEvery: time.Duration(cfg.Conf.Int(config.NimbusCodeSyncFreqSecs, 120)) * time.Second,
+	})
 	n.cleaner = cleanup.New(cleanup.Config{
 		BlobDelay: cfg.BlobDelay, HistoryKeep: cfg.HistoryKeep, InboxEvery: cfg.InboxEvery, InboxKeep: cfg.InboxKeep,
 		MonitorEvery: cfg.MonitorEvery,
@@ -62,7 +68,8 @@ func (n *Nimbus) connectParts() {
 	sites := sitestore.New(n.cluster)
 	self := func() cluster.NimbusID { return n.self }
 	n.election.Deps = election.Deps{
-		Model: n.model, Store: n.cluster, Scheduling: n.scheduling, Log: n.log, Self: self, Summary: n.summary, TakeOver: n.takeOver,
+		Model: n.model, Store: n.cluster, Blobs: n.blobsync, Events: n.events, Scheduling: n.scheduling, Log: n.log, Self: self,
+		Summary: n.summary, TakeOver: n.takeOver,
 	}
 	n.detector.Deps = failure.Deps{
 		Model: n.model, Events: n.events, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Log: n.log,
@@ -93,9 +100,12 @@ func (n *Nimbus) connectParts() {
 	n.statistics.Deps = statistics.Deps{Model: n.model, Store: n.cluster, Sites: sites, Log: n.log}
 	n.health.Deps = health.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
-		Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
+		Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
 	}
-	n.catalog.Deps = catalog.Deps{Model: n.model, Store: n.cluster, Blobs: n.blobs, Log: n.log, Self: self}
+	n.catalog.Deps = catalog.Deps{Model: n.model, Store: n.cluster, Blobs: n.blobs, Log: n.log, Self: self, Unregistered: n.blobsync.Recheck}
+	n.blobsync.Deps = blobsync.Deps{
+		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, Leader: n.election, Log: n.log, Self: self,
+	}
 	n.cleaner.Deps = cleanup.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, History: n.history, Inbox: n.inbox, Leader: n.election,
 		Replication: n.replication, States: n.states, Statistics: n.statistics, Log: n.log, Now: n.now,
@@ -121,6 +131,7 @@ func (n *Nimbus) jobs() []job {
 		n.multisite,
 		n.cleaner,
 		n.catalog,
+		n.blobsync,
 		n.events,
 		n.migration,
 		n.health,

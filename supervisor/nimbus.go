@@ -11,6 +11,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/apache/thrift/lib/go/thrift"
@@ -88,8 +89,8 @@ func (n *nimbus) give(c *leader.Nimbus, err error) {
 	n.idle = append(n.idle, c)
 }
 
-// confirm asks the connected Nimbus whether it still leads, and closes all connections if not. A former leader accepts
-// heartbeats but discards them.
+// confirm asks the connected Nimbus whether it still leads, and closes all connections if not. A former leader of Storm's
+// accepts heartbeats but discards them.
 func (n *nimbus) confirm(ctx context.Context) error {
 	return n.call(ctx, func(ctx context.Context, c *leader.Nimbus) error {
 		summary, err := c.GetLeader(ctx)
@@ -127,6 +128,9 @@ func (n *nimbus) close() {
 // isAnswer reports whether an error came from the server's handler, in which case the connection is still usable.
 func isAnswer(err error) bool {
 	if application, ok := errors.AsType[thrift.TApplicationException](err); ok {
+		if strings.Contains(application.Error(), "Nimbus is not the leader") {
+			return false // The connection works, but leads to a standby.
+		}
 		return !slices.Contains([]int32{
 			thrift.WRONG_METHOD_NAME, thrift.BAD_SEQUENCE_ID, thrift.INVALID_MESSAGE_TYPE_EXCEPTION, thrift.PROTOCOL_ERROR,
 		}, application.TypeId())

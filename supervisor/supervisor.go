@@ -24,6 +24,7 @@ import (
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/push"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -144,6 +145,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	}
 	processor := storm.NewSupervisorProcessor(&service{s})
 	witness.Serve(processor, s.lives)
+	push.Guard(processor, &service{s}, s.askNow)
 	s.server = rpc.New(rpc.Config{
 		Addr:    net.JoinHostPort(cfg.BindHost, strconv.Itoa(cfg.ThriftPort)),
 		Workers: cfg.ThriftThreads, MaxFrame: cfg.MaxFrame, MaxRequest: maxFrame, Files: deps.Files,

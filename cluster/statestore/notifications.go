@@ -102,7 +102,7 @@ func (s *Store) PruneNotifications(ctx context.Context, before []string) (absent
 				return nil, err
 			}
 		}
-		err = s.nodes.Read(ctx, func() error { return s.nodes.ZK().Delete(s.nodes.Root()+dir, -1) })
+		err = s.nodes.Write(ctx, func() error { return s.nodes.Multi(&zk.DeleteRequest{Path: s.nodes.Root() + dir, Version: -1}) })
 		if err != nil && !errors.Is(err, zk.ErrNotEmpty) && !errors.Is(err, zk.ErrNoNode) {
 			return nil, fmt.Errorf("remove %s: %w", dir, err)
 		}

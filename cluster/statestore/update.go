@@ -107,10 +107,7 @@ type transaction struct {
 }
 
 func (b *transaction) write(ctx context.Context) error {
-	write := func() error {
-		_, err := b.nodes.ZK().Multi(b.ops...)
-		return err
-	}
+	write := func() error { return b.nodes.Multi(b.ops...) }
 	err := b.nodes.Write(ctx, write)
 	if errors.Is(err, zk.ErrNoNode) { // a parent may be missing, as before the first notification to a supervisor
 		for to := range b.notifications {

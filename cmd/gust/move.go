@@ -45,7 +45,7 @@ events" names the tasks that are persistently slow.`,
 			if err != nil {
 				return err
 			}
-			nimbus, err := dialNimbusFor(cmd.Context(), conf, moveTimeout)
+			nimbus, err := awaitNimbus(cmd.Context(), conf, moveTimeout)
 			if err != nil {
 				return err
 			}

@@ -90,7 +90,7 @@ func (s *settings) nimbus(ctx context.Context) (*leader.Nimbus, error) {
 	if err != nil {
 		return nil, err
 	}
-	return dialNimbus(ctx, conf)
+	return awaitNimbus(ctx, conf, time.Minute)
 }
 
 // ask runs do with a connection to the leading Nimbus, and puts the text of an exception of its in place of the generated one.

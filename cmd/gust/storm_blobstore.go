@@ -49,7 +49,7 @@ func (s *settings) withBlobs(cmd *cobra.Command, key string, do func(blobs.Clien
 	if class := conf.String(config.ClientBlobstoreClass, throughNimbus); class != throughNimbus {
 		return fmt.Errorf("%s is %s, but this command reaches blobs only through Nimbus; add -c %[1]s=%[3]s", config.ClientBlobstoreClass, class, throughNimbus)
 	}
-	nimbus, err := dialNimbus(cmd.Context(), conf)
+	nimbus, err := awaitNimbus(cmd.Context(), conf, storeTimeout(conf))
 	if err != nil {
 		return err
 	}

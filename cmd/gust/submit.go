@@ -83,7 +83,7 @@ func (s *settings) submit(cmd *cobra.Command, d *submit.Topology, inactive bool)
 	if err := submit.AddSecret(conf, d.Conf); err != nil {
 		return err
 	}
-	nimbus, err := dialNimbus(ctx, conf)
+	nimbus, err := awaitNimbus(ctx, conf, storeTimeout(conf))
 	if err != nil {
 		return err
 	}

@@ -129,7 +129,7 @@ func TestCommands(t *testing.T) {
 	}
 	// Where Storm says "Internal error", gust names the cause.
 	want = strings.NewReplacer(
-		"Internal error processing updateBlobReplication", `change the replication of blob "one": the local blob store holds one copy`,
+		"Internal error processing updateBlobReplication", `change the replication of blob "one": every Nimbus holds one replica`,
 		"Internal error processing activate", "No transition for event: ACTIVATE, status: KILLED storm-id: python-<id>",
 	).Replace(want)
 	cluster, err := harness.NewGust(t.TempDir())

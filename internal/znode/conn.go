@@ -45,14 +45,24 @@ type Conn interface {
 	// RecreateEphemeral atomically replaces a child of dir with a new ephemeral znode, which triggers the watches on the children of dir.
 	RecreateEphemeral(ctx context.Context, dir, name string, data []byte) error
 
-	// ZK returns the client library's connection. Use it only inside Read or Write, and with paths that begin with Root.
-	ZK() *zk.Conn
+	// Multi performs the client library's operations in one transaction. Use it only inside Write, and with paths that begin with Root.
+	Multi(ops ...any) error
+	// ZK returns the reads of the client library. Use them only inside Read or Write, and with paths that begin with Root.
+	ZK() Reader
 	// Root returns storm.zookeeper.root.
 	Root() string
 	// ACL returns the access list for new znodes.
 	ACL() []zk.ACL
 	// Log returns the session's logger.
 	Log() *zap.Logger
+}
+
+// Reader is the part of the client library that changes nothing. Writes must go through [Conn], which fences those of a Nimbus.
+type Reader interface {
+	Children(path string) ([]string, *zk.Stat, error)
+	Exists(path string) (bool, *zk.Stat, error)
+	Get(path string) ([]byte, *zk.Stat, error)
+	Sync(path string) (string, error)
 }
 
 // Batch is implemented by *cluster.Batch, so that a store's znodes can change in one transaction with Storm's.

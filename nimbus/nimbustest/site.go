@@ -72,6 +72,14 @@ type Options struct {
 // Start starts a site and waits until its Nimbus leads.
 func Start(tb testing.TB, o Options) *Site {
 	tb.Helper()
+	s := prepare(tb, o)
+	s.StartNimbus(tb, o.Tune)
+	return s
+}
+
+// prepare makes a site without starting its Nimbus.
+func prepare(tb testing.TB, o Options) *Site {
+	tb.Helper()
 	s := &Site{Dir: tb.TempDir(), Log: zap.NewNop(), zookeeper: o.ZooKeeper, cluster: o.Cluster}
 	switch {
 	case o.Log != nil:
@@ -100,7 +108,6 @@ func Start(tb testing.TB, o Options) *Site {
 	})
 	s.Conf = config.Merge(s.Conf, o.Conf)
 	s.State = s.connect(tb, nil)
-	s.StartNimbus(tb, o.Tune)
 	return s
 }
 
@@ -154,6 +161,12 @@ func (s *Site) connect(tb testing.TB, tune func(*cluster.Config)) *cluster.State
 // StartNimbus starts a Nimbus and waits until it leads. After a stop it reuses the same directory and port.
 func (s *Site) StartNimbus(tb testing.TB, tune func(*nimbus.Config)) {
 	tb.Helper()
+	s.launch(tb, tune)
+	Until(tb, "nimbus leads", s.nimbus.Ready)
+}
+
+func (s *Site) launch(tb testing.TB, tune func(*nimbus.Config)) {
+	tb.Helper()
 	cfg, err := nimbus.ConfigFrom(s.Conf, "", config.TableVersion, Host)
 	if err != nil {
 		tb.Fatalf("nimbus settings: %v", err)
@@ -180,7 +193,6 @@ func (s *Site) StartNimbus(tb testing.TB, tune func(*nimbus.Config)) {
 		s.crash()
 		state.Close()
 	}
-	Until(tb, "nimbus leads", s.nimbus.Ready)
 }
 
 func portOf(tb testing.TB, addr net.Addr) int64 {

@@ -20,6 +20,8 @@ type Site struct {
 	// zero otherwise.
 	Away          []Away
 	GatewaySilent time.Time
+	// Blobs is the state of the replication between Nimbuses.
+	Blobs Blobs
 	// Idle has, by name, the keyed states with conflicts whose topologies do not run.
 	Idle map[string][]State
 	// Topologies are those that are meant to run.
@@ -52,6 +54,8 @@ type Topology struct {
 	Unplaced int
 	Verdict  string
 	Cramped  bool
+	// BlobReplicas counts the running Nimbuses that hold its blobs, and MinBlobReplicas is topology.min.replication.count.
+	BlobReplicas, MinBlobReplicas int
 	// TimeoutSecs is topology.message.timeout.secs.
 	TimeoutSecs int64
 	// Unsupported are the keys of its conf that have no effect on its Go workers.

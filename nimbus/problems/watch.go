@@ -40,10 +40,12 @@ type check struct {
 func (w *Watch) Look(site *Site) []monitor.Problem {
 	l, running, givenUp := check{site, map[string]finding{}}, map[string]bool{"": true}, map[[2]string]int64{}
 	l.site()
+	l.blobs()
 	for i := range site.Topologies {
 		t := &site.Topologies[i]
 		running[t.Flow.ID] = true
 		l.topology(t)
+		l.topologyBlobs(t)
 		for _, b := range t.Borders {
 			key := [2]string{t.Flow.ID, b.Site}
 			if before, known := w.givenUp[key]; known && b.GivenUp > before {

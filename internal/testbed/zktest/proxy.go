@@ -29,6 +29,8 @@ type Cut struct {
 	// Instead, if set, is called in place of the cut, and the request is then forwarded. It lets a test cause a fault of its own
 	// exactly while a request is in flight.
 	Instead func()
+	// Reached, if set, is closed when the request arrives.
+	Reached chan struct{}
 }
 
 // Proxy forwards ZooKeeper's protocol to the servers of one ensemble, each connection to the next. It ends with its test.
@@ -39,6 +41,7 @@ type Proxy struct {
 	mu      sync.Mutex // guards all fields below
 	cut     *Cut       // nil if none is due
 	blocked bool
+	observe func(op jute.Op, request []byte)
 	clients map[net.Conn]bool
 }
 
@@ -76,6 +79,13 @@ func (p *Proxy) Arm(c Cut) {
 	p.cut = &c
 }
 
+// Observe makes the proxy show each request, without its header, to a function. nil ends that.
+func (p *Proxy) Observe(observe func(op jute.Op, request []byte)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.observe = observe
+}
+
 // Disarm withdraws the cut, and reports whether it has been made.
 func (p *Proxy) Disarm() (made bool) {
 	p.mu.Lock()
@@ -108,9 +118,12 @@ func (p *Proxy) track(client net.Conn, open bool) bool {
 }
 
 // due returns the cut if it is to be made at a request of this kind.
-func (p *Proxy) due(op jute.Op) *Cut {
+func (p *Proxy) due(op jute.Op, request []byte) *Cut {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if p.observe != nil {
+		p.observe(op, request)
+	}
 	c := p.cut
 	if c == nil || op == jute.OpPing || c.Only != 0 && op != c.Only {
 		return nil
@@ -119,6 +132,9 @@ func (p *Proxy) due(op jute.Op) *Cut {
 		return nil
 	}
 	p.cut, p.blocked = nil, c.Block
+	if c.Reached != nil {
+		close(c.Reached)
+	}
 	return c
 }
 
@@ -141,7 +157,7 @@ func (p *Proxy) serve(ctx context.Context, client net.Conn, addr string) {
 		relay(server, client, func(frame []byte) bool { return xid(frame) <= 0 || xid(frame) != dropped.Load() })
 	})
 	relay(client, server, func(frame []byte) bool {
-		c := p.due(jute.Op(int32(binary.BigEndian.Uint32(frame[8:]))))
+		c := p.due(jute.Op(int32(binary.BigEndian.Uint32(frame[8:]))), frame[12:])
 		if c != nil && c.Instead != nil {
 			c.Instead()
 			return true

@@ -20,6 +20,15 @@ import (
 // ErrNotLeader is returned by a Nimbus that is not the leader, for calls that only the leader may serve.
 var ErrNotLeader = unavailable("this Nimbus is not the leader")
 
+// NotLeader is ErrNotLeader with the leader's address, which may be "".
+func NotLeader(leader string) error {
+	if leader == "" {
+		return ErrNotLeader
+	}
+	text := ErrNotLeader.Error() + "; the leader is " + leader
+	return &refusalError{thrift.NewTApplicationException(thrift.INTERNAL_ERROR, text), ErrNotLeader, extension.Unavailable}
+}
+
 // ErrNotReady is returned until the cluster state has been loaded.
 var ErrNotReady = unavailable("the cluster state is not loaded yet")
 

@@ -18,7 +18,6 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/nimbus/blobstore"
-	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -36,29 +35,6 @@ func (bc *Catalog) Run(ctx context.Context) error {
 			return err
 		}
 	}
-}
-
-// Register records in the cluster state that this Nimbus has a new version of a blob.
-func (bc *Catalog) Register(ctx context.Context, key string) error {
-	sequence, err := bc.Store.BlobSequence(ctx, key)
-	if err != nil {
-		return fmt.Errorf("announce blob %q: %w", key, err)
-	}
-	if err := bc.Store.AddBlob(ctx, key, bc.Self(), sequence+1); err != nil {
-		return fmt.Errorf("announce blob %q: %w", key, err)
-	}
-	return nil
-}
-
-// Remove deletes a blob. It unregisters the blob first, so a crash in between leaves only a file that the next start deletes.
-func (bc *Catalog) Remove(ctx context.Context, key string) error {
-	if !bc.Blobs.Has(key) {
-		return apierr.FromBlobStore(key, fmt.Errorf("delete blob %q: %w", key, blobstore.ErrNotFound))
-	}
-	if err := bc.Store.RemoveBlob(ctx, key); err != nil {
-		return fmt.Errorf("delete blob %q: %w", key, err)
-	}
-	return apierr.FromBlobStore(key, bc.Blobs.Delete(key))
 }
 
 // UserOf returns the id of a topology whose workers need this blob, or "".
@@ -88,8 +64,8 @@ func (bc *Catalog) Discard(id string) {
 	}
 }
 
-// Rewrite replaces the content of a blob, without registering a new version.
-func (bc *Catalog) Rewrite(key string, content []byte) error {
+// Rewrite replaces the content of a blob, and registers the new version.
+func (bc *Catalog) Rewrite(ctx context.Context, key string, content []byte) error {
 	upload, err := bc.Blobs.Update(key)
 	if err != nil {
 		return err
@@ -98,7 +74,7 @@ func (bc *Catalog) Rewrite(key string, content []byte) error {
 	if _, err := upload.Write(content); err != nil {
 		return err
 	}
-	return upload.Commit()
+	return bc.Publish(ctx, key, upload.Commit)
 }
 
 // Replace replaces the content of a blob with that of a file, and registers the new version.
@@ -116,10 +92,7 @@ func (bc *Catalog) Replace(ctx context.Context, key, path string) error {
 	if _, err := io.Copy(upload, file); err != nil {
 		return err
 	}
-	if err := upload.Commit(); err != nil {
-		return err
-	}
-	return bc.Register(ctx, key)
+	return bc.Publish(ctx, key, upload.Commit)
 }
 
 // maxBlob bounds a conf or code blob that is read into memory, in bytes as it is stored.

@@ -6,6 +6,7 @@ package catalog
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -29,13 +30,19 @@ type Deps struct {
 
 	// Self returns the address of this Nimbus, under which its blobs are registered.
 	Self func() cluster.NimbusID
+	// Unregistered is told of a blob that Publish has changed but could not register.
+	Unregistered func(key string)
 }
 
 // Store is the part of the cluster state that this package uses.
 type Store interface {
-	AddBlob(ctx context.Context, key string, id cluster.NimbusID, sequence int32) error
+	AddBlobDeletion(ctx context.Context, deletion cluster.BlobDeletion) error
+	Blob(ctx context.Context, key string) (*cluster.Blob, error)
+	BlobDeletions(ctx context.Context) ([]cluster.BlobDeletion, error)
 	BlobKeys(ctx context.Context) ([]string, error)
-	BlobSequence(ctx context.Context, key string) (int32, error)
+	CheckFence(ctx context.Context) error
+	NoteBlobChange(ctx context.Context) error
+	PublishBlob(ctx context.Context, key string, id cluster.NimbusID, content *cluster.BlobContent) error
 	RemoveBlob(ctx context.Context, key string) error
 }
 
@@ -45,6 +52,8 @@ type Catalog struct {
 	Deps
 	cfg Config
 
+	// changing is held from the change of a local blob until its registration, and for a deletion; see Exclusive.
+	changing sync.Mutex
 	// reconciled is true once Reconcile has succeeded. Only the election's goroutine uses it.
 	reconciled bool
 }

@@ -12,19 +12,31 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
 // Reconcile compares the blob store with the cluster state when this Nimbus becomes leader. ids are the stored topologies.
 //
-// It deletes blobs only the first time. On a later takeover, a call may have stored a blob that it is about to register.
+// It deletes the blobs of unknown topologies only the first time. On a later takeover, a call may have stored a blob that it is about to register.
 func (bc *Catalog) Reconcile(ctx context.Context, ids []string) error {
 	reconcile := bc.reconcileAtStart
 	if bc.reconciled {
 		reconcile = bc.restore
 	}
-	if err := reconcile(ctx, ids); err != nil {
+	listed, err := bc.Store.BlobKeys(ctx)
+	if err != nil {
+		return err
+	}
+	unlisted := slices.DeleteFunc(bc.Blobs.Keys(), func(key string) bool {
+		_, ok := slices.BinarySearch(listed, key)
+		return ok
+	})
+	if unlisted, err = bc.ApplyDeletions(ctx, unlisted); err != nil {
+		return err
+	}
+	if err := reconcile(ctx, ids, listed, unlisted); err != nil {
 		return err
 	}
 	bc.reconciled = true
@@ -34,21 +46,13 @@ func (bc *Catalog) Reconcile(ctx context.Context, ids []string) error {
 // reconcileAtStart handles the local blobs that the cluster state does not list. Users' blobs are registered again, because the cluster
 // state may come from an older backup. Those of unknown topologies are left from an interrupted submit or kill, and are deleted, unless
 // the cluster state has no blobs and no topologies at all. It is then new or was lost, and they are kept until somebody deletes them.
-func (bc *Catalog) reconcileAtStart(ctx context.Context, ids []string) error {
-	announced, err := bc.Store.BlobKeys(ctx)
-	if err != nil {
-		return err
-	}
-	local := bc.Blobs.Keys()
+func (bc *Catalog) reconcileAtStart(ctx context.Context, ids, announced, unlisted []string) error {
 	fresh := len(announced) == 0 && len(ids) == 0
-	if fresh && len(local) > 0 {
-		bc.Log.Warn("the cluster state knows no blob and no topology, local blobs are kept", zap.Int("blobs", len(local)))
+	if fresh && len(unlisted) > 0 {
+		bc.Log.Warn("the cluster state knows no blob and no topology, local blobs are kept", zap.Int("blobs", len(unlisted)))
 	}
 	kept := map[string]bool{}
-	for _, key := range local {
-		if _, known := slices.BinarySearch(announced, key); known {
-			continue
-		}
+	for _, key := range unlisted {
 		id, ofTopology := model.TopologyOfKey(key)
 		switch {
 		case fresh && ofTopology:
@@ -73,7 +77,7 @@ func (bc *Catalog) reconcileAtStart(ctx context.Context, ids []string) error {
 	return bc.unregisterMissing(ctx, announced, ids)
 }
 
-// unregisterMissing unregisters the blobs of ended topologies that no longer exist locally.
+// unregisterMissing unregisters the blobs of ended topologies that neither this Nimbus nor another one holds.
 func (bc *Catalog) unregisterMissing(ctx context.Context, announced, ids []string) error {
 	for _, key := range announced {
 		if bc.Blobs.Has(key) {
@@ -84,6 +88,13 @@ func (bc *Catalog) unregisterMissing(ctx context.Context, announced, ids []strin
 			bc.Log.Error("a blob that the cluster state knows is missing", zap.String("blob", key))
 			continue
 		}
+		b, err := bc.Store.Blob(ctx, key)
+		if err != nil {
+			return err
+		}
+		if b == nil || slices.ContainsFunc(b.Holders, func(h cluster.BlobHolder) bool { return h.Addr != bc.Self().Addr() }) {
+			continue // It will be fetched, and the cleaner then removes it everywhere.
+		}
 		if err := bc.Store.RemoveBlob(ctx, key); err != nil {
 			return err
 		}
@@ -93,15 +104,8 @@ func (bc *Catalog) unregisterMissing(ctx context.Context, announced, ids []strin
 
 // restore handles a cluster state that was rebuilt or restored from a backup while this Nimbus ran. It registers the blobs that the
 // cluster state has lost, and protects those of lost topologies from the cleaner.
-func (bc *Catalog) restore(ctx context.Context, ids []string) error {
-	announced, err := bc.Store.BlobKeys(ctx)
-	if err != nil {
-		return err
-	}
-	for _, key := range bc.Blobs.Keys() {
-		if _, known := slices.BinarySearch(announced, key); known {
-			continue
-		}
+func (bc *Catalog) restore(ctx context.Context, ids, _, unlisted []string) error {
+	for _, key := range unlisted {
 		if id, ofTopology := model.TopologyOfKey(key); ofTopology && !slices.Contains(ids, id) {
 			if bc.Model.ByID(id) != nil {
 				bc.Log.Error("the cluster state has lost a topology; keeping its blob", zap.String("topology_id", id), zap.String("blob", key))

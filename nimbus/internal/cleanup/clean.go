@@ -164,6 +164,9 @@ func (cl *Cleaner) remove(ctx context.Context, id string) error {
 // dropDependencies removes the blobs that were uploaded for this topology alone. The submitter controls the list, so it skips keys
 // without the dependency prefix and keys that another topology uses.
 func (cl *Cleaner) dropDependencies(ctx context.Context, id string) {
+	if slices.ContainsFunc(cl.Model.All(), func(t *model.Topology) bool { return !t.Readable() }) {
+		return // That topology's dependencies are unknown, and may be the same.
+	}
 	ended, err := cl.Catalog.ReadCode(ctx, id)
 	if err != nil {
 		return // Only the code lists the dependencies, so they are kept.

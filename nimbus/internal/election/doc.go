@@ -2,9 +2,18 @@
 
 // Package election elects the leading Nimbus, and tells the other parts whether this one may act.
 //
-// Each Nimbus creates an ephemeral znode, and the one with the oldest znode leads. The invariant is that a Nimbus answers from its
-// model only in the session epoch in which it loaded that model. When the epoch changes, [Elector.Ready] is false at once, because
-// another Nimbus may have led in between. The Elector then resigns, enters the election again, and reloads everything if it wins.
+// Each Nimbus creates an ephemeral znode, and the one with the oldest znode leads. This is Curator's LeaderLatch, so Storm's Nimbus can
+// take part. Two invariants hold:
+//
+//   - A Nimbus writes only while its entry exists, which ZooKeeper checks with each write (cluster.State.Fenced).
+//   - A Nimbus answers from its model only in the session epoch in which it loaded that model. When the epoch changes, [Elector.Ready]
+//     is false at once, because another Nimbus may have led in between. The Elector then enters the election again.
+//
+// An entry normally lasts until its session expires. Because of the first invariant it is safe to remove it earlier, which a standby
+// does when the port of a Nimbus ahead of it begins to refuse connections (evict.go). If that Nimbus is alive after all, it finds its
+// entry missing and becomes a standby.
+//
+// A Nimbus whose turn has come goes to the end of the queue if another candidate has more of the running topologies' blobs.
 //
 // A takeover that fails or crashes halfway needs no repair, because the next one starts again from the cluster state.
 package election

@@ -7,50 +7,52 @@ package election
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// retryPause is the wait before a failed election step is retried.
-const retryPause = time.Second
+const (
+	// retryPause is the wait before a failed election step is retried.
+	retryPause = time.Second
+	// maxYields is how often a Nimbus lets another go first within yieldWindow. It then leads with the blobs that it has, so that
+	// wrong information about blobs cannot leave the cluster without a leader.
+	maxYields   = 3
+	yieldWindow = time.Minute
+)
 
 // candidacy is this Nimbus's entry in the election. It is valid only in the session epoch in which it was created, because the znode
 // of an earlier session can linger and then vanish without warning.
 type candidacy struct {
-	node  string
+	entry string
 	epoch int64
 }
 
 // Run takes part in the election until ctx ends. It enters again with each new session, and takes over when its entry is the oldest.
 func (el *Elector) Run(ctx context.Context) error {
-	sessions := el.Store.Sessions()
-	entered := make(chan candidacy, 1)
+	defer el.probes.running.Wait()
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return el.Store.WatchElection(ctx, el.wake) })
-	group.Go(func() error { return el.enter(ctx, sessions, entered) })
+	group.Go(func() error { return el.Store.WatchElection(ctx, el.wake) }) // Watches also fire in each new epoch.
+	group.Go(func() error { return el.Store.WatchNimbuses(ctx, el.wake) })
 	group.Go(func() error {
-		var mine candidacy
-		retry := time.NewTimer(0)
-		defer retry.Stop()
+		var retry <-chan time.Time
 		for {
 			select {
 			case <-ctx.Done():
 				return ctx.Err()
-			case mine = <-entered:
 			case <-el.wakeup:
-			case <-retry.C:
+			case <-retry:
 			}
-			if mine.node == "" {
-				continue
-			}
-			if err := el.followElection(ctx, mine); err != nil && ctx.Err() == nil {
+			retry = nil
+			if err := el.follow(ctx); err != nil && ctx.Err() == nil {
 				el.Log.Warn("cannot follow the leader election; retrying", zap.Error(err))
-				retry.Reset(retryPause)
+				retry = time.After(retryPause)
 			}
 		}
 	})
@@ -65,128 +67,183 @@ func (el *Elector) wake() {
 	}
 }
 
-// Reload resigns and takes over again, which reloads the model. It is for a write whose outcome cannot be determined.
+// Reload resigns and takes over again, which reloads the model. It is for a write whose outcome cannot be determined, and for blobs
+// that have arrived after the takeover.
 func (el *Elector) Reload() {
 	el.resign()
+	el.reload.Store(true) // A takeover that is in progress may have read too early.
 	el.wake()
 }
 
 // resign gives up leadership, so that no call is answered from the model any more. It reports whether this Nimbus was the leader.
 func (el *Elector) resign() bool {
-	if !el.leader.Swap(false) {
-		return false
+	el.resigning.Lock()
+	defer el.resigning.Unlock()
+	was := el.leader.Swap(false)
+	if was {
+		el.Model.Unload()
+		el.Scheduling.CancelDelayed()
 	}
-	el.Model.Unload()
-	el.Scheduling.CancelDelayed()
-	return true
+	return was
 }
 
-// enter registers this Nimbus and enters the election, and repeats that for each new session.
-func (el *Elector) enter(ctx context.Context, sessions <-chan struct{}, entered chan<- candidacy) error {
-	var mine candidacy
-	for {
-		var err error
-		mine, err = el.register(ctx, mine)
-		if err == nil {
-			select {
-			case entered <- mine:
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-			select {
-			case <-sessions:
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-			continue
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		el.Log.Warn("cannot enter the leader election; retrying", zap.Error(err))
-		if err := clock.Wait(ctx, retryPause); err != nil {
-			return err
-		}
-	}
-}
-
-// register returns this Nimbus's entry in the election. It keeps an entry that is leading in the same session epoch, because
-// entering again would force a reload of the model.
-func (el *Elector) register(ctx context.Context, mine candidacy) (candidacy, error) {
-	if err := el.Store.SetNimbus(ctx, el.Summary()); err != nil {
-		return mine, err
-	}
+// enter registers this Nimbus and puts it at the end of the election.
+func (el *Elector) enter(ctx context.Context) error {
+	el.mine = candidacy{}
 	epoch := el.Store.Epoch()
 	if epoch == 0 {
-		return mine, apierr.ErrNoSession
+		return apierr.ErrNoSession
 	}
-	if mine.epoch == epoch {
-		if _, node, err := el.Store.Leader(ctx); err != nil || node == mine.node {
-			return mine, err
-		}
+	if err := el.Store.SetNimbus(ctx, el.Summary()); err != nil {
+		return err
 	}
-	node, err := el.Store.JoinElection(ctx, el.Self())
+	entry, err := el.Store.JoinElection(ctx, el.Self())
 	if err != nil {
-		return candidacy{}, err
+		return err
 	}
-	return candidacy{node: node, epoch: epoch}, nil
+	el.mine = candidacy{entry: entry, epoch: epoch}
+	el.wake()
+	return nil
 }
 
-// followElection reads who the leader is, and takes over or resigns accordingly.
-func (el *Elector) followElection(ctx context.Context, mine candidacy) error {
-	if el.epoch.Load() != mine.epoch && el.resign() {
-		el.Log.Warn("the ZooKeeper session was interrupted; reloading the cluster state")
+// follow reads the election, and enters it, takes over or resigns accordingly.
+func (el *Elector) follow(ctx context.Context) error {
+	if el.reload.Swap(false) {
+		el.resign()
 	}
-	who, node, err := el.Store.Leader(ctx)
-	if err != nil {
-		return err
-	}
-	nimbuses, err := el.Store.Nimbuses(ctx)
-	if err != nil {
-		return err
-	}
-	el.Model.SetNimbuses(nimbuses, who)
-	switch leads := node == mine.node; {
-	case mine.epoch != el.Store.Epoch():
-		return apierr.ErrNoSession // enter will create an entry in the new session.
-	case !leads && who == el.Self().String():
-		// The leader is another entry of this Nimbus, which replaces mine or is being replaced by it. A notification will follow.
-	case leads && !el.leader.Load():
-		el.epoch.Store(mine.epoch)
-		if err := el.TakeOver(ctx); err != nil {
-			el.resign() // The next attempt starts from scratch.
-			return fmt.Errorf("take over: %w", err)
+	if el.mine.entry == "" || el.mine.epoch != el.Store.Epoch() {
+		if el.resign() {
+			el.Log.Warn("the ZooKeeper session was interrupted; entering the election again")
 		}
-	case !leads && el.resign():
-		el.Log.Warn("no longer the leader", zap.String("leader", who))
+		return el.enter(ctx)
+	}
+	candidates, err := el.Store.Candidates(ctx)
+	if err != nil {
+		return err
+	}
+	place := slices.IndexFunc(candidates, func(c cluster.Candidate) bool { return c.Entry == el.mine.entry })
+	if place < 0 {
+		el.Log.Warn("this nimbus was removed from the election; entering it again", zap.Bool("was_leader", el.resign()))
+		return el.enter(ctx)
+	}
+	el.watch(ctx, candidates[:place])
+	if err := el.publish(ctx, candidates); err != nil {
+		return err
+	}
+	switch {
+	case place > 0:
+		el.standBy(candidates[0])
+	case !el.leader.Load():
+		return el.lead(ctx)
 	}
 	return nil
 }
 
-// inSession reports whether the session in which this Nimbus took over is still valid.
-func (el *Elector) inSession() bool { return el.epoch.Load() == el.Store.Epoch() }
+// publish reads the list of Nimbuses and passes it on, with the candidates, to those who need them.
+func (el *Elector) publish(ctx context.Context, candidates []cluster.Candidate) error {
+	nimbuses, err := el.Store.Nimbuses(ctx)
+	if err != nil {
+		return err
+	}
+	own := el.Summary()
+	if !slices.ContainsFunc(nimbuses, func(s *storm.NimbusSummary) bool { return s.Host == own.Host && s.Port == own.Port }) {
+		if err := el.Store.SetNimbus(ctx, own); err != nil { // Another Nimbus on this host has replaced it, or is evicting this one.
+			return err
+		}
+		nimbuses = append(nimbuses, own)
+	}
+	el.Model.SetNimbuses(nimbuses, candidates[0].ID)
+	el.Blobs.Follow(el.mine.entry, candidates, nimbuses)
+	return nil
+}
+
+// standBy notes that another Nimbus leads.
+func (el *Elector) standBy(leader cluster.Candidate) {
+	if el.followed == leader {
+		return
+	}
+	el.followed = leader
+	el.Log.Info("standing by", zap.String("leader", leader.Addr()))
+	if leader.Addr() == el.Self().Addr() {
+		el.Log.Error("another nimbus has the same address as this one; give each its own storm.local.hostname", zap.String("nimbus", leader.Addr()))
+	}
+}
+
+// lead takes over, unless a candidate with more blobs should.
+func (el *Elector) lead(ctx context.Context) error {
+	if better := el.betterCandidate(ctx); better != "" {
+		el.Log.Warn("this nimbus lacks blobs of running topologies; letting another lead", zap.String("nimbus", better))
+		el.yields = append(el.yields, time.Now())
+		return el.enter(ctx)
+	}
+	el.epoch.Store(el.mine.epoch)
+	el.Model.SetTerm(cluster.Candidate{Entry: el.mine.entry}.Term())
+	if err := el.TakeOver(ctx, el.mine.entry); err != nil {
+		el.resign() // The next attempt starts from scratch.
+		return fmt.Errorf("take over: %w", err)
+	}
+	if el.followed.Entry != "" {
+		why := fmt.Sprintf("%s has taken over from %s", el.Self().Addr(), el.followed.Addr())
+		el.Events.Add(cluster.Event{Kind: cluster.NewLeader, Host: el.Self().Host, Why: why})
+		el.followed = cluster.Candidate{}
+	}
+	return nil
+}
+
+// betterCandidate returns the address of a candidate that should lead instead of this one, or "".
+func (el *Elector) betterCandidate(ctx context.Context) string {
+	el.yields = slices.DeleteFunc(el.yields, func(at time.Time) bool { return time.Since(at) > yieldWindow })
+	if len(el.yields) >= maxYields {
+		return ""
+	}
+	better, err := el.Blobs.BetterCandidate(ctx)
+	if err != nil && ctx.Err() == nil {
+		el.Log.Warn("cannot compare the blobs of this nimbus with those of the others", zap.Error(err))
+	}
+	return better
+}
 
 // MarkLeading makes this Nimbus answer as the leader. Deps.TakeOver calls it once the model is loaded.
-func (el *Elector) MarkLeading() { el.leader.Store(true) }
+func (el *Elector) MarkLeading() {
+	el.resigning.Lock()
+	defer el.resigning.Unlock()
+	el.leader.Store(true)
+}
 
 // Ready reports whether this Nimbus is the leader, has loaded the model and still has its session.
-func (el *Elector) Ready() bool { return el.leader.Load() && el.CheckLoaded() == nil }
+func (el *Elector) Ready() bool {
+	return el.leader.Load() && el.Model.Loaded() && el.epoch.Load() == el.Store.Epoch() && el.Store.Fence() != ""
+}
+
+// OtherLeader returns the address of the leader if that is another Nimbus, and "" otherwise.
+func (el *Elector) OtherLeader() string {
+	if _, id := el.Model.Nimbuses(); id != el.Self().String() {
+		return cluster.Candidate{ID: id}.Addr()
+	}
+	return ""
+}
 
 // AssertLeader is like Ready, but returns the error for the client.
 func (el *Elector) AssertLeader() error {
 	if !el.leader.Load() {
-		return apierr.ErrNotLeader
+		return apierr.NotLeader(el.OtherLeader())
 	}
 	return el.CheckLoaded()
 }
 
-// CheckLoaded returns the error for the client if the model is not loaded or the session is lost.
+// CheckLoaded returns the error for the client if the model is not loaded, or the session or the leadership is lost.
 func (el *Elector) CheckLoaded() error {
 	if !el.Model.Loaded() {
+		if leader := el.OtherLeader(); leader != "" {
+			return apierr.NotLeader(leader)
+		}
 		return apierr.ErrNotReady
 	}
-	if !el.inSession() {
+	if el.epoch.Load() != el.Store.Epoch() {
 		return apierr.ErrNoSession
+	}
+	if el.Store.Fence() == "" {
+		return apierr.ErrNotLeader
 	}
 	return nil
 }

@@ -5,14 +5,17 @@ package election_test
 import (
 	"context"
 	"errors"
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -25,15 +28,21 @@ type noScheduling struct{}
 
 func (noScheduling) CancelDelayed() {}
 
+type noBlobs struct{}
+
+func (noBlobs) BetterCandidate(context.Context) (string, error)            { return "", nil }
+func (noBlobs) Follow(string, []cluster.Candidate, []*storm.NimbusSummary) {}
+
 // elect runs an Elector whose takeover first calls load.
-func elect(t *testing.T, state *cluster.State, port int, load func() error) (e *election.Elector, stop func()) {
+func elect(t *testing.T, state *cluster.State, log *zap.Logger, port int, load func() error) (e *election.Elector, stop func()) {
 	t.Helper()
-	e = election.New()
+	e, state = election.New(), state.Fenced()
 	e.Deps = election.Deps{
-		Model: model.New(""), Store: state, Scheduling: noScheduling{}, Log: zap.NewNop(),
-		Self:    func() cluster.NimbusID { return cluster.NimbusID{Host: "host", Port: port} },
-		Summary: func() *storm.NimbusSummary { return &storm.NimbusSummary{Host: "host", Port: int32(port)} },
-		TakeOver: func(context.Context) error {
+		Model: model.New(""), Store: state, Blobs: noBlobs{}, Events: &parttest.Events{}, Scheduling: noScheduling{}, Log: log,
+		Self:    func() cluster.NimbusID { return cluster.NimbusID{Host: nimbustest.Host, Port: port} },
+		Summary: func() *storm.NimbusSummary { return &storm.NimbusSummary{Host: nimbustest.Host, Port: int32(port)} },
+		TakeOver: func(_ context.Context, entry string) error {
+			state.SetFence(entry)
 			e.Model.Load(nil, nil, time.Now())
 			e.MarkLeading()
 			return load()
@@ -44,12 +53,12 @@ func elect(t *testing.T, state *cluster.State, port int, load func() error) (e *
 
 func TestTheNextInLineTakesOverAndRetriesAFailedTakeover(t *testing.T) {
 	t.Parallel()
-	connect := parttest.ZooKeeper(t)
+	connect, ports := parttest.ZooKeeper(t), closedPorts(t)
 	session := connect()
-	first, stopFirst := elect(t, session, 1, func() error { return nil })
+	first, stopFirst := elect(t, session, zap.NewNop(), ports[0], func() error { return nil })
 	nimbustest.Until(t, "the first leads", first.Ready)
 	var attempts atomic.Int32
-	second, _ := elect(t, connect(), 2, func() error {
+	second, _ := elect(t, connect(), zap.NewNop(), ports[1], func() error {
 		if attempts.Add(1) == 1 {
 			return cluster.ErrUnreachable
 		}
@@ -57,7 +66,7 @@ func TestTheNextInLineTakesOverAndRetriesAFailedTakeover(t *testing.T) {
 	})
 	nimbustest.Until(t, "the second knows the leader", func() bool {
 		_, leader := second.Model.Nimbuses()
-		return strings.HasPrefix(leader, "host:1")
+		return strings.HasPrefix(leader, first.Self().Addr())
 	})
 	if err := second.AssertLeader(); !errors.Is(err, apierr.ErrNotLeader) || attempts.Load() != 0 {
 		t.Fatalf("behind a leader, the second made %d takeovers and answers %v", attempts.Load(), err)
@@ -65,4 +74,30 @@ func TestTheNextInLineTakesOverAndRetriesAFailedTakeover(t *testing.T) {
 	stopFirst()
 	session.Close()
 	nimbustest.Until(t, "the second leads at its second attempt", func() bool { return attempts.Load() == 2 && second.Ready() })
+}
+
+func closedPorts(t *testing.T) []int {
+	t.Helper()
+	ports, err := testbed.Ports(2)
+	parttest.Must(t, err)
+	return ports
+}
+
+func TestOnlyAPortThatHasAcceptedConnectionsCausesAnEviction(t *testing.T) {
+	t.Parallel()
+	connect, ports, load := parttest.ZooKeeper(t), closedPorts(t), func() error { return nil }
+	first, _ := elect(t, connect(), zap.NewNop(), ports[0], load)
+	nimbustest.Until(t, "the first leads", first.Ready)
+	core, logs := observer.New(zap.InfoLevel)
+	said := func(text string) func() bool { return func() bool { return logs.FilterMessageSnippet(text).Len() > 0 } }
+	second, _ := elect(t, connect(), zap.New(core), ports[1], load)
+	nimbustest.Until(t, "the second is refused, as by a firewall", said("cannot connect to another nimbus"))
+	listener, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", first.Self().Addr())
+	parttest.Must(t, err)
+	nimbustest.Until(t, "the second has connected", said("watching the port"))
+	if !first.Ready() {
+		t.Fatal("a leader that was never reached was evicted")
+	}
+	parttest.Must(t, listener.Close())
+	nimbustest.Until(t, "the second leads and the first stands by", func() bool { return second.Ready() && first.OtherLeader() != "" && !first.Ready() })
 }

@@ -6,7 +6,9 @@ package election
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -19,25 +21,41 @@ import (
 type Deps struct {
 	Model      *model.Model
 	Store      Store
+	Blobs      Blobs
+	Events     Events
 	Scheduling Scheduling
 	Log        *zap.Logger
 
 	// Self returns the address of this Nimbus, and Summary its entry for the list of Nimbus instances.
 	Self    func() cluster.NimbusID
 	Summary func() *storm.NimbusSummary
-	// TakeOver loads the model and calls MarkLeading. After an error the Elector resigns and tries again.
-	TakeOver func(ctx context.Context) error
+	// TakeOver fences the writes with the given entry, loads the model and calls MarkLeading. After an error the Elector resigns and
+	// tries again.
+	TakeOver func(ctx context.Context, entry string) error
 }
 
-// Store is the part of the cluster state that this package uses.
+// Store is the part of the cluster state that this package uses. It must be fenced.
 type Store interface {
+	Candidates(ctx context.Context) ([]cluster.Candidate, error)
 	Epoch() int64
+	Evict(ctx context.Context, c cluster.Candidate) error
+	Fence() string
 	JoinElection(ctx context.Context, id cluster.NimbusID) (string, error)
-	Leader(ctx context.Context) (id, node string, err error)
 	Nimbuses(ctx context.Context) ([]*storm.NimbusSummary, error)
-	Sessions() <-chan struct{}
 	SetNimbus(ctx context.Context, summary *storm.NimbusSummary) error
 	WatchElection(ctx context.Context, changed func()) error
+	WatchNimbuses(ctx context.Context, changed func()) error
+}
+
+// Blobs is what this package needs from package blobsync.
+type Blobs interface {
+	BetterCandidate(ctx context.Context) (addr string, err error)
+	Follow(entry string, candidates []cluster.Candidate, nimbuses []*storm.NimbusSummary)
+}
+
+// Events is the event log.
+type Events interface {
+	Add(event cluster.Event)
 }
 
 // Scheduling is what this package needs from package scheduling.
@@ -53,9 +71,23 @@ type Elector struct {
 	leader atomic.Bool
 	// epoch is the epoch of the session in which the last takeover began. The model is valid only in that epoch.
 	epoch atomic.Int64
-	// wakeup makes Run check the election again.
+	// wakeup makes Run check the election again, and reload makes it take over again if it leads.
 	wakeup chan struct{}
+	reload atomic.Bool
+	// resigning is held while leader changes, so that a resignation cannot unload the model of the next takeover.
+	resigning sync.Mutex
+
+	// Only the goroutine that follows the election uses the remaining fields.
+
+	mine candidacy
+	// followed is the last other leader, until this Nimbus takes over.
+	followed cluster.Candidate
+	// yields holds the recent times at which this Nimbus let another go first.
+	yields []time.Time
+	probes probes
 }
 
 // New returns an Elector that is not the leader. It starts nothing.
-func New() *Elector { return &Elector{wakeup: make(chan struct{}, 1)} }
+func New() *Elector {
+	return &Elector{wakeup: make(chan struct{}, 1), probes: probes{cancels: map[cluster.Candidate]context.CancelFunc{}}}
+}

@@ -79,6 +79,10 @@ func (e *Log) Run(ctx context.Context) error {
 				e.written.Add(uint64(len(waiting)))
 				break
 			}
+			if errors.Is(err, cluster.ErrFenced) {
+				e.log.Warn("dropping events, because this nimbus is no longer the leader", zap.Int("events", len(waiting)))
+				break
+			}
 			if tries == 0 {
 				e.log.Warn("cannot store events; retrying", zap.Error(err))
 			}

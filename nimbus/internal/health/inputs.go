@@ -48,6 +48,7 @@ type clusterInputs struct {
 func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.Topology) (*clusterInputs, error) {
 	s := &clusterInputs{lost: map[string]bool{}, borders: map[string][]problems.Border{}, stragglers: map[string][]problems.Straggler{}}
 	s.Now, s.Supervisors = hm.Now(), len(hm.Model.Supervisors())
+	s.Blobs = hm.Blobs.Status()
 	s.Idle = hm.Replication.IdleConflicts()
 	hm.findLost(s, model.UsedPorts(topologies))
 	s.Full = hm.shortagesAt(s.Now)
@@ -145,6 +146,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		facts.Broken = t.Broken.Error()
 		return facts, nil
 	}
+	facts.BlobReplicas, facts.MinBlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID)), t.Code.MinReplicas(hm.cfg.Conf)
 	facts.Unsupported = t.Code.Unsupported()
 	now, err := hm.Statistics.AllSites(ctx, t)
 	if err != nil {

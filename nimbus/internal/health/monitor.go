@@ -32,6 +32,7 @@ type Config struct {
 type Deps struct {
 	Model       *model.Model
 	Store       Store
+	Blobs       Blobs
 	Detector    Detector
 	Events      Events
 	Leader      Leader
@@ -45,6 +46,12 @@ type Deps struct {
 // Store is the part of the cluster state that this package uses.
 type Store interface {
 	Stragglers(ctx context.Context) ([]cluster.Event, error)
+}
+
+// Blobs is what this package needs from package blobsync.
+type Blobs interface {
+	Replicas(keys []string) int
+	Status() problems.Blobs
 }
 
 // Detector is what this package needs from package failure.

@@ -99,3 +99,9 @@ func (m *Model) IsBlacklisted(id string) bool {
 	defer m.mu.RUnlock()
 	return m.blacklisted[id]
 }
+
+// SetTerm records the term of a takeover, before the model is loaded.
+func (m *Model) SetTerm(term int64) { m.term.Store(term) }
+
+// Term returns a number that is higher for each later leader. Read it before the data that it is to accompany.
+func (m *Model) Term() int64 { return m.term.Load() }

@@ -74,6 +74,11 @@ func (c *Code) Unsupported() []string {
 	return engine.Lacking(c.Conf)
 }
 
+// MinReplicas returns the number of Nimbuses that should hold the topology's blobs. defaults is Nimbus's conf.
+func (c *Code) MinReplicas(defaults config.Conf) int {
+	return int(c.Conf.Int(config.TopologyMinReplicationCount, defaults.Int(config.TopologyMinReplicationCount, 1)))
+}
+
 // maxBase limits the stored size of a StormBase, in bytes. The margin to cluster.MaxWrite is reserved for changes that must always
 // succeed, such as a kill.
 const maxBase = cluster.MaxWrite - 64<<10
@@ -102,6 +107,9 @@ func ConfKey(id string) string { return id + "-stormconf.ser" }
 
 // TopologyKeys returns the keys of the three blobs that every topology has.
 func TopologyKeys(id string) []string { return []string{JarKey(id), CodeKey(id), ConfKey(id)} }
+
+// Keys returns the keys of all blobs that a submission brings.
+func (s *Submission) Keys() []string { return slices.AppendSeq(TopologyKeys(s.ID), maps.Keys(s.Blobs)) }
 
 // sitePartMark separates the id of a site part, which contains no dot, from the key that a blob has in the home site.
 const sitePartMark = ".shipped."

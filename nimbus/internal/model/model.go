@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gust-stream/gust/thrift/storm"
@@ -22,6 +23,9 @@ type Model struct {
 
 	// changing serializes changes to topologies; see Change. It is taken before mu.
 	changing sync.Mutex
+
+	// term numbers the leadership for which the model is loaded; see Term.
+	term atomic.Int64
 
 	// mu guards the remaining fields.
 	mu sync.RWMutex

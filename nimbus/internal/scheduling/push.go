@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/push"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -34,6 +35,8 @@ const (
 type pushTarget struct {
 	addr        string
 	maxFrame    int
+	term        int64 // of the leadership in which the assignments were read
+	leads       func() bool
 	assignments *storm.SupervisorAssignments
 }
 
@@ -137,7 +140,10 @@ func send(ctx context.Context, to pushTarget) error {
 		return err
 	}
 	defer func() { _ = client.Close() }() // the outcome is already known
-	if err := storm.NewSupervisorClient(client).SendSupervisorAssignments(ctx, to.assignments); err != nil {
+	if !to.leads() {                      // Storm's supervisor does not check the term, so this comes as late as possible.
+		return nil
+	}
+	if err := push.Send(ctx, client, to.term, to.assignments); err != nil {
 		return fmt.Errorf("send assignments: %w", err)
 	}
 	return nil
@@ -146,8 +152,9 @@ func send(ctx context.Context, to pushTarget) error {
 // findTarget builds the push for a supervisor. It contains the topologies of all supervisors on that host, and the receiver picks
 // out its own.
 func (sl *Loop) findTarget(node string) (pushTarget, bool) {
+	term := sl.Model.Term()
 	addr, info := sl.Model.SupervisorAddr(node)
-	if info == nil {
+	if info == nil || !sl.Leader.Ready() {
 		return pushTarget{}, false
 	}
 	set := map[string]*storm.Assignment{}
@@ -164,6 +171,8 @@ func (sl *Loop) findTarget(node string) (pushTarget, bool) {
 	}
 	return pushTarget{
 		addr:        addr,
+		term:        term,
+		leads:       sl.Leader.Ready,
 		maxFrame:    min(cluster.MaxFrame(info, rpc.DefaultMaxFrame), rpc.LargeFrame),
 		assignments: &storm.SupervisorAssignments{StormAssignment: set},
 	}, true

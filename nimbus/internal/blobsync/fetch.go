@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Downloading blobs from other Nimbuses.
+
+package blobsync
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/rpc"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	// fetchers is how many blobs are downloaded at once.
+	fetchers = 4
+	// connectTimeout and callTimeout bound the wait for another Nimbus. Storm's reads a whole blob to answer getBlobMeta.
+	connectTimeout = 5 * time.Second
+	callTimeout    = 30 * time.Second
+)
+
+// peers makes the calls of one round, and gives each Nimbus only one chance to be unreachable. It is safe for concurrent use.
+type peers struct {
+	// down maps an address to the error of the attempt to connect.
+	down sync.Map
+}
+
+// call runs do with a new connection to a Nimbus.
+func (p *peers) call(ctx context.Context, addr string, do func(*storm.NimbusClient) error) error {
+	known, _ := p.down.Load(addr)
+	if err, ok := known.(error); ok {
+		return err
+	}
+	conn, err := rpc.Dial(ctx, addr, rpc.ClientConfig{ConnectTimeout: connectTimeout, CallTimeout: callTimeout, MaxFrame: rpc.LargeFrame})
+	if err != nil {
+		p.down.Store(addr, err)
+		return err
+	}
+	defer func() { _ = conn.Close() }() // the outcome is already known
+	return do(storm.NewNimbusClient(conn))
+}
+
+// definesTopology reports whether a blob is the conf or the code of a topology, and of which.
+func definesTopology(key string) (id string, ok bool) {
+	id, ok = model.TopologyOfKey(key)
+	return id, ok && (key == model.ConfKey(id) || key == model.CodeKey(id))
+}
+
+// fetchAll fetches the blobs that this Nimbus lacks, and returns the first error. With verify, it also compares those that Storm's
+// leader rewrites at a rebalance without giving them a new sequence number.
+func (r *Replicator) fetchAll(ctx context.Context, m *members, verify bool) error {
+	wanted := r.keys(func(s replica) bool {
+		_, rewritten := definesTopology(s.blob.Key)
+		return !s.held || verify && rewritten && m.unfenced[m.leader]
+	})
+	var (
+		group   errgroup.Group
+		p       peers
+		changed sync.Map
+	)
+	group.SetLimit(fetchers)
+	for key := range wanted {
+		group.Go(func() error {
+			stored, err := r.fetch(ctx, &p, key)
+			if stored {
+				changed.Store(key, true)
+			}
+			return err
+		})
+	}
+	err := group.Wait()
+	for key := range wanted {
+		if _, ok := changed.Load(key); ok && r.outdatesModel(key) {
+			r.Leader.Reload()
+			break
+		}
+	}
+	return err
+}
+
+// outdatesModel reports whether new content of a blob has to be read into this leader's model.
+func (r *Replicator) outdatesModel(key string) bool {
+	id, ok := definesTopology(key)
+	return ok && r.members.Load().leads && (!r.Model.Loaded() || r.Model.Has(id))
+}
+
+// Ensure fetches a blob at once if this leader lacks its latest version and a holder is running. It returns an error if that fails.
+func (r *Replicator) Ensure(ctx context.Context, key string) error {
+	if len(r.members.Load().live) < 2 || r.Blobs.Has(key) && !r.Lacks(key) {
+		return nil
+	}
+	stored, err := r.fetch(ctx, &peers{}, key)
+	if stored && r.outdatesModel(key) {
+		r.Leader.Reload()
+	}
+	return err
+}
+
+// fetch gets the latest version of a blob from any holder. It reports whether the local content has changed.
+func (r *Replicator) fetch(ctx context.Context, p *peers, key string) (stored bool, err error) {
+	_, err, _ = r.fetches.Do(key, func() (any, error) {
+		b, err := r.Store.Blob(ctx, key)
+		if err != nil || b == nil {
+			return false, err
+		}
+		m := r.members.Load()
+		var faults []error
+		for _, addr := range m.sources(b) {
+			t := transfer{Replicator: r, blob: b, authoritative: addr == m.leader && m.unfenced[addr] && holds(b, addr)}
+			err := p.call(ctx, addr, func(c *storm.NimbusClient) error { return t.run(ctx, c) })
+			stored = stored || t.stored
+			if t.stored && err == nil {
+				r.Log.Info("blob fetched", zap.String("blob", key), zap.String("nimbus", addr))
+			}
+			if err == nil || errors.Is(err, cluster.ErrBlobChanged) {
+				return true, nil
+			}
+			faults = append(faults, fmt.Errorf("fetch blob %q from %s: %w", key, addr, err))
+		}
+		return false, errors.Join(faults...)
+	})
+	return stored, err
+}
+
+// transfer is one attempt to get a blob from one Nimbus.
+type transfer struct {
+	*Replicator
+	blob *cluster.Blob
+	// authoritative is true if the source's content counts even where it contradicts the description in the cluster state.
+	authoritative bool
+	// stored is set once the local content has been replaced.
+	stored bool
+}
+
+// run downloads the blob unless the local content is the same, stores it, and registers the replica.
+func (t *transfer) run(ctx context.Context, c *storm.NimbusClient) error {
+	b := t.blob
+	remote, err := c.GetBlobMeta(ctx, b.Key)
+	if err != nil {
+		return err
+	}
+	var upload *blobstore.Upload
+	content, _ := t.Catalog.Describe(ctx, b.Key) // a damaged replica is replaced
+	if content == nil || content.Checksum != remote.Version {
+		if upload, err = t.begin(ctx, remote.Settable); err != nil {
+			return err
+		}
+		defer upload.Abort()
+		if content, err = download(ctx, c, b.Key, upload); err != nil {
+			return err
+		}
+		// Storm's leader keeps the sequence number for an update that follows another before every standby has caught up.
+		if again, err := c.GetBlobMeta(ctx, b.Key); err != nil || again.Version != remote.Version {
+			return errors.Join(err, cluster.ErrBlobChanged)
+		}
+	}
+	contradicts := b.Content != nil && !sameData(b.Content, content)
+	if contradicts && !t.authoritative {
+		return fmt.Errorf("its checksum is %08x, but that of the latest version is %08x", content.Checksum, b.Content.Checksum)
+	}
+	meta := remote.Settable
+	if b.Content != nil && !contradicts {
+		meta = storm.NewSettableBlobMeta()
+		if err := rpc.Decode(ctx, b.Content.Meta, meta); err != nil {
+			return err
+		}
+	}
+	if err := t.Catalog.Exclusive(func() error { return t.store(ctx, upload, meta) }); err != nil {
+		return err
+	}
+	if err := t.Store.HoldBlob(ctx, b, t.Self()); err != nil {
+		return err
+	}
+	t.note(b, true)
+	if contradicts {
+		return t.Store.ForgetBlobContent(ctx, b)
+	}
+	return nil
+}
+
+// begin starts the upload into the local store.
+func (t *transfer) begin(ctx context.Context, meta *storm.SettableBlobMeta) (*blobstore.Upload, error) {
+	if t.Blobs.Has(t.blob.Key) {
+		return t.Blobs.Update(t.blob.Key)
+	}
+	return t.Blobs.Create(ctx, t.blob.Key, meta)
+}
+
+// store commits an upload, which may be nil, and the metadata. The caller holds the catalog's lock, so that no client's update of the
+// blob can come between the check and the commit.
+func (t *transfer) store(ctx context.Context, upload *blobstore.Upload, meta *storm.SettableBlobMeta) error {
+	key := t.blob.Key
+	now, err := t.Store.Blob(ctx, key)
+	if err != nil {
+		return err
+	}
+	if !t.blob.Same(now) {
+		return cluster.ErrBlobChanged
+	}
+	if upload != nil {
+		if err := upload.Commit(); err != nil {
+			return err
+		}
+		t.stored = true
+	}
+	if local, err := t.Blobs.Meta(ctx, key); err == nil && local.Equals(meta) {
+		return nil
+	}
+	return t.Blobs.SetMeta(ctx, key, meta)
+}
+
+// download copies a blob from a Nimbus, and returns its size and checksum.
+func download(ctx context.Context, c *storm.NimbusClient, key string, to io.Writer) (*cluster.BlobContent, error) {
+	begun, err := c.BeginBlobDownload(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	sum, size := crc32.New(crc32.MakeTable(crc32.Castagnoli)), int64(0)
+	for to = io.MultiWriter(to, sum); !begun.IsSetDataSize() || size <= begun.GetDataSize(); {
+		chunk, err := c.DownloadBlobChunk(ctx, begun.Session)
+		if err != nil {
+			return nil, err
+		}
+		if len(chunk) == 0 {
+			break
+		}
+		if _, err := to.Write(chunk); err != nil {
+			return nil, err
+		}
+		size += int64(len(chunk))
+	}
+	if begun.IsSetDataSize() && size != begun.GetDataSize() {
+		return nil, fmt.Errorf("it sent %d bytes, but announced %d", size, begun.GetDataSize())
+	}
+	return &cluster.BlobContent{Size: size, Checksum: int64(sum.Sum32())}, nil
+}
+
+// remindStorm makes Storm's standbys fetch the blobs that they lack, which they do when a client asks for one. Left alone, they notice an
+// update only after nimbus.code.sync.freq.secs. They notice a new blob themselves, so they first get time to download it.
+func (r *Replicator) remindStorm(ctx context.Context, m *members) {
+	var p peers
+	for addr := range m.unfenced {
+		for key, s := range r.keys(func(s replica) bool { return s.held && !s.short.IsZero() && !holds(s.blob, addr) }) {
+			if sequenceOf(s.blob, addr) <= 0 && time.Since(s.short) < pollEvery {
+				continue
+			}
+			err := p.call(ctx, addr, func(c *storm.NimbusClient) error {
+				_, err := c.GetBlobMeta(ctx, key)
+				return err
+			})
+			if err != nil {
+				break // The next round tries again, and a lasting lack is reported as a problem.
+			}
+		}
+	}
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reports blobs that have too few replicas.
+
+package problems
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+// Blobs is the state of the replication of blobs between Nimbuses.
+type Blobs struct {
+	// Nimbuses counts those that are running.
+	Nimbuses int
+	// Lacking counts the blobs whose latest version this Nimbus has yet to fetch from a running one.
+	Lacking int
+	// Missing has the keys of the blobs whose latest version no running Nimbus has.
+	Missing []string
+	// Short counts the other blobs that a running Nimbus has lacked for too long, and Behind has the addresses of those Nimbuses.
+	Short  int
+	Behind []string
+}
+
+// maxMissingKeys limits the keys that a problem names.
+const maxMissingKeys = 3
+
+func (l check) blobs() {
+	b := l.Blobs
+	if len(b.Missing) > 0 {
+		l.add(nil, monitor.Problem{
+			Kind: "blobs-missing", Severity: monitor.Critical, What: "no running Nimbus has the latest version of " + count(len(b.Missing), "blob"),
+			Why:    "their holders are down or have lost their disks; among them: " + strings.Join(b.Missing[:min(len(b.Missing), maxMissingKeys)], ", "),
+			Advice: "start the other Nimbuses; otherwise upload or delete the blobs with storm blobstore, and submit their topologies again",
+		})
+	}
+	if b.Short > 0 {
+		l.add(nil, monitor.Problem{
+			Kind: "blobs-under-replicated", Severity: monitor.Warning, What: "not every Nimbus has " + count(b.Short, "blob"),
+			Why:    "they have not reached " + strings.Join(b.Behind, ", "),
+			Advice: "check the log and the disk of that Nimbus, and that the Nimbuses can reach each other on nimbus.thrift.port",
+		})
+	}
+}
+
+func (l check) topologyBlobs(t *Topology) {
+	if t.BlobReplicas < t.MinBlobReplicas && t.Broken == "" {
+		l.add(t, monitor.Problem{
+			Kind: "blobs-under-replicated", Severity: monitor.Warning, What: "the topology's blobs have " + count(t.BlobReplicas, "replica"),
+			Why:    fmt.Sprintf("topology.min.replication.count is %d, and the number of running Nimbuses is %d", t.MinBlobReplicas, l.Blobs.Nimbuses),
+			Advice: "start another Nimbus, which then fetches the blobs",
+		})
+	}
+}
