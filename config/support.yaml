@@ -89,7 +89,10 @@ rules:
   - key: storm.scheduler
     by: [nimbus]
     action: refuse
-    except: [org.apache.storm.scheduler.DefaultScheduler, org.apache.storm.scheduler.EvenScheduler]
+    except:
+      - org.apache.storm.scheduler.DefaultScheduler
+      - org.apache.storm.scheduler.EvenScheduler
+      - org.apache.storm.scheduler.resource.ResourceAwareScheduler
     reason: gust does not have this scheduler
   - key: nimbus.blobstore.class
     by: [nimbus]
@@ -167,6 +170,7 @@ honoured:
   - nimbus.inbox.jar.expiration.secs
   - nimbus.monitor.freq.secs
   - nimbus.queue.size
+  - nimbus.scheduler.strategy.class.whitelist
   - nimbus.seeds
   - nimbus.slots.perTopology
   - nimbus.supervisor.users
@@ -194,7 +198,14 @@ honoured:
   - nimbus.topology.blobstore.deletion.delay.ms
   - nimbus.users
   - num.stat.buckets
+  - resource.aware.scheduler.constraint.max.state.search
+  - resource.aware.scheduler.max.topology.scheduling.attempts
+  - resource.aware.scheduler.priority.strategy
+  - resource.aware.scheduler.user.pools
+  - scheduler.config.cache.expiration.secs
+  - scheduler.config.loader.uri
   - scheduler.display.resource
+  - scheduling.timeout.seconds.per.topology
   - storm.auth.simple-white-list.users
   - storm.blobstore.acl.validation.enabled
   - storm.cgroup.hierarchy.dir
@@ -215,6 +226,7 @@ honoured:
   - storm.messaging.netty.tls.enable
   - storm.messaging.transport
   - storm.metrics.reporters
+  - storm.network.topography.plugin
   - storm.principal.tolocal
   - storm.scheduler
   - storm.topology.classpath.beginning.enabled
@@ -283,6 +295,7 @@ honoured:
   - topology.executor.receive.buffer.size
   - topology.fall.back.on.java.serialization
   - topology.groups
+  - topology.isolate.machines
   - topology.kryo.decorators
   - topology.kryo.factory
   - topology.kryo.register
@@ -302,9 +315,21 @@ honoured:
   - topology.multilang.log.handler
   - topology.multilang.serializer
   - topology.name
+  - topology.priority
+  - topology.ras.acker.executors.per.worker
+  - topology.ras.constraint.max.state.search
+  - topology.ras.constraint.max.time.secs
+  - topology.ras.constraints
+  - topology.ras.one.component.per.worker
+  - topology.ras.one.executor.per.worker
+  - topology.ras.order.executors.by.proximity.needs
   - topology.readonly.groups
   - topology.readonly.users
+  - topology.scheduler.favored.nodes
+  - topology.scheduler.strategy
+  - topology.scheduler.unfavored.nodes
   - topology.shellbolt.max.pending
+  - topology.spread.components
   - topology.state.provider
   - topology.stats.sample.rate
   - topology.submitter.principal
@@ -391,7 +416,6 @@ workers:
   - storm.messaging.netty.tls.truststore.password
   - storm.messaging.netty.tls.truststore.path
   - storm.messaging.netty.transfer.batch.size
-  - storm.network.topography.plugin
   - storm.nimbus.retry.interval.millis
   - storm.nimbus.retry.intervalceiling.millis
   - storm.nimbus.retry.times
@@ -514,35 +538,18 @@ without_effect:
       - nimbus.childopts
       - supervisor.childopts
       - ui.childopts
-  - reason: gust has only the default and the even scheduler
+  - reason: gust has no isolation or multitenant scheduler
     keys:
       - isolation.scheduler.machines
       - multitenant.scheduler.user.pools
-      - nimbus.scheduler.strategy.class.whitelist
-      - resource.aware.scheduler.constraint.max.state.search
-      - resource.aware.scheduler.max.topology.scheduling.attempts
-      - resource.aware.scheduler.priority.strategy
-      - resource.aware.scheduler.user.pools
-      - scheduler.config.cache.expiration.secs
+  - reason: resource pools are read from a file or from the conf, not from Artifactory
+    keys:
       - scheduler.config.loader.artifactory.base.directory
       - scheduler.config.loader.polltime.secs
       - scheduler.config.loader.timeout.secs
-      - scheduler.config.loader.uri
-      - scheduling.timeout.seconds.per.topology
+  - reason: a supervisor does not divide its machine into NUMA zones
+    keys:
       - supervisor.numa.meta
-      - topology.isolate.machines
-      - topology.priority
-      - topology.ras.acker.executors.per.worker
-      - topology.ras.constraint.max.state.search
-      - topology.ras.constraint.max.time.secs
-      - topology.ras.constraints
-      - topology.ras.one.component.per.worker
-      - topology.ras.one.executor.per.worker
-      - topology.ras.order.executors.by.proximity.needs
-      - topology.scheduler.favored.nodes
-      - topology.scheduler.strategy
-      - topology.scheduler.unfavored.nodes
-      - topology.spread.components
   - reason: gust has no DRPC server; these keys reach only Java workers and a DRPC server of Apache Storm that you run yourself
     keys:
       - drpc.authorizer

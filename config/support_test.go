@@ -101,7 +101,7 @@ func TestOtherValuesStopOnlyTheDaemonConcerned(t *testing.T) {
 		}
 	}
 	err := Unsupported(Conf{StormScheduler: "com.example.Mine"}, DaemonNimbus)
-	if err == nil || strings.Contains(err.Error(), "ResourceAware") || !strings.Contains(err.Error(), "EvenScheduler") {
+	if err == nil || strings.Contains(err.Error(), "Isolation") || !strings.Contains(err.Error(), "EvenScheduler") {
 		t.Errorf("the refusal must offer only schedulers that gust has: %v", err)
 	}
 }
@@ -156,7 +156,7 @@ func TestMisspeltKeys(t *testing.T) {
 	t.Parallel()
 	conf := Conf{
 		"topology.wokers": 2, "topolgy.debug": true, "TOPOLOGY_MAX_SPOUT_PENDING": 1, "nimbus.host": "a",
-		"topology": map[string]any{"message": map[string]any{"timeout.secs": 5}}, TopologyPriority: int64(1),
+		"topology": map[string]any{"message": map[string]any{"timeout.secs": 5}}, TopologyBackpressureEnable: true,
 		"topology.my.setting": 1, "db.port": 1, "grpc.servers": 1, "redis": map[string]any{"host": "a"},
 	}
 	want := []string{
@@ -165,7 +165,7 @@ func TestMisspeltKeys(t *testing.T) {
 		"unknown key topolgy.debug: did you mean topology.debug?",
 		"unknown key topology: keys cannot be nested, write topology.message.timeout.secs as one key",
 		"unknown key topology.wokers: did you mean topology.workers?",
-		"set, and without effect in gust: topology.priority (gust has only the default and the even scheduler)",
+		"set, and without effect in gust: topology.backpressure.enable",
 	}
 	if d := cmp.Diff(want, TopologyWarnings(conf)); d != "" {
 		t.Error(d)

@@ -69,6 +69,9 @@ func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology, ha
 	if err := topology.CheckHeap(submitted, n.cfg.Conf, topo); err != nil {
 		return apierr.AsInvalid(err)
 	}
+	if err := n.checkRequests(submitted, topo); err != nil {
+		return apierr.AsInvalid(err)
+	}
 	if err := checkBlobs(submitted, topo, has); err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func (n *Nimbus) warnOfConf(t *model.Topology) {
 			own[key] = value
 		}
 	}
-	warnings := config.TopologyWarnings(own)
+	warnings := append(config.TopologyWarnings(own), n.cfg.Scheduler.Warnings(own, t.Code.Conf, t.Code.Tasks)...)
 	for _, warning := range warnings[:min(len(warnings), maxConfWarnings)] {
 		warning = strings.ToValidUTF8(warning[:min(len(warning), maxConfWarningBytes)], "")
 		n.log.Warn("topology conf", zap.String("topology_id", t.ID), zap.String("warning", warning))

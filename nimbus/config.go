@@ -35,6 +35,8 @@ type Config struct {
 	TLS *rpc.Config
 	// LocalDir is the absolute path of storm.local.dir, which holds the inbox and the history.
 	LocalDir string
+	// ConfDir is the directory of storm.yaml, which may also hold user-resource-pools.yaml. It may be "".
+	ConfDir string
 	// User is the operating system user, who owns the topologies of unauthenticated submitters.
 	User string
 	// CertificateUser extracts the user from the common name of a client certificate, as its first non-empty group. It may be nil.
@@ -88,7 +90,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 	site, err4 := sites.ConfigFrom(conf)
 	ports, err5 := gatewayPorts(conf)
 	named, err6 := certificateUser(conf)
-	if err := errors.Join(err, err2, err3, err4, err5, err6, config.Unsupported(conf, config.DaemonNimbus)); err != nil {
+	if err := errors.Join(err, err2, err3, err4, err5, err6, config.Unsupported(conf, config.DaemonNimbus), checkSchedulerConf(conf)); err != nil {
 		return Config{}, fmt.Errorf("nimbus: %w", err)
 	}
 	dir, err := filepath.Abs(config.LocalDir(conf, stormHome))

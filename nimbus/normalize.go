@@ -31,7 +31,11 @@ func savedConf(nimbus, submitted config.Conf, topo *storm.StormTopology, sub sub
 	if err != nil {
 		return nil, err
 	}
-	return withSite(nimbus, own, sub), nil
+	saved := withSite(nimbus, own, sub)
+	if topology.ResourceAware(nimbus) {
+		err = topology.SetSystemExecutors(saved, topo)
+	}
+	return saved, err
 }
 
 // withSite adds the settings that this cluster determines to a topology's own conf, which it modifies.

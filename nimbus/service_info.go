@@ -123,12 +123,18 @@ func (n *Nimbus) GetTopologyHistory(context.Context, string) (*storm.TopologyHis
 	return &storm.TopologyHistoryInfo{TopoIds: slices.Compact(ids)}, nil
 }
 
-// GetOwnerResourceSummaries adds up topologies by owner; "" asks for all owners.
+// GetOwnerResourceSummaries adds up topologies by owner; "" asks for all owners who have a topology or a resource pool.
 func (n *Nimbus) GetOwnerResourceSummaries(_ context.Context, owner string) ([]*storm.OwnerResourceSummary, error) {
 	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
 	sums := map[string]*ownerSum{}
+	pools, _ := n.scheduling.Pools()
+	if owner == "" {
+		for o := range pools {
+			sums[o] = &ownerSum{}
+		}
+	}
 	for _, t := range n.model.All() {
 		if o := t.Base.GetOwner(); owner == "" || o == owner {
 			if sums[o] == nil {
@@ -142,7 +148,7 @@ func (n *Nimbus) GetOwnerResourceSummaries(_ context.Context, owner string) ([]*
 	}
 	out := make([]*storm.OwnerResourceSummary, 0, len(sums))
 	for o, sum := range sums {
-		out = append(out, sum.summary(o))
+		out = append(out, withGuarantee(sum.summary(o), pools[o]))
 	}
 	slices.SortFunc(out, func(a, b *storm.OwnerResourceSummary) int { return cmp.Compare(a.Owner, b.Owner) })
 	return out, nil

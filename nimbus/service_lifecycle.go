@@ -115,7 +115,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 		checked.TopologyConfOverrides = &text
 	}
 	if len(checked.TopologyResourcesOverrides) > 0 {
-		if err := n.checkResources(t, checked.TopologyResourcesOverrides); err != nil {
+		if err := n.checkResources(t, checked.TopologyResourcesOverrides, checked.GetTopologyConfOverrides()); err != nil {
 			return nil, err
 		}
 	}
@@ -179,8 +179,8 @@ func (n *Nimbus) checkOverrides(t *model.Topology, text string) (string, error) 
 	return string(checked), nil
 }
 
-// checkResources refuses resource overrides that no worker could be given.
-func (n *Nimbus) checkResources(t *model.Topology, overrides map[string]map[string]float64) error {
+// checkResources refuses resource overrides that no worker could be given. confOverrides are those of the same rebalance, or "".
+func (n *Nimbus) checkResources(t *model.Topology, overrides map[string]map[string]float64, confOverrides string) error {
 	for id, resources := range overrides {
 		for name, value := range resources {
 			if !(value >= 0) { // NaN too
@@ -192,7 +192,12 @@ func (n *Nimbus) checkResources(t *model.Topology, overrides map[string]map[stri
 	if err != nil {
 		return apierr.AsInvalid(err)
 	}
-	return topology.CheckHeap(t.Code.Conf, n.cfg.Conf, user)
+	changed, err := config.ParseJSON([]byte(cmp.Or(confOverrides, "{}")))
+	if err != nil {
+		return apierr.AsInvalid(err)
+	}
+	conf := config.Merge(t.Code.Conf, changed)
+	return cmp.Or(topology.CheckHeap(conf, n.cfg.Conf, user), n.checkRequests(conf, user))
 }
 
 // applyOverrides rewrites a topology's blobs with the overrides of a rebalance. It is called within model.Model.Change.

@@ -42,6 +42,7 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), &conf, t.Base.Owner, new(int32(1))
 	page.StormVersion, page.TopologyVersion, page.DebugOptions = t.Code.User.StormVersion, t.Base.TopologyVersion, t.Base.ComponentDebug[t.ID]
 	page.Workers = workerSummaries(t, now.Topology, sys)
+	n.addPageResources(page, t)
 	if t.Status != "" {
 		page.SchedStatus = &t.Status
 	}
@@ -165,6 +166,7 @@ func (n *Nimbus) GetSupervisorPageInfo(ctx context.Context, id, host string, sys
 			page.WorkerSummaries = append(page.WorkerSummaries, here...)
 		}
 	}
+	n.addUsage(page.SupervisorSummaries, topologies)
 	switch {
 	case len(page.SupervisorSummaries) > 0:
 		return page, nil

@@ -62,5 +62,6 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *model.Topology, options *s
 	if t.Status != "" {
 		info.SchedStatus = &t.Status
 	}
+	n.addInfoResources(info, t)
 	return info, nil
 }

@@ -34,6 +34,7 @@ func (n *Nimbus) supervisorSummaries(topologies []*model.Topology) []*storm.Supe
 	for id, info := range infos {
 		out = append(out, n.supervisorSummary(id, info, len(used[id]), read))
 	}
+	n.addUsage(out, topologies)
 	slices.SortFunc(out, func(a, b *storm.SupervisorSummary) int {
 		return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.SupervisorID, b.SupervisorID))
 	})
@@ -160,6 +161,9 @@ func assigned(t *model.Topology) amounts {
 		for name, v := range r.Resources {
 			sum.Other[name] += v
 		}
+	}
+	for _, shared := range t.NodeSharedMemory(t.Assignment) {
+		sum.OffHeap += shared
 	}
 	maps.DeleteFunc(sum.Other, func(name string, _ float64) bool {
 		return slices.Contains([]string{"cpu.pcore.percent", "onheap.memory.mb", "offheap.memory.mb", "memory.mb"}, name)

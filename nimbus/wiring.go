@@ -39,7 +39,7 @@ func (n *Nimbus) createParts() {
 	}, n.started)
 	n.scheduling = scheduling.New(scheduling.Config{
 		Blacklist: cfg.Blacklist, Conf: cfg.Conf, Detection: cfg.Detection, LocalDir: cfg.LocalDir, MonitorEvery: cfg.MonitorEvery,
-		Scheduler: cfg.Scheduler,
+		Scheduler: cfg.Scheduler, ConfDir: cfg.ConfDir, Site: cfg.Site,
 	}, n.started, n.log)
 	n.replication = replication.New(replication.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, ListenAddr: cfg.Server.Addr, SiteName: cfg.Site.Name, TaskTimeout: cfg.TaskTimeout,

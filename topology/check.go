@@ -144,7 +144,7 @@ func CheckSize(conf, nimbus config.Conf, t *storm.StormTopology) error {
 	if err != nil {
 		return invalid("%v", err)
 	}
-	if nimbus.Has(config.NimbusSlotsPerTopology) {
+	if nimbus.Has(config.NimbusSlotsPerTopology) && !ResourceAware(nimbus) { // That scheduler ignores topology.workers.
 		if limit := nimbus.Int(config.NimbusSlotsPerTopology, 0); int64(workers) > limit {
 			return invalid("Failed to submit topology. Topology requests more than %d workers.", limit)
 		}

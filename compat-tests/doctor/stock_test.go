@@ -16,17 +16,16 @@ func TestStockCluster(t *testing.T) {
 	cluster, err := harness.NewStock(t.TempDir(), "storm.scheduler: org.apache.storm.scheduler.resource.ResourceAwareScheduler",
 		"supervisor.memory.capacity.mb: 20000.0", "supervisor.cpu.capacity: 2000.0", "topology.component.resources.onheap.memory.mb: 16.0")
 	must(t, err)
-	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"}, []string{"PythonWordCount", "python", "topology.workers=1", "topology.priority=3"})
+	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"}, []string{"PythonWordCount", "python", "topology.workers=1", "topology.worker.receiver.thread.count=3"})
 	r := examineRunning(t, cluster)
 	r.want(t, doctor.Works, "Nimbus", "Apache Storm at ")
-	r.want(t, doctor.Blocks, "storm.scheduler", "ResourceAwareScheduler")
-	r.want(t, doctor.Blocks, "Nimbus on localhost", "it runs with storm.scheduler")
+	r.want(t, doctor.Works, "storm.scheduler", "")
 	r.want(t, doctor.Works, "supervisor on localhost", "Storm 2.8.3")
 	r.want(t, doctor.Works, "plain", "ACTIVE")
-	r.want(t, doctor.Differs, "python", "without effect in gust: topology.priority")
+	r.want(t, doctor.Differs, "python", "without effect in gust: topology.worker.receiver.thread.count")
 	r.want(t, doctor.Works, "ZooKeeper", "1 of 1")
 	r.want(t, doctor.Differs, fmt.Sprint("port ", cluster.Settings().Nimbus), "a daemon of Apache Storm")
-	if r.status != 1 || r.Counts[doctor.Blocks] != 2 {
+	if r.status != 0 || r.Counts[doctor.Blocks] != 0 {
 		t.Errorf("exit status %d with %d findings that block", r.status, r.Counts[doctor.Blocks])
 	}
 }

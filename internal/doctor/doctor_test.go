@@ -121,7 +121,7 @@ func TestTopologies(t *testing.T) {
 		"with Storm 1.2.4":     {func(r *running) { r.summary.StormVersion = new("1.2.4") }, Blocks},
 		"older 2.8.3":          {func(r *running) { r.summary.StormVersion = new("2.9.0") }, Differs},
 		"with Java 21":         {func(r *running) { r.system.JdkVersion = new("21") }, Differs},
-		"topology.priority":    {func(r *running) { r.conf[config.TopologyPriority] = int64(1) }, Differs},
+		"backpressure.enable":  {func(r *running) { r.conf[config.TopologyBackpressureEnable] = true }, Differs},
 		"refuse its conf":      {func(r *running) { r.conf[config.GustStateCopies] = "many" }, Blocks},
 		"strategy com.example": {func(r *running) { r.conf[config.TopologySchedulerStrategy] = "com.example.Own" }, Blocks},
 		"upload-credentials":   {func(r *running) { r.conf[config.TopologyAutoCredentials] = []any{"a.AutoTGT"} }, Differs},

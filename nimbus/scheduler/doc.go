@@ -6,11 +6,10 @@
 // [Outcome] for each topology and the next blacklist. Nimbus decides which
 // executors are alive, and writes the assignments.
 //
-// The package corresponds to Storm's DefaultScheduler, EvenScheduler, Cluster and
-// BlacklistScheduler, and to the part of Nimbus that hides the slots of dead
-// executors. compat-tests/scheduler checks on generated clusters that Storm's classes
-// choose the same placement. The resource-aware, isolation and multitenant
-// schedulers are not implemented, and [ParseKind] refuses their names.
+// The package corresponds to Storm's DefaultScheduler, EvenScheduler,
+// ResourceAwareScheduler, Cluster and BlacklistScheduler, and to the part of Nimbus
+// that hides the slots of dead executors. compat-tests/scheduler compares it with
+// Storm's classes on generated clusters. [ParseKind] refuses all other schedulers.
 //
 // # One pass
 //
@@ -27,6 +26,27 @@
 //     executor i goes to slot i mod n.
 //  4. Report what is placed, and why the rest is not (outcome.go).
 //
+// # The resource-aware pass
+//
+// The files named resource*.go replace step 3. They run only if an executor has no
+// slot, so a cluster that is taken over or idle is left exactly as it is.
+//
+//  1. The ledger charges the running executors to their supervisors.
+//  2. The topologies are ordered by their owners' guarantees and their priority.
+//  3. In that order, each waiting topology gets all of its missing executors placed,
+//     or none. Its executors are put in the order of their streams, and a search gives
+//     each the first slot that fits on the best supervisor, backtracking if need be.
+//     If that fails, topologies are evicted from the end of the order, and it runs
+//     again. Evictions that do not lead to a placement are undone.
+//  4. Evicted topologies that still fit on their old slots return there, and those
+//     that are still waiting are tried once more, with their largest executors first.
+//
+// Step 3 makes the same choices as Storm, down to its ties and its oddities, because
+// bin packing has no best answer: any other heuristic would fail on some cluster where
+// Storm's succeeds. Step 4 only uses what is left. The speed comes from keeping one
+// ledger with an exact undo where Storm copies the cluster, and from ranking hosts
+// only as far as they are needed. [NeedsJava] reports the settings that are not built in.
+//
 // # Invariants
 //
 // Tests check these on generated clusters:
@@ -35,9 +55,10 @@
 //   - All executors of a slot use the same engine (engines.go). A topology's workers
 //     are divided among its engines, and each engine gets at least one.
 //   - An executor has at most one slot.
+//   - The resource-aware scheduler adds nothing to a supervisor or worker beyond its limits.
 //   - The same input gives the same output.
-//   - A live executor stays unless its topology is rebalanced or its slot is freed
-//     in step 3. A second pass over the first one's output changes nothing.
+//   - A live executor stays unless its topology is rebalanced or evicted, or its slot
+//     is freed in step 3. A second pass of the default scheduler changes nothing.
 //
 // # Differences from Storm
 //

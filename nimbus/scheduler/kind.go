@@ -18,13 +18,16 @@ const (
 	Default Kind = iota
 	// Even only spreads; it never moves a live executor.
 	Even
+	// ResourceAware fills workers and supervisors up to their resources, and evicts less important topologies.
+	ResourceAware
 )
 
 // classes are the class names that users write as storm.scheduler, by Kind.
 func classes() []string {
 	return []string{
-		Default: "org.apache.storm.scheduler.DefaultScheduler",
-		Even:    "org.apache.storm.scheduler.EvenScheduler",
+		Default:       "org.apache.storm.scheduler.DefaultScheduler",
+		Even:          "org.apache.storm.scheduler.EvenScheduler",
+		ResourceAware: "org.apache.storm.scheduler.resource.ResourceAwareScheduler",
 	}
 }
 
@@ -34,7 +37,7 @@ func ParseKind(name string) (Kind, error) {
 	if name == "" {
 		return Default, nil
 	}
-	if k := slices.Index(classes(), name); k >= 0 {
+	if k := slices.Index(classes(), strings.Replace(name, "backtype.storm.", "org.apache.storm.", 1)); k >= 0 {
 		return Kind(k), nil
 	}
 	return Default, fmt.Errorf("storm.scheduler: %q is not supported; known are %s", name, strings.Join(classes(), ", "))

@@ -34,8 +34,8 @@ type Current struct {
 	Alive bool
 }
 
-// Supervisor is a registered supervisor with all its ports, used or not, in any order. The scheduler ignores
-// Host, so supervisors on the same host are treated independently.
+// Supervisor is a registered supervisor with all its ports, used or not, in any order. Only the resource-aware
+// scheduler looks at Host, Rack and Resources.
 type Supervisor struct {
 	ID    string
 	Host  string
@@ -44,6 +44,10 @@ type Supervisor struct {
 	Slow bool
 	// Layout is the layout of the keyed states that it can host, or 0 for any.
 	Layout int
+	// Rack is the rack of its host, or "" for the default rack.
+	Rack string
+	// Resources is what it offers, under the names of SupervisorInfo.resources_map.
+	Resources map[string]float64
 }
 
 // Topology is what one topology wants and has.
@@ -70,6 +74,8 @@ type Topology struct {
 	States map[Executor]State
 	// Spread lets it have more than Workers after the loss of large states.
 	Spread Spread
+	// Demand is what the resource-aware scheduler needs to know. That scheduler ignores Workers and Moves.
+	Demand *Demand
 }
 
 // Input is everything a pass looks at.
@@ -86,6 +92,8 @@ type Input struct {
 	Blacklist Blacklist
 	// Limits of the blacklist; the zero value switches it off.
 	Limits BlacklistLimits
+	// Resources holds the settings of the resource-aware scheduler.
+	Resources Resources
 }
 
 // Output is the result of a pass.
@@ -116,6 +124,8 @@ type Outcome struct {
 	// Status is one sentence for people: "Fully Scheduled", or how much is
 	// placed and what is missing.
 	Status string
+	// EvictedBy is the id of the topology for which this one has lost its workers in this pass, or "". It may have been placed again.
+	EvictedBy string
 }
 
 // ErrDuplicate marks an input that names a supervisor or a topology twice.
@@ -125,6 +135,9 @@ var ErrDuplicate = errors.New("named twice")
 // inconsistencies, such as a duplicate executor, two topologies on one slot or an unknown node, affect only
 // the entry concerned.
 func Schedule(in Input) (Output, error) {
+	if in.Kind == ResourceAware {
+		return scheduleResources(in)
+	}
 	p, err := newPass(in)
 	if err != nil {
 		return Output{}, fmt.Errorf("schedule %d topologies: %w", len(in.Topologies), err)
@@ -135,7 +148,7 @@ func Schedule(in Input) (Output, error) {
 	switch in.Kind {
 	case Even:
 		p.placeAll()
-	case Default:
+	default:
 		p.balance()
 	}
 	out := Output{

@@ -184,14 +184,15 @@ func TestParseKind(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]Kind{
 		"": Default, "org.apache.storm.scheduler.DefaultScheduler": Default, "org.apache.storm.scheduler.EvenScheduler": Even,
+		"org.apache.storm.scheduler.resource.ResourceAwareScheduler": ResourceAware, "backtype.storm.scheduler.EvenScheduler": Even,
 	} {
 		if got, err := ParseKind(name); err != nil || got != want {
 			t.Errorf("%q: %v, %v", name, got, err)
 		}
 	}
-	_, err := ParseKind("org.apache.storm.scheduler.resource.ResourceAwareScheduler")
-	want := `storm.scheduler: "org.apache.storm.scheduler.resource.ResourceAwareScheduler" is not supported; ` +
-		`known are org.apache.storm.scheduler.DefaultScheduler, org.apache.storm.scheduler.EvenScheduler`
+	_, err := ParseKind("com.example.Mine")
+	want := `storm.scheduler: "com.example.Mine" is not supported; known are org.apache.storm.scheduler.DefaultScheduler, ` +
+		`org.apache.storm.scheduler.EvenScheduler, org.apache.storm.scheduler.resource.ResourceAwareScheduler`
 	if err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)
 	}

@@ -217,7 +217,7 @@ func (mg *Migrator) addEvent(kind cluster.EventKind, a cluster.Announcement, why
 
 // switchOver writes the new assignment if the plan is still valid. It is called within model.Model.Change.
 func (mg *Migrator) switchOver(ctx context.Context, t *model.Topology, m plan) error {
-	if !m.fits(t, model.UsedPorts(mg.Model.All())) {
+	if !m.fits(t, model.UsedPorts(mg.Model.All())) || !mg.Scheduling.RoomFor(t, m.executors)(m.to) {
 		return errChangedMeanwhile
 	}
 	slots := model.SlotsByExecutor(t.Assignment)

@@ -49,6 +49,10 @@ func (*parts) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot,
 	return model.Reassignment{Topology: t, Next: next}
 }
 
+func (*parts) RoomFor(*model.Topology, []storm.ExecutorID) func(model.Slot) bool {
+	return func(model.Slot) bool { return true }
+}
+
 func (p *parts) WriteAssignment(_ context.Context, c model.Reassignment) error {
 	next, state := *c.Topology, &stateapi.Definition{Name: stateapi.Name{Topology: "wc", Component: "count"}}
 	next.Assignment = c.Next

@@ -74,6 +74,7 @@ type Replication interface {
 // Scheduling is what this package needs from package scheduling.
 type Scheduling interface {
 	Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot, afresh bool, now time.Time) model.Reassignment
+	RoomFor(t *model.Topology, executors []storm.ExecutorID) func(model.Slot) bool
 	WriteAssignment(ctx context.Context, c model.Reassignment) error
 }
 

@@ -40,7 +40,7 @@ func (mg *Migrator) Move(ctx context.Context, r move.Request) ([]move.Moved, err
 			left = left[1:]
 			continue
 		}
-		m, err := newPlan(t, left[0], mg.Replication.CompatibleTargets(t, left[0], open), model.UsedPorts(mg.Model.All()))
+		m, err := mg.planWithRoom(t, left[0], open)
 		m.why = "an operator asked for it"
 		if err == nil {
 			err = mg.migrate(ctx, m)

@@ -14,13 +14,14 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// SetSupervisors replaces the registered supervisors. It reports whether one has joined, left, or changed its address or ports,
-// which calls for a scheduling pass.
+// SetSupervisors replaces the registered supervisors. It reports whether one has joined, left, or changed its address, ports or
+// resources, which calls for a scheduling pass.
 func (m *Model) SetSupervisors(infos map[string]*storm.SupervisorInfo, now time.Time) (changed bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	changed = !maps.EqualFunc(infos, m.supervisors, func(a, b *storm.SupervisorInfo) bool {
-		return a.Hostname == b.Hostname && a.GetServerPort() == b.GetServerPort() && slices.Equal(a.Meta, b.Meta)
+		return a.Hostname == b.Hostname && a.GetServerPort() == b.GetServerPort() && slices.Equal(a.Meta, b.Meta) &&
+			maps.Equal(a.ResourcesMap, b.ResourcesMap)
 	})
 	m.supervisors, m.read = infos, now
 	m.version++

@@ -28,6 +28,8 @@ type placement struct {
 	now int64
 	// minCPU is the minimum CPU that a worker is assigned.
 	minCPU float64
+	// nodeShared is true if the assignment says how much memory the workers on each supervisor share.
+	nodeShared bool
 }
 
 // slotsOf returns the slots that the scheduler chose. Executors of a lost supervisor for which no other has room keep their old
@@ -72,8 +74,12 @@ func (p placement) assignment() *storm.Assignment {
 		}
 		a.WorkerResources[infos[slot]] = workerResources(p.topology, executors, p.minCPU)
 	}
+	keepEquivalent(a.WorkerResources, p.topology.Assignment)
 	for id, slot := range p.slots {
 		a.ExecutorNodePort[id] = infos[slot]
+	}
+	if p.nodeShared {
+		maps.Copy(a.TotalSharedOffHeap, p.topology.NodeSharedMemory(a))
 	}
 	a.ExecutorStartTimeSecs = p.startTimes(old, bySlot)
 	return a

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/scheduler"
@@ -24,10 +25,12 @@ import (
 type Config struct {
 	Blacklist    scheduler.BlacklistLimits
 	Conf         config.Conf
+	ConfDir      string
 	Detection    time.Duration
 	LocalDir     string
 	MonitorEvery time.Duration
 	Scheduler    scheduler.Kind
+	Site         sites.Config
 }
 
 // Deps holds the collaborators of a Loop. They must be set before any method is called.
@@ -111,6 +114,7 @@ type Loop struct {
 	started time.Time
 	pusher  *pusher
 	delays  delays
+	pools   poolCache
 	// wakeup makes the loop check what is due, and needPass tells it that a pass is wanted.
 	wakeup   chan struct{}
 	needPass atomic.Bool

@@ -47,6 +47,7 @@ func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err er
 	sl.verdict = j
 	topologies := sl.Model.All()
 	in := sl.input(topologies, j, afresh, now)
+	in.Blacklist = sl.blacklist
 	sl.Replication.AddSchedulerInput(ctx, &in, topologies, j.Lost)
 	out, err := scheduler.Schedule(in)
 	if err != nil {
@@ -54,6 +55,9 @@ func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err er
 	}
 	sl.blacklist = out.Blacklist
 	sl.Model.SetBlacklisted(out.Blacklist.Blacklisted())
+	if topologies, err = sl.evict(ctx, topologies, out.Topologies, now); err != nil {
+		return false, err
+	}
 	var changes []model.Reassignment
 	for i, t := range topologies {
 		if c, ok := sl.reassignmentOf(t, out.Topologies[i], j, t.ID == afresh || reshaped(t), now); ok {
@@ -73,7 +77,7 @@ func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err er
 // input builds the scheduler's input from the model.
 func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh string, now time.Time) scheduler.Input {
 	in := scheduler.Input{
-		Now: int64(now.Sub(sl.started) / time.Second), Kind: sl.cfg.Scheduler, Blacklist: sl.blacklist, Limits: sl.cfg.Blacklist,
+		Now: int64(now.Sub(sl.started) / time.Second), Kind: sl.cfg.Scheduler, Limits: sl.cfg.Blacklist,
 		Topologies: make([]scheduler.Topology, len(topologies)),
 	}
 	for id, info := range sl.Model.Supervisors() {
@@ -90,6 +94,9 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh stri
 	}
 	for i, t := range topologies {
 		in.Topologies[i] = schedulerTopology(t, j, t.ID == afresh || reshaped(t))
+	}
+	if in.Kind == scheduler.ResourceAware {
+		sl.addResources(&in, topologies)
 	}
 	return in
 }
@@ -152,7 +159,7 @@ func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slo
 	supervisors := sl.Model.Supervisors()
 	p := placement{
 		topology: t, slots: slots, afresh: afresh, dir: sl.cfg.LocalDir, now: now.Unix(),
-		minCPU: sl.cfg.Conf.Float(config.StormWorkerMinCpuPcorePercent, 0),
+		minCPU: sl.cfg.Conf.Float(config.StormWorkerMinCpuPcorePercent, 0), nodeShared: sl.cfg.Scheduler == scheduler.ResourceAware,
 		host: func(node string) string {
 			if info := supervisors[node]; info != nil {
 				return info.Hostname

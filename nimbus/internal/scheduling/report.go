@@ -28,7 +28,10 @@ func (sl *Loop) updateStatus(topologies []*model.Topology, outcomes []scheduler.
 			continue // Nothing has changed. Hundreds of topologies may be waiting for slots, so this must be cheap.
 		}
 		missing := missingComponents(t, outcomes[i].Unplaced)
-		if missing != "" {
+		why := "no slot is free for " + missing
+		if sl.cfg.Scheduler == scheduler.ResourceAware { // Its texts are Storm's, and stay as they are.
+			why = "no room for " + missing + ": " + status
+		} else if missing != "" {
 			status += "; without a slot: " + missing
 		}
 		if t.Broken != nil {
@@ -38,10 +41,12 @@ func (sl *Loop) updateStatus(topologies []*model.Topology, outcomes []scheduler.
 			s.Status, s.SchedulerStatus, s.Unplaced = status, outcomes[i].Status, outcomes[i].Unplaced
 			return s
 		})
-		if last && missing != "" && t.Status != status {
+		// The resource-aware scheduler's text has the cluster's free resources in it, so it changes with every other topology.
+		news := t.Status != status && (sl.cfg.Scheduler != scheduler.ResourceAware || !slices.Equal(t.Unplaced, outcomes[i].Unplaced))
+		if missing != "" && news && (last || sl.cfg.Scheduler == scheduler.ResourceAware) {
 			sl.Log.Warn("topology lacks slots", zap.String("topology_id", t.ID), zap.String("status", status))
 			sl.Events.Add(cluster.Event{
-				Kind: cluster.ExecutorsWaiting, Topology: t.ID, Executors: len(outcomes[i].Unplaced), Why: "no slot is free for " + missing,
+				Kind: cluster.ExecutorsWaiting, Topology: t.ID, Executors: len(outcomes[i].Unplaced), Why: why,
 			})
 		}
 	}

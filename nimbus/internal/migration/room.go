@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Keeping a migration within the resources of its target.
+
+package migration
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// errNoResources means that the resource-aware scheduler's limits rule out every slot that would otherwise do.
+var errNoResources = errors.New("no other supervisor among the candidates has the resources for it, or the topology's constraints forbid it")
+
+// planWithRoom is newPlan among the supervisors in open that can take the executor's keyed state and have the resources for it.
+func (mg *Migrator) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[string][]int64) (plan, error) {
+	open, used := mg.Replication.CompatibleTargets(t, id, open), model.UsedPorts(mg.Model.All())
+	m, err := newPlan(t, id, open, used)
+	if err != nil {
+		return m, err
+	}
+	takes := mg.Scheduling.RoomFor(t, m.executors)
+	if takes(m.to) {
+		return m, nil
+	}
+	for node, ports := range open {
+		// A supervisor's load is its share of used ports, so the used ones stay in the list unless the executors could join them.
+		open[node] = slices.DeleteFunc(slices.Clone(ports), func(port int64) bool {
+			slot := model.Slot{Node: node, Port: port}
+			return (!used[node][port] || t.HasSlot(slot)) && !takes(slot)
+		})
+	}
+	if m, err = newPlan(t, id, open, used); errors.Is(err, errNoPlace) {
+		err = errNoResources
+	}
+	return m, err
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds the inputs of the resource-aware scheduler, and the steps of its pass.
+
+package scheduler
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// Resources holds the cluster's settings for the resource-aware scheduler. ResourcesFrom reads them from a conf.
+type Resources struct {
+	// MinWorkerCPU is the least CPU that a worker is charged, in percent of a core.
+	MinWorkerCPU float64
+	// Priority is the class name of the strategy that orders the topologies, or "" for the default one.
+	Priority string
+	// Pools holds the resources that are guaranteed to each user.
+	Pools Pools
+	// Allowed lists the class names of the strategies that topologies may use. If it is nil, they may use any.
+	Allowed []string
+	// Attempts is how often a topology is tried, with more evictions after each failure. 0 stands for Storm's default.
+	Attempts int
+	// MaxStates limits the placements that one attempt tries. With 0, only the topology's own limit applies.
+	MaxStates int
+	// NoEviction keeps all running topologies in place, whatever their priority.
+	NoEviction bool
+	// Clock returns the time since any fixed moment. Without it, a search has no time limit and reports 0 ms.
+	Clock func() time.Duration
+}
+
+// Demand describes a topology to the resource-aware scheduler. The scheduler modifies nothing in it, and looks into it only in a pass
+// that has an executor to place.
+type Demand struct {
+	// Owner is the user whose pool the topology counts against.
+	Owner string
+	// Launched is the time of the submit, in seconds.
+	Launched int64
+	// Conf is the saved conf.
+	Conf config.Conf
+	// User is the topology without the system's components. If it is nil, the topology is neither placed nor evicted, and Held says
+	// what its workers occupy.
+	User *storm.StormTopology
+	Held map[Slot]topology.Request
+	// Tasks has the component of each task, and Requests what one executor of each component asks for.
+	Tasks    topology.Tasks
+	Requests topology.Requests
+	// Quota limits its workers.
+	Quota Quota
+	// Status is Outcome.Status of the previous pass, or "".
+	Status string
+}
+
+// Quota limits the total number of workers of all topologies with the same Name. The zero value sets no limit.
+type Quota struct {
+	Name    string
+	Workers int
+}
+
+// running begins the status of a topology that a strategy has placed.
+const running = "Running - "
+
+// scheduleResources is Schedule for the kind ResourceAware.
+func scheduleResources(in Input) (Output, error) {
+	p, err := newResourcePass(in)
+	if err != nil {
+		return Output{}, fmt.Errorf("schedule %d topologies: %w", len(in.Topologies), err)
+	}
+	out := Output{Topologies: make([]Outcome, len(p.asked)), Blacklist: in.Blacklist.observe(in.Now, in.Limits, p)}
+	waits := func(w wish) bool { return w.unplaced > 0 }
+	var l *ledger
+	if slices.ContainsFunc(p.topologies, waits) {
+		p.hideBlacklisted(out.Blacklist)
+		l = newLedger(p, in)
+		l.placeWaiting()
+		out.Blacklist, out.Released = l.releaseUsed(out.Blacklist)
+		out.Again = p.heldBack() && slices.ContainsFunc(p.topologies, waits)
+	}
+	for i := range p.asked {
+		o := p.outcome(&p.asked[i])
+		o.Status = fullyScheduled
+		if d := in.Topologies[i].Demand; d != nil && strings.HasPrefix(d.Status, running) {
+			o.Status = d.Status
+		}
+		if l != nil {
+			l.jobs[i].report(&o, in.Topologies[i].Demand)
+		}
+		out.Topologies[i] = o
+	}
+	return out, nil
+}
+
+// newResourcePass reads the input so that each topology is one wish, at the same index. The number of workers follows from the
+// resources here, and the ledger keeps engines apart.
+func newResourcePass(in Input) (*pass, error) {
+	in.Topologies = slices.Clone(in.Topologies)
+	for i := range in.Topologies {
+		in.Topologies[i].Workers, in.Topologies[i].Engines = 0, nil
+	}
+	return newPass(in)
+}
+
+// placeWaiting places the executors that have no slot. The first loop makes Storm's decisions. The other two use only what it has
+// left over, so they can add to Storm's result but never take from it.
+func (l *ledger) placeWaiting() {
+	ranked := l.byPriority()
+	for i, j := range ranked {
+		if j.unplaced > 0 {
+			l.schedule(j, ranked[i+1:])
+		}
+	}
+	for _, j := range ranked {
+		if j.evictedBy != "" || j.before != nil && j.unplaced > 0 {
+			l.restore(j)
+		}
+	}
+	for _, j := range ranked {
+		if j.unplaced > 0 && !j.hopeless {
+			l.repack(j)
+		}
+	}
+}
+
+// releaseUsed takes the supervisors that have received a worker off the blacklist. They were tried last, so nothing else had room.
+func (l *ledger) releaseUsed(b Blacklist) (next Blacklist, released []string) {
+	next = b
+	for _, n := range l.lastResort {
+		if !n.node.barred || n.vacant >= n.vacantAtFirst {
+			continue
+		}
+		if released == nil {
+			next = maps.Clone(b)
+		}
+		r := next[n.name]
+		r.Until, r.Faults = 0, nil
+		next[n.name] = r
+		released = append(released, n.name)
+	}
+	slices.Sort(released)
+	return next, released
+}
+
+// report adds what this pass has decided about a topology to its outcome.
+func (j *job) report(o *Outcome, d *Demand) {
+	if o.Changed {
+		o.EvictedBy = j.evictedBy
+	}
+	if j.status != "" {
+		o.Status = j.status
+	}
+	if j.unplaced > 0 && d != nil && withoutDuration(d.Status) == withoutDuration(o.Status) {
+		o.Status = d.Status // A failure that only took a different time is not news.
+	}
+}
+
+// withoutDuration removes the milliseconds from the status of a search.
+func withoutDuration(status string) string {
+	before, rest, _ := strings.Cut(status, " states traversed in ")
+	return before + strings.TrimLeft(rest, "0123456789")
+}

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds the steps of the resource-aware scheduler that Storm's does not have.
+
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+)
+
+// obstacle returns a reason why no search can place a topology, or "". It saves a long search in every pass for as long as the topology
+// waits. If mayEvict is true, it assumes an empty cluster.
+func (l *ledger) obstacle(j *job, mayEvict bool) string {
+	waiting, heap := make([]float64, len(j.components)), 0.0
+	for _, k := range j.waitingItems() {
+		waiting[j.items[k].index]++
+		heap += j.items[k].heap
+	}
+	for _, c := range j.components {
+		own := c.heap
+		for _, r := range c.regions {
+			own += r.heap
+		}
+		if waiting[c.index] > 0 && own > j.maxHeap {
+			return fmt.Sprintf("an executor of %s needs %s MB of heap, and topology.worker.max.heap.size.mb is %s", c.name, amountText(own), amountText(j.maxHeap))
+		}
+	}
+	workers, slots := 1, l.root.vacant
+	if j.oneExecutor {
+		workers = j.unplaced
+	} else if heap > 0 {
+		workers = int(math.Ceil(heap / j.maxHeap))
+	}
+	if q := j.demand.Quota; q.Workers > 0 && (len(j.used)+workers > q.Workers || !mayEvict && l.quotas[q.Name]+workers > q.Workers) {
+		return fmt.Sprintf("it needs at least %d more workers, and %s has %d of the %d that it is granted", workers, q.Name, l.quotas[q.Name], q.Workers)
+	}
+	if mayEvict {
+		slots = len(l.slots)
+	}
+	if workers > slots {
+		return fmt.Sprintf("it needs at least %d more workers, and %d slots are free", workers, l.root.vacant)
+	}
+	for _, c := range j.components {
+		room := 0.0
+		for i := 0; i < len(l.supervisors) && room < waiting[c.index]; i++ {
+			room += l.supervisors[i].roomFor(c, mayEvict)
+		}
+		if room < waiting[c.index] {
+			return fmt.Sprintf("the supervisors have room for at most %.0f of the %.0f waiting executors of %s", room, waiting[c.index], c.name)
+		}
+	}
+	return ""
+}
+
+// roomFor returns an upper bound for the executors of a component that a supervisor can take, now or when it is empty.
+func (g *group) roomFor(c *component, empty bool) float64 {
+	have := g.free
+	if empty {
+		have = g.capacity
+	} else if g.vacant == 0 {
+		return 0
+	}
+	room := float64(cmp.Or(c.perNode, math.MaxInt32))
+	for r, need := range c.need {
+		if need > 0 {
+			room = min(room, math.Floor(have[r]/need))
+		}
+	}
+	return room
+}
+
+// bestSearch runs Storm's search. If the topology has lost more keyed state than its Spread allows one supervisor to fetch, it first
+// tries to divide that state among several, and doubles the share of each until that works.
+func (l *ledger) bestSearch(j *job) (*search, bool) {
+	sequence := j.executorOrder()
+	lost := int64(0)
+	for _, k := range sequence {
+		lost += int64(j.items[k].state.Lost)
+	}
+	if share := int64(j.spread.Above); share > 0 && share < lost {
+		most := len(j.used) + l.root.vacant
+		for i := range l.jobs { // The extra workers must not take slots that other topologies may need.
+			if &l.jobs[i] != j {
+				most -= l.jobs[i].unplaced
+			}
+		}
+		for most = min(most, cmp.Or(j.spread.Most, most)); share < lost && most > 0; share *= 2 {
+			s, ok := l.runSearch(j, sequence, approach{greedy: true, maxFetch: share, maxWorkers: most})
+			if ok {
+				return s, true
+			}
+			s.undo()
+		}
+	}
+	return l.runSearch(j, sequence, approach{})
+}
+
+// restore returns an evicted or rebalanced topology to its previous slots if it still fits there, so that its workers keep running. Storm
+// often evicts more than it turns out to need.
+func (l *ledger) restore(j *job) {
+	if j.unplaced == 0 && slices.Contains(j.before, none) {
+		return
+	}
+	now := l.liftAll(j)
+	for k, s := range j.before {
+		if s == none {
+			continue
+		}
+		if owner := l.slots[s].owner; owner != -1 && owner != j.index || !l.fits(j, &j.items[k], s) {
+			l.liftAll(j)
+			l.putAll(j, now)
+			return
+		}
+		l.put(j, k, s)
+	}
+	j.evictedBy = ""
+	if j.unplaced == 0 {
+		j.status = ""
+	}
+}
+
+// repack tries once more to place a topology, with the largest executors first. That often succeeds where the order of the streams has
+// left only gaps that are too small.
+func (l *ledger) repack(j *job) {
+	if !l.newBudget(j).covered() {
+		return
+	}
+	size := make([]float64, len(j.components))
+	for _, c := range j.components {
+		for r, need := range c.need {
+			if need > 0 {
+				size[c.index] = max(size[c.index], need/l.root.free[r])
+			}
+		}
+	}
+	sequence := j.waitingItems()
+	slices.SortStableFunc(sequence, func(a, b int) int { return cmp.Compare(size[j.items[b].index], size[j.items[a].index]) })
+	s, ok := l.runSearch(j, sequence, approach{greedy: true, repacking: true})
+	if !ok {
+		s.undo()
+		return
+	}
+	j.status = s.success()
+}
+
+// Room tells where executors can migrate without exceeding a limit of the resource-aware scheduler. It is not safe for concurrent use.
+type Room struct{ l *ledger }
+
+// NewRoom returns the room that the current assignments leave. It fails where Schedule would.
+func NewRoom(in Input) (*Room, error) {
+	p, err := newResourcePass(in)
+	if err != nil {
+		return nil, err
+	}
+	return &Room{newLedger(p, in)}, nil
+}
+
+// Takes reports whether running executors of a topology may move to a slot, which is vacant or has a worker of that topology.
+func (r *Room) Takes(id string, executors []Executor, to Slot) bool {
+	l := r.l
+	i := slices.IndexFunc(l.asked, func(a asked) bool { return a.id == id })
+	n, present := l.index[to.Node]
+	if i < 0 || !present {
+		return false
+	}
+	j, node := &l.jobs[i], &l.nodes[n]
+	at := slices.IndexFunc(l.slots[node.first:node.end], func(s slot) bool { return s.Port == to.Port && (s.owner == -1 || s.owner == j.index) })
+	if at < 0 {
+		return false
+	}
+	target, from := node.first+slotRef(at), map[int]slotRef{}
+	for _, e := range executors {
+		if k, ok := slices.BinarySearchFunc(j.executors, e, compareExecutors); ok && j.place[k] != none {
+			from[k] = j.place[k]
+			l.lift(j, k)
+		}
+	}
+	fits := len(from) == len(executors)
+	for k := range from {
+		fits = fits && l.fits(j, &j.items[k], target)
+		l.put(j, k, target)
+	}
+	fits = fits && l.staysIsolated(j, l.supervisors[n])
+	for k, s := range from {
+		l.lift(j, k)
+		l.put(j, k, s)
+	}
+	return fits
+}
+
+// staysIsolated reports whether a topology that now also runs on n keeps the rules of the round-robin strategy, if it uses that.
+func (l *ledger) staysIsolated(j *job, n *group) bool {
+	if j.strategy != roundRobinStrategy {
+		return true
+	}
+	nodes := map[string]bool{}
+	for _, s := range j.used {
+		nodes[l.slots[s].Node] = true
+	}
+	return len(nodes) <= j.machines && l.exclusive(j, n)
+}

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file converts a topology's Demand into the form in which the resource-aware scheduler works on it.
+
+package scheduler
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/gust-stream/gust/topology"
+)
+
+// component is what each executor of one component needs.
+type component struct {
+	name  string
+	index int32
+	// need leaves out shared memory. heap is the on-heap part of its memory.
+	need amounts
+	heap float64
+	// unoffered holds the requests for generic resources that no supervisor offers.
+	unoffered map[string]float64
+	regions   []*region
+	// apart lists the components that must not be in the same worker, and perNode limits the executors on one supervisor unless it is 0.
+	apart   []*component
+	perNode int
+}
+
+// region is memory that components share. It is charged once for each worker or supervisor that runs one of them.
+type region struct {
+	index                        int32
+	heap, offHeap, offHeapOnNode float64
+}
+
+// item is one executor.
+type item struct {
+	*component
+	engine Engine
+	state  State
+}
+
+// job is a topology during a pass. Its items have the same indices as the wish's executors.
+type job struct {
+	*wish
+	rules
+	id     string
+	index  int32
+	demand *Demand
+	// fixed is true for a topology that is neither placed nor evicted.
+	fixed      bool
+	items      []item
+	components []*component
+	// wanted sums the needs of all executors, and shared counts each region once. placed sums the needs of those that have a slot, and
+	// memory is what they are charged, which includes shared memory.
+	wanted, placed amounts
+	shared, memory float64
+	// tallies counts executors for shared memory and constraints.
+	tallies map[tally]int32
+
+	// before holds the slots that the executors had before an eviction or a rebalance, or is nil.
+	before []slotRef
+	// slotHeldBack is true if one of its own slots is hidden from this pass, but will be free in the next.
+	slotHeldBack bool
+	// hopeless is true if this pass has found that no order of the executors would help.
+	hopeless          bool
+	status, evictedBy string
+}
+
+// tally identifies the executors of a component, or those that use a region, in one worker or on one supervisor.
+type tally struct {
+	kind        tallyKind
+	where, what int32
+}
+
+type tallyKind int32
+
+const (
+	componentInWorker tallyKind = iota
+	componentOnNode
+	regionInWorker
+	regionOnNode
+)
+
+// readJob fills in the job of topology i.
+func (l *ledger) readJob(i int, t *Topology) {
+	j := &l.jobs[i]
+	*j = job{wish: &l.topologies[i], id: t.ID, index: int32(i), demand: t.Demand, wanted: l.newAmounts(), placed: l.newAmounts()}
+	if j.demand == nil {
+		j.demand = &Demand{}
+	}
+	j.rules, j.fixed = rulesFrom(j.demand.Conf), j.demand.User == nil
+	if j.fixed && j.unplaced > 0 {
+		j.status = "Not scheduled: the topology's resource requests are unknown"
+	}
+	regions := j.readRegions()
+	byName := map[string]*component{}
+	j.items = make([]item, len(j.executors))
+	for k, e := range j.executors {
+		name := ""
+		if e.Start > 0 && int(e.Start) <= len(j.demand.Tasks) {
+			name = j.demand.Tasks[e.Start-1]
+		}
+		c := byName[name]
+		if c == nil {
+			c = l.newComponent(j, name, regions)
+			byName[name], j.components = c, append(j.components, c)
+		}
+		j.items[k] = item{component: c, engine: t.Engines[e], state: t.States[e]}
+		j.wanted.add(c.need, 1)
+	}
+	if j.strategy == constraintStrategy {
+		constraintsFrom(j.demand.Conf).apply(byName)
+	}
+	if len(regions) > 0 || j.strategy == constraintStrategy {
+		j.tallies = map[tally]int32{}
+	}
+	l.readCurrent(j, t)
+}
+
+func (j *job) readRegions() map[string]*region {
+	if j.fixed || len(j.demand.User.SharedMemory) == 0 {
+		return nil
+	}
+	regions := map[string]*region{}
+	for i, name := range slices.Sorted(maps.Keys(j.demand.User.SharedMemory)) {
+		m := j.demand.User.SharedMemory[name]
+		if m == nil {
+			continue
+		}
+		r := &region{
+			index: int32(i), heap: roundDown(m.GetOnHeap()), offHeap: roundDown(m.GetOffHeapWorker()), offHeapOnNode: roundDown(m.GetOffHeapNode()),
+		}
+		regions[name] = r
+		j.shared += r.heap + r.offHeap + r.offHeapOnNode
+	}
+	return regions
+}
+
+func (l *ledger) newComponent(j *job, name string, regions map[string]*region) *component {
+	request := j.demand.Requests[name]
+	c := &component{name: name, index: int32(len(j.components)), heap: roundDown(request.OnHeap)}
+	c.need, c.unoffered = l.amountsOf(request)
+	if len(regions) > 0 {
+		for _, name := range j.demand.User.ComponentToSharedMemory[name] {
+			if r := regions[name]; r != nil && !slices.Contains(c.regions, r) {
+				c.regions = append(c.regions, r)
+			}
+		}
+	}
+	return c
+}
+
+// amountsOf converts a request. unoffered holds its generic resources that no supervisor has.
+func (l *ledger) amountsOf(r topology.Request) (need amounts, unoffered map[string]float64) {
+	need = l.newAmounts()
+	need[memory], need[cpu] = roundDown(r.OnHeap)+roundDown(r.OffHeap), roundDown(r.CPU)
+	for name, amount := range r.Other {
+		if k, ok := slices.BinarySearch(l.generic, name); ok {
+			need[firstGeneric+k] = roundDown(amount)
+		} else if amount > 0 {
+			if unoffered == nil {
+				unoffered = map[string]float64{}
+			}
+			unoffered[name] = amount
+		}
+	}
+	return need, unoffered
+}
+
+// apply gives the components their constraints. Those that name a component without executors here have no effect.
+func (c constraints) apply(components map[string]*component) {
+	for name, limit := range c.perNode {
+		if own := components[name]; own != nil {
+			own.perNode = limit
+		}
+	}
+	for _, pair := range c.apart {
+		a, b := components[pair[0]], components[pair[1]]
+		if a == nil || b == nil || slices.Contains(a.apart, b) {
+			continue
+		}
+		a.apart = append(a.apart, b)
+		if a != b {
+			b.apart = append(b.apart, a)
+		}
+	}
+}
+
+// readCurrent notes whether a slot of the topology is held back, and where a rebalanced topology ran if its executors are still the same.
+func (l *ledger) readCurrent(j *job, t *Topology) {
+	current := l.asked[j.index].current
+	same := t.Rebalance && len(current) == len(j.executors)
+	for k, c := range current {
+		if !c.Alive && !t.Rebalance {
+			s := l.find(c.Slot)
+			j.slotHeldBack = j.slotHeldBack || l.slots[s].dead && l.slots[s].node >= 0
+		}
+		same = same && c.Alive && c.Executor == j.executors[k]
+	}
+	if same {
+		for _, c := range current {
+			j.before = append(j.before, l.find(c.Slot))
+		}
+	}
+}
+
+// total returns what the whole topology requests of one resource.
+func (j *job) total(resource int) float64 {
+	if resource == memory {
+		return j.wanted[memory] + j.shared
+	}
+	return j.wanted[resource]
+}
+
+// waitingItems returns the indices of the executors that have no slot.
+func (j *job) waitingItems() []int {
+	list := make([]int, 0, j.unplaced)
+	for k, s := range j.place {
+		if s == none {
+			list = append(list, k)
+		}
+	}
+	return list
+}

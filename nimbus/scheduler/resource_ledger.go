@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps account of the resources in use. Every placement goes through fits and put, so no other code can exceed a limit.
+
+package scheduler
+
+import (
+	"math"
+	"slices"
+)
+
+// amounts holds one amount of each resource: memory in MB, CPU in percent of a core, and then those of ledger.generic.
+type amounts []float64
+
+// The indices of amounts.
+const (
+	memory = iota
+	cpu
+	firstGeneric
+)
+
+func (a amounts) add(other amounts, sign float64) {
+	for r, amount := range other {
+		a[r] += sign * amount
+	}
+}
+
+// grain is the number of steps into which one unit of a resource is divided. Requests are rounded down to a step and capacities up.
+// Sums of such numbers are exact, so undoing a placement restores the previous amounts, and ten requests of 0.1 fit into 1.
+const grain = 1 << 20
+
+// maxAmount keeps sums finite.
+const maxAmount = 1e18
+
+func roundDown(amount float64) float64 {
+	if !(amount > 0) { // This includes NaN.
+		return 0
+	}
+	return math.Floor(min(amount, maxAmount)*grain) / grain
+}
+
+func roundUp(amount float64) float64 {
+	if !(amount > 0) {
+		return 0
+	}
+	return math.Ceil(min(amount, maxAmount)*grain) / grain
+}
+
+// worker is the account of one slot.
+type worker struct {
+	// node is nil if the slot's supervisor is absent.
+	node *group
+	// heap includes shared memory. cpu is the sum of the requests, which may be below the minimum that is charged.
+	heap, cpu float64
+	// first is the executor that opened the worker, in the search with the number openedIn.
+	first    *item
+	openedIn int32
+	// evicted is true if a worker was evicted from the slot. Such slots are given away last, so that it may be able to return.
+	evicted bool
+}
+
+// ledger is the working state of the resource-aware scheduler. It updates the slots and wishes of its pass, but not the pass's counts of
+// free slots.
+type ledger struct {
+	*pass
+	cfg Resources
+	// generic lists the names of the generic resources that supervisors offer, sorted.
+	generic []string
+	// root is the whole cluster. supervisors has the same indices as the pass's nodes, and workers the same as its slots.
+	root        *group
+	hosts       map[string]*group
+	supervisors []*group
+	workers     []worker
+	// lastResort lists the slow supervisors, and then the blacklisted ones.
+	lastResort []*group
+	jobs       []job
+	// quotas counts the workers under each Quota.Name.
+	quotas map[string]int
+	// searches and rankings count what their names say, and serve as stamps.
+	searches, rankings int32
+	// lastFit is the supervisor at which the next check for room begins.
+	lastFit int
+}
+
+// newLedger opens the accounts, with the executors that the pass has kept on their slots.
+func newLedger(p *pass, in Input) *ledger {
+	l := &ledger{pass: p, cfg: in.Resources, jobs: make([]job, len(in.Topologies)), quotas: map[string]int{}}
+	l.cfg.MinWorkerCPU = roundDown(l.cfg.MinWorkerCPU)
+	l.readSupervisors(in.Supervisors)
+	for i := range in.Topologies {
+		l.readJob(i, &in.Topologies[i])
+	}
+	l.workers = make([]worker, len(p.slots))
+	for s := range p.slots {
+		at := &p.slots[s]
+		at.owner, at.count = -1, 0
+		if n, ok := p.index[at.Node]; ok {
+			l.workers[s].node = l.supervisors[n]
+		}
+		l.countVacant(slotRef(s), 1)
+	}
+	for i := range l.jobs {
+		j := &l.jobs[i]
+		kept := j.place
+		j.place, j.used, j.unplaced = slices.Repeat([]slotRef{none}, len(kept)), nil, len(kept)
+		l.putAll(j, kept)
+		for at, request := range j.demand.Held {
+			if n, ok := p.index[at.Node]; ok {
+				held, _ := l.amountsOf(request)
+				for r, amount := range held {
+					l.supervisors[n].charge(r, amount)
+				}
+			}
+		}
+	}
+	for _, n := range l.lastResort {
+		n.vacantAtFirst = n.vacant
+	}
+	return l
+}
+
+func (l *ledger) newAmounts() amounts { return make(amounts, firstGeneric+len(l.generic)) }
+
+// countVacant adds to the number of vacant slots, unless slot s cannot be given away.
+func (l *ledger) countVacant(s slotRef, change int) {
+	if l.slots[s].node < 0 || l.slots[s].dead {
+		return
+	}
+	for g := l.workers[s].node; g != nil; g = g.parent {
+		g.vacant += change
+	}
+}
+
+// cost returns what one more executor of a component on slot s adds to its worker's heap, and to the supervisor's memory and CPU.
+func (l *ledger) cost(j *job, c *component, s slotRef) (heap, mem, cores float64) {
+	w := &l.workers[s]
+	heap, mem = c.heap, c.need[memory]
+	for _, r := range c.regions {
+		if j.tallies[tally{regionInWorker, s, r.index}] == 0 {
+			heap, mem = heap+r.heap, mem+r.heap+r.offHeap
+		}
+		if w.node != nil && j.tallies[tally{regionOnNode, w.node.index, r.index}] == 0 {
+			mem += r.offHeapOnNode
+		}
+	}
+	cores = max(w.cpu+c.need[cpu], l.cfg.MinWorkerCPU)
+	if l.slots[s].count > 0 {
+		cores -= max(w.cpu, l.cfg.MinWorkerCPU)
+	}
+	return heap, mem, cores
+}
+
+// mayHold is the part of fits that is the same for all slots of a supervisor. A worker that is charged the minimum CPU may have some to spare.
+func (l *ledger) mayHold(n *group, it *item) bool {
+	if it.need[memory] > n.free[memory] || it.need[cpu]-l.cfg.MinWorkerCPU > n.free[cpu] || it.unoffered != nil {
+		return false
+	}
+	for r := firstGeneric; r < len(it.need); r++ {
+		if it.need[r] > n.free[r] {
+			return false
+		}
+	}
+	return n.node.fits(it.state.Layout)
+}
+
+// fits reports whether an executor may be put on slot s, which is unused or belongs to the same topology.
+func (l *ledger) fits(j *job, it *item, s slotRef) bool {
+	w := &l.workers[s]
+	if l.slots[s].count == 0 {
+		if q := j.demand.Quota; q.Workers > 0 && l.quotas[q.Name] >= q.Workers {
+			return false
+		}
+	} else if !j.mayJoin(it, w.first, s) {
+		return false
+	}
+	heap, mem, cores := l.cost(j, it.component, s)
+	if w.heap+heap > j.maxHeap {
+		return false
+	}
+	n := w.node
+	if n == nil {
+		return true
+	}
+	if it.perNode > 0 && int(j.tallies[tally{componentOnNode, n.index, it.index}]) >= it.perNode {
+		return false
+	}
+	return mem <= n.free[memory] && cores <= n.free[cpu] && l.mayHold(n, it)
+}
+
+// mayJoin reports whether an executor may share the worker on slot s, which first has opened.
+func (j *job) mayJoin(it, first *item, s slotRef) bool {
+	if j.oneExecutor || j.oneComponent && it.component != first.component || it.engine != first.engine {
+		return false
+	}
+	if a, b := it.state.Layout, first.state.Layout; a != 0 && b != 0 && a != b {
+		return false
+	}
+	for _, other := range it.apart {
+		if j.tallies[tally{componentInWorker, s, other.index}] > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// put places executor k on slot s.
+func (l *ledger) put(j *job, k int, s slotRef) {
+	it, w := &j.items[k], &l.workers[s]
+	if l.slots[s].count == 0 {
+		w.first, w.openedIn = it, l.searches
+		l.countWorker(j, s, 1)
+	}
+	l.book(j, it, s, 1)
+	w.cpu += it.need[cpu]
+	l.countExecutor(j, it, s, 1)
+	l.take(j.index, k, s)
+}
+
+// lift takes executor k off its slot. It undoes the steps of put in reverse order, so that cost returns the same as it did there.
+func (l *ledger) lift(j *job, k int) {
+	it, s := &j.items[k], j.place[k]
+	j.place[k] = none
+	j.unplaced++
+	l.slots[s].count--
+	l.countExecutor(j, it, s, -1)
+	l.workers[s].cpu -= it.need[cpu]
+	l.book(j, it, s, -1)
+	if l.slots[s].count == 0 {
+		l.slots[s].owner = -1
+		at := slices.Index(j.used, s)
+		j.used = slices.Delete(j.used, at, at+1)
+		l.countWorker(j, s, -1)
+	}
+}
+
+// putAll places each executor on the slot at its index, if there is one.
+func (l *ledger) putAll(j *job, slots []slotRef) {
+	for k, s := range slots {
+		if s != none {
+			l.put(j, k, s)
+		}
+	}
+}
+
+// liftAll takes all executors off their slots, and returns where they were.
+func (l *ledger) liftAll(j *job) []slotRef {
+	slots := slices.Clone(j.place)
+	for k, s := range slots {
+		if s != none {
+			l.lift(j, k)
+		}
+	}
+	return slots
+}
+
+func (l *ledger) countWorker(j *job, s slotRef, change int) {
+	l.countVacant(s, -change)
+	if q := j.demand.Quota; q.Workers > 0 {
+		l.quotas[q.Name] += change
+	}
+}
+
+// book charges the cost of an executor, or refunds it if sign is -1.
+func (l *ledger) book(j *job, it *item, s slotRef, sign float64) {
+	w := &l.workers[s]
+	heap, mem, cores := l.cost(j, it.component, s)
+	w.heap += sign * heap
+	j.memory += sign * mem
+	j.placed.add(it.need, sign)
+	if w.node == nil || j.fixed {
+		return
+	}
+	w.node.charge(memory, sign*mem)
+	w.node.charge(cpu, sign*cores)
+	for r := firstGeneric; r < len(it.need); r++ {
+		w.node.charge(r, sign*it.need[r])
+	}
+}
+
+// countExecutor updates the tallies, and the bytes of lost state that the supervisor has to fetch.
+func (l *ledger) countExecutor(j *job, it *item, s slotRef, change int32) {
+	n := l.workers[s].node
+	if len(it.apart) > 0 {
+		j.tallies[tally{componentInWorker, s, it.index}] += change
+	}
+	for _, r := range it.regions {
+		j.tallies[tally{regionInWorker, s, r.index}] += change
+	}
+	if n == nil {
+		return
+	}
+	n.fetching += int64(change) * int64(it.state.Lost)
+	if it.perNode > 0 {
+		j.tallies[tally{componentOnNode, n.index, it.index}] += change
+	}
+	for _, r := range it.regions {
+		j.tallies[tally{regionOnNode, n.index, r.index}] += change
+	}
+}

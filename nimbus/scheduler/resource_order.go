@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file decides in which order the executors of a topology are placed. Neighbours in that order tend to share a worker, so
+// it follows the streams, as Storm's executor sorters do.
+
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// vertex is one of the user's components.
+type vertex struct {
+	name string
+	// size counts its executors, and waiting lists those that have no slot and are not in the order yet.
+	size    int
+	waiting []int
+	// inputs and outputs have each neighbour once. shuffled holds the outputs that have a shuffle grouping.
+	inputs, outputs, shuffled []*vertex
+}
+
+// executorOrder returns the indices of the waiting executors in the order of the topology's strategy, with the ackers last.
+func (j *job) executorOrder() []int {
+	var user, system, ackers []int
+	for _, k := range j.waitingItems() {
+		switch name := j.items[k].name; {
+		case name == topology.AckerID:
+			ackers = append(ackers, k)
+		case j.strategy == constraintStrategy || j.isUsers(name):
+			user = append(user, k)
+		default:
+			system = append(system, k)
+		}
+	}
+	switch {
+	case j.strategy == constraintStrategy:
+		j.sortBySeverity(user)
+	case j.proximity:
+		user = byProximity(j.graph(user))
+	default:
+		user = byConnections(j.graph(user))
+	}
+	buckets := max(copiedTable(j.unplaced), java.Buckets(0))
+	bucket := func(k int) uint32 {
+		return java.Bucket(uint32(j.executors[k].Start)+13*uint32(j.executors[k].End), buckets)
+	}
+	slices.SortStableFunc(system, func(a, b int) int { return cmp.Compare(bucket(a), bucket(b)) })
+	return slices.Concat(user, system, ackers)
+}
+
+// isUsers reports whether a component is a spout or bolt of the submitted topology.
+func (j *job) isUsers(name string) bool {
+	return !strings.HasPrefix(name, "__") && (j.demand.User.Spouts[name] != nil || j.demand.User.Bolts[name] != nil)
+}
+
+// sortBySeverity puts the executors with the most constraints first.
+func (j *job) sortBySeverity(list []int) {
+	severity := func(c *component) int {
+		if c.perNode > 0 {
+			return len(c.apart) + len(j.components)/c.perNode
+		}
+		return len(c.apart)
+	}
+	slices.SortStableFunc(list, func(x, y int) int {
+		a, b := j.items[x].component, j.items[y].component
+		return cmp.Or(cmp.Compare(severity(b), severity(a)), java.Compare(b.name, a.name))
+	})
+}
+
+// graph returns the user's components in the order of a Java hash map, which decides ties in Storm. waiting lists executors of theirs.
+func (j *job) graph(waiting []int) []*vertex {
+	var all []*vertex
+	byName, commons := map[string]*vertex{}, map[string]*storm.ComponentCommon{}
+	for name, spout := range j.demand.User.Spouts {
+		commons[name] = spout.GetCommon()
+	}
+	for name, bolt := range j.demand.User.Bolts {
+		commons[name] = bolt.GetCommon()
+	}
+	for name := range commons {
+		if j.isUsers(name) {
+			byName[name] = &vertex{name: name}
+			all = append(all, byName[name])
+		}
+	}
+	inHashMapOrder(all, len(all), vertexName)
+	for i := range j.items {
+		if v := byName[j.items[i].name]; v != nil {
+			v.size++
+		}
+	}
+	for _, k := range waiting {
+		v := byName[j.items[k].name]
+		v.waiting = append(v.waiting, k)
+	}
+	for _, v := range all {
+		if commons[v.name] == nil {
+			continue
+		}
+		for stream, grouping := range commons[v.name].Inputs {
+			if from := byName[stream.GetComponentId()]; from != nil {
+				v.inputs, from.outputs = withVertex(v.inputs, from), withVertex(from.outputs, v)
+				if grouping != nil && (grouping.Shuffle != nil || grouping.LocalOrShuffle != nil) {
+					from.shuffled = withVertex(from.shuffled, v)
+				}
+			}
+		}
+	}
+	return all
+}
+
+func vertexName(v *vertex) string { return v.name }
+
+func withVertex(list []*vertex, v *vertex) []*vertex {
+	if slices.Contains(list, v) {
+		return list
+	}
+	return append(list, v)
+}
+
+// inHashMapOrder sorts a list as a Java hash map with that many entries would iterate over it, except within a bucket.
+func inHashMapOrder[T any](list []T, entries int, name func(T) string) {
+	buckets := java.Buckets(entries)
+	slices.SortFunc(list, func(x, y T) int {
+		a, b := name(x), name(y)
+		return cmp.Or(cmp.Compare(java.Bucket(java.Hash(a), buckets), java.Bucket(java.Hash(b), buckets)), java.Compare(a, b))
+	})
+}
+
+// takeInto moves the next waiting executor of a component to the end of order.
+func (v *vertex) takeInto(order []int) []int {
+	if len(v.waiting) > 0 {
+		order, v.waiting = append(order, v.waiting[0]), v.waiting[1:]
+	}
+	return order
+}
+
+// byConnections begins with the component that has the most connections between executors, and takes turns among it and its neighbours.
+func byConnections(all []*vertex) (order []int) {
+	neighbours, connections := map[*vertex][]*vertex{}, map[*vertex]int{}
+	for _, v := range all {
+		list := slices.Clone(v.inputs)
+		for _, to := range v.outputs {
+			list = withVertex(list, to)
+		}
+		for _, n := range list {
+			connections[v] += n.size * v.size
+		}
+		slices.SortFunc(list, func(a, b *vertex) int {
+			return cmp.Or(cmp.Compare(a.size*v.size, b.size*v.size), java.Compare(a.name, b.name))
+		})
+		neighbours[v] = list
+	}
+	slices.SortFunc(all, func(a, b *vertex) int {
+		return cmp.Or(cmp.Compare(connections[b], connections[a]), java.Compare(a.name, b.name))
+	})
+	for _, v := range all {
+		turns := append([]*vertex{v}, neighbours[v]...)
+		for len(turns) > 0 {
+			for _, n := range turns {
+				order = n.takeInto(order)
+			}
+			turns = slices.DeleteFunc(turns, func(n *vertex) bool { return len(n.waiting) == 0 })
+		}
+	}
+	return order
+}
+
+// byProximity follows the streams from the spouts, so that each executor is followed by its share of the executors downstream.
+func byProximity(all []*vertex) (order []int) {
+	for _, v := range all {
+		others := slices.DeleteFunc(slices.Clone(v.outputs), func(to *vertex) bool { return slices.Contains(v.shuffled, to) })
+		inHashMapOrder(others, len(v.outputs), vertexName)
+		slices.Reverse(others)
+		slices.SortFunc(v.shuffled, func(a, b *vertex) int { return java.Compare(a.name, b.name) })
+		v.outputs = slices.Concat(others, v.shuffled)
+	}
+	for _, v := range upstreamFirst(all) {
+		for len(v.waiting) > 0 {
+			order = v.takeWithDownstream(order)
+		}
+	}
+	return order
+}
+
+func (v *vertex) takeWithDownstream(order []int) []int {
+	own := len(v.waiting)
+	if own == 0 {
+		return order
+	}
+	order = v.takeInto(order)
+	for i, to := range v.outputs {
+		share := 1
+		if i >= len(v.outputs)-len(v.shuffled) {
+			share = max(1, len(to.waiting)/own)
+		}
+		for range share {
+			order = to.takeWithDownstream(order)
+		}
+	}
+	return order
+}
+
+// upstreamFirst sorts components topologically. Those in or behind a cycle come last.
+func upstreamFirst(all []*vertex) (sorted []*vertex) {
+	unmet := make(map[*vertex]int, len(all))
+	for _, v := range all {
+		unmet[v] = len(v.inputs)
+	}
+	for {
+		i := slices.IndexFunc(all, func(v *vertex) bool { return unmet[v] == 0 })
+		if i < 0 {
+			return append(sorted, all...)
+		}
+		for _, to := range all[i].outputs {
+			unmet[to]--
+		}
+		sorted = append(sorted, all[i])
+		all = slices.Delete(all, i, i+1)
+	}
+}

@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file searches for a placement of one topology's waiting executors, as Storm's strategies do: each executor takes the first
+// slot that fits on the best supervisor, and if there is none, the previous executor tries its next slot.
+
+package scheduler
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/topology"
+)
+
+// clockEvery is the number of states between two looks at the clock.
+const clockEvery = 256
+
+// approach varies a search. The zero value is Storm's search.
+type approach struct {
+	// greedy gives up at the first executor that does not fit.
+	greedy bool
+	// repacking tries all supervisors for each executor, and reserves no room for ackers in new workers.
+	repacking bool
+	// maxFetch limits the bytes of lost state that a supervisor receives, unless they belong to one executor. maxWorkers limits the
+	// topology's workers. 0 sets no limit.
+	maxFetch   int64
+	maxWorkers int
+}
+
+// step is the state of one position in the order.
+type step struct {
+	// tried counts the slots that its executor has been offered, and ackers those that were placed along with it.
+	tried, ackers int
+}
+
+// search is one attempt to place a topology. It uses only vacant slots, so that no running worker has to restart.
+type search struct {
+	*ledger
+	approach
+	job *job
+	// sequence lists the waiting executors, and at is the current position in it. Those from firstAcker on are ackers, of which the
+	// first bound have been placed along with other executors.
+	sequence              []int
+	steps                 []step
+	at, firstAcker, bound int
+	// offers counts the slots that were reached for the current executor.
+	offers int
+
+	// own lists the groups that have or had executors of the topology.
+	own []*group
+	// favored and shunned list the supervisors that come before and after the ranked ones.
+	favored, shunned []*group
+	// rankedFor is the component for which the supervisors are ranked, or nil. stale is true if they must be ranked again.
+	rankedFor *component
+	stale     bool
+	// ring holds the supervisors of the round-robin strategy, and turn is the index of the next one.
+	ring []*group
+	turn int
+
+	states, backtracks int
+	began              time.Duration
+	scratch            []slotRef
+}
+
+// runSearch runs a search. After a failure, the executors that it has placed so far stay until undo is called.
+func (l *ledger) runSearch(j *job, sequence []int, how approach) (s *search, ok bool) {
+	l.searches++
+	s = &search{ledger: l, approach: how, job: j, sequence: sequence, steps: make([]step, len(sequence)), stale: true, began: l.now()}
+	s.firstAcker = slices.IndexFunc(sequence, func(k int) bool { return j.items[k].name == topology.AckerID })
+	if s.firstAcker < 0 || how.repacking {
+		s.firstAcker = len(sequence)
+	}
+	for _, slot := range j.used {
+		s.count(slot, l.slots[slot].count)
+	}
+	s.listSupervisors()
+	if j.strategy == roundRobinStrategy {
+		s.greedy = true
+		s.fillRing()
+	}
+	ok = s.run()
+	for _, g := range s.own {
+		g.executors, g.known = 0, false
+	}
+	for _, n := range slices.Concat(s.favored, s.shunned) {
+		n.listed = false
+	}
+	return s, ok
+}
+
+func (l *ledger) now() time.Duration {
+	if l.cfg.Clock == nil {
+		return 0
+	}
+	return l.cfg.Clock()
+}
+
+// listSupervisors fills favored and shunned. A slow or blacklisted supervisor comes last, even if it is favored.
+func (s *search) listSupervisors() {
+	for _, n := range s.lastResort {
+		n.listed = true
+	}
+	named := func(key string) (list []*group) {
+		for _, name := range s.job.demand.Conf.Strings(key) {
+			if s.hosts[name] == nil {
+				continue
+			}
+			onHost := slices.Clone(s.hosts[name].children)
+			inHashMapOrder(onHost, len(s.supervisors), func(n *group) string { return n.name })
+			for _, n := range onHost {
+				if !n.listed {
+					n.listed, list = true, append(list, n)
+				}
+			}
+		}
+		return list
+	}
+	s.favored = named(config.TopologySchedulerFavoredNodes)
+	s.shunned = append(named(config.TopologySchedulerUnfavoredNodes), s.lastResort...)
+}
+
+// fillRing chooses the supervisors of the round-robin strategy among those that run no other topology.
+func (s *search) fillRing() {
+	s.rank(nil)
+	s.eachSupervisor(func(n *group) bool {
+		if s.exclusive(s.job, n) {
+			s.ring = append(s.ring, n)
+		}
+		return len(s.ring) >= s.job.machines
+	})
+}
+
+// exclusive reports whether a supervisor runs no topology but this one.
+func (l *ledger) exclusive(j *job, n *group) bool {
+	return !slices.ContainsFunc(l.slots[n.node.first:n.node.end], func(s slot) bool { return s.owner != -1 && s.owner != j.index })
+}
+
+// rank discards the order of the supervisors, so that it is worked out again for a component.
+func (s *search) rank(c *component) {
+	s.rankings++
+	s.rankedFor, s.stale = c, false
+	if s.job.strategy == oldDefaultStrategy {
+		s.rankedFor = nil
+	}
+	if len(s.favored) > 0 && len(s.root.children) > 1 { // Executors on favored supervisors would change the racks' keys meanwhile.
+		s.beginRanking(s.root)
+		s.completeRanking(s.root)
+	}
+}
+
+// eachSupervisor calls visit for all supervisors, best first, until it returns true.
+func (s *search) eachSupervisor(visit func(*group) bool) bool {
+	return slices.ContainsFunc(s.favored, visit) || s.walk(s.root, visit) || slices.ContainsFunc(s.shunned, visit)
+}
+
+func (s *search) run() bool {
+	limit := s.job.maxStates
+	if s.cfg.MaxStates > 0 {
+		limit = min(limit, s.cfg.MaxStates)
+	}
+	if len(s.sequence) >= limit { // Storm refuses such a topology.
+		limit += len(s.sequence)
+	}
+	for s.at < len(s.sequence) {
+		switch {
+		case s.states > limit, s.states%clockEvery == clockEvery-1 && s.job.timeout > 0 && s.now()-s.began > s.job.timeout:
+			return false
+		case s.isBound(s.at):
+			s.at = s.firstAcker + s.bound
+		case s.placeCurrent():
+			s.at++
+		case s.greedy || s.at == 0:
+			return false
+		default:
+			s.backtrack()
+		}
+	}
+	return true
+}
+
+func (s *search) isBound(position int) bool {
+	return position >= s.firstAcker && position < s.firstAcker+s.bound
+}
+
+// placeCurrent puts the current executor on the next slot that fits.
+func (s *search) placeCurrent() bool {
+	it := &s.job.items[s.sequence[s.at]]
+	// Storm starts over when the component is the same as before, although it means to do so when it differs. The placements
+	// depend on that, so it is the same here.
+	startOver := s.at == 0 || it.component == s.job.items[s.sequence[s.at-1]].component
+	s.offers = 0
+	if s.job.strategy == roundRobinStrategy {
+		if startOver || s.repacking || s.turn == len(s.ring) {
+			s.turn = 0
+		}
+		i := slices.IndexFunc(s.ring[s.turn:], s.offer)
+		s.turn += i + 1
+		return i >= 0
+	}
+	if s.stale || startOver && s.job.strategy != oldDefaultStrategy {
+		s.rank(it.component)
+	}
+	return s.fitsAnywhere(it) && s.eachSupervisor(s.offer)
+}
+
+// fitsAnywhere saves ranking all supervisors for an executor that fits on none.
+func (s *search) fitsAnywhere(it *item) bool {
+	for range s.supervisors {
+		for _, slot := range s.slotsFor(it, s.supervisors[s.lastFit]) {
+			if s.accepts(it, slot) {
+				return true
+			}
+		}
+		s.lastFit = (s.lastFit + 1) % len(s.supervisors)
+	}
+	return false
+}
+
+// slotsFor returns the slots of a supervisor that were vacant when the search began, or none if the executor cannot run there. The
+// result is valid until the next call.
+func (s *search) slotsFor(it *item, n *group) []slotRef {
+	s.scratch = s.scratch[:0]
+	if n.vacant == 0 && n.executors == 0 || !s.mayHold(n, it) {
+		return nil
+	}
+	for _, evicted := range [...]bool{false, true} {
+		for slot := n.node.first; slot < n.node.end; slot++ {
+			if w := &s.workers[slot]; w.evicted == evicted && (s.givable(slot) || w.openedIn == s.searches) {
+				s.scratch = append(s.scratch, slot)
+			}
+		}
+	}
+	return s.scratch
+}
+
+// accepts adds the limits of the approach to fits.
+func (s *search) accepts(it *item, slot slotRef) bool {
+	fetching := s.workers[slot].node.fetching
+	if s.maxFetch > 0 && it.state.Lost > 0 && fetching > 0 && fetching+int64(it.state.Lost) > s.maxFetch {
+		return false
+	}
+	if s.maxWorkers > 0 && s.slots[slot].count == 0 && len(s.job.used) >= s.maxWorkers {
+		return false
+	}
+	return s.fits(s.job, it, slot)
+}
+
+// offer tries the current executor on the slots of a supervisor, and skips those that it has tried before.
+func (s *search) offer(n *group) bool {
+	k, st := s.sequence[s.at], &s.steps[s.at]
+	for _, slot := range s.slotsFor(&s.job.items[k], n) {
+		if s.offers++; s.offers <= st.tried {
+			continue
+		}
+		st.tried++
+		if !s.accepts(&s.job.items[k], slot) {
+			continue
+		}
+		s.states++
+		s.put(s.job, k, slot)
+		s.count(slot, 1)
+		if s.slots[slot].count == 1 && s.at < s.firstAcker {
+			st.ackers = s.bindAckers(slot)
+		}
+		return true
+	}
+	return false
+}
+
+// bindAckers gives a new worker its share of the ackers, as far as they fit, and returns their number.
+func (s *search) bindAckers(slot slotRef) (n int) {
+	for ; n < s.job.ackersPerWorker && s.firstAcker+s.bound < len(s.sequence); n++ {
+		k := s.sequence[s.firstAcker+s.bound]
+		if !s.fits(s.job, &s.job.items[k], slot) {
+			break
+		}
+		s.put(s.job, k, slot)
+		s.count(slot, 1)
+		s.bound++
+	}
+	return n
+}
+
+// backtrack returns to the previous executor, and takes it and its ackers off their slot.
+func (s *search) backtrack() {
+	s.steps[s.at] = step{}
+	s.at--
+	if s.isBound(s.at) {
+		s.at = s.firstAcker - 1
+	}
+	k, st := s.sequence[s.at], &s.steps[s.at]
+	s.count(s.job.place[k], int32(-1-st.ackers))
+	for ; st.ackers > 0; st.ackers-- {
+		s.bound--
+		s.lift(s.job, s.sequence[s.firstAcker+s.bound])
+	}
+	s.lift(s.job, k)
+	s.backtracks++
+	s.stale = true
+}
+
+// count updates the number of the topology's executors in the groups of a slot.
+func (s *search) count(slot slotRef, change int32) {
+	for g := s.workers[slot].node; g != nil; g = g.parent {
+		g.executors += change
+		if !g.known {
+			g.known, s.own = true, append(s.own, g)
+		}
+	}
+}
+
+// undo takes the executors that the search has placed off their slots.
+func (s *search) undo() {
+	for _, k := range s.sequence {
+		if s.job.place[k] != none {
+			s.lift(s.job, k)
+		}
+	}
+}
+
+// success and failure return Storm's texts for the result.
+func (s *search) success() string {
+	return fmt.Sprintf("%sFully Scheduled by %s (%s)", running, s.job.strategy, effort(s.states, s.now()-s.began, s.backtracks))
+}
+
+func (s *search) failure() string {
+	return s.job.cannotSchedule(effort(s.states, s.now()-s.began, s.backtracks), s.at, len(s.sequence))
+}
+
+func (j *job) cannotSchedule(effort string, placed, waiting int) string {
+	return fmt.Sprintf("Cannot schedule by %s (%s, %d of %d executors scheduled)", j.strategy, effort, placed, waiting)
+}
+
+func effort(states int, took time.Duration, backtracks int) string {
+	return fmt.Sprintf("%d states traversed in %d ms, backtracked %d times", states, took.Milliseconds(), backtracks)
+}
