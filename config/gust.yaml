@@ -125,6 +125,26 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 6686
     doc: Port of /metrics and /health of gust logviewer; 0 picks a free port, and -1 turns it off.
+  - key: gust.metrics.drpc.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 6687
+    doc: Port of /metrics and /health of gust drpc; 0 picks a free port, and -1 turns it off.
+  - key: gust.drpc.max.functions
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 1024
+    doc: Number of functions for which a DRPC server keeps requests or spouts. See docs/operate/drpc.md.
+  - key: gust.drpc.buffer.mb
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 64
+    doc: MiB that a DRPC server may use for requests in progress, and again for unread results and for what each port is receiving. It is raised to four times drpc.max_buffer_size.
+  - key: gust.drpc.lost.worker.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 30
+    doc: Seconds after which a DRPC request fails if the connection that fetched it has closed.
+  - key: gust.drpc.fetch.hold.ms
+    checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}, {is: NotNull}]
+    default: 10
+    doc: Milliseconds for which a DRPC server may hold the poll of an idle spout until a request arrives, at most 1000. It holds none with 0, or unless drpc.servers lists exactly one host.
   - key: gust.gateway.ports
     checks: [{is: IsListEntryType, type: java.lang.Number}, {is: NotNull}]
     default: [6900, 6999]
@@ -304,9 +324,12 @@ docs:
   blacklist.scheduler.tolerance.count: Number of failures within blacklist.scheduler.tolerance.time.secs that a supervisor may have before it is blacklisted.
   blacklist.scheduler.tolerance.time.secs: Length in seconds of the window in which the blacklist scheduler counts failures.
   blobstore.dir: Directory of the blob store; relative to the Storm home; unset means the local dir.
-  drpc.http.port: HTTP port of DRPC.
+  drpc.http.port: HTTP port of the DRPC server; -1 turns it off.
   drpc.invocations.port: Port on which topologies fetch DRPC requests.
   drpc.port: Port on which DRPC clients call.
+  drpc.max_buffer_size: Size in bytes of the largest DRPC message, which limits arguments and results.
+  drpc.queue.size: Together with drpc.worker.threads, the number of requests of one function that may wait to be fetched.
+  drpc.worker.threads: Added to drpc.queue.size, because a waiting request takes no thread in gust.
   drpc.request.timeout.secs: Seconds after which a DRPC request that nobody answered fails.
   drpc.servers: Hosts of the DRPC servers.
   isolation.scheduler.machines: Topology name to the number of machines that it has for itself.

@@ -35,7 +35,7 @@ const (
 	DrpcHttpCredsPlugin       = "drpc.http.creds.plugin"
 	DrpcHttpFilter            = "drpc.http.filter"
 	DrpcHttpFilterParams      = "drpc.http.filter.params"
-	// DrpcHttpPort: HTTP port of DRPC.
+	// DrpcHttpPort: HTTP port of the DRPC server; -1 turns it off.
 	DrpcHttpPort                = "drpc.http.port"
 	DrpcHttpsEnableSslReload    = "drpc.https.enable.ssl.reload"
 	DrpcHttpsKeyPassword        = "drpc.https.key.password"
@@ -52,15 +52,18 @@ const (
 	DrpcInvocationsPort            = "drpc.invocations.port"
 	DrpcInvocationsThreads         = "drpc.invocations.threads"
 	DrpcInvocationsThriftTransport = "drpc.invocations.thrift.transport"
-	DrpcMaxBufferSize              = "drpc.max_buffer_size"
+	// DrpcMaxBufferSize: Size in bytes of the largest DRPC message, which limits arguments and results.
+	DrpcMaxBufferSize = "drpc.max_buffer_size"
 	// DrpcPort: Port on which DRPC clients call.
-	DrpcPort      = "drpc.port"
+	DrpcPort = "drpc.port"
+	// DrpcQueueSize: Together with drpc.worker.threads, the number of requests of one function that may wait to be fetched.
 	DrpcQueueSize = "drpc.queue.size"
 	// DrpcRequestTimeoutSecs: Seconds after which a DRPC request that nobody answered fails.
 	DrpcRequestTimeoutSecs = "drpc.request.timeout.secs"
 	// DrpcServers: Hosts of the DRPC servers.
-	DrpcServers                  = "drpc.servers"
-	DrpcThriftTransport          = "drpc.thrift.transport"
+	DrpcServers         = "drpc.servers"
+	DrpcThriftTransport = "drpc.thrift.transport"
+	// DrpcWorkerThreads: Added to drpc.queue.size, because a waiting request takes no thread in gust.
 	DrpcWorkerThreads            = "drpc.worker.threads"
 	ExecutorMetricsFrequencySecs = "executor.metrics.frequency.secs"
 	// GustBalanceAuto: Whether the gateway slides work to other sites automatically. Otherwise, run gust site balance.
@@ -71,6 +74,14 @@ const (
 	GustBalanceCores = "gust.balance.cores"
 	// GustDaemonLogFiles: Whether daemons write their logs to storm.log.dir too, where the logviewer finds them, and not only to standard error.
 	GustDaemonLogFiles = "gust.daemon.log.files"
+	// GustDrpcBufferMb: MiB that a DRPC server may use for requests in progress, and again for unread results and for what each port is receiving. It is raised to four times drpc.max_buffer_size.
+	GustDrpcBufferMb = "gust.drpc.buffer.mb"
+	// GustDrpcFetchHoldMs: Milliseconds for which a DRPC server may hold the poll of an idle spout until a request arrives, at most 1000. It holds none with 0, or unless drpc.servers lists exactly one host.
+	GustDrpcFetchHoldMs = "gust.drpc.fetch.hold.ms"
+	// GustDrpcLostWorkerSecs: Seconds after which a DRPC request fails if the connection that fetched it has closed.
+	GustDrpcLostWorkerSecs = "gust.drpc.lost.worker.secs"
+	// GustDrpcMaxFunctions: Number of functions for which a DRPC server keeps requests or spouts. See docs/operate/drpc.md.
+	GustDrpcMaxFunctions = "gust.drpc.max.functions"
 	// GustFederationLabels: Lists of sites by label, such as the sites that have a data source. In gust.topology.sites, "@label" refers to such a list.
 	GustFederationLabels = "gust.federation.labels"
 	// GustFederationPeers: The peer sites. Each is a map of name, address (host:port), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it).
@@ -95,6 +106,8 @@ const (
 	GustMetricsBearerFile = "gust.metrics.bearer.file"
 	// GustMetricsDevPort: Port of /metrics and /health of gust dev; 0 picks a free port, and -1 turns it off.
 	GustMetricsDevPort = "gust.metrics.dev.port"
+	// GustMetricsDrpcPort: Port of /metrics and /health of gust drpc; 0 picks a free port, and -1 turns it off.
+	GustMetricsDrpcPort = "gust.metrics.drpc.port"
 	// GustMetricsGatewayPort: Port of /metrics and /health of gust gateway; 0 picks a free port, and -1 turns it off.
 	GustMetricsGatewayPort = "gust.metrics.gateway.port"
 	// GustMetricsHost: Address on which a daemon without --bind serves /metrics and /health; 0.0.0.0 means all interfaces. See docs/reference/metrics.md.
@@ -1298,6 +1311,11 @@ var keyTable = [...]keySpec{
 	{key: GustMetricsGatewayPort, field: "GUST_METRICS_GATEWAY_PORT", class: classGust, def: "6684", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustMetricsUiPort, field: "GUST_METRICS_UI_PORT", class: classGust, def: "6685", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustMetricsLogviewerPort, field: "GUST_METRICS_LOGVIEWER_PORT", class: classGust, def: "6686", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustMetricsDrpcPort, field: "GUST_METRICS_DRPC_PORT", class: classGust, def: "6687", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustDrpcMaxFunctions, field: "GUST_DRPC_MAX_FUNCTIONS", class: classGust, def: "1024", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
+	{key: GustDrpcBufferMb, field: "GUST_DRPC_BUFFER_MB", class: classGust, def: "64", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
+	{key: GustDrpcLostWorkerSecs, field: "GUST_DRPC_LOST_WORKER_SECS", class: classGust, def: "30", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
+	{key: GustDrpcFetchHoldMs, field: "GUST_DRPC_FETCH_HOLD_MS", class: classGust, def: "10", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}, {is: "NotNull"}}},
 	{key: GustGatewayPorts, field: "GUST_GATEWAY_PORTS", class: classGust, def: "[6900,6999]", checks: []check{{is: "IsListEntryType", a: []string{"java.lang.Number"}}, {is: "NotNull"}}},
 	{key: GustGatewayBufferMb, field: "GUST_GATEWAY_BUFFER_MB", class: classGust, def: "1024", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustTopologySites, field: "GUST_TOPOLOGY_SITES", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.util.Map"}}}},
@@ -1354,33 +1372,34 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 543, 542, 541, 504, 538, 511, 512, 528, 513, 527, 516, 515, 514, 503, 518,
-	520, 524, 517, 526, 522, 519, 523, 525, 521, 552, 550, 551, 553, 547, 554, 549, 548, 498, 499, 537,
-	509, 540, 510, 508, 539, 558, 561, 564, 556, 572, 555, 563, 566, 557, 569, 567, 571, 568, 559, 560,
-	565, 562, 570, 500, 506, 507, 505, 532, 531, 536, 544, 546, 534, 530, 529, 535, 533, 545, 501, 502,
-	495, 497, 496, 435, 433, 575, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362,
-	368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328,
-	446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331,
-	326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162,
-	149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444,
-	443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475,
-	448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213,
-	321, 323, 322, 97, 284, 215, 237, 576, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243,
-	251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457,
-	453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450,
-	311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487, 285, 488, 223, 222, 489,
-	286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409,
-	414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178,
-	234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191,
-	423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124,
-	122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23,
-	20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52,
-	2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88,
-	48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115,
-	116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96,
-	0, 573, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351,
-	375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352,
-	344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 574,
+	405, 136, 179, 182, 293, 548, 547, 546, 504, 529, 531, 530, 528, 543, 511, 512, 533, 513, 532, 516,
+	515, 514, 503, 518, 520, 527, 524, 517, 526, 522, 519, 523, 525, 521, 557, 555, 556, 558, 552, 559,
+	554, 553, 498, 499, 542, 509, 545, 510, 508, 544, 563, 566, 569, 561, 577, 560, 568, 571, 562, 574,
+	572, 576, 573, 564, 565, 570, 567, 575, 500, 506, 507, 505, 537, 536, 541, 549, 551, 539, 535, 534,
+	540, 538, 550, 501, 502, 495, 497, 496, 435, 433, 580, 371, 370, 372, 354, 356, 355, 348, 373, 374,
+	369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334,
+	268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278,
+	216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152,
+	151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131,
+	130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472,
+	299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110,
+	266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 581, 310, 239, 241, 242, 240, 248, 305,
+	261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203,
+	452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479,
+	466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487,
+	285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200,
+	194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262,
+	407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170,
+	231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90,
+	8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76,
+	77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67,
+	10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128,
+	16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55,
+	63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87,
+	82, 86, 85, 95, 96, 0, 578, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18,
+	109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379,
+	385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
+	579,
 }
 
 // idleGroups are the keys that have no effect in gust.
@@ -1443,6 +1462,8 @@ var idleGroups = []idleGroup{
 		UiUsers,
 	}},
 	{reason: "gust's daemons are not JVMs", keys: []string{
+		DrpcChildopts,
+		DrpcInvocationsThreads,
 		LogviewerChildopts,
 		NimbusChildopts,
 		SupervisorChildopts,
@@ -1460,38 +1481,10 @@ var idleGroups = []idleGroup{
 	{reason: "a supervisor does not divide its machine into NUMA zones", keys: []string{
 		SupervisorNumaMeta,
 	}},
-	{reason: "gust has no DRPC server; these keys reach only Java workers and a DRPC server of Apache Storm that you run yourself", keys: []string{
-		DrpcAuthorizer,
+	{reason: "gust does not authenticate or authorize DRPC clients", keys: []string{
 		DrpcAuthorizerAcl,
 		DrpcAuthorizerAclFilename,
 		DrpcAuthorizerAclStrict,
-		DrpcChildopts,
-		DrpcDisableHttpBinding,
-		DrpcHttpCredsPlugin,
-		DrpcHttpFilter,
-		DrpcHttpFilterParams,
-		DrpcHttpPort,
-		DrpcHttpsEnableSslReload,
-		DrpcHttpsKeyPassword,
-		DrpcHttpsKeystorePassword,
-		DrpcHttpsKeystorePath,
-		DrpcHttpsKeystoreType,
-		DrpcHttpsNeedClientAuth,
-		DrpcHttpsPort,
-		DrpcHttpsTruststorePassword,
-		DrpcHttpsTruststorePath,
-		DrpcHttpsTruststoreType,
-		DrpcHttpsWantClientAuth,
-		DrpcInvocationsPort,
-		DrpcInvocationsThreads,
-		DrpcInvocationsThriftTransport,
-		DrpcMaxBufferSize,
-		DrpcPort,
-		DrpcQueueSize,
-		DrpcRequestTimeoutSecs,
-		DrpcServers,
-		DrpcThriftTransport,
-		DrpcWorkerThreads,
 		StormZookeeperDrpcACL,
 	}},
 	{reason: "blobs are not replicated between Nimbuses", keys: []string{
@@ -1573,6 +1566,10 @@ var rules = []rule{
 	{key: SupervisorChildopts, by: DaemonSupervisor, action: actionProtect, reason: "these JVM options secure Storm's connection to ZooKeeper with SASL or TLS, and gust supports neither", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
 	{key: StormZookeeperAuthScheme, by: DaemonNimbus, action: actionProtect, reason: "topologies have no ZooKeeper login of their own, and the daemons' login is withheld from topologies that belong to different users", with: []setting{{StormPrincipalTolocal, "org.apache.storm.security.auth.X509CertPrincipalToLocal"}, {SupervisorRunWorkerAsUser, "true"}}},
 	{key: StormResourceIsolationPluginEnable, by: DaemonSupervisor, action: actionProtect, reason: "workers run without cgroups or containers, so nothing limits their memory and CPU"},
+	{key: DrpcThriftTransport, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server cannot authenticate clients on drpc.port", fallback: StormThriftTransport, except: []string{"org.apache.storm.security.auth.SimpleTransportPlugin"}},
+	{key: DrpcInvocationsThriftTransport, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server cannot authenticate workers on drpc.invocations.port", fallback: StormThriftTransport, except: []string{"org.apache.storm.security.auth.SimpleTransportPlugin"}},
+	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server lets every client call and serve every function", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
+	{key: DrpcHttpCredsPlugin, by: DaemonDRPC, action: actionProtect, reason: "only drpc.http.filter determines who a caller is", except: []string{"org.apache.storm.security.auth.DefaultHttpCredentialsPlugin"}},
 	{key: UiHttpCredsPlugin, by: DaemonUI | DaemonLogviewer, action: actionProtect, reason: "only ui.filter determines who a caller is", except: []string{"org.apache.storm.security.auth.DefaultHttpCredentialsPlugin"}},
 	{key: StormMetaSerializationDelegate, by: DaemonNimbus | DaemonSupervisor, action: actionProtect, reason: "gust reads and writes the cluster state as gzipped Thrift only, which Java workers with this delegate cannot read", except: []string{"org.apache.storm.serialization.GzipThriftSerializationDelegate", "org.apache.storm.serialization.GzipBridgeThriftSerializationDelegate"}},
 	{key: NimbusThriftTlsServerOnly, by: DaemonNimbus, action: actionRefuse, reason: "supervisors and workers need nimbus.thrift.port"},

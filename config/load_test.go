@@ -200,7 +200,7 @@ func TestLoadWarnings(t *testing.T) {
 func TestLoadKeysWithoutEffect(t *testing.T) {
 	t.Parallel()
 	_, src, err := Load(Options{Overrides: Conf{
-		DrpcServers: []any{"a"}, StormSupervisorMemoryLimitToleranceMarginMb: int64(128), NimbusDaemonUsers: []any{"ann"}, NimbusChildopts: "-Xmx1024m",
+		DrpcAuthorizerAclStrict: true, StormSupervisorMemoryLimitToleranceMarginMb: int64(128), NimbusDaemonUsers: []any{"ann"}, NimbusChildopts: "-Xmx1024m",
 		NimbusAdmins: []any{}, StormNimbusZookeeperAclsCheck: false, NimbusGroups: nil, UiChildopts: "-Xmx1m", NimbusThriftThreads: int64(1),
 	}})
 	if err != nil {
@@ -209,8 +209,7 @@ func TestLoadKeysWithoutEffect(t *testing.T) {
 	want := []string{
 		"set, and without effect in gust: nimbus.daemon.users",
 		"set, and without effect in gust: ui.childopts (gust's daemons are not JVMs)",
-		"set, and without effect in gust: drpc.servers (gust has no DRPC server; these keys reach only Java workers and a DRPC server " +
-			"of Apache Storm that you run yourself)",
+		"set, and without effect in gust: drpc.authorizer.acl.strict (gust does not authenticate or authorize DRPC clients)",
 	}
 	if d := cmp.Diff(want, src.Warnings); d != "" {
 		t.Error(d)

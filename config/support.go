@@ -23,7 +23,9 @@ const (
 	DaemonUI
 	DaemonLogviewer
 	DaemonClient
+	DaemonDRPC
 
+	// AllDaemons are the daemons whose refusal of a conf stops "gust dev". The DRPC server is optional there.
 	AllDaemons = DaemonNimbus | DaemonSupervisor | DaemonZookeeper | DaemonGateway | DaemonUI | DaemonLogviewer
 )
 

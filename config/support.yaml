@@ -70,6 +70,28 @@ rules:
     by: [supervisor]
     action: protect
     reason: workers run without cgroups or containers, so nothing limits their memory and CPU
+  - key: drpc.thrift.transport
+    fallback: storm.thrift.transport
+    by: [drpc]
+    action: protect
+    except: [org.apache.storm.security.auth.SimpleTransportPlugin]
+    reason: the DRPC server cannot authenticate clients on drpc.port
+  - key: drpc.invocations.thrift.transport
+    fallback: storm.thrift.transport
+    by: [drpc]
+    action: protect
+    except: [org.apache.storm.security.auth.SimpleTransportPlugin]
+    reason: the DRPC server cannot authenticate workers on drpc.invocations.port
+  - key: drpc.authorizer
+    by: [drpc]
+    action: protect
+    except: [org.apache.storm.security.auth.authorizer.NoopAuthorizer]
+    reason: the DRPC server lets every client call and serve every function
+  - key: drpc.http.creds.plugin
+    by: [drpc]
+    action: protect
+    except: [org.apache.storm.security.auth.DefaultHttpCredentialsPlugin]
+    reason: only drpc.http.filter determines who a caller is
   - key: ui.http.creds.plugin
     by: [ui, logviewer]
     action: protect
@@ -140,6 +162,25 @@ honoured:
   - blacklist.scheduler.tolerance.time.secs
   - blobstore.dir
   - dev.zookeeper.path
+  - drpc.disable.http.binding
+  - drpc.http.filter
+  - drpc.http.filter.params
+  - drpc.http.port
+  - drpc.https.key.password
+  - drpc.https.keystore.password
+  - drpc.https.keystore.path
+  - drpc.https.need.client.auth
+  - drpc.https.port
+  - drpc.https.truststore.password
+  - drpc.https.truststore.path
+  - drpc.https.want.client.auth
+  - drpc.invocations.port
+  - drpc.max_buffer_size
+  - drpc.port
+  - drpc.queue.size
+  - drpc.request.timeout.secs
+  - drpc.servers
+  - drpc.worker.threads
   - executor.metrics.frequency.secs
   - java.library.path
   - logs.groups
@@ -379,6 +420,9 @@ honoured:
 
 # Keys that gust need not read, because it always does what they ask for: it detects the type of a key store and reloads a renewed one.
 implied:
+  - drpc.https.enable.ssl.reload
+  - drpc.https.keystore.type
+  - drpc.https.truststore.type
   - logviewer.https.enable.ssl.reload
   - logviewer.https.keystore.type
   - logviewer.https.truststore.type
@@ -534,6 +578,8 @@ without_effect:
       - ui.users
   - reason: gust's daemons are not JVMs
     keys:
+      - drpc.childopts
+      - drpc.invocations.threads
       - logviewer.childopts
       - nimbus.childopts
       - supervisor.childopts
@@ -550,39 +596,11 @@ without_effect:
   - reason: a supervisor does not divide its machine into NUMA zones
     keys:
       - supervisor.numa.meta
-  - reason: gust has no DRPC server; these keys reach only Java workers and a DRPC server of Apache Storm that you run yourself
+  - reason: gust does not authenticate or authorize DRPC clients
     keys:
-      - drpc.authorizer
       - drpc.authorizer.acl
       - drpc.authorizer.acl.filename
       - drpc.authorizer.acl.strict
-      - drpc.childopts
-      - drpc.disable.http.binding
-      - drpc.http.creds.plugin
-      - drpc.http.filter
-      - drpc.http.filter.params
-      - drpc.http.port
-      - drpc.https.enable.ssl.reload
-      - drpc.https.key.password
-      - drpc.https.keystore.password
-      - drpc.https.keystore.path
-      - drpc.https.keystore.type
-      - drpc.https.need.client.auth
-      - drpc.https.port
-      - drpc.https.truststore.password
-      - drpc.https.truststore.path
-      - drpc.https.truststore.type
-      - drpc.https.want.client.auth
-      - drpc.invocations.port
-      - drpc.invocations.threads
-      - drpc.invocations.thrift.transport
-      - drpc.max_buffer_size
-      - drpc.port
-      - drpc.queue.size
-      - drpc.request.timeout.secs
-      - drpc.servers
-      - drpc.thrift.transport
-      - drpc.worker.threads
       - storm.zookeeper.drpcACL
   - reason: blobs are not replicated between Nimbuses
     keys:

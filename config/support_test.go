@@ -144,8 +144,8 @@ func TestNoSwitchOfAProtectionIsIdle(t *testing.T) {
 	protects := regexp.MustCompile(`(transport|authorizer|authentication|auth\.scheme|(ssl|tls)\.enable|use\.tls|filter)$`)
 	for _, group := range idleGroups {
 		for _, key := range group.keys {
-			// gust has no DRPC server and no impersonation that could be left unprotected.
-			if protects.MatchString(key) && !strings.HasPrefix(key, "drpc.") && key != NimbusImpersonationAuthorizer {
+			// gust has no impersonation that could be left unprotected.
+			if protects.MatchString(key) && key != NimbusImpersonationAuthorizer {
 				t.Errorf("%s must be honoured or refused", key)
 			}
 		}

@@ -17,7 +17,7 @@ func families() []family {
 		component = "topology component"
 		border    = "topology peer"
 	)
-	return []family{
+	return append([]family{
 		{"gust_build_info", "daemon version", "1 for each daemon of the process."},
 		{"gust_check_ok", "daemon check", "1 while a check of /health/ready passes, else 0."},
 		{"gust_disk_available_bytes", "folder", "Free space on the file system of a directory: local, logs, zookeeper or state_memory."},
@@ -88,5 +88,5 @@ func families() []family {
 		{"gust_border_shed_tuples_total", border + " stream", "Tuples acked and discarded, as gust.shed allows; stream is component/stream."},
 		{"gust_border_waiting_bytes", border, "Lag: bytes in the buffer that the other site has not processed."},
 		{"gust_border_blocked", border, "1 while a full buffer applies back-pressure to workers, else 0."},
-	}
+	}, drpcFamilies()...)
 }

@@ -10,9 +10,9 @@ homepage: https://github.com/gust-stream/gust
 license: Apache-2.0
 description: |-
   Replacement for the daemons of Apache Storm
-  gust takes the place of Nimbus, the supervisor, the UI and the logviewer, and
-  optionally of ZooKeeper. Storm topologies run on it unchanged. The package
-  includes the Apache Storm libraries that Java workers need.
+  gust takes the place of Nimbus, the supervisor, the UI, the logviewer and the
+  DRPC server, and optionally of ZooKeeper. Storm topologies run on it unchanged.
+  The package includes the Apache Storm libraries that Java workers need.
 contents:
   - {src: gust/bin/gust, dst: /usr/lib/gust/bin/gust}
   - {src: ../lib/gust/bin/gust, dst: /usr/bin/gust, type: symlink}

@@ -27,7 +27,7 @@ type Group struct {
 func Groups() []Group {
 	return []Group{
 		control(), workers(), failover(), calls(), passes(), resourcePass(), goWorkers(), stateTable(), stateBolts(), recovery(), outage(), moves(), betweenSites(),
-		withLogSearch(monitoring()), firstRun(), scale(),
+		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(),
 	}
 }
 

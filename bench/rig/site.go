@@ -75,7 +75,7 @@ func NewSite(ctx context.Context, dir string) (*Site, error) {
 	if err := os.Symlink("gust", s.Storm); err != nil && !errors.Is(err, os.ErrExist) {
 		return nil, fmt.Errorf("prepare storm: %w", err)
 	}
-	for _, key := range []string{"nimbus.childopts", "supervisor.childopts"} {
+	for _, key := range []string{"nimbus.childopts", "supervisor.childopts", "drpc.childopts"} {
 		if s.childopts[key], err = s.confValue(ctx, s.conf, key); err != nil {
 			return nil, err
 		}

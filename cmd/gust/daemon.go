@@ -86,6 +86,7 @@ func (d *daemonSettings) daemons() config.Daemon {
 	daemons := map[string]config.Daemon{
 		"nimbus": config.DaemonNimbus, "supervisor": config.DaemonSupervisor, "zookeeper": config.DaemonZookeeper,
 		"gateway": config.DaemonGateway, "ui": config.DaemonUI, "logviewer": config.DaemonLogviewer, "dev-zookeeper": config.DaemonZookeeper,
+		"drpc": config.DaemonDRPC,
 	}[d.name]
 	if d.viewLogs() {
 		daemons |= config.DaemonLogviewer

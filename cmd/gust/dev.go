@@ -36,9 +36,9 @@ func newDev() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a whole one-machine cluster in one process",
-		Long: `Runs the ZooKeeper server, Nimbus, a supervisor, the web UI and the logviewer in the foreground, on
-the ports that Storm's usual keys name. It prints a line that starts with "gust ready" when you can
-submit topologies.
+		Long: `Runs the ZooKeeper server, Nimbus, a supervisor, the web UI, the logviewer and a DRPC server in the
+foreground, on the ports that Storm's usual keys name. It prints a line that starts with "gust ready"
+when you can submit topologies.
 
 All files are written below --dir, and the next start continues from them. Ctrl-C stops the cluster
 and its workers. After a kill -9 the workers keep running, and the next start adopts them.`,
@@ -66,6 +66,7 @@ and its workers. After a kill -9 the workers keep running, and the next start ad
 			if sites > 0 {
 				return runDevSites(cmd.Context(), cmd.OutOrStdout(), site, sites)
 			}
+			site.openDRPC(cmd.Context())
 			if err := cmp.Or(site.openLogviewer(cmd.Context()), site.openUI(cmd.Context()), site.openMonitor(cmd.Context())); err != nil {
 				return explainPort(err, conf)
 			}
@@ -85,6 +86,9 @@ func announce(out io.Writer, site devSite) error {
 	}
 	if site.logviewer != nil {
 		rest += " logs " + site.logviewer.Listeners.URL() + ","
+	}
+	if site.drpc != nil {
+		rest += " DRPC " + site.drpc.listeners.String() + ","
 	}
 	if url := site.monitor.listeners.URL(); url != "" {
 		rest += " metrics " + url + "/metrics,"
@@ -111,6 +115,8 @@ type devSite struct {
 
 	logviewer       *logviewer.Deps // its ports; nil is none
 	logviewerConfig logviewer.Config
+
+	drpc *devDRPC // nil is none
 
 	monitor monitored // the zero value is no metrics
 }
@@ -222,6 +228,7 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		site.logviewerConfig.HTTP.Load = watched.Logviewer(config.LogDir(site.conf, site.sources.StormHome))
 		stack.Start("logviewer", logviewer.New(site.logviewerConfig, *site.logviewer).Run)
 	}
+	site.startDRPC(stack, files, watched)
 	watched.Started()
 	return n, nil
 }

@@ -108,6 +108,9 @@ func onlyHere(servers []string) error {
 	return nil
 }
 
+// devConfHeader is the first line of the storm.yaml that "gust dev" writes.
+const devConfHeader = "# Written by gust dev at each start.\n"
+
 // writeConf writes what differs from the defaults. It may hold passwords, so it is the owner's alone.
 func writeConf(dir string, conf config.Conf, sources config.Sources) error {
 	chosen := map[string]any{}
@@ -126,7 +129,7 @@ func writeConf(dir string, conf config.Conf, sources config.Sources) error {
 	}
 	fresh := filepath.Join(dir, "storm.yaml.new")
 	err = atomicfile.Stage(fresh, 0o600, func(file *os.File) error {
-		_, err := fmt.Fprintf(file, "# Written by gust dev at each start.\n%s", text)
+		_, err := fmt.Fprintf(file, "%s%s", devConfHeader, text)
 		return errors.Join(err, file.Sync())
 	})
 	if err != nil {

@@ -34,6 +34,7 @@ func runDevSites(ctx context.Context, out io.Writer, first devSite, n int) error
 			return err
 		}
 		all[i] = first.asSite(dir, names, i)
+		all[i].openDRPC(ctx)
 		if err := errors.Join(validate(all[i].conf, &config.Sources{}, config.AllDaemons), all[i].openLogviewer(ctx), all[i].openUI(ctx), all[i].openMonitor(ctx)); err != nil {
 			return fmt.Errorf("site %s: %w", name, err)
 		}
@@ -90,8 +91,10 @@ func (s *devSite) asSite(dir string, names []string, i int) devSite {
 	for _, key := range []string{config.UiPort, config.LogviewerPort} {
 		site.conf[key] = s.conf.Int(key, 0) + shift // still nobody's choice, if it was none
 	}
-	if port := s.conf.Int(config.GustMetricsDevPort, 0); port > 0 {
-		site.conf[config.GustMetricsDevPort] = port + shift
+	for _, key := range []string{config.GustMetricsDevPort, config.DrpcPort, config.DrpcInvocationsPort, config.DrpcHttpPort, config.DrpcHttpsPort} {
+		if port := s.conf.Int(key, 0); port > 0 {
+			site.conf[key] = port + shift
+		}
 	}
 	site.sources.ConfDir, site.sources.Of = site.confDir, maps.Clone(s.sources.Of)
 	for key := range own {

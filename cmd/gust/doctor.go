@@ -17,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/doctor"
+	"github.com/gust-stream/gust/internal/drpc"
 	"github.com/gust-stream/gust/internal/stormhome"
 	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/logviewer"
@@ -86,7 +87,7 @@ it is 3 if something differs.`,
 	d.settings.register(cmd)
 	d.registerJSON(cmd)
 	flags := cmd.Flags()
-	flags.StringSliceVar(&d.roles, "daemons", []string{"nimbus", "supervisor", "ui", "logviewer"}, "the daemons that are to run on this machine; also zookeeper and gateway")
+	flags.StringSliceVar(&d.roles, "daemons", []string{"nimbus", "supervisor", "ui", "logviewer"}, "the daemons that are to run on this machine; also zookeeper, gateway and drpc")
 	flags.DurationVar(&d.timeout, "timeout", 10*time.Second, "how long to wait for each connection and answer")
 	flags.BoolVar(&d.offline, "offline", false, "do not contact Nimbus or ZooKeeper")
 	flags.BoolVar(&d.strict, "strict", false, "exit with status 3 if something differs")
@@ -146,6 +147,8 @@ func prepareDaemon(daemon config.Daemon, conf config.Conf, sources config.Source
 		_, err = ui.ConfigFrom(conf)
 	case config.DaemonLogviewer:
 		_, err = logviewer.ConfigFrom(conf, sources.StormHome)
+	case config.DaemonDRPC:
+		_, err = drpc.ConfigFrom(conf)
 	case config.DaemonGateway:
 		_, err = prepareGateway(conf, sources, "", zap.NewNop())
 	}

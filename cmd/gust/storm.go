@@ -24,8 +24,8 @@ func newStorm() *cobra.Command {
 	root.Args = usage(cobra.NoArgs)
 	root.RunE = needSubcommand
 	addStormGroup(root, "Topologies:", userConf, newJar(), newLocal(), newShell(), newList(), newKill(), newActivate(), newDeactivate(),
-		newRebalance(), newGetErrors(), newSetLogLevel(), newUploadCredentials(), newStormMonitor(), newBlobstore())
-	addStormGroup(root, "Daemons:", daemonConf, newNimbus(), newSupervisor(), newUI(), newLogviewer(), newDevZookeeper())
+		newRebalance(), newGetErrors(), newSetLogLevel(), newUploadCredentials(), newStormMonitor(), newBlobstore(), newDRPCClient())
+	addStormGroup(root, "Daemons:", daemonConf, newNimbus(), newSupervisor(), newUI(), newLogviewer(), newDRPC(), newDevZookeeper())
 	addStormGroup(root, "Administration:", userConf, newAdmin(), newHeartbeats(), newKillWorkers(), newNodeHealthCheck())
 	addStormGroup(root, "Configuration:", userConf, newLocalConfValue())
 	addStormGroup(root, "Configuration:", clusterConf, newRemoteConfValue(), newVersion(), newClasspath(), newServerClasspath())

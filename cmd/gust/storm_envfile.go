@@ -26,7 +26,7 @@ const sourcedVariable = "GUST_STORM_ENV_SOURCED"
 // return: bash runs the script and then this command line again in the same process, so that ulimit and umask count too.
 func applyStormEnv(args []string) error {
 	replacesStorm := filepath.Base(args[0]) == "storm" ||
-		len(args) > 1 && slices.Contains([]string{"storm", "nimbus", "supervisor", "ui", "logviewer"}, args[1])
+		len(args) > 1 && slices.Contains([]string{"storm", "nimbus", "supervisor", "ui", "logviewer", "drpc"}, args[1])
 	if !replacesStorm || len(args) > 1 && args[1] == "worker" { // a worker has inherited its supervisor's environment
 		return nil
 	}

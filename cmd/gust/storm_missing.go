@@ -12,10 +12,6 @@ import (
 
 func newMissingCommands() []*cobra.Command {
 	return []*cobra.Command{
-		missingCommand("drpc", "gust has no DRPC server yet",
-			`Run "bin/storm drpc" of an Apache Storm release beside gust, and list its host in drpc.servers. Java workers connect to it directly.`),
-		missingCommand("drpc-client", "gust has no DRPC client yet",
-			`Use "bin/storm drpc-client" of an Apache Storm release, or the DRPC server's HTTP port: curl http://HOST:3774/drpc/FUNCTION/ARGUMENT`),
 		missingCommand("pacemaker", "gust does not need Pacemaker, and will not provide it",
 			"Supervisors report the heartbeats of workers to Nimbus. Remove the Pacemaker daemon, and storm.cluster.state.store from storm.yaml."),
 		missingCommand("sql", "gust will not provide Storm SQL, which Apache Storm removed in 2.8.3",

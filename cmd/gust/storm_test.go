@@ -42,6 +42,8 @@ func TestEveryOptionOfStorm(t *testing.T) {
 		"blobstore cat":         "-f --file --FILE",
 		"blobstore create":      "-f --file -a --acl -r --replication-factor",
 		"blobstore update":      "-f --file --FILE",
+		"drpc":                  "",
+		"drpc-client":           "-f --function",
 		"blobstore set-acl":     "-s --set",
 		"blobstore replication": "--read --update -r --replication-factor",
 		"admin zk_cli":          "-s --server -t --time-out -w --write -n --no-root -j --jaas",

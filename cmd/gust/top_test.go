@@ -32,12 +32,12 @@ func TestEveryCommandThatPrintsTakesJSON(t *testing.T) {
 	t.Parallel()
 	without := []string{
 		"dev", "nimbus", "supervisor", "zookeeper", "gateway", "ui", "logviewer", "worker", "state serve", "storm logviewer", "storm ui", // daemons, which log
-		"storm nimbus", "storm supervisor", "storm dev-zookeeper", "storm worker",
+		"storm nimbus", "storm supervisor", "storm dev-zookeeper", "storm worker", "drpc", "storm drpc",
 		"demo",                        // a show
 		"stream spout", "stream bolt", // they speak the multilang protocol
 		"storm jar", "storm local", "storm shell", // what is printed is the program's
 		"storm blobstore cat", "storm admin zk_cli", "storm admin help", // they print stored bytes, or text for people
-		"storm drpc", "storm drpc-client", "storm pacemaker", "storm repl", "storm sql", // they only name an alternative
+		"storm pacemaker", "storm repl", "storm sql", // they only name an alternative
 	}
 	var look func(*cobra.Command)
 	look = func(cmd *cobra.Command) {

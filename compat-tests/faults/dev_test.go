@@ -17,7 +17,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -84,6 +86,16 @@ func (r *rig) listensOnLoopbackOnly(t *testing.T) {
 	}
 	slices.Sort(ports)
 	want := []int{r.NimbusPort, r.ZooKeeperPort, r.UIPort, r.MetricsPort, r.LogviewerPort, r.SupervisorPort(site.Dev), r.PeersPort(site.Dev)}
+	drpc := regexp.MustCompile(`DRPC http://[\d.]+:(\d+)/drpc \(Thrift [\d.]+:(\d+), invocations [\d.]+:(\d+)\)`)
+	announced := drpc.FindStringSubmatch(r.Daemon(site.Dev).Output())
+	if announced == nil {
+		t.Fatal("gust dev announces no DRPC ports")
+	}
+	for _, text := range announced[1:] {
+		port, err := strconv.Atoi(text)
+		check(t, err)
+		want = append(want, port)
+	}
 	slices.Sort(want)
 	same(t, "ports that are listened on", want, slices.Compact(ports))
 }

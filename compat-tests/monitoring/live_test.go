@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -102,6 +103,12 @@ func TestTwoSites(t *testing.T) {
 	dev := start(t, dir, ports, "dev", "--dir", dir, "--sites", "2", "-c", "executor.metrics.frequency.secs=1",
 		"-c", fmt.Sprintf("supervisor.slots.ports=[%d]", slot), "-c", fmt.Sprintf("gust.gateway.ports=[%d, %d]", border, border))
 	urls := served(t, dev, "gust ready.* metrics ", 2)
+	// A request that waits gives its DRPC function series of its own.
+	caller, err := net.Dial("tcp", strings.TrimPrefix(served(t, dev, "gust ready.* DRPC ", 2)[0], "http://"))
+	must(t, err)
+	defer func() { _ = caller.Close() }()
+	_, err = io.WriteString(caller, "GET /drpc/f HTTP/1.1\r\nHost: localhost\r\n\r\n")
+	must(t, err)
 	var text string
 	scraped := func(what string, holds func() bool) {
 		t.Helper()
@@ -135,6 +142,7 @@ func TestTwoSites(t *testing.T) {
 			`gust_border_received_tuples_total{peer="eu",site="us",topology="counting"}`,
 			`gust_state_entries{component="linked",site="us",topology="counting"}`,
 			`gust_state_incomplete_tasks{component="linked",site="us",topology="counting"}`, // one supervisor is too few for a copy
+			`gust_drpc_queued_requests{function="f",site="eu"}`,
 			`gust_supervisor_slots{site="us",state="RUNNING"}`,
 		}, func(series string) bool { return value(text, series) <= 0 })
 	})

@@ -22,7 +22,8 @@ func readers() map[string]string {
 	return map[string]string{
 		"nimbus": "nimbus", "topology": "nimbus", "supervisor": "supervisor", "cmd": "commands", "ui": "ui", "internal/httpd": "ui", "federation": "sites",
 		"worker": "Go worker", "multilang": "Go worker", "messaging": "Go worker", "program": "Go worker",
-		"config": "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
+		"internal/drpc": "drpc",
+		"config":        "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
 	}
 }
 
@@ -53,7 +54,10 @@ func findReaders(root string, keys []key) error {
 				if key, ok := byConst[name]; ok {
 					name = key
 				}
-				if parts, ok := byName[name]; ok {
+				// internal/httpd reads the HTTP keys of the DRPC server too.
+				if parts, ok := byName[name]; ok && folder == "internal/httpd" && strings.HasPrefix(name, "drpc.") {
+					parts["drpc"] = true
+				} else if ok {
 					parts[part] = true
 				}
 			}

@@ -110,7 +110,7 @@ func (s *support) source(b *bytes.Buffer) {
 	for _, r := range s.Rules {
 		var by []string
 		for _, daemon := range r.By {
-			by = append(by, strings.Replace("Daemon"+constName(daemon), "DaemonUi", "DaemonUI", 1))
+			by = append(by, "Daemon"+strings.NewReplacer("Ui", "UI", "Drpc", "DRPC").Replace(constName(daemon)))
 		}
 		fmt.Fprintf(b, "{key: %s, by: %s, action: action%s, reason: %q", constName(r.Key), strings.Join(by, "|"), constName(r.Action), r.Reason)
 		if r.Fallback != "" {

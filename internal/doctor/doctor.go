@@ -58,14 +58,14 @@ func Unreadable(err error) Report {
 
 // DaemonNames lists the daemons that can be examined.
 func DaemonNames() []string {
-	return []string{"nimbus", "supervisor", "ui", "logviewer", "zookeeper", "gateway"}
+	return []string{"nimbus", "supervisor", "ui", "logviewer", "zookeeper", "gateway", "drpc"}
 }
 
 // DaemonNamed returns one of [DaemonNames], or 0.
 func DaemonNamed(name string) config.Daemon {
 	return map[string]config.Daemon{
 		"nimbus": config.DaemonNimbus, "supervisor": config.DaemonSupervisor, "ui": config.DaemonUI, "logviewer": config.DaemonLogviewer,
-		"zookeeper": config.DaemonZookeeper, "gateway": config.DaemonGateway,
+		"zookeeper": config.DaemonZookeeper, "gateway": config.DaemonGateway, "drpc": config.DaemonDRPC,
 	}[name]
 }
 

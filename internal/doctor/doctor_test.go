@@ -125,6 +125,12 @@ func TestTopologies(t *testing.T) {
 		"refuse its conf":      {func(r *running) { r.conf[config.GustStateCopies] = "many" }, Blocks},
 		"strategy com.example": {func(r *running) { r.conf[config.TopologySchedulerStrategy] = "com.example.Own" }, Blocks},
 		"upload-credentials":   {func(r *running) { r.conf[config.TopologyAutoCredentials] = []any{"a.AutoTGT"} }, Differs},
+		"DRPC requests from a, b": {func(r *running) {
+			r.conf[config.DrpcServers] = []any{"a", "b"}
+			for _, spout := range r.system.Spouts {
+				spout.SpoutObject = &storm.ComponentObject{SerializedJava: []byte("\xac\xed\x00\x05sr\x00\x1forg.apache.storm.drpc.DRPCSpout")}
+			}
+		}, Works},
 		"no DRPC server": {func(r *running) {
 			for _, spout := range r.system.Spouts {
 				spout.SpoutObject = &storm.ComponentObject{SerializedJava: []byte("\xac\xed\x00\x05sr\x00\x1forg.apache.storm.drpc.DRPCSpout")}

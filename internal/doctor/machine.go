@@ -106,7 +106,7 @@ func checkDirectories(in Input) []Finding {
 		key, dir      string
 		used, durable bool
 	}{
-		{config.StormLocalDir, config.LocalDir(in.Conf, home), in.runs(^(config.DaemonUI | config.DaemonLogviewer)), true},
+		{config.StormLocalDir, config.LocalDir(in.Conf, home), in.runs(^(config.DaemonUI | config.DaemonLogviewer | config.DaemonDRPC)), true},
 		{config.BlobstoreDir, config.BlobRoot(in.Conf, home), in.runs(config.DaemonNimbus) && in.isSet(config.BlobstoreDir), true},
 		{config.StormLogDir, config.LogDir(in.Conf, home), true, false},
 		{config.StormWorkersArtifactsDir, config.ArtifactsDir(in.Conf, home), in.runs(config.DaemonSupervisor) && in.isSet(config.StormWorkersArtifactsDir), false},

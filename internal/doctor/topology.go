@@ -73,11 +73,20 @@ func (s snapshot) noteConf(f *Finding, conf config.Conf) {
 	}
 }
 
+// noteDRPC describes a topology that has a DRPCSpout.
+func noteDRPC(f *Finding, servers []string) {
+	if len(servers) == 0 {
+		f.note(Differs, "it has a DRPC spout, but its conf names no DRPC server", "Set "+config.DrpcServers+" and submit it again.")
+		return
+	}
+	f.note(Works, "it serves DRPC requests from "+strings.Join(servers, ", ")+", where gust drpc or Storm's server may run", "")
+}
+
 // noteComponents reports whether the topology has Java components.
 func (s snapshot) noteComponents(f *Finding, t running, in Input) (usesJava bool) {
 	for _, spout := range t.system.Spouts {
 		if spout != nil && spout.SpoutObject != nil && bytes.Contains(spout.SpoutObject.SerializedJava, []byte("org.apache.storm.drpc.DRPCSpout")) {
-			f.note(Differs, "it serves DRPC requests, and gust has no DRPC server", "Keep Apache Storm's DRPC server running.")
+			noteDRPC(f, t.conf.Strings(config.DrpcServers))
 			break
 		}
 	}

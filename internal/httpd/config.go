@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file reads the keys of a listener, which the UI and the logviewer have under two names.
+// This file reads the keys of a listener, which each daemon has under its own names.
 
 package httpd
 
@@ -28,6 +28,8 @@ type Config struct {
 	HeaderBytes int
 	// Timeout bounds the arrival of a request; twice that its answer, but for those that go through [Flowing].
 	Timeout time.Duration
+	// MaxConns limits the open connections; 0 means [MostConns].
+	MaxConns int
 	// Login is nil where nobody is asked who he is.
 	Login *Login
 	// Load, where set, is told of requests and connections.

@@ -15,12 +15,13 @@ import (
 	"github.com/gust-stream/gust/internal/openfiles"
 )
 
-// MostConns is how many connections a server has open at once.
+// MostConns is how many connections a server has open at once, unless Config.MaxConns is set.
 const MostConns = 256
 
 // conns are the open connections. At the bound a new one takes the place of the one on which nothing has happened for longest, so those who
 // send or read nothing keep nobody out.
 type conns struct {
+	limit  int
 	files  *openfiles.Share
 	load   *Load
 	served sync.WaitGroup // the goroutines of net/http, one a connection
@@ -28,6 +29,8 @@ type conns struct {
 	mu   sync.Mutex
 	open []net.Conn                      // by their last change, the oldest first; guarded by mu
 	ends map[net.Conn]context.CancelFunc // guarded by mu
+	// waiting holds the connections that must not be closed for new ones; guarded by mu.
+	waiting map[net.Conn]bool
 }
 
 // begin is http.Server's ConnContext. net/http does not notice that a connection is closed while a body is unread, so a request that waits for
@@ -36,7 +39,7 @@ func (c *conns) begin(ctx context.Context, conn net.Conn) context.Context {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	ctx, c.ends[conn] = context.WithCancel(ctx) //nolint:gosec // changed calls it
-	return ctx
+	return context.WithValue(ctx, connKey{}, tracked{c, conn})
 }
 
 // changed is http.Server's ConnState.
@@ -52,10 +55,11 @@ func (c *conns) changed(conn net.Conn, state http.ConnState) {
 	case http.StateNew:
 		c.served.Add(1)
 		c.open = append(c.open, conn)
-		if len(c.open) > MostConns || !c.files.Take() {
-			cut(c.open[0]) // its file is the new one's now
-			c.ends[c.open[0]]()
-			c.open = slices.Delete(c.open, 0, 1)
+		if len(c.open) > c.limit || !c.files.Take() {
+			oldest := slices.IndexFunc(c.open, func(other net.Conn) bool { return !c.waiting[other] }) // at worst the new one
+			cut(c.open[oldest])                                                                        // its file is the new one's now
+			c.ends[c.open[oldest]]()
+			c.open = slices.Delete(c.open, oldest, oldest+1)
 		}
 	case http.StateActive, http.StateIdle:
 		if at >= 0 {

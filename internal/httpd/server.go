@@ -81,7 +81,10 @@ func (l Listeners) Close() {
 // Each connection takes one of files; nil gives without end.
 func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, files *openfiles.Share, log *zap.Logger) error {
 	group, serving := errgroup.WithContext(ctx)
-	open := &conns{files: files, load: cmp.Or(c.Load, &Load{}), ends: map[net.Conn]context.CancelFunc{}}
+	open := &conns{
+		limit: cmp.Or(c.MaxConns, MostConns), files: files, load: cmp.Or(c.Load, &Load{}),
+		ends: map[net.Conn]context.CancelFunc{}, waiting: map[net.Conn]bool{},
+	}
 	server := &http.Server{
 		Handler: l.named(handler), ConnContext: open.begin, ConnState: open.changed, MaxHeaderBytes: c.HeaderBytes,
 		ReadTimeout: c.Timeout, WriteTimeout: 2 * c.Timeout, IdleTimeout: idleTimeout,

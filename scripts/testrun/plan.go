@@ -32,7 +32,7 @@ const (
 func racedInQuickTier(dir string) bool {
 	return strings.HasPrefix(dir, "nimbus/internal/") || slices.Contains([]string{
 		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "supervisor", "worker", "worker/transfer", "messaging",
-		"stateapi/peer", "stateapi/server", "federation/border", "federation/gateway", "federation/sites/mux",
+		"stateapi/peer", "stateapi/server", "federation/border", "federation/gateway", "federation/sites/mux", "internal/drpc",
 	}, dir)
 }
 

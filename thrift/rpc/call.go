@@ -45,7 +45,9 @@ func (c *conn) call(ctx context.Context, fr *frame) bool {
 	s := c.server
 	m, _ := s.messages.Get().(*message)
 	m.mem.reset(fr.data)
+	c.session.beginCall(m)
 	defer func() {
+		c.session.endCall()
 		fr.release()
 		m.forget()
 		s.messages.Put(m)

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"net"
 	"time"
 
 	"github.com/gust-stream/gust/internal/openfiles"
@@ -50,6 +51,8 @@ const (
 type Config struct {
 	// Addr is host:port; port 0 lets the system choose.
 	Addr string
+	// Listener, if set, is served in place of Addr. Run and Close close it.
+	Listener net.Listener
 	// MaxFrame bounds a frame in bytes, its length prefix not counted, in both directions.
 	MaxFrame int
 	// FrameKey is the conf key of MaxFrame, which the error for an oversized reply names. It may be empty.
@@ -87,6 +90,8 @@ type Config struct {
 	// Unframed sends and expects messages without frames, as Storm does over TLS. The frame limits then apply to
 	// messages.
 	Unframed bool
+	// Sessions gives each connection a [Session].
+	Sessions bool
 	// Encoded holds, by method name, handlers that may answer without
 	// decoding and encoding. See EncodedFunc.
 	Encoded map[string]EncodedFunc

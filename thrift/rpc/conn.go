@@ -27,6 +27,9 @@ type conn struct {
 	frames frameReader
 	vector net.Buffers // for a reply in two pieces
 
+	request frame    // of the current call
+	session *Session // nil without Config.Sessions
+
 	older, newer *conn // guarded by conns.mu, as is idle
 	idle         bool
 }
@@ -48,14 +51,15 @@ func (c *conn) serve(base context.Context) {
 		s.log.Warn("TLS handshake refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 		return
 	}
-	ctx := context.WithValue(base, peerKey{}, &c.peer)
+	ctx := c.openSession(context.WithValue(base, peerKey{}, &c.peer))
+	defer c.session.end()
 	for {
-		fr, err := c.next(ctx)
-		if err != nil {
+		var err error
+		if c.request, err = c.next(ctx); err != nil {
 			c.logEnd(err)
 			return
 		}
-		if !c.call(ctx, &fr) || !s.conns.rest(c) {
+		if !c.call(ctx, &c.request) || !s.conns.rest(c) {
 			return
 		}
 	}

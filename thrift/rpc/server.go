@@ -63,6 +63,7 @@ func New(cfg Config, processor thrift.TProcessor, logger *zap.Logger) *Server {
 	if s.fault != nil {
 		return s // Listen and Run report the error
 	}
+	s.listener = cfg.Listener
 	s.conns = newConns(cfg.MaxConns, cfg.Files)
 	s.buffers = newBufferPool(cfg.MaxRequest)
 	s.budget = semaphore.NewWeighted(cfg.MaxBuffered)

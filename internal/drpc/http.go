@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file implements Storm's HTTP routes: GET /drpc/FUNCTION[/ARGS] and POST /drpc/FUNCTION.
+
+package drpc
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"mime"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
+)
+
+func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	if !s.handlers.TryAcquire(1) {
+		s.send(w, s.broker.refuse(shuttingDown()))
+		return
+	}
+	defer s.handlers.Release(1)
+	parts, ok := splitPath(r.URL.EscapedPath())
+	allowed := []string{http.MethodGet, http.MethodHead}
+	if len(parts) == 1 {
+		allowed = append(allowed, http.MethodPost)
+	}
+	switch {
+	case !ok:
+		httpd.Fail(w, http.StatusNotFound, "the routes are GET /drpc/FUNCTION/ARGS, GET /drpc/FUNCTION and POST /drpc/FUNCTION; write a slash in ARGS as %2F")
+		return
+	case !slices.Contains(allowed, r.Method):
+		w.Header().Set("Allow", strings.Join(allowed, ", "))
+		httpd.Fail(w, http.StatusMethodNotAllowed, "use GET, or POST /drpc/FUNCTION with the arguments as the body")
+		return
+	}
+	var args string
+	var a answer
+	if len(parts) == 2 {
+		args = strings.Clone(parts[1])
+	} else if r.Method == http.MethodPost {
+		args, a = s.readBody(r)
+	}
+	if a.fault != nil {
+		w.Header().Set("Connection", "close") // the rest of the body is not read
+		s.send(w, s.broker.refuse(a))
+		return
+	}
+	// The wait may be longer than the write deadline that the request came with.
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // if that fails, so does the write
+	done := httpd.Waiting(r.Context())
+	a = s.broker.execute(r.Context(), strings.Clone(parts[0]), args, func() bool { return false })
+	done()
+	defer s.broker.results.give(a.charged)
+	s.send(w, a)
+}
+
+// splitPath returns the function and, if the path has them, the arguments.
+func splitPath(escaped string) (parts []string, ok bool) {
+	rest, ok := strings.CutPrefix(escaped, "/drpc/")
+	parts = strings.SplitN(strings.TrimSuffix(rest, "/"), "/", 3)
+	if !ok || len(parts) > 2 || slices.Contains(parts, "") {
+		return nil, false
+	}
+	for i, part := range parts {
+		var err error
+		if parts[i], err = url.PathUnescape(part); err != nil {
+			return nil, false
+		}
+	}
+	return parts, true
+}
+
+// readBody returns the body as UTF-8, or a refusal. Memory grows with the bytes received, not with the announced length.
+func (s *Server) readBody(r *http.Request) (string, answer) {
+	_, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // without a valid type, the body is UTF-8
+	charset := strings.ToLower(params["charset"])
+	if !slices.Contains([]string{"", "utf-8", "utf8", "us-ascii", "iso-8859-1"}, charset) {
+		return "", refusal(http.StatusUnsupportedMediaType, "the charset %.40q is not supported; send UTF-8", charset)
+	}
+	limit := int64(s.broker.maxArgs())
+	if r.ContentLength > limit {
+		return "", s.broker.tooLarge()
+	}
+	body := &chargedReader{reader: io.LimitReader(r.Body, limit+1), budget: &s.bodies}
+	data, err := io.ReadAll(body)
+	s.bodies.give(body.charged)
+	switch {
+	case errors.Is(err, errNoRoom):
+		return "", overloaded("the server is receiving too many large requests (%s)", config.GustDrpcBufferMb)
+	case err != nil:
+		return "", refusal(http.StatusBadRequest, "read the request body: %v", err)
+	case int64(len(data)) > limit:
+		return "", s.broker.tooLarge()
+	case charset != "iso-8859-1":
+		return string(data), answer{}
+	}
+	var text strings.Builder
+	for _, b := range data {
+		text.WriteRune(rune(b))
+	}
+	return text.String(), answer{}
+}
+
+var errNoRoom = errors.New("no room for the body")
+
+// chargedReader takes what it reads beyond freeBytes from a budget.
+type chargedReader struct {
+	reader        io.Reader
+	budget        *budget
+	read, charged int64
+}
+
+func (c *chargedReader) Read(p []byte) (int, error) {
+	n, err := c.reader.Read(p)
+	c.read += int64(n)
+	if due := c.read - freeBytes - c.charged; due > 0 {
+		if !c.budget.take(due) {
+			return n, errNoRoom
+		}
+		c.charged += due
+	}
+	return n, err
+}
+
+// send writes an answer in Storm's form. A result is always plain text, so that no browser runs what a caller has put into it.
+func (s *Server) send(w http.ResponseWriter, a answer) {
+	status, kind, body := http.StatusOK, "text/plain;charset=utf-8", a.result
+	if a.fault != nil {
+		name := "Internal Error"
+		if a.fault.Type != nil {
+			name = a.fault.Type.String()
+		}
+		text, _ := json.Marshal(map[string]string{"error": name, "errorMessage": a.fault.Msg}) // strings always encode
+		status, kind, body = a.status, "application/json", string(text)
+	}
+	w.Header().Set("Content-Type", kind)
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	w.WriteHeader(status)
+	control := http.NewResponseController(w)
+	// A caller that is gone, or does not read in time, needs no answer.
+	_ = control.SetWriteDeadline(time.Now().Add(s.writeTimeout))
+	_, _ = io.WriteString(w, body)
+	_ = control.Flush()
+}
