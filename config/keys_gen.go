@@ -1487,11 +1487,8 @@ var idleGroups = []idleGroup{
 		DrpcAuthorizerAclStrict,
 		StormZookeeperDrpcACL,
 	}},
-	{reason: "blobs are not replicated between Nimbuses", keys: []string{
-		NimbusCodeSyncFreqSecs,
+	{reason: "every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for", keys: []string{
 		StormBlobstoreReplicationFactor,
-		TopologyMaxReplicationWaitTimeSec,
-		TopologyMinReplicationCount,
 	}},
 	{reason: "gust's daemons serve their metrics to Prometheus only", keys: []string{
 		StormClusterMetricsConsumerPublishIntervalSecs,
@@ -1579,7 +1576,6 @@ var rules = []rule{
 	{key: StormClusterStateStore, by: DaemonNimbus | DaemonSupervisor, action: actionRefuse, reason: "gust keeps the cluster state and heartbeats in ZooKeeper", except: []string{"org.apache.storm.cluster.ZKStateStorageFactory"}},
 	{key: StormPrincipalTolocal, by: DaemonNimbus | DaemonUI | DaemonLogviewer, action: actionRefuse, reason: "gust cannot run a Java class to map principals to users", except: []string{"org.apache.storm.security.auth.DefaultPrincipalToLocal", "org.apache.storm.security.auth.KerberosPrincipalToLocal", "org.apache.storm.security.auth.X509CertPrincipalToLocal"}},
 	{key: StormGroupMappingService, by: DaemonUI | DaemonLogviewer, action: actionRefuse, reason: "gust cannot run a Java class to find a user's groups", except: []string{"org.apache.storm.security.auth.ShellBasedGroupsMapping", "org.apache.storm.security.auth.FixedGroupsMapping"}},
-	{key: NimbusSeeds, by: DaemonNimbus, action: actionWarn, reason: "blobs are not replicated between Nimbuses, so a second Nimbus would lead without the code of running topologies; run only one", several: true},
 	{key: NimbusThriftClientUseTls, by: DaemonSupervisor, action: actionWarn, reason: "clients and the UI use TLS, but a supervisor connects to nimbus.thrift.port, which is not encrypted"},
 }
 

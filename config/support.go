@@ -45,7 +45,6 @@ type rule struct {
 	action             action
 	reason             string
 	except, containing []string
-	several            bool
 	with               []setting
 }
 
@@ -125,8 +124,6 @@ func (r rule) match(key string, conf Conf) (what string, applies bool) {
 			}
 		}
 		return "", false
-	case r.several:
-		return "more than one entry", len(conf.Strings(key)) > 1
 	}
 	// Releases before Storm 1.0 had their classes in another package.
 	return show(key, conf[key]), !slices.Contains(r.except, strings.Replace(text, "backtype.storm.", "org.apache.storm.", 1))

@@ -11,7 +11,6 @@
 #   except:     the supported values
 #   fallback:   a key whose value counts where this one is not set
 #   containing: the rule applies only to a value that contains one of these texts
-#   several:    the rule applies only to a list of more than one entry
 #   with:       the rule applies only where one of these other keys has the given value
 rules:
   - key: nimbus.thrift.transport
@@ -144,11 +143,6 @@ rules:
     action: refuse
     except: [org.apache.storm.security.auth.ShellBasedGroupsMapping, org.apache.storm.security.auth.FixedGroupsMapping]
     reason: gust cannot run a Java class to find a user's groups
-  - key: nimbus.seeds
-    several: true
-    by: [nimbus]
-    action: warn
-    reason: blobs are not replicated between Nimbuses, so a second Nimbus would lead without the code of running topologies; run only one
   - key: nimbus.thrift.client.use.tls
     by: [supervisor]
     action: warn
@@ -205,6 +199,7 @@ honoured:
   - nimbus.admins.groups
   - nimbus.authorizer
   - nimbus.cleanup.inbox.freq.secs
+  - nimbus.code.sync.freq.secs
   - nimbus.executors.perTopology
   - nimbus.file.copy.expiration.secs
   - nimbus.groups
@@ -345,6 +340,7 @@ honoured:
   - topology.logging.config
   - topology.logging.sensitivity
   - topology.max.error.report.per.interval
+  - topology.max.replication.wait.time.sec
   - topology.max.spout.pending
   - topology.max.task.parallelism
   - topology.message.timeout.secs
@@ -353,6 +349,7 @@ honoured:
   - topology.metrics.consumer.resources.offheap.memory.mb
   - topology.metrics.consumer.resources.onheap.memory.mb
   - topology.metrics.reporters
+  - topology.min.replication.count
   - topology.multilang.log.handler
   - topology.multilang.serializer
   - topology.name
@@ -602,12 +599,9 @@ without_effect:
       - drpc.authorizer.acl.filename
       - drpc.authorizer.acl.strict
       - storm.zookeeper.drpcACL
-  - reason: blobs are not replicated between Nimbuses
+  - reason: every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for
     keys:
-      - nimbus.code.sync.freq.secs
       - storm.blobstore.replication.factor
-      - topology.max.replication.wait.time.sec
-      - topology.min.replication.count
   - reason: gust's daemons serve their metrics to Prometheus only
     keys:
       - storm.cluster.metrics.consumer.publish.interval.secs

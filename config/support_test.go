@@ -127,14 +127,11 @@ func TestDefaultsAndSupportedValuesPassSilently(t *testing.T) {
 	}
 }
 
-func TestSeveralSeedsWarnNimbusOnly(t *testing.T) {
+func TestSeveralNimbusesGetNoWarning(t *testing.T) {
 	t.Parallel()
-	conf := withDefaults(t, Conf{NimbusSeeds: []any{"a", "b"}})
-	if warnings, _ := CheckDaemon(conf, DaemonNimbus); len(warnings) != 1 || !strings.Contains(warnings[0], "blobs are not replicated") {
-		t.Errorf("Nimbus gets %q", warnings)
-	}
-	if warnings, _ := CheckDaemon(conf, AllDaemons&^DaemonNimbus); len(warnings) != 0 {
-		t.Errorf("the other daemons get %q", warnings)
+	conf := withDefaults(t, Conf{NimbusSeeds: []any{"a", "b"}, TopologyMinReplicationCount: int64(2)})
+	if warnings, err := CheckDaemon(conf, AllDaemons); len(warnings) != 0 || err != nil {
+		t.Errorf("the daemons get %q, %v", warnings, err)
 	}
 }
 

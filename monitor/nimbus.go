@@ -33,10 +33,11 @@ func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 	s.add(daemon{
 		name: "nimbus", folders: map[string]string{"local": local},
 		checks: func(context.Context) []check {
+			checks := []check{connected(state), holds("leading", n.Ready(), "not leading: another Nimbus is the leader, or this one has not read the cluster state yet")}
 			if n.Standby() {
-				return []check{connected(state), holds("standby", n.BlobFacts().Complete, "this standby Nimbus has not fetched all blobs yet")}
+				checks = append(checks, holds("blobs", n.BlobFacts().Complete, "this standby Nimbus has not fetched all blobs yet"))
 			}
-			return []check{connected(state), holds("leading", n.Ready(), "not leading: this Nimbus has not won the election or read the cluster state yet")}
+			return checks
 		},
 		collect: func(ctx context.Context, out *scrape) {
 			leads, blobs := n.Ready(), n.BlobFacts()

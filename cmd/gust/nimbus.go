@@ -22,7 +22,10 @@ func newNimbus() *cobra.Command {
 		Use:   "nimbus",
 		Short: "Run Nimbus, which accepts topologies and schedules them",
 		Long: `Runs Nimbus on nimbus.thrift.port. It keeps the cluster state on the servers in
-storm.zookeeper.servers, which may be "gust zookeeper" or an Apache ZooKeeper ensemble.`,
+storm.zookeeper.servers, which may be "gust zookeeper" or an Apache ZooKeeper ensemble.
+
+For a standby, run it on a further machine and list both in nimbus.seeds. The Nimbuses elect a
+leader and replicate their blobs.`,
 		Example: "  gust nimbus --config /etc/storm/storm.yaml",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -44,7 +44,6 @@ type rule struct {
 	Except     []string          `yaml:"except"`
 	Fallback   string            `yaml:"fallback"`
 	Containing []string          `yaml:"containing"`
-	Several    bool              `yaml:"several"`
 	With       map[string]string `yaml:"with"`
 	Reason     string            `yaml:"reason"`
 }
@@ -122,9 +121,6 @@ func (s *support) source(b *bytes.Buffer) {
 		if r.Containing != nil {
 			fmt.Fprintf(b, ", containing: %#v", r.Containing)
 		}
-		if r.Several {
-			b.WriteString(", several: true")
-		}
 		if r.With != nil {
 			b.WriteString(", with: []setting{")
 			for _, name := range slices.Sorted(maps.Keys(r.With)) {
@@ -157,8 +153,6 @@ func (r rule) values() string {
 		return "all but `" + strings.Join(r.Except, "`, `") + "`"
 	case r.Containing != nil:
 		return "containing `" + strings.Join(r.Containing, "` or `") + "`"
-	case r.Several:
-		return "more than one"
 	case r.With != nil:
 		var others []string
 		for _, name := range slices.Sorted(maps.Keys(r.With)) {

@@ -119,6 +119,7 @@ func (s snapshot) judge(in Input, java int) (findings []Finding, needsJava bool)
 	if len(s.summary.Supervisors) == 0 {
 		whole.note(Differs, "no supervisor is registered, so no topology can run", "Start a supervisor.")
 	}
+	s.noteReplicas(&whole, in.Conf)
 	findings = []Finding{whole}
 	for _, n := range s.summary.Nimbuses {
 		findings = append(findings, s.judgeNimbus(n, in.Sources.StormVersion))
@@ -135,14 +136,39 @@ func (s snapshot) judge(in Input, java int) (findings []Finding, needsJava bool)
 	return findings, needsJava
 }
 
+// noteReplicas adds what would keep a standby from replacing the leader.
+func (s snapshot) noteReplicas(f *Finding, conf config.Conf) {
+	running := len(s.summary.Nimbuses)
+	if wanted := s.conf.Int(config.TopologyMinReplicationCount, 1); wanted > int64(max(running, 1)) {
+		f.note(Differs, fmt.Sprintf("%s is %d, but the number of running Nimbuses is %d, so each submit waits", config.TopologyMinReplicationCount, wanted, running),
+			"Start the other Nimbuses, or lower that key.")
+	}
+	if running < 2 {
+		return
+	}
+	if seeds := conf.Strings(config.NimbusSeeds); len(seeds) < running {
+		f.note(Differs, fmt.Sprintf("%d Nimbuses are running, but nimbus.seeds is %v, so a new leader may not be found", running, seeds),
+			"List every Nimbus in nimbus.seeds on all machines.")
+	}
+	behind := 0
+	for _, t := range s.summary.Topologies {
+		if t.IsSetReplicationCount() && int(t.GetReplicationCount()) < running {
+			behind++
+		}
+	}
+	if behind > 0 {
+		f.note(Differs, fmt.Sprintf("not every Nimbus has the blobs of %d of the topologies", behind),
+			"Wait for the replication before you stop a Nimbus. If it does not end, look at the standby's log.")
+	}
+}
+
 func (s snapshot) judgeNimbus(n *storm.NimbusSummary, ownVersion string) Finding {
 	f := Finding{Area: Machines, Subject: fmt.Sprintf("Nimbus on %s:%d", n.Host, n.Port), Verdict: Works, Detail: "the leader, for Storm " + n.Version}
+	noteVersion(&f, n.Version, ownVersion)
 	if !n.IsLeader {
-		f.Verdict, f.Detail = Blocks, "it is a standby, and gust does not replicate blobs, so a second Nimbus would lead without the topologies' code"
-		f.Action = "Stop it before gust's Nimbus takes over, and run only one."
+		f.Detail = strings.Replace(f.Detail, "the leader", "a standby", 1)
 		return f
 	}
-	noteVersion(&f, n.Version, ownVersion)
 	if s.confFault != nil {
 		f.note(Unchecked, "its configuration cannot be read: "+s.confFault.Error(), "Run gust doctor on that machine.")
 	}

@@ -102,7 +102,15 @@ func TestMachinesOfAStormCluster(t *testing.T) {
 	t.Parallel()
 	s := snapshot{conf: config.Conf{config.StormScheduler: "org.apache.storm.scheduler.IsolationScheduler"}}
 	want(t, s.judgeNimbus(&storm.NimbusSummary{IsLeader: true, Version: "2.8.0"}, "2.8.3"), Blocks, "it runs with storm.scheduler")
-	want(t, s.judgeNimbus(&storm.NimbusSummary{}, "2.8.3"), Blocks, "standby")
+	want(t, s.judgeNimbus(&storm.NimbusSummary{}, "2.8.3"), Works, "a standby")
+	pair := snapshot{conf: config.Conf{config.TopologyMinReplicationCount: int64(3)}, summary: &storm.ClusterSummary{
+		Nimbuses: make([]*storm.NimbusSummary, 2), Topologies: []*storm.TopologySummary{{ReplicationCount: new(int32(1))}},
+	}}
+	replicas := Finding{Verdict: Works}
+	pair.noteReplicas(&replicas, config.Conf{config.NimbusSeeds: []any{"a"}})
+	for _, text := range []string{"each submit waits", "may not be found", "the blobs of 1 of"} {
+		want(t, replicas, Differs, text)
+	}
 	for version, verdict := range map[string]Verdict{"2.8.0": Works, "2.4.0": Differs, "1.2.4": Blocks, "VERSION_NOT_PROVIDED": Works} {
 		want(t, judgeSupervisor(&storm.SupervisorSummary{Version: version}, "2.8.3"), verdict, version)
 	}
