@@ -6,7 +6,6 @@
 package site
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,7 +32,7 @@ func (s *Site) Ask(ctx context.Context, call func(ctx context.Context, nimbus *l
 	ctx, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
 	nimbus, err := leader.Dial(ctx, leader.Config{
-		Seeds: []string{cmp.Or(s.Center, "localhost")}, Port: s.NimbusPort,
+		Seeds: s.seeds(), Port: s.NimbusPort,
 		RPC: rpc.ClientConfig{ConnectTimeout: 10 * time.Second, CallTimeout: callLimit, MaxFrame: 16 << 20},
 	})
 	if err != nil {

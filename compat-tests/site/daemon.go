@@ -27,6 +27,9 @@ func (s *Site) StartDaemon(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
+	if s.Standbys != nil && slices.Contains(s.Nimbuses(), name) {
+		return s.listed(ctx, d)
+	}
 	ready, what := "", name+" to be ready"
 	switch name {
 	case Dev:
@@ -61,6 +64,15 @@ func (s *Site) Launch(name string) (*Daemon, error) {
 	case Nimbus, Gateway, UI:
 	default:
 		argv[1] = "supervisor"
+	}
+	if s.Standbys != nil && slices.Contains(s.Nimbuses(), name) {
+		argv = []string{s.Binary, Nimbus, "--bind", s.nimbusHost(name)}
+	}
+	if s.Stock[name] {
+		var err error
+		if argv, err = s.stockCommand(name); err != nil {
+			return nil, err
+		}
 	}
 	if s.Umask != nil {
 		argv = append([]string{"sh", "-c", fmt.Sprintf(`umask %03o; exec "$@"`, *s.Umask), "sh"}, argv...)

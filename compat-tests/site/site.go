@@ -52,6 +52,10 @@ type Options struct {
 	Local map[string]string
 	// Center is the address of Nimbus and the cluster state, "" for localhost.
 	Center string
+	// Standbys are further Nimbuses by name, each with a loopback address of its own. Center must then be such an address too.
+	Standbys map[string]string
+	// Stock are the Nimbuses and supervisors that are Apache Storm's. It may be changed between starts.
+	Stock map[string]bool
 	// Ensemble, where not nil, holds the cluster state instead of a daemon of the site.
 	Ensemble *zktest.Ensemble
 	// Under is, by daemon, the command that it is started under.
@@ -124,7 +128,7 @@ func (s *Site) names() []string {
 	if s.Dev {
 		return []string{Dev}
 	}
-	names := append([]string{ZooKeeper, Nimbus}, slices.Sorted(maps.Keys(s.Supervisors))...)
+	names := slices.Concat([]string{ZooKeeper}, s.Nimbuses(), slices.Sorted(maps.Keys(s.Supervisors)))
 	if s.Ensemble != nil {
 		return names[1:]
 	}
@@ -199,8 +203,7 @@ func (s *Site) write() error {
 
 // lines are the entries of one daemon's storm.yaml.
 func (s *Site) lines(daemon string) []string {
-	center := cmp.Or(s.Center, "localhost")
-	host, ports := center, ""
+	host, ports := s.nimbusHost(daemon), ""
 	if own, ok := s.Supervisors[daemon]; ok {
 		host = own
 		ports = strings.Join(strings.Fields(fmt.Sprint(s.SlotPorts(daemon))), ", ")
@@ -209,7 +212,7 @@ func (s *Site) lines(daemon string) []string {
 		`storm.local.hostname: "` + host + `"`,
 		`storm.local.dir: "` + s.LocalDir(daemon) + `"`,
 		`storm.log.dir: "` + filepath.Join(s.Dir, "logs", daemon) + `"`,
-		`nimbus.seeds: ["` + center + `"]`,
+		`nimbus.seeds: ["` + strings.Join(s.seeds(), `", "`) + `"]`,
 		fmt.Sprintf("nimbus.thrift.port: %d", s.NimbusPort),
 		`storm.zookeeper.servers: ["` + strings.Join(s.zooKeeperHosts(), `", "`) + `"]`,
 		fmt.Sprintf("storm.zookeeper.port: %d", s.ZooKeeperPort),
