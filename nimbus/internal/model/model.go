@@ -6,7 +6,6 @@ package model
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -34,6 +33,7 @@ type Model struct {
 	// version grows with each change, and invalidates cached answers.
 	version     uint64
 	topologies  map[string]*Topology     // by id
+	sorted      []*Topology              // the same, oldest first, because every poll of a supervisor reads them all
 	ids         map[string]string        // topology ids by name
 	submitting  map[string]chan struct{} // by name; closed when the submit that holds the name ends
 	incoming    map[string]bool          // the ids whose blobs are being stored
@@ -64,12 +64,12 @@ func New(site string) *Model {
 func (m *Model) Load(topologies []*Topology, supervisors map[string]*storm.SupervisorInfo, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.topologies, m.ids = map[string]*Topology{}, map[string]string{}
+	m.topologies, m.sorted, m.ids = map[string]*Topology{}, nil, map[string]string{}
 	for _, t := range topologies {
 		if t == nil { // The topology was removed while the cluster state was being read.
 			continue
 		}
-		m.topologies[t.ID] = t
+		m.replace(t.ID, t)
 		m.ids[t.Name()] = t.ID
 	}
 	m.supervisors, m.read = supervisors, now
@@ -123,19 +123,33 @@ func (m *Model) NeedsBlobs(id string) bool {
 // All returns all topologies, oldest first, which is the order in which they get scarce slots.
 func (m *Model) All() []*Topology {
 	m.mu.RLock()
-	list := slices.Collect(maps.Values(m.topologies))
-	m.mu.RUnlock()
-	slices.SortFunc(list, func(a, b *Topology) int {
-		return cmp.Or(cmp.Compare(a.Base.GetLaunchTimeSecs(), b.Base.GetLaunchTimeSecs()), cmp.Compare(a.ID, b.ID))
-	})
-	return list
+	defer m.mu.RUnlock()
+	return slices.Clone(m.sorted)
+}
+
+func byAge(a, b *Topology) int {
+	return cmp.Or(cmp.Compare(a.Base.GetLaunchTimeSecs(), b.Base.GetLaunchTimeSecs()), cmp.Compare(a.ID, b.ID))
+}
+
+// replace puts next, which may be nil, in the place of the topology with an id. The caller holds mu.
+func (m *Model) replace(id string, next *Topology) {
+	if old := m.topologies[id]; old != nil {
+		at := slices.Index(m.sorted, old)
+		m.sorted = slices.Delete(m.sorted, at, at+1)
+		delete(m.topologies, id)
+	}
+	if next != nil {
+		at, _ := slices.BinarySearchFunc(m.sorted, next, byAge)
+		m.sorted = slices.Insert(m.sorted, at, next)
+		m.topologies[id] = next
+	}
 }
 
 // Put adds or replaces a topology.
 func (m *Model) Put(t *Topology) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.topologies[t.ID] = t
+	m.replace(t.ID, t)
 	m.ids[t.Name()] = t.ID
 	m.version++
 }
@@ -150,7 +164,7 @@ func (m *Model) Update(id string, f func(Topology) Topology) {
 		return
 	}
 	next := f(*old)
-	m.topologies[id] = &next
+	m.replace(id, &next)
 	m.version++
 }
 
@@ -162,7 +176,7 @@ func (m *Model) Remove(id string) {
 	if t == nil {
 		return
 	}
-	delete(m.topologies, id)
+	m.replace(id, nil)
 	if m.ids[t.Name()] == id {
 		delete(m.ids, t.Name())
 	}
