@@ -73,7 +73,14 @@ func (s *cutSite) unharmed(t *testing.T) {
 // unharmedOn is unharmed for another leader.
 func (s *cutSite) unharmedOn(t *testing.T, leader *nimbustest.Site) {
 	t.Helper()
-	set, err := leader.Client(t).GetSupervisorAssignments(t.Context(), "sup-1")
+	c := leader.Client(t)
+	set, err := c.GetSupervisorAssignments(t.Context(), "sup-1")
+	if leader != s.Site { // It reloads its model when a blob arrives late.
+		nimbustest.Until(t, "the new leader answers", func() bool {
+			set, err = c.GetSupervisorAssignments(t.Context(), "sup-1")
+			return err == nil
+		})
+	}
 	if err != nil || !s.placed.Equals(set.StormAssignment[s.id]) {
 		t.Fatalf("the supervisor is to run %v, %v", set, err)
 	}
@@ -207,10 +214,10 @@ func TestUnknownOutcomeIsToldAndThenFoundOut(t *testing.T) {
 		})
 	}
 	jar := nimbustest.Upload(t, c)
-	s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Applied: true, Block: true})
+	s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Path: "/storms/", Applied: true, Block: true})
 	toldOfZooKeeper(t, c.SubmitTopology(t.Context(), "wc", jar, "{}", nimbustest.WordCount(1, 1, 1)), "outcome is unknown")
 	status("ACTIVE")
-	s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Applied: true, Block: true})
+	s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Path: "/storms/", Applied: true, Block: true})
 	toldOfZooKeeper(t, c.Deactivate(t.Context(), "wc"), "outcome is unknown")
 	status("INACTIVE")
 	s.unharmed(t)

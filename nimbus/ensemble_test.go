@@ -67,7 +67,7 @@ func TestOnAnEnsemble(t *testing.T) {
 		// The outcome is unknown only if the write was sent, so the quorum is lost while it is in flight. Until then, a slow
 		// ensemble can make Nimbus refuse the submit.
 		frozen := make(chan struct{})
-		s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Instead: func() {
+		s.proxy.Arm(zktest.Cut{Only: jute.OpMulti, Path: "/storms/", Instead: func() {
 			e.Freeze(1)
 			e.Freeze(2)
 			close(frozen)

@@ -39,7 +39,7 @@ func TestPushesOfFormerLeadersAreIgnored(t *testing.T) {
 		}
 		done := make(chan error)
 		go func() { done <- server.Run(t.Context()) }()
-		t.Cleanup(func() { <-done })
+		t.Cleanup(func() { t.Log("the server has ended:", <-done) })
 		client, err := rpc.Dial(t.Context(), addr.String(), rpc.ClientConfig{})
 		if err != nil {
 			t.Fatal(err)

@@ -5,6 +5,7 @@
 package zktest
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"io"
@@ -22,6 +23,8 @@ type Cut struct {
 	Skip int
 	// Only, unless it is 0, is the one kind of request that counts.
 	Only jute.Op
+	// Path, unless it is "", is a part of a path that a request must name to count.
+	Path string
 	// Applied lets the request reach the server, and drops the answer. Otherwise the request is dropped.
 	Applied bool
 	// Block makes the proxy refuse further connections, as [Proxy.Block] does.
@@ -125,7 +128,7 @@ func (p *Proxy) due(op jute.Op, request []byte) *Cut {
 		p.observe(op, request)
 	}
 	c := p.cut
-	if c == nil || op == jute.OpPing || c.Only != 0 && op != c.Only {
+	if c == nil || op == jute.OpPing || c.Only != 0 && op != c.Only || !bytes.Contains(request, []byte(c.Path)) {
 		return nil
 	}
 	if c.Skip--; c.Skip >= 0 {
