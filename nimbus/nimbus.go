@@ -156,7 +156,10 @@ func New(cfg Config, deps Deps) *Nimbus {
 func (n *Nimbus) Ready() bool { return n.election.Ready() }
 
 // Standby reports whether another Nimbus is the leader and this one is waiting in the election.
-func (n *Nimbus) Standby() bool { return n.cluster.Epoch() != 0 && n.election.OtherLeader() != "" }
+func (n *Nimbus) Standby() bool {
+	_, leader := n.model.Nimbuses() // Until there is one, Run may still be setting this Nimbus's address.
+	return leader != "" && n.cluster.Epoch() != 0 && n.election.OtherLeader() != ""
+}
 
 // Listen binds the Thrift port and returns its address. Calls are answered once Run has started. Listen may be called again.
 func (n *Nimbus) Listen() (net.Addr, error) {

@@ -176,10 +176,14 @@ func TestUpdatesAndDeletionsReachAStandbyEvenIfItWasDown(t *testing.T) {
 	if err := errors.Join(c.SetBlobMeta(ctx, "words", meta), updateWords(t, c, "two"), c.DeleteBlob(ctx, "first")); err != nil {
 		t.Fatal(err)
 	}
-	replica, err := b.Client(t).GetBlobMeta(ctx, "words")
-	if n, _ := c.GetBlobReplication(ctx, "words"); err != nil || replica.Settable.GetReplicationFactor() != 2 || n != 2 {
-		t.Errorf("there are %d replicas, and the standby has %v, %v", n, replica, err)
+	if n, err := c.GetBlobReplication(ctx, "words"); err != nil || n != 2 {
+		t.Errorf("there are %d replicas, %v", n, err)
 	}
+	standby := b.Client(t)
+	nimbustest.Until(t, "the standby has the metadata", func() bool {
+		replica, err := standby.GetBlobMeta(ctx, "words")
+		return err == nil && replica.Settable.GetReplicationFactor() == 2
+	})
 	awaitWords(t, b, "two")
 	nimbustest.Until(t, "the standby has deleted it", func() bool { return !onDisk(b, "first") })
 	b.StopNimbus()
@@ -206,9 +210,10 @@ func TestALeaderWithAnEmptyDiskDeletesNothingAndFetchesTheBlobs(t *testing.T) {
 	b := a.AddNimbus(t, nimbustest.Options{Tune: patient})
 	awaitProblems(t, b, "broken", true)
 	a.RejoinNimbus(t, patient)
+	clients := []*storm.NimbusClient{a.Client(t), b.Client(t)}
 	nimbustest.Until(t, "a leader has scheduled the topology", func() bool {
-		return slices.ContainsFunc([]*nimbustest.Site{a.Site, b}, func(s *nimbustest.Site) bool {
-			summary, err := s.Client(t).GetTopologySummary(t.Context(), a.id)
+		return slices.ContainsFunc(clients, func(c *storm.NimbusClient) bool {
+			summary, err := c.GetTopologySummary(t.Context(), a.id)
 			return err == nil && summary.GetSchedStatus() == "Fully Scheduled" && summary.GetReplicationCount() == 2
 		})
 	})

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -68,32 +69,38 @@ func (r *Replicator) fetchAll(ctx context.Context, m *members, verify bool) erro
 	var (
 		group   errgroup.Group
 		p       peers
-		changed sync.Map
+		mu      sync.Mutex // guards changed
+		changed []string
 	)
 	group.SetLimit(fetchers)
 	for key := range wanted {
 		group.Go(func() error {
 			stored, err := r.fetch(ctx, &p, key)
 			if stored {
-				changed.Store(key, true)
+				mu.Lock()
+				defer mu.Unlock()
+				changed = append(changed, key)
 			}
 			return err
 		})
 	}
 	err := group.Wait()
-	for key := range wanted {
-		if _, ok := changed.Load(key); ok && r.outdatesModel(key) {
-			r.Leader.Reload()
-			break
-		}
-	}
+	r.reloadFor(ctx, changed)
 	return err
 }
 
-// outdatesModel reports whether new content of a blob has to be read into this leader's model.
-func (r *Replicator) outdatesModel(key string) bool {
-	id, ok := definesTopology(key)
-	return ok && r.members.Load().leads && (!r.Model.Loaded() || r.Model.Has(id))
+// reloadFor makes this leader read its model again if one of these blobs, whose content has changed, defines a stored topology.
+func (r *Replicator) reloadFor(ctx context.Context, keys []string) {
+	if len(keys) == 0 || !r.members.Load().leads {
+		return
+	}
+	ids, err := r.Store.Storms(ctx) // The model cannot say, because a takeover may be loading it.
+	for _, key := range keys {
+		if id, ok := definesTopology(key); ok && (err != nil || slices.Contains(ids, id)) {
+			r.Leader.Reload()
+			return
+		}
+	}
 }
 
 // Ensure fetches a blob at once if this leader lacks its latest version and a holder is running. It returns an error if that fails.
@@ -102,8 +109,8 @@ func (r *Replicator) Ensure(ctx context.Context, key string) error {
 		return nil
 	}
 	stored, err := r.fetch(ctx, &peers{}, key)
-	if stored && r.outdatesModel(key) {
-		r.Leader.Reload()
+	if stored {
+		r.reloadFor(ctx, []string{key})
 	}
 	return err
 }
