@@ -54,6 +54,8 @@ type Shape struct {
 	Conf  []string // more lines of storm.yaml
 	// Center is the address of Nimbus and the cluster state, "" for localhost.
 	Center string
+	// Standby prepares a second Nimbus, which StartStandby starts.
+	Standby bool
 }
 
 // Cluster is a Storm of this machine.
@@ -64,6 +66,7 @@ type Cluster struct {
 	shape Shape
 
 	nimbus, zookeeper int   // ports
+	standby           int   // the port of the second Nimbus, or 0
 	supervisors       []int // ports
 	slots             [][]int
 
@@ -78,11 +81,14 @@ func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error)
 		shape.Hosts = []string{"localhost"}
 	}
 	c := &Cluster{Kind: kind, site: s, dir: filepath.Join(s.Dir, name), shape: shape}
-	ports, err := testbed.Ports(2 + len(shape.Hosts)*(1+shape.Slots))
+	ports, err := testbed.Ports(3 + len(shape.Hosts)*(1+shape.Slots))
 	if err != nil {
 		return nil, err
 	}
-	c.nimbus, c.zookeeper, ports = ports[0], ports[1], ports[2:]
+	if shape.Standby {
+		c.standby = ports[2]
+	}
+	c.nimbus, c.zookeeper, ports = ports[0], ports[1], ports[3:]
 	for range shape.Hosts {
 		c.supervisors = append(c.supervisors, ports[0])
 		c.slots = append(c.slots, ports[1:1+shape.Slots])
@@ -119,7 +125,10 @@ func (c *Cluster) writeConf(i int) error {
 		}
 	}
 	center := cmp.Or(c.shape.Center, "localhost")
-	host := center
+	host, nimbus := center, c.nimbus
+	if c.standby != 0 && i == c.standbyNode() {
+		host, nimbus = standbyHost, c.standby
+	}
 	var supervisor []string
 	if i < len(c.shape.Hosts) {
 		host = c.shape.Hosts[i]
@@ -133,8 +142,8 @@ func (c *Cluster) writeConf(i int) error {
 		fmt.Sprintf("storm.local.hostname: %q", host),
 		fmt.Sprintf("storm.local.dir: %q", filepath.Join(c.folder(i), "local")),
 		fmt.Sprintf("storm.log.dir: %q", c.logs(i)),
-		fmt.Sprintf("nimbus.seeds: [%q]", center),
-		fmt.Sprintf("nimbus.thrift.port: %d", c.nimbus),
+		"nimbus.seeds: [" + c.seeds(center) + "]",
+		fmt.Sprintf("nimbus.thrift.port: %d", nimbus),
 		fmt.Sprintf("storm.zookeeper.servers: [%q]", center),
 		fmt.Sprintf("storm.zookeeper.port: %d", c.zookeeper),
 		fmt.Sprintf("dev.zookeeper.path: %q", filepath.Join(c.dir, "zookeeper")),
