@@ -10,6 +10,10 @@ const (
 	CannotStart EventKind = "cannot start"
 	// CrashLoop reports a worker or a child process that keeps restarting.
 	CrashLoop EventKind = "crash loop"
+	// LimitsUnenforced reports a supervisor that cannot enforce the resource limits of its workers.
+	LimitsUnenforced EventKind = "limits unenforced"
+	// OutOfMemory reports a worker that was killed for the memory that it used.
+	OutOfMemory EventKind = "out of memory"
 	// StateFull reports a supervisor that has no room for keyed state.
 	StateFull EventKind = "state full"
 	// StateUnreachable reports keyed state whose replicas are all on unreachable supervisors.

@@ -12,6 +12,14 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
     doc: Whether each Java worker has a warm standby JVM that replaces it when it dies. A topology may set it too. See docs/operate/warm-standby-jvm.md.
+  - key: gust.worker.cgroup.cpu.cap
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether a worker in a cgroup is throttled at its CPU share even while the machine has idle cores. See docs/operate/resource-limits.md.
+  - key: gust.rebalance.replay.early
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: true
+    doc: Whether Java spouts with topology.max.spout.pending time out the tuples that a rebalance has lost as soon as the new workers are up. A topology may set it.
   - key: gust.worker.cds.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
@@ -309,6 +317,8 @@ keys:
     doc: Components that start with empty keyed state, each with its number of tasks, as in component=4. Nimbus sets it when a topology is submitted, and ignores the submitter's value.
 # Keys that Storm reads but does not declare.
 also:
+  - {key: storm.worker.cgroup.cpu.limit, checks: [{is: IsPositiveNumber}]}
+  - {key: storm.worker.cgroup.memory.mb.limit, checks: [{is: IsPositiveNumber}]}
   - key: topology.tuple.serializer.blowfish.key
     type: string
   - key: x509.cert.principal.to.local.regex
@@ -402,6 +412,21 @@ docs:
   topology.message.timeout.secs: Seconds in which a tuple tree must be done; also how long a kill waits.
   topology.min.replication.count: Number of Nimbus hosts that must have a topology's code before it starts.
   topology.multilang.serializer: Message format of child processes, as a Java class name. Any class but Storm's own keeps the component on Java unless gust.multilang.serializer is set. Only gust run, which has no Java, infers JSON or msgpack from the name.
+  storm.cgroup.hierarchy.dir: Cgroup hierarchy in which workers' groups are created. If the default does not exist, the group delegated to the supervisor is used.
+  storm.cgroup.memory.enforcement.enable: Whether the kernel kills a worker at its memory limit.
+  storm.cgroup.memory.limit.tolerance.margin.mb: Memory in MB that is added to a worker's limit before the kernel enforces it.
+  storm.cgroup.resources: Cgroup controllers that workers are subject to.
+  storm.resource.isolation.plugin: How workers are limited; gust implements Storm's CgroupManager.
+  storm.resource.isolation.plugin.enable: Whether each worker runs in a cgroup of its own. See docs/operate/resource-limits.md.
+  storm.supervisor.cgroup.rootdir: Name of the cgroup that contains the groups of all workers.
+  storm.supervisor.hard.memory.limit.multiplier: A worker is restarted if it exceeds both its memory limit times this factor, and its limit plus the overage.
+  storm.supervisor.hard.memory.limit.overage.mb: A worker is restarted if it exceeds both its memory limit plus this many MB, and its limit times the multiplier.
+  storm.supervisor.low.memory.threshold.mb: Free memory in MB at or below which a worker over its memory limit is restarted at once.
+  storm.supervisor.medium.memory.grace.period.ms: How long a worker may stay over its memory limit while free memory is below the medium threshold.
+  storm.supervisor.medium.memory.threshold.mb: Free memory in MB below which a worker over its memory limit is restarted after the grace period.
+  storm.supervisor.memory.limit.tolerance.margin.mb: Memory in MB that is added to a worker's on-heap and off-heap memory to give its limit.
+  storm.worker.cgroup.cpu.limit: CPU share of every worker's cgroup, in percent of a core, in place of what the scheduler assigns.
+  storm.worker.cgroup.memory.mb.limit: Memory limit in MB of every worker's cgroup, in place of what the scheduler assigns.
   topology.scheduler.strategy: Strategy of the resource aware scheduler for this topology, by Storm's class name.
   topology.shellbolt.max.pending: Maximum number of tuples that may be queued for a bolt's child process.
   topology.subprocess.timeout.secs: Seconds after which a child process that has not answered is considered dead; unset means supervisor.worker.timeout.secs.

@@ -144,6 +144,8 @@ const (
 	GustNimbusDetectionTimeoutSecs = "gust.nimbus.detection.timeout.secs"
 	// GustNimbusHistorySecs: Seconds covered by Nimbus's history of rates, which always has 360 points. With 0, Nimbus keeps no history and polls rates only while a client asks for them. See docs/operate/monitoring.md.
 	GustNimbusHistorySecs = "gust.nimbus.history.secs"
+	// GustRebalanceReplayEarly: Whether Java spouts with topology.max.spout.pending time out the tuples that a rebalance has lost as soon as the new workers are up. A topology may set it.
+	GustRebalanceReplayEarly = "gust.rebalance.replay.early"
 	// GustShed: Streams that drop tuples instead of applying back-pressure when a gateway's buffer is full, as a map from component or component/stream to newest, oldest, random or window.
 	GustShed = "gust.shed"
 	// GustSiteCertificate: PEM file with the site's certificate, followed by its chain. The certificate must have the site's name as a DNS name. gust site init creates one.
@@ -230,6 +232,8 @@ const (
 	GustUnenforcedKeys = "gust.unenforced.keys"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
 	GustWorkerCdsEnabled = "gust.worker.cds.enabled"
+	// GustWorkerCgroupCpuCap: Whether a worker in a cgroup is throttled at its CPU share even while the machine has idle cores. See docs/operate/resource-limits.md.
+	GustWorkerCgroupCpuCap = "gust.worker.cgroup.cpu.cap"
 	// GustWorkerTwinEnabled: Whether each Java worker has a warm standby JVM that replaces it when it dies. A topology may set it too. See docs/operate/warm-standby-jvm.md.
 	GustWorkerTwinEnabled = "gust.worker.twin.enabled"
 	// IsolationSchedulerMachines: Topology name to the number of machines that it has for itself.
@@ -369,14 +373,18 @@ const (
 	StormBlobstoreInputstreamBufferSizeBytes            = "storm.blobstore.inputstream.buffer.size.bytes"
 	StormBlobstoreReplicationFactor                     = "storm.blobstore.replication.factor"
 	StormCgroupCgexecCmd                                = "storm.cgroup.cgexec.cmd"
-	StormCgroupHierarchyDir                             = "storm.cgroup.hierarchy.dir"
-	StormCgroupHierarchyName                            = "storm.cgroup.hierarchy.name"
-	StormCgroupInheritCpusetConfigs                     = "storm.cgroup.inherit.cpuset.configs"
-	StormCgroupMemoryEnforcementEnable                  = "storm.cgroup.memory.enforcement.enable"
-	StormCgroupMemoryLimitToleranceMarginMb             = "storm.cgroup.memory.limit.tolerance.margin.mb"
-	StormCgroupResources                                = "storm.cgroup.resources"
-	StormClusterMetricsConsumerPublishIntervalSecs      = "storm.cluster.metrics.consumer.publish.interval.secs"
-	StormClusterMetricsConsumerRegister                 = "storm.cluster.metrics.consumer.register"
+	// StormCgroupHierarchyDir: Cgroup hierarchy in which workers' groups are created. If the default does not exist, the group delegated to the supervisor is used.
+	StormCgroupHierarchyDir         = "storm.cgroup.hierarchy.dir"
+	StormCgroupHierarchyName        = "storm.cgroup.hierarchy.name"
+	StormCgroupInheritCpusetConfigs = "storm.cgroup.inherit.cpuset.configs"
+	// StormCgroupMemoryEnforcementEnable: Whether the kernel kills a worker at its memory limit.
+	StormCgroupMemoryEnforcementEnable = "storm.cgroup.memory.enforcement.enable"
+	// StormCgroupMemoryLimitToleranceMarginMb: Memory in MB that is added to a worker's limit before the kernel enforces it.
+	StormCgroupMemoryLimitToleranceMarginMb = "storm.cgroup.memory.limit.tolerance.margin.mb"
+	// StormCgroupResources: Cgroup controllers that workers are subject to.
+	StormCgroupResources                           = "storm.cgroup.resources"
+	StormClusterMetricsConsumerPublishIntervalSecs = "storm.cluster.metrics.consumer.publish.interval.secs"
+	StormClusterMetricsConsumerRegister            = "storm.cluster.metrics.consumer.register"
 	// StormClusterMode: Must be distributed for the daemons; local belongs to in-process clusters of Storm's tests.
 	StormClusterMode                             = "storm.cluster.mode"
 	StormClusterStateStore                       = "storm.cluster.state.store"
@@ -457,17 +465,26 @@ const (
 	StormOciResourcesLocalDir                          = "storm.oci.resources.local.dir"
 	StormOciResourcesLocalizer                         = "storm.oci.resources.localizer"
 	// StormPrincipalTolocal: With Storm's X509CertPrincipalToLocal, a topology belongs to the user that its submitter's certificate names.
-	StormPrincipalTolocal              = "storm.principal.tolocal"
-	StormResourceIsolationPlugin       = "storm.resource.isolation.plugin"
+	StormPrincipalTolocal = "storm.principal.tolocal"
+	// StormResourceIsolationPlugin: How workers are limited; gust implements Storm's CgroupManager.
+	StormResourceIsolationPlugin = "storm.resource.isolation.plugin"
+	// StormResourceIsolationPluginEnable: Whether each worker runs in a cgroup of its own. See docs/operate/resource-limits.md.
 	StormResourceIsolationPluginEnable = "storm.resource.isolation.plugin.enable"
 	// StormScheduler: Scheduler, by Storm's class name; unset means the default one. Only names that gust has code for are accepted.
-	StormScheduler                              = "storm.scheduler"
-	StormSupervisorCgroupRootdir                = "storm.supervisor.cgroup.rootdir"
-	StormSupervisorHardMemoryLimitMultiplier    = "storm.supervisor.hard.memory.limit.multiplier"
-	StormSupervisorHardMemoryLimitOverageMb     = "storm.supervisor.hard.memory.limit.overage.mb"
-	StormSupervisorLowMemoryThresholdMb         = "storm.supervisor.low.memory.threshold.mb"
-	StormSupervisorMediumMemoryGracePeriodMs    = "storm.supervisor.medium.memory.grace.period.ms"
-	StormSupervisorMediumMemoryThresholdMb      = "storm.supervisor.medium.memory.threshold.mb"
+	StormScheduler = "storm.scheduler"
+	// StormSupervisorCgroupRootdir: Name of the cgroup that contains the groups of all workers.
+	StormSupervisorCgroupRootdir = "storm.supervisor.cgroup.rootdir"
+	// StormSupervisorHardMemoryLimitMultiplier: A worker is restarted if it exceeds both its memory limit times this factor, and its limit plus the overage.
+	StormSupervisorHardMemoryLimitMultiplier = "storm.supervisor.hard.memory.limit.multiplier"
+	// StormSupervisorHardMemoryLimitOverageMb: A worker is restarted if it exceeds both its memory limit plus this many MB, and its limit times the multiplier.
+	StormSupervisorHardMemoryLimitOverageMb = "storm.supervisor.hard.memory.limit.overage.mb"
+	// StormSupervisorLowMemoryThresholdMb: Free memory in MB at or below which a worker over its memory limit is restarted at once.
+	StormSupervisorLowMemoryThresholdMb = "storm.supervisor.low.memory.threshold.mb"
+	// StormSupervisorMediumMemoryGracePeriodMs: How long a worker may stay over its memory limit while free memory is below the medium threshold.
+	StormSupervisorMediumMemoryGracePeriodMs = "storm.supervisor.medium.memory.grace.period.ms"
+	// StormSupervisorMediumMemoryThresholdMb: Free memory in MB below which a worker over its memory limit is restarted after the grace period.
+	StormSupervisorMediumMemoryThresholdMb = "storm.supervisor.medium.memory.threshold.mb"
+	// StormSupervisorMemoryLimitToleranceMarginMb: Memory in MB that is added to a worker's on-heap and off-heap memory to give its limit.
 	StormSupervisorMemoryLimitToleranceMarginMb = "storm.supervisor.memory.limit.tolerance.margin.mb"
 	StormThriftSocketTimeoutMs                  = "storm.thrift.socket.timeout.ms"
 	StormThriftTlsSocketTimeoutMs               = "storm.thrift.tls.socket.timeout.ms"
@@ -476,7 +493,11 @@ const (
 	StormTopologyClasspathBeginningEnabled     = "storm.topology.classpath.beginning.enabled"
 	StormTopologyMetricsSystemReporters        = "storm.topology.metrics.system.reporters"
 	StormTopologySubmissionNotifierPluginClass = "storm.topology.submission.notifier.plugin.class"
-	StormWorkerMinCpuPcorePercent              = "storm.worker.min.cpu.pcore.percent"
+	// StormWorkerCgroupCpuLimit: CPU share of every worker's cgroup, in percent of a core, in place of what the scheduler assigns.
+	StormWorkerCgroupCpuLimit = "storm.worker.cgroup.cpu.limit"
+	// StormWorkerCgroupMemoryMbLimit: Memory limit in MB of every worker's cgroup, in place of what the scheduler assigns.
+	StormWorkerCgroupMemoryMbLimit = "storm.worker.cgroup.memory.mb.limit"
+	StormWorkerMinCpuPcorePercent  = "storm.worker.min.cpu.pcore.percent"
 	// StormWorkersArtifactsDir: Directory of the workers' logs and dumps; relative to the log directory.
 	StormWorkersArtifactsDir   = "storm.workers.artifacts.dir"
 	StormZookeeperAuthPassword = "storm.zookeeper.auth.password"
@@ -1281,6 +1302,8 @@ var keyTable = [...]keySpec{
 	{key: UiUsers, field: "", class: classNone, def: "null"},
 	{key: GustUnenforcedKeys, field: "GUST_UNENFORCED_KEYS", class: classGust, def: "[]", checks: []check{{is: "IsStringOrStringList"}}},
 	{key: GustWorkerTwinEnabled, field: "GUST_WORKER_TWIN_ENABLED", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustWorkerCgroupCpuCap, field: "GUST_WORKER_CGROUP_CPU_CAP", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustRebalanceReplayEarly, field: "GUST_REBALANCE_REPLAY_EARLY", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustWorkerCdsEnabled, field: "GUST_WORKER_CDS_ENABLED", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustNimbusDetectionTimeoutSecs, field: "GUST_NIMBUS_DETECTION_TIMEOUT_SECS", class: classGust, def: "5", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustNimbusHistorySecs, field: "GUST_NIMBUS_HISTORY_SECS", class: classGust, def: "3600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}, {is: "NotNull"}}},
@@ -1362,6 +1385,8 @@ var keyTable = [...]keySpec{
 	{key: GustStateTakeStale, field: "GUST_STATE_TAKE_STALE", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustStateProviderOverride, field: "GUST_STATE_PROVIDER_OVERRIDE", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustStateDrop, field: "GUST_STATE_DROP", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
+	{key: StormWorkerCgroupCpuLimit, field: "STORM_WORKER_CGROUP_CPU_LIMIT", class: classNone, def: "", checks: []check{{is: "IsPositiveNumber"}}},
+	{key: StormWorkerCgroupMemoryMbLimit, field: "STORM_WORKER_CGROUP_MEMORY_MB_LIMIT", class: classNone, def: "", checks: []check{{is: "IsPositiveNumber"}}},
 	{key: TopologyTupleSerializerBlowfishKey, field: "TOPOLOGY_TUPLE_SERIALIZER_BLOWFISH_KEY", class: classNone, def: ""},
 	{key: X509CertPrincipalToLocalRegex, field: "X509_CERT_PRINCIPAL_TO_LOCAL_REGEX", class: classNone, def: ""},
 	{key: JavaSecurityAuthLoginConfig, field: "JAVA_SECURITY_AUTH_LOGIN_CONFIG", class: classNone, def: ""},
@@ -1372,34 +1397,34 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 548, 547, 546, 504, 529, 531, 530, 528, 543, 511, 512, 533, 513, 532, 516,
-	515, 514, 503, 518, 520, 527, 524, 517, 526, 522, 519, 523, 525, 521, 557, 555, 556, 558, 552, 559,
-	554, 553, 498, 499, 542, 509, 545, 510, 508, 544, 563, 566, 569, 561, 577, 560, 568, 571, 562, 574,
-	572, 576, 573, 564, 565, 570, 567, 575, 500, 506, 507, 505, 537, 536, 541, 549, 551, 539, 535, 534,
-	540, 538, 550, 501, 502, 495, 497, 496, 435, 433, 580, 371, 370, 372, 354, 356, 355, 348, 373, 374,
-	369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334,
-	268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278,
-	216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152,
-	151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131,
-	130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472,
-	299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306, 264, 110,
-	266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 581, 310, 239, 241, 242, 240, 248, 305,
-	261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203,
-	452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479,
-	466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 487,
-	285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200,
-	194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262,
-	407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170,
-	231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90,
-	8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76,
-	77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 89, 84, 67,
-	10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128,
-	16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55,
-	63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100, 103, 19, 4, 87,
-	82, 86, 85, 95, 96, 0, 578, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18,
-	109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379,
-	385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428,
-	579,
+	405, 136, 179, 182, 293, 550, 549, 548, 506, 531, 533, 532, 530, 545, 513, 514, 535, 515, 534, 518,
+	517, 516, 505, 520, 522, 529, 526, 519, 528, 524, 521, 525, 527, 523, 559, 557, 558, 560, 554, 561,
+	556, 555, 500, 501, 498, 544, 511, 547, 512, 510, 546, 565, 568, 571, 563, 579, 562, 570, 573, 564,
+	576, 574, 578, 575, 566, 567, 572, 569, 577, 502, 508, 509, 507, 539, 538, 543, 551, 553, 541, 537,
+	536, 542, 540, 552, 503, 504, 495, 499, 497, 496, 435, 433, 584, 371, 370, 372, 354, 356, 355, 348,
+	373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340,
+	339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327,
+	143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163,
+	148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469,
+	390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274,
+	212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306,
+	264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 585, 310, 239, 241, 242, 240,
+	248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245,
+	238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467,
+	464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205,
+	276, 580, 581, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202,
+	199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426,
+	415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174,
+	169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25,
+	24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79,
+	80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49,
+	50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57,
+	28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37,
+	46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100,
+	103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 582, 9, 31, 15, 68, 69, 70, 36, 59, 165,
+	492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381,
+	380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189,
+	60, 427, 429, 428, 583,
 }
 
 // idleGroups are the keys that have no effect in gust.
@@ -1520,13 +1545,14 @@ var idleGroups = []idleGroup{
 		PacemakerThreadTimeout,
 		PacemakerThriftMessageSizeMax,
 	}},
-	{reason: "workers run without cgroups or containers", keys: []string{
+	{reason: "the supervisor moves workers into their cgroups itself, and mounts no hierarchy", keys: []string{
 		StormCgroupCgexecCmd,
 		StormCgroupHierarchyName,
+	}},
+	{reason: "a worker's cgroup always inherits the cpuset of its parent", keys: []string{
 		StormCgroupInheritCpusetConfigs,
-		StormCgroupMemoryEnforcementEnable,
-		StormCgroupMemoryLimitToleranceMarginMb,
-		StormCgroupResources,
+	}},
+	{reason: "workers do not run in containers", keys: []string{
 		StormOciCgroupParent,
 		StormOciCgroupRoot,
 		StormOciImageTagToManifestPlugin,
@@ -1535,14 +1561,6 @@ var idleGroups = []idleGroup{
 		StormOciNscdDir,
 		StormOciResourcesLocalDir,
 		StormOciResourcesLocalizer,
-		StormResourceIsolationPlugin,
-		StormSupervisorCgroupRootdir,
-		StormSupervisorHardMemoryLimitMultiplier,
-		StormSupervisorHardMemoryLimitOverageMb,
-		StormSupervisorLowMemoryThresholdMb,
-		StormSupervisorMediumMemoryGracePeriodMs,
-		StormSupervisorMediumMemoryThresholdMb,
-		StormSupervisorMemoryLimitToleranceMarginMb,
 	}},
 	{reason: "no client can act as another user", keys: []string{
 		NimbusImpersonationAcl,
@@ -1562,7 +1580,7 @@ var rules = []rule{
 	{key: NimbusChildopts, by: DaemonNimbus, action: actionProtect, reason: "these JVM options secure Storm's connection to ZooKeeper with SASL or TLS, and gust supports neither", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
 	{key: SupervisorChildopts, by: DaemonSupervisor, action: actionProtect, reason: "these JVM options secure Storm's connection to ZooKeeper with SASL or TLS, and gust supports neither", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
 	{key: StormZookeeperAuthScheme, by: DaemonNimbus, action: actionProtect, reason: "topologies have no ZooKeeper login of their own, and the daemons' login is withheld from topologies that belong to different users", with: []setting{{StormPrincipalTolocal, "org.apache.storm.security.auth.X509CertPrincipalToLocal"}, {SupervisorRunWorkerAsUser, "true"}}},
-	{key: StormResourceIsolationPluginEnable, by: DaemonSupervisor, action: actionProtect, reason: "workers run without cgroups or containers, so nothing limits their memory and CPU"},
+	{key: StormResourceIsolationPluginEnable, by: DaemonSupervisor, action: actionProtect, reason: "gust limits workers with cgroups only, and does not run them in containers", except: []string{"org.apache.storm.container.cgroup.CgroupManager", "org.apache.storm.container.DefaultResourceIsolationManager"}, with: []setting{{StormResourceIsolationPlugin, "*"}}},
 	{key: DrpcThriftTransport, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server cannot authenticate clients on drpc.port", fallback: StormThriftTransport, except: []string{"org.apache.storm.security.auth.SimpleTransportPlugin"}},
 	{key: DrpcInvocationsThriftTransport, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server cannot authenticate workers on drpc.invocations.port", fallback: StormThriftTransport, except: []string{"org.apache.storm.security.auth.SimpleTransportPlugin"}},
 	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server lets every client call and serve every function", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},

@@ -119,8 +119,8 @@ func (r rule) match(key string, conf Conf) (what string, applies bool) {
 		return "", false
 	case r.with != nil:
 		for _, other := range r.with {
-			if conf.String(other.key, "") == other.value {
-				return fmt.Sprintf("%s together with %s: %s", show(key, conf[key]), other.key, other.value), true
+			if value := conf.String(other.key, ""); value == other.value || other.value == "*" && value != "" && !slices.Contains(r.except, value) {
+				return fmt.Sprintf("%s together with %s: %s", show(key, conf[key]), other.key, value), true
 			}
 		}
 		return "", false

@@ -11,7 +11,7 @@
 #   except:     the supported values
 #   fallback:   a key whose value counts where this one is not set
 #   containing: the rule applies only to a value that contains one of these texts
-#   with:       the rule applies only where one of these other keys has the given value
+#   with:       the rule applies only where one of these other keys has the given value; "*" stands for any value that is not in except
 rules:
   - key: nimbus.thrift.transport
     fallback: storm.thrift.transport
@@ -68,7 +68,10 @@ rules:
   - key: storm.resource.isolation.plugin.enable
     by: [supervisor]
     action: protect
-    reason: workers run without cgroups or containers, so nothing limits their memory and CPU
+    with:
+      storm.resource.isolation.plugin: "*"
+    except: [org.apache.storm.container.cgroup.CgroupManager, org.apache.storm.container.DefaultResourceIsolationManager]
+    reason: gust limits workers with cgroups only, and does not run them in containers
   - key: drpc.thrift.transport
     fallback: storm.thrift.transport
     by: [drpc]
@@ -245,6 +248,9 @@ honoured:
   - storm.auth.simple-white-list.users
   - storm.blobstore.acl.validation.enabled
   - storm.cgroup.hierarchy.dir
+  - storm.cgroup.memory.enforcement.enable
+  - storm.cgroup.memory.limit.tolerance.margin.mb
+  - storm.cgroup.resources
   - storm.disable.symlinks
   - storm.group.mapping.service
   - storm.group.mapping.service.cache.duration.secs
@@ -264,9 +270,20 @@ honoured:
   - storm.metrics.reporters
   - storm.network.topography.plugin
   - storm.principal.tolocal
+  - storm.resource.isolation.plugin
+  - storm.resource.isolation.plugin.enable
   - storm.scheduler
+  - storm.supervisor.cgroup.rootdir
+  - storm.supervisor.hard.memory.limit.multiplier
+  - storm.supervisor.hard.memory.limit.overage.mb
+  - storm.supervisor.low.memory.threshold.mb
+  - storm.supervisor.medium.memory.grace.period.ms
+  - storm.supervisor.medium.memory.threshold.mb
+  - storm.supervisor.memory.limit.tolerance.margin.mb
   - storm.topology.classpath.beginning.enabled
   - storm.topology.metrics.system.reporters
+  - storm.worker.cgroup.cpu.limit
+  - storm.worker.cgroup.memory.mb.limit
   - storm.worker.min.cpu.pcore.percent
   - storm.workers.artifacts.dir
   - storm.zookeeper.auth.payload
@@ -632,14 +649,15 @@ without_effect:
       - pacemaker.servers
       - pacemaker.thread.timeout
       - pacemaker.thrift.message.size.max
-  - reason: workers run without cgroups or containers
+  - reason: the supervisor moves workers into their cgroups itself, and mounts no hierarchy
     keys:
       - storm.cgroup.cgexec.cmd
       - storm.cgroup.hierarchy.name
+  - reason: a worker's cgroup always inherits the cpuset of its parent
+    keys:
       - storm.cgroup.inherit.cpuset.configs
-      - storm.cgroup.memory.enforcement.enable
-      - storm.cgroup.memory.limit.tolerance.margin.mb
-      - storm.cgroup.resources
+  - reason: workers do not run in containers
+    keys:
       - storm.oci.cgroup.parent
       - storm.oci.cgroup.root
       - storm.oci.image.tag.to.manifest.plugin
@@ -648,14 +666,6 @@ without_effect:
       - storm.oci.nscd.dir
       - storm.oci.resources.local.dir
       - storm.oci.resources.localizer
-      - storm.resource.isolation.plugin
-      - storm.supervisor.cgroup.rootdir
-      - storm.supervisor.hard.memory.limit.multiplier
-      - storm.supervisor.hard.memory.limit.overage.mb
-      - storm.supervisor.low.memory.threshold.mb
-      - storm.supervisor.medium.memory.grace.period.ms
-      - storm.supervisor.medium.memory.threshold.mb
-      - storm.supervisor.memory.limit.tolerance.margin.mb
   - reason: no client can act as another user
     keys:
       - nimbus.impersonation.acl

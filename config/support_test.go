@@ -59,7 +59,6 @@ func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 		{SupervisorThriftClientUseTls, true, DaemonSupervisor},
 		{NimbusChildopts, jaas, DaemonNimbus},
 		{SupervisorChildopts, jaas, DaemonSupervisor},
-		{StormResourceIsolationPluginEnable, true, DaemonSupervisor},
 		{UiHttpCredsPlugin, "com.example.Mine", DaemonUI | DaemonLogviewer},
 		{StormMetaSerializationDelegate, "org.apache.storm.serialization.ThriftSerializationDelegate", DaemonNimbus | DaemonSupervisor},
 	} {
@@ -92,6 +91,9 @@ func TestOtherValuesStopOnlyTheDaemonConcerned(t *testing.T) {
 		{StormScheduler, Conf{StormScheduler: "com.example.Mine", GustUnenforcedKeys: StormScheduler}, DaemonNimbus},
 		{NimbusBlobstoreClass, Conf{NimbusBlobstoreClass: "org.apache.storm.hdfs.blobstore.HdfsBlobStore"}, DaemonNimbus},
 		{StormThriftTransport, Conf{StormThriftTransport: digestSASL, NimbusThriftTransport: authPackage + "SimpleTransportPlugin"}, DaemonSupervisor},
+		{StormResourceIsolationPluginEnable, Conf{StormResourceIsolationPluginEnable: true, StormResourceIsolationPlugin: "com.example.Mine"}, DaemonSupervisor},
+		{"", Conf{StormResourceIsolationPluginEnable: true, StormWorkerCgroupCpuLimit: int64(50)}, 0},
+		{"", Conf{StormResourceIsolationPlugin: "org.apache.storm.container.docker.DockerManager"}, 0},
 		{StormZookeeperAuthScheme, Conf{StormZookeeperAuthScheme: "digest", SupervisorRunWorkerAsUser: true}, DaemonNimbus},
 		{"", Conf{StormNetworkTopographyPlugin: "com.example.Racks", NimbusTopologyActionNotifierPluginClass: "com.example.Mine"}, 0},
 		{"", Conf{NimbusChildopts: "-Xmx2g", DrpcServers: []any{"a"}, TopologyMinReplicationCount: int64(2), NimbusSeeds: []any{"a", "b"}}, 0},

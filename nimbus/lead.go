@@ -114,7 +114,7 @@ func (n *Nimbus) readTopology(ctx context.Context, id string) (*model.Topology, 
 	if err != nil {
 		return nil, err
 	}
-	t := &model.Topology{ID: id, Base: base, Assignment: assignment}
+	t := &model.Topology{ID: id, Base: lifecycle.Loaded(base), Assignment: assignment}
 	c, err := n.catalog.ReadCode(ctx, id)
 	if err != nil || span.Wanted(c.Conf) {
 		fault := n.multisite.Load(ctx, t)

@@ -119,6 +119,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 			return nil, err
 		}
 	}
+	n.dropIdleOverrides(t, &checked)
 	asked := *t.Base // the base after the rebalance, which still includes the options
 	asked.TopologyActionOptions = &storm.TopologyActionOptions{RebalanceOptions: &checked}
 	asked.ComponentExecutors = map[string]int32{}
@@ -206,32 +207,22 @@ func (n *Nimbus) applyOverrides(ctx context.Context, id string, options *storm.R
 	if t == nil || !t.Readable() {
 		return nil
 	}
-	conf, user := t.Code.Conf, t.Code.User
-	if text := options.GetTopologyConfOverrides(); text != "" {
-		overrides, err := config.ParseJSON([]byte(text))
-		if err != nil {
-			return err
-		}
-		conf = config.Merge(conf, overrides)
-	}
-	user, err := topology.OverrideResources(user, options.TopologyResourcesOverrides)
+	c, err := n.overridden(t, options)
 	if err != nil {
-		return err
-	}
-	c, err := model.NewCode(conf, user)
-	if err != nil {
-		return err
-	}
-	jar := n.jarBlob(id)
-	defer jar.close()
-	if c, err = n.withEngines(c, jar); err != nil {
 		return err
 	}
 	confBlob, codeBlob, err := c.Encode(ctx)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(n.catalog.Rewrite(ctx, model.CodeKey(id), codeBlob), n.catalog.Rewrite(ctx, model.ConfKey(id), confBlob)); err != nil {
+	confChanged, codeChanged := changedBlobs(t.Code, c)
+	if codeChanged {
+		err = n.catalog.Rewrite(ctx, model.CodeKey(id), codeBlob)
+	}
+	if err == nil && confChanged {
+		err = n.catalog.Rewrite(ctx, model.ConfKey(id), confBlob)
+	}
+	if err != nil {
 		return err
 	}
 	// No topology can change meanwhile, so this waits only briefly for a standby.

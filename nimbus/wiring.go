@@ -78,7 +78,7 @@ func (n *Nimbus) connectParts() {
 	n.scheduling.Deps = scheduling.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Health: n.health, Leader: n.election,
 		Migration: n.migration, MultiSite: n.multisite, Replication: n.replication, Log: n.log, Now: n.now,
-		ApplyOverrides: n.applyOverrides,
+		ApplyOverrides: n.applyOverrides, Overridden: n.overridden,
 	}
 	n.replication.Deps = replication.Deps{
 		Model: n.model, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration, Scheduling: n.scheduling,

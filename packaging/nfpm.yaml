@@ -19,6 +19,7 @@ contents:
   - {src: ../lib/gust/bin/gust, dst: /usr/bin/storm, type: symlink}
   - {src: package-home, dst: /usr/lib/gust/storm, type: tree}
   - {src: /etc/storm, dst: /usr/lib/gust/storm/conf, type: symlink}
+  - {src: packaging/delegate-cgroups, dst: /usr/lib/gust/delegate-cgroups, file_info: {mode: 0755}}
   - {src: packaging/storm.yaml, dst: /etc/storm/storm.yaml, type: config|noreplace, file_info: {mode: 0644}}
   - {src: packaging/default, dst: /etc/default/gust, type: config|noreplace, file_info: {mode: 0644}}
   - {src: packaging/systemd/*.service, dst: /lib/systemd/system/, packager: deb, file_info: {mode: 0644}}

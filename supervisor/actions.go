@@ -8,7 +8,6 @@ import (
 	"context"
 	"errors"
 	"syscall"
-	"time"
 
 	"github.com/google/uuid"
 	"go.uber.org/zap"
@@ -19,9 +18,6 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// checkTimeout limits how long an unresponsive Nimbus can stall a slot that checks for new blobs.
-const checkTimeout = 3 * time.Second
-
 func (p *port) carryOut(a slot.Action) {
 	switch a := a.(type) {
 	case slot.Note:
@@ -29,6 +25,7 @@ func (p *port) carryOut(a slot.Action) {
 	case slot.Save:
 		p.save(a.Assignment)
 		p.board.setCurrent(p.number, a.Assignment)
+		p.resizeGroup()
 	case slot.Retain: // recover.go has claimed the files already
 	case slot.Localize:
 		p.localize(a.Attempt, a.Assignment)
@@ -46,6 +43,7 @@ func (p *port) carryOut(a slot.Action) {
 	case slot.Stop:
 		p.stopWorker(a)
 	case slot.Remove:
+		p.workerSince.Store(0)
 		p.remove(a.Seq)
 	}
 }
@@ -58,8 +56,12 @@ func (p *port) localize(attempt int, a *storm.LocalAssignment) {
 	}
 	ctx, cancel := p.jobs.part()
 	f.attempt, f.cancel = attempt, cancel
+	rebalanced := p.newlyRebalanced(a.TopologyID)
 	p.inTurn(a.TopologyID, func(context.Context) {
 		defer cancel()
+		if rebalanced { // Localize alone would take the old conf if another port still holds it.
+			p.checkBlobs(ctx)
+		}
 		topology, err := p.blobs.Localize(ctx, p.request(a))
 		p.post(func() slot.Event { return p.localized(attempt, a, topology, err) })
 	})
@@ -68,7 +70,7 @@ func (p *port) localize(attempt int, a *storm.LocalAssignment) {
 // localized turns the result of a download into an event. It returns nil if a newer attempt has replaced this one.
 func (p *port) localized(attempt int, a *storm.LocalAssignment, topology *localizer.Topology, err error) slot.Event {
 	f := p.files[a.TopologyID]
-	if f == nil || f.attempt != attempt {
+	if f == nil || attempt < f.attempt {
 		return nil
 	}
 	if err != nil {
@@ -106,13 +108,11 @@ func (p *port) updateBlobs(attempt int, a *storm.LocalAssignment) {
 	changes := f.changes
 	f.changes = nil
 	ctx, cancel := p.jobs.part()
-	f.attempt, f.cancel = attempt, cancel
+	f.cancel = cancel // f.attempt stays, because the machine may still wait for that result too
 	p.inTurn(a.TopologyID, func(context.Context) {
 		defer cancel()
 		if len(changes) == 0 {
-			checking, cancel := context.WithTimeout(ctx, checkTimeout)
-			p.blobs.Check(checking)
-			cancel()
+			p.checkBlobs(ctx)
 		}
 		for _, c := range changes {
 			c.Agree()
@@ -153,9 +153,14 @@ func (p *port) launch(order slot.Launch) {
 		p.post(p.refuse(seq, errors.New("the worker's assignment is not saved")))
 		return
 	}
-	topology := f.topology
+	topology, question := f.topology, endingQuestion{Topology: a.TopologyID}
+	if p.newlyRebalanced(a.TopologyID) {
+		question.Since = p.since
+	}
+	p.launchedSince = p.since
+	p.workerSince.Store(p.since)
 	p.jobs.run(func(ctx context.Context) {
-		p.awaitEnding(ctx, a.TopologyID)
+		p.awaitEnding(ctx, question)
 		if order.Plain { // the last workers did not start, possibly because of damaged files
 			if err := p.blobs.Repair(ctx, a.TopologyID, p.number); err != nil {
 				p.log.Warn("damaged files of the topology could not be fetched again", zap.String("topology_id", a.TopologyID), zap.Error(err))

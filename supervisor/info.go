@@ -6,6 +6,7 @@ package supervisor
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"go.uber.org/zap"
@@ -13,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -68,6 +70,9 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 	cluster.SetMaxFrame(info, maxFrame)
 	if secs := s.cfg.Conf.Int(config.WorkerHeartbeatFrequencySecs, 1); secs > 1 {
 		cluster.SetWorkerBeatPeriod(info, secs)
+	}
+	if why := s.groups.Fault(); why != "" {
+		cluster.SetLimitsFault(info, fmt.Sprintf("%.*s", monitor.LongestWhy, why))
 	}
 	if s.cfg.NoJava {
 		cluster.SetNoJava(info)

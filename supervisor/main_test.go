@@ -45,7 +45,7 @@ func TestMain(m *testing.M) {
 
 // playWorker imitates a Java worker by writing its pid and heartbeats. Files in playDir change that: "die" makes it exit at once,
 // "brittle" does so only if it has a class-data archive, "mute" stops its heartbeats, "stubborn" makes it ignore SIGTERM, and
-// "child" gives it a child process.
+// "child" gives it a child process. "greedy" makes it allocate without end, and "busy" makes it compute without end.
 func playWorker(args []string) {
 	told := func(what string) bool {
 		_, err := os.Stat(filepath.Join(os.Getenv(playDir), what))
@@ -81,6 +81,7 @@ func playWorker(args []string) {
 	must(err)
 	store := localstate.New(layout.WorkerHeartbeats(workerID), time.Now, zap.NewNop())
 	for {
+		playLoad(told)
 		if !told("mute") {
 			must(store.Update(func(r *localstate.Records) error {
 				return r.Put(localstate.KeyWorkerHeartbeat, &storm.LSWorkerHeartbeat{

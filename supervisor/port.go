@@ -39,7 +39,11 @@ type port struct {
 	states  *statehost.Host
 	log     *zap.Logger
 
-	othersEnd func(topologyID string, own int) bool
+	limited bool // workers have resource limits
+
+	othersEnd    func(topologyID string, own int) bool
+	awaitPeers   func(context.Context, endingQuestion)
+	rebalancedAt func(topologyID string) int64
 
 	mu    sync.Mutex
 	inbox []report      // guarded by mu
@@ -57,9 +61,13 @@ type port struct {
 	struck   time.Time // when a profile request was last removed
 	unsaved  bool      // the last Save did not reach the disk
 	saved    *storm.LocalAssignment
+	// since is the start time of the newest assignment, and launchedSince that of the last launch.
+	since, launchedSince int64
 
-	killOnStop atomic.Bool
-	refused    atomic.Int64 // launches without a process so far
+	// workerSince is the start time of the assignment that the worker serves, or 0 if there is none or it is not known.
+	workerSince atomic.Int64
+	killOnStop  atomic.Bool
+	refused     atomic.Int64 // launches without a process so far
 	// shown holds the metrics that [Supervisor.Facts] reads.
 	shown struct{ state, launches, relaunches atomic.Int64 }
 }
@@ -76,7 +84,7 @@ type running struct {
 
 // files is what the port knows about the files of a topology that it holds.
 type files struct {
-	attempt  int // the newest attempt; results of older ones are ignored
+	attempt  int // of the newest Localize; results of older attempts are ignored
 	cancel   context.CancelFunc
 	topology *localizer.Topology
 	changes  []*localizer.Change // offered and not agreed to
@@ -85,17 +93,17 @@ type files struct {
 func newPort(number int, s *Supervisor) *port {
 	p := &port{
 		number: number, cfg: s.cfg, store: s.store, blobs: s.blobs, workers: s.workers, command: s.command, board: s.board, states: s.states,
-		othersEnd: s.othersEnd,
-		gateway:   s.gatewayOf,
-		log:       s.log.With(zap.Int("port", number)),
-		wake:      make(chan struct{}, 1),
-		machine:   slot.New(s.cfg.Slot),
-		origin:    s.origin,
-		alive:     map[int]*running{},
-		twins:     map[int]*twin{},
-		files:     map[string]*files{},
-		profiles:  map[string]*profile{},
-		last:      map[string]chan struct{}{},
+		othersEnd: s.othersEnd, awaitPeers: s.awaitPeers, rebalancedAt: s.rebalancedAt, limited: s.groups != nil,
+		gateway:  s.gatewayOf,
+		log:      s.log.With(zap.Int("port", number)),
+		wake:     make(chan struct{}, 1),
+		machine:  slot.New(s.cfg.Slot),
+		origin:   s.origin,
+		alive:    map[int]*running{},
+		twins:    map[int]*twin{},
+		files:    map[string]*files{},
+		profiles: map[string]*profile{},
+		last:     map[string]chan struct{}{},
 	}
 	p.killOnStop.Store(s.cfg.KillWorkersOnStop)
 	return p
@@ -113,7 +121,10 @@ func (p *port) post(r report) {
 }
 
 func (p *port) assign(a slot.Assigned) {
-	p.post(func() slot.Event { return a })
+	p.post(func() slot.Event {
+		p.followStartTime(a)
+		return a
+	})
 }
 
 // run drives the slot until ctx ends.
@@ -177,21 +188,24 @@ func (p *port) step(ev slot.Event) {
 	}
 }
 
-// withCause adds to an exit event the cause that the worker's logs give.
+// withCause adds to an exit event the cause that the worker's control group or its logs give.
 func (p *port) withCause(ev slot.Exited) slot.Exited {
 	if w := p.alive[ev.Seq]; w != nil {
-		if words := w.process.LastWords(); words != "" {
+		if why := w.process.OutOfMemory(); why != "" {
+			ev.Reason = monitor.OutOfMemory + why
+		} else if words := w.process.LastWords(); words != "" {
 			ev.Reason = fmt.Sprintf("%s: %.*s", ev.Reason, monitor.LongestWhy, words)
 		}
 	}
 	return ev
 }
 
-// tick polls the workers' heartbeats, and retries a failed save of the assignment.
+// tick polls the workers' heartbeats and memory, and retries a failed save of the assignment.
 func (p *port) tick() {
 	if p.unsaved {
 		p.save(p.saved)
 	}
+	p.enforceLimits()
 	for _, w := range p.alive {
 		beat, err := w.process.Heartbeat()
 		if err != nil {

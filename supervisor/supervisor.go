@@ -29,6 +29,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/supervisor/container"
+	"github.com/gust-stream/gust/supervisor/internal/cgroup"
 	"github.com/gust-stream/gust/supervisor/internal/statehost"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/supervisor/slot"
@@ -79,6 +80,7 @@ type Supervisor struct {
 	blobs   *localizer.Localizer
 	store   *localstate.Store
 	workers *container.Launcher
+	groups  *cgroup.Manager // nil without resource limits
 	board   *board
 	states  *statehost.Host
 	server  *rpc.Server
@@ -121,8 +123,9 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	cfg.State.FreeOnStop = cfg.KillWorkersOnStop
 	logger := deps.Log.Named("supervisor")
 	n := newNimbus(cfg)
+	groups := cgroup.New(cfg.Conf, logger.Named("cgroup"))
 	s := &Supervisor{
-		cfg: cfg, state: deps.Cluster, log: logger, origin: time.Now(), nimbus: n,
+		cfg: cfg, state: deps.Cluster, log: logger, origin: time.Now(), nimbus: n, groups: groups,
 		blobs: localizer.New(localizer.Config{
 			Layout:     cfg.Layout,
 			Users:      cfg.Users,
@@ -135,7 +138,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 		store: localstate.NewWithSpare(cfg.Layout.State(), time.Now, logger),
 		workers: container.New(container.Config{
 			Layout: cfg.Layout, Users: cfg.Users, Environ: withSocket(cfg.Environ, cfg.State),
-			ClassData: cfg.Conf.Bool(config.GustWorkerCdsEnabled, true), CacheDir: cfg.CacheDir,
+			ClassData: cfg.Conf.Bool(config.GustWorkerCdsEnabled, true), CacheDir: cfg.CacheDir, Groups: groups,
 			OutputBytes: cfg.Conf.Int(config.GustSupervisorLogMaxBytes, 0),
 			OutputKeep:  int(cfg.Conf.Int(config.GustSupervisorLogMaxFiles, 0)),
 		}, logger),
@@ -145,6 +148,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	}
 	processor := storm.NewSupervisorProcessor(&service{s})
 	witness.Serve(processor, s.lives)
+	endingCall().Serve(processor, s.answerEnding)
 	push.Guard(processor, &service{s}, s.askNow)
 	s.server = rpc.New(rpc.Config{
 		Addr:    net.JoinHostPort(cfg.BindHost, strconv.Itoa(cfg.ThriftPort)),

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -119,8 +120,12 @@ func TestBoltsRebalance(t *testing.T) {
 			m.busy()
 			m.storm("rebalance", "keyed", "-w", "0", "-n", "1")
 			m.acked(numbers * 3 / 6)
+			m.await("the first rebalance to finish", func() bool { return strings.Contains(m.storm("list"), "ACTIVE") })
 			m.storm("rebalance", "keyed", "-w", "0", "-n", "2")
 			m.acked(numbers)
+			if mirrored, recovered := m.events(cluster.MoveAnnounced), m.events(cluster.MoveByRecovery); len(mirrored) == 0 || len(recovered) > 0 {
+				t.Errorf("the states were not mirrored first: %+v, %+v", mirrored, recovered)
+			}
 			m.judge(m.killWorkers)
 		})
 	}

@@ -149,6 +149,8 @@ func (s *support) ruleRows(b *bytes.Buffer) {
 // values says in words which values the rule applies to.
 func (r rule) values() string {
 	switch {
+	case r.Except != nil && r.With != nil:
+		return "`true`, unless `" + strings.Join(slices.Sorted(maps.Keys(r.With)), "` and `") + "` is `" + strings.Join(r.Except, "` or `") + "`"
 	case r.Except != nil:
 		return "all but `" + strings.Join(r.Except, "`, `") + "`"
 	case r.Containing != nil:

@@ -13,6 +13,7 @@
 //	INACTIVATE    INACTIVE    nothing
 //	REBALANCE     REBALANCING, then DO_REBALANCE after the wait
 //	DO_REBALANCE                          former status
+//	FINISH_REBALANCE                      former status, if DO_REBALANCE has kept the status
 //	KILL          KILLED, then REMOVE after the wait, in every status
 //	REMOVE                                                  gone
 //	GAIN_LEADERSHIP                       DO_REBALANCE, REMOVE after the whole wait again
@@ -21,4 +22,7 @@
 // is written before a timer is set, and GAIN_LEADERSHIP sets a lost timer again.
 // A rebalance keeps its status until it is done, so it is repeated after a crash.
 // Storm sets the timer first and writes afterwards.
+//
+// A base passes through [Stored] on its way to the cluster state and through [Loaded]
+// on its way back, so that a rebalance without a wait deactivates no spout.
 package lifecycle

@@ -23,6 +23,8 @@ const (
 	Kill
 	Remove
 	GainLeadership
+	// FinishRebalance is gust's own. It ends a rebalance whose DoRebalance had Request.KeepStatus.
+	FinishRebalance
 )
 
 // String gives Storm's name of the event; it is part of an error text.
@@ -42,6 +44,8 @@ func (e Event) String() string {
 		return "REMOVE"
 	case GainLeadership:
 		return "GAIN_LEADERSHIP"
+	case FinishRebalance:
+		return "FINISH_REBALANCE"
 	default:
 		return fmt.Sprintf("Event(%d)", int(e))
 	}
@@ -57,6 +61,8 @@ type Request struct {
 	// MessageTimeoutSecs is the topology's topology.message.timeout.secs: the
 	// delay of a Kill or Rebalance that asks for none.
 	MessageTimeoutSecs int32
+	// KeepStatus makes a DoRebalance leave the topology REBALANCING, until FinishRebalance.
+	KeepStatus bool
 }
 
 // Do is a kind of action.
@@ -133,7 +139,9 @@ func Next(id string, base *storm.StormBase, r Request) ([]Action, error) {
 	case running && r.Event == Rebalance:
 		return rebalance(base, r), nil
 	case rebalancing && r.Event == DoRebalance:
-		return doRebalance(base), nil
+		return doRebalance(base, r), nil
+	case rebalancing && r.Event == FinishRebalance:
+		return []Action{finishRebalance(base)}, nil
 	case rebalancing && r.Event == GainLeadership:
 		return []Action{{Do: Schedule, Event: DoRebalance, After: rebalanceWait(base, r)}}, nil
 	case (running || rebalancing || killed) && r.Event == Kill:
@@ -191,34 +199,28 @@ func rebalance(base *storm.StormBase, r Request) []Action {
 	return []Action{{Do: WriteBase, Base: &next}, {Do: Schedule, Event: DoRebalance, After: wait}}
 }
 
-// doRebalance applies what rebalance has stored. The options stay in the base
-// afterwards, as Storm leaves them there; only its status says that they are done.
-func doRebalance(base *storm.StormBase) []Action {
-	applied := *base
-	var options *storm.RebalanceOptions
-	if base.TopologyActionOptions != nil {
-		options = base.TopologyActionOptions.RebalanceOptions
+// doRebalance applies what rebalance has stored.
+func doRebalance(base *storm.StormBase, r Request) []Action {
+	applied := Applied(base)
+	actions := []Action{{Do: WriteBase, Base: applied}}
+	if HasOverrides(base) {
+		actions = append(actions, Action{Do: ApplyOverrides, Options: RebalanceOptions(base)})
 	}
-	if options != nil {
-		applied.ComponentExecutors = maps.Clone(base.ComponentExecutors)
-		if applied.ComponentExecutors == nil {
-			applied.ComponentExecutors = make(map[string]int32, len(options.NumExecutors))
-		}
-		maps.Copy(applied.ComponentExecutors, options.NumExecutors)
-		if options.NumWorkers != nil && *options.NumWorkers > 0 {
-			applied.NumWorkers = *options.NumWorkers
-		}
+	actions = append(actions, Action{Do: Replace})
+	if r.KeepStatus {
+		return actions
 	}
-	done := applied
+	return append(actions, finishRebalance(applied))
+}
+
+// finishRebalance restores the former status. The options stay in the base, as Storm leaves them there.
+func finishRebalance(base *storm.StormBase) Action {
+	done := *base
 	done.Status, done.PrevStatus = storm.TopologyStatus_ACTIVE, nil
 	if base.PrevStatus != nil {
 		done.Status = *base.PrevStatus
 	}
-	actions := []Action{{Do: WriteBase, Base: &applied}}
-	if options != nil && (len(options.TopologyResourcesOverrides) > 0 || options.GetTopologyConfOverrides() != "") {
-		actions = append(actions, Action{Do: ApplyOverrides, Options: options})
-	}
-	return append(actions, Action{Do: Replace}, Action{Do: WriteBase, Base: &done})
+	return Action{Do: WriteBase, Base: &done}
 }
 
 // killWait returns the delay before a killed topology is removed, for a new leader.

@@ -16,6 +16,7 @@ type Site struct {
 	Supervisors int
 	Lost        []Lost
 	Full        []Full
+	Unlimited   []Unlimited
 	// Away lists the unreachable sites. GatewaySilent is the time of the local gateway's last report if it has stopped reporting, and
 	// zero otherwise.
 	Away          []Away
@@ -37,6 +38,9 @@ type Lost struct {
 
 // Full is a supervisor that has no room for keyed state.
 type Full struct{ Supervisor, Host, Why string }
+
+// Unlimited is a supervisor that cannot enforce the resource limits of its workers.
+type Unlimited struct{ Supervisor, Host, Why string }
 
 // Away is an unreachable site.
 type Away struct {

@@ -42,6 +42,13 @@ func (l check) site() {
 			Advice: "make room there, or move tasks away with gust move; gust state ls shows the sizes of the states",
 		})
 	}
+	for _, s := range l.Unlimited {
+		l.add(nil, monitor.Problem{
+			Kind: "limits-unenforced", Severity: monitor.Critical, Where: monitor.Where{Supervisor: s.Supervisor, Host: s.Host},
+			What: "the resource limits of workers on " + s.Host + " are not enforced", Why: s.Why,
+			Advice: "give the supervisor control groups that it may write to, and restart its workers; see docs/operate/resource-limits.md",
+		})
+	}
 	for _, s := range l.Away {
 		l.add(nil, monitor.Problem{
 			Kind: "site-away", Severity: monitor.Warning, Where: monitor.Where{Site: s.Site}, Since: s.Since.UnixMilli(),
@@ -132,6 +139,9 @@ func (l check) worker(t *Topology, w *Worker) {
 		p.Advice = "read the end of its worker.log and worker.log.err"
 		if strings.HasPrefix(w.LastDeath, notLaunched) { // then it has written no log
 			p.Advice = "read the log of its supervisor"
+		}
+		if strings.HasPrefix(w.LastDeath, monitor.OutOfMemory) {
+			p.Advice = "give its components more memory with storm rebalance -r, or make them use less"
 		}
 		if n >= monitor.CrashLoop {
 			p.Severity, p.What = monitor.Critical, name+" keeps restarting"

@@ -27,7 +27,8 @@
 // start time), or descends from it, or is in its session and not older, or carries the worker's id in its environment or
 // command line, or is listed in pids/, works in this supervisor's directories and is older than its entry. Signals go
 // through pidfds whose process was checked after they were opened, so a recycled pid is never hit. Where workers run as
-// other users, only processes of the worker's user count, and their descendants.
+// other users, only processes of the worker's user count, and their descendants. With resource limits, every process in the
+// worker's control group belongs to it too.
 //
 // # A standby JVM does not outlive its supervisor
 //

@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/supervisor/internal/cgroup"
 )
 
 // Config holds a launcher's settings; a zero field means the default named with it.
@@ -43,6 +44,8 @@ type Config struct {
 	ClassData bool
 	// CacheDir is this user's cache directory, where all supervisors share the archives; "" keeps them in Layout.
 	CacheDir string
+	// Groups limits the memory and CPU of workers. If it is nil, they have no limits.
+	Groups *cgroup.Manager
 }
 
 func (c Config) withDefaults() Config {
@@ -175,6 +178,7 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 	}
 	if err == nil {
 		w.markLogs(cmd.Program == "")
+		w.group = l.cfg.Groups.Create(w.id, cmd.request())
 		err = w.start(path, invocation, l.cfg.Environ, filepath.Join(l.cfg.Layout.Worker(w.id), "artifacts"), nil)
 	}
 	if err != nil {
@@ -220,6 +224,7 @@ func (l *Launcher) Adopt(workerID string) (*Worker, error) {
 		w.main = main
 		w.handle, ok = openProcess(main)
 	}
+	w.group = l.cfg.Groups.Find(workerID, main.pid)
 	if !ok {
 		w.finish(Exit{})
 		return w, nil
@@ -293,7 +298,7 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 	if stdin != nil {
 		std[0] = stdin
 	}
-	process, err := os.StartProcess(path, append([]string{path}, invocation.Args...), &os.ProcAttr{
+	process, err := w.group.Start(path, append([]string{path}, invocation.Args...), &os.ProcAttr{
 		Dir: dir, Env: mergeEnv(w.user.Environ(environ), invocation.Env), Files: std, Sys: w.user.Process(),
 	})
 	if err != nil {

@@ -60,8 +60,9 @@ func (w *Worker) members() ([]identity, error) {
 	if err != nil {
 		return nil, err
 	}
+	inGroup := w.group.Pids()
 	for pid, s := range running {
-		belongs[pid] = s.identity == w.main || (w.mayHave(pid) && w.isMember(s, listed[pid]))
+		belongs[pid] = s.identity == w.main || inGroup[pid] || (w.mayHave(pid) && w.isMember(s, listed[pid]))
 	}
 	children := map[int][]int{}
 	for pid, s := range running {

@@ -131,6 +131,9 @@ func (t *Twin) start(path string, invocation *Invocation) error {
 	}
 	defer theirs.Close() //nolint:errcheck // the twin has its own
 	artifacts := t.l.cfg.Layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
+	request := t.cmd.request()
+	request.Standby = !t.cmd.Awaited
+	t.w.group = t.l.cfg.Groups.Create(t.w.id, request)
 	if err := t.w.start(path, invocation, t.l.cfg.Environ, artifacts, theirs); err != nil {
 		return errors.Join(err, ours.Close())
 	}
@@ -244,6 +247,7 @@ func (t *Twin) release() error {
 			return err
 		}
 	}
+	t.w.group.Limit(t.cmd.request())
 	t.interrupt()
 	<-t.quiet
 	if err := t.conn.SetDeadline(time.Now().Add(releaseLimit)); err != nil {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/supervisor/internal/cgroup"
 )
 
 // Worker is one worker process. Its methods may be called from several goroutines.
@@ -26,7 +27,8 @@ type Worker struct {
 	user    *account.Account
 	process *os.Process // nil for an adopted worker
 	main    identity
-	handle  *handle // nil if the process was gone when it was opened
+	handle  *handle       // nil if the process was gone when it was opened
+	group   *cgroup.Group // nil without resource limits
 
 	marks *logMarks // set before the process starts, nil for an adopted one; a pointer keeps Worker comparable
 
@@ -112,8 +114,8 @@ func (w *Worker) Kill(ctx context.Context, grace time.Duration) error {
 	return nil
 }
 
-// CleanUp removes the worker's directory and the file that names its user; its artifacts stay. It refuses while the
-// process runs.
+// CleanUp removes the worker's control group, its directory and the file that names its user; its artifacts stay. It
+// refuses while the process runs.
 func (w *Worker) CleanUp() error {
 	select {
 	case <-w.done:
@@ -125,6 +127,9 @@ func (w *Worker) CleanUp() error {
 	layout := w.l.cfg.Layout
 	if err := w.user.Do(w.removeTwinArtifacts); err != nil { // the user can make this fail, which must not block the rest
 		w.l.log.Warn("cannot remove the artifacts of a warm standby JVM", zap.String("worker_id", w.id), zap.Error(err))
+	}
+	if err := w.group.Remove(); err != nil {
+		w.l.log.Warn("cannot remove the control group of a worker", zap.String("worker_id", w.id), zap.Error(err))
 	}
 	// The directory goes last: as long as it is there, a restarted supervisor finds the worker and cleans up again.
 	err := errors.Join(

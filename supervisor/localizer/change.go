@@ -107,9 +107,12 @@ func (l *Localizer) checkBlob(ctx context.Context, b *blob) error {
 		return err
 	}
 	defer b.release()
+	l.mu.Lock()
+	offered := b.update != nil // by a check that ran at the same time
+	l.mu.Unlock()
 	local, ok := b.place.version()
-	if !ok || local == remote {
-		return nil // not there yet: a Localize is about to bring it
+	if !ok || local == remote || offered {
+		return nil // if it is not there yet, a Localize is about to bring it
 	}
 	s, err := l.fetch(ctx, b)
 	if err != nil {
@@ -121,7 +124,7 @@ func (l *Localizer) checkBlob(ctx context.Context, b *blob) error {
 	}
 	l.log.Info("blob changed, asking slots to stop their workers", zap.String("key", b.key),
 		zap.Int64("version", s.version), zap.Int("slots", len(notices)))
-	l.updates.Go(func() error { l.finish(ctx, b, u); return nil })
+	l.updates.Go(func() error { l.finish(context.WithoutCancel(ctx), b, u); return nil })
 	send(notices)
 	return nil
 }
@@ -146,7 +149,8 @@ func (l *Localizer) offer(b *blob, s *staged) (*update, []notice) {
 	var notices []notice
 	for id := range b.holds {
 		if h := l.holds[id]; h != nil && h.blobs[b] && h.request.Changed != nil {
-			notices = append(notices, l.askFor(b, u, id, h.request))
+			u.waiting[id] = true
+			notices = append(notices, l.noticeFor(b, u, id, h.request))
 		}
 	}
 	if len(notices) > 0 {
@@ -156,9 +160,8 @@ func (l *Localizer) offer(b *blob, s *staged) (*update, []notice) {
 	return u, notices
 }
 
-// askFor puts a slot on the update's list. The caller holds mu and sends the notice when it no longer does.
-func (l *Localizer) askFor(b *blob, u *update, id hold, request Request) notice {
-	u.waiting[id] = true
+// noticeFor tells a slot of an update. The caller holds mu and sends the notice when it no longer does.
+func (l *Localizer) noticeFor(b *blob, u *update, id hold, request Request) notice {
 	return notice{request.Changed, &Change{
 		TopologyID: id.topologyID, Port: id.port, Key: b.key, Version: u.staged.version, l: l, u: u,
 	}}
@@ -172,8 +175,8 @@ func (l *Localizer) finish(ctx context.Context, b *blob, u *update) {
 	case <-u.agreed:
 	case <-timer.C:
 		l.log.Warn("not all slots agreed in time, blob is changed under running workers", zap.String("key", b.key))
-	case <-ctx.Done():
-		u.err = context.Cause(ctx)
+	case <-l.stopped:
+		u.err = context.Canceled
 	}
 	if u.err == nil {
 		u.err = b.acquire(ctx)

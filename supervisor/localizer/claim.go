@@ -77,7 +77,7 @@ func (c *claim) take(key string, place place, restart bool) *blob {
 }
 
 // keep makes the claim the slot's holder. What the slot held before and needs no more is given up. If a change is
-// already pending, it also waits for this slot, and keep returns the notices to send.
+// already pending, keep returns the notices to send.
 func (c *claim) keep() []notice {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
@@ -90,8 +90,12 @@ func (c *claim) keep() []notice {
 	}
 	var notices []notice
 	for b, restart := range c.holder.blobs {
-		if u := b.update; restart && u != nil && len(u.waiting) > 0 && c.request.Changed != nil {
-			notices = append(notices, c.l.askFor(b, u, c.id, c.request))
+		if u := b.update; restart && u != nil && c.request.Changed != nil {
+			// If all other slots have agreed, the update waits no longer, but this slot may have read the old content.
+			if len(u.waiting) > 0 {
+				u.waiting[c.id] = true
+			}
+			notices = append(notices, c.l.noticeFor(b, u, c.id, c.request))
 		}
 	}
 	return notices

@@ -107,6 +107,7 @@ type Localizer struct {
 
 	downloads chan struct{} // one element for each download under way
 	updates   errgroup.Group
+	stopped   chan struct{} // closed when Run ends, which abandons the updates
 
 	recoverOnce sync.Once
 	recoverErr  error
@@ -136,6 +137,7 @@ func New(cfg Config, nimbus Nimbus, logger *zap.Logger) *Localizer {
 		nimbus:    nimbus,
 		log:       logger.Named("localizer"),
 		downloads: make(chan struct{}, cfg.Threads),
+		stopped:   make(chan struct{}),
 		holds:     map[hold]*holder{},
 		blobs:     map[string]*blob{},
 	}
@@ -153,6 +155,7 @@ func (l *Localizer) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
+			close(l.stopped)
 			return l.updates.Wait()
 		case <-check.C:
 			l.check(ctx)
@@ -191,5 +194,6 @@ func (l *Localizer) Release(topologyID string, port int) {
 	}
 }
 
-// Check looks for new versions now instead of at the next tick; Run need not be running.
+// Check looks for new versions now instead of at the next tick; Run need not be running. A change that it finds
+// outlives ctx.
 func (l *Localizer) Check(ctx context.Context) { l.check(ctx) }

@@ -57,6 +57,9 @@ func (l *Localizer) localize(ctx context.Context, req Request, how bring) (*Topo
 		}
 		if !c.torn() {
 			send(c.keep())
+			if c.torn() { // A change was completed just before the slot could be told of it.
+				return l.localize(ctx, req, how)
+			}
 			return topology, nil
 		}
 	}

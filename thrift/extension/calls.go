@@ -50,7 +50,10 @@ const (
 	Work Call = "gustWork1"
 )
 
-// SupervisorLives is the only call that supervisors answer. Nimbus asks a witness with it whether another supervisor is alive
+// WorkersEnding is a call between supervisors. It asks whether a worker that a rebalance replaces is still there (package supervisor).
+const WorkersEnding Call = "gustWorkersEnding1"
+
+// SupervisorLives is answered by supervisors too. Nimbus asks a witness with it whether another supervisor is alive
 // (witness.Ask). It carries a string and a bool instead of JSON and cannot be refused, so it is not used with [Bind].
 const SupervisorLives Call = "gustSupervisorLives"
 

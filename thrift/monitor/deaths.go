@@ -19,6 +19,9 @@ const (
 	DeathsKept = 10 * time.Minute
 	// LongestWhy limits the length of the reason, in characters.
 	LongestWhy = 300
+	// OutOfMemory is how the reason begins if a worker was killed for the memory that it used. The rest names the worker, so the
+	// reasons of two deaths differ.
+	OutOfMemory = "it ran out of memory: "
 )
 
 // Deaths lists the recent worker deaths in one slot under its current assignment. A supervisor repeats it with each report of heartbeats.

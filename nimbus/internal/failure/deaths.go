@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -37,17 +39,32 @@ func (fd *Detector) ReportDeaths(report monitor.Deaths) {
 		}
 	}
 	slices.SortFunc(d.Times, time.Time.Compare)
-	fd.setDeaths(t.ID, slot, d)
+	if earlier := fd.setDeaths(t.ID, slot, d); ranOutOfMemory(d) && d.Why != earlier.Why && d.Received.Sub(d.Times[len(d.Times)-1]) < newsFor {
+		host := t.Assignment.NodeHost[slot.Node]
+		fd.Events.Add(cluster.Event{
+			Kind: cluster.OutOfMemory, Topology: t.ID, Host: host, Why: fmt.Sprintf("the worker on %s:%d was restarted: %s", host, slot.Port, d.Why),
+		})
+	}
 }
 
-// deathError returns the error that stands for a worker that cannot start or keeps restarting, and nil for any other.
+// newsFor is the age up to which a death becomes an event. An older one is most likely known from an earlier leader.
+const newsFor = time.Minute
+
+func ranOutOfMemory(d model.WorkerDeaths) bool {
+	return len(d.Times) > 0 && strings.HasPrefix(d.Why, monitor.OutOfMemory)
+}
+
+// deathError returns the error that stands for a worker that cannot start, keeps restarting or has run out of memory, and nil for any other.
 func deathError(d model.WorkerDeaths, host string, port int64) *storm.ErrorInfo {
 	at, text := d.Received, "cannot start: "+d.Obstacle
-	if d.Obstacle == "" {
-		if len(d.Times) < monitor.CrashLoop {
-			return nil
-		}
+	switch {
+	case d.Obstacle != "":
+	case len(d.Times) >= monitor.CrashLoop:
 		at, text = d.Times[len(d.Times)-1], "keeps restarting: "+d.Why
+	case ranOutOfMemory(d):
+		at, text = d.Times[len(d.Times)-1], "was restarted: "+d.Why
+	default:
+		return nil
 	}
 	return &storm.ErrorInfo{
 		Error: fmt.Sprintf("The worker on %s:%d %s", host, port, text), ErrorTimeSecs: int32(at.Unix()), Host: &host, Port: new(int32(port)),
@@ -107,13 +124,15 @@ func (l *heartbeats) hasDeaths(topology string) bool {
 	return len(l.deaths[topology]) > 0
 }
 
-func (l *heartbeats) setDeaths(topology string, slot model.Slot, d model.WorkerDeaths) {
+// setDeaths stores a report, and returns the one that it replaces.
+func (l *heartbeats) setDeaths(topology string, slot model.Slot, d model.WorkerDeaths) (earlier model.WorkerDeaths) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.deaths[topology] == nil {
 		l.deaths[topology] = map[model.Slot]model.WorkerDeaths{}
 	}
-	l.deaths[topology][slot] = d
+	earlier, l.deaths[topology][slot] = l.deaths[topology][slot], d
+	return earlier
 }
 
 // DeathsOf returns the latest report on a slot, or the zero value if there is none or it has expired.

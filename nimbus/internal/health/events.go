@@ -25,6 +25,8 @@ func eventOf(kind string) cluster.EventKind {
 		return cluster.CannotStart
 	case "worker-restarting", "child-restarting":
 		return cluster.CrashLoop
+	case "limits-unenforced":
+		return cluster.LimitsUnenforced
 	case "state-full":
 		return cluster.StateFull
 	case "state-recovering":
@@ -84,3 +86,13 @@ func (hm *Monitor) shortagesAt(now time.Time) (list []problems.Full) {
 
 // shortageTTL is how long a report of a shortage is valid. A supervisor repeats it while the shortage lasts.
 const shortageTTL = 10 * time.Second
+
+// unlimited returns the supervisors whose registrations say that they cannot enforce resource limits.
+func (hm *Monitor) unlimited() (list []problems.Unlimited) {
+	for id, info := range hm.Model.Supervisors() {
+		if why := cluster.LimitsFault(info); why != "" {
+			list = append(list, problems.Unlimited{Supervisor: id, Host: info.Hostname, Why: fmt.Sprintf("%.*s", monitor.LongestWhy, why)})
+		}
+	}
+	return list
+}

@@ -51,7 +51,7 @@ func (hm *Monitor) readClusterInputs(ctx context.Context, topologies []*model.To
 	s.Blobs = hm.Blobs.Status()
 	s.Idle = hm.Replication.IdleConflicts()
 	hm.findLost(s, model.UsedPorts(topologies))
-	s.Full = hm.shortagesAt(s.Now)
+	s.Full, s.Unlimited = hm.shortagesAt(s.Now), hm.unlimited()
 	found, err := hm.Store.Stragglers(ctx)
 	if err != nil {
 		return nil, err

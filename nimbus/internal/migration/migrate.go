@@ -198,15 +198,18 @@ func (mg *Migrator) switchNow(ctx context.Context, h *migration) error {
 // awaitArrival waits until the target is the primary of all states. If a handover fails, it records that the state will be recovered
 // from its replicas instead.
 func (mg *Migrator) awaitArrival(ctx context.Context, h *migration) {
+	if fault := mg.awaitHandover(ctx, h.shared); fault != "" {
+		mg.addEvent(cluster.MoveByRecovery, h.announcement, fault)
+	}
+}
+
+// awaitHandover waits until all states are handed over, and returns the reason if one cannot be.
+func (mg *Migrator) awaitHandover(ctx context.Context, m *model.Migration) (fault string) {
 	ctx, cancel := context.WithTimeout(ctx, arriveWithin)
 	defer cancel()
 	for {
-		s := h.shared.Progress.Load()
-		if s.Fault != "" {
-			mg.addEvent(cluster.MoveByRecovery, h.announcement, s.Fault)
-		}
-		if s.Fault != "" || s.HandedOver || clock.Wait(ctx, pollInterval) != nil {
-			return
+		if s := m.Progress.Load(); s.Fault != "" || s.HandedOver || !mg.Leader.Ready() || clock.Wait(ctx, pollInterval) != nil {
+			return s.Fault
 		}
 	}
 }

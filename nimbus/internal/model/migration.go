@@ -23,6 +23,8 @@ type Migration struct {
 
 // MigrationProgress describes how far the keyed states of a migration have come.
 type MigrationProgress struct {
+	// Begun is true if the records of all states name the target.
+	Begun bool
 	// Mirrored is true if all states are mirrored on the target, so that the assignment may change.
 	Mirrored bool
 	// HandedOver is true if the target is the primary of all states.

@@ -270,12 +270,13 @@ func updateProgress(h *model.Migration, records map[stateapi.Name]*knownRecord) 
 	if h == nil {
 		return
 	}
-	s := model.MigrationProgress{Mirrored: true, HandedOver: true}
+	s := model.MigrationProgress{Begun: true, Mirrored: true, HandedOver: true}
 	for _, k := range records {
 		to, c := h.TargetOf(&k.Def), k.Config
 		if to == "" {
 			continue
 		}
+		s.Begun = s.Begun && (c.Owner == to || c.Heir.Peer == to)
 		s.Mirrored, s.HandedOver = s.Mirrored && c.ReadyFor(to), s.HandedOver && c.Owner == to
 		if c.Heir.Stage == replica.Failed {
 			s.Fault = fmt.Sprintf("state of task %d of %s: %s", k.Def.Task, k.Def.Component, c.Heir.Why)

@@ -109,6 +109,16 @@ func (rc *Controller) currentSnapshot() *snapshot {
 	return &snapshot{}
 }
 
+// HasState reports whether a topology has keyed state. known is false until the records have been read for the first time.
+func (rc *Controller) HasState(t *model.Topology) (has, known bool) {
+	p := rc.snapshot.Load()
+	if p == nil {
+		rc.Wake()
+		return false, false
+	}
+	return p.topologies[t.Base.Name], true
+}
+
 // publish replaces the snapshot, and requests a scheduling pass if layouts have changed.
 func (rc *Controller) publish(p *snapshot) {
 	old := rc.currentSnapshot()

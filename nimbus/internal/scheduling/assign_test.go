@@ -68,7 +68,7 @@ func TestStartTimes(t *testing.T) {
 	p.afresh = true
 	for id, at := range p.assignment().ExecutorStartTimeSecs {
 		if at != 200 {
-			t.Errorf("after a rebalance executor %v keeps its start time", id)
+			t.Errorf("after a change of the blobs executor %v keeps its start time", id)
 		}
 	}
 	if got := changedNodes(old, next); !got["n"] {

@@ -6,6 +6,7 @@
 package scheduling
 
 import (
+	"context"
 	"slices"
 	"sync"
 	"time"
@@ -18,6 +19,8 @@ type delayedEvent struct {
 	at    time.Time
 	id    string
 	event lifecycle.Event
+	// run, if it is set, is called in place of the event's transition.
+	run func(ctx context.Context) error
 }
 
 // delays holds the events that wait, in the order of their time. It is safe for concurrent use.

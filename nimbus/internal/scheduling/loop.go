@@ -6,6 +6,7 @@ package scheduling
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -49,6 +50,8 @@ type Deps struct {
 
 	// ApplyOverrides rewrites a topology's blobs with the overrides of a rebalance. It is called within model.Model.Change.
 	ApplyOverrides func(ctx context.Context, id string, options *storm.RebalanceOptions) error
+	// Overridden returns the code that ApplyOverrides would store.
+	Overridden func(t *model.Topology, options *storm.RebalanceOptions) (*model.Code, error)
 }
 
 // Store is the part of the cluster state that this package uses.
@@ -92,6 +95,7 @@ type Leader interface {
 // Migration is what this package needs from package migration.
 type Migration interface {
 	IsSlow(node string) bool
+	MoveStates(ctx context.Context, before, after *model.Topology, due time.Time, switchOver func())
 }
 
 // MultiSite is what this package needs from package multisite.
@@ -102,6 +106,7 @@ type MultiSite interface {
 // Replication is what this package needs from package replication.
 type Replication interface {
 	AddSchedulerInput(ctx context.Context, in *scheduler.Input, topologies []*model.Topology, lost map[string]bool)
+	HasState(t *model.Topology) (has, known bool)
 	Wake()
 }
 
@@ -118,6 +123,9 @@ type Loop struct {
 	// wakeup makes the loop check what is due, and needPass tells it that a pass is wanted.
 	wakeup   chan struct{}
 	needPass atomic.Bool
+	// rebalances holds the *rebalance in progress of each topology id, and background runs their slow steps.
+	rebalances sync.Map
+	background sync.WaitGroup
 
 	// Only the loop's goroutine uses the remaining fields.
 
@@ -138,6 +146,7 @@ func New(cfg Config, started time.Time, log *zap.Logger) *Loop {
 
 // Run follows the supervisors' registrations, schedules, and pushes assignments until ctx ends.
 func (sl *Loop) Run(ctx context.Context) error {
+	defer sl.background.Wait()
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return sl.followSupervisors(ctx) })
 	group.Go(footprint.Steady(ctx, sl.loop))

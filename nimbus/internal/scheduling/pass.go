@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/scheduler"
@@ -60,7 +61,14 @@ func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err er
 	}
 	var changes []model.Reassignment
 	for i, t := range topologies {
-		if c, ok := sl.reassignmentOf(t, out.Topologies[i], j, t.ID == afresh || reshaped(t), now); ok {
+		var c model.Reassignment
+		var ok bool
+		if t.ID == afresh || halfSwitched(t) {
+			c, ok = sl.rebalanced(t, &in, &out, i, j, now)
+		} else {
+			c, ok = sl.reassignmentOf(t, out.Topologies[i], j, reshaped(t), now)
+		}
+		if ok {
 			changes = append(changes, c)
 		}
 	}
@@ -93,7 +101,7 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh stri
 		in.Supervisors = append(in.Supervisors, s)
 	}
 	for i, t := range topologies {
-		in.Topologies[i] = schedulerTopology(t, j, t.ID == afresh || reshaped(t))
+		in.Topologies[i] = schedulerTopology(t, j, t.ID == afresh || halfSwitched(t) || reshaped(t))
 	}
 	if in.Kind == scheduler.ResourceAware {
 		sl.addResources(&in, topologies)
@@ -232,7 +240,8 @@ func (sl *Loop) WriteAssignment(ctx context.Context, c model.Reassignment) error
 		return t
 	})
 	sl.pusher.enqueue(changedNodes(c.Topology.Assignment, c.Next))
-	if c.Topology.Outdated { // Workers that stay must also learn the new destinations.
+	// Workers that stay on their slots must also learn of new destinations in other sites, and of new blobs.
+	if c.Topology.Outdated || cluster.RebalancedAt(c.Next) != cluster.RebalancedAt(c.Topology.Assignment) {
 		sl.pusher.enqueue(changedNodes(nil, c.Next))
 	}
 	if c.Event != nil {

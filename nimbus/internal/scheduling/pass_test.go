@@ -114,7 +114,7 @@ func TestAPassBlamesNobodyForTheTimeThatNimbusStoodStill(t *testing.T) {
 const detection = 5 * time.Second
 
 // noMigrations is a cluster without slow supervisors.
-type noMigrations struct{}
+type noMigrations struct{ Migration }
 
 func (noMigrations) IsSlow(string) bool { return false }
 

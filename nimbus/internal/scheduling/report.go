@@ -72,6 +72,9 @@ func missingComponents(t *model.Topology, executors []scheduler.Executor) string
 	return strings.Join(names, ", ")
 }
 
+// whyRebalanced is the reason of the moves that a rebalance makes.
+const whyRebalanced = "the topology was rebalanced"
+
 // maxMoves bounds how many moves an event lists.
 const maxMoves = 20
 
@@ -99,7 +102,7 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, afres
 	event := &cluster.Event{Kind: cluster.ExecutorsMoved, Topology: t.ID, Executors: total}
 	switch {
 	case afresh:
-		event.Why = "the topology was rebalanced"
+		event.Why = whyRebalanced
 	case lost:
 		event.Why = "their supervisor is lost"
 	case dead:

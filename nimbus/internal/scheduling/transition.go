@@ -31,19 +31,23 @@ func (sl *Loop) Transition(ctx context.Context, id string, r lifecycle.Request) 
 		if t == nil {
 			return apierr.UnknownID(id)
 		}
-		const key = config.TopologyMessageTimeoutSecs
-		r.MessageTimeoutSecs = int32(t.Code.Conf.Int(key, sl.cfg.Conf.Int(key, defaultMessageTimeout)))
-		actions, err := lifecycle.Next(id, t.Base, r)
-		if err != nil {
-			return apierr.Refuse("%w", err)
-		}
-		for _, a := range actions {
-			if err := sl.apply(ctx, id, a); err != nil {
-				return fmt.Errorf("%s of topology %s: %w", r.Event, id, err)
-			}
-		}
-		return nil
+		return sl.transit(ctx, t, r)
 	})
+}
+
+// transit does the work of Transition. It is called within model.Model.Change.
+func (sl *Loop) transit(ctx context.Context, t *model.Topology, r lifecycle.Request) error {
+	r.MessageTimeoutSecs = int32(sl.confInt(t, config.TopologyMessageTimeoutSecs, defaultMessageTimeout))
+	actions, err := lifecycle.Next(t.ID, t.Base, r)
+	if err != nil {
+		return apierr.Refuse("%w", err)
+	}
+	for _, a := range actions {
+		if err := sl.apply(ctx, t.ID, a); err != nil {
+			return fmt.Errorf("%s of topology %s: %w", r.Event, t.ID, err)
+		}
+	}
+	return nil
 }
 
 // apply performs one action. It is called within model.Model.Change.
@@ -52,6 +56,10 @@ func (sl *Loop) apply(ctx context.Context, id string, a lifecycle.Action) error 
 	case lifecycle.WriteBase:
 		return sl.WriteBase(ctx, id, a.Base)
 	case lifecycle.Schedule:
+		if a.Event == lifecycle.DoRebalance {
+			sl.startRebalance(id, time.Duration(a.After)*time.Second)
+			return nil
+		}
 		sl.delays.add(delayedEvent{at: sl.Now().Add(time.Duration(a.After) * time.Second), id: id, event: a.Event})
 		sl.wake()
 	case lifecycle.ApplyOverrides:
@@ -66,7 +74,7 @@ func (sl *Loop) apply(ctx context.Context, id string, a lifecycle.Action) error 
 
 // WriteBase stores a topology's StormBase, and then updates the model. It must be called within model.Model.Change.
 func (sl *Loop) WriteBase(ctx context.Context, id string, base *storm.StormBase) error {
-	if err := sl.Store.SetStorm(ctx, id, base); err != nil {
+	if err := sl.Store.SetStorm(ctx, id, lifecycle.Stored(base)); err != nil {
 		return err
 	}
 	sl.Model.Update(id, func(t model.Topology) model.Topology {
@@ -76,7 +84,7 @@ func (sl *Loop) WriteBase(ctx context.Context, id string, base *storm.StormBase)
 	return nil
 }
 
-// reschedule recomputes a topology's executors, and schedules it as if its slots were free.
+// reschedule recomputes a topology's executors, and schedules it as if its slots were free. Workers that fit the result stay.
 func (sl *Loop) reschedule(ctx context.Context, id string) error {
 	sl.Model.Update(id, func(t model.Topology) model.Topology {
 		if t.Broken == nil {
@@ -133,6 +141,9 @@ func (sl *Loop) runDue(ctx context.Context) {
 // kill without a wait could remove the topology before its order is stored, and the other sites would never receive it.
 func (sl *Loop) transitionDue(ctx context.Context, e delayedEvent) error {
 	transit := func() error { return sl.Transition(ctx, e.id, lifecycle.Request{Event: e.event}) }
+	if e.run != nil {
+		transit = func() error { return e.run(ctx) }
+	}
 	if t := sl.Model.ByID(e.id); t != nil && t.MultiSite != nil {
 		return sl.MultiSite.Exclusive(transit)
 	}
@@ -140,7 +151,10 @@ func (sl *Loop) transitionDue(ctx context.Context, e delayedEvent) error {
 }
 
 // CancelDelayed drops all delayed events. The next leader recreates them from the topologies' stored status.
-func (sl *Loop) CancelDelayed() { sl.delays.clear() }
+func (sl *Loop) CancelDelayed() {
+	sl.rebalances.Clear()
+	sl.delays.clear()
+}
 
 // endMultiSite adds the end of a multi-site topology to the batch that removes it. The home site deletes its record, and any other
 // member marks its record as ended.

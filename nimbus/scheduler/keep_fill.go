@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file deals the executors of a rebalanced topology out to its planned workers, around the running workers that can stay.
+
+package scheduler
+
+import (
+	"maps"
+	"slices"
+)
+
+// engineShare is what one engine still has to place. An even split gives each worker small executors, or one more.
+type engineShare struct {
+	left  map[Executor]bool
+	small int
+	// workers counts the planned workers that have no node yet, and smalls and bigs those of each size that have no executors yet.
+	workers, smalls, bigs int
+	// nodes holds the nodes of the workers that get new executors.
+	nodes []string
+}
+
+// refill returns workers of the same numbers as planned, spread over the nodes as well, among which are as many running ones as fit.
+func (k *keeper) refill(planned []keptWorker, keep Keep) (workers []keptWorker) {
+	engines := k.engineShares(planned)
+	for _, w := range k.running {
+		if engines[k.t.Engines[w.executors[0]]].size(w) != nil {
+			k.nodes[w.slot.Node].waiting++
+		}
+	}
+	intact := slices.DeleteFunc(slices.Clone(k.running), func(w keptWorker) bool { return engines[k.t.Engines[w.executors[0]]].size(w) == nil })
+	stays := map[Slot]bool{}
+	for _, w := range intact {
+		k.nodes[w.slot.Node].waiting--
+		share := engines[k.t.Engines[w.executors[0]]]
+		if count := share.size(w); count != nil && k.claim(w.slot.Node, keep) {
+			*count--
+			share.workers--
+			for _, e := range w.executors {
+				delete(share.left, e)
+			}
+			workers, stays[w.slot] = append(workers, w), true
+		}
+	}
+	// The other workers restart. Their successors stay on the same nodes if they can, and so does their keyed state.
+	names, homes := slices.Sorted(maps.Keys(engines)), k.homes()
+	for _, w := range k.running {
+		if share := engines[k.engineOfTask(w.executors[0].Start)]; !stays[w.slot] && share != nil && share.workers > 0 && k.claim(w.slot.Node, keep) {
+			share.workers--
+			share.nodes = append(share.nodes, w.slot.Node)
+		}
+	}
+	free := k.unclaimed()
+	for _, name := range names {
+		share := engines[name]
+		share.nodes, free = append(share.nodes, free[:share.workers]...), free[share.workers:]
+		workers = append(workers, k.deal(share, homes)...)
+	}
+	return workers
+}
+
+// engineShares counts the planned workers by engine and by node.
+func (k *keeper) engineShares(planned []keptWorker) map[Engine]*engineShare {
+	engines := map[Engine]*engineShare{}
+	for _, w := range planned {
+		k.nodes[w.slot.Node].planned++
+		name := k.t.Engines[w.executors[0]]
+		if engines[name] == nil {
+			engines[name] = &engineShare{left: map[Executor]bool{}}
+		}
+		engines[name].workers++
+		for _, e := range w.executors {
+			engines[name].left[e] = true
+		}
+	}
+	for _, share := range engines {
+		share.small, share.bigs = len(share.left)/share.workers, len(share.left)%share.workers
+		share.smalls = share.workers - share.bigs
+	}
+	return engines
+}
+
+// size returns the counter of the planned workers that are as large as w. It returns nil if none is left, or if w has an executor that
+// the share does not have. The share may be nil.
+func (s *engineShare) size(w keptWorker) *int {
+	switch {
+	case s == nil || slices.ContainsFunc(w.executors, func(e Executor) bool { return !s.left[e] }):
+	case len(w.executors) == s.small && s.smalls > 0:
+		return &s.smalls
+	case len(w.executors) == s.small+1 && s.bigs > 0:
+		return &s.bigs
+	}
+	return nil
+}
+
+// engineOfTask returns the engine of the executor that has a task after the rebalance.
+func (k *keeper) engineOfTask(task int32) Engine {
+	for e, engine := range k.t.Engines {
+		if e.Start <= task && task <= e.End {
+			return engine
+		}
+	}
+	return ""
+}
+
+// homes returns the node on which each task runs now, if the topology has keyed state.
+func (k *keeper) homes() map[int32]string {
+	homes := map[int32]string{}
+	for _, c := range k.t.Current {
+		for task := c.Executor.Start; len(k.t.States) > 0 && task <= c.Executor.End; task++ {
+			homes[task] = c.Slot.Node
+		}
+	}
+	return homes
+}
+
+// deal creates the new workers of an engine. Executors are dealt out in turn, which spreads each component over the workers. One with
+// keyed state stays on its node instead, as long as no worker gets more than its share of those.
+func (k *keeper) deal(s *engineShare, homes map[int32]string) []keptWorker {
+	if len(s.nodes) == 0 {
+		return nil
+	}
+	workers := make([]keptWorker, len(s.nodes))
+	hasRoom := func(n int) bool {
+		return len(workers[n].executors) < s.small || len(workers[n].executors) == s.small && s.bigs > 0
+	}
+	give := func(n int, e Executor) {
+		if len(workers[n].executors) == s.small {
+			s.bigs--
+		}
+		workers[n].executors = append(workers[n].executors, e)
+		delete(s.left, e)
+	}
+	stateful := slices.DeleteFunc(slices.SortedFunc(maps.Keys(s.left), compareExecutors), func(e Executor) bool {
+		_, ok := k.t.States[e]
+		return !ok
+	})
+	most := (len(stateful) + len(workers) - 1) / len(workers)
+	for _, anywhere := range []bool{false, true} {
+		for _, e := range stateful {
+			for n := range workers {
+				if s.left[e] && (anywhere || s.nodes[n] == homes[e.Start]) && len(workers[n].executors) < most && hasRoom(n) {
+					give(n, e)
+				}
+			}
+		}
+	}
+	next := 0
+	for _, e := range slices.SortedFunc(maps.Keys(s.left), compareExecutors) {
+		for !hasRoom(next) {
+			next = (next + 1) % len(workers)
+		}
+		give(next, e)
+		next = (next + 1) % len(workers)
+	}
+	for n := range workers {
+		workers[n].slot.Node = s.nodes[n]
+		slices.SortFunc(workers[n].executors, compareExecutors)
+	}
+	return workers
+}
