@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The classes that Storm ships for each key that names one. gust never loads a class, so nothing in a conf can name code to run.
+// The classes that Storm ships for each key that names one. Nimbus loads other classes only if its own conf names them.
 
 package config
 

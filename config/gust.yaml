@@ -32,6 +32,14 @@ keys:
     checks: [{is: IsInteger}, {is: IsPositiveNumber, includeZero: true}, {is: NotNull}]
     default: 3600
     doc: Seconds covered by Nimbus's history of rates, which always has 360 points. With 0, Nimbus keeps no history and polls rates only while a client asks for them. See docs/operate/monitoring.md.
+  - key: gust.plugins.childopts
+    checks: [{is: IsStringOrStringList}]
+    default: -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1
+    doc: Options of the JVM in which Nimbus runs Java plug-ins. See docs/operate/plugins.md.
+  - key: gust.plugins.timeout.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 30
+    doc: Seconds that one call of a Java plug-in may take before Nimbus restarts the plug-ins' JVM. See docs/operate/plugins.md.
   - key: gust.straggler.policy
     type: string
     checks: [{is: NotNull}]
@@ -365,13 +373,16 @@ docs:
   nimbus.thrift.port: Port of Nimbus.
   nimbus.thrift.threads: How many calls Nimbus answers at the same time.
   nimbus.topology.blobstore.deletion.delay.ms: Milliseconds between the end of a topology and the deletion of its blobs.
-  nimbus.topology.validator: Check of topologies at submit, by Storm's class name.
+  nimbus.topology.validator: Java class that checks each submitted topology. See docs/operate/plugins.md.
+  nimbus.topology.action.notifier.plugin.class: Java class that is told of submits, kills and other actions. See docs/operate/plugins.md.
+  storm.cluster.metrics.consumer.register: Java classes that receive the metrics of the cluster, each a map of class and argument. See docs/operate/plugins.md.
+  storm.cluster.metrics.consumer.publish.interval.secs: Seconds between two reports to the cluster metrics consumers.
   nimbus.users: Users whom the authorizer of the UI lets see the cluster; unset means everybody. Nimbus does not restrict submits by it.
   storm.cluster.mode: Must be distributed for the daemons; local belongs to in-process clusters of Storm's tests.
   storm.local.dir: Directory where a daemon keeps its state on disk; relative to the Storm home.
   storm.local.hostname: Name under which this machine is known to the cluster; unset means what the system says.
   storm.log4j2.conf.dir: Directory of worker.xml, which configures the logging of workers; relative to the Storm home.
-  storm.scheduler: Scheduler, by Storm's class name; unset means the default one. Only names that gust has code for are accepted.
+  storm.scheduler: Class name of the scheduler; unset means the default one. One that gust does not have runs as a Java plug-in. See docs/operate/plugins.md.
   storm.thrift.transport: How Thrift connections are made and authenticated, by Storm's class name.
   storm.workers.artifacts.dir: Directory of the workers' logs and dumps; relative to the log directory.
   storm.zookeeper.auth.payload: The daemons' ZooKeeper credentials; keep them in storm-cluster-auth.yaml. Never shown.

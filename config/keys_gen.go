@@ -144,6 +144,10 @@ const (
 	GustNimbusDetectionTimeoutSecs = "gust.nimbus.detection.timeout.secs"
 	// GustNimbusHistorySecs: Seconds covered by Nimbus's history of rates, which always has 360 points. With 0, Nimbus keeps no history and polls rates only while a client asks for them. See docs/operate/monitoring.md.
 	GustNimbusHistorySecs = "gust.nimbus.history.secs"
+	// GustPluginsChildopts: Options of the JVM in which Nimbus runs Java plug-ins. See docs/operate/plugins.md.
+	GustPluginsChildopts = "gust.plugins.childopts"
+	// GustPluginsTimeoutSecs: Seconds that one call of a Java plug-in may take before Nimbus restarts the plug-ins' JVM. See docs/operate/plugins.md.
+	GustPluginsTimeoutSecs = "gust.plugins.timeout.secs"
 	// GustRebalanceReplayEarly: Whether Java spouts with topology.max.spout.pending time out the tuples that a rebalance has lost as soon as the new workers are up. A topology may set it.
 	GustRebalanceReplayEarly = "gust.rebalance.replay.early"
 	// GustShed: Streams that drop tuples instead of applying back-pressure when a gateway's buffer is full, as a map from component or component/stream to newest, oldest, random or window.
@@ -337,10 +341,11 @@ const (
 	NimbusThriftTlsThreads                  = "nimbus.thrift.tls.threads"
 	NimbusThriftTlsTransport                = "nimbus.thrift.tls.transport"
 	NimbusThriftTransport                   = "nimbus.thrift.transport"
+	// NimbusTopologyActionNotifierPluginClass: Java class that is told of submits, kills and other actions. See docs/operate/plugins.md.
 	NimbusTopologyActionNotifierPluginClass = "nimbus.topology.action.notifier.plugin.class"
 	// NimbusTopologyBlobstoreDeletionDelayMs: Milliseconds between the end of a topology and the deletion of its blobs.
 	NimbusTopologyBlobstoreDeletionDelayMs = "nimbus.topology.blobstore.deletion.delay.ms"
-	// NimbusTopologyValidator: Check of topologies at submit, by Storm's class name.
+	// NimbusTopologyValidator: Java class that checks each submitted topology. See docs/operate/plugins.md.
 	NimbusTopologyValidator = "nimbus.topology.validator"
 	// NimbusUsers: Users whom the authorizer of the UI lets see the cluster; unset means everybody. Nimbus does not restrict submits by it.
 	NimbusUsers                                         = "nimbus.users"
@@ -382,9 +387,11 @@ const (
 	// StormCgroupMemoryLimitToleranceMarginMb: Memory in MB that is added to a worker's limit before the kernel enforces it.
 	StormCgroupMemoryLimitToleranceMarginMb = "storm.cgroup.memory.limit.tolerance.margin.mb"
 	// StormCgroupResources: Cgroup controllers that workers are subject to.
-	StormCgroupResources                           = "storm.cgroup.resources"
+	StormCgroupResources = "storm.cgroup.resources"
+	// StormClusterMetricsConsumerPublishIntervalSecs: Seconds between two reports to the cluster metrics consumers.
 	StormClusterMetricsConsumerPublishIntervalSecs = "storm.cluster.metrics.consumer.publish.interval.secs"
-	StormClusterMetricsConsumerRegister            = "storm.cluster.metrics.consumer.register"
+	// StormClusterMetricsConsumerRegister: Java classes that receive the metrics of the cluster, each a map of class and argument. See docs/operate/plugins.md.
+	StormClusterMetricsConsumerRegister = "storm.cluster.metrics.consumer.register"
 	// StormClusterMode: Must be distributed for the daemons; local belongs to in-process clusters of Storm's tests.
 	StormClusterMode                             = "storm.cluster.mode"
 	StormClusterStateStore                       = "storm.cluster.state.store"
@@ -470,7 +477,7 @@ const (
 	StormResourceIsolationPlugin = "storm.resource.isolation.plugin"
 	// StormResourceIsolationPluginEnable: Whether each worker runs in a cgroup of its own. See docs/operate/resource-limits.md.
 	StormResourceIsolationPluginEnable = "storm.resource.isolation.plugin.enable"
-	// StormScheduler: Scheduler, by Storm's class name; unset means the default one. Only names that gust has code for are accepted.
+	// StormScheduler: Class name of the scheduler; unset means the default one. One that gust does not have runs as a Java plug-in. See docs/operate/plugins.md.
 	StormScheduler = "storm.scheduler"
 	// StormSupervisorCgroupRootdir: Name of the cgroup that contains the groups of all workers.
 	StormSupervisorCgroupRootdir = "storm.supervisor.cgroup.rootdir"
@@ -1307,6 +1314,8 @@ var keyTable = [...]keySpec{
 	{key: GustWorkerCdsEnabled, field: "GUST_WORKER_CDS_ENABLED", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustNimbusDetectionTimeoutSecs, field: "GUST_NIMBUS_DETECTION_TIMEOUT_SECS", class: classGust, def: "5", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustNimbusHistorySecs, field: "GUST_NIMBUS_HISTORY_SECS", class: classGust, def: "3600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}, {is: "NotNull"}}},
+	{key: GustPluginsChildopts, field: "GUST_PLUGINS_CHILDOPTS", class: classGust, def: `"-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"`, checks: []check{{is: "IsStringOrStringList"}}},
+	{key: GustPluginsTimeoutSecs, field: "GUST_PLUGINS_TIMEOUT_SECS", class: classGust, def: "30", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustStragglerPolicy, field: "GUST_STRAGGLER_POLICY", class: classGust, def: `"report"`, checks: []check{{is: "NotNull"}}},
 	{key: GustUiJsonp, field: "GUST_UI_JSONP", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustUiLagStores, field: "GUST_UI_LAG_STORES", class: classGust, def: "", checks: []check{{is: "IsListEntryType", a: []string{"java.lang.String"}}}},
@@ -1397,34 +1406,34 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 550, 549, 548, 506, 531, 533, 532, 530, 545, 513, 514, 535, 515, 534, 518,
-	517, 516, 505, 520, 522, 529, 526, 519, 528, 524, 521, 525, 527, 523, 559, 557, 558, 560, 554, 561,
-	556, 555, 500, 501, 498, 544, 511, 547, 512, 510, 546, 565, 568, 571, 563, 579, 562, 570, 573, 564,
-	576, 574, 578, 575, 566, 567, 572, 569, 577, 502, 508, 509, 507, 539, 538, 543, 551, 553, 541, 537,
-	536, 542, 540, 552, 503, 504, 495, 499, 497, 496, 435, 433, 584, 371, 370, 372, 354, 356, 355, 348,
-	373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340,
-	339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329, 144, 327,
-	143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163,
-	148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469,
-	390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274,
-	212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302, 303, 306,
-	264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 585, 310, 239, 241, 242, 240,
-	248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245,
-	238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467,
-	464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205,
-	276, 580, 581, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202,
-	199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426,
-	415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174,
-	169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25,
-	24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79,
-	80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49,
-	50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57,
-	28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37,
-	46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65, 99, 100,
-	103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 582, 9, 31, 15, 68, 69, 70, 36, 59, 165,
-	492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381,
-	380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189,
-	60, 427, 429, 428, 583,
+	405, 136, 179, 182, 293, 552, 551, 550, 508, 533, 535, 534, 532, 547, 515, 516, 537, 517, 536, 520,
+	519, 518, 507, 522, 524, 531, 528, 521, 530, 526, 523, 527, 529, 525, 561, 559, 560, 562, 556, 563,
+	558, 557, 500, 501, 502, 503, 498, 546, 513, 549, 514, 512, 548, 567, 570, 573, 565, 581, 564, 572,
+	575, 566, 578, 576, 580, 577, 568, 569, 574, 571, 579, 504, 510, 511, 509, 541, 540, 545, 553, 555,
+	543, 539, 538, 544, 542, 554, 505, 506, 495, 499, 497, 496, 435, 433, 586, 371, 370, 372, 354, 356,
+	355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271,
+	272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329,
+	144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161,
+	160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391,
+	132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273,
+	275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302,
+	303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 587, 310, 239, 241,
+	242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253,
+	252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478,
+	463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187,
+	432, 205, 276, 582, 583, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287,
+	197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412,
+	228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172,
+	175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26,
+	47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78,
+	81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73,
+	93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51,
+	29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11,
+	45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65,
+	99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 584, 9, 31, 15, 68, 69, 70, 36,
+	59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389,
+	383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292,
+	6, 189, 60, 427, 429, 428, 585,
 }
 
 // idleGroups are the keys that have no effect in gust.
@@ -1447,7 +1456,6 @@ var idleGroups = []idleGroup{
 		NimbusDaemonUsers,
 		NimbusLocalAssignmentsBackendClass,
 		NimbusSupervisorTimeoutSecs,
-		NimbusTopologyActionNotifierPluginClass,
 		NimbusWorkerHeartbeatsRecoveryStrategyClass,
 		StormCodedistributorClass,
 		StormLocalModeZmq,
@@ -1494,15 +1502,6 @@ var idleGroups = []idleGroup{
 		SupervisorChildopts,
 		UiChildopts,
 	}},
-	{reason: "gust has no isolation or multitenant scheduler", keys: []string{
-		IsolationSchedulerMachines,
-		MultitenantSchedulerUserPools,
-	}},
-	{reason: "resource pools are read from a file or from the conf, not from Artifactory", keys: []string{
-		SchedulerConfigLoaderArtifactoryBaseDirectory,
-		SchedulerConfigLoaderPolltimeSecs,
-		SchedulerConfigLoaderTimeoutSecs,
-	}},
 	{reason: "a supervisor does not divide its machine into NUMA zones", keys: []string{
 		SupervisorNumaMeta,
 	}},
@@ -1516,8 +1515,6 @@ var idleGroups = []idleGroup{
 		StormBlobstoreReplicationFactor,
 	}},
 	{reason: "gust's daemons serve their metrics to Prometheus only", keys: []string{
-		StormClusterMetricsConsumerPublishIntervalSecs,
-		StormClusterMetricsConsumerRegister,
 		StormDaemonMetricsReporterCsvLogDir,
 		StormDaemonMetricsReporterIntervalSecs,
 		StormDaemonMetricsReporterPluginDomain,
@@ -1574,7 +1571,6 @@ var rules = []rule{
 	{key: SupervisorThriftTransport, by: DaemonSupervisor, action: actionProtect, reason: "a supervisor cannot authenticate clients on supervisor.thrift.port", fallback: StormThriftTransport, except: []string{"org.apache.storm.security.auth.SimpleTransportPlugin"}},
 	{key: NimbusAuthorizer, by: DaemonNimbus, action: actionProtect, reason: "Nimbus serves every Thrift client; only the UI and the logviewer apply an authorizer", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
 	{key: SupervisorAuthorizer, by: DaemonSupervisor, action: actionProtect, reason: "a supervisor serves every Thrift client", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
-	{key: NimbusTopologyValidator, by: DaemonNimbus, action: actionProtect, reason: "Nimbus cannot run a Java class to check topologies", except: []string{"org.apache.storm.nimbus.DefaultTopologyValidator"}},
 	{key: StormZookeeperSslEnable, by: DaemonNimbus | DaemonSupervisor | DaemonZookeeper | DaemonGateway | DaemonUI | DaemonClient, action: actionProtect, reason: "gust's connections to ZooKeeper are not encrypted"},
 	{key: SupervisorThriftClientUseTls, by: DaemonSupervisor, action: actionProtect, reason: "supervisor.thrift.port is not encrypted"},
 	{key: NimbusChildopts, by: DaemonNimbus, action: actionProtect, reason: "these JVM options secure Storm's connection to ZooKeeper with SASL or TLS, and gust supports neither", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
@@ -1588,7 +1584,6 @@ var rules = []rule{
 	{key: UiHttpCredsPlugin, by: DaemonUI | DaemonLogviewer, action: actionProtect, reason: "only ui.filter determines who a caller is", except: []string{"org.apache.storm.security.auth.DefaultHttpCredentialsPlugin"}},
 	{key: StormMetaSerializationDelegate, by: DaemonNimbus | DaemonSupervisor, action: actionProtect, reason: "gust reads and writes the cluster state as gzipped Thrift only, which Java workers with this delegate cannot read", except: []string{"org.apache.storm.serialization.GzipThriftSerializationDelegate", "org.apache.storm.serialization.GzipBridgeThriftSerializationDelegate"}},
 	{key: NimbusThriftTlsServerOnly, by: DaemonNimbus, action: actionRefuse, reason: "supervisors and workers need nimbus.thrift.port"},
-	{key: StormScheduler, by: DaemonNimbus, action: actionRefuse, reason: "gust does not have this scheduler", except: []string{"org.apache.storm.scheduler.DefaultScheduler", "org.apache.storm.scheduler.EvenScheduler", "org.apache.storm.scheduler.resource.ResourceAwareScheduler"}},
 	{key: NimbusBlobstoreClass, by: DaemonNimbus, action: actionRefuse, reason: "Nimbus keeps blobs on its local disk", except: []string{"org.apache.storm.blobstore.LocalFsBlobStore"}},
 	{key: SupervisorBlobstoreClass, by: DaemonSupervisor, action: actionRefuse, reason: "supervisors download blobs from Nimbus", except: []string{"org.apache.storm.blobstore.NimbusBlobStore"}},
 	{key: StormClusterStateStore, by: DaemonNimbus | DaemonSupervisor, action: actionRefuse, reason: "gust keeps the cluster state and heartbeats in ZooKeeper", except: []string{"org.apache.storm.cluster.ZKStateStorageFactory"}},

@@ -35,11 +35,6 @@ rules:
     action: protect
     except: [org.apache.storm.security.auth.authorizer.NoopAuthorizer]
     reason: a supervisor serves every Thrift client
-  - key: nimbus.topology.validator
-    by: [nimbus]
-    action: protect
-    except: [org.apache.storm.nimbus.DefaultTopologyValidator]
-    reason: Nimbus cannot run a Java class to check topologies
   - key: storm.zookeeper.ssl.enable
     by: [nimbus, supervisor, zookeeper, gateway, ui, client]
     action: protect
@@ -110,14 +105,6 @@ rules:
     by: [nimbus]
     action: refuse
     reason: supervisors and workers need nimbus.thrift.port
-  - key: storm.scheduler
-    by: [nimbus]
-    action: refuse
-    except:
-      - org.apache.storm.scheduler.DefaultScheduler
-      - org.apache.storm.scheduler.EvenScheduler
-      - org.apache.storm.scheduler.resource.ResourceAwareScheduler
-    reason: gust does not have this scheduler
   - key: nimbus.blobstore.class
     by: [nimbus]
     action: refuse
@@ -234,7 +221,9 @@ honoured:
   - nimbus.thrift.tls.server.truststore.path
   - nimbus.thrift.tls.threads
   - nimbus.thrift.tls.transport
+  - nimbus.topology.action.notifier.plugin.class
   - nimbus.topology.blobstore.deletion.delay.ms
+  - nimbus.topology.validator
   - nimbus.users
   - num.stat.buckets
   - resource.aware.scheduler.constraint.max.state.search
@@ -251,6 +240,8 @@ honoured:
   - storm.cgroup.memory.enforcement.enable
   - storm.cgroup.memory.limit.tolerance.margin.mb
   - storm.cgroup.resources
+  - storm.cluster.metrics.consumer.publish.interval.secs
+  - storm.cluster.metrics.consumer.register
   - storm.disable.symlinks
   - storm.group.mapping.service
   - storm.group.mapping.service.cache.duration.secs
@@ -444,10 +435,15 @@ implied:
   - ui.https.keystore.type
   - ui.https.truststore.type
 
-# Keys that only Storm's own Java code reads, in workers or in clients. They reach that code unchanged.
+# Keys that only Storm's own Java code reads, in workers, clients or Nimbus's plug-ins. They reach that code unchanged.
 workers:
   - client.blobstore.class
+  - isolation.scheduler.machines
   - java.security.auth.login.config
+  - multitenant.scheduler.user.pools
+  - scheduler.config.loader.artifactory.base.directory
+  - scheduler.config.loader.polltime.secs
+  - scheduler.config.loader.timeout.secs
   - storm.blobstore.dependency.jar.upload.chunk.size.bytes
   - storm.blobstore.inputstream.buffer.size.bytes
   - storm.cluster.mode
@@ -552,7 +548,6 @@ without_effect:
       - nimbus.daemon.users
       - nimbus.local.assignments.backend.class
       - nimbus.supervisor.timeout.secs
-      - nimbus.topology.action.notifier.plugin.class
       - nimbus.worker.heartbeats.recovery.strategy.class
       - storm.codedistributor.class
       - storm.local.mode.zmq
@@ -598,15 +593,6 @@ without_effect:
       - nimbus.childopts
       - supervisor.childopts
       - ui.childopts
-  - reason: gust has no isolation or multitenant scheduler
-    keys:
-      - isolation.scheduler.machines
-      - multitenant.scheduler.user.pools
-  - reason: resource pools are read from a file or from the conf, not from Artifactory
-    keys:
-      - scheduler.config.loader.artifactory.base.directory
-      - scheduler.config.loader.polltime.secs
-      - scheduler.config.loader.timeout.secs
   - reason: a supervisor does not divide its machine into NUMA zones
     keys:
       - supervisor.numa.meta
@@ -621,8 +607,6 @@ without_effect:
       - storm.blobstore.replication.factor
   - reason: gust's daemons serve their metrics to Prometheus only
     keys:
-      - storm.cluster.metrics.consumer.publish.interval.secs
-      - storm.cluster.metrics.consumer.register
       - storm.daemon.metrics.reporter.csv.log.dir
       - storm.daemon.metrics.reporter.interval.secs
       - storm.daemon.metrics.reporter.plugin.domain

@@ -54,7 +54,6 @@ func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 		{NimbusAuthorizer, authPackage + "authorizer.SimpleACLAuthorizer", DaemonNimbus},
 		{SupervisorAuthorizer, authPackage + "authorizer.DenyAuthorizer", DaemonSupervisor},
 		{SupervisorAuthorizer, "com.example.Mine", DaemonSupervisor},
-		{NimbusTopologyValidator, "org.apache.storm.nimbus.StrictTopologyValidator", DaemonNimbus},
 		{StormZookeeperSslEnable, true, AllDaemons&^DaemonLogviewer | DaemonClient},
 		{SupervisorThriftClientUseTls, true, DaemonSupervisor},
 		{NimbusChildopts, jaas, DaemonNimbus},
@@ -88,7 +87,8 @@ func TestOtherValuesStopOnlyTheDaemonConcerned(t *testing.T) {
 		conf Conf
 		by   Daemon
 	}{
-		{StormScheduler, Conf{StormScheduler: "com.example.Mine", GustUnenforcedKeys: StormScheduler}, DaemonNimbus},
+		{NimbusBlobstoreClass, Conf{NimbusBlobstoreClass: "com.example.Mine", GustUnenforcedKeys: NimbusBlobstoreClass}, DaemonNimbus},
+		{"", Conf{StormScheduler: "com.example.Mine", NimbusTopologyValidator: "com.example.Mine"}, 0},
 		{NimbusBlobstoreClass, Conf{NimbusBlobstoreClass: "org.apache.storm.hdfs.blobstore.HdfsBlobStore"}, DaemonNimbus},
 		{StormThriftTransport, Conf{StormThriftTransport: digestSASL, NimbusThriftTransport: authPackage + "SimpleTransportPlugin"}, DaemonSupervisor},
 		{StormResourceIsolationPluginEnable, Conf{StormResourceIsolationPluginEnable: true, StormResourceIsolationPlugin: "com.example.Mine"}, DaemonSupervisor},
@@ -102,9 +102,9 @@ func TestOtherValuesStopOnlyTheDaemonConcerned(t *testing.T) {
 			t.Errorf("%v is refused by %07b, want %07b", c.conf, got, c.by)
 		}
 	}
-	err := Unsupported(Conf{StormScheduler: "com.example.Mine"}, DaemonNimbus)
-	if err == nil || strings.Contains(err.Error(), "Isolation") || !strings.Contains(err.Error(), "EvenScheduler") {
-		t.Errorf("the refusal must offer only schedulers that gust has: %v", err)
+	err := Unsupported(Conf{StormClusterStateStore: "com.example.Mine"}, DaemonNimbus)
+	if err == nil || !strings.Contains(err.Error(), "ZKStateStorageFactory") {
+		t.Errorf("the refusal must offer the class that gust has: %v", err)
 	}
 }
 

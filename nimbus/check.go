@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"math"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -46,13 +45,18 @@ func checkName(name string) error {
 
 // checkSubmitted validates the submitted conf and topology before anything is derived from them.
 func (n *Nimbus) checkSubmitted(submitted config.Conf, topo *storm.StormTopology) error {
+	if err := n.checkKeys(submitted, topo); err != nil {
+		return err
+	}
+	return n.checkWhole(submitted, topo, n.blobs.Has)
+}
+
+// checkKeys is the part of checkSubmitted that comes before a validator plug-in.
+func (n *Nimbus) checkKeys(submitted config.Conf, topo *storm.StormTopology) error {
 	if topo == nil {
 		return apierr.Invalid("The topology is missing")
 	}
-	if err := cmp.Or(config.ValidateTopology(submitted), config.ValidateOwn(submitted)); err != nil {
-		return apierr.AsInvalid(err)
-	}
-	return n.checkWhole(submitted, topo, n.blobs.Has)
+	return apierr.AsInvalid(cmp.Or(config.ValidateTopology(n.withoutOwnRacks(submitted)), config.ValidateOwn(submitted)))
 }
 
 // checkWhole refuses a conf and a topology that are invalid in combination. has reports whether a blob exists.
@@ -60,7 +64,7 @@ func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology, ha
 	if n.cfg.Conf.Bool(config.StormDisableSymlinks, false) && len(model.BlobMap(submitted)) > 0 {
 		return apierr.Invalid("symlinks are disabled so blobs are not supported but %s is set", config.TopologyBlobstoreMap)
 	}
-	if err := checkClasses(submitted); err != nil {
+	if err := n.checkClasses(submitted); err != nil {
 		return err
 	}
 	if _, err := config.ParseStragglerPolicy(submitted[config.GustStragglerPolicy]); err != nil {
@@ -78,13 +82,18 @@ func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology, ha
 	return checkVersion(topo, n.cfg.Version)
 }
 
-// checkClasses refuses an unknown scheduling strategy, so that a caller cannot supply an arbitrary class name.
-func checkClasses(submitted config.Conf) error {
-	name := submitted.String(config.TopologySchedulerStrategy, "")
-	if name != "" && !slices.Contains(config.KnownClasses(config.TopologySchedulerStrategy), name) {
-		return apierr.Invalid("%s '%s' is not a known strategy", config.TopologySchedulerStrategy, name)
+// checkClasses refuses a scheduling strategy that is neither Storm's nor named by Nimbus's conf, so that a caller cannot supply an
+// arbitrary class name.
+func (n *Nimbus) checkClasses(submitted config.Conf) error {
+	name := config.Strategy(submitted)
+	if config.AllowsStrategy(n.cfg.Conf, name) {
+		return nil
 	}
-	return nil
+	advice := ""
+	if topology.ResourceAware(n.cfg.Conf) {
+		advice = "; to allow it, add it to " + config.NimbusSchedulerStrategyClassWhitelist + " on Nimbus"
+	}
+	return apierr.Invalid("%s '%s' is not a known strategy%s", config.TopologySchedulerStrategy, name, advice)
 }
 
 // checkBlobs checks that every blob that the topology names exists, and that its local name stays inside the worker's directory.

@@ -29,7 +29,10 @@ func (n *Nimbus) warnOfConf(t *model.Topology) {
 			own[key] = value
 		}
 	}
-	warnings := append(config.TopologyWarnings(own), n.cfg.Scheduler.Warnings(own, t.Code.Conf, t.Code.Tasks)...)
+	warnings := config.TopologyWarnings(own)
+	if !n.plugins.Schedules() || !config.JavaScheduled(t.Code.Conf) { // A Java scheduler may read any key.
+		warnings = append(warnings, n.cfg.Scheduler.Warnings(own, t.Code.Conf, t.Code.Tasks)...)
+	}
 	for _, warning := range warnings[:min(len(warnings), maxConfWarnings)] {
 		warning = strings.ToValidUTF8(warning[:min(len(warning), maxConfWarningBytes)], "")
 		n.log.Warn("topology conf", zap.String("topology_id", t.ID), zap.String("warning", warning))

@@ -17,7 +17,9 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/pluginhost"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/rates"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -37,6 +39,8 @@ type Config struct {
 	LocalDir string
 	// ConfDir is the directory of storm.yaml, which may also hold user-resource-pools.yaml. It may be "".
 	ConfDir string
+	// StormHome has the libraries on which Java plug-ins run. It may be "" if the conf names none.
+	StormHome string
 	// User is the operating system user, who owns the topologies of unauthenticated submitters.
 	User string
 	// CertificateUser extracts the user from the common name of a client certificate, as its first non-empty group. It may be nil.
@@ -76,6 +80,9 @@ type Config struct {
 	// Site holds this site's name and peers. GatewayPorts holds the first and last of the gateway's ports for workers.
 	Site         sites.Config
 	GatewayPorts [2]int
+
+	// plugins are the Java classes that the conf names and gust does not have.
+	plugins []pluginhost.Plugin
 }
 
 // sessionTimeout is the default of nimbus.file.copy.expiration.secs.
@@ -84,7 +91,8 @@ const sessionTimeout = 600
 // ConfigFrom reads the settings from a conf. Relative directories are resolved against stormHome, and stormVersion is the release that
 // the conf's defaults come from. listen is the address that the Thrift port binds to, or "" for all.
 func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Config, error) {
-	kind, err := scheduler.ParseKind(conf.String(config.StormScheduler, ""))
+	kind, _ := scheduler.ParseKind(conf.String(config.StormScheduler, "")) // A scheduler that gust does not have is one of the plug-ins.
+	hosted, err := plugins.Named(conf)
 	_, err2 := config.ParseStragglerPolicy(conf[config.GustStragglerPolicy])
 	tls, err3 := tlsServer(conf, listen)
 	site, err4 := sites.ConfigFrom(conf)
@@ -122,6 +130,8 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 			QueueLen: int(conf.Int(config.NimbusQueueSize, rpc.DefaultQueueLen)),
 		},
 		CertificateUser: named,
+		StormHome:       stormHome,
+		plugins:         hosted,
 		Site:            site,
 		GatewayPorts:    ports,
 		Scheduler:       kind,

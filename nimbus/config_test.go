@@ -35,7 +35,7 @@ func TestConfigFrom(t *testing.T) {
 func TestUnknownPluginsAreRefused(t *testing.T) {
 	t.Parallel()
 	conf := config.Conf{
-		"nimbus.authorizer": "a.Authorizer", "nimbus.topology.validator": "a.Validator", "storm.thrift.transport": "a.Transport", "storm.scheduler": "a.Scheduler",
+		"nimbus.authorizer": "a.Authorizer", "storm.thrift.transport": "a.Transport",
 	}
 	_, err := ConfigFrom(conf, t.TempDir(), "2.8.3", "")
 	if err == nil {

@@ -35,6 +35,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/migration"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
@@ -87,6 +88,7 @@ type Nimbus struct {
 	catalog     *catalog.Catalog
 	blobsync    *blobsync.Replicator
 	cleaner     *cleanup.Cleaner
+	plugins     *plugins.Runner
 
 	server  *rpc.Server
 	tls     *rpc.Server // nil if no TLS port is configured
@@ -228,8 +230,12 @@ func (n *Nimbus) run(ctx context.Context) error {
 	}
 	defer n.closeTransfers()
 	group, ctx := errgroup.WithContext(ctx)
-	for _, job := range n.jobs() {
-		group.Go(footprint.Steady(ctx, job.Run))
+	if n.plugins.Start(ctx, group) { // A Nimbus that cannot load its plug-ins must not take part in the election.
+		for _, job := range n.jobs() {
+			group.Go(footprint.Steady(ctx, job.Run))
+		}
+	} else {
+		group.Go(n.closePorts)
 	}
 	if err := group.Wait(); err != nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("nimbus: %w", err)

@@ -5,8 +5,6 @@
 package nimbus
 
 import (
-	"errors"
-
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/scheduler"
@@ -20,7 +18,7 @@ func checkSchedulerConf(conf config.Conf) error {
 		return nil
 	}
 	_, err := scheduler.PoolsFrom(conf)
-	return errors.Join(err, scheduler.NeedsJava(conf, nil))
+	return err
 }
 
 // checkRequests refuses a topology that the resource-aware scheduler could never place. own is the conf that was submitted or saved.

@@ -148,7 +148,9 @@ func (n *Nimbus) GetOwnerResourceSummaries(_ context.Context, owner string) ([]*
 	}
 	out := make([]*storm.OwnerResourceSummary, 0, len(sums))
 	for o, sum := range sums {
-		out = append(out, withGuarantee(sum.summary(o), pools[o]))
+		summary := withGuarantee(sum.summary(o), pools[o])
+		summary.IsolatedNodeGuarantee = n.plugins.IsolatedNodes(o)
+		out = append(out, summary)
 	}
 	slices.SortFunc(out, func(a, b *storm.OwnerResourceSummary) int { return cmp.Compare(a.Owner, b.Owner) })
 	return out, nil

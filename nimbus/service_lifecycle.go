@@ -108,7 +108,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 		}
 	}
 	if checked.TopologyConfOverrides != nil && *checked.TopologyConfOverrides != "" {
-		text, err := n.checkOverrides(t, *checked.TopologyConfOverrides)
+		text, err := n.checkOverrides(ctx, t, *checked.TopologyConfOverrides)
 		if err != nil {
 			return nil, err
 		}
@@ -142,7 +142,7 @@ func notOverridden() []string {
 
 // checkOverrides checks conf overrides like a submitted conf, and returns what may be applied. Storm does not check them, so a
 // rebalance could store what a submit refuses.
-func (n *Nimbus) checkOverrides(t *model.Topology, text string) (string, error) {
+func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text string) (string, error) {
 	overrides, err := config.ParseJSON([]byte(text))
 	if err != nil {
 		return "", apierr.Invalid("The conf overrides for topology %s are not valid: %v", t.Name(), err)
@@ -162,6 +162,9 @@ func (n *Nimbus) checkOverrides(t *model.Topology, text string) (string, error) 
 		return "", apierr.Invalid("A rebalance cannot change %s: the workers' secret and engines are chosen when a topology is submitted", key)
 	}
 	if err := n.checkWhole(merged, t.Code.User, n.blobs.Has); err != nil {
+		return "", err
+	}
+	if _, _, err := n.plugins.Validate(ctx, t.Name(), merged, t.Code.User); err != nil {
 		return "", err
 	}
 	c, err := model.NewCode(merged, t.Code.User)
@@ -292,6 +295,9 @@ func (n *Nimbus) transitName(ctx context.Context, t *model.Topology, r lifecycle
 	err := n.multisite.Order(ctx, t, func() error { return n.scheduling.Transition(ctx, t.ID, r) }, func(o *span.Order) { multisite.AddToOrder(o, r) })
 	if _, gone := errors.AsType[*storm.NotAliveException](err); gone {
 		return apierr.UnknownName(t.Name())
+	}
+	if err == nil {
+		n.notify(t.Name(), r.Event)
 	}
 	return err
 }

@@ -91,7 +91,7 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if err != nil {
 		return nil, apierr.Invalid("The conf of topology %s is not valid: %v", name, err)
 	}
-	if err := n.checkSubmitted(submitted, topo); err != nil {
+	if submitted, topo, err = n.validated(ctx, name, submitted, topo); err != nil {
 		return nil, err
 	}
 	stem := name
@@ -233,6 +233,7 @@ func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
 		return fmt.Errorf("store topology %s: %w", s.ID, err)
 	}
 	n.log.Info("topology submitted", zap.String("topology_id", s.ID), zap.String("storm_version", s.State.Code.User.GetStormVersion()))
+	n.plugins.Notify(s.State.Name(), "activate", "submitTopology") // Storm reports both, even for an inactive topology.
 	n.scheduling.Schedule()
 	return nil
 }

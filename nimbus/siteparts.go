@@ -82,6 +82,9 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 	if err != nil {
 		return nil, err
 	}
+	if _, _, err := n.plugins.Validate(ctx, sub.name, shipped, user); err != nil { // All sites must run the same code, so changes are dropped.
+		return nil, err
+	}
 	status := storm.TopologyStatus_INACTIVE
 	if part.Active {
 		status = storm.TopologyStatus_ACTIVE

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/migration"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
+	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
@@ -49,6 +50,7 @@ func (n *Nimbus) createParts() {
 		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site,
 	})
 	n.scaleout = scaleout.New()
+	n.plugins = plugins.New(cfg.pluginHost(), n.log)
 	n.statistics = statistics.New(statistics.Config{Conf: cfg.Conf})
 	n.health = health.New(health.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, HistoryEvery: cfg.HistoryEvery, Site: cfg.Site,
@@ -80,6 +82,13 @@ func (n *Nimbus) connectParts() {
 		Migration: n.migration, MultiSite: n.multisite, Replication: n.replication, Log: n.log, Now: n.now,
 		ApplyOverrides: n.applyOverrides, Overridden: n.overridden,
 	}
+	if n.plugins.Schedules() {
+		n.scheduling.Plugin = n.plugins
+	}
+	if n.plugins.MapsRacks() {
+		n.scheduling.Racks = n.plugins
+	}
+	n.plugins.Deps = plugins.Deps{Events: n.events, Leader: n.election, Scheduling: n.scheduling, Log: n.log, Now: n.now, Summary: n.clusterSummary}
 	n.replication.Deps = replication.Deps{
 		Model: n.model, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration, Scheduling: n.scheduling,
 		Sites: sites, States: n.states, Log: n.log, Now: n.now,
@@ -100,7 +109,7 @@ func (n *Nimbus) connectParts() {
 	n.statistics.Deps = statistics.Deps{Model: n.model, Store: n.cluster, Sites: sites, Log: n.log}
 	n.health.Deps = health.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
-		Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
+		Plugins: n.plugins, Blobs: n.blobsync, Sites: sites, Statistics: n.statistics, Log: n.log, Now: n.now,
 	}
 	n.catalog.Deps = catalog.Deps{Model: n.model, Store: n.cluster, Blobs: n.blobs, Log: n.log, Self: self, Unregistered: n.blobsync.Recheck}
 	n.blobsync.Deps = blobsync.Deps{

@@ -121,7 +121,9 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 		return doctor.Unreadable(err), nil
 	}
 	in.DamagedHome = passedOver(in.Sources)
-	in.Prepare = func(daemon config.Daemon, conf config.Conf) error { return prepareDaemon(daemon, conf, in.Sources) }
+	in.Prepare = func(daemon config.Daemon, conf config.Conf) error {
+		return prepareDaemon(ctx, daemon, conf, in.Sources)
+	}
 	if !d.offline {
 		in.Dial = func(ctx context.Context) (*leader.Nimbus, error) {
 			way, err := wayToNimbus(in.Conf, d.timeout)
@@ -137,10 +139,14 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 }
 
 // prepareDaemon reads a daemon's settings from a conf as its start does, and opens nothing.
-func prepareDaemon(daemon config.Daemon, conf config.Conf, sources config.Sources) (err error) {
+func prepareDaemon(ctx context.Context, daemon config.Daemon, conf config.Conf, sources config.Sources) (err error) {
 	switch daemon { //nolint:exhaustive // the others have no settings that can be wrong together
 	case config.DaemonNimbus:
-		_, err = nimbus.ConfigFrom(conf, sources.StormHome, sources.StormVersion, "")
+		var cfg nimbus.Config
+		if cfg, err = nimbus.ConfigFrom(conf, sources.StormHome, sources.StormVersion, ""); err == nil {
+			cfg.ConfDir = sources.ConfDir
+			err = cfg.CheckPlugins(ctx)
+		}
 	case config.DaemonSupervisor:
 		_, err = supervisor.FromConf(conf, sources)
 	case config.DaemonUI:

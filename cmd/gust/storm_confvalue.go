@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/stormhome"
 )
 
 func newLocalConfValue() *cobra.Command {
@@ -59,7 +60,7 @@ func newServerClasspath() *cobra.Command {
 			if err := needHome(sources); err != nil {
 				return err
 			}
-			path, err := stormcli.ServerClasspath(sources.StormHome, true)
+			path, err := stormhome.ServerClasspath(sources.StormHome, true)
 			if err != nil {
 				return err
 			}

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormcli/artifacts"
+	"github.com/gust-stream/gust/internal/stormhome"
 )
 
 // jarLine is a parsed command line of "storm jar" or "storm local".
@@ -210,7 +211,7 @@ func (l *jarLine) classpath(ctx context.Context, sources config.Sources) (path, 
 	home := sources.StormHome
 	entries := filepath.SplitList(clientClasspath(home))
 	if l.server {
-		if entries, err = stormcli.ServerClasspath(home, false); err != nil {
+		if entries, err = stormhome.ServerClasspath(home, false); err != nil {
 			return "", "", err
 		}
 	}

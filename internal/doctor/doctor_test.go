@@ -100,8 +100,8 @@ func TestZookeeperNeedsAMajority(t *testing.T) {
 
 func TestMachinesOfAStormCluster(t *testing.T) {
 	t.Parallel()
-	s := snapshot{conf: config.Conf{config.StormScheduler: "org.apache.storm.scheduler.IsolationScheduler"}}
-	want(t, s.judgeNimbus(&storm.NimbusSummary{IsLeader: true, Version: "2.8.0"}, "2.8.3"), Blocks, "it runs with storm.scheduler")
+	s := snapshot{conf: config.Conf{config.NimbusBlobstoreClass: "com.example.Own"}}
+	want(t, s.judgeNimbus(&storm.NimbusSummary{IsLeader: true, Version: "2.8.0"}, "2.8.3"), Blocks, "it runs with nimbus.blobstore.class")
 	want(t, s.judgeNimbus(&storm.NimbusSummary{}, "2.8.3"), Works, "a standby")
 	pair := snapshot{conf: config.Conf{config.TopologyMinReplicationCount: int64(3)}, summary: &storm.ClusterSummary{
 		Nimbuses: make([]*storm.NimbusSummary, 2), Topologies: []*storm.TopologySummary{{ReplicationCount: new(int32(1))}},

@@ -60,8 +60,8 @@ func (s snapshot) noteConf(f *Finding, conf config.Conf) {
 		f.note(Blocks, "gust would refuse its conf: "+err.Error(), "Correct the value before you submit it again.")
 	}
 	strategy := own.String(config.TopologySchedulerStrategy, "")
-	if strategy != "" && !slices.Contains(config.KnownClasses(config.TopologySchedulerStrategy), strategy) {
-		f.note(Blocks, "gust would refuse its scheduling strategy "+strategy, "Submit it without "+config.TopologySchedulerStrategy+".")
+	if !config.AllowsStrategy(s.conf, config.Strategy(own)) {
+		f.note(Blocks, "gust would refuse its scheduling strategy "+strategy, "Add it to "+config.NimbusSchedulerStrategyClassWhitelist+" on Nimbus.")
 		delete(own, config.TopologySchedulerStrategy)
 	}
 	for _, warning := range config.TopologyWarnings(own) {

@@ -15,8 +15,14 @@ var state string
 //go:embed gust-demo.jar
 var demo string
 
+//go:embed gust-plugins.jar
+var plugins string
+
 // State returns the JAR of the keyed state provider.
 func State() []byte { return []byte(state) }
 
 // Demo returns the JAR of the demo topology.
 func Demo() []byte { return []byte(demo) }
+
+// Plugins returns the JAR of the plug-in host.
+func Plugins() []byte { return []byte(plugins) }

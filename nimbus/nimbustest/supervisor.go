@@ -29,6 +29,9 @@ type Supervisor struct {
 	// MaxFrame is the frame size limit that it advertises, as gust's supervisor does. With 0 it advertises none, like Storm's.
 	MaxFrame int
 
+	// host is its loopback address, and meta is its supervisor.scheduler.meta.
+	host string
+	meta map[string]string
 	site *Site
 	stop func()
 
@@ -44,7 +47,13 @@ type Supervisor struct {
 // Supervisor registers a supervisor that sends a heartbeat every 100 ms, for itself and for all executors assigned to it.
 func (s *Site) Supervisor(tb testing.TB, id string, ports ...int64) *Supervisor {
 	tb.Helper()
-	v := &Supervisor{ID: id, Ports: ports, site: s}
+	return s.SupervisorOn(tb, id, Host, nil, ports...)
+}
+
+// SupervisorOn is like Supervisor for one with a loopback address of its own, and with scheduler metadata.
+func (s *Site) SupervisorOn(tb testing.TB, id, host string, meta map[string]string, ports ...int64) *Supervisor {
+	tb.Helper()
+	v := &Supervisor{ID: id, Ports: ports, site: s, host: host, meta: meta}
 	v.start(tb)
 	s.awaitKnown(tb, id)
 	return v
@@ -68,7 +77,7 @@ func (v *Supervisor) start(tb testing.TB) {
 	tb.Helper()
 	processor := storm.NewSupervisorProcessor(v)
 	witness.Serve(processor, v.reaches)
-	server := rpc.New(rpc.Config{Addr: Host + ":0", MaxRequest: v.MaxFrame}, processor, v.site.Log.Named(v.ID))
+	server := rpc.New(rpc.Config{Addr: v.host + ":0", MaxRequest: v.MaxFrame}, processor, v.site.Log.Named(v.ID))
 	addr, err := server.Listen()
 	if err != nil {
 		tb.Fatalf("supervisor %s: %v", v.ID, err)
@@ -81,8 +90,8 @@ func (v *Supervisor) start(tb testing.TB) {
 	}
 	port, uptime, version := int32(portOf(tb, addr)), int64(1), v.site.Conf.String(config.SupervisorWorkerDefaultVersion, config.TableVersion)
 	info := &storm.SupervisorInfo{
-		TimeSecs: time.Now().Unix(), Hostname: Host, AssignmentID: &v.ID, Meta: v.Ports, UptimeSecs: &uptime, Version: &version,
-		ServerPort: &port, ResourcesMap: map[string]float64{"memory.mb": 4096, "cpu.pcore.percent": 400},
+		TimeSecs: time.Now().Unix(), Hostname: v.host, AssignmentID: &v.ID, Meta: v.Ports, UptimeSecs: &uptime, Version: &version,
+		ServerPort: &port, SchedulerMeta: v.meta, ResourcesMap: map[string]float64{"memory.mb": 4096, "cpu.pcore.percent": 400},
 	}
 	if v.MaxFrame > 0 {
 		cluster.SetMaxFrame(info, v.MaxFrame)

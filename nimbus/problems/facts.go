@@ -25,6 +25,8 @@ type Site struct {
 	Blobs Blobs
 	// Idle has, by name, the keyed states with conflicts whose topologies do not run.
 	Idle map[string][]State
+	// Plugins lists the failures of Java plug-ins.
+	Plugins []PluginFault
 	// Topologies are those that are meant to run.
 	Topologies []Topology
 }

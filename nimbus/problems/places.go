@@ -24,6 +24,7 @@ const (
 
 func (l check) site() {
 	l.idleConflicts()
+	l.plugins()
 	for _, s := range l.Lost {
 		p := monitor.Problem{
 			Kind: "supervisor-lost", Severity: monitor.Warning, Where: monitor.Where{Supervisor: s.ID, Host: s.Host}, Since: s.Since.UnixMilli(),

@@ -51,7 +51,7 @@ func (c *conn) serve(base context.Context) {
 		s.log.Warn("TLS handshake refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 		return
 	}
-	ctx := c.openSession(context.WithValue(base, peerKey{}, &c.peer))
+	ctx := c.openSession(context.WithValue(context.WithValue(base, serverKey{}, s), peerKey{}, &c.peer))
 	defer c.session.end()
 	for {
 		var err error

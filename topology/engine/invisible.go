@@ -93,11 +93,14 @@ func (d *decision) preserve(c *component, choice Choice) Choice {
 
 // keepToOneWorker moves everything to Java if the topology asks for one worker and that has to be a Java worker: a worker has one
 // engine, so a component on Go would take a second slot. Nothing moves if a pinned component takes that slot anyway.
+//
+// It does the same for a topology that a Java scheduler places, which would put executors of both engines into one slot.
 func (d *decision) keepToOneWorker() {
+	hosted := config.JavaScheduled(d.in.Conf)
 	java := slices.IndexFunc(d.all, func(c *component) bool {
 		return c.choice.Engine == Java && (c.common.ParallelismHint == nil || *c.common.ParallelismHint > 0)
 	})
-	if java < 0 || fewestWorkers(d.in.Conf) != 1 || slices.ContainsFunc(d.all, func(c *component) bool {
+	if java < 0 || fewestWorkers(d.in.Conf) != 1 && !hosted || slices.ContainsFunc(d.all, func(c *component) bool {
 		return !system(c.id) && c.choice.Engine == Go && d.pinned(c, c.choice.Kind) != ""
 	}) {
 		return
@@ -106,6 +109,9 @@ func (d *decision) keepToOneWorker() {
 		if !system(c.id) && c.choice.Engine == Go {
 			c.choice.Engine = Java
 			c.choice.Reason = fmt.Sprintf("the topology asks for one worker, and %s needs a Java worker", d.all[java].id)
+			if hosted {
+				c.choice.Reason = fmt.Sprintf("a Java scheduler cannot keep engines apart, and %s needs a Java worker", d.all[java].id)
+			}
 		}
 	}
 	d.placeSystem()

@@ -27,7 +27,10 @@ const referenceJava = 17
 
 // projects maps each JAR to the directory of its Maven project.
 func projects() map[string]string {
-	return map[string]string{"internal/jars/gust-state.jar": "stateapi/java", "internal/jars/gust-demo.jar": "internal/jars/demo"}
+	return map[string]string{
+		"internal/jars/gust-state.jar": "stateapi/java", "internal/jars/gust-demo.jar": "internal/jars/demo",
+		"internal/jars/gust-plugins.jar": "internal/jars/plugins",
+	}
 }
 
 func main() {

@@ -13,7 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/stormhome"
 )
 
 // Resolver says which programs can resolve artifacts.
@@ -38,7 +38,7 @@ func (r Resolver) Resolve(ctx context.Context, request Request) ([]Artifact, err
 	}
 	fmt.Fprintln(r.Progress, "Resolving dependencies on demand:", p.Artifacts)
 	resolve := r.withMaven
-	if len(stormcli.Jars(r.toolsDir())) > 0 {
+	if len(stormhome.Jars(r.toolsDir())) > 0 {
 		resolve = r.withStorm
 	}
 	found, err := resolve(ctx, p)

@@ -36,6 +36,7 @@ type Deps struct {
 	Detector    Detector
 	Events      Events
 	Leader      Leader
+	Plugins     Plugins
 	Replication Replication
 	Sites       Sites
 	Statistics  Statistics
@@ -72,6 +73,11 @@ type Events interface {
 type Leader interface {
 	AssertLeader() error
 	Ready() bool
+}
+
+// Plugins is what this package needs from package plugins.
+type Plugins interface {
+	Faults() []problems.PluginFault
 }
 
 // Replication is what this package needs from package replication.

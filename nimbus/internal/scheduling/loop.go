@@ -48,6 +48,10 @@ type Deps struct {
 	Log         *zap.Logger
 	Now         func() time.Time
 
+	// Plugin is nil unless a Java scheduler is configured, and Racks unless a Java rack mapping is.
+	Plugin Plugin
+	Racks  RackMapping
+
 	// ApplyOverrides rewrites a topology's blobs with the overrides of a rebalance. It is called within model.Model.Change.
 	ApplyOverrides func(ctx context.Context, id string, options *storm.RebalanceOptions) error
 	// Overridden returns the code that ApplyOverrides would store.
@@ -120,6 +124,7 @@ type Loop struct {
 	pusher  *pusher
 	delays  delays
 	pools   poolCache
+	hosted  hosted
 	// wakeup makes the loop check what is due, and needPass tells it that a pass is wanted.
 	wakeup   chan struct{}
 	needPass atomic.Bool
@@ -140,6 +145,7 @@ type Loop struct {
 // New returns a Loop for a Nimbus that started at the given time. It starts nothing.
 func New(cfg Config, started time.Time, log *zap.Logger) *Loop {
 	sl := &Loop{cfg: cfg, started: started, wakeup: make(chan struct{}, 1)}
+	sl.hosted = hosted{questions: make(chan *question, 1), afresh: map[string]*model.Code{}}
 	sl.pusher = newPusher(log, sl.findTarget)
 	return sl
 }
@@ -150,6 +156,9 @@ func (sl *Loop) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return sl.followSupervisors(ctx) })
 	group.Go(footprint.Steady(ctx, sl.loop))
+	if sl.Plugin != nil {
+		group.Go(footprint.Steady(ctx, sl.consult))
+	}
 	group.Go(func() error { return sl.pusher.run(ctx) })
 	return group.Wait()
 }

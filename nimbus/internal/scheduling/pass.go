@@ -31,6 +31,14 @@ const (
 // pass schedules all topologies. afresh is the id of a topology whose current slots count as free, or "". It is called within
 // model.Model.Change or ChangeAll.
 func (sl *Loop) pass(ctx context.Context, afresh string) error {
+	if sl.Plugin != nil {
+		return sl.passWithPlugin(ctx, afresh)
+	}
+	return sl.ownPass(ctx, afresh)
+}
+
+// ownPass is a pass of one of gust's own schedulers.
+func (sl *Loop) ownPass(ctx context.Context, afresh string) error {
 	for range maxRounds {
 		again, err := sl.passOnce(ctx, afresh)
 		if err != nil || !again {
@@ -46,8 +54,11 @@ func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err er
 	j := sl.Detector.Verdict(now)
 	sl.reportLost(sl.verdict, j)
 	sl.verdict = j
-	topologies := sl.Model.All()
+	topologies := sl.withFrozen(sl.Model.All())
 	in := sl.input(topologies, j, afresh, now)
+	if !sl.addRacks(&in) && afresh == "" {
+		return false, nil // Another pass is requested when the racks are known.
+	}
 	in.Blacklist = sl.blacklist
 	sl.Replication.AddSchedulerInput(ctx, &in, topologies, j.Lost)
 	out, err := scheduler.Schedule(in)
@@ -72,7 +83,7 @@ func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err er
 			changes = append(changes, c)
 		}
 	}
-	sl.updateStatus(topologies, out.Topologies, !out.Again)
+	sl.updateStatus(topologies, sl.ownStatuses(topologies, out.Topologies), !out.Again)
 	if err := sl.writeAssignments(ctx, changes); err != nil {
 		return false, err
 	}

@@ -75,6 +75,9 @@ func (sl *Loop) Pools() (pools scheduler.Pools, known bool) {
 func readPools(conf config.Conf, confDir string) (scheduler.Pools, error) {
 	if text := conf.String(config.SchedulerConfigLoaderUri, ""); text != "" {
 		uri, err := url.Parse(text)
+		if err == nil && uri.Scheme != "file" {
+			return nil, nil //nolint:nilnil // Storm's scheduler loads these pools, in the plug-in host
+		}
 		if err != nil || uri.Scheme != "file" || uri.Path == "" {
 			return nil, fmt.Errorf("%s must have the form file:///path", config.SchedulerConfigLoaderUri)
 		}

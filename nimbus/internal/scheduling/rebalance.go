@@ -107,7 +107,19 @@ func (sl *Loop) switchOver(ctx context.Context, r *rebalance, t *model.Topology)
 	if err := sl.transit(ctx, t, lifecycle.Request{Event: lifecycle.DoRebalance, KeepStatus: true}); err != nil {
 		return err
 	}
-	r.before, r.after, r.switched = t, sl.Model.ByID(r.id), sl.Now()
+	r.before, r.switched = t, sl.Now()
+	return sl.awaitPlacement(ctx, r, sl.Model.ByID(r.id))
+}
+
+// awaitPlacement ends step 2. A Java scheduler writes the assignment later than gust's own. If it does not answer in time, the topology
+// gets its status back, and its workers change when the answer comes.
+func (sl *Loop) awaitPlacement(ctx context.Context, r *rebalance, after *model.Topology) error {
+	if now := sl.Now(); sl.awaitsRebalance(after) && now.Sub(r.switched) < workersPatience {
+		sl.queueStep(r, now.Add(rebalancePoll), sl.awaitPlacement)
+		return nil
+	}
+	t := r.before
+	r.after, r.switched = after, sl.Now()
 	replaced, _ := r.workers()
 	disturbed := len(replaced) > 0 && t.Base.GetPrevStatus() == storm.TopologyStatus_ACTIVE
 	if !disturbed || lifecycle.KeepsSpoutsActive(t.Base) {

@@ -24,8 +24,13 @@ func (sl *Loop) rebalanced(t *model.Topology, in *scheduler.Input, out *schedule
 	if t.Readable() {
 		keepWorkers(t, in, out, i)
 	}
+	return sl.rebalancedTo(t, out.Topologies[i], j, now)
+}
+
+// rebalancedTo is rebalanced for an outcome that is final.
+func (sl *Loop) rebalancedTo(t *model.Topology, out scheduler.Outcome, j model.Verdict, now time.Time) (model.Reassignment, bool) {
 	all := lifecycle.HasOverrides(t.Base) || reshaped(t)
-	c, ok := sl.reassignmentOf(t, out.Topologies[i], j, all, now)
+	c, ok := sl.reassignmentOf(t, out, j, all, now)
 	if !ok && all && t.Readable() && t.Assignment != nil { // The workers were assigned within this second, so nothing differs yet.
 		c, ok = sl.Reassign(t, model.SlotsByExecutor(t.Assignment), true, now), true
 	}
@@ -82,6 +87,9 @@ func keepWorkers(t *model.Topology, in *scheduler.Input, out *scheduler.Output, 
 
 // predict returns the topology as its rebalance would leave it now, or nil if that cannot be told. It changes nothing.
 func (sl *Loop) predict(ctx context.Context, t *model.Topology) *model.Topology {
+	if sl.byPlugin(t) {
+		return nil // A Java scheduler may keep state, so it is not asked for a trial.
+	}
 	after, code := *t, t.Code
 	after.Base = lifecycle.Applied(t.Base)
 	var err error
@@ -98,6 +106,7 @@ func (sl *Loop) predict(ctx context.Context, t *model.Topology) *model.Topology 
 		topologies[i] = &after
 		in = sl.input(topologies, j, t.ID, now)
 		in.Blacklist = sl.blacklist
+		sl.addRacks(&in)
 		sl.Replication.AddSchedulerInput(ctx, &in, topologies, j.Lost)
 		out, err = scheduler.Schedule(in)
 	}

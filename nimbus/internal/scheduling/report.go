@@ -75,6 +75,9 @@ func missingComponents(t *model.Topology, executors []scheduler.Executor) string
 // whyRebalanced is the reason of the moves that a rebalance makes.
 const whyRebalanced = "the topology was rebalanced"
 
+// whyRoom is the reason of the moves that no rebalance or failure explains.
+const whyRoom = "there is room for more workers"
+
 // maxMoves bounds how many moves an event lists.
 const maxMoves = 20
 
@@ -108,7 +111,7 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, afres
 	case dead:
 		event.Why = "their worker gave no sign of life"
 	default:
-		event.Why = "there is room for more workers"
+		event.Why = whyRoom
 	}
 	for w, executors := range count {
 		event.Moves = append(event.Moves, cluster.Move{From: model.PlaceOf(t.Assignment, w.from), To: model.PlaceOf(next, w.to), Executors: executors})

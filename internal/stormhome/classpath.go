@@ -2,21 +2,19 @@
 
 // This file builds the class path of Storm's servers.
 
-package stormcli
+package stormhome
 
 import (
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"github.com/gust-stream/gust/internal/stormhome"
 )
 
 // ServerClasspath returns the class path that includes storm-server. With daemon it also has the plug-ins that only daemons get:
 // extlib-daemon and STORM_EXT_CLASSPATH_DAEMON.
 func ServerClasspath(home string, daemon bool) ([]string, error) {
-	if err := stormhome.CheckServer(home); err != nil {
+	if err := CheckServer(home); err != nil {
 		return nil, err
 	}
 	path := slices.Concat(Jars(home), Jars(filepath.Join(home, "lib")), Jars(filepath.Join(home, "extlib")))
