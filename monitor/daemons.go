@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/reporting"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/supervisor"
 	"github.com/gust-stream/gust/supervisor/slot"
@@ -52,6 +53,7 @@ func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, 
 	}
 	s.add(daemon{
 		name: "supervisor", folders: folders,
+		report: func() []reporting.Metric { return reportSupervisor(super.Facts()) },
 		checks: func(context.Context) []check {
 			f := super.Facts()
 			return []check{
@@ -69,6 +71,7 @@ func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, 
 			out.add("gust_supervisor_worker_launches_total", float64(f.Launches))
 			out.add("gust_supervisor_worker_relaunches_total", float64(f.Relaunches))
 			addStates(out, super.States())
+			out.addHistogram("gust_state_commit_duration_seconds", super.CommitTimes())
 		},
 	})
 }
@@ -169,6 +172,7 @@ func (s *Server) Logviewer(dir string) *httpd.Load {
 
 func (s *Server) web(d daemon) *httpd.Load {
 	load := &httpd.Load{}
+	d.report = func() []reporting.Metric { return []reporting.Metric{meter("num-web-requests", load.Requests.Load())} }
 	d.collect = func(_ context.Context, out *scrape) {
 		out.add("gust_http_requests_total", float64(load.Requests.Load()), d.name)
 		out.add("gust_http_connections", float64(load.Connections.Load()), d.name)

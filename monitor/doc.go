@@ -7,5 +7,6 @@
 // package that imports client_golang, and it does not use that library's global registry. names.go lists all metrics, and
 // docs/reference/metrics.md documents them for users.
 //
-// The package replaces Storm's metrics reporters for daemons. It does not handle those of workers (topology.metrics.reporters).
+// [Server.Reporters] runs the daemons' console, CSV and Graphite reporters, for which stormnames.go supplies Storm's names. The
+// reporters of Go workers are in worker/executor.
 package monitor

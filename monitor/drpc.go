@@ -8,6 +8,7 @@ import (
 	"context"
 
 	"github.com/gust-stream/gust/internal/drpc"
+	"github.com/gust-stream/gust/internal/reporting"
 )
 
 func drpcFamilies() []family {
@@ -26,7 +27,8 @@ func drpcFamilies() []family {
 
 // DRPC adds a DRPC server. It depends on no other daemon and on no disk, so it is ready as soon as it has started.
 func (s *Server) DRPC(server *drpc.Server) {
-	s.add(daemon{name: "drpc", collect: func(_ context.Context, out *scrape) {
+	report := func() []reporting.Metric { return reportDRPC(server.Facts()) }
+	s.add(daemon{name: "drpc", report: report, collect: func(_ context.Context, out *scrape) {
 		facts := server.Facts()
 		for outcome, n := range facts.Outcomes {
 			out.add("gust_drpc_requests_total", float64(n), string(outcome))

@@ -4,7 +4,7 @@
 
 package monitor
 
-// family is a metric. One whose name ends in _total is a counter, any other a gauge.
+// family is a metric. One whose name ends in _total is a counter, one that addHistogram fills is a histogram, and any other is a gauge.
 type family struct {
 	name string
 	// labels are parted by spaces. All metrics also have site, where the site has a name.
@@ -37,6 +37,8 @@ func families() []family {
 		{"gust_cluster_nimbuses", "", "Running Nimbuses, including the leader."},
 		{"gust_cluster_missing_blobs", "", "Blobs whose latest version no running Nimbus has."},
 		{"gust_cluster_under_replicated_blobs", "", "Blobs that a running Nimbus has lacked for 30 s or more."},
+		{"gust_nimbus_call_duration_seconds", "method", "Histogram of the time that Nimbus takes to answer a Thrift call, including the wait for one of nimbus.thrift.threads. A method appears with its first call."},
+		{"gust_nimbus_scheduling_duration_seconds", "", "Histogram of the duration of scheduling passes, including the writing of assignments."},
 		{"gust_cluster_supervisors", "", "Registered supervisors."},
 		{"gust_cluster_blacklisted_supervisors", "", "Supervisors that the scheduler has blacklisted."},
 		{"gust_cluster_slots", "", "Slots of all supervisors."},
@@ -73,6 +75,7 @@ func families() []family {
 		{"gust_state_entries", component, "Keys in the keyed states of this primary."},
 		{"gust_state_bytes", component, "Memory used by the tables of this primary's keyed states."},
 		{"gust_state_commit_sequence", component, "Sum of the last commit numbers of this primary's keyed states. It is constant while nothing is committed."},
+		{"gust_state_commit_duration_seconds", "", "Histogram of the time that this primary takes to answer a commit of keyed state, including its waits for the disk and for replicas."},
 		{"gust_state_damaged_tasks", component, "Keyed states that are unavailable until they are repaired or space is freed."},
 
 		{"gust_peer_up", "peer", "1 while another site answers heartbeats, else 0."},

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/gust-stream/gust/internal/histogram"
 )
 
 // The bounds on cardinality; docs/reference/metrics.md tells them to users.
@@ -28,14 +30,15 @@ type labelValues [3]string
 
 // scrape is one answer, and a prometheus.Collector of it. It is for one goroutine.
 type scrape struct {
-	site    string
-	series  map[string]map[labelValues]float64 // by the metric's name
-	dropped int
-	errors  int
+	site       string
+	series     map[string]map[labelValues]float64 // by the metric's name
+	histograms map[string]map[labelValues]histogram.Snapshot
+	dropped    int
+	errors     int
 }
 
 func newScrape(site string) *scrape {
-	s := &scrape{site: site, series: map[string]map[labelValues]float64{}}
+	s := &scrape{site: site, series: map[string]map[labelValues]float64{}, histograms: map[string]map[labelValues]histogram.Snapshot{}}
 	for _, f := range families() {
 		s.series[f.name] = map[labelValues]float64{}
 	}
@@ -87,6 +90,7 @@ func (s *scrape) Collect(to chan<- prometheus.Metric) {
 			kind = prometheus.CounterValue
 		}
 		desc := prometheus.NewDesc(f.name, f.help, labels, site)
+		s.collectHistogram(to, f.name, desc, len(labels))
 		for key, value := range s.series[f.name] {
 			metric, err := prometheus.NewConstMetric(desc, kind, value, key[:len(labels)]...)
 			if err != nil {

@@ -26,6 +26,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/reporting"
 )
 
 const (
@@ -72,6 +73,8 @@ type daemon struct {
 	checks func(context.Context) []check
 	// collect adds its series. It is never called twice at once.
 	collect func(context.Context, *scrape)
+	// report returns its metrics for Storm's reporters. It may be nil, and may be called by several goroutines.
+	report func() []reporting.Metric
 	// folders are those that it needs room in, by the value of their label.
 	folders map[string]string
 	// readsOnly says that it works with full folders too.

@@ -8,6 +8,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/gust-stream/gust/internal/histogram"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -65,4 +66,22 @@ func (n *Nimbus) BlobFacts() BlobFacts {
 	surveyed := n.blobsync.Surveyed()
 	s := n.blobsync.Status()
 	return BlobFacts{Nimbuses: s.Nimbuses, Lacking: s.Lacking, Complete: surveyed && s.Lacking == 0, Missing: len(s.Missing), UnderReplicated: s.Short}
+}
+
+// Timings holds the durations of Nimbus's work since it started.
+type Timings struct {
+	// Calls has an entry for each Thrift method.
+	Calls  map[string]histogram.Snapshot
+	Passes histogram.Snapshot
+}
+
+// Timings returns the durations of calls and scheduling passes without blocking, whether or not this Nimbus is the leader.
+func (n *Nimbus) Timings() Timings {
+	calls := n.server.Timings()
+	if n.tls != nil {
+		for method, durations := range n.tls.Timings() {
+			calls[method] = calls[method].Plus(durations)
+		}
+	}
+	return Timings{Calls: calls, Passes: n.scheduling.Passes.Snapshot()}
 }

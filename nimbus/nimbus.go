@@ -144,10 +144,12 @@ func New(cfg Config, deps Deps) *Nimbus {
 	server := cfg.Server
 	server.Files = share()
 	server.MaxEncoded = rpc.LargeFrame
+	server.Timed = true
 	server.Encoded = n.encoded()
 	n.server = rpc.New(server, explainUnreachable(n.processor()), n.log.Named("thrift"))
 	if cfg.TLS != nil {
 		secure := *cfg.TLS
+		secure.Timed = true
 		secure.Files, secure.Encoded = share(), server.Encoded
 		n.tls = rpc.New(secure, explainUnreachable(n.processor()), n.log.Named("thrift-tls"))
 	}

@@ -33,6 +33,8 @@ func (n *Nimbus) serveMonitor(p thrift.TProcessor) {
 	monitor.GetFlow.Serve(p, n.health.Flow)
 	monitor.GetHistory.Serve(p, n.health.History)
 	monitor.GetMarks.Serve(p, n.health.Marks)
+	monitor.GetUsage.Serve(p, n.health.Usage)
+	monitor.ServeUsageReports(p, n.health.ReportUsage)
 	monitor.ServeDeaths(p, n.detector.ReportDeaths)
 	monitor.ServeShortages(p, n.health.ReportShortage)
 }

@@ -240,6 +240,7 @@ func (p *port) abandon(id string) error {
 
 // follow reports the end of a worker's process.
 func (p *port) follow(w *running) {
+	p.board.usage.watch(w, p.number)
 	p.jobs.run(func(ctx context.Context) {
 		select {
 		case <-ctx.Done():

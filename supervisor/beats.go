@@ -32,6 +32,7 @@ const (
 func (s *Supervisor) tellBeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
+	defer s.board.usage.measuring.Wait()
 	failures := outage.New(s.log, "heartbeats cannot be reported; workers keep running", "heartbeats are reported again")
 	retries := 0
 	for {
@@ -46,7 +47,8 @@ func (s *Supervisor) tellBeats(ctx context.Context) error {
 		}
 		s.heard.Store(err == nil)
 		if failures.Report(err) {
-			s.askNow() // an assignment may have changed while Nimbus was unreachable
+			s.askNow()                            // an assignment may have changed while Nimbus was unreachable
+			s.board.usage.pauseUntil(time.Time{}) // and Nimbus may have been upgraded
 		}
 		wait := s.cfg.BeatEvery
 		if err != nil {
@@ -77,6 +79,7 @@ func (s *Supervisor) tellBeatsOnce(ctx context.Context) error {
 		}
 	}
 	s.tellShortage(ctx)
+	s.tellUsage(ctx)
 	return nil
 }
 

@@ -18,6 +18,8 @@ import (
 
 // board holds the newest heartbeat, the current assignment and the dead workers of each port.
 type board struct {
+	usage usageWatch // has a lock of its own
+
 	mu      sync.Mutex
 	beats   map[int]*storm.LSWorkerHeartbeat
 	current map[int]*storm.LocalAssignment

@@ -5,6 +5,7 @@ package supervisor
 // This file is the snapshot of a supervisor's metrics.
 
 import (
+	"github.com/gust-stream/gust/internal/histogram"
 	"github.com/gust-stream/gust/stateapi/shard"
 	"github.com/gust-stream/gust/supervisor/slot"
 )
@@ -45,6 +46,14 @@ func (s *Supervisor) States() []shard.Info {
 		return store.Namespaces()
 	}
 	return nil
+}
+
+// CommitTimes returns how long the commits of keyed state have taken since the state server started.
+func (s *Supervisor) CommitTimes() histogram.Snapshot {
+	if store := s.states.Store(); store != nil {
+		return store.CommitTimes()
+	}
+	return histogram.Snapshot{}
 }
 
 func closed(c <-chan struct{}) bool {

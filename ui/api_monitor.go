@@ -22,6 +22,8 @@ func (s *Server) monitorRoutes() map[string]route {
 		"GET /api/v1/live":                   {handler: s.live, right: see},
 		"GET /api/v1/overview":               {answer: s.overview, right: see},
 		"GET /api/v1/problems":               {answer: s.problems, right: see},
+		"GET /api/v1/supervisor/usage":       {answer: s.supervisorUsage, right: see},
+		"GET /api/v1/topology/{id}/usage":    {answer: s.topologyUsage, right: seeOne},
 		"GET /api/v1/topology/{id}/flow":     {answer: s.flow, right: seeOne},
 		"GET /api/v1/topology/{id}/history":  {answer: s.history, right: seeOne},
 		"GET /api/v1/topology/{id}/live":     {handler: s.live, right: seeOne},

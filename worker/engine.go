@@ -69,6 +69,8 @@ type Setup struct {
 	Credentials map[string]string
 	// Resources is the folder that children of components work in, Pids the one in which their process ids are noted.
 	Resources, Pids string
+	// LocalDir is the absolute storm.local.dir.
+	LocalDir string
 	// Report makes an error known as the component's. It does not block.
 	Report func(component string, task int32, err error)
 	// Moved is called when Stats has other executors than before, or other news that cannot wait. It does not block.

@@ -153,7 +153,7 @@ func (w *Worker) makeEngine(assignment *storm.Assignment, creds *storm.Credentia
 	setup := Setup{
 		TopologyID: w.args.TopologyID, Node: w.args.SupervisorID, Port: w.args.Port, Host: w.host, Bind: w.local.Bind,
 		Conf: conf, Topology: w.plan.system, Tasks: w.plan.tasks, Executors: own.executors, Moved: func() { transfer.Wake(w.moved) },
-		Resources: w.layout.TopologyResources(w.args.TopologyID), Pids: w.layout.WorkerPids(w.args.WorkerID),
+		Resources: w.layout.TopologyResources(w.args.TopologyID), Pids: w.layout.WorkerPids(w.args.WorkerID), LocalDir: w.layout.Local,
 		Report: w.reporter.report, Log: w.logs.logger(), ComponentLog: w.logs.component, Events: w.logs.event, Metrics: w.logs.metric,
 	}
 	if creds != nil {

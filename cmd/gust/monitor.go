@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
 	"syscall"
 
 	"go.uber.org/zap"
@@ -23,6 +24,7 @@ import (
 type monitored struct {
 	*monitor.Server
 	listeners httpd.Listeners
+	report    func(context.Context) error // nil without metrics reporters
 }
 
 // openMonitor opens the port that a key names. Where nobody chose it any other will do, or none: metrics are no reason not to run.
@@ -38,7 +40,8 @@ func openMonitor(ctx context.Context, conf config.Conf, sources config.Sources, 
 		log.Warn("metrics and health are not served", zap.Error(err))
 		err = nil
 	}
-	return monitored{monitor.New(cfg, log), listeners}, err
+	server := monitor.New(cfg, log)
+	return monitored{server, listeners, server.Reporters(conf, sources, os.Stdout)}, err
 }
 
 // openMonitor gives a "gust dev" one port for all of its daemons.
@@ -49,6 +52,9 @@ func (s *devSite) openMonitor(ctx context.Context) (err error) {
 
 // start serves as a part of a stack.
 func (m monitored) start(stack *run.Stack, files *openfiles.Pool) {
+	if m.report != nil {
+		stack.Start("metrics reporters", m.report)
+	}
 	if m.listeners.Plain != nil {
 		share := files.ShareUpTo(httpd.MostConns)
 		stack.Start("metrics", func(ctx context.Context) error { return m.Run(ctx, m.listeners, share) })

@@ -200,6 +200,9 @@ func TestAnAilingTopology(t *testing.T) {
 			t.Errorf("no %s in\n%s", pattern, text)
 		}
 	}
+	nimbustest.Until(t, "the worker's CPU and memory", func() bool {
+		return regexp.MustCompile(`\nWORKER +UP +CPU +MEMORY .*\n\S+ +\S+ +\d+\.\d% +[1-9]\d* [KM]iB `).MatchString(s.gust("topology", f.ID))
+	})
 	if out, err := s.command("topology", "us/ailing").CombinedOutput(); err == nil || !strings.Contains(string(out), `no topology "us/ailing" is running`) {
 		t.Errorf("%v: %s", err, out)
 	}

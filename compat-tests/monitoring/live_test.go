@@ -144,6 +144,9 @@ func TestTwoSites(t *testing.T) {
 			`gust_state_incomplete_tasks{component="linked",site="us",topology="counting"}`, // one supervisor is too few for a copy
 			`gust_drpc_queued_requests{function="f",site="eu"}`,
 			`gust_supervisor_slots{site="us",state="RUNNING"}`,
+			`gust_nimbus_call_duration_seconds_count{method="sendSupervisorWorkerHeartbeats",site="eu"}`,
+			`gust_nimbus_scheduling_duration_seconds_sum{site="eu"}`,
+			`gust_state_commit_duration_seconds_count{site="us"}`,
 		}, func(series string) bool { return value(text, series) <= 0 })
 	})
 	t.Run("EveryNameIsExported", func(t *testing.T) { everyNameIsExported(t, text) })
@@ -193,7 +196,7 @@ func everyNameIsExported(t *testing.T, text string) {
 	for _, row := range regexp.MustCompile("(?m)^\\| `(gust_\\w+)` \\| (.*?) \\|").FindAllStringSubmatch(string(read(t, "../reference/metrics.md")), -1) {
 		labels := append(strings.Fields(strings.ReplaceAll(row[2], ",", "")), "site")
 		slices.Sort(labels)
-		if value(text, row[1]+`{`+strings.Join(labels, `="[^"]+",`)+`="[^"]+"}`) < 0 {
+		if value(text, row[1]+`(?:_count)?{`+strings.Join(labels, `="[^"]+",`)+`="[^"]+"}`) < 0 {
 			t.Errorf("%s is not exported with the labels %v", row[1], labels)
 		}
 	}

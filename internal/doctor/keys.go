@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/reporting/spec"
 )
 
 // judgeKeys has a finding for each file and for each key that is set, and one for each other reason why a daemon would not start.
@@ -24,6 +25,9 @@ func judgeKeys(in Input) []Finding {
 		f := judgeKey(key, config.ExplainKey(in.Conf, key, in.Daemons))
 		if f.Verdict == Blocks {
 			accepted[key] = builtin[key]
+		}
+		if key == config.StormDaemonMetricsReporterPlugins {
+			f.noteReporters(in.Conf.Strings(key))
 		}
 		if in.isSet(key) || f.Verdict == Blocks {
 			byKey[key] = &f
@@ -50,6 +54,15 @@ func judgeKeys(in Input) []Finding {
 		findings = append(findings, *byKey[key])
 	}
 	return findings
+}
+
+// noteReporters names the daemons' metrics reporters that gust lacks.
+func (f *Finding) noteReporters(classes []string) {
+	for _, class := range classes {
+		if spec.OfPlugin(class) == "" {
+			f.note(Differs, "gust does not have the reporter "+class, "Use the console, CSV or Graphite reporter, or scrape the daemons with Prometheus.")
+		}
+	}
 }
 
 func judgeFiles(sources config.Sources) []Finding {

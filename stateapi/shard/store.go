@@ -20,6 +20,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/histogram"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 	"github.com/gust-stream/gust/stateapi/journal"
@@ -34,6 +35,7 @@ type Store struct {
 	ready       chan struct{}
 	snapshotDue chan struct{} // signals that a snapshot is due
 	opens       atomic.Uint64 // numbers the calls of Open
+	commitTimes histogram.Histogram
 
 	// Set before ready is closed.
 	arena   *arena.Arena
@@ -265,6 +267,7 @@ const AnyTx = math.MinInt64
 // refers to the prepare, so a crash leaves the batch either still prepared or wholly committed. Repeating the
 // commit of the last committed txid succeeds, which lets a client retry after a lost answer.
 func (s *Store) Commit(ctx context.Context, session uint64, txid int64) (uint64, error) {
+	defer s.commitTimes.Since(time.Now())
 	return s.change(ctx, session, record{Kind: KindCommit, TxID: txid}, nil, func(have *saved) (bool, error) {
 		switch {
 		case have.Prepared && have.TxID == txid:
@@ -279,12 +282,16 @@ func (s *Store) Commit(ctx context.Context, session uint64, txid int64) (uint64,
 // Write commits a batch in one step, without a txid. It does not affect a prepared batch. The store keeps the
 // slice, which the caller must not modify.
 func (s *Store) Write(ctx context.Context, session uint64, batch []byte) (uint64, error) {
+	defer s.commitTimes.Since(time.Now())
 	if err := table.Check(batch); err != nil {
 		return 0, err
 	}
 	empty := binary.LittleEndian.Uint32(batch) == 0
 	return s.change(ctx, session, record{Kind: KindWrite}, batch, func(*saved) (bool, error) { return empty, nil })
 }
+
+// CommitTimes returns how long the calls of Commit and Write have taken.
+func (s *Store) CommitTimes() histogram.Snapshot { return s.commitTimes.Snapshot() }
 
 // Rollback drops the prepared batch, if there is one.
 func (s *Store) Rollback(ctx context.Context, session uint64) error {

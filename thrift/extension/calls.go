@@ -28,6 +28,8 @@ const (
 	GetHistory Call = "getGustHistory1"
 	// GetMarks returns values from which a client can tell whether the other answers have changed.
 	GetMarks Call = "getGustMarks1"
+	// GetUsage returns the measured CPU and memory of workers.
+	GetUsage Call = "getGustUsage1"
 )
 
 // Supervisors make these calls.
@@ -36,6 +38,8 @@ const (
 	ReportDeaths Call = "sendGustDeaths1"
 	// ReportShortage reports a lack of room for keyed state (monitor.Shortage.Tell).
 	ReportShortage Call = "sendGustShortage1"
+	// ReportUsage reports the measured CPU and memory of workers (monitor.UsageReport.Tell).
+	ReportUsage Call = "sendGustUsage1"
 )
 
 // The gateway makes these calls to the Nimbus of its own site.
@@ -66,6 +70,8 @@ func (c Call) maxRequest() int {
 		return 4 << 10
 	case ReportDeaths, ReportShortage:
 		return 8 << 10
+	case ReportUsage:
+		return 256 << 10
 	case DeliverSitePart:
 		return 1 << 20
 	case Step:

@@ -22,6 +22,9 @@ type Query struct {
 	// Component and After, in seconds since 1970, narrow a history down.
 	Component string `json:"component,omitempty"`
 	After     int64  `json:"after,omitempty"`
+	// Supervisor and Host select workers for [GetUsage].
+	Supervisor string `json:"supervisor,omitempty"`
+	Host       string `json:"host,omitempty"`
 }
 
 // UnknownError says that there is no such topology or component.

@@ -112,6 +112,8 @@ type Slot struct {
 	// Uptime and Time are those of its last heartbeat.
 	Uptime int32 `json:"uptime_secs"`
 	Time   int64 `json:"time"`
+	// Usage is nil unless a supervisor of this site has recently measured the worker.
+	Usage *Usage `json:"usage,omitempty"`
 }
 
 // Severity says how bad a problem is.

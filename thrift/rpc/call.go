@@ -12,6 +12,7 @@ import (
 	"runtime/debug"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 	"go.uber.org/zap"
@@ -57,12 +58,20 @@ func (c *conn) call(ctx context.Context, fr *frame) bool {
 		s.log.Warn("message refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 		return false
 	}
+	var began time.Time
+	timing := s.timings[h.method]
+	if timing != nil {
+		began = time.Now()
+	}
 	if err := s.takePlace(ctx); err != nil {
 		s.log.Warn("call refused", zap.String("method", h.method), zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 		m.except(h, thrift.INTERNAL_ERROR, fmt.Sprintf("%s: %v", h.method, err))
 		return c.send(m, nil)
 	}
 	body, ok := s.answer(ctx, c, m, h)
+	if timing != nil {
+		timing.Since(began)
+	}
 	fr.release()
 	if !ok {
 		s.leavePlace()

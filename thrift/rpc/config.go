@@ -92,6 +92,8 @@ type Config struct {
 	Unframed bool
 	// Sessions gives each connection a [Session].
 	Sessions bool
+	// Timed makes the server record the duration of each call; see [Server.Timings].
+	Timed bool
 	// Encoded holds, by method name, handlers that may answer without
 	// decoding and encoding. See EncodedFunc.
 	Encoded map[string]EncodedFunc

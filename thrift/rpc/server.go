@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/gust-stream/gust/internal/accept"
+	"github.com/gust-stream/gust/internal/histogram"
 )
 
 const (
@@ -35,6 +36,7 @@ type Server struct {
 	cfg     Config
 	fault   error // what is wrong with cfg
 	methods map[string]thrift.TProcessorFunction
+	timings map[string]*histogram.Histogram // by method; nil unless Config.Timed
 	log     *zap.Logger
 
 	// lastGrace is how long calls have to return once their context has ended.
@@ -64,6 +66,7 @@ func New(cfg Config, processor thrift.TProcessor, logger *zap.Logger) *Server {
 		return s // Listen and Run report the error
 	}
 	s.listener = cfg.Listener
+	s.makeTimings()
 	s.conns = newConns(cfg.MaxConns, cfg.Files)
 	s.buffers = newBufferPool(cfg.MaxRequest)
 	s.budget = semaphore.NewWeighted(cfg.MaxBuffered)

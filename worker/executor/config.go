@@ -36,6 +36,8 @@ type Config struct {
 	Credentials map[string]string
 	// Resources is the folder that children work in, Pids the one in which they note their process ids, "" for a temporary one.
 	Resources, Pids string
+	// LocalDir is the absolute storm.local.dir, which holds the default directory of CSV reporters. "" takes it from Conf.
+	LocalDir string
 	// StateSocket is the socket of the server of keyed state, "" if the environment names it.
 	StateSocket string
 	// Remote takes what goes to other workers, nil if there are none.

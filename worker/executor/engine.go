@@ -106,6 +106,7 @@ func (e *Engine) SetCredentials(credentials map[string]string) {
 // Run runs all executors until ctx ends. Then spouts stop emitting, what is under way gets a while to arrive, and all components are closed. The
 // error names executors that did not end in time.
 func (e *Engine) Run(ctx context.Context) error {
+	defer e.startReporters(ctx)()
 	components, cancel := context.WithCancel(context.WithoutCancel(ctx)) // they end in order, not with ctx
 	defer cancel()
 	ended := make(chan *core, len(e.config.Tasks))

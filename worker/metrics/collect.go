@@ -22,6 +22,8 @@ type reading struct {
 // group is some metrics of the system's that come together.
 type group interface {
 	points(points []tuple.DataPoint, now time.Time) []tuple.DataPoint
+	// fresh returns the same metrics for another reader.
+	fresh() group
 }
 
 // Register makes the task report a value at Config.Interval; read is called by the executor's goroutine, and nil is no data point.
@@ -60,6 +62,8 @@ type user struct {
 	mean  float64
 	n     int64
 	value any
+
+	totals totals // for reporters
 }
 
 // kind is which of Storm's metrics a component's metric is.
@@ -86,7 +90,12 @@ func (t *Task) Add(name string, value any) error {
 		case noNumber:
 		}
 		t.named[name] = u
+		t.executor.mu.Lock()
 		t.users = append(t.users, u)
+		t.executor.mu.Unlock()
+	}
+	if t.executor.config.Reported && u.kind != assigning && is != noNumber {
+		u.totals.add(whole, decimal)
 	}
 	switch {
 	case u.kind == assigning:

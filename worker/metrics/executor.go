@@ -23,6 +23,8 @@ type Config struct {
 	Interval int
 	// V2 is the interval in seconds at which the system's own metrics go there too, 0 if they do not.
 	V2 int
+	// Reported says that metrics reporters will read the metrics of components; see [Reader].
+	Reported bool
 	// Start is when counting begins.
 	Start time.Time
 }
@@ -36,6 +38,7 @@ func ParseConfig(conf config.Conf) (Config, error) {
 	c := Config{
 		Rate: rate, Buckets: int(conf.Int(config.NumStatBuckets, 20)),
 		Interval: int(conf.Int(config.TopologyBuiltinMetricsBucketSizeSecs, 60)),
+		Reported: conf[config.TopologyMetricsReporters] != nil,
 	}
 	if conf.Bool(config.TopologyEnableV2MetricsTick, false) {
 		c.V2 = int(conf.Int(config.TopologyV2MetricsTickIntervalSeconds, 60))
@@ -74,9 +77,9 @@ type Task struct {
 	outputs  []*Output
 	inputs   []*Input
 	counts   []*Count
+	users    []*user
 
-	// What the executor's goroutine alone knows.
-	users  []*user
+	// What the executor's goroutine alone changes.
 	named  map[string]*user
 	reads  []reading // each interval
 	gauges []reading // with the system's own metrics

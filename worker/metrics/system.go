@@ -32,7 +32,9 @@ func (r *rate) next(now time.Time, total int64) float64 {
 	if len(r.past) > 0 {
 		old = r.past[0]
 	}
-	r.past = append(r.past, reached{now, total})
+	if n := len(r.past); n == 0 || now.Sub(r.past[n-1].at) >= time.Second/2 { // a reporter may ask much more often
+		r.past = append(r.past, reached{now, total})
+	}
 	return float64(total-old.total) / max(minute, now.Sub(old.at)).Seconds()
 }
 

@@ -88,9 +88,13 @@ func edgeTable(all []monitor.Edge) []string {
 }
 
 func slotTable(all []monitor.Slot) []string {
-	return termtext.Table("WORKER\tUP\tEXECUTORS\tCOMPONENTS", all, func(s *monitor.Slot) []string {
+	return termtext.Table("WORKER\tUP\tCPU\tMEMORY\tEXECUTORS\tCOMPONENTS", all, func(s *monitor.Slot) []string {
 		name := strings.TrimPrefix(fmt.Sprintf("%s/%s:%d", s.Site, s.Host, s.Port), "/")
-		return []string{name, secondsText(s.Uptime), strconv.Itoa(s.Executors), strings.Join(s.Components, ", ")}
+		cpu, memory := "-", "-"
+		if s.Usage != nil {
+			cpu, memory = fmt.Sprintf("%.1f%%", s.Usage.CPU), termtext.Bytes(s.Usage.Memory)
+		}
+		return []string{name, secondsText(s.Uptime), cpu, memory, strconv.Itoa(s.Executors), strings.Join(s.Components, ", ")}
 	})
 }
 

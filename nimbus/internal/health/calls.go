@@ -44,7 +44,7 @@ func (hm *Monitor) Flow(ctx context.Context, q monitor.Query) (monitor.Flow, err
 	if v.flows[id] == nil {
 		return monitor.Flow{}, monitor.UnknownError(fmt.Sprintf("no topology %q is running", id))
 	}
-	return *v.flows[id], nil
+	return hm.withUsage(*v.flows[id]), nil
 }
 
 // History returns the history of the rates of a topology or one of its components.

@@ -119,6 +119,8 @@ type Monitor struct {
 	lost sync.Map
 	// shortages maps the id of each supervisor without room for keyed state to a shortage.
 	shortages sync.Map
+	// usage holds the CPU and memory of workers.
+	usage usageTable
 }
 
 // New returns a Monitor for a Nimbus that started at the given time. It starts nothing.

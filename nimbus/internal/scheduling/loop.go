@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/footprint"
+	"github.com/gust-stream/gust/internal/histogram"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -117,7 +118,9 @@ type Replication interface {
 // Loop assigns executors to slots and carries out the life cycle of topologies. Its exported methods are safe for concurrent use.
 type Loop struct {
 	Deps
-	cfg Config
+	// Passes records how long each pass takes.
+	Passes histogram.Histogram
+	cfg    Config
 
 	// started is the origin of the times that the scheduler's blacklist uses.
 	started time.Time

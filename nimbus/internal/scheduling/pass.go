@@ -31,6 +31,7 @@ const (
 // pass schedules all topologies. afresh is the id of a topology whose current slots count as free, or "". It is called within
 // model.Model.Change or ChangeAll.
 func (sl *Loop) pass(ctx context.Context, afresh string) error {
+	defer sl.Passes.Since(time.Now())
 	if sl.Plugin != nil {
 		return sl.passWithPlugin(ctx, afresh)
 	}

@@ -15,6 +15,8 @@ export const compact = known((n) => short.format(n < 1 ? Math.round(n * 100) / 1
 export const rate = known((n) => `${compact(n)}/s`);
 export const percent = known((part) => `${whole.format(part * 100)}%`);
 export const fixed = known((n) => n.toFixed(3));
+/** cpu takes a percentage of one core. */
+export const cpu = known((n) => `${n < 10 ? n.toFixed(1) : whole.format(n)}%`);
 export const latency = known((ms) =>
   ms >= 1000 ? `${three.format(ms / 1000)} s` : ms >= 0.1 || !ms ? `${three.format(ms)} ms` : `${three.format(ms * 1000)} µs`,
 );

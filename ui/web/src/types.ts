@@ -49,6 +49,11 @@ export interface Worker extends Numbers<"port" | "executorsTotal" | "uptimeSecon
   componentNumTasks: Record<string, number> | null;
 }
 
+export interface Usage extends Numbers<"port" | "cpu_percent" | "memory_bytes" | "processes"> {
+  topology: string;
+  supervisor: string;
+}
+
 export interface Owner
   extends
     Numbers<`total${"Topologies" | "Executors" | "Workers" | "Tasks" | "MemoryUsage" | "CpuUsage" | "ReqMem" | "ReqCpu"}` | "isolatedNodes">,

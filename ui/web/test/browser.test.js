@@ -165,6 +165,30 @@ test("every other page shows its facts", async () => {
   }
 });
 
+test("each worker's measured CPU and memory are shown, where Nimbus has them", async () => {
+  const row = () =>
+    card("Worker resources")
+      .getByRole("row")
+      .filter({ hasText: `:${worker.port}` });
+  for (const address of [`topology?id=${ids.orders}&tab=workers`, `supervisor?id=${worker.supervisorId}`, `supervisor?host=${worker.host}`]) {
+    await open("nimbus");
+    await see("leader", card("Nimbus summary"));
+    await open(address);
+    await see(/^[\d.]+%$/, row());
+    await see(/^[1-9][\d.,]* MiB$/, row());
+  }
+  await open(`worker?topology_id=${ids.orders}&host=${worker.host}&port=${worker.port}`);
+  await see(/% of one core$/, card("Worker summary"));
+  await see(/MiB in 1 process$/, card("Worker summary"));
+
+  await page.route(/\/usage$/, (route) => route.fulfill({ status: 501, json: { errorMessage: "too old" } }));
+  await load(`topology?id=${ids.orders}&tab=workers`);
+  await row().waitFor();
+  assert.doesNotMatch(await card("Worker resources").innerText(), /MiB|too old/);
+  await page.unrouteAll();
+  await load("");
+});
+
 test("a search leads into the log, whose end is followed", async () => {
   const file = path.join(cluster.dir, "eu/logs/workers-artifacts", ids.orders, String(worker.port), "worker.log");
   const filler = `${"of no interest ".repeat(40)}\n`.repeat(200);

@@ -107,7 +107,7 @@ export function SupervisorPage({ query: { id, host } }: PageProps) {
           ) : (
             <>
               <Supervisors rows={supervisors} />
-              <Workers of="supervisor" rows={workers} />
+              <Workers of="supervisor" rows={workers} usage={"supervisor/usage" + search({ id, host })} />
             </>
           )
         }

@@ -186,7 +186,7 @@ function Components({ title, topology, rows }: { title: string; topology: string
 function WorkersTab({ t }: { t: TopologyPage }) {
   return (
     <>
-      <Workers of="topology" rows={t.workers} />
+      <Workers of="topology" rows={t.workers} usage={api`topology/${t.id}/usage`} />
       <Table<"requested" | "assigned">
         title="Topology resources"
         rows={["requested", "assigned"]}

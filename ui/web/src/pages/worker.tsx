@@ -11,6 +11,7 @@ import { Problems } from "../parts/problems";
 import { linked, number, Table } from "../parts/table";
 import { link, to } from "../route";
 import type { ComponentPage, Flow, TopologyPage } from "../types";
+import { useUsage } from "../usage";
 import { useAbove } from "./component";
 import { Files } from "./logs";
 
@@ -20,6 +21,8 @@ export function Worker({ query: { topology_id: topology = "", host = "", ...quer
   const w = answer.data?.workers.find((w) => w.host === host && w.port === port);
   const components = Object.entries(w?.componentNumTasks ?? {}).filter(([id]) => id !== "__system");
   const page = useApi<ComponentPage>(components.length ? api`topology/${topology}/component/${components[0][0]}` : null).data;
+  const usageOf = useUsage(api`topology/${topology}/usage`);
+  const used = w && usageOf(w);
   const profiler = profilerOf(page, { host, port });
   return (
     <>
@@ -43,6 +46,8 @@ export function Worker({ query: { topology_id: topology = "", host = "", ...quer
                     Supervisor: <a href={to.supervisor(w.supervisorId)}>{w.supervisorId}</a>,
                     Uptime: f.duration(w.uptimeSeconds),
                     Executors: w.executorsTotal,
+                    "CPU in use": used && `${f.cpu(used.cpu_percent)} of one core`,
+                    "Memory in use": used && `${f.bytes(used.memory_bytes)} in ${f.plural(used.processes, "process", "processes")}`,
                     "Assigned memory": `${f.count(w.assignedMemOnHeap)} MB on heap, ${f.count(w.assignedMemOffHeap)} MB off heap`,
                     "Assigned CPU": `${f.count(w.assignedCpu)}%`,
                     Log: <a href={to.workerLog(topology, host, port)}>worker.log</a>,

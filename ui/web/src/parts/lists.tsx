@@ -7,6 +7,7 @@ import * as f from "../format";
 import { useNameOf } from "../names";
 import { link, to } from "../route";
 import type { Conf, Nimbus, Overview, SiteEvent, StateLine, Supervisor, TopologySummary, Worker } from "../types";
+import { useUsage } from "../usage";
 import { Loaded, Meter, Pill, Status } from "./basics";
 import { toneOf } from "./problems";
 import { linked, number, Table, text } from "./table";
@@ -162,7 +163,10 @@ export function Counted({ of, href }: { of: Record<string, number> | null; href:
   );
 }
 
-export function Workers({ rows, of }: { rows: Worker[]; of: "topology" | "supervisor" }) {
+/** Workers takes the route that has their measured CPU and memory as `usage`. */
+export function Workers({ rows, of, usage }: { rows: Worker[]; of: "topology" | "supervisor"; usage: string }) {
+  const used = useUsage(usage);
+  const measured = rows.some(used);
   const resources = useResources();
   const components = (w: Worker) => <Counted of={w.componentNumTasks} href={(id) => to.component(w.topologyId, id)} />;
   return (
@@ -197,6 +201,8 @@ export function Workers({ rows, of }: { rows: Worker[]; of: "topology" | "superv
           ),
         number("Uptime", (w) => w.uptimeSeconds, f.duration),
         number("Executors", (w) => w.executorsTotal),
+        measured && number("CPU", (w) => used(w)?.cpu_percent, f.cpu, { hint: "Used by the worker and its child processes. 100% is one core." }),
+        measured && number("Memory", (w) => used(w)?.memory_bytes, f.bytes, { hint: "Resident memory of the worker and its child processes." }),
         number("Assigned mem (MB)", (w) => w.assignedMemOnHeap + w.assignedMemOffHeap),
         resources && number("Assigned CPU (%)", (w) => w.assignedCpu),
         text("Components", (w) => Object.keys(w.componentNumTasks ?? {}).join(" "), { kind: "prose", show: components }),

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package supervisor
+
+// This file measures the CPU and memory of the workers, and reports them to Nimbus together with the heartbeats.
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/apache/thrift/lib/go/thrift"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/supervisor/container"
+	"github.com/gust-stream/gust/supervisor/internal/usage"
+	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/monitor"
+)
+
+// usagePause is how long nothing is measured after a Nimbus has said that it does not know the report, as Storm's and older ones do.
+const usagePause = 5 * time.Minute
+
+// usageWatch holds the workers to measure. The loop of the heartbeats starts a measurement when one is due, and sends its result in a later
+// round, so a slow /proc delays no heartbeat, and a supervisor without workers does nothing. The zero value is ready.
+type usageWatch struct {
+	measuring sync.WaitGroup
+	meter     usage.Meter // owned by the running measurement
+
+	mu      sync.Mutex
+	workers []watchedWorker // the newest last
+	busy    bool
+	due     time.Time
+	paused  time.Time             // until when
+	result  []monitor.WorkerUsage // nil if there is nothing to send
+}
+
+type watchedWorker struct {
+	process    *container.Worker
+	topologyID string
+	port       int
+}
+
+// watch adds a worker until its process ends.
+func (u *usageWatch) watch(w *running, port int) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.workers, u.due = append(u.workers, watchedWorker{w.process, w.topologyID, port}), time.Time{}
+}
+
+// forgetEnded drops the workers that have ended. Callers hold mu.
+func (u *usageWatch) forgetEnded() {
+	u.workers = slices.DeleteFunc(u.workers, func(w watchedWorker) bool { return closed(w.process.Done()) })
+}
+
+// next returns the result that waits to be sent, if any, and starts a measurement if one is due.
+func (u *usageWatch) next(now time.Time, log *zap.Logger) (result []monitor.WorkerUsage) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	result, u.result = u.result, nil
+	before := len(u.workers)
+	u.forgetEnded()
+	switch {
+	case u.busy || now.Before(u.paused):
+	case len(u.workers) == 0:
+		if u.meter = (usage.Meter{}); before > 0 {
+			return []monitor.WorkerUsage{} // Nimbus drops the last worker at once
+		}
+	case !now.Before(u.due) || len(u.workers) < before:
+		u.busy, u.due = true, now.Add(monitor.UsageEvery)
+		workers := slices.Clone(u.workers)
+		u.measuring.Go(func() { u.measure(workers, log) })
+	}
+	return result
+}
+
+func (u *usageWatch) measure(workers []watchedWorker, log *zap.Logger) {
+	pids := make([]int, len(workers))
+	for i, w := range workers {
+		pids[i] = w.process.Pid()
+	}
+	usages, err := u.meter.Measure(pids, time.Now())
+	if err != nil {
+		log.Warn("the CPU and memory of workers cannot be measured", zap.Error(err))
+	}
+	result := []monitor.WorkerUsage{}
+	for _, w := range workers {
+		if used, ok := usages[w.process.Pid()]; ok {
+			result = append(result, monitor.WorkerUsage{Topology: w.topologyID, Port: int32(w.port), Usage: used})
+		}
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.busy, u.result = false, result
+	switch {
+	case err != nil:
+		u.due = time.Now().Add(time.Minute)
+	case len(result) < len(workers): // A new worker needs a second reading.
+		u.due = time.Time{}
+	}
+}
+
+func (u *usageWatch) pauseUntil(end time.Time) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.paused = end
+}
+
+// tellUsage sends the last measurement, if there is a new one.
+func (s *Supervisor) tellUsage(ctx context.Context) {
+	workers := s.board.usage.next(time.Now(), s.log)
+	if workers == nil {
+		return
+	}
+	report := monitor.UsageReport{Supervisor: s.id, Workers: workers}
+	err := s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return report.Tell(ctx, c.NimbusClient) })
+	// Any other fault shows in the next report of heartbeats.
+	if refusal, ok := errors.AsType[thrift.TApplicationException](err); ok && refusal.TypeId() == thrift.UNKNOWN_METHOD {
+		s.board.usage.pauseUntil(time.Now().Add(usagePause))
+	}
+}
