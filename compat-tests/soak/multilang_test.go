@@ -106,8 +106,8 @@ func newLedger(t *testing.T, seed uint64) *ledger {
 	return l
 }
 
-// submit puts Storm's library beside the scripts and submits the YAML file.
-func (l *ledger) submit(ctx context.Context, dir string) error {
+// copyProject copies the topologies of testdata, and puts Storm's library beside their scripts.
+func copyProject(dir string) error {
 	if err := os.CopyFS(dir, os.DirFS("testdata")); err != nil {
 		return fmt.Errorf("copy testdata: %w", err)
 	}
@@ -131,6 +131,13 @@ func (l *ledger) submit(ctx context.Context, dir string) error {
 	}
 	if err := os.WriteFile(filepath.Join(dir, library), text, 0o600); err != nil {
 		return fmt.Errorf("copy storm.py: %w", err)
+	}
+	return nil
+}
+
+func (l *ledger) submit(ctx context.Context, dir string) error {
+	if err := copyProject(dir); err != nil {
+		return err
 	}
 	binary, err := harness.Binary()
 	if err != nil {
