@@ -39,6 +39,7 @@ storm-home: state-jar ## lay out a Storm home from Maven (the stock workers)
 
 storm-older: state-jar ## lay out Storm homes of older releases, for tests
 	@for version in $(OLDER_VERSIONS); do scripts/storm-home $$version build/storm-home/$$version --plugin=$(STATE_JAR) || exit; done
+	@[ -d build/storm-home/1.2.4/lib-worker ] || scripts/maven-jars build/storm-home/1.2.4/lib-worker --without=ring-cors org.apache.storm:storm-core:1.2.4
 
 storm-stock: setup ## lay out stock Storm's own daemons too, for comparison
 	@scripts/storm-home $(STORM_VERSION) $(STORM_STOCK_DIR) --server
@@ -65,8 +66,8 @@ topologies: setup ## build the JAR of test and demo topologies
 multilang-children: setup ## install what tests drive as children: storm.py, storm.js, pystorm, streamparse
 	@scripts/multilang-children build/multilang
 
-jres: setup ## lay out Java 21 and 25 runtimes for tests, since the system has none
-	@for release in 21 25; do scripts/jre $$release build/jre-$$release || exit; done
+jres: setup ## lay out Java 11, 21 and 25 runtimes for tests, since the system has none
+	@for release in 11 21 25; do scripts/jre $$release build/jre-$$release || exit; done
 
 ui-modules: setup ## install what builds and tests the web page
 	@cd ui/web && { [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci; }

@@ -88,7 +88,7 @@ func (b *Batch) addBlob(key string, id NimbusID, sequence int32, listing write) 
 }
 
 func (b *Batch) put(ctx context.Context, dir, name string, value thrift.TStruct) {
-	data, err := Encode(ctx, value)
+	data, err := b.state.format.Encode(ctx, value)
 	if err != nil {
 		b.err = errors.Join(b.err, err)
 		return

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file encodes payloads as Storm's workers do: gzip over the Thrift binary protocol.
+// This file encodes and decodes the payloads of znodes and blobs. format.go describes their formats.
 
 package cluster
 
@@ -24,8 +24,11 @@ const maxError = 1 << 20
 // Pack compresses the content of a znode or a blob.
 func Pack(plain []byte) ([]byte, error) { return znode.Pack(plain) }
 
-// Unpack undoes Pack. Bytes that are not gzip, are truncated or expand beyond 64 MiB are an error.
+// Unpack decompresses gzip or Zstd. Bytes that are neither, are truncated or expand beyond 64 MiB are an error.
 func Unpack(packed []byte) ([]byte, error) { return znode.Unpack(packed) }
+
+// UnpackStruct is Unpack for a Thrift struct in any [Format].
+func UnpackStruct(data []byte) ([]byte, error) { return znode.UnpackStruct(data, znode.MaxPayload) }
 
 // DecodeConf reads the conf of a topology from the bytes of its blob.
 func DecodeConf(data []byte) (config.Conf, error) {
@@ -40,27 +43,19 @@ func DecodeConf(data []byte) (config.Conf, error) {
 	return conf, nil
 }
 
-// Encode returns a struct as the bytes that a znode or a blob holds: gzip over Thrift binary.
+// Encode is [Format.Encode] for gzip.
 func Encode(ctx context.Context, value thrift.TStruct) ([]byte, error) {
-	plain := thrift.NewTMemoryBuffer()
-	if err := value.Write(ctx, thrift.NewTBinaryProtocolConf(plain, nil)); err != nil {
-		return nil, fmt.Errorf("encode %T: %w", value, err)
-	}
-	packed, err := Pack(plain.Bytes())
-	if err != nil {
-		return nil, fmt.Errorf("encode %T: %w", value, err)
-	}
-	return packed, nil
+	return Gzip.Encode(ctx, value)
 }
 
-// Decode fills a struct from the bytes of a znode or a blob. Bytes that Unpack refuses or that hold another struct are an error.
+// Decode fills a struct from the bytes of a znode or a blob. Bytes that UnpackStruct refuses or that hold another struct are an error.
 func Decode(ctx context.Context, data []byte, value thrift.TStruct) error {
 	limit := znode.MaxPayload
 	fault, isFault := value.(*storm.ErrorInfo)
 	if isFault {
 		limit = maxError
 	}
-	plain, err := znode.UnpackLimit(data, limit)
+	plain, err := znode.UnpackStruct(data, limit)
 	if isFault && errors.Is(err, znode.ErrExpands) { // its time, host and port follow the text, so they are lost
 		*fault = storm.ErrorInfo{Error: "an error of more than 1 MiB was reported; the worker.log has it"}
 		return nil
@@ -69,7 +64,7 @@ func Decode(ctx context.Context, data []byte, value thrift.TStruct) error {
 		return fmt.Errorf("decode %T: %w", value, err)
 	}
 	buffer := &thrift.TMemoryBuffer{Buffer: bytes.NewBuffer(plain)}
-	config := &thrift.TConfiguration{MaxMessageSize: znode.MaxPayload}
+	config := &thrift.TConfiguration{MaxMessageSize: int32(len(plain))} //nolint:gosec // It is within the limit, and bounds every announced length.
 	if err := value.Read(ctx, thrift.NewTBinaryProtocolConf(buffer, config)); err != nil {
 		return fmt.Errorf("decode %T: %w", value, err)
 	}

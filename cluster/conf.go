@@ -24,6 +24,7 @@ func ConfigFrom(conf config.Conf) Config {
 	retry.Interval = time.Duration(conf.Int(config.StormZookeeperRetryInterval, retry.Interval.Milliseconds())) * time.Millisecond
 	retry.Ceiling = time.Duration(conf.Int(config.StormZookeeperRetryIntervalceilingMillis, retry.Ceiling.Milliseconds())) * time.Millisecond
 	return Config{
+		Format:         FormatOf(conf),
 		Retry:          &retry,
 		Servers:        servers,
 		Root:           conf.String(config.StormZookeeperRoot, "/storm"),

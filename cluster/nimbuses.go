@@ -71,7 +71,7 @@ func (s *State) SetNimbus(ctx context.Context, summary *storm.NimbusSummary) err
 	if earlier != nil || taken && other.Port != summary.Port {
 		node = withPort
 	}
-	data, err := Encode(ctx, summary)
+	data, err := s.format.Encode(ctx, summary)
 	if err != nil {
 		return err
 	}

@@ -222,7 +222,7 @@ func (s *State) put(ctx context.Context, dir, name string, value thrift.TStruct)
 	if err != nil {
 		return err
 	}
-	data, err := Encode(ctx, value)
+	data, err := s.format.Encode(ctx, value)
 	if err != nil {
 		return err
 	}

@@ -46,6 +46,8 @@ type Config struct {
 	// Scheme and Auth authenticate the session when Scheme is not empty; nodes are then open to their creator only.
 	Scheme string
 	Auth   []byte
+	// Format is how Thrift structs are written. All formats are read.
+	Format Format
 }
 
 // State is a client of the cluster state. It opens a new session when its session has expired. It is safe for use by many goroutines.
@@ -60,6 +62,7 @@ type State struct {
 
 	connectTimeout time.Duration
 	retry          Retry
+	format         Format
 
 	done    chan struct{}
 	drained chan struct{}
@@ -100,7 +103,7 @@ func connect(ctx context.Context, cfg Config, lookup lookupFunc, log *zap.Logger
 	}
 	s := &State{
 		conn: conn, dial: dial, session: session, root: strings.TrimSuffix(cfg.Root, "/"), acl: zk.WorldACL(zk.PermAll), log: log,
-		connectTimeout: cfg.ConnectTimeout, retry: *cfg.Retry, done: make(chan struct{}), drained: make(chan struct{}),
+		connectTimeout: cfg.ConnectTimeout, retry: *cfg.Retry, format: cfg.Format, done: make(chan struct{}), drained: make(chan struct{}),
 	}
 	go s.drain(events)
 	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)

@@ -66,7 +66,7 @@ func (s *State) SetProfileRequest(ctx context.Context, topologyID string, reques
 	if err != nil {
 		return err
 	}
-	data, err := Encode(ctx, request)
+	data, err := s.format.Encode(ctx, request)
 	if err != nil {
 		return err
 	}

@@ -89,7 +89,7 @@ func (s *State) SetSupervisor(ctx context.Context, id string, info *storm.Superv
 	if err != nil {
 		return err
 	}
-	data, err := Encode(ctx, info)
+	data, err := s.format.Encode(ctx, info)
 	if err != nil {
 		return err
 	}

@@ -45,7 +45,7 @@ func (s *State) AddError(ctx context.Context, topologyID, component string, info
 	if err != nil {
 		return err
 	}
-	data, err := Encode(ctx, info)
+	data, err := s.format.Encode(ctx, info)
 	if err != nil {
 		return err
 	}

@@ -198,6 +198,10 @@ func (r *refuser) validator(class, name string, v any) bool {
 		return r.impersonation(name, v)
 	case "UserResourcePoolEntryValidator":
 		return r.resourcePool(name, v)
+	case "ZstdLevelValidator":
+		return r.zstdLevel(name, v)
+	case "ZeroOneOpenIntervalValidator":
+		return r.openUnitInterval(name, v)
 	case "NumaEntryValidator":
 		return r.numa(name, v)
 	default:

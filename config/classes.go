@@ -48,7 +48,8 @@ func classKeys() []classKey {
 		{key: SupervisorBlobstoreClass, prefix: "org.apache.storm.blobstore.", names: []string{"NimbusBlobStore"}},
 		{key: StormClusterStateStore, prefix: "org.apache.storm.cluster.", names: []string{"ZKStateStorageFactory"}},
 		{key: StormMetaSerializationDelegate, prefix: "org.apache.storm.serialization.", names: []string{
-			"GzipThriftSerializationDelegate", "ThriftSerializationDelegate",
+			"GzipThriftSerializationDelegate", "ThriftSerializationDelegate", "GzipBridgeThriftSerializationDelegate",
+			"ZstdThriftSerializationDelegate", "ZstdBridgeThriftSerializationDelegate",
 		}},
 		{key: NimbusAuthorizer, prefix: security, names: authorizers},
 		{key: SupervisorAuthorizer, prefix: security, names: authorizers},

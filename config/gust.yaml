@@ -20,6 +20,9 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
     doc: Whether Java spouts with topology.max.spout.pending time out the tuples that a rebalance has lost as soon as the new workers are up. A topology may set it.
+  - key: gust.worker.java.home.map
+    checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.String}]
+    doc: The Java home for the workers of each Storm release, by version, where it is not JAVA_HOME. An entry counts for all releases with its first two numbers. See docs/start/storm-home.md.
   - key: gust.worker.cds.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true

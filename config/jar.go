@@ -30,8 +30,8 @@ const (
 // folder has several, the highest version is taken, since that is what a mixed folder is left with after an upgrade. The error is
 // an [fs.ErrNotExist] if there is none.
 func ClientJar(stormHome string) (string, error) {
-	for _, lib := range []string{"lib-worker", "lib"} {
-		jars, err := filepath.Glob(filepath.Join(escapeGlob(filepath.Join(stormHome, lib)), "storm-client-[0-9]*.jar"))
+	for _, lib := range append(WorkerLibs(stormHome), filepath.Join(stormHome, "lib")) {
+		jars, err := filepath.Glob(filepath.Join(escapeGlob(lib), "storm-client-[0-9]*.jar"))
 		if err != nil {
 			return "", fmt.Errorf("look for the storm-client JAR in %s: %w", stormHome, err)
 		}
@@ -39,7 +39,7 @@ func ClientJar(stormHome string) (string, error) {
 			return slices.MaxFunc(jars, func(a, b string) int { return compareVersions(jarVersion(a), jarVersion(b)) }), nil
 		}
 	}
-	return "", fmt.Errorf("storm-client JAR in lib-worker or lib of %s: %w", stormHome, fs.ErrNotExist)
+	return "", fmt.Errorf("storm-client JAR in lib-common, lib-worker or lib of %s: %w", stormHome, fs.ErrNotExist)
 }
 
 // checkRelease compares the release that a Storm home says it is with the JAR that is used out of it: they differ after an upgrade

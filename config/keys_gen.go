@@ -238,6 +238,8 @@ const (
 	GustWorkerCdsEnabled = "gust.worker.cds.enabled"
 	// GustWorkerCgroupCpuCap: Whether a worker in a cgroup is throttled at its CPU share even while the machine has idle cores. See docs/operate/resource-limits.md.
 	GustWorkerCgroupCpuCap = "gust.worker.cgroup.cpu.cap"
+	// GustWorkerJavaHomeMap: The Java home for the workers of each Storm release, by version, where it is not JAVA_HOME. An entry counts for all releases with its first two numbers. See docs/start/storm-home.md.
+	GustWorkerJavaHomeMap = "gust.worker.java.home.map"
 	// GustWorkerTwinEnabled: Whether each Java worker has a warm standby JVM that replaces it when it dies. A topology may set it too. See docs/operate/warm-standby-jvm.md.
 	GustWorkerTwinEnabled = "gust.worker.twin.enabled"
 	// IsolationSchedulerMachines: Topology name to the number of machines that it has for itself.
@@ -285,11 +287,14 @@ const (
 	// NimbusCleanupInboxFreqSecs: Seconds between two rounds of deleting old uploads.
 	NimbusCleanupInboxFreqSecs = "nimbus.cleanup.inbox.freq.secs"
 	// NimbusCodeSyncFreqSecs: Seconds between two checks of a standby Nimbus that it holds all blobs.
-	NimbusCodeSyncFreqSecs           = "nimbus.code.sync.freq.secs"
-	NimbusCredentialRenewersClasses  = "nimbus.credential.renewers.classes"
-	NimbusCredentialRenewersFreqSecs = "nimbus.credential.renewers.freq.secs"
-	NimbusDaemonUser                 = "nimbus.daemon.user"
-	NimbusDaemonUsers                = "nimbus.daemon.users"
+	NimbusCodeSyncFreqSecs                           = "nimbus.code.sync.freq.secs"
+	NimbusCredentialRenewersClasses                  = "nimbus.credential.renewers.classes"
+	NimbusCredentialRenewersFreqSecs                 = "nimbus.credential.renewers.freq.secs"
+	NimbusDaemonUser                                 = "nimbus.daemon.user"
+	NimbusDaemonUsers                                = "nimbus.daemon.users"
+	NimbusEvenRebalanceIdleSupervisorEnabled         = "nimbus.even.rebalance.idle.supervisor.enabled"
+	NimbusEvenRebalanceIdleSupervisorMinStableRounds = "nimbus.even.rebalance.idle.supervisor.min.stable.rounds"
+	NimbusEvenRebalanceMaxFreePerTopology            = "nimbus.even.rebalance.max.free.per.topology"
 	// NimbusExecutorsPerTopology: Maximum number of executors of a topology.
 	NimbusExecutorsPerTopology = "nimbus.executors.perTopology"
 	// NimbusFileCopyExpirationSecs: Seconds of inactivity after which a chunked upload or download is abandoned.
@@ -396,6 +401,9 @@ const (
 	StormClusterMode                             = "storm.cluster.mode"
 	StormClusterStateStore                       = "storm.cluster.state.store"
 	StormCodedistributorClass                    = "storm.codedistributor.class"
+	StormCompressionGzipMaxDecompressedBytes     = "storm.compression.gzip.max.decompressed.bytes"
+	StormCompressionZstdLevel                    = "storm.compression.zstd.level"
+	StormCompressionZstdMaxDecompressedBytes     = "storm.compression.zstd.max.decompressed.bytes"
 	StormDaemonMetricsReporterCsvLogDir          = "storm.daemon.metrics.reporter.csv.log.dir"
 	StormDaemonMetricsReporterIntervalSecs       = "storm.daemon.metrics.reporter.interval.secs"
 	StormDaemonMetricsReporterPluginDomain       = "storm.daemon.metrics.reporter.plugin.domain"
@@ -655,6 +663,8 @@ const (
 	TopologyErrorThrottleIntervalSecs    = "topology.error.throttle.interval.secs"
 	TopologyEventLoggerRegister          = "topology.event.logger.register"
 	TopologyEventloggerExecutors         = "topology.eventlogger.executors"
+	TopologyEventloggerMaxRetainedFiles  = "topology.eventlogger.max.retained.files"
+	TopologyEventloggerRotationSizeMb    = "topology.eventlogger.rotation.size.mb"
 	TopologyExecutorOverflowLimit        = "topology.executor.overflow.limit"
 	TopologyExecutorReceiveBufferSize    = "topology.executor.receive.buffer.size"
 	TopologyFallBackOnJavaSerialization  = "topology.fall.back.on.java.serialization"
@@ -688,6 +698,7 @@ const (
 	TopologyMultilangSerializer               = "topology.multilang.serializer"
 	TopologyName                              = "topology.name"
 	TopologyPriority                          = "topology.priority"
+	TopologyProducerBatchDynamic              = "topology.producer.batch.dynamic"
 	TopologyProducerBatchSize                 = "topology.producer.batch.size"
 	TopologyRasAckerExecutorsPerWorker        = "topology.ras.acker.executors.per.worker"
 	TopologyRasConstraintMaxStateSearch       = "topology.ras.constraint.max.state.search"
@@ -721,6 +732,8 @@ const (
 	TopologyStateProvider                         = "topology.state.provider"
 	TopologyStateProviderConfig                   = "topology.state.provider.config"
 	TopologyStateSynchronizationTimeoutSecs       = "topology.state.synchronization.timeout.secs"
+	TopologyStatsEwmaEnable                       = "topology.stats.ewma.enable"
+	TopologyStatsEwmaSmoothingFactor              = "topology.stats.ewma.smoothing.factor"
 	TopologyStatsSampleRate                       = "topology.stats.sample.rate"
 	TopologySubmitterPrincipal                    = "topology.submitter.principal"
 	TopologySubmitterUser                         = "topology.submitter.user"
@@ -734,8 +747,15 @@ const (
 	TopologyTransferBufferSize              = "topology.transfer.buffer.size"
 	TopologyTridentBatchEmitIntervalMillis  = "topology.trident.batch.emit.interval.millis"
 	TopologyTridentWindowingCacheTupleLimit = "topology.trident.windowing.cache.tuple.limit"
-	TopologyTupleSerializer                 = "topology.tuple.serializer"
-	TopologyTupleSerializerBlowfishKey      = "topology.tuple.serializer.blowfish.key"
+	// TopologyTupleCompressionEnable: Whether Java workers compress large tuples. Go workers and gateways then read compressed tuples, but send theirs uncompressed.
+	TopologyTupleCompressionEnable = "topology.tuple.compression.enable"
+	// TopologyTupleCompressionMaxDecompressedBytes: Size to which a compressed tuple may expand. Go workers accept at most 64 MiB, and gateways 32 MiB.
+	TopologyTupleCompressionMaxDecompressedBytes = "topology.tuple.compression.max.decompressed.bytes"
+	TopologyTupleCompressionThreshold            = "topology.tuple.compression.threshold"
+	TopologyTupleSerializer                      = "topology.tuple.serializer"
+	TopologyTupleSerializerBlowfishKey           = "topology.tuple.serializer.blowfish.key"
+	TopologyUpstreamFeedbackEnable               = "topology.upstream.feedback.enable"
+	TopologyUpstreamFeedbackFreqSecs             = "topology.upstream.feedback.freq.secs"
 	// TopologyUsers: Who may see and change this topology in the UI, where that has an authorizer.
 	TopologyUsers                        = "topology.users"
 	TopologyV2MetricsTickIntervalSeconds = "topology.v2.metrics.tick.interval.seconds"
@@ -1307,10 +1327,27 @@ var keyTable = [...]keySpec{
 	{key: TopologyWorkerReceiverThreadCount, field: "", class: classNone, def: "1"},
 	{key: UiActionsEnabled, field: "", class: classNone, def: "true"},
 	{key: UiUsers, field: "", class: classNone, def: "null"},
+	{key: StormCompressionGzipMaxDecompressedBytes, field: "STORM_COMPRESSION_GZIP_MAX_DECOMPRESSED_BYTES", class: classConfig, def: "104857600", storm3: true, checks: []check{{is: "IsPositiveNumber"}}},
+	{key: StormCompressionZstdLevel, field: "STORM_COMPRESSION_ZSTD_LEVEL", class: classConfig, def: "3", storm3: true, checks: []check{{is: "CustomValidator", a: []string{"ZstdLevelValidator"}}}},
+	{key: StormCompressionZstdMaxDecompressedBytes, field: "STORM_COMPRESSION_ZSTD_MAX_DECOMPRESSED_BYTES", class: classConfig, def: "104857600", storm3: true, checks: []check{{is: "IsPositiveNumber"}}},
+	{key: TopologyEventloggerMaxRetainedFiles, field: "TOPOLOGY_EVENTLOGGER_MAX_RETAINED_FILES", class: classConfig, def: "", storm3: true, checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: TopologyEventloggerRotationSizeMb, field: "TOPOLOGY_EVENTLOGGER_ROTATION_SIZE_MB", class: classConfig, def: "", storm3: true, checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: TopologyProducerBatchDynamic, field: "TOPOLOGY_PRODUCER_BATCH_DYNAMIC", class: classConfig, def: "false", storm3: true, checks: []check{{is: "IsBoolean"}}},
+	{key: TopologyStatsEwmaEnable, field: "TOPOLOGY_STATS_EWMA_ENABLE", class: classConfig, def: "false", storm3: true, checks: []check{{is: "IsBoolean"}}},
+	{key: TopologyStatsEwmaSmoothingFactor, field: "TOPOLOGY_STATS_EWMA_SMOOTHING_FACTOR", class: classConfig, def: "0.0625", storm3: true, checks: []check{{is: "CustomValidator", a: []string{"ZeroOneOpenIntervalValidator"}}}},
+	{key: TopologyTupleCompressionEnable, field: "TOPOLOGY_TUPLE_COMPRESSION_ENABLE", class: classConfig, def: "false", storm3: true, checks: []check{{is: "IsBoolean"}}},
+	{key: TopologyTupleCompressionMaxDecompressedBytes, field: "TOPOLOGY_TUPLE_COMPRESSION_MAX_DECOMPRESSED_BYTES", class: classConfig, def: "10485760", storm3: true, checks: []check{{is: "IsPositiveNumber"}}},
+	{key: TopologyTupleCompressionThreshold, field: "TOPOLOGY_TUPLE_COMPRESSION_THRESHOLD", class: classConfig, def: "1460", storm3: true, checks: []check{{is: "IsPositiveNumber", zero: true}}},
+	{key: TopologyUpstreamFeedbackEnable, field: "TOPOLOGY_UPSTREAM_FEEDBACK_ENABLE", class: classConfig, def: "false", storm3: true, checks: []check{{is: "IsBoolean"}}},
+	{key: TopologyUpstreamFeedbackFreqSecs, field: "TOPOLOGY_UPSTREAM_FEEDBACK_FREQ_SECS", class: classConfig, def: "10", storm3: true, checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}}},
+	{key: NimbusEvenRebalanceIdleSupervisorEnabled, field: "NIMBUS_EVEN_REBALANCE_ON_IDLE_SUPERVISOR_ENABLED", class: classDaemon, def: "false", storm3: true, checks: []check{{is: "IsBoolean"}}},
+	{key: NimbusEvenRebalanceIdleSupervisorMinStableRounds, field: "NIMBUS_EVEN_REBALANCE_IDLE_SUPERVISOR_MIN_STABLE_ROUNDS", class: classDaemon, def: "3", storm3: true, checks: []check{{is: "IsInteger"}}},
+	{key: NimbusEvenRebalanceMaxFreePerTopology, field: "NIMBUS_EVEN_REBALANCE_MAX_FREE_PER_TOPOLOGY", class: classDaemon, def: "0", storm3: true, checks: []check{{is: "IsInteger"}}},
 	{key: GustUnenforcedKeys, field: "GUST_UNENFORCED_KEYS", class: classGust, def: "[]", checks: []check{{is: "IsStringOrStringList"}}},
 	{key: GustWorkerTwinEnabled, field: "GUST_WORKER_TWIN_ENABLED", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustWorkerCgroupCpuCap, field: "GUST_WORKER_CGROUP_CPU_CAP", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustRebalanceReplayEarly, field: "GUST_REBALANCE_REPLAY_EARLY", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustWorkerJavaHomeMap, field: "GUST_WORKER_JAVA_HOME_MAP", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.String"}}}},
 	{key: GustWorkerCdsEnabled, field: "GUST_WORKER_CDS_ENABLED", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustNimbusDetectionTimeoutSecs, field: "GUST_NIMBUS_DETECTION_TIMEOUT_SECS", class: classGust, def: "5", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustNimbusHistorySecs, field: "GUST_NIMBUS_HISTORY_SECS", class: classGust, def: "3600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}, {is: "NotNull"}}},
@@ -1406,34 +1443,35 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 552, 551, 550, 508, 533, 535, 534, 532, 547, 515, 516, 537, 517, 536, 520,
-	519, 518, 507, 522, 524, 531, 528, 521, 530, 526, 523, 527, 529, 525, 561, 559, 560, 562, 556, 563,
-	558, 557, 500, 501, 502, 503, 498, 546, 513, 549, 514, 512, 548, 567, 570, 573, 565, 581, 564, 572,
-	575, 566, 578, 576, 580, 577, 568, 569, 574, 571, 579, 504, 510, 511, 509, 541, 540, 545, 553, 555,
-	543, 539, 538, 544, 542, 554, 505, 506, 495, 499, 497, 496, 435, 433, 586, 371, 370, 372, 354, 356,
-	355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271,
-	272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 421, 332, 218, 277, 336, 329,
-	144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161,
-	160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391,
-	132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273,
-	275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 309, 308, 307, 304, 302,
-	303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 587, 310, 239, 241,
-	242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253,
-	252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478,
-	463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187,
-	432, 205, 276, 582, 583, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287,
-	197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412,
-	228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172,
-	175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26,
-	47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78,
-	81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73,
-	93, 49, 50, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51,
-	29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11,
-	45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 65,
-	99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 0, 584, 9, 31, 15, 68, 69, 70, 36,
-	59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389,
-	383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292,
-	6, 189, 60, 427, 429, 428, 585,
+	405, 136, 179, 182, 293, 569, 568, 567, 525, 550, 552, 551, 549, 564, 532, 533, 554, 534, 553, 537,
+	536, 535, 524, 539, 541, 548, 545, 538, 547, 543, 540, 544, 546, 542, 578, 576, 577, 579, 573, 580,
+	575, 574, 517, 518, 519, 520, 514, 563, 530, 566, 531, 529, 565, 584, 587, 590, 582, 598, 581, 589,
+	592, 583, 595, 593, 597, 594, 585, 586, 591, 588, 596, 521, 527, 528, 526, 558, 557, 562, 570, 572,
+	560, 556, 555, 561, 559, 571, 522, 523, 511, 516, 513, 515, 512, 435, 433, 603, 371, 370, 372, 354,
+	356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441,
+	271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509, 510, 421, 332,
+	218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159,
+	158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341,
+	300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437,
+	320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495,
+	496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97,
+	284, 215, 237, 604, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257,
+	256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224,
+	139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482,
+	483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 599, 600, 487, 285, 488, 223, 222, 489, 286, 195,
+	193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413,
+	422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230,
+	235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188,
+	280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91,
+	5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22,
+	21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111, 53, 54, 52,
+	2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 500,
+	88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114,
+	115, 116, 112, 40, 35, 56, 33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4, 87, 82, 86,
+	85, 95, 96, 503, 504, 505, 0, 601, 506, 507, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492,
+	92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380,
+	382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60,
+	427, 429, 428, 602,
 }
 
 // idleGroups are the keys that have no effect in gust.
@@ -1563,6 +1601,11 @@ var idleGroups = []idleGroup{
 		NimbusImpersonationAcl,
 		NimbusImpersonationAuthorizer,
 	}},
+	{reason: "Nimbus does not move workers to an idle supervisor by itself; use gust move or storm rebalance", keys: []string{
+		NimbusEvenRebalanceIdleSupervisorEnabled,
+		NimbusEvenRebalanceIdleSupervisorMinStableRounds,
+		NimbusEvenRebalanceMaxFreePerTopology,
+	}},
 }
 
 // rules describe the values that gust does not support.
@@ -1582,7 +1625,7 @@ var rules = []rule{
 	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server lets every client call and serve every function", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
 	{key: DrpcHttpCredsPlugin, by: DaemonDRPC, action: actionProtect, reason: "only drpc.http.filter determines who a caller is", except: []string{"org.apache.storm.security.auth.DefaultHttpCredentialsPlugin"}},
 	{key: UiHttpCredsPlugin, by: DaemonUI | DaemonLogviewer, action: actionProtect, reason: "only ui.filter determines who a caller is", except: []string{"org.apache.storm.security.auth.DefaultHttpCredentialsPlugin"}},
-	{key: StormMetaSerializationDelegate, by: DaemonNimbus | DaemonSupervisor, action: actionProtect, reason: "gust reads and writes the cluster state as gzipped Thrift only, which Java workers with this delegate cannot read", except: []string{"org.apache.storm.serialization.GzipThriftSerializationDelegate", "org.apache.storm.serialization.GzipBridgeThriftSerializationDelegate"}},
+	{key: StormMetaSerializationDelegate, by: DaemonNimbus | DaemonSupervisor, action: actionProtect, reason: "gust keeps the cluster state as Thrift in gzip, in Zstd or uncompressed, and Java workers with this delegate cannot read it", except: []string{"org.apache.storm.serialization.GzipThriftSerializationDelegate", "org.apache.storm.serialization.GzipBridgeThriftSerializationDelegate", "org.apache.storm.serialization.ZstdBridgeThriftSerializationDelegate", "org.apache.storm.serialization.ZstdThriftSerializationDelegate", "org.apache.storm.serialization.ThriftSerializationDelegate"}},
 	{key: NimbusThriftTlsServerOnly, by: DaemonNimbus, action: actionRefuse, reason: "supervisors and workers need nimbus.thrift.port"},
 	{key: NimbusBlobstoreClass, by: DaemonNimbus, action: actionRefuse, reason: "Nimbus keeps blobs on its local disk", except: []string{"org.apache.storm.blobstore.LocalFsBlobStore"}},
 	{key: SupervisorBlobstoreClass, by: DaemonSupervisor, action: actionRefuse, reason: "supervisors download blobs from Nimbus", except: []string{"org.apache.storm.blobstore.NimbusBlobStore"}},

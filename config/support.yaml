@@ -100,7 +100,10 @@ rules:
     except:
       - org.apache.storm.serialization.GzipThriftSerializationDelegate
       - org.apache.storm.serialization.GzipBridgeThriftSerializationDelegate
-    reason: gust reads and writes the cluster state as gzipped Thrift only, which Java workers with this delegate cannot read
+      - org.apache.storm.serialization.ZstdBridgeThriftSerializationDelegate
+      - org.apache.storm.serialization.ZstdThriftSerializationDelegate
+      - org.apache.storm.serialization.ThriftSerializationDelegate
+    reason: gust keeps the cluster state as Thrift in gzip, in Zstd or uncompressed, and Java workers with this delegate cannot read it
   - key: nimbus.thrift.tls.server.only
     by: [nimbus]
     action: refuse
@@ -258,6 +261,7 @@ honoured:
   - storm.messaging.netty.max_wait_ms
   - storm.messaging.netty.tls.enable
   - storm.messaging.transport
+  - storm.meta.serialization.delegate
   - storm.metrics.reporters
   - storm.network.topography.plugin
   - storm.principal.tolocal
@@ -383,6 +387,8 @@ honoured:
   - topology.subprocess.timeout.secs
   - topology.tasks
   - topology.tick.tuple.freq.secs
+  - topology.tuple.compression.enable
+  - topology.tuple.compression.max.decompressed.bytes
   - topology.tuple.serializer
   - topology.users
   - topology.v2.metrics.tick.interval.seconds
@@ -447,6 +453,9 @@ workers:
   - storm.blobstore.dependency.jar.upload.chunk.size.bytes
   - storm.blobstore.inputstream.buffer.size.bytes
   - storm.cluster.mode
+  - storm.compression.gzip.max.decompressed.bytes
+  - storm.compression.zstd.level
+  - storm.compression.zstd.max.decompressed.bytes
   - storm.doAsUser
   - storm.hdfs.login.keytab
   - storm.hdfs.login.principal
@@ -500,6 +509,9 @@ workers:
   - topology.bolts.window.sliding.interval.count
   - topology.bolts.window.sliding.interval.duration.ms
   - topology.enable.send.iconnection.metrics
+  - topology.eventlogger.max.retained.files
+  - topology.eventlogger.rotation.size.mb
+  - topology.producer.batch.dynamic
   - topology.producer.batch.size
   - topology.serialized.message.size.metrics
   - topology.skip.missing.kryo.registrations
@@ -513,13 +525,18 @@ workers:
   - topology.state.checkpoint.interval.ms
   - topology.state.kryo.register
   - topology.state.provider.config
+  - topology.stats.ewma.enable
+  - topology.stats.ewma.smoothing.factor
   - topology.testing.always.try.serialize
   - topology.transactional.id
   - topology.transfer.batch.size
   - topology.transfer.buffer.size
   - topology.trident.batch.emit.interval.millis
   - topology.trident.windowing.cache.tuple.limit
+  - topology.tuple.compression.threshold
   - topology.tuple.serializer.blowfish.key
+  - topology.upstream.feedback.enable
+  - topology.upstream.feedback.freq.secs
   - topology.worker.metrics
   - topology.worker.shared.thread.pool.size
   - transactional.zookeeper.port
@@ -654,3 +671,8 @@ without_effect:
     keys:
       - nimbus.impersonation.acl
       - nimbus.impersonation.authorizer
+  - reason: Nimbus does not move workers to an idle supervisor by itself; use gust move or storm rebalance
+    keys:
+      - nimbus.even.rebalance.idle.supervisor.enabled
+      - nimbus.even.rebalance.idle.supervisor.min.stable.rounds
+      - nimbus.even.rebalance.max.free.per.topology

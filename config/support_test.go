@@ -59,7 +59,7 @@ func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 		{NimbusChildopts, jaas, DaemonNimbus},
 		{SupervisorChildopts, jaas, DaemonSupervisor},
 		{UiHttpCredsPlugin, "com.example.Mine", DaemonUI | DaemonLogviewer},
-		{StormMetaSerializationDelegate, "org.apache.storm.serialization.ThriftSerializationDelegate", DaemonNimbus | DaemonSupervisor},
+		{StormMetaSerializationDelegate, "org.apache.storm.serialization.GzipSerializationDelegate", DaemonNimbus | DaemonSupervisor},
 	} {
 		conf := Conf{c.key: c.value}
 		if got := refusers(t, conf, c.key); got != c.by {

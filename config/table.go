@@ -27,6 +27,7 @@ type keySpec struct {
 	def        string // default as JSON; "" if there is none
 	deprecated bool
 	reloadable bool
+	storm3     bool // Storm 3 has added the key, so its default is not built in
 	checks     []check
 }
 
@@ -73,7 +74,7 @@ func defaultsOf(keep func(*keySpec) bool) (Conf, error) {
 	out := make(Conf, len(keyTable))
 	for i := range keyTable {
 		s := &keyTable[i]
-		if s.def == "" || !keep(s) {
+		if s.def == "" || s.storm3 || !keep(s) {
 			continue
 		}
 		v, err := parseJSONValue([]byte(s.def))
@@ -91,12 +92,12 @@ func Reloadable(key string) bool {
 	return ok && s.reloadable
 }
 
-// StormKeys returns the keys that Storm declares or has defaults for, without repeats, in the order of the table.
+// StormKeys returns the keys that Storm [TableVersion] declares or has defaults for, without repeats, in the order of the table.
 func StormKeys() []string {
 	out := make([]string, 0, len(keyTable))
 	seen := map[string]bool{}
 	for i := range keyTable {
-		if s := &keyTable[i]; s.class != classGust && !seen[s.key] {
+		if s := &keyTable[i]; s.class != classGust && !s.storm3 && !seen[s.key] {
 			seen[s.key] = true
 			out = append(out, s.key)
 		}

@@ -79,7 +79,7 @@ func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology, ha
 	if err := checkBlobs(submitted, topo, has); err != nil {
 		return err
 	}
-	return checkVersion(topo, n.cfg.Version)
+	return checkRelease(&n.cfg, topo)
 }
 
 // checkClasses refuses a scheduling strategy that is neither Storm's nor named by Nimbus's conf, so that a caller cannot supply an
@@ -116,15 +116,6 @@ func checkBlobs(submitted config.Conf, topo *storm.StormTopology, has func(key s
 				return apierr.Invalid("Key not found: %s", key)
 			}
 		}
-	}
-	return nil
-}
-
-// checkVersion refuses a topology that was built for another major release of Storm: its workers could not run it.
-func checkVersion(topo *storm.StormTopology, own string) error {
-	major := func(v string) string { m, _, _ := strings.Cut(v, "."); return m }
-	if v := topo.GetStormVersion(); v != "" && major(v) != major(own) {
-		return apierr.Invalid("Topology submitted with storm version %s but could not find a configured compatible version to use [%s]", v, own)
 	}
 	return nil
 }

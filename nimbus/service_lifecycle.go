@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -214,7 +215,7 @@ func (n *Nimbus) applyOverrides(ctx context.Context, id string, options *storm.R
 	if err != nil {
 		return err
 	}
-	confBlob, codeBlob, err := c.Encode(ctx)
+	confBlob, codeBlob, err := c.Encode(ctx, cluster.FormatOf(n.cfg.Conf))
 	if err != nil {
 		return err
 	}

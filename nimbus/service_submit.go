@@ -105,7 +105,11 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if sub.owner, sub.principal, err = n.submitter(ctx); err != nil {
 		return nil, err
 	}
-	saved, err := savedConf(n.cfg.Conf, submitted, topo, sub)
+	defaults, err := releaseConf(&n.cfg, topo)
+	if err != nil {
+		return nil, err
+	}
+	saved, err := savedConf(defaults, submitted, topo, sub)
 	if err != nil {
 		return nil, apierr.AsInvalid(err)
 	}
@@ -203,7 +207,7 @@ func (n *Nimbus) store(ctx context.Context, s *model.Submission) error {
 // registered and replicated in between, and the next leader's cleaner deletes those of an interrupted submit.
 func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
 	defer n.model.ExpectBlobs(s.ID)()
-	conf, encoded, err := s.State.Code.Encode(ctx)
+	conf, encoded, err := s.State.Code.Encode(ctx, cluster.FormatOf(n.cfg.Conf))
 	if err != nil {
 		return err
 	}

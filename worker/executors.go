@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormver"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/messaging/link"
@@ -52,7 +53,7 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 		Deliver: func(batch []tuple.Message) { n.Deliver(batch) },
 		Refused: func(m tuple.Message, err error) { n.refuse(m.Task, m.Tuple, err) },
 		Load:    func() map[int32]float64 { return n.Load() },
-		Names:   kryo.Registered(slices.Collect(maps.Keys(s.Conf.Map(config.TopologyKryoRegister)))),
+		Names:   classNames(s), MaxExpanded: topology.DecompressionLimit(s.Conf, s.Topology),
 	})
 	var err error
 	n.Engine, err = executor.New(executor.Config{
@@ -62,6 +63,15 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 		Remote: n.peers, Sources: sources.Of, Blocked: n.server.SetBlocked, Drain: drain(s.Conf),
 	})
 	return n, err
+}
+
+// classNames returns the classes that the topology's Java workers register with Kryo.
+func classNames(s Setup) kryo.Names {
+	classes := slices.Collect(maps.Keys(s.Conf.Map(config.TopologyKryoRegister)))
+	if stormver.Parse(s.Topology.GetStormVersion()).Major >= 3 {
+		return kryo.RegisteredInStorm3(classes)
+	}
+	return kryo.Registered(classes)
 }
 
 // drain is how long tuples under way are waited for at the end: a third of what the whole end may take.

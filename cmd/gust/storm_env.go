@@ -13,13 +13,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/termtext"
 )
 
 // clientClasspath is the class path of Storm's client: the JARs of the home in a fixed order, then extra.
 func clientClasspath(home string, extra ...string) string {
 	var path []string
-	for _, dir := range []string{home, filepath.Join(home, "lib-worker"), filepath.Join(home, "extlib")} {
+	for _, dir := range slices.Concat([]string{home}, config.WorkerLibs(home), []string{filepath.Join(home, "extlib")}) {
 		jars, err := filepath.Glob(filepath.Join(dir, "*.jar"))
 		if err == nil { // else the pattern is bad, and a directory with brackets in its name has no JARs for us
 			path = append(path, jars...)

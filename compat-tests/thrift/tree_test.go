@@ -123,7 +123,11 @@ func (r *reader) fields() ([]byte, error) {
 			return nil, err
 		}
 		n := int16(binary.BigEndian.Uint16(id))
-		if _, twice := byID[n]; twice {
+		if first, twice := byID[n]; twice {
+			// gust writes a heartbeat's time once more as i64, for Storm 3. Storm 2 skips that field.
+			if wide, err := r.take(8); err == nil && kind[0] == thrift.I64 && bytes.HasSuffix(first, wide[4:]) {
+				continue
+			}
 			return nil, fmt.Errorf("field %d comes twice", n)
 		}
 		v, err := r.value(thrift.TType(kind[0]))

@@ -64,6 +64,9 @@ func rows(b *bytes.Buffer, keys []key, more columns, keep func(key) bool) {
 		if k.Reloadable {
 			name += " (live)"
 		}
+		if k.storm3 {
+			name += " (Storm 3)"
+		}
 		def := k.defaultJSON
 		if def != "" {
 			def = "`" + strings.ReplaceAll(def, "|", `\|`) + "`"

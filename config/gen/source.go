@@ -46,6 +46,9 @@ func goSource(t *table) ([]byte, error) {
 		if k.Deprecated {
 			b.WriteString(", deprecated: true")
 		}
+		if k.storm3 {
+			b.WriteString(", storm3: true")
+		}
 		if k.Reloadable {
 			b.WriteString(", reloadable: true")
 		}

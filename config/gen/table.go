@@ -5,10 +5,12 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unicode"
@@ -38,6 +40,7 @@ type key struct {
 	Type       string    `yaml:"type"` // for the page, where there are no checks to tell
 
 	Again       bool `yaml:"-"`
+	storm3      bool
 	defaultJSON string
 	readBy      []string // parts of gust, sorted
 	effect      effect
@@ -85,7 +88,11 @@ func readTable(stormPath, gustPath string) (*table, error) {
 		k := &ours.Also[i]
 		k.Field = strings.ToUpper(strings.NewReplacer(".", "_", "-", "_").Replace(k.Key))
 	}
-	t.Keys = append(append(t.Keys, ours.Keys...), ours.Also...)
+	added, err := readStorm3(filepath.Join(filepath.Dir(stormPath), "keys_storm3.yaml"))
+	if err != nil {
+		return nil, err
+	}
+	t.Keys = slices.Concat(t.Keys, added, ours.Keys, ours.Also)
 	seen := map[string]bool{}
 	for i := range t.Keys {
 		k := &t.Keys[i]
@@ -107,6 +114,19 @@ func readTable(stormPath, gustPath string) (*table, error) {
 		return nil, fmt.Errorf("%s: docs has %q, which is no key of Storm %s", gustPath, k, t.Version)
 	}
 	return &t, checkNames(&t)
+}
+
+// readStorm3 reads the keys that Storm 3 has added.
+func readStorm3(path string) ([]key, error) {
+	var t table
+	if err := readYAML(path, &t); err != nil {
+		return nil, err
+	}
+	for i := range t.Keys {
+		k := &t.Keys[i]
+		k.storm3, k.Field = true, cmp.Or(k.Field, strings.ToUpper(strings.ReplaceAll(k.Key, ".", "_")))
+	}
+	return t.Keys, nil
 }
 
 // checkNames makes sure that no two keys get the same constant.

@@ -30,7 +30,7 @@ func (b *Border) serveWorker(ctx context.Context, conn *workerConn, known func()
 	reporting, cancel := context.WithCancel(ctx)
 	var reporter sync.WaitGroup
 	reporter.Go(func() { b.reportPressure(reporting, conn, conn.site) })
-	r := workerReader{sorter: sorter{Border: b}}
+	r := workerReader{sorter: sorter{Border: b}, expander: frame.NewExpander(min(b.cfg.Span.Plan.MaxExpanded, maxTuple))}
 	err := r.readAll(ctx, conn, sync.OnceFunc(func() {
 		b.noteSender(conn)
 		known()
@@ -63,6 +63,7 @@ type workerReader struct {
 	answers  []answer
 	answered bool
 	decoder  kryo.Decoder
+	expander frame.Expander
 }
 
 // readAll reads frames until an error. It leaves the bytes of an incomplete frame in conn, for the next Border.
@@ -78,6 +79,9 @@ func (r *workerReader) readAll(ctx context.Context, conn *workerConn, known func
 			return err
 		}
 		if f.Kind == frame.Task {
+			if f.Payload, err = r.expander.Expand(f.Payload); err != nil {
+				return err
+			}
 			if err := r.add(ctx, f); err != nil {
 				return err
 			}

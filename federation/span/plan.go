@@ -26,6 +26,8 @@ type Plan struct {
 	// Pending and Failures are gust.topology.border.pending and .failures, or 0 if unset.
 	Pending  int `json:"pending,omitempty"`
 	Failures int `json:"failures,omitempty"`
+	// MaxExpanded is the size in bytes to which a compressed tuple may expand, or 0 if the topology compresses none.
+	MaxExpanded int `json:"max_expanded,omitempty"`
 }
 
 // Component is a component with its range of task ids, which includes both ends.
@@ -59,6 +61,7 @@ func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks
 	p = Plan{
 		TimeoutSecs: conf.Int(config.TopologyMessageTimeoutSecs, 30), LeaseSecs: conf.Int(config.GustTopologyLeaseSecs, 0),
 		Pending: int(conf.Int(config.GustTopologyBorderPending, 0)), Failures: int(conf.Int(config.GustTopologyBorderFailures, 0)),
+		MaxExpanded: topology.DecompressionLimit(conf, system),
 	}
 	for i, id := range tasks {
 		if i == 0 || tasks[i-1] != id {

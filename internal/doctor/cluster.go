@@ -197,8 +197,10 @@ func judgeSupervisor(n *storm.SupervisorSummary, ownVersion string) Finding {
 func noteVersion(f *Finding, version, own string) {
 	switch theirs, ours := release(version), release(own); {
 	case theirs == nil || ours == nil:
+	case theirs[0] < 2:
+		f.note(Blocks, fmt.Sprintf("it runs Storm %s, and gust works with the daemons of Storm 2 and 3", version), "Upgrade to Storm 2 first.")
 	case theirs[0] != ours[0]:
-		f.note(Blocks, fmt.Sprintf("it runs Storm %s, and gust works with Storm %d", version, ours[0]), fmt.Sprintf("Upgrade to Storm %d first.", ours[0]))
+		f.note(Blocks, fmt.Sprintf("it runs Storm %s, and gust would use Storm %s here", version, own), sameRelease(version))
 	case theirs[1] != ours[1]:
 		f.note(Differs, fmt.Sprintf("it runs Storm %s, and gust would use Storm %s here", version, own), sameRelease(version))
 	}

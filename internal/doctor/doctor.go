@@ -39,6 +39,7 @@ func Examine(ctx context.Context, in Input) Report {
 	return NewReport(slices.Concat(
 		judgeKeys(in),
 		checkRuntime(in, java, noJava, needsJava),
+		checkReleases(ctx, in),
 		checkDirectories(in),
 		checkSharedMemory(in),
 		checkLimits(),

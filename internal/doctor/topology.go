@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormver"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/engine"
@@ -34,13 +35,19 @@ func (s snapshot) judgeTopology(t running, in Input, java int) (f Finding, usesJ
 	s.noteConf(&f, t.conf)
 	s.noteTrident(&f, t, in)
 	usesJava = s.noteComponents(&f, t, in)
-	version, own := t.summary.GetStormVersion(), in.Sources.StormVersion
+	version := t.summary.GetStormVersion()
+	chosen, _ := stormver.Choose(in.Conf.Map(config.SupervisorWorkerVersionClasspathMap), in.Sources.StormVersion, version)
+	own := chosen.Version
 	switch theirs, ours := release(version), release(own); {
 	case theirs == nil || ours == nil:
 	case theirs[0] != ours[0]:
-		f.note(Blocks, fmt.Sprintf("it was submitted with Storm %s, and gust runs Storm %d", version, ours[0]), fmt.Sprintf("Build and submit it with Storm %d.", ours[0]))
+		f.note(Blocks, fmt.Sprintf("it was submitted with Storm %s, and gust runs Storm %d", version, ours[0]),
+			fmt.Sprintf("Add its release to %s, or build and submit it with Storm %d.", config.SupervisorWorkerVersionClasspathMap, ours[0]))
 	case theirs[1] > ours[1] && usesJava:
 		f.note(Differs, fmt.Sprintf("it was submitted with Storm %s, and would run on the older %s here", version, own), sameRelease(version))
+	}
+	if stormver.OfLine(in.Conf.Map(config.GustWorkerJavaHomeMap), own) != "" {
+		java = 0 // its workers have a Java of their own
 	}
 	if jdk := release(t.system.GetJdkVersion() + ".0"); usesJava && java != 0 && jdk != nil && jdk[0] > java {
 		f.note(Differs, fmt.Sprintf("it was submitted with Java %d, and classes compiled for that do not load on this machine's Java %d", jdk[0], java),

@@ -6,6 +6,7 @@ package stormhome
 
 import (
 	"archive/zip"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,6 +23,7 @@ import (
 
 const (
 	workerLib = "lib-worker" // storm-client and its dependencies
+	commonLib = "lib-common" // in Apache's releases of Storm 3, the JARs that the other two would both have
 	serverLib = "lib"        // storm-server, storm-core and their dependencies
 
 	// markName is the file that marks a home as laid out by this package. After the line markHeader it has a line
@@ -76,7 +78,7 @@ func Check(dir string) error {
 		return fmt.Errorf("this user may not read the Storm home %s; change its permissions, or name another one with --storm-home", dir)
 	}
 	if _, err := config.ClientJar(dir); err != nil {
-		return fmt.Errorf("%s is no Storm home: it has no storm-client JAR in lib-worker; name a completely unpacked Apache Storm release "+
+		return fmt.Errorf("%s is no Storm home: it has no storm-client JAR in lib-worker or lib-common; name a completely unpacked Apache Storm release "+
 			"with --storm-home, or lay out a home with \"gust storm-home\"", dir)
 	}
 	return nil
@@ -87,7 +89,7 @@ func CheckFully(dir string) error {
 	if err := Check(dir); err != nil {
 		return err
 	}
-	return advise(dir, unreadableJar(dir, workerLib))
+	return advise(dir, cmp.Or(unreadableJar(dir, commonLib), unreadableJar(dir, workerLib)))
 }
 
 // CheckServer reports why storm-server cannot be run from a home, and what to do about it.

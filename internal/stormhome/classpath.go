@@ -17,7 +17,7 @@ func ServerClasspath(home string, daemon bool) ([]string, error) {
 	if err := CheckServer(home); err != nil {
 		return nil, err
 	}
-	path := slices.Concat(Jars(home), Jars(filepath.Join(home, "lib")), Jars(filepath.Join(home, "extlib")))
+	path := slices.Concat(Jars(home), Jars(filepath.Join(home, "lib-common")), Jars(filepath.Join(home, "lib")), Jars(filepath.Join(home, "extlib")))
 	variables := []string{"STORM_EXT_CLASSPATH"}
 	if daemon {
 		path = append(path, Jars(filepath.Join(home, "extlib-daemon"))...)

@@ -44,7 +44,7 @@ func (h Home) Chosen() bool { return h.Origin == Named || h.Origin == BesideBina
 // Around returns the home whose conf directory holds a file, or "".
 func Around(file string) string {
 	conf := filepath.Dir(file)
-	if dir := filepath.Dir(conf); filepath.Base(conf) == "conf" && isDir(filepath.Join(dir, workerLib)) {
+	if dir := filepath.Dir(conf); filepath.Base(conf) == "conf" && hasWorkerLibs(dir) {
 		return dir
 	}
 	return ""
@@ -117,7 +117,7 @@ func (m Machine) Find() Home {
 		dirs   func() []string
 	}{{BesideBinary, m.besideBinary}, {NearBinary, m.nearBinary}, {UserData, m.userData}, {Package, m.packaged}, {OnPath, m.onPath}, {Usual, m.usual}} {
 		for _, dir := range place.dirs() {
-			if isDir(filepath.Join(dir, workerLib)) || exists(filepath.Join(dir, markName)) {
+			if hasWorkerLibs(dir) || exists(filepath.Join(dir, markName)) {
 				return Home{Dir: dir, Origin: place.origin}
 			}
 		}
@@ -236,6 +236,8 @@ func CheckVersion(version string) error {
 	}
 	return nil
 }
+
+func hasWorkerLibs(dir string) bool { return slices.ContainsFunc(config.WorkerLibs(dir), isDir) }
 
 func isDir(path string) bool {
 	info, err := os.Stat(path)

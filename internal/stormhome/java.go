@@ -24,6 +24,10 @@ type Java struct {
 // MinJava is the oldest Java that can load the classes of a Storm release.
 func MinJava(stormVersion string) int {
 	switch version := numbers(stormVersion); {
+	case stormVersion == "3.0.0-SNAPSHOT": // the requirement was raised shortly before the release
+		return 21
+	case slices.Compare(version, []int{3}) >= 0:
+		return 25
 	case slices.Compare(version, []int{2, 8}) >= 0:
 		return 17
 	case slices.Compare(version, []int{2, 6}) >= 0:
@@ -38,9 +42,22 @@ func FindJava(ctx context.Context, stormVersion string) (Java, error) {
 	return findJava(ctx, "Storm "+stormVersion, MinJava(stormVersion))
 }
 
+// JavaIn is FindJava with a directory in place of $JAVA_HOME.
+func JavaIn(ctx context.Context, home, stormVersion string) (Java, error) {
+	return javaIn(ctx, home, "Storm "+stormVersion, MinJava(stormVersion))
+}
+
 func findJava(ctx context.Context, user string, least int) (Java, error) {
-	advice := fmt.Sprintf("install Java %d or newer (on Debian: apt-get install default-jre-headless), or set JAVA_HOME to one", least)
-	command, home := "java", os.Getenv("JAVA_HOME")
+	return javaIn(ctx, os.Getenv("JAVA_HOME"), user, least)
+}
+
+func javaIn(ctx context.Context, home, user string, least int) (Java, error) {
+	hint := " (on Debian: apt-get install default-jre-headless)"
+	if least > 17 { // Debian 12 has no newer one
+		hint = ""
+	}
+	advice := fmt.Sprintf("install Java %d or newer%s, or set JAVA_HOME to one", least, hint)
+	command := "java"
 	if home != "" {
 		command = filepath.Join(home, "bin", "java")
 	}

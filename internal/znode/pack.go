@@ -13,6 +13,8 @@ import (
 	"io"
 
 	"github.com/klauspost/compress/gzip"
+
+	"github.com/gust-stream/gust/internal/zstdframe"
 )
 
 // MaxPayload bounds a decoded payload in bytes, so that a small node cannot expand without end.
@@ -35,7 +37,7 @@ func Pack(plain []byte) ([]byte, error) {
 	return packed.Bytes(), nil
 }
 
-// Unpack undoes Pack. Bytes that are not gzip, are cut short or expand beyond 64 MiB are an error.
+// Unpack decompresses gzip or Zstd. Bytes that are neither, are cut short or expand beyond 64 MiB are an error.
 func Unpack(packed []byte) ([]byte, error) { return UnpackLimit(packed, MaxPayload) }
 
 // ErrExpands is wrapped by the error for a payload that decompresses to more than its limit.
@@ -43,6 +45,9 @@ var ErrExpands = errors.New("more than")
 
 // UnpackLimit is Unpack with a limit of its own, in bytes.
 func UnpackLimit(packed []byte, limit int) ([]byte, error) {
+	if zstdframe.Is(packed) {
+		return unpackZstd(packed, limit)
+	}
 	zipped, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
 		return nil, fmt.Errorf("unpack: %w", err)
@@ -55,6 +60,35 @@ func UnpackLimit(packed []byte, limit int) ([]byte, error) {
 		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
 	}
 	return plain, nil
+}
+
+func unpackZstd(packed []byte, limit int) ([]byte, error) {
+	decoder := zstdframe.Decoder{Limit: limit}
+	plain, err := decoder.Decode(packed)
+	if errors.Is(err, zstdframe.ErrTooLarge) {
+		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("unpack: %w", err)
+	}
+	return plain, nil
+}
+
+// UnpackStruct is UnpackLimit for a Thrift struct, which may also be uncompressed. It then returns data itself.
+func UnpackStruct(data []byte, limit int) ([]byte, error) {
+	if !isPlainStruct(data) {
+		return UnpackLimit(data, limit)
+	}
+	if len(data) > limit {
+		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
+	}
+	return data, nil
+}
+
+// isPlainStruct reports whether data looks like a struct in Thrift's binary protocol, which is the type of its first field, from 2 to 15,
+// and ends with a zero. A struct without fields is that zero alone, so a file that a crash has left full of zeros is none.
+func isPlainStruct(data []byte) bool {
+	return len(data) > 0 && data[len(data)-1] == 0 && (len(data) == 1 || data[0] >= 2 && data[0] <= 15)
 }
 
 // maxStored is the size up to which compression saves too little to pay for the compressor's half megabyte of buffers. A supervisor's

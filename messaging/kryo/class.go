@@ -53,10 +53,17 @@ const (
 type Names map[uint32]string
 
 // Registered gives the names of the classes of topology.kryo.register: Storm registers them after its own, sorted.
-func Registered(classes []string) Names {
-	names := make(Names, len(classes))
-	sorted := slices.Compact(slices.Sorted(slices.Values(classes)))
-	for i, name := range sorted {
+func Registered(classes []string) Names { return registered(nil, classes) }
+
+// RegisteredInStorm3 is Registered for Storm 3, which has two more classes of its own.
+func RegisteredInStorm3(classes []string) Names {
+	return registered([]string{"org.apache.storm.tuple.DetachedTuple", "org.apache.storm.executor.EwmaFeedbackRecord"}, classes)
+}
+
+func registered(first, classes []string) Names {
+	all := slices.Concat(first, slices.Compact(slices.Sorted(slices.Values(classes))))
+	names := make(Names, len(all))
+	for i, name := range all {
 		names[uint32(firstExtra)+uint32(i)] = name //nolint:gosec // as many as a conf names
 	}
 	return names

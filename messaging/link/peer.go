@@ -86,6 +86,7 @@ func (p *peer) run(ctx context.Context) {
 func (p *peer) read() error {
 	r := &frame.Reader{In: p.in, Max: p.cfg.MaxTuple, Small: 1 << 10}
 	tuples := frame.NewTuples(p.cfg.Sources, p.cfg.Names)
+	expander := frame.NewExpander(min(p.cfg.MaxExpanded, p.cfg.MaxTuple))
 	for {
 		f, err := r.Next()
 		switch {
@@ -94,8 +95,14 @@ func (p *peer) read() error {
 		case err != nil:
 			return err
 		}
+		expanded := false // Such a tuple is delivered at once, because one read can hold gigabytes of them.
 		switch f.Kind {
 		case frame.Task:
+			size := len(f.Payload)
+			if f.Payload, err = expander.Expand(f.Payload); err != nil {
+				return err
+			}
+			expanded = len(f.Payload) != size
 			if err := p.task(tuples, f); err != nil {
 				return err
 			}
@@ -111,7 +118,7 @@ func (p *peer) read() error {
 		case frame.Load, frame.Status, frame.SASL:
 			return fmt.Errorf("%w: code %d from a client", frame.ErrMalformed, f.Code)
 		}
-		if len(p.batch) >= deliverSize || !r.Waiting() {
+		if len(p.batch) >= deliverSize || expanded || !r.Waiting() {
 			if err := p.deliver(); err != nil {
 				return err
 			}

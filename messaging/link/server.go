@@ -41,6 +41,9 @@ type ServerConfig struct {
 	LoadEvery time.Duration
 	// Names are classes of topology.kryo.register, for the texts of errors.
 	Names kryo.Names
+	// MaxExpanded bounds a tuple that Storm 3 has compressed, in bytes after decompression. MaxTuple bounds it too. With 0, compressed
+	// tuples are malformed.
+	MaxExpanded int
 	// StormOnly keeps to Storm's frames with Go workers too.
 	StormOnly bool
 	// MaxTuple bounds the bytes of a tuple, MaxHeld those of all tuples that have come in part, beyond 64 KiB for each peer.

@@ -7,7 +7,7 @@
 //   - Assignment has maps keyed by a list, which have no Go form; its generated code is dropped, and
 //     thrift/storm/assignment.go, written by hand, takes its place;
 //   - a default of an empty map would turn a field into a pointer to a map, so such defaults are left out;
-//   - heartbeat times are i32 in Storm 2 and i64 in Storm 3, so their readers take both.
+//   - heartbeat times are i32 in Storm 2 and i64 in Storm 3, so their readers take both, and their writers send both.
 //
 // Usage: thriftgen -idl thrift/storm.thrift -out thrift/storm.
 package main

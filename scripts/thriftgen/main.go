@@ -82,7 +82,7 @@ func prepare(source []byte) []byte {
 	return regexp.MustCompile(` = (\{\}|\[\]);`).ReplaceAll(source, []byte(";"))
 }
 
-// mend drops the hand-written struct from the compiler's output and widens the readers of heartbeat times.
+// mend drops the hand-written struct from the compiler's output and widens the readers and writers of heartbeat times.
 func mend(code []byte) ([]byte, error) {
 	code, err := dropStruct(code, handWritten)
 	if err != nil {
@@ -92,6 +92,9 @@ func mend(code []byte) ([]byte, error) {
 		if code, err = widen(code, field[0], field[1]); err != nil {
 			return nil, err
 		}
+	}
+	if code, err = writeBothWidths(code); err != nil {
+		return nil, err
 	}
 	formatted, err := format.Source(code)
 	if err != nil {
@@ -148,6 +151,29 @@ func belongsTo(decl ast.Decl, name string) bool {
 		}
 	}
 	return false
+}
+
+// writeBothWidths makes each heartbeat write its time twice under one field id, first as i32 and then as i64. A Thrift reader skips a
+// field whose type it does not expect, so Storm 2 and Storm 3 each find the one that they require.
+func writeBothWidths(code []byte) ([]byte, error) {
+	for _, field := range wideSeconds() {
+		if field[1] != "TimeSecs" { // Storm 3 requires no other as i64
+			continue
+		}
+		writer := regexp.MustCompile(`(?s)func \(p \*` + field[0] + `\) writeField(\d+)\([^\n]*\n[^\n]*"time_secs".*?\n(\s*return err\n\})`)
+		at := writer.FindSubmatchIndex(code)
+		if at == nil {
+			return nil, fmt.Errorf("the generated code has no writer of %s.time_secs", field[0])
+		}
+		var wide []byte
+		for _, call := range []string{
+			`WriteFieldBegin(ctx, "time_secs", thrift.I64, ` + string(code[at[2]:at[3]]) + ")", "WriteI64(ctx, int64(p.TimeSecs))", "WriteFieldEnd(ctx)",
+		} {
+			wide = fmt.Appendf(wide, "if err := oprot.%s; err != nil {\n return thrift.PrependError(\"error writing time_secs as i64: \", err)\n }\n", call)
+		}
+		code = slices.Concat(code[:at[4]], wide, code[at[4]:])
+	}
+	return code, nil
 }
 
 // widen adds to a struct's reader the branch that takes an i64 where the IDL says i32.

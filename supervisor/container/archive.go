@@ -114,11 +114,11 @@ func exists(path string) bool {
 }
 
 func newArchiveSpec(host Host) (archiveSpec, error) {
-	java, err := exec.LookPath(Command{Host: host}.java())
+	java, err := exec.LookPath(host.java(host.StormVersion))
 	if err != nil {
 		return archiveSpec{}, err
 	}
-	jars, err := filepath.Glob(filepath.Join(host.StormHome, "lib-worker", "*.jar"))
+	jars, err := glob(host.libs(), "*.jar")
 	if err != nil || len(jars) == 0 {
 		return archiveSpec{}, errors.Join(err, fmt.Errorf("no jars in %s/lib-worker", host.StormHome))
 	}

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormver"
 )
 
 // WorkerIDVariable is the environment variable that identifies a worker's descendants, even if they change their
@@ -32,10 +33,7 @@ func (c Command) Build() (*Invocation, error) {
 	if c.Host.StormHome == "" {
 		return nil, fmt.Errorf("worker of %s: its components run on Java, and this supervisor has no Storm home", c.Topology.ID)
 	}
-	version := parseVersion(c.Topology.Version)
-	if c.Topology.Version == "" {
-		version = parseVersion(c.Host.Conf.String(config.SupervisorWorkerDefaultVersion, c.Host.StormVersion))
-	}
+	version := c.wantedVersion()
 	memory := c.memory()
 	options := c.jvmOptions(memory)
 	classPath, archive, err := c.classPath(version, options)
@@ -64,11 +62,11 @@ func (c Command) Build() (*Invocation, error) {
 	}
 	args = append(args, main, c.Topology.ID, c.SupervisorID)
 	// Workers before 2.0.0 send no heartbeats to the supervisor and take no such argument.
-	if version.unknown() || !version.less(stormVersion{major: 2}) {
+	if !stormver.Parse(version).Before(2, 0) {
 		args = append(args, strconv.Itoa(c.SupervisorPort))
 	}
 	args = append(args, strconv.Itoa(c.Port), c.WorkerID)
-	return &Invocation{Path: c.java(), Args: args, Env: env}, nil
+	return &Invocation{Path: c.Host.java(c.release().Version), Args: args, Env: env}, nil
 }
 
 // memory is a worker's share in whole MB; 0 means that nothing was asked for.
@@ -192,14 +190,17 @@ func (c Command) environment() map[string]string {
 	return env
 }
 
-// stormOptions is the value of -Dstorm.options: what the supervisor itself was given, and the intervals. Workers before 2.6 crash
-// on numeric options, so they get the keys in a storm.yaml; see useConfDirCopy.
+// stormOptions is the value of -Dstorm.options: what the supervisor itself was given, the delegate and the intervals. Workers before 2.6
+// crash on numeric options, so they get the keys in a storm.yaml; see useConfDirCopy.
 func (c Command) stormOptions() string {
 	var options []string
 	if c.Host.StormOptions != "" {
 		options = append(options, c.Host.StormOptions)
 	}
-	if numbersByOption(c.Host.StormVersion) {
+	if class := c.delegate(); class != "" {
+		options = append(options, url.QueryEscape(config.StormMetaSerializationDelegate+"="+class))
+	}
+	if numbersByOption(c.release().Version) {
 		for _, key := range slices.Sorted(maps.Keys(c.Host.Intervals)) {
 			options = append(options, url.QueryEscape(fmt.Sprintf("%s=%d", key, c.Host.Intervals[key])))
 		}
@@ -209,12 +210,6 @@ func (c Command) stormOptions() string {
 
 // numbersByOption reports whether a worker of that Storm version takes numbers by -Dstorm.options.
 func numbersByOption(version string) bool {
-	return !parseVersion(version).less(stormVersion{major: 2, minor: 6})
-}
-
-func (c Command) java() string {
-	if strings.TrimSpace(c.Host.JavaHome) == "" {
-		return "java"
-	}
-	return filepath.Join(c.Host.JavaHome, "bin", "java")
+	line := stormver.Parse(version)
+	return line.Known() && !line.Before(2, 6)
 }

@@ -11,13 +11,14 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormver"
 	"github.com/gust-stream/gust/localstate"
 )
 
 // classPath builds the class path, and the JVM options for a class-data archive if one can be used: the archive's own class
 // path must be the beginning of the worker's, entry by entry, so the jars of lib-worker are then named one by one instead
 // of by a wildcard.
-func (c Command) classPath(version stormVersion, options []string) (path string, archive []string, err error) {
+func (c Command) classPath(version string, options []string) (path string, archive []string, err error) {
 	beginning, err := stringList(c.Topology.Conf, config.TopologyClasspathBeginning)
 	if err != nil {
 		return "", nil, err
@@ -30,16 +31,16 @@ func (c Command) classPath(version stormVersion, options []string) (path string,
 	if err != nil {
 		return "", nil, err
 	}
+	libs := 0 // the number of entries that name the home's JARs
+	if own {
+		libs = len(c.Host.libs())
+	}
 	if c.StateJar != "" {
 		// Before extlib, which may hold the provider of an older gust, but after lib-worker, with which an archive must begin.
-		at := 0
-		if own {
-			at = 1
-		}
-		framework = slices.Insert(framework, at, c.StateJar)
+		framework = slices.Insert(framework, libs, c.StateJar)
 	}
 	if c.Archive != nil && own && len(beginning) == 0 && !sharesClassData(options) {
-		framework = append(append([]string{}, c.Archive.Jars...), framework[1:]...)
+		framework = append(append([]string{}, c.Archive.Jars...), framework[libs:]...)
 		archive = []string{"-XX:SharedArchiveFile=" + c.Archive.File}
 	}
 	entries := slices.Concat(beginning, framework)
@@ -50,9 +51,10 @@ func (c Command) classPath(version stormVersion, options []string) (path string,
 }
 
 // frameworkClassPath is Storm's part of the class path; own is false if supervisor.worker.version.classpath.map replaced it.
-func (c Command) frameworkClassPath(version stormVersion) (path []string, own bool, err error) {
-	home := c.Host.StormHome
-	path = []string{filepath.Join(home, "lib-worker") + "/*", filepath.Join(home, "extlib") + "/*"}
+func (c Command) frameworkClassPath(version string) (path []string, own bool, err error) {
+	for _, dir := range append(c.Host.libs(), filepath.Join(c.Host.StormHome, "extlib")) {
+		path = append(path, dir+"/*")
+	}
 	if c.Host.ExtClassPath != "" {
 		path = append(path, c.Host.ExtClassPath)
 	}
@@ -63,18 +65,22 @@ func (c Command) frameworkClassPath(version stormVersion) (path []string, own bo
 	if err != nil || !found {
 		return path, true, err
 	}
-	return strings.Split(value, ":"), false, nil
+	path = strings.Split(value, ":")
+	if c.AddConfDir && c.Host.ConfDir != "" {
+		path = append(path, c.Host.ConfDir)
+	}
+	return path, false, nil
 }
 
 // mainClass is the class to run: what supervisor.worker.version.main.map says, else what that major version had.
-func (c Command) mainClass(version stormVersion) (string, error) {
+func (c Command) mainClass(version string) (string, error) {
 	value, found, err := c.forVersion(config.SupervisorWorkerVersionMainMap, version)
 	switch {
 	case err != nil || found:
 		return value, err
-	case version.major == 0:
+	case stormver.Parse(version).Major == 0:
 		return "backtype.storm.daemon.worker", nil
-	case version.major == 1:
+	case stormver.Parse(version).Major == 1:
 		return "org.apache.storm.daemon.worker", nil
 	}
 	return "org.apache.storm.daemon.worker.Worker", nil
@@ -82,20 +88,14 @@ func (c Command) mainClass(version stormVersion) (string, error) {
 
 // forVersion looks a version up in a map of the supervisor's conf. An entry for the release line of the Storm home is
 // ignored.
-func (c Command) forVersion(key string, version stormVersion) (string, bool, error) {
-	own := parseVersion(c.Host.StormVersion)
-	byVersion := map[string]string{c.Host.StormVersion: ""}
+func (c Command) forVersion(key, version string) (string, bool, error) {
 	for v, value := range c.Host.Conf.Map(key) {
-		text, ok := value.(string)
-		if !ok {
+		if _, ok := value.(string); !ok {
 			return "", false, fmt.Errorf("%s: the value for %s is not a string", key, v)
 		}
-		if parseVersion(v).compare(own) != 0 {
-			byVersion[v] = text
-		}
 	}
-	value, found := compatible(byVersion, version)
-	return value, found && value != "", nil
+	release, _ := stormver.Choose(c.Host.Conf.Map(key), c.Host.StormVersion, version)
+	return release.Entry, release.Entry != "", nil
 }
 
 // stringList reads a key that holds a string or a list of strings.

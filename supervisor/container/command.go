@@ -30,6 +30,8 @@ type Command struct {
 	Program string
 	// StateJar is the JAR of the keyed state provider, or "" for none. A launcher sets it for every Java worker.
 	StateJar string
+	// AddConfDir adds Host.ConfDir to a class path from supervisor.worker.version.classpath.map. A launcher sets it if that has no storm.yaml.
+	AddConfDir bool
 	// TwinJar is the JAR with the main class of a standby JVM. It is "" for an ordinary worker.
 	TwinJar string
 	// Awaited is set if a migration waits for the standby JVM, which then loads at a worker's priority.
@@ -44,7 +46,7 @@ type Host struct {
 	Private []string
 	// JavaHome is the JDK's directory; if empty, java is looked up in the PATH as Storm does without JAVA_HOME.
 	JavaHome string
-	// StormHome is the directory that holds lib-worker, extlib, log4j2 and conf.
+	// StormHome is the directory that holds lib-worker or lib-common, extlib, log4j2 and conf.
 	StormHome string
 	// StormVersion is the version of the jars in StormHome, e.g. "2.8.3".
 	StormVersion string

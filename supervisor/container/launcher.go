@@ -148,7 +148,7 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 		if l.cfg.ClassData && cmd.Archive == nil && !cmd.NoArchive {
 			cmd.Archive = l.archives.find(cmd.Host)
 		}
-		if err := useConfDirCopy(l.cfg.Layout, &cmd.Host, l.cfg.Users != nil); err != nil {
+		if err := provideConf(l.cfg.Layout, &cmd, l.cfg.Users != nil); err != nil {
 			return nil, err
 		}
 		var err error

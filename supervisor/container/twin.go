@@ -87,7 +87,7 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	}
 	host := cmd.Host
 	state := stamps(host)
-	if err := useConfDirCopy(l.cfg.Layout, &cmd.Host, l.cfg.Users != nil); err != nil {
+	if err := provideConf(l.cfg.Layout, &cmd, l.cfg.Users != nil); err != nil {
 		return nil, err
 	}
 	var err error

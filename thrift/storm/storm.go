@@ -9936,6 +9936,15 @@ func (p *ClusterWorkerHeartbeat) writeField3(ctx context.Context, oprot thrift.T
 	if err := oprot.WriteFieldEnd(ctx); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write field end error 3:time_secs: ", p), err)
 	}
+	if err := oprot.WriteFieldBegin(ctx, "time_secs", thrift.I64, 3); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
+	}
+	if err := oprot.WriteI64(ctx, int64(p.TimeSecs)); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
+	}
 	return err
 }
 
@@ -17400,6 +17409,15 @@ func (p *LSWorkerHeartbeat) writeField1(ctx context.Context, oprot thrift.TProto
 	}
 	if err := oprot.WriteFieldEnd(ctx); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write field end error 1:time_secs: ", p), err)
+	}
+	if err := oprot.WriteFieldBegin(ctx, "time_secs", thrift.I64, 1); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
+	}
+	if err := oprot.WriteI64(ctx, int64(p.TimeSecs)); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
 	}
 	return err
 }
@@ -26153,6 +26171,15 @@ func (p *SupervisorWorkerHeartbeat) writeField3(ctx context.Context, oprot thrif
 	}
 	if err := oprot.WriteFieldEnd(ctx); err != nil {
 		return thrift.PrependError(fmt.Sprintf("%T write field end error 3:time_secs: ", p), err)
+	}
+	if err := oprot.WriteFieldBegin(ctx, "time_secs", thrift.I64, 3); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
+	}
+	if err := oprot.WriteI64(ctx, int64(p.TimeSecs)); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
+	}
+	if err := oprot.WriteFieldEnd(ctx); err != nil {
+		return thrift.PrependError("error writing time_secs as i64: ", err)
 	}
 	return err
 }

@@ -5,10 +5,10 @@ package engine
 // This file holds what in a topology and its conf keeps components on Java.
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
@@ -55,22 +55,7 @@ func (d *decision) barred(c *component) string {
 	if hooks := c.conf.Strings(config.TopologyAutoTaskHooks); len(hooks) > 0 {
 		return fmt.Sprintf("%s is %s", config.TopologyAutoTaskHooks, strings.Join(hooks, ", "))
 	}
-	return d.foreignGrouping(c)
-}
-
-// avoidOldWorkers moves everything to Java if something runs there, maybe from a home whose wire Go workers do not speak.
-func (d *decision) avoidOldWorkers() {
-	home := slices.IndexFunc(d.in.Homes, older)
-	java := slices.IndexFunc(d.all, func(c *component) bool { return c.choice.Engine == Java })
-	if home < 0 || java < 0 {
-		return
-	}
-	for _, c := range d.all {
-		if c.choice.Engine == Go {
-			c.choice.Engine = Java
-			c.choice.Reason = fmt.Sprintf("%s runs on Java, a Storm home here is %s, and Go workers speak to workers of 2.6 and newer", d.all[java].id, d.in.Homes[home])
-		}
-	}
+	return cmp.Or(d.storm3Only(c), d.foreignGrouping(c))
 }
 
 // foreignGrouping gives a custom grouping of one of the component's streams. The sender's worker runs it.
@@ -146,21 +131,4 @@ func customLoggers(conf config.Conf) string {
 		}
 	}
 	return ""
-}
-
-// older says whether a version of Storm is below 2.6. One that is unknown is not: then workers are of the cluster's own version.
-func older(version string) bool {
-	parts := strings.SplitN(version, ".", 3)
-	if len(parts) < 2 {
-		return false
-	}
-	major, err := strconv.Atoi(parts[0])
-	if err != nil {
-		return false
-	}
-	minor, err := strconv.Atoi(parts[1])
-	if err != nil {
-		return false
-	}
-	return major < 2 || (major == 2 && minor < 6)
 }

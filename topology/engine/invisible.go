@@ -30,8 +30,10 @@ func Lacking(conf config.Conf) []string {
 			keys = append(keys, key)
 		}
 	}
-	if conf.Bool(config.TopologyWorkerNimbusThriftClientUseTls, false) {
-		keys = append(keys, config.TopologyWorkerNimbusThriftClientUseTls)
+	for _, key := range []string{config.TopologyWorkerNimbusThriftClientUseTls, config.TopologyStatsEwmaEnable} {
+		if conf.Bool(key, false) {
+			keys = append(keys, key)
+		}
 	}
 	if conf.String(config.TopologyLoggingConfig, "") != "" {
 		keys = append(keys, config.TopologyLoggingConfig)

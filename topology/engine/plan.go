@@ -43,7 +43,7 @@ type Input struct {
 	Topology *storm.StormTopology
 	// Jar is what the topology's JAR holds, nil if there is none. A *zip.Reader is one.
 	Jar fs.FS
-	// Homes are the versions of the Storm homes that its Java workers may run from.
+	// Homes are the versions of the supervisors' Storm homes. The class path map in Conf may give its Java workers another release.
 	Homes []string
 	// NoJava says that a supervisor cannot start Java workers, so that no component is moved to Java for the sake of a feature.
 	NoJava bool

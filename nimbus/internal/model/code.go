@@ -51,8 +51,8 @@ func NewCode(conf config.Conf, user *storm.StormTopology) (*Code, error) {
 	return c, nil
 }
 
-// Encode returns the contents of the conf blob, which is gzipped JSON, and of the code blob, which is gzipped Thrift.
-func (c *Code) Encode(ctx context.Context) (conf, user []byte, err error) {
+// Encode returns the contents of the conf blob, which is gzipped JSON, and of the code blob, which is Thrift in the given format.
+func (c *Code) Encode(ctx context.Context, format cluster.Format) (conf, user []byte, err error) {
 	text, err := c.Conf.JSON()
 	if err != nil {
 		return nil, nil, apierr.AsInvalid(err)
@@ -60,7 +60,7 @@ func (c *Code) Encode(ctx context.Context) (conf, user []byte, err error) {
 	if conf, err = cluster.Pack(text); err != nil {
 		return nil, nil, fmt.Errorf("write conf: %w", err)
 	}
-	if user, err = cluster.Encode(ctx, c.User); err != nil {
+	if user, err = format.Encode(ctx, c.User); err != nil {
 		return nil, nil, fmt.Errorf("write code: %w", err)
 	}
 	return conf, user, nil

@@ -152,7 +152,7 @@ func (st *Cache) readBeats(ctx context.Context, b *entry) error {
 }
 
 func unpackBeat(packed []byte) (*stats.Beat, error) {
-	plain, err := cluster.Unpack(packed)
+	plain, err := cluster.UnpackStruct(packed)
 	if err != nil {
 		return nil, err
 	}

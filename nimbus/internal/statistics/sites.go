@@ -73,7 +73,7 @@ func partOf(t *model.Topology, site string, stored span.Stats) *sitePart {
 	for _, their := range stored.Workers {
 		var beat *stats.Beat // It stays nil if the heartbeat is missing or unreadable.
 		if plainRoom > 0 && len(their.Beat) > 0 {
-			plain, err := cluster.Unpack(their.Beat)
+			plain, err := cluster.UnpackStruct(their.Beat)
 			plainRoom -= len(plain)
 			if err != nil {
 				plainRoom = 0 // The failed attempt may have unpacked a lot, so no more are made.

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package container
+
+// This file holds what depends on the Storm release that a Java worker runs, which need not be that of the Storm home.
+
+import (
+	"cmp"
+	"path/filepath"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/localstate"
+)
+
+// wantedVersion is the version that the topology asks for.
+func (c Command) wantedVersion() string {
+	return cmp.Or(c.Topology.Version, c.Host.Conf.String(config.SupervisorWorkerDefaultVersion, c.Host.StormVersion))
+}
+
+// release is the release that the worker runs. Its Entry is the class path, unless it is the release of the Storm home.
+func (c Command) release() stormver.Release {
+	release, _ := stormver.Choose(c.Host.Conf.Map(config.SupervisorWorkerVersionClasspathMap), c.Host.StormVersion, c.wantedVersion())
+	return release
+}
+
+// java is the program that runs the workers of a release.
+func (h Host) java(version string) string {
+	home := cmp.Or(stormver.OfLine(h.Conf.Map(config.GustWorkerJavaHomeMap), version), h.JavaHome)
+	if strings.TrimSpace(home) == "" {
+		return "java"
+	}
+	return filepath.Join(home, "bin", "java")
+}
+
+// libs returns the directories of the Storm home that hold the workers' JARs. Only Storm 3 has a lib-common.
+func (h Host) libs() []string {
+	libs := config.WorkerLibs(h.StormHome)
+	if stormver.Parse(h.StormVersion).Major < 3 {
+		return libs[1:]
+	}
+	return libs
+}
+
+// delegate returns the value of storm.meta.serialization.delegate that the worker must be told, or "" if it finds a suitable one by
+// itself. Releases before Storm 3 lack the Zstd bridge, under which gust writes gzip. A release from the map may have a storm.yaml of
+// its own, which does not say that the cluster state is uncompressed.
+func (c Command) delegate() string {
+	const pkg = "org.apache.storm.serialization."
+	release := c.release()
+	switch class := c.Host.Conf.String(config.StormMetaSerializationDelegate, ""); {
+	case class == pkg+"ZstdBridgeThriftSerializationDelegate" && stormver.Parse(release.Version).Before(3, 0):
+		return pkg + "GzipBridgeThriftSerializationDelegate"
+	case class == pkg+"ThriftSerializationDelegate" && release.Entry != "":
+		return class
+	}
+	return ""
+}
+
+// provideConf makes sure that a Java worker finds a storm.yaml that its release can read. A class path from the map is used as it is if
+// it has a storm.yaml, because Storm allows only one. Otherwise the worker gets the supervisor's.
+func provideConf(layout localstate.Layout, cmd *Command, strangers bool) error {
+	release, host := cmd.release(), cmd.Host
+	hasOwn := release.Entry != "" && config.ClassPathFile(release.Entry) != ""
+	if hasOwn && host.StormConfFile == "" {
+		return nil
+	}
+	host.StormVersion = release.Version
+	if err := useConfDirCopy(layout, &host, strangers); err != nil {
+		return err
+	}
+	cmd.Host.ConfDir, cmd.Host.StormConfFile = host.ConfDir, host.StormConfFile
+	cmd.AddConfDir = release.Entry != "" && !hasOwn && host.StormConfFile == ""
+	return nil
+}
