@@ -36,7 +36,7 @@ func TestDecodeReadsEveryFormat(t *testing.T) {
 		if err := cluster.Decode(t.Context(), data, &beat); err != nil || beat.StormID != "wc" || beat.TimeSecs != 1000 || beat.UptimeSecs != 7 {
 			t.Errorf("%s: %v, %v", name, &beat, err)
 		}
-		for n := range len(data) {
+		for n := range data {
 			if cluster.Decode(t.Context(), data[:n], new(storm.ClusterWorkerHeartbeat)) == nil {
 				t.Errorf("%s: %d of %d bytes are accepted", name, n, len(data))
 			}
