@@ -1476,6 +1476,12 @@ var keyIndex = [...]uint16{
 
 // idleGroups are the keys that have no effect in gust.
 var idleGroups = []idleGroup{
+	{reason: "gust's daemons have no JMX reporter", keys: []string{
+		StormDaemonMetricsReporterPluginDomain,
+	}},
+	{reason: "metrics reporters write numbers and dates as in English", keys: []string{
+		StormDaemonMetricsReporterPluginLocale,
+	}},
 	{reason: "", keys: []string{
 		BlacklistSchedulerEnableSendAssignmentFailures,
 		BlacklistSchedulerReporter,
@@ -1552,14 +1558,7 @@ var idleGroups = []idleGroup{
 	{reason: "every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for", keys: []string{
 		StormBlobstoreReplicationFactor,
 	}},
-	{reason: "gust's daemons serve their metrics to Prometheus only", keys: []string{
-		StormDaemonMetricsReporterCsvLogDir,
-		StormDaemonMetricsReporterIntervalSecs,
-		StormDaemonMetricsReporterPluginDomain,
-		StormDaemonMetricsReporterPluginDurationUnit,
-		StormDaemonMetricsReporterPluginLocale,
-		StormDaemonMetricsReporterPluginRateUnit,
-		StormDaemonMetricsReporterPlugins,
+	{reason: "Nimbus has no store for workers' metrics", keys: []string{
 		StormMetricprocessorClass,
 		StormMetricstoreClass,
 		StormMetricstoreRocksdbCreateIfMissing,

@@ -245,6 +245,11 @@ honoured:
   - storm.cgroup.resources
   - storm.cluster.metrics.consumer.publish.interval.secs
   - storm.cluster.metrics.consumer.register
+  - storm.daemon.metrics.reporter.csv.log.dir
+  - storm.daemon.metrics.reporter.interval.secs
+  - storm.daemon.metrics.reporter.plugin.duration.unit
+  - storm.daemon.metrics.reporter.plugin.rate.unit
+  - storm.daemon.metrics.reporter.plugins
   - storm.disable.symlinks
   - storm.group.mapping.service
   - storm.group.mapping.service.cache.duration.secs
@@ -547,6 +552,12 @@ workers:
 
 # Keys that have no effect. A daemon warns once, at its start, about those that differ from their default.
 without_effect:
+  - reason: gust's daemons have no JMX reporter
+    keys:
+      - storm.daemon.metrics.reporter.plugin.domain
+  - reason: metrics reporters write numbers and dates as in English
+    keys:
+      - storm.daemon.metrics.reporter.plugin.locale
   - keys:
       - blacklist.scheduler.enable.send.assignment.failures
       - blacklist.scheduler.reporter
@@ -622,15 +633,8 @@ without_effect:
   - reason: every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for
     keys:
       - storm.blobstore.replication.factor
-  - reason: gust's daemons serve their metrics to Prometheus only
+  - reason: Nimbus has no store for workers' metrics
     keys:
-      - storm.daemon.metrics.reporter.csv.log.dir
-      - storm.daemon.metrics.reporter.interval.secs
-      - storm.daemon.metrics.reporter.plugin.domain
-      - storm.daemon.metrics.reporter.plugin.duration.unit
-      - storm.daemon.metrics.reporter.plugin.locale
-      - storm.daemon.metrics.reporter.plugin.rate.unit
-      - storm.daemon.metrics.reporter.plugins
       - storm.metricprocessor.class
       - storm.metricstore.class
       - storm.metricstore.rocksdb.create_if_missing

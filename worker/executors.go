@@ -59,7 +59,7 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 	n.Engine, err = executor.New(executor.Config{
 		TopologyID: s.TopologyID, Host: s.Host, Port: s.Port, Conf: s.Conf, Topology: s.Topology, Tasks: s.Tasks, Executors: s.Executors,
 		Registry: registry, Credentials: s.Credentials, Resources: s.Resources, Pids: s.Pids, Report: s.Report, Log: s.Log, ComponentLog: s.ComponentLog,
-		Events: s.Events, Metrics: s.Metrics, Moved: s.Moved,
+		LocalDir: s.LocalDir, Events: s.Events, Metrics: s.Metrics, Moved: s.Moved,
 		Remote: n.peers, Sources: sources.Of, Blocked: n.server.SetBlocked, Drain: drain(s.Conf),
 	})
 	return n, err

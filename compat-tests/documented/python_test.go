@@ -55,7 +55,7 @@ supervisor.slots.ports: [%d]
 gust.state.peers.port: %d
 gust.state.dir: %s
 executor.metrics.frequency.secs: 1
-topology.metrics.reporters: [{class: org.apache.storm.metrics2.reporters.ConsoleStormReporter}]
+topology.metrics.reporters: [{class: org.apache.storm.metrics2.reporters.JmxStormReporter}]
 `, ports[0], ports[1], ports[2], ports[3], ports[4], u.path("state")))
 	for _, daemon := range []string{"zookeeper", "nimbus", "supervisor"} {
 		u.daemon("gust " + daemon + " --config gust.yaml --bind ::1")

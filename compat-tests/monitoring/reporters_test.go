@@ -131,7 +131,8 @@ func TestReportersOfBothEngines(t *testing.T) {
 	graphite := listenAsCarbon(t, port)
 	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"gust.worker.cds.enabled: false", fmt.Sprintf(
 		"storm.metrics.reporters: [{class: org.apache.storm.metrics2.reporters.GraphiteStormReporter, daemons: [nimbus, supervisor, worker], "+
-			"report.period: 1, report.period.units: SECONDS, graphite.host: localhost, graphite.port: %d}]", port)}})
+			"report.period: 1, report.period.units: SECONDS, graphite.host: localhost, graphite.port: %d}]", port,
+	)}})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Stop()) })
 	gust, err := harness.Binary()

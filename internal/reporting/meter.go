@@ -85,8 +85,16 @@ type field struct {
 
 func (t times) fields() []field {
 	return []field{
-		{"max", t.max}, {"mean", t.mean}, {"min", t.min}, {"stddev", t.stddev},
-		{"p50", t.p50}, {"p75", t.p75}, {"p95", t.p95}, {"p98", t.p98}, {"p99", t.p99}, {"p999", t.p999},
+		{"max", t.max},
+		{"mean", t.mean},
+		{"min", t.min},
+		{"stddev", t.stddev},
+		{"p50", t.p50},
+		{"p75", t.p75},
+		{"p95", t.p95},
+		{"p98", t.p98},
+		{"p99", t.p99},
+		{"p999", t.p999},
 	}
 }
 

@@ -5,11 +5,13 @@ package engine
 // This file keeps "auto" invisible: a component goes to a Go worker unasked only if the topology loses nothing by it.
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/reporting/spec"
 	"github.com/gust-stream/gust/topology"
 )
 
@@ -18,14 +20,8 @@ const stormsPolicies = "org.apache.storm.policy."
 
 // Lacking returns the keys of a conf that ask for something that only Java workers do. A Go worker runs a component without them.
 func Lacking(conf config.Conf) []string {
-	reporters := config.TopologyMetricsReporters
-	if _, named := conf[reporters]; !named {
-		reporters = config.StormMetricsReporters // the deprecated key counts only in its absence
-	}
-	var keys []string
-	for _, key := range []string{
-		reporters, config.StormTopologyMetricsSystemReporters, config.TopologyWorkerMetrics, config.TopologyAutoCredentials,
-	} {
+	keys, _ := lackingReporters(conf)
+	for _, key := range []string{config.TopologyWorkerMetrics, config.TopologyAutoCredentials} {
 		if !empty(conf[key]) {
 			keys = append(keys, key)
 		}
@@ -44,6 +40,20 @@ func Lacking(conf config.Conf) []string {
 		}
 	}
 	return keys
+}
+
+// lackingReporters returns the keys with a metrics reporter that a Go worker cannot run, and the reason for the first of them.
+func lackingReporters(conf config.Conf) (keys []string, why error) {
+	own := config.TopologyMetricsReporters
+	if _, named := conf[own]; !named {
+		own = config.StormMetricsReporters // the deprecated key counts only in its absence
+	}
+	for _, key := range []string{own, config.StormTopologyMetricsSystemReporters} {
+		if _, err := spec.ParseList(conf[key]); err != nil {
+			keys, why = append(keys, key), cmp.Or(why, err)
+		}
+	}
+	return keys, why
 }
 
 // pinned says why a component that can run on Go stays there whatever the topology loses by it, "" if nothing holds it.
@@ -80,6 +90,9 @@ func (d *decision) preserve(c *component, choice Choice) Choice {
 	keys := strings.Join(Lacking(c.conf), ", ")
 	if keys == "" {
 		return choice
+	}
+	if _, err := lackingReporters(c.conf); err != nil {
+		keys += " (" + err.Error() + ")"
 	}
 	why := d.pinned(c, choice.Kind)
 	if why == "" && d.in.NoJava {

@@ -18,7 +18,13 @@ import (
 
 func TestAutoIsInvisible(t *testing.T) {
 	t.Parallel()
-	reporter := []any{map[string]any{"class": "org.apache.storm.metrics2.reporters.GraphiteStormReporter"}}
+	reporter := []any{map[string]any{"class": "org.apache.storm.metrics2.reporters.JmxStormReporter"}}
+	console := func(expression string) []any {
+		return []any{map[string]any{
+			"class":  "org.apache.storm.metrics2.reporters.ConsoleStormReporter",
+			"filter": map[string]any{"class": "org.apache.storm.metrics2.filters.RegexFilter", "expression": expression},
+		}}
+	}
 	class := &storm.ComponentObject{JavaObject: &storm.JavaObject{FullClassName: "a.Spout"}}
 	for name, c := range map[string]struct {
 		javaSpout bool
@@ -45,6 +51,8 @@ func TestAutoIsInvisible(t *testing.T) {
 		"one worker, and it runs on Go":   {javaSpout: true, running: engine.Go, want: engine.Go},
 		"it runs on Java":                 {running: engine.Java, want: engine.Java, reason: "already runs"},
 		"a reporter":                      {conf: config.Conf{config.TopologyMetricsReporters: reporter}, want: engine.Java, reason: config.TopologyMetricsReporters},
+		"a reporter that Go has":          {conf: config.Conf{config.TopologyMetricsReporters: console(".*")}, want: engine.Go},
+		"a filter that only Java has":     {conf: config.Conf{config.TopologyMetricsReporters: console("(?!a).*")}, want: engine.Java, reason: "cannot evaluate"},
 		"a reporter by the old key":       {conf: config.Conf{config.StormMetricsReporters: reporter}, want: engine.Java},
 		"reporters switched off":          {conf: config.Conf{config.StormMetricsReporters: reporter, config.TopologyMetricsReporters: []any{}}, want: engine.Go},
 		"a reporter and no Java": {

@@ -37,7 +37,7 @@ func parseFilter(value any) (*regexp.Regexp, error) {
 		whole, err = regexp.Compile(`\A(?:` + expression + `)\z`)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("gust cannot evaluate the filter's expression: %.200s", err)
+		return nil, fmt.Errorf("gust cannot evaluate the filter's expression: %.200s", err.Error())
 	}
 	return whole, nil
 }
