@@ -25,8 +25,11 @@ const (
 	mostCalls = 8
 	// seedPatience is how long a seed has to name the leader.
 	seedPatience = 3 * time.Second
-	// connectionAge is how long a connection is used. Storm's Nimbus goes on answering when another one has become the leader.
+	// connectionAge is how long a connection is used.
 	connectionAge = time.Minute
+	// leadershipAge is how long a connection is used before its Nimbus is asked again whether it leads. A Nimbus goes on answering
+	// when another one has become the leader.
+	leadershipAge = time.Second
 	// kindAge is how long it is believed what kind of Nimbus there is.
 	kindAge = 10 * time.Second
 
@@ -45,7 +48,7 @@ type pool struct {
 
 type connection struct {
 	*leader.Nimbus
-	made time.Time
+	made, confirmed time.Time
 }
 
 func newPool(cfg leader.Config) *pool {
@@ -64,7 +67,7 @@ func (p *pool) Call(ctx context.Context, method string, args, result thrift.TStr
 	}
 	done := false
 	if strings.HasPrefix(method, "get") {
-		if c, ok := p.take(); ok {
+		if c, ok := p.take(); ok && p.confirm(ctx, &c) {
 			done, err = p.call(ctx, c, method, args, result)
 		}
 	}
@@ -94,9 +97,27 @@ func (p *pool) take() (connection, bool) {
 	}
 }
 
+// confirm reports whether the Nimbus of a connection still leads. If not, it closes that connection and all idle ones.
+func (p *pool) confirm(ctx context.Context, c *connection) bool {
+	if time.Since(c.confirmed) < leadershipAge {
+		return true
+	}
+	stop := c.CloseWhenReplaced(ctx, p.findLeader)
+	leads := c.Leads(ctx)
+	stop()
+	c.confirmed = time.Now()
+	if !leads {
+		_ = c.Close() // it is given up anyway
+		p.drop()
+	}
+	return leads
+}
+
 // call says whether Nimbus has answered, be it with an error.
 func (p *pool) call(ctx context.Context, c connection, method string, args, result thrift.TStruct) (answered bool, err error) {
+	stop := c.CloseWhenReplaced(ctx, p.findLeader)
 	_, err = c.Client_().Call(ctx, method, args, result)
+	stop()
 	if _, refused := errors.AsType[thrift.TApplicationException](err); err != nil && !refused {
 		_ = c.Close() // it is broken
 		if !errors.Is(err, context.Canceled) {
@@ -112,21 +133,18 @@ func (p *pool) call(ctx context.Context, c connection, method string, args, resu
 	return true, err
 }
 
-// dial gives each seed a time of its own, so that one that hangs does not hide the others.
+func (p *pool) findLeader(ctx context.Context) (*leader.Nimbus, error) {
+	ctx, cancel := context.WithTimeout(ctx, seedPatience*time.Duration(max(len(p.cfg.Seeds), 1)))
+	defer cancel()
+	return leader.Dial(ctx, p.cfg)
+}
+
 func (p *pool) dial(ctx context.Context) (connection, error) {
-	var faults []error
-	for i := range max(len(p.cfg.Seeds), 1) {
-		one := p.cfg
-		one.Seeds = one.Seeds[i:min(i+1, len(one.Seeds))]
-		limited, cancel := context.WithTimeout(ctx, seedPatience)
-		nimbus, err := leader.Dial(limited, one)
-		cancel()
-		if err == nil {
-			return connection{nimbus, time.Now()}, nil
-		}
-		faults = append(faults, err)
+	nimbus, err := p.findLeader(ctx)
+	if err != nil {
+		return connection{}, errors.Join(err, ctx.Err())
 	}
-	return connection{}, errors.Join(append(faults, ctx.Err())...)
+	return connection{nimbus, time.Now(), time.Now()}, nil
 }
 
 // drop closes the connections that are not in use.

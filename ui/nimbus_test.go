@@ -5,6 +5,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -53,10 +54,12 @@ type other struct {
 	conf  string
 	port  int
 	hangs atomic.Bool
+	// follows is the leader that it names, or nil if it leads.
+	follows atomic.Pointer[other]
 }
 
 func (o *other) GetLeader(ctx context.Context) (*storm.NimbusSummary, error) {
-	return &storm.NimbusSummary{Host: nimbustest.Host, Port: int32(o.port)}, o.hang(ctx)
+	return &storm.NimbusSummary{Host: nimbustest.Host, Port: int32(cmp.Or(o.follows.Load(), o).port)}, o.hang(ctx)
 }
 
 func (o *other) hang(ctx context.Context) error {
@@ -132,6 +135,25 @@ func TestNimbusHangs(t *testing.T) {
 	serveOthers(t, nimbustest.Limit, o, startOther(t, `{"second": 1}`)).expect(http.StatusOK, "second", "GET cluster/configuration")
 	o.hangs.Store(false)
 	nimbustest.Until(t, "it answers again", works)
+}
+
+func TestTheUIFollowsTheLeader(t *testing.T) {
+	t.Parallel()
+	first, second := startOther(t, `{"first": 1}`), startOther(t, `{"second": 1}`)
+	second.follows.Store(first)
+	b := serveOthers(t, nimbustest.Limit, second, first)
+	b.expect(http.StatusOK, "first", "GET cluster/configuration")
+
+	second.follows.Store(nil) // the former leader keeps answering on the open connection
+	first.follows.Store(second)
+	nimbustest.Until(t, "the answer of the new leader", func() bool {
+		_, body, _ := b.do("GET cluster/configuration")
+		return strings.Contains(body, "second")
+	})
+
+	second.hangs.Store(true) // the request is sent to a frozen leader, and still succeeds
+	first.follows.Store(nil)
+	b.expect(http.StatusOK, "first", "GET cluster/configuration")
 }
 
 func TestNimbusOfStormOrOlder(t *testing.T) {

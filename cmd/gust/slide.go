@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/cli/multisite"
 	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/thrift/leader"
 )
 
 func newSlide() *cobra.Command {
@@ -96,13 +97,24 @@ gust.balance.cores and gust.balance.contracts. Set gust.balance.auto to balance 
 	return cmd
 }
 
-func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) error {
-	nimbus, err := dialNimbusFor(cmd.Context(), conf, 2*multisite.FollowTimeout) // Nimbus also waits for the target site
+// requestSlide asks Nimbus for a slide. With several Nimbuses, it outlasts a fail-over.
+func requestSlide(cmd *cobra.Command, conf config.Conf, r span.Slide) (span.Slid, error) {
+	dial := func(ctx context.Context) (*leader.Nimbus, error) {
+		return dialNimbusFor(ctx, conf, 2*multisite.FollowTimeout) // Nimbus also waits for the target site
+	}
+	if len(conf.Strings(config.NimbusSeeds)) > 1 {
+		return multisite.RequestSlide(cmd.Context(), dial, r, cmd.ErrOrStderr())
+	}
+	nimbus, err := dial(cmd.Context())
 	if err != nil {
-		return err
+		return span.Slid{}, err
 	}
 	defer hangUp(nimbus)
-	slid, err := span.SlideCall().Ask(cmd.Context(), nimbus.NimbusClient, r)
+	return span.SlideCall().Ask(cmd.Context(), nimbus.NimbusClient, r)
+}
+
+func slide(cmd *cobra.Command, conf config.Conf, r span.Slide, asJSON bool) error {
+	slid, err := requestSlide(cmd, conf, r)
 	switch {
 	case err != nil:
 	case asJSON:

@@ -6,8 +6,14 @@ package gateway
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
 
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -18,7 +24,19 @@ type localNimbus struct {
 	proof []byte
 }
 
-// withNimbus calls do with a new connection to this site's Nimbus, and closes it afterwards.
+// errNoLeader marks a call that failed because the site's Nimbus is down, frozen or no longer the leader, as opposed to one that
+// the leader refused. Other sites compare its text, which must not change.
+var errNoLeader = errors.New("the site has no leading Nimbus at the moment")
+
+// lacksLeader reports whether a step may have failed only because a Nimbus was lost, in this site or in the home. The home
+// reports errNoLeader as text, and cannot report it at all in the middle of a transfer, which then just ends or stalls.
+func lacksLeader(err error) bool {
+	return strings.Contains(err.Error(), errNoLeader.Error()) || strings.Contains(err.Error(), alreadyFetching) ||
+		errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, os.ErrDeadlineExceeded)
+}
+
+// withNimbus calls do with a new connection to this site's leading Nimbus, and closes it afterwards. It closes the connection
+// earlier if another Nimbus takes over.
 func (g *Gateway) withNimbus(ctx context.Context, do func(localNimbus) error) error {
 	proof, err := g.siteStore.GatewayProof(ctx)
 	if err != nil {
@@ -26,10 +44,15 @@ func (g *Gateway) withNimbus(ctx context.Context, do func(localNimbus) error) er
 	}
 	nimbus, err := g.Nimbus(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errNoLeader, err)
 	}
 	defer func() { _ = nimbus.Close() }() // no call is outstanding
-	return do(localNimbus{nimbus, proof})
+	defer nimbus.CloseWhenReplaced(ctx, g.Nimbus)()
+	err = do(localNimbus{nimbus, proof})
+	if err != nil && (extension.CodeOf(err) == extension.Unavailable || !nimbus.Leads(ctx)) {
+		return fmt.Errorf("%w: %w", errNoLeader, err)
+	}
+	return err
 }
 
 // applyStep has Nimbus carry out a step and store its result.

@@ -37,6 +37,9 @@ const (
 	chunkTimeout = time.Minute
 )
 
+// alreadyFetching is part of a refusal that lasts only until the previous transfer has ended. Other sites compare this text.
+const alreadyFetching = "is already fetching another topology"
+
 // serveSitePart is the home's end of a transfer.
 func (g *Gateway) serveSitePart(ctx context.Context, c *sites.Call) error {
 	to := span.Addressee{Site: c.From.Name}
@@ -52,7 +55,7 @@ func (g *Gateway) serveSitePart(ctx context.Context, c *sites.Call) error {
 	case g.transfers[to.Site] <- struct{}{}:
 		defer func() { <-g.transfers[to.Site] }()
 	case <-time.After(retryPause):
-		return fmt.Errorf("site %s is already fetching another topology", to.Site)
+		return fmt.Errorf("site %s %s", to.Site, alreadyFetching)
 	}
 	return g.withNimbus(ctx, func(nimbus localNimbus) error {
 		parcel, err := span.ShareCall().Ask(ctx, nimbus.NimbusClient, span.Proved[span.Addressee]{Proof: nimbus.proof, Request: to})

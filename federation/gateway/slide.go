@@ -43,6 +43,7 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"go.uber.org/zap"
@@ -50,6 +51,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/thrift/extension"
 )
 
 // startupGrace is how long a new gateway stores no placement. It has not reached any peer yet, and would otherwise abandon
@@ -94,11 +96,14 @@ func (g *Gateway) driveSlides(ctx context.Context) {
 	}
 }
 
-// storePlacement has Nimbus store the next placement of s. If that fails, it abandons a slide that is not yet decided.
+// storePlacement has Nimbus store the next placement of s. If the leader refuses it, it abandons a slide that is not yet
+// decided. A failure of Nimbus itself abandons nothing, and the next leader is asked for the same placement.
 func (g *Gateway) storePlacement(ctx context.Context, s span.Span, next span.Placement) error {
 	return g.withNimbus(ctx, func(nimbus localNimbus) error {
 		err := nimbus.applyStep(ctx, span.Step{Do: span.Place, ID: s.ID, Placement: next})
-		if at := s.Plan.Placement; err != nil && at.Bringing != nil && !at.Decided() {
+		refusal, answered := errors.AsType[*extension.Error](err)
+		refused := answered && refusal.Code != extension.Unavailable && refusal.Code != extension.Failed
+		if at := s.Plan.Placement; refused && at.Bringing != nil && !at.Decided() {
 			return nimbus.applyStep(ctx, span.Step{Do: span.Place, ID: s.ID, Placement: s.GiveUp(err.Error())})
 		}
 		return err

@@ -17,6 +17,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,6 +33,11 @@ import (
 // viewInterval is how often each peer is polled. Both gateways build their views from memory, so a poll involves no Nimbus
 // while the sites agree.
 const viewInterval = 500 * time.Millisecond
+
+// leaderGrace is how long a step may fail for lack of a leading Nimbus before the peer is told that it was refused. The home
+// abandons a slide that a member refuses, so this exceeds the time in which a frozen leader is replaced with the default session
+// timeout.
+const leaderGrace = 45 * time.Second
 
 // viewFor returns this site's view for a peer, and the topologies from which it was built. It fails until the topologies have
 // been read, because an empty view would end all of this site's topologies in the peer.
@@ -77,6 +83,7 @@ func (g *Gateway) serveView(_ context.Context, c *sites.Call) error {
 
 // pollViews fetches and reconciles a peer's view until ctx ends. It polls more slowly while a step is being refused.
 func (g *Gateway) pollViews(ctx context.Context, peer sites.Peer) {
+	var leaderless time.Time
 	for pause := viewInterval; clock.Wait(ctx, pause) == nil; {
 		var theirs span.View
 		stream, err := g.mesh.Open(ctx, peer.Name, viewKind, nil, &theirs)
@@ -85,20 +92,22 @@ func (g *Gateway) pollViews(ctx context.Context, peer sites.Peer) {
 		}
 		stream.End()
 		pause = viewInterval
-		if !g.reconcile(ctx, peer, theirs) {
+		if !g.reconcile(ctx, peer, theirs, &leaderless) {
 			pause = retryPause
 		}
 	}
 }
 
-// reconcile takes the steps that a peer's view calls for, records the view, and reports whether all steps succeeded.
-func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.View) bool {
+// reconcile takes the steps that a peer's view calls for, records the view, and reports whether no step was refused.
+// *leaderless is the time since which steps have failed for lack of a leading Nimbus, or zero.
+func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.View, leaderless *time.Time) bool {
 	ours, spans, err := g.viewFor(peer.Name)
 	if err != nil {
 		return false
 	}
 	g.recordHoldings(peer.Name, theirs)
-	refused := map[string]string{}
+	refused, since := map[string]string{}, cmp.Or(*leaderless, time.Now())
+	*leaderless = time.Time{}
 	if !peer.May(sites.Run) {
 		// Ignoring the offers also ends the site parts that were admitted before the grant was revoked.
 		for id := range theirs.Offered {
@@ -115,6 +124,12 @@ func (g *Gateway) reconcile(ctx context.Context, peer sites.Peer, theirs span.Vi
 		})
 		if err == nil || ctx.Err() != nil {
 			continue
+		}
+		if lacksLeader(err) {
+			*leaderless = since
+			if time.Since(since) < leaderGrace {
+				continue
+			}
 		}
 		refused[step.ID] = err.Error()
 		if ours.Refused[step.ID] != err.Error() {

@@ -28,6 +28,9 @@ type Slide struct {
 	Why string `json:"why,omitempty"`
 	// DryRun computes the result without storing it.
 	DryRun bool `json:"dry_run,omitempty"`
+	// Request, if set, identifies the request. Nimbus answers a repetition of the last request that it has stored with the same result, so
+	// a client that has lost the answer may ask the next leader.
+	Request string `json:"request,omitempty"`
 
 	// Away lists the sites that the deciding site cannot reach, and Copies has the replicas in site To. Nimbus fills both in.
 	Away   []string       `json:"-"`
@@ -37,6 +40,12 @@ type Slide struct {
 // Slid is the result of a Slide.
 type Slid struct {
 	ID        string    `json:"id"`
+	Placement Placement `json:"placement"`
+}
+
+// Answered is the placement that a Slide with a Request has led to.
+type Answered struct {
+	Request   string    `json:"request"`
 	Placement Placement `json:"placement"`
 }
 

@@ -40,6 +40,8 @@ type Span struct {
 	Name  string   `json:"name,omitempty"`
 	Owner string   `json:"owner,omitempty"`
 	Copy  CopyMode `json:"copy,omitempty"`
+	// Answered is the last slide with a Request that this site has stored.
+	Answered *Answered `json:"answered,omitempty"`
 	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
 	// otherwise be admitted again.
 	Ended bool `json:"ended,omitempty"`

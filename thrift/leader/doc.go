@@ -3,6 +3,6 @@
 // Package leader finds the leading Nimbus among the configured seeds and connects to it, as every client of Storm does.
 //
 // It is the counterpart of Storm's NimbusClient: it asks the seeds in order, reuses the connection when the seed itself
-// leads, and otherwise connects to the address that the seed named. Pooling and retries are left to the caller. The
-// command line and the supervisor use it.
+// leads, and otherwise connects to the address that the seed named. Unlike Storm's client, it does not wait for a silent
+// seed before it asks the next one. Pooling and retries are left to the caller.
 package leader

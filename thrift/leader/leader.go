@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"strings"
 
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -33,6 +32,7 @@ type Config struct {
 type Nimbus struct {
 	*storm.NimbusClient
 	conn *rpc.Client
+	tls  bool
 }
 
 // Close ends the connection.
@@ -46,18 +46,16 @@ func Dial(ctx context.Context, cfg Config) (*Nimbus, error) {
 	if len(cfg.Seeds) == 0 {
 		return nil, fmt.Errorf("%w: nimbus.seeds names no host", ErrNone)
 	}
-	var faults []string
-	for _, seed := range cfg.Seeds {
-		nimbus, err := ask(ctx, seedAddr(seed, cfg.Port), cfg.RPC)
-		if err == nil {
-			return nimbus, nil
-		}
-		faults = append(faults, err.Error())
-		if ctx.Err() != nil {
-			break
-		}
+	find := search
+	if len(cfg.Seeds) == 1 {
+		find = askOnlySeed
 	}
-	return nil, fmt.Errorf("%w among nimbus.seeds %v: %s", ErrNone, cfg.Seeds, strings.Join(faults, "; "))
+	nimbus, err := find(ctx, cfg)
+	if err != nil {
+		// The cause is only text, because callers take a deadline in the chain for their own.
+		return nil, fmt.Errorf("%w among nimbus.seeds %v: %s", ErrNone, cfg.Seeds, err.Error())
+	}
+	return nimbus, nil
 }
 
 func seedAddr(seed string, port int) string {
@@ -67,27 +65,39 @@ func seedAddr(seed string, port int) string {
 	return net.JoinHostPort(seed, strconv.Itoa(port))
 }
 
-// ask returns a connection to the leader that one seed names.
-func ask(ctx context.Context, addr string, cfg rpc.ClientConfig) (*Nimbus, error) {
-	seed, err := connect(ctx, addr, cfg)
-	if err != nil {
-		return nil, err
+// askOnlySeed returns a connection to the leader that the only seed names.
+func askOnlySeed(ctx context.Context, cfg Config) (*Nimbus, error) {
+	nimbus, named, err := ask(ctx, seedAddr(cfg.Seeds[0], cfg.Port), cfg.RPC)
+	if nimbus != nil || err != nil {
+		return nimbus, err
 	}
-	summary, err := seed.GetLeader(ctx)
+	return connect(ctx, named, cfg.RPC)
+}
+
+// ask returns the address of the leader that one Nimbus names. If that is addr, it also returns the connection.
+func ask(ctx context.Context, addr string, cfg rpc.ClientConfig) (_ *Nimbus, named string, _ error) {
+	nimbus, err := connect(ctx, addr, cfg)
 	if err != nil {
-		_ = seed.Close() // the connection is not used again
-		return nil, err  // it names method and address
+		return nil, "", err
+	}
+	if named, err = nimbus.leaderAddr(ctx); named == addr {
+		return nimbus, named, nil
+	}
+	_ = nimbus.Close() // the connection is not used again
+	return nil, named, err
+}
+
+// leaderAddr returns the address of the leader that this Nimbus names.
+func (n *Nimbus) leaderAddr(ctx context.Context) (string, error) {
+	summary, err := n.GetLeader(ctx)
+	if err != nil {
+		return "", err // it names the method and the address
 	}
 	port := summary.Port
-	if cfg.TLS != nil {
+	if n.tls {
 		port = summary.GetTlsPort()
 	}
-	named := net.JoinHostPort(summary.Host, strconv.Itoa(int(port)))
-	if named == addr {
-		return seed, nil
-	}
-	_ = seed.Close() // another one leads
-	return connect(ctx, named, cfg)
+	return net.JoinHostPort(summary.Host, strconv.Itoa(int(port))), nil
 }
 
 func connect(ctx context.Context, addr string, cfg rpc.ClientConfig) (*Nimbus, error) {
@@ -95,5 +105,5 @@ func connect(ctx context.Context, addr string, cfg rpc.ClientConfig) (*Nimbus, e
 	if err != nil {
 		return nil, err
 	}
-	return &Nimbus{NimbusClient: storm.NewNimbusClient(conn), conn: conn}, nil
+	return &Nimbus{NimbusClient: storm.NewNimbusClient(conn), conn: conn, tls: cfg.TLS != nil}, nil
 }

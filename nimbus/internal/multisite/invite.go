@@ -27,6 +27,8 @@ const (
 	statefulTimeout = 15 * time.Second
 	// inviteRetry is the wait between two checks of whether the target is ready.
 	inviteRetry = time.Second
+	// maxRequest limits the bytes of span.Slide.Request, which is stored.
+	maxRequest = 64
 	// gustProvider is the class of gust's own state provider.
 	gustProvider = "io.github.guststream.state.KeyValueStateProvider"
 )
@@ -34,6 +36,9 @@ const (
 // Slide slides tasks to another site as soon as that site can run them. While it waits, it repeats a dry run, so that a refusal is
 // reported at once.
 func (co *Coordinator) Slide(ctx context.Context, r span.Slide) (none span.Slid, _ error) {
+	if len(r.Request) > maxRequest {
+		return none, apierr.Invalid("The request id of a slide has at most %d bytes", maxRequest)
+	}
 	if t := cmp.Or(co.Model.ByID(r.Topology), co.Model.BySiteName(r.Topology)); t != nil {
 		if site, id := t.SiteAndComponent(r.Component); site != "" && cmp.Or(r.From, site) == site {
 			r.From, r.Component = site, id
@@ -47,6 +52,9 @@ func (co *Coordinator) Slide(ctx context.Context, r span.Slide) (none span.Slid,
 		slid, err := co.slide(ctx, dryRun)
 		if err != nil || r.DryRun {
 			return slid, err
+		}
+		if co.hasAnswered(slid.ID, r) {
+			return slid, nil
 		}
 		ready, full, err := co.invite(ctx, slid.ID, r)
 		switch {
@@ -68,6 +76,12 @@ func (co *Coordinator) Slide(ctx context.Context, r span.Slide) (none span.Slid,
 			return none, err
 		}
 	}
+}
+
+// hasAnswered reports whether the placement for a request has been stored already, possibly by an earlier leader.
+func (co *Coordinator) hasAnswered(id string, r span.Slide) bool {
+	t := co.Model.ByID(id)
+	return t != nil && t.MultiSite.Answered != nil && t.MultiSite.Answered.Request == r.Request
 }
 
 // awaitStateful waits briefly until a component that has only just started is known to have keyed state, because its slide would be

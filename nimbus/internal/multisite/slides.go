@@ -32,6 +32,9 @@ func (co *Coordinator) slide(ctx context.Context, r span.Slide) (none span.Slid,
 	if t.MultiSite == nil {
 		return none, apierr.Invalid(`Topology %s does not span sites; submit it with gust.topology.sites, if only with {"*": %q}`, t.Name(), co.cfg.Site.Name)
 	}
+	if last := t.MultiSite.Answered; last != nil && last.Request == r.Request {
+		return span.Slid{ID: t.ID, Placement: last.Placement}, nil
+	}
 	if err := co.addGatewayReport(ctx, t, &r); err != nil {
 		return none, err
 	}
@@ -45,7 +48,7 @@ func (co *Coordinator) slide(ctx context.Context, r span.Slide) (none span.Slid,
 		err = co.checkTarget(ctx, t, r.To, next.Final())
 	}
 	if err == nil && !r.DryRun {
-		err = co.place(ctx, t.ID, next)
+		err = co.placeFor(ctx, t.ID, next, r.Request)
 	}
 	return span.Slid{ID: t.ID, Placement: next}, err
 }
@@ -127,12 +130,20 @@ func (co *Coordinator) follow(ctx context.Context, step span.Step) error {
 // place stores a placement and requests a pass, which updates the assignment. If Nimbus dies between the two writes, the next leader
 // detects that with model.Topology.CompareWithPlacement. The caller holds mu.
 func (co *Coordinator) place(ctx context.Context, id string, p span.Placement) error {
+	return co.placeFor(ctx, id, p, "")
+}
+
+// placeFor is like place. If request is set, it stores in the same write that the placement answers that request.
+func (co *Coordinator) placeFor(ctx context.Context, id string, p span.Placement, request string) error {
 	return co.Model.Change(id, func(t *model.Topology) error {
 		if t == nil || !t.Readable() {
 			return apierr.UnknownID(id)
 		}
 		next := *t.MultiSite
 		next.Plan.Placement = p
+		if request != "" {
+			next.Answered = &span.Answered{Request: request, Placement: p}
+		}
 		nameStates(&next.Span, t.Code.Conf)
 		if err := next.Plan.Check(sites.CheckName); err != nil {
 			return apierr.AsInvalid(err)
