@@ -84,14 +84,25 @@ keys:
     doc: PEM file with the private key of gust.site.certificate. Only the gateway reads it.
   - key: gust.federation.peers
     checks: [{is: IsListEntryType, type: java.util.Map}]
-    doc: "The peer sites. Each is a map of name, address (host:port), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it)."
+    doc: "The peer sites. Each is a map of name, address (host:port) or addresses (a list, for a peer with several gateways), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it)."
   - key: gust.federation.port
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 6629
     doc: Port on which the gateway accepts connections from other sites.
   - key: gust.gateway.host
     checks: [{is: IsString}]
-    doc: Host at which this site's workers reach its gateway; unset means the host of Nimbus. A topology keeps the value that applied when it was submitted.
+    doc: Host at which this site's workers reach its gateway; unset means the host of Nimbus or, with several nimbus.seeds, the gateway's own host name. A topology keeps the value that applied when it was submitted.
+  - key: gust.gateway.hosts
+    checks: [{is: IsStringList}]
+    doc: Hosts that each run a gateway of this site, instead of gust.gateway.host. They elect the active gateway, and the others are its standbys. See docs/multi-site/setup.md.
+  - key: gust.gateway.failover.secs
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 6
+    doc: Seconds, from 4 to 40, for which the active gateway may be silent before a standby replaces it. With gust.gateway.hosts, this is the timeout of each gateway's ZooKeeper session.
+  - key: gust.gateway.standby.port
+    checks: [{is: IsInteger}, {is: NotNull}]
+    default: 0
+    doc: Port on which the active gateway accepts the site's standby gateways, which look it up in the cluster state. It opens only with gust.gateway.hosts; 0 picks a free port.
   - key: gust.gateway.streams.port
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0

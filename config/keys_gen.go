@@ -84,16 +84,22 @@ const (
 	GustDrpcMaxFunctions = "gust.drpc.max.functions"
 	// GustFederationLabels: Lists of sites by label, such as the sites that have a data source. In gust.topology.sites, "@label" refers to such a list.
 	GustFederationLabels = "gust.federation.labels"
-	// GustFederationPeers: The peer sites. Each is a map of name, address (host:port), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it).
+	// GustFederationPeers: The peer sites. Each is a map of name, address (host:port) or addresses (a list, for a peer with several gateways), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it).
 	GustFederationPeers = "gust.federation.peers"
 	// GustFederationPort: Port on which the gateway accepts connections from other sites.
 	GustFederationPort = "gust.federation.port"
 	// GustGatewayBufferMb: Size in MB of the gateway's disk buffer for each bolt and remote site. A full buffer applies back-pressure to the senders.
 	GustGatewayBufferMb = "gust.gateway.buffer.mb"
-	// GustGatewayHost: Host at which this site's workers reach its gateway; unset means the host of Nimbus. A topology keeps the value that applied when it was submitted.
+	// GustGatewayFailoverSecs: Seconds, from 4 to 40, for which the active gateway may be silent before a standby replaces it. With gust.gateway.hosts, this is the timeout of each gateway's ZooKeeper session.
+	GustGatewayFailoverSecs = "gust.gateway.failover.secs"
+	// GustGatewayHost: Host at which this site's workers reach its gateway; unset means the host of Nimbus or, with several nimbus.seeds, the gateway's own host name. A topology keeps the value that applied when it was submitted.
 	GustGatewayHost = "gust.gateway.host"
+	// GustGatewayHosts: Hosts that each run a gateway of this site, instead of gust.gateway.host. They elect the active gateway, and the others are its standbys. See docs/multi-site/setup.md.
+	GustGatewayHosts = "gust.gateway.hosts"
 	// GustGatewayPorts: First and last of the gateway's ports for this site's workers. A multi-site topology uses one port for each other member site that is a peer of this site, and one shared port for all members that are not.
 	GustGatewayPorts = "gust.gateway.ports"
+	// GustGatewayStandbyPort: Port on which the active gateway accepts the site's standby gateways, which look it up in the cluster state. It opens only with gust.gateway.hosts; 0 picks a free port.
+	GustGatewayStandbyPort = "gust.gateway.standby.port"
 	// GustGatewayStatesMaxMb: Maximum size in MB of all tables in the gateway's remote replica store, which holds other sites' keyed state. The store needs up to three times as much disk space.
 	GustGatewayStatesMaxMb = "gust.gateway.states.max.mb"
 	// GustGatewayStatesPort: Port on which the gateway relays keyed state between this site's supervisors and other sites. It opens when a topology first needs it; 0 picks a free port.
@@ -1367,6 +1373,9 @@ var keyTable = [...]keySpec{
 	{key: GustFederationPeers, field: "GUST_FEDERATION_PEERS", class: classGust, def: "", checks: []check{{is: "IsListEntryType", a: []string{"java.util.Map"}}}},
 	{key: GustFederationPort, field: "GUST_FEDERATION_PORT", class: classGust, def: "6629", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustGatewayHost, field: "GUST_GATEWAY_HOST", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustGatewayHosts, field: "GUST_GATEWAY_HOSTS", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
+	{key: GustGatewayFailoverSecs, field: "GUST_GATEWAY_FAILOVER_SECS", class: classGust, def: "6", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
+	{key: GustGatewayStandbyPort, field: "GUST_GATEWAY_STANDBY_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustGatewayStreamsPort, field: "GUST_GATEWAY_STREAMS_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustGatewayStatesPort, field: "GUST_GATEWAY_STATES_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustGatewayStatesMaxMb, field: "GUST_GATEWAY_STATES_MAX_MB", class: classGust, def: "16384", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
@@ -1443,35 +1452,35 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 569, 568, 567, 525, 550, 552, 551, 549, 564, 532, 533, 554, 534, 553, 537,
-	536, 535, 524, 539, 541, 548, 545, 538, 547, 543, 540, 544, 546, 542, 578, 576, 577, 579, 573, 580,
-	575, 574, 517, 518, 519, 520, 514, 563, 530, 566, 531, 529, 565, 584, 587, 590, 582, 598, 581, 589,
-	592, 583, 595, 593, 597, 594, 585, 586, 591, 588, 596, 521, 527, 528, 526, 558, 557, 562, 570, 572,
-	560, 556, 555, 561, 559, 571, 522, 523, 511, 516, 513, 515, 512, 435, 433, 603, 371, 370, 372, 354,
-	356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441,
-	271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509, 510, 421, 332,
-	218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159,
-	158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341,
-	300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437,
-	320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495,
-	496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97,
-	284, 215, 237, 604, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257,
-	256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224,
-	139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482,
-	483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 599, 600, 487, 285, 488, 223, 222, 489, 286, 195,
-	193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413,
-	422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230,
-	235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188,
-	280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91,
-	5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22,
-	21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111, 53, 54, 52,
-	2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 500,
-	88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114,
-	115, 116, 112, 40, 35, 56, 33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4, 87, 82, 86,
-	85, 95, 96, 503, 504, 505, 0, 601, 506, 507, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492,
-	92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380,
-	382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60,
-	427, 429, 428, 602,
+	405, 136, 179, 182, 293, 572, 571, 570, 525, 553, 555, 554, 552, 567, 532, 533, 557, 536, 534, 535,
+	556, 537, 540, 539, 538, 524, 542, 544, 551, 548, 541, 550, 546, 543, 547, 549, 545, 581, 579, 580,
+	582, 576, 583, 578, 577, 517, 518, 519, 520, 514, 566, 530, 569, 531, 529, 568, 587, 590, 593, 585,
+	601, 584, 592, 595, 586, 598, 596, 600, 597, 588, 589, 594, 591, 599, 521, 527, 528, 526, 561, 560,
+	565, 573, 575, 563, 559, 558, 564, 562, 574, 522, 523, 511, 516, 513, 515, 512, 435, 433, 606, 371,
+	370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358,
+	357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509,
+	510, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142,
+	145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342,
+	333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440,
+	438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219,
+	291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321,
+	323, 322, 97, 284, 215, 237, 607, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251,
+	259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453,
+	455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311,
+	480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 602, 603, 487, 285, 488, 223, 222,
+	489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335,
+	409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491,
+	178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279,
+	191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126,
+	124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72,
+	23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111,
+	53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17,
+	98, 106, 500, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63,
+	127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4,
+	87, 82, 86, 85, 95, 96, 503, 504, 505, 0, 604, 506, 507, 9, 31, 15, 68, 69, 70, 36,
+	59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389,
+	383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292,
+	6, 189, 60, 427, 429, 428, 605,
 }
 
 // idleGroups are the keys that have no effect in gust.

@@ -25,7 +25,9 @@ func newGateway() *cobra.Command {
 		Long: `Keeps one TLS connection to each site in gust.federation.peers, and sends tuples and topologies over
 it. Tuples that are waiting for another site are buffered in storm.local.dir.
 
-A site has one gateway. Run it on gust.gateway.host or, if that key is not set, on Nimbus's machine.`,
+Run the gateway on gust.gateway.host or, if that key is not set, on the machine of a Nimbus. For a
+standby gateway, set gust.gateway.hosts instead, and run a gateway on each of those hosts. They elect
+the active one.`,
 		Example: "  gust gateway --config /etc/storm/storm.yaml",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -34,7 +36,7 @@ A site has one gateway. Run it on gust.gateway.host or, if that key is not set, 
 				if err != nil {
 					return err
 				}
-				state, err := connectCluster(ctx, p.conf, p.log)
+				state, err := connectCluster(ctx, withGatewaySession(p.conf), p.log)
 				if err != nil {
 					return told(ctx, err)
 				}
@@ -47,6 +49,14 @@ A site has one gateway. Run it on gust.gateway.host or, if that key is not set, 
 	}
 	d.register(cmd, "")
 	return cmd
+}
+
+// withGatewaySession gives a gateway that has standbys the session timeout after which they replace it.
+func withGatewaySession(conf config.Conf) config.Conf {
+	if len(conf.Strings(config.GustGatewayHosts)) == 0 {
+		return conf
+	}
+	return config.Merge(conf, config.Conf{config.StormZookeeperSessionTimeout: 1000 * conf.Int(config.GustGatewayFailoverSecs, 0)})
 }
 
 // prepareGateway finds what is wrong with conf and certificates before anybody waits for the cluster state.

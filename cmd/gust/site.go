@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/cli/multisite"
@@ -26,7 +27,7 @@ func newSite() *cobra.Command {
 		Example: "  gust site init eu --dir /etc/gust\n  gust site ls",
 		Args:    usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newSiteInit(), newSiteList(), newSiteBalance())
+	cmd.AddCommand(newSiteInit(), newSiteList(), newSiteBalance(), newSiteForget())
 	return cmd
 }
 
@@ -84,6 +85,42 @@ the site has not received its part of the topology yet.`,
 				return termtext.PrintJSON(cmd.OutOrStdout(), report)
 			}
 			return multisite.PrintReport(cmd.OutOrStdout(), report)
+		},
+	}
+	s.register(cmd)
+	s.registerJSON(cmd)
+	return cmd
+}
+
+func newSiteForget() *cobra.Command {
+	var s settings
+	cmd := &cobra.Command{
+		Use:   "forget HOST",
+		Short: "Give up the data of a gateway whose disk is lost",
+		Long: `After a fail-over between the gateways of a site, the named streams and the remote replicas of keyed
+state stay on the previous gateway's disk until that gateway returns. "gust site ls" lists them. Run
+this command only if the disk will not return.
+
+The streams are removed, so their names can be used again. A task whose site has lost its keyed state
+no longer waits for a replica on that disk. It starts from an older replica if the active gateway has
+one, and otherwise empty.`,
+		Example: "  gust site forget gateway1.eu.example",
+		Args:    usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			conf, _, err := s.load()
+			if err != nil {
+				return err
+			}
+			state, err := connectClusterOnce(cmd.Context(), conf)
+			if err != nil {
+				return err
+			}
+			defer state.Close()
+			forgotten, err := gateway.Forget(cmd.Context(), state, args[0])
+			if err != nil {
+				return err
+			}
+			return s.tell(cmd, "gave up "+forgotten.String(), forgotten)
 		},
 	}
 	s.register(cmd)

@@ -49,6 +49,8 @@ type Config struct {
 	// more than Buffer bytes, the workers get back-pressure.
 	Dir    string
 	Buffer int64
+	// Adopts enables Adopt.
+	Adopts bool
 	// Open opens a stream to the Receive method of another site's Border. The stream ends with ctx. Open also returns the
 	// position from which the receiver wants batches.
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
@@ -70,7 +72,8 @@ type Border struct {
 	ended     chan struct{}
 	parts     sync.WaitGroup          // the goroutines that Run waits for
 	stop      context.CancelCauseFunc // ends Run
-	inherited []*workerConn           // connections of the previous Border, until Run serves them
+	adoptions chan adoption
+	inherited []*workerConn // connections of the previous Border, until Run serves them
 
 	opening    sync.Mutex // guards queues, unbuffered and stranded
 	queues     map[channel]*outboundQueue
@@ -105,6 +108,7 @@ func New(cfg Config, log *zap.Logger) *Border {
 		budgets:    map[string]*frame.Budget{},
 		assigned:   newSignal(),
 		ended:      make(chan struct{}),
+		adoptions:  make(chan adoption),
 		pressure:   pressure{full: map[channel]int{}, changed: make(chan struct{})},
 		queues:     map[channel]*outboundQueue{},
 		unbuffered: map[channel]unbuffered{},
@@ -130,6 +134,8 @@ func (b *Border) Run(ctx context.Context) error {
 	b.parts.Go(func() {
 		if err := b.open(ctx); err != nil {
 			b.stop(err)
+		} else if b.cfg.Adopts {
+			b.serveAdoptions(ctx)
 		}
 	})
 	here := b.cfg.Span.Plan.TasksIn(b.cfg.Site)

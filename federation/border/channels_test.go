@@ -59,7 +59,7 @@ func runEU(t *testing.T, dir string, s span.Span) *near {
 		}
 		return nil, 0, errors.New("unreachable")
 	}
-	n.Border = New(Config{Site: "eu", Span: s, Bind: "127.0.0.1", Dir: dir, Buffer: smallBuffer, Open: open}, zap.NewNop())
+	n.Border = New(Config{Site: "eu", Span: s, Bind: "127.0.0.1", Dir: dir, Buffer: smallBuffer, Adopts: true, Open: open}, zap.NewNop())
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
 	running.Go(func() {

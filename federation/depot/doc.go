@@ -18,6 +18,7 @@
 //   - history.go: how a replica is protected from a state with an unrelated history.
 //   - restore.go: how a site gets back a state that it has lost.
 //   - retention.go: who may delete a replica, and when.
+//   - ledger.go and handover.go: how replicas are found and moved in a site with standby gateways.
 //
 // Exported and stored names use these spellings: a Span is a multi-site topology, a Tenure is a placement epoch (one
 // uninterrupted stay of a task in one site), a Word is a replica-set record, the Owner in that record is the primary, and a

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -42,9 +43,14 @@ type entry struct {
 	Of       Origin    `json:",omitzero"`
 	Seen     string    `json:",omitempty"`
 	Orphaned time.Time `json:",omitzero"`
+	// Elsewhere is set if the newest complete replica lies on the disk of another gateway of this site. Stamp is then that of
+	// the newest replica, and Whole is empty or holds an older one, which must not be used.
+	Elsewhere sitestore.GatewayID `json:",omitzero"`
 
 	// conflict is the stamp of the data that the last stream would have replaced, if it was refused for that reason.
 	conflict replica.Stamp
+	// completed is the version of the index with which the replica became complete on this disk.
+	completed uint64
 	// unstored is set on a new entry until the index has been written with it.
 	unstored bool
 	// superseded is set on an orphan once a replica of the same task in a newer topology has replaced it.
@@ -93,8 +99,13 @@ func (s replicaRole) nameOf(k replicaKey) stateapi.Name {
 	return stateapi.Name{Topology: s.Name, Owner: s.Owner, Component: k.State, Task: k.Task - s.component.First}
 }
 
-// complete reports whether the entry has a replica that has been in sync at least once.
-func (e *entry) complete() bool { return e.Whole.Topology != "" }
+// complete reports whether this disk has a replica that has been in sync at least once, and that is the site's newest.
+func (e *entry) complete() bool { return e.Whole.Topology != "" && !e.isElsewhere() }
+
+// exists reports whether any gateway of the site has a complete replica.
+func (e *entry) exists() bool { return e.complete() || e.isElsewhere() }
+
+func (e *entry) isElsewhere() bool { return e.Elsewhere.Disk != "" }
 
 // Origin identifies a task independently of its topology's id, so that a resubmitted topology finds the replicas of its
 // predecessor.

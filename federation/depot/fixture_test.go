@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
@@ -67,6 +68,7 @@ type site struct {
 	changed   chan struct{}
 	parts     *sync.WaitGroup
 	ends      func() (near, far net.Conn) // returns the ends of a new stream to the other site
+	ledger    sitestore.Ledger            // that of the current gateway, or nil; see ledger_test.go
 
 	mu         sync.Mutex
 	span       span.Span
@@ -102,8 +104,15 @@ func startPair(t *testing.T, s span.Span) (eu, us *site) {
 	return eu, us
 }
 
+func (s *site) depotDir() string {
+	if s.ledger != nil {
+		return filepath.Join(s.dir, s.ledger.Self().Disk)
+	}
+	return filepath.Join(s.dir, "depot")
+}
+
 func (s *site) newDepot(limit uint64) *Depot {
-	return New(Config{Site: s.name, Dir: filepath.Join(s.dir, "depot"), Most: limit, Listen: "127.0.0.1:0", Open: s.call, Spans: func() []span.Span {
+	return New(Config{Site: s.name, Dir: s.depotDir(), Ledger: s.ledger, Most: limit, Listen: "127.0.0.1:0", Open: s.call, Spans: func() []span.Span {
 		return []span.Span{s.topology()}
 	}, Holdings: func() map[string]Reported {
 		s.mu.Lock()

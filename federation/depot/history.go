@@ -28,7 +28,7 @@ var errHistoryConflict = errors.New(
 
 // conflictsWith reports whether the entry has data that a sender's replica-set record does not account for.
 func (e *entry) conflictsWith(record *replica.Word) bool {
-	return record != nil && record.Config.History.ID != 0 && e.complete() && e.Stamp.History != 0 &&
+	return record != nil && record.Config.History.ID != 0 && e.exists() && e.Stamp.History != 0 &&
 		!record.Accounts(replica.Claim{Site: e.Of.Site, Stamp: e.Stamp})
 }
 
@@ -36,7 +36,7 @@ func (e *entry) conflictsWith(record *replica.Word) bool {
 // comparable only within one history.
 func (e *entry) fences(h Hello) bool {
 	if r := h.Record; r != nil && r.Config.History.ID != e.Sender {
-		if !e.complete() || e.Stamp.History != 0 || r.Accounts(replica.Claim{Site: e.Of.Site, Stamp: e.Stamp}) {
+		if !e.exists() || e.Stamp.History != 0 || r.Accounts(replica.Claim{Site: e.Of.Site, Stamp: e.Stamp}) {
 			return false
 		}
 	}

@@ -78,6 +78,7 @@ func (d *Depot) readIndex() error {
 
 // writeIndex replaces the index atomically, and returns when it is durable. The caller holds mu.
 func (d *Depot) writeIndex() error {
+	d.version++
 	text, err := json.Marshal(index{indexVersion, slices.Collect(maps.Values(d.entries))})
 	if err != nil {
 		return err

@@ -27,6 +27,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -65,11 +66,23 @@ func (d *Depot) Receive(ctx context.Context, from string, hello Hello, conn net.
 		older.cancel()
 		<-older.done
 	}
+	if err := d.writeLedger(ctx); err != nil { // a gateway that takes over must know that the state exists
+		d.endStream(e, mine, nil)
+		return err
+	}
 	err = acknowledge()
 	if err == nil {
 		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 		err = d.storeStream(ctx, from, e, hello, newFrameConn(conn))
 	}
+	if d.endStream(e, mine, err) {
+		return err
+	}
+	return nil // the sender tries again
+}
+
+// endStream records that a stream has ended with err, and reports whether that is a fault of this store.
+func (d *Depot) endStream(e *entry, mine *stream, err error) (fault bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if e.stream == mine {
@@ -77,9 +90,9 @@ func (d *Depot) Receive(ctx context.Context, from string, hello Hello, conn net.
 	}
 	if errors.Is(err, stateapi.ErrNoRoom) || errors.Is(err, stateapi.ErrCorrupt) || errors.Is(err, stateapi.ErrTooLarge) {
 		e.fault = fmt.Sprintf("%.300s", err)
-		return err
+		return true
 	}
-	return nil // the sender tries again
+	return false
 }
 
 // registerStream validates a hello, and makes mine the stream that writes its replica. It returns the previous stream, if any.
@@ -104,7 +117,7 @@ func (d *Depot) registerStream(from string, hello Hello, mine *stream) (_ *entry
 	case s.from != from:
 		return nil, nil, fmt.Errorf("the placement in site %s calls for no replica of task %d of topology %.200s from site %s",
 			d.cfg.Site, k.Task, k.Topology, from)
-	case hello.Shards < 1 || hello.Shards > replica.MaxShards || hello.Shards&(hello.Shards-1) != 0:
+	case !validShards(hello.Shards):
 		// A replicator takes this text from an older release as "cannot restore"; see tooOldToRestore.
 		return nil, nil, fmt.Errorf("a state of %d shards", hello.Shards)
 	case len(k.State) > span.MostStateName || e == nil && siblings >= span.MostStates:
@@ -135,6 +148,8 @@ func (d *Depot) registerStream(from string, hello Hello, mine *stream) (_ *entry
 	d.users.Add(1)
 	return e, older, nil
 }
+
+func validShards(n int32) bool { return n >= 1 && n <= replica.MaxShards && n&(n-1) == 0 }
 
 // storeStream writes a stream into a new namespace, which replaces the entry's replica once it is in sync. If the stream ends
 // before that, the namespace is deleted.
@@ -205,16 +220,14 @@ func (d *Depot) acceptRound(
 	ctx context.Context, from string, e *entry, hello Hello, def stateapi.Definition, last frameHeader, complete *bool,
 ) (err error) {
 	d.mu.Lock()
-	old, stamp := e.Whole, e.Stamp
+	old := e.Whole
 	switch {
 	case d.roleOf(d.cfg.Spans(), e.Hello.key()).from != from:
 		err = fmt.Errorf("the task has left site %s, or no longer needs a replica in site %s", from, d.cfg.Site)
 	case last.InSync:
 		e.Step, e.promised, e.fault = time.Now(), fmt.Sprintf("%.30s", last.Promise), ""
-		e.Whole, e.Stamp = def, hello.stamp()
 		if !*complete {
-			if err = d.writeIndex(); err != nil {
-				e.Whole, e.Stamp = old, stamp
+			if err = d.install(e, def, hello.stamp()); err != nil {
 				e.promised, e.fault = "", fmt.Sprintf("%.300s", err)
 				break
 			}
@@ -225,7 +238,22 @@ func (d *Depot) acceptRound(
 	replaced := e.Whole != old
 	d.mu.Unlock()
 	if replaced {
-		return d.store.Evict(ctx, old.Name)
+		return errors.Join(d.writeLedger(ctx), d.store.Evict(ctx, old.Name))
 	}
 	return err
+}
+
+// install makes a namespace the entry's replica and writes the index, or changes nothing if that fails. The caller holds mu, and
+// afterwards writes the ledger and deletes the previous namespace.
+func (d *Depot) install(e *entry, def stateapi.Definition, stamp replica.Stamp) error {
+	before := *e
+	e.Whole, e.Stamp, e.Elsewhere = def, stamp, sitestore.GatewayID{}
+	if err := d.writeIndex(); err != nil {
+		e.Whole, e.Stamp, e.Elsewhere = before.Whole, before.Stamp, before.Elsewhere
+		return err
+	}
+	if !before.complete() {
+		e.completed = d.version
+	}
+	return nil
 }

@@ -76,6 +76,7 @@ type Courier struct {
 type admittedState struct {
 	def     stateapi.Definition
 	hello   Hello
+	host    string  // the gateway that the senders use
 	senders senders // replaced and never changed in place, so Spread can use it without the lock
 }
 
@@ -226,7 +227,18 @@ func (c *Courier) updateSenders(st *admittedState) bool {
 		hello.Site, hello.Epoch, hello.Record = site, w.Config.Epoch, recordSummary(w)
 		return c.dial(ctx, p.Host, hello)
 	}
-	st.senders = st.senders.reconcile(wants, o, c.start)
+	// If another gateway has taken over, the streams to the previous one may hang, so the senders are replaced. Commits that waited
+	// for the old senders must wait for the new ones.
+	relocated := st.host != "" && st.host != p.Host
+	if relocated {
+		st.senders = st.senders.reconcile(nil, senderSource{}, nil)
+	}
+	st.host, st.senders = p.Host, st.senders.reconcile(wants, o, c.start)
+	if relocated {
+		for _, s := range st.senders {
+			s.requireSync()
+		}
+	}
 	return current
 }
 

@@ -70,7 +70,7 @@ func (d *Depot) findReplica(from string, hello Hello) (replicaKey, error) {
 		// one.
 		earlier := hello.Tenure == "" || hello.Record != nil && hello.Record.Fetched != replica.Stamp{}
 		wanted := k == hello.key() || k.Topology != hello.Topology && k.State == hello.State && earlier
-		eligible := wanted && e.Of == hello.Restore && e.Of.Site == from && e.complete() && e.mayFill(hello.Record)
+		eligible := wanted && e.Of == hello.Restore && e.Of.Site == from && e.exists() && e.mayFill(hello.Record)
 		if eligible && (newest == nil || e.Step.After(newest.Step)) {
 			newest = e
 		}

@@ -14,10 +14,12 @@ package depot
 
 import (
 	"context"
+	"errors"
 	"net"
 	"slices"
 	"time"
 
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -67,14 +69,16 @@ func (d *Depot) handleArrivals(running, ctx context.Context, spans []span.Span) 
 	waiting := map[replicaKey]*entry{}
 	d.mu.Lock()
 	for k, e := range d.entries {
-		if !e.Taken && e.complete() && d.roleOf(spans, k).arrives {
+		if !e.Taken && e.exists() && d.roleOf(spans, k).arrives {
 			waiting[k] = e
 		}
 	}
 	d.mu.Unlock()
 	for k, e := range waiting {
 		s := d.roleOf(spans, k)
-		if err := d.seal(ctx, k); err != nil {
+		err := d.seal(ctx, k)
+		elsewhere := errors.Is(err, errElsewhere)
+		if err != nil && !elsewhere {
 			return err
 		}
 		w, err := d.cluster.StateWord(ctx, s.nameOf(k)) // must be read after the placements; see admission.go
@@ -87,9 +91,11 @@ func (d *Depot) handleArrivals(running, ctx context.Context, spans []span.Span) 
 		hello.Tenure = s.Plan.Placement.Came[k.Task].Version
 		wants := s.Wants(s.component, k.Task)
 		arrived := w.Came == s.Stamp(k.Task)
-		if arrived {
+		if arrived || elsewhere {
 			wants = nil
-			e.Taken, e.Whole = true, stateapi.Definition{}
+		}
+		if arrived {
+			e.Taken, e.Whole, e.Elsewhere = true, stateapi.Definition{}, sitestore.GatewayID{}
 			err = d.writeIndex()
 		}
 		e.senders = e.senders.reconcile(wants, senderSource{
@@ -141,7 +147,7 @@ func (d *Depot) deletable(e *entry, s replicaRole, source Reported, now time.Tim
 	// Only a placement after the last one that called for the replica counts. An older one may have been restored from a backup.
 	placed := s.ID != "" && !s.Plan.Placement.ReachedBy(e.Seen)
 	switch {
-	case placed, !e.complete() && !e.Taken, e.superseded:
+	case placed, !e.exists() && !e.Taken, e.superseded:
 		return true
 	case d.cfg.Retain > 0 && !e.Orphaned.IsZero() && now.Sub(e.Orphaned) > d.cfg.Retain:
 		return true

@@ -106,7 +106,7 @@ func (d *Depot) serveArrival(ctx context.Context, l frameConn, hello Hello) erro
 
 // seal prepares the replicas of all states of a task for being read. It ends their streams, and then brings them to the same
 // checkpoint. If the task has moved here, the placement admits no new stream for them. Sealing is not stored, and is repeated
-// after a restart.
+// after a restart. It fails with errElsewhere while one of the replicas lies on another gateway.
 func (d *Depot) seal(ctx context.Context, k replicaKey) error {
 	d.sealMu.Lock()
 	defer d.sealMu.Unlock()
@@ -115,6 +115,11 @@ func (d *Depot) seal(ctx context.Context, k replicaKey) error {
 	d.mu.Lock()
 	for other, e := range d.entries {
 		other.State = k.State // to match all states of the same task and placement epoch
+		if other == k && e.isElsewhere() {
+			err := fmt.Errorf("%w, on %s; start that gateway, or see gust site forget --help", errElsewhere, e.Elsewhere.Host)
+			d.mu.Unlock()
+			return err
+		}
 		if other == k && !e.sealed {
 			all = append(all, e)
 			if e.stream != nil {

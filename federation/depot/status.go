@@ -35,10 +35,12 @@ func (d *Depot) Keeping(s span.Span) span.Keeping {
 		if !seen {
 			c = span.Copy{Tenure: k.Tenure, Whole: true, Promised: e.promised}
 		}
-		if c.Promised != e.promised {
+		// Until the ledger names this disk, another gateway that takes over would use its own older replica.
+		recorded := d.cfg.Ledger == nil || e.completed <= d.recorded
+		if c.Promised != e.promised || !recorded {
 			c.Promised = ""
 		}
-		c.Whole = c.Whole && e.complete()
+		c.Whole = c.Whole && e.complete() && recorded
 		if c.Whole {
 			c.BehindMs = max(c.BehindMs, time.Since(e.Step).Milliseconds())
 		}
@@ -97,7 +99,7 @@ func (d *Depot) addPendingArrivals(s span.Span, add func(task int32, state strin
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for k, e := range d.entries {
-		if e.complete() && d.roleOf([]span.Span{s}, k).arrives {
+		if e.exists() && d.roleOf([]span.Span{s}, k).arrives {
 			add(k.Task, k.State)
 		}
 	}
@@ -110,7 +112,7 @@ func (d *Depot) addPendingArrivals(s span.Span, add func(task int32, state strin
 	}
 }
 
-// Holdings lists the complete replicas in the store. d may be nil.
+// Holdings lists the complete replicas in the store, and those that lie on other gateways of the site. d may be nil.
 func (d *Depot) Holdings() []span.Holding {
 	if d == nil {
 		return nil
@@ -119,7 +121,7 @@ func (d *Depot) Holdings() []span.Holding {
 	defer d.mu.Unlock()
 	all := span.Holdings{}
 	for k, e := range d.entries {
-		if o := e.Of; e.complete() && o.Site != "" {
+		if o := e.Of; e.exists() && o.Site != "" {
 			h := span.Holding{Site: d.cfg.Site, For: o.Site, Home: o.Home, Topology: o.Topology, Component: k.State, Tasks: o.Tasks}
 			all.Add(h, o.Task, e.Stamp.History)
 		}

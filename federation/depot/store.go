@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
@@ -47,6 +48,8 @@ type Config struct {
 	Holdings func() map[string]Reported
 	// Retain is the longest time that a replica is kept after its topology has ended; 0 means no limit.
 	Retain time.Duration
+	// Ledger is nil unless the site has standby gateways.
+	Ledger sitestore.Ledger
 }
 
 // GatewaysCluster is what a Depot needs of its site's cluster state; see cluster.State.
@@ -72,6 +75,8 @@ type Depot struct {
 	users sync.WaitGroup
 	// sealMu serializes seal. It is taken before mu.
 	sealMu sync.Mutex
+	// ledgerMu serializes the writes of the ledger. It is taken before mu.
+	ledgerMu sync.Mutex
 
 	// mu guards the fields below, and the fields of every entry.
 	mu      sync.Mutex
@@ -80,6 +85,10 @@ type Depot struct {
 	entries map[replicaKey]*entry
 	// leaving has the result of listLeaving by topology id. Only Listed and Leaving are set.
 	leaving map[string]span.Keeping
+	// loaded is set once the entries include those of the ledger. version counts the changes of the index, and recorded is the
+	// version that the ledger has.
+	loaded            bool
+	version, recorded uint64
 }
 
 // New returns a Depot. It opens and starts nothing.
@@ -116,6 +125,14 @@ func (d *Depot) Run(ctx context.Context) (err error) {
 	if err := d.readIndex(); err != nil {
 		return err
 	}
+	if err := d.readLedger(ctx); err != nil {
+		return err
+	}
+	return d.withStore(ctx, d.serveAndMaintain)
+}
+
+// withStore runs the store for as long as use runs, and calls use once the store is ready.
+func (d *Depot) withStore(ctx context.Context, use func(context.Context) error) error {
 	storeCtx, stopStore := context.WithCancel(context.WithoutCancel(ctx))
 	defer stopStore()
 	group, ctx := errgroup.WithContext(ctx)
@@ -125,7 +142,7 @@ func (d *Depot) Run(ctx context.Context) (err error) {
 		defer d.closeStreams()
 		select {
 		case <-d.store.Ready():
-			return d.serveAndMaintain(ctx)
+			return use(ctx)
 		case <-ctx.Done():
 			return nil
 		}
@@ -136,6 +153,9 @@ func (d *Depot) Run(ctx context.Context) (err error) {
 // serveAndMaintain cleans up after the previous process, opens the port, and then maintains the replicas until ctx ends.
 func (d *Depot) serveAndMaintain(ctx context.Context) error {
 	if err := d.removeLeftovers(ctx); err != nil {
+		return err
+	}
+	if err := d.writeLedger(ctx); err != nil {
 		return err
 	}
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", d.cfg.Listen)
@@ -157,7 +177,7 @@ func (d *Depot) serveAndMaintain(ctx context.Context) error {
 			}
 		}
 		spans := d.cfg.Spans()
-		err := errors.Join(d.deleteUnneeded(callCtx), d.handleArrivals(ctx, callCtx, spans), d.listLeaving(callCtx, spans))
+		err := errors.Join(d.deleteUnneeded(callCtx), d.handleArrivals(ctx, callCtx, spans), d.listLeaving(callCtx, spans), d.writeLedger(callCtx))
 		cancel()
 		if err != nil && ctx.Err() == nil {
 			d.log.Warn("cannot maintain the remote replicas of keyed state; retrying", zap.Error(err))

@@ -138,6 +138,7 @@ func (g *Gateway) warnOfOrphanedBuffers() {
 func (g *Gateway) newBorder(s span.Span) *border.Border {
 	return border.New(border.Config{
 		Site: g.cfg.Site.Name, Span: s, Bind: g.cfg.Bind, Dir: filepath.Join(g.cfg.Dir, s.ID), Buffer: g.cfg.Buffer,
+		Adopts: g.term != nil,
 		Open: func(ctx context.Context, site string, hello border.Hello) (conn net.Conn, from uint64, err error) {
 			conn, err = g.mesh.Open(ctx, site, tuplesKind, hello, &from)
 			return conn, from, err

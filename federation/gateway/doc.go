@@ -16,6 +16,8 @@
 //   - failover.go: how a standby site takes over the tasks of a lost site.
 //   - borders.go: how tuples are re-routed when the placement changes.
 //   - conflicts.go: how a conflict between a keyed state and its remote replica is reported.
+//   - election.go: how a site with several gateways chooses the active one, and fences the others.
+//   - standby.go and handover.go: how a standby watches the active gateway, and hands over what is on its own disk.
 //
 // Names from other packages use these spellings: a Span is a multi-site topology, a Share is a site part, the Depot is the
 // remote replica store, a span.Copy is a remote replica, and the Deputy is the standby of the home site.

@@ -60,6 +60,7 @@ type Config struct {
 	Standby  string
 	Failover time.Duration
 	Balance  balance.Config
+	Election ElectionConfig
 }
 
 // ConfigFrom reads the settings from conf. Relative directories are resolved against stormHome.
@@ -75,7 +76,9 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 			peersErr = fmt.Errorf("site %s is named as the standby or in a contract, but is not listed in %s", name, config.GustFederationPeers)
 		}
 	}
+	election, electionErr := electionFrom(conf, bind)
 	return Config{
+		Election:   election,
 		Standby:    standby,
 		Failover:   time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second,
 		Balance:    contracts,
@@ -88,7 +91,7 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 		StateBytes: uint64(max(conf.Int(config.GustGatewayStatesMaxMb, 0), 0)) << 20,
 		Retain:     time.Duration(conf.Int(config.GustStateRetainSecs, 0)) * time.Second,
 		Streams:    stream.ConfigFrom(conf, stormHome, bind),
-	}, errors.Join(err, peersErr)
+	}, errors.Join(err, peersErr, electionErr)
 }
 
 // Deps holds the dependencies of a gateway.
@@ -119,6 +122,11 @@ type Gateway struct {
 	// store reads it without mu.
 	spans atomic.Pointer[[]span.Span]
 
+	// In a site with several gateways, the Gateway that New returns only takes part in the election, and has candidate. It creates
+	// another Gateway for each term that it wins, which has term and does the work. Otherwise both are nil.
+	candidate *candidate
+	term      *term
+
 	// mu guards the fields below. The values behind load and slots and the inner maps of refused are replaced and never
 	// changed in place, so they remain usable after mu is released.
 	mu sync.Mutex
@@ -134,12 +142,27 @@ type Gateway struct {
 	refused map[string]map[string]string
 	// holdings lists the keyed states of each site, as the peer or this site's Nimbus last reported them.
 	holdings map[string]depot.Reported
+	// inherited has the replicas that the previous gateway reported for this site's remote replica store.
+	inherited []span.Holding
 }
 
 // New returns a Gateway. It opens and starts nothing.
 func New(cfg Config, deps Deps) *Gateway {
 	deps.Log = deps.Log.Named("gateway")
+	g := assemble(cfg, deps, nil)
+	if len(cfg.Election.Hosts) > 0 {
+		g.candidate = newCandidate(cfg, deps)
+	}
+	return g
+}
+
+// assemble returns a Gateway with all its parts. t is nil unless the gateway has been elected.
+func assemble(cfg Config, deps Deps, t *term) *Gateway {
+	if t != nil {
+		cfg.Streams.Host = t.self.Host
+	}
 	g := &Gateway{
+		term:      t,
 		Deps:      deps,
 		cfg:       cfg,
 		siteStore: sitestore.New(deps.Cluster),
@@ -161,6 +184,11 @@ func New(cfg Config, deps Deps) *Gateway {
 		depot.Kind:   g.receiveState,
 		statsKind:    g.serveStats,
 	}, deps.Log)
+	if t != nil {
+		g.siteStore = g.siteStore.During(t.number)
+		g.hub.SetElected(g.siteStore, t.self)
+		g.mesh.SetTerm(t.number, t.lasts)
+	}
 	return g
 }
 
@@ -174,9 +202,29 @@ func (g *Gateway) Run(ctx context.Context) (err error) {
 		return fmt.Errorf("gateway: %w", err)
 	}
 	defer func() { err = errors.Join(err, held.Release()) }()
-	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(g.cfg.Bind, strconv.Itoa(g.cfg.Port)))
+	if g.candidate != nil {
+		return g.candidate.run(ctx)
+	}
+	if err := g.checkAlone(ctx); err != nil {
+		return err
+	}
+	return g.serve(ctx)
+}
+
+// listen opens the port that a conf key names.
+func (cfg Config) listen(ctx context.Context, key string, port int) (net.Listener, error) {
+	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(cfg.Bind, strconv.Itoa(port)))
 	if err != nil {
-		return fmt.Errorf("gateway: open %s: %w", config.GustFederationPort, err)
+		return nil, fmt.Errorf("gateway: open %s: %w", key, err)
+	}
+	return ln, nil
+}
+
+// serve acts for the site until ctx ends or the cluster state is closed.
+func (g *Gateway) serve(ctx context.Context) error {
+	ln, err := g.cfg.listen(ctx, config.GustFederationPort, g.cfg.Port)
+	if err != nil {
+		return err
 	}
 	g.Log.Info("gateway listens", zap.Stringer("address", ln.Addr()))
 	var parts sync.WaitGroup

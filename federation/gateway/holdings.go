@@ -36,7 +36,11 @@ func (g *Gateway) restoreHoldings(ctx context.Context) error {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.inherited = slices.DeleteFunc(slices.Clone(report.Holdings), func(h span.Holding) bool { return h.Site != g.cfg.Site.Name })
 	for name := range g.cfg.Site.Peers {
+		if _, known := g.peerViews[name]; !known { // the peer may be changing its gateway at this moment
+			g.peerViews[name] = span.View{Terms: span.Terms{TakeoverSecs: report.Terms[name].TakeoverSecs}}
+		}
 		if _, known := g.holdings[name]; !known {
 			others := func(h span.Holding) bool { return h.Site != name }
 			g.holdings[name] = depot.Reported{Holdings: slices.DeleteFunc(slices.Clone(report.Holdings), others)}
@@ -80,9 +84,21 @@ func (g *Gateway) addHoldings(view *span.View, peer string) {
 	own := g.holdings[g.cfg.Site.Name]
 	view.HoldingsKnown = time.Since(own.Time) < 2*sitestore.ReportInterval
 	if view.HoldingsKnown {
-		local := slices.Concat(own.Holdings, g.replicaStore.Load().Holdings())
+		local := slices.Concat(own.Holdings, g.storedReplicas())
 		view.Holdings = span.HoldingsFor(peer, local, g.holdings[peer].Holdings)
 	}
+}
+
+// storedReplicas returns the holdings of the remote replica store. A gateway that has just been elected repeats those of its
+// predecessor until its store has read the ledger. The caller holds mu.
+func (g *Gateway) storedReplicas() []span.Holding {
+	store := g.replicaStore.Load()
+	if g.term != nil {
+		if _, known := store.Elsewhere(); !known {
+			return slices.Clone(g.inherited)
+		}
+	}
+	return store.Holdings()
 }
 
 // recordHoldings keeps the holdings that a peer reports about itself, up to the peer's part of maxHoldingBytes.
@@ -117,7 +133,7 @@ func (g *Gateway) allHoldings() map[string]depot.Reported {
 // reportedHoldings returns the holdings that Nimbus can learn only from the gateway: those of the remote replica store and
 // those of the peers. The caller holds mu.
 func (g *Gateway) reportedHoldings() []span.Holding {
-	all := g.replicaStore.Load().Holdings()
+	all := g.storedReplicas()
 	for _, name := range slices.Sorted(maps.Keys(g.cfg.Site.Peers)) {
 		all = append(all, g.holdings[name].Holdings...)
 	}

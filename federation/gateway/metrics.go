@@ -18,11 +18,24 @@ type Facts struct {
 	Flows []span.Flow
 }
 
-// Started reports whether the gateway is listening and has read the site's multi-site topologies.
-func (g *Gateway) Started() bool { return g.spans.Load() != nil }
+// Started reports whether the gateway is listening and has read the site's multi-site topologies, or is a standby that is ready
+// to take over.
+func (g *Gateway) Started() bool {
+	if g.candidate == nil {
+		return g.spans.Load() != nil
+	}
+	active := g.candidate.active()
+	return g.candidate.standing.Load() || active != nil && active.Started()
+}
 
-// Facts returns a metrics snapshot. It may be called at any time, also before Run.
+// Facts returns a metrics snapshot. It may be called at any time, also before Run. That of a standby is empty.
 func (g *Gateway) Facts() Facts {
+	if g.candidate != nil {
+		if active := g.candidate.active(); active != nil {
+			return active.Facts()
+		}
+		return Facts{}
+	}
 	f := Facts{Peers: g.mesh.Status()}
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -12,6 +12,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -48,7 +49,7 @@ func (g *Gateway) withNimbus(ctx context.Context, do func(localNimbus) error) er
 	}
 	defer func() { _ = nimbus.Close() }() // no call is outstanding
 	defer nimbus.CloseWhenReplaced(ctx, g.Nimbus)()
-	err = do(localNimbus{nimbus, proof})
+	err = do(localNimbus{nimbus, sitestore.ProofWithTerm(proof, g.termNumber())})
 	if err != nil && (extension.CodeOf(err) == extension.Unavailable || !nimbus.Leads(ctx)) {
 		return fmt.Errorf("%w: %w", errNoLeader, err)
 	}
@@ -63,6 +64,7 @@ func (n localNimbus) applyStep(ctx context.Context, step span.Step) error {
 
 // requestSlide asks Nimbus for a slide, with the same call that "gust slide" makes.
 func (g *Gateway) requestSlide(ctx context.Context, r span.Slide) error {
+	r.GatewayTerm = g.termNumber()
 	return g.withNimbus(ctx, func(nimbus localNimbus) error {
 		_, err := span.SlideCall().Ask(ctx, nimbus.NimbusClient, r)
 		return err

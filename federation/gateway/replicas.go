@@ -16,8 +16,10 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 )
@@ -29,12 +31,12 @@ const (
 	maxReplicaStatusBytes = 128 << 10
 )
 
-// runReplicaStore starts the remote replica store once it is needed or if its directory already exists. It starts a new one
-// whenever the store's port or disk has failed.
+// runReplicaStore starts the remote replica store once it is needed or if its directory already exists. An elected gateway
+// always starts it, because another gateway may have used it. It starts a new one whenever the store's port or disk has failed.
 func (g *Gateway) runReplicaStore(ctx context.Context) {
 	cfg := depot.Config{
 		Site:     g.cfg.Site.Name,
-		Dir:      g.replicaStoreDir(),
+		Dir:      g.cfg.replicaStoreDir(),
 		Most:     g.cfg.StateBytes,
 		Listen:   net.JoinHostPort(g.cfg.Bind, strconv.Itoa(g.cfg.StatePort)),
 		Spans:    g.topologies,
@@ -45,7 +47,11 @@ func (g *Gateway) runReplicaStore(ctx context.Context) {
 		},
 	}
 	_, statErr := os.Stat(cfg.Dir)
-	usedBefore := statErr == nil
+	usedBefore := statErr == nil || g.term != nil
+	var state depot.GatewaysCluster = g.Cluster
+	if g.term != nil {
+		cfg.Ledger, state = g.siteStore.ReplicaLedger(g.term.self), fencedCluster{g.Cluster, g.siteStore}
+	}
 	for pause := statesPollInterval; clock.Wait(ctx, pause) == nil; {
 		if !g.Started() {
 			continue
@@ -53,13 +59,24 @@ func (g *Gateway) runReplicaStore(ctx context.Context) {
 		if !usedBefore && !slices.ContainsFunc(g.topologies(), needsReplicaStore) && !g.peerHoldsOurReplicas() {
 			continue
 		}
-		d := depot.New(cfg, g.Cluster, g.Log)
+		d := depot.New(cfg, state, g.Log)
 		g.replicaStore.Store(d)
 		if err := d.Run(ctx); ctx.Err() == nil {
 			g.Log.Error("keyed states do not pass between sites because the remote replica store has failed; restarting it", zap.Error(err))
 		}
 		pause = sites.Patience
 	}
+}
+
+// fencedCluster is the cluster state for the store of an elected gateway, which may publish its port only during its term.
+type fencedCluster struct {
+	*cluster.State
+	store *sitestore.Store
+}
+
+// SetDepotPort implements depot.GatewaysCluster.
+func (c fencedCluster) SetDepotPort(ctx context.Context, port int) error {
+	return c.store.SetReplicaStorePort(ctx, port)
 }
 
 func needsReplicaStore(s span.Span) bool { return s.Plan.Placement.MovesStates() }
@@ -75,7 +92,7 @@ func (g *Gateway) peerHoldsOurReplicas() bool {
 	return false
 }
 
-func (g *Gateway) replicaStoreDir() string { return g.cfg.Dir + "-states" }
+func (cfg Config) replicaStoreDir() string { return cfg.Dir + "-states" }
 
 // receiveState hands a peer's replication stream, or its request to restore a state, to the remote replica store.
 func (g *Gateway) receiveState(ctx context.Context, c *sites.Call) error {
@@ -83,9 +100,9 @@ func (g *Gateway) receiveState(ctx context.Context, c *sites.Call) error {
 	if err := c.Question(&hello); err != nil {
 		return err
 	}
-	if hello.Restore != (depot.Origin{}) {
+	if hello.Restore != (depot.Origin{}) && g.term == nil {
 		// Without the directory, no store has ever run here and none may ever start. The peer must not wait for one.
-		if _, err := os.Stat(g.replicaStoreDir()); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Stat(g.cfg.replicaStoreDir()); errors.Is(err, fs.ErrNotExist) {
 			return depot.ErrNoReplica
 		}
 	}

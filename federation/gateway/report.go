@@ -41,7 +41,8 @@ func (g *Gateway) reportLoop(ctx context.Context) {
 func (g *Gateway) report() sitestore.Report {
 	r := sitestore.Report{
 		Site: g.cfg.Site.Name, Time: time.Now().UnixMilli(), Peers: g.mesh.Status(),
-		Flows: []span.Flow{}, Parts: []span.Part{}, Terms: map[string]span.Terms{},
+		Gateways: g.gatewayStatus(),
+		Flows:    []span.Flow{}, Parts: []span.Part{}, Terms: map[string]span.Terms{},
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -64,6 +64,9 @@ func (g *Gateway) viewFor(peer string) (span.View, []span.Span, error) {
 		Standby: g.cfg.Standby,
 		Price:   g.cfg.Balance.Contracts[peer].Price,
 	}
+	if g.term != nil {
+		view.Terms.TakeoverSecs = int((g.cfg.Election.Timeout + takeoverMargin) / time.Second)
+	}
 	if view.Terms.Run {
 		view.Terms.Slots = g.slots
 	}

@@ -34,6 +34,8 @@ type Peer struct {
 	Name string `json:"name"`
 	// Address is the host:port of the peer's gateway. If it is empty, this site waits for the peer to connect.
 	Address string `json:"address"`
+	// Addresses replaces Address for a peer that has several gateways, of which only the active one listens.
+	Addresses []string `json:"addresses,omitempty"`
 	// Certificate is the path of a PEM file with the peer's own certificate, or that of the authority that signed it.
 	Certificate string  `json:"certificate"`
 	Grants      []Grant `json:"may"`
@@ -47,6 +49,14 @@ type Peer struct {
 
 // May reports whether the peer has a grant.
 func (p Peer) May(g Grant) bool { return slices.Contains(p.Grants, g) }
+
+// addresses returns all addresses at which the peer is dialed.
+func (p Peer) addresses() []string {
+	if p.Address != "" {
+		return []string{p.Address}
+	}
+	return p.Addresses
+}
 
 // Config describes the local site and its peers. Name is empty if the cluster is not configured as a site.
 type Config struct {
@@ -74,7 +84,7 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 	}
 	var peers []Peer
 	if err := config.Decode(conf[config.GustFederationPeers], &peers); err != nil {
-		return cfg, fmt.Errorf("%s takes a list of {name, address, certificate, may, workers, mb, compress}: %w",
+		return cfg, fmt.Errorf("%s takes a list of {name, address or addresses, certificate, may, workers, mb, compress}: %w",
 			config.GustFederationPeers, err)
 	}
 	var faults []error
@@ -94,8 +104,16 @@ func (c Config) check(p Peer) error {
 	if _, twice := c.Peers[p.Name]; twice || p.Name == c.Name {
 		return errors.New("the name is already used by this site or by another peer")
 	}
-	if _, _, err := net.SplitHostPort(p.Address); err != nil && p.Address != "" {
-		return err
+	if p.Address != "" && len(p.Addresses) > 0 {
+		return errors.New("the entry has both address and addresses; list all of the site's gateways in addresses")
+	}
+	for i, address := range p.addresses() {
+		if _, _, err := net.SplitHostPort(address); err != nil {
+			return err
+		}
+		if slices.Contains(p.Addresses[:i], address) {
+			return fmt.Errorf("addresses lists %s twice", address)
+		}
 	}
 	if p.Certificate == "" {
 		return errors.New("the entry needs a certificate")

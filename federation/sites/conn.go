@@ -61,6 +61,7 @@ type secureConn struct {
 	transport *bufferedConn
 	link      *link
 	unsent    unsent
+	term      uint64 // the term of the gateway at the other end; see terms.go
 }
 
 // secure runs the handshake as tls.Client or tls.Server. It closes raw if the handshake fails.

@@ -15,7 +15,7 @@
 //     trusts for that name (identity.go). Until then the connection is unauthenticated: such connections are limited in
 //     number, and get no read buffer.
 //  3. Both ends may have dialed at once. They apply the same rule to choose between two connections, so they keep the same
-//     one without negotiating (link.go).
+//     one without negotiating (link.go). A connection to a gateway that was elected later always wins (terms.go).
 //  4. Each end sends a heartbeat every second. A peer is up from its first reply, which proves that both directions work.
 //     It is suspect after no byte has arrived for Silence. It is unreachable when the connection fails or a heartbeat stays
 //     unanswered for Patience, which closes the connection.

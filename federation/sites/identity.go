@@ -130,7 +130,7 @@ func (id *Identity) serverConfig(peer *string) *tls.Config {
 }
 
 func checkProtocol(s tls.ConnectionState) error {
-	if s.NegotiatedProtocol != protocol {
+	if s.NegotiatedProtocol != protocol && s.NegotiatedProtocol != protocolWithTerms {
 		return fmt.Errorf("the other end does not speak %s", protocol)
 	}
 	return nil

@@ -36,6 +36,7 @@ type session struct {
 	*mux.Session
 	caller string   // the site that dialed
 	via    []string // the relaying sites, nearest first; empty for a direct connection
+	term   uint64   // the term of the peer's gateway
 }
 
 // link holds a peer's current connection, status and counters.
@@ -47,6 +48,7 @@ type link struct {
 	mu      sync.Mutex // guards the fields below
 	session *session
 	status  Status
+	term    uint64               // the latest term of any session so far
 	paths   map[string]relayPath // relay paths that the peer advertises, by destination; replaced, never modified
 }
 
@@ -70,19 +72,23 @@ func (l *link) direct() *session {
 	return nil
 }
 
-// adopt makes s the current session, unless the existing one is preferred. Both ends prefer the session with fewer relays,
-// then the one that was dialed by the site with the lower name, and then the later one.
-func (l *link) adopt(s *session) bool {
+// adopt makes s the current session, unless the existing one is preferred or s comes from a gateway that has been replaced.
+// Both ends prefer the session with the later term, then the one with fewer relays, then the one that was dialed by the site
+// with the lower name, and then the later one.
+func (l *link) adopt(s *session) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if s.term != 0 && s.term < l.term {
+		return errEarlierTerm
+	}
 	if old := l.session; old != nil {
-		if cmp.Or(cmp.Compare(len(old.via), len(s.via)), cmp.Compare(old.caller, s.caller)) < 0 {
-			return false
+		if cmp.Or(cmp.Compare(s.term, old.term), cmp.Compare(len(old.via), len(s.via)), cmp.Compare(old.caller, s.caller)) < 0 {
+			return errReplaced
 		}
 		old.Close(errReplaced) // The users of its streams reopen them on the new session.
 	}
-	l.session = s
-	return true
+	l.session, l.term = s, max(l.term, s.term)
+	return nil
 }
 
 // markDown records why the session s has ended or, if s is nil, why a dial failed. It does nothing unless s is the current
@@ -132,9 +138,12 @@ func (l *link) markUp(s *session, took time.Duration, sees []string, paths map[s
 // serveSession serves an authenticated connection until it or ctx ends, and then closes it.
 func (m *Mesh) serveSession(ctx context.Context, l *link, conn *secureConn, caller string, via []string) {
 	conn.link = l
-	s := &session{mux.New(conn, mux.Config{Caller: caller == m.name, Compress: l.peer.Compress}), caller, via}
-	if !l.adopt(s) {
-		s.Close(errReplaced)
+	s := &session{mux.New(conn, mux.Config{Caller: caller == m.name, Compress: l.peer.Compress}), caller, via, conn.term}
+	if err := l.adopt(s); err != nil {
+		s.Close(err)
+		if errors.Is(err, errEarlierTerm) {
+			l.markDown(nil, fmt.Errorf("refused a gateway: %w", err))
+		}
 		return
 	}
 	var heartbeats sync.WaitGroup

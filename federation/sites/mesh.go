@@ -11,6 +11,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -45,6 +46,9 @@ type Mesh struct {
 	dial     func(ctx context.Context, network, address string) (net.Conn, error)
 	log      *zap.Logger
 	refusals rate.Sometimes
+	// term is 0, and termLasts is nil, unless the gateway was elected.
+	term      uint64
+	termLasts func() bool
 }
 
 // NewMesh returns a Mesh that passes each incoming stream to the handler for its kind. It opens nothing.
@@ -63,7 +67,7 @@ func NewMesh(cfg Config, identity *Identity, handlers map[string]Handler, log *z
 	for name, p := range cfg.Peers {
 		m.links[name] = &link{
 			peer:   p,
-			status: Status{Name: name, Address: p.Address, Since: time.Now().UnixMilli(), Why: "no heartbeat reply yet"},
+			status: Status{Name: name, Address: strings.Join(p.addresses(), ","), Since: time.Now().UnixMilli(), Why: "no heartbeat reply yet"},
 		}
 	}
 	return m
@@ -78,13 +82,13 @@ func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 		if relays {
 			callers.Go(func() { m.keepRelayed(ctx, l) })
 		}
-		if l.peer.Address != "" {
-			callers.Go(func() { m.keepDialing(ctx, l) })
+		for _, address := range l.peer.addresses() {
+			callers.Go(func() { m.keepDialing(ctx, l, address) })
 		}
 	}
 	accept.Serve(ctx, ln, maxUnauthenticated, func(raw net.Conn, known func()) {
 		var peer string
-		conn, err := secure(ctx, raw, tls.Server, m.identity.serverConfig(&peer))
+		conn, err := m.handshake(ctx, raw, tls.Server, m.identity.serverConfig(&peer))
 		if err != nil {
 			m.refusals.Do(func() {
 				m.log.Warn("rejected a connection that did not authenticate as a peer", zap.Stringer("address", raw.RemoteAddr()), zap.Error(err))
@@ -107,27 +111,30 @@ func (m *Mesh) countSilence(ctx context.Context) {
 	}
 }
 
-func (m *Mesh) keepDialing(ctx context.Context, l *link) {
+// keepDialing dials one of a peer's addresses whenever there is no direct connection. A peer with several gateways is also dialed
+// while it is suspect, because another of them may have taken over.
+func (m *Mesh) keepDialing(ctx context.Context, l *link, address string) {
 	for again := true; again; again = clock.Wait(ctx, redialPause) == nil {
-		if l.direct() != nil {
+		if l.direct() != nil && (len(l.peer.Addresses) < 2 || time.Duration(l.quiet.Load()) <= Silence) {
 			continue
 		}
 		var conn *secureConn
-		raw, err := m.dial(ctx, "tcp", l.peer.Address)
+		raw, err := m.dial(ctx, "tcp", address)
 		if err == nil {
-			conn, err = secure(ctx, raw, tls.Client, m.identity.clientConfig(l.peer.Name))
+			conn, err = m.handshake(ctx, raw, tls.Client, m.identity.clientConfig(l.peer.Name))
 		}
 		if err == nil {
 			m.serveSession(ctx, l, conn, m.name, nil)
 		} else {
-			l.markDown(nil, fmt.Errorf("connect to %s: %w", l.peer.Address, err))
+			l.markDown(nil, fmt.Errorf("connect to %s: %w", address, err))
 		}
 	}
 }
 
 // Status describes a peer as this site sees it.
 type Status struct {
-	Name    string `json:"name"`
+	Name string `json:"name"`
+	// Address has the peer's configured addresses, separated by commas.
 	Address string `json:"address,omitempty"`
 	// Up is set if the peer answers heartbeats. Since is when Up last changed, in milliseconds since 1970. Why is the
 	// reason that the peer is unreachable.

@@ -129,7 +129,7 @@ func (m *Mesh) keepRelayed(ctx context.Context, l *link) {
 		var conn *secureConn
 		stream, err := m.openLeg(ctx, path[0], append(relayPath{m.name}, path...))
 		if err == nil {
-			conn, err = secure(ctx, stream, tls.Client, m.identity.clientConfig(l.peer.Name))
+			conn, err = m.handshake(ctx, stream, tls.Client, m.identity.clientConfig(l.peer.Name))
 		}
 		if err != nil {
 			failed++
@@ -208,7 +208,7 @@ func (m *Mesh) takeRelayed(ctx context.Context, c *Call, path relayPath) error {
 		return err
 	}
 	var caller string
-	conn, err := secure(ctx, c, tls.Server, m.identity.serverConfig(&caller))
+	conn, err := m.handshake(ctx, c, tls.Server, m.identity.serverConfig(&caller))
 	if err != nil {
 		return err
 	}

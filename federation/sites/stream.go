@@ -82,6 +82,9 @@ func (m *Mesh) Open(ctx context.Context, site, kind string, question, answer any
 	if l == nil {
 		return nil, fmt.Errorf("site %s is not a peer of site %s", site, m.name)
 	}
+	if err := m.checkTerm(); err != nil {
+		return nil, err
+	}
 	session := l.current()
 	if session == nil {
 		return nil, ErrAway
@@ -119,6 +122,9 @@ func ask(conn net.Conn, kind string, question, answer any) error {
 func (m *Mesh) serve(ctx context.Context, c *Call) {
 	_ = c.SetDeadline(time.Now().Add(Patience)) // This never fails on a stream.
 	question, err := readMessage(c, maxQuestion)
+	if m.checkTerm() != nil {
+		return // The peer sees the stream end.
+	}
 	c.question = question.Body
 	if handle := m.handlers[question.Kind]; err == nil && handle != nil {
 		err = handle(ctx, c)

@@ -51,6 +51,18 @@ type Report struct {
 	Holdings []span.Holding `json:"holdings,omitempty"`
 	// Advice is nil without gust.balance.cores.
 	Advice *balance.Advice `json:"advice,omitempty"`
+	// Gateways lists the site's own gateways. It is empty without gust.gateway.hosts.
+	Gateways []GatewayStatus `json:"gateways,omitempty"`
+}
+
+// GatewayStatus describes one of a site's gateways, as the active one sees it.
+type GatewayStatus struct {
+	Host string `json:"host"`
+	// Role is "active", "standby" or "unreachable".
+	Role string `json:"role"`
+	// Replicas counts the remote replicas, and Streams names the streams, that are unavailable until it has handed them over.
+	Replicas int      `json:"replicas,omitempty"`
+	Streams  []string `json:"streams,omitempty"`
 }
 
 // SetReport writes the gateway's report, which stays when the gateway stops.
@@ -106,6 +118,12 @@ func (s *Store) SetStreamEndpoint(ctx context.Context, endpoint StreamEndpoint) 
 func (s *Store) StreamEndpoint(ctx context.Context) (StreamEndpoint, error) {
 	endpoint, _, err := znode.ReadJSON[StreamEndpoint](ctx, s.nodes, streamEndpointNode)
 	return endpoint, err
+}
+
+// WatchStreamEndpoint calls changed with the endpoint, at once and after each change, until ctx ends. An endpoint that is missing or
+// cannot be decoded is empty.
+func (s *Store) WatchStreamEndpoint(ctx context.Context, changed func(StreamEndpoint)) error {
+	return watchJSON(ctx, s.nodes, streamEndpointNode, changed)
 }
 
 // SetStreams writes the status of the site's named streams. Their rows are on the gateway's disk.

@@ -15,6 +15,12 @@ const (
 	replicaStoreNode   = "/gust-depot"       // the port of the gateway's remote replica store
 	streamEndpointNode = "/gust-stream-door" // the gateway's StreamEndpoint
 	streamsNode        = "/gust-streams"     // the status of the named streams
+
+	// These exist only in a site that elects its gateway.
+	activeGatewayNode = "/gust-gateway"          // the ActiveGateway
+	termsDir          = "/gust-gateway-terms"    // an ephemeral child for the current term
+	replicaLedgerNode = "/gust-gateway-replicas" // the Ledger of the remote replicas
+	streamLedgerNode  = "/gust-gateway-streams"  // the Ledger of the named streams
 )
 
 // Store reads and writes the znodes of sites. It caches nothing, and is safe for concurrent use.

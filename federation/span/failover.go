@@ -34,11 +34,15 @@ func (s Span) Expired(peers map[string]Seen) (Step, bool) {
 	return Step{Do: Obey, Peer: s.Home, ID: s.ID, Order: endedFor(s.Home)}, over && s.Order.Kill == nil
 }
 
+// maxTakeoverSecs limits the time by which a peer can delay the failover of its own tasks.
+const maxTakeoverSecs = 120
+
 // Watch remembers since when each member has been missing. The zero value is ready for use.
 type Watch struct{ since map[[2]string]time.Time } // by topology id and site
 
 // Failovers returns the slides by which this site gives the tasks of lost members to their standbys. A member is lost when no peer has seen
 // it for the duration of patience, and a witness is reachable. A site that is itself cut off has no witness, and so starts no failover.
+// A member that has a standby gateway gets the additional time that it has asked for in its terms.
 func (w *Watch) Failovers(here string, spans []Span, peers map[string]Seen, now time.Time, patience time.Duration) (due []Slide) {
 	since := map[[2]string]time.Time{}
 	for _, s := range spans {
@@ -52,7 +56,7 @@ func (w *Watch) Failovers(here string, spans []Span, peers map[string]Seen, now 
 				first = now.Add(-min(peers[site].Away, patience/2))
 			}
 			first = cmp.Or(w.since[key], first)
-			if now.Sub(first) < patience {
+			if now.Sub(first) < patience+time.Duration(min(max(peers[site].Terms.TakeoverSecs, 0), maxTakeoverSecs))*time.Second {
 				since[key] = first
 			} else {
 				due = append(due, r)

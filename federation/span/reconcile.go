@@ -44,6 +44,9 @@ type Terms struct {
 	// Spare is the additional load in cores that the site accepts under its contract with the peer, at Price for each core.
 	Spare float64 `json:"spare_cores"`
 	Price float64 `json:"price"`
+	// TakeoverSecs is how long the site may be unreachable while a standby gateway replaces the active one. It is 0 in a site with one
+	// gateway.
+	TakeoverSecs int `json:"takeover_secs,omitempty"`
 }
 
 // ViewFor returns the view that the site here, which stores these records, reports to a peer.
@@ -79,7 +82,17 @@ const (
 	Note   Verb = "note"   // remember which components have keyed state at the peer
 	Place  Verb = "place"  // store the result of Span.Next; no peer is involved
 	Forget Verb = "forget" // delete the record of a site part that has ended
+
+	Record Verb = "record" // add the notice to the site's events; no peer or topology is involved
 )
+
+// Notice is an event that a gateway asks its Nimbus to record.
+type Notice struct {
+	// Kind is a cluster.EventKind.
+	Kind string `json:"kind"`
+	Host string `json:"host"`
+	Why  string `json:"why"`
+}
 
 // Step is a change that a site makes because of the view of Peer.
 type Step struct {
@@ -91,6 +104,8 @@ type Step struct {
 	Placement Placement `json:"placement,omitzero"`
 	// Keyed are the components of a Note.
 	Keyed []string `json:"keyed,omitempty"`
+	// Notice is the event of a Record.
+	Notice Notice `json:"notice,omitzero"`
 }
 
 // Reconcile returns the steps that the site here must take because of a peer's view. steers says whether that peer may give orders for

@@ -31,6 +31,8 @@ type Slide struct {
 	// Request, if set, identifies the request. Nimbus answers a repetition of the last request that it has stored with the same result, so
 	// a client that has lost the answer may ask the next leader.
 	Request string `json:"request,omitempty"`
+	// GatewayTerm is set by an elected gateway. Nimbus refuses the request if another gateway has been elected since.
+	GatewayTerm uint64 `json:"gateway_term,omitempty"`
 
 	// Away lists the sites that the deciding site cannot reach, and Copies has the replicas in site To. Nimbus fills both in.
 	Away   []string       `json:"-"`

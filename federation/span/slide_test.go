@@ -107,6 +107,20 @@ func TestSilenceCountsTowardsAFailover(t *testing.T) {
 	}
 }
 
+func TestASiteWithAStandbyGatewayGetsTimeToTakeOver(t *testing.T) {
+	for asked, want := range map[int]int64{0: 5, -3: 5, 10: 15, 1 << 60: 5 + maxTakeoverSecs} {
+		peers := map[string]Seen{"asia": {Away: 1, Terms: Terms{Standby: "us", TakeoverSecs: asked}}, "us": {Terms: Terms{Run: true}}}
+		var w Watch
+		second := int64(0)
+		for second < 1000 && w.Failovers("eu", []Span{words()}, peers, time.Unix(second, 0), 5*time.Second) == nil {
+			second++
+		}
+		if second != want {
+			t.Errorf("a site that asks for %d s is failed over after %d s", asked, second)
+		}
+	}
+}
+
 // Whatever the home and its standby decide during partitions, one version means one placement, and all end with the same.
 func TestSitesAgreeAfterPartitions(t *testing.T) {
 	names := []string{"asia", "eu", "us", "mars", "moon"}

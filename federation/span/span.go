@@ -29,6 +29,8 @@ type Span struct {
 	// Host and Ports are where this site's workers reach their gateway. Ports is by member, and members may share a port.
 	Host  string         `json:"host"`
 	Ports map[string]int `json:"ports"`
+	// Relocated is set once Host has changed while the topology runs.
+	Relocated bool `json:"relocated,omitempty"`
 	// Keyed lists, by member, the components that have keyed state there, as the member last reported. A Go or Python component appears
 	// only once it has opened a state.
 	Keyed map[string][]string `json:"keyed,omitempty"`
@@ -45,6 +47,15 @@ type Span struct {
 	// Ended means that the topology was removed from this site. The record stays while the home still offers the topology, which would
 	// otherwise be admitted again.
 	Ended bool `json:"ended,omitempty"`
+}
+
+// NodeOf returns the node on which an assignment places the tasks of another site. The node changes with the gateway's host, because
+// Storm's worker connects again only if the node or the port of a task has changed.
+func (s Span) NodeOf(site string) string {
+	if s.Relocated {
+		return NodePrefix + site + "@" + s.Host
+	}
+	return NodePrefix + site
 }
 
 // Order is the state that operators want a topology to have. It accumulates all their commands, so a site that was unreachable needs only

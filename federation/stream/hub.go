@@ -67,17 +67,22 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) Config {
 
 // Hub stores and serves the named streams of one site.
 type Hub struct {
-	cfg     Config
-	cluster *cluster.State
-	log     *zap.Logger
+	cfg    Config
+	log    *zap.Logger
+	store  *sitestore.Store
+	ledger sitestore.Ledger // nil unless the site has standby gateways
 
 	mu      sync.Mutex              // guards streams; held while a stream is created or removed
 	streams map[string]*ownedStream // nil before and after Run
+	// removed has the ids of the streams that were removed last, and recorded is what the ledger has, or nil if that is not known.
+	// Both are guarded by mu.
+	removed  []string
+	recorded *ledger
 }
 
 // NewHub returns a Hub. It opens and starts nothing.
 func NewHub(cfg Config, state *cluster.State, log *zap.Logger) *Hub {
-	return &Hub{cfg: cfg, cluster: state, log: log.Named("streams")}
+	return &Hub{cfg: cfg, store: sitestore.New(state), log: log.Named("streams")}
 }
 
 // Run serves until ctx ends. mesh connects to the other sites, and must have Answer as its handler for Kind.
@@ -112,6 +117,10 @@ func (h *Hub) Run(ctx context.Context, mesh *sites.Mesh) error {
 }
 
 func (h *Hub) load(ctx context.Context) error {
+	recorded, err := h.readLedger(ctx)
+	if err != nil {
+		return err
+	}
 	entries, err := os.ReadDir(h.cfg.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("list the named streams: %w", err)
@@ -130,13 +139,14 @@ func (h *Hub) load(ctx context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.streams = streams
+	h.addRecorded(recorded)
 	return nil
 }
 
 // keepReporting publishes the Hub's address and token in the cluster state, and then the status of its streams. It writes
 // the status only when it has changed, so a site without streams causes no periodic writes.
 func (h *Hub) keepReporting(ctx context.Context, endpoint sitestore.StreamEndpoint) {
-	for sitestore.New(h.cluster).SetStreamEndpoint(ctx, endpoint) != nil {
+	for h.store.SetStreamEndpoint(ctx, endpoint) != nil {
 		if clock.Wait(ctx, retryPause) != nil {
 			return
 		}
@@ -145,7 +155,7 @@ func (h *Hub) keepReporting(ctx context.Context, endpoint sitestore.StreamEndpoi
 	var written []query.Status
 	for again := true; again; again = clock.Wait(ctx, sitestore.ReportInterval) == nil {
 		if now := h.list(h.cfg.Site); !reflect.DeepEqual(now, written) {
-			if err := sitestore.New(h.cluster).SetStreams(ctx, now); err != nil {
+			if err := h.store.SetStreams(ctx, now); err != nil {
 				h.log.Debug("cannot write the status of the named streams", zap.Error(err))
 				continue
 			}
@@ -155,7 +165,13 @@ func (h *Hub) keepReporting(ctx context.Context, endpoint sitestore.StreamEndpoi
 }
 
 func (h *Hub) keepSaving(ctx context.Context) {
-	for clock.Wait(ctx, sitestore.ReportInterval) == nil {
+	for again := true; again; again = clock.Wait(ctx, sitestore.ReportInterval) == nil {
+		h.mu.Lock()
+		err := h.writeLedger(ctx)
+		h.mu.Unlock()
+		if err != nil && ctx.Err() == nil {
+			h.log.Warn("cannot record which gateway has the named streams; retrying", zap.Error(err))
+		}
 		for _, o := range h.all() {
 			if err := o.save(); err != nil {
 				h.log.Warn("cannot save the positions of subscribers", zap.String("stream", o.name), zap.Error(err))
@@ -189,7 +205,7 @@ func (h *Hub) create(ctx context.Context, name string, d query.Definition) error
 	defer h.mu.Unlock()
 	switch o := h.streams[name]; {
 	case o != nil && reflect.DeepEqual(o.terms.Definition, d):
-		return nil
+		return h.writeLedger(ctx)
 	case o != nil:
 		return refusef("stream %s already exists with a different definition", o.name)
 	case len(h.streams) >= maxStreams:
@@ -205,7 +221,7 @@ func (h *Hub) create(ctx context.Context, name string, d query.Definition) error
 	}
 	o := openOwned(ctx, h.cfg.Site, dir, h.log)
 	h.streams[name] = o
-	return errors.Join(o.fault, regular.SyncDir(h.cfg.Dir), regular.SyncDir(filepath.Dir(h.cfg.Dir)))
+	return errors.Join(o.fault, regular.SyncDir(h.cfg.Dir), regular.SyncDir(filepath.Dir(h.cfg.Dir)), h.writeLedger(ctx))
 }
 
 func (h *Hub) remove(ctx context.Context, name string) error {
@@ -215,7 +231,9 @@ func (h *Hub) remove(ctx context.Context, name string) error {
 	if o == nil {
 		return nil // A concurrent request has removed it.
 	}
-	delete(h.streams, name)
+	if err := h.unregister(ctx, name); err != nil || o.elsewhere != nil {
+		return err
+	}
 	_ = o.close(ctx) // A failed write does not matter, since the files are deleted.
 	return errors.Join(os.RemoveAll(rest), os.Rename(o.dir, rest), regular.SyncDir(h.cfg.Dir), os.RemoveAll(rest))
 }

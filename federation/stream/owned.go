@@ -86,6 +86,8 @@ type ownedStream struct {
 	site, name, dir string
 	fault           error
 	rowLog          *rowLog
+	// elsewhere is set, together with fault, if the stream lies on another gateway of the site.
+	elsewhere *location
 
 	// mu guards the fields below, except terms.ID and terms.Definition, which never change. It is held while the file is
 	// written.

@@ -85,6 +85,8 @@ func (h *Hub) serve(ctx context.Context, l *lineConn, site string, r request) (e
 		return l.send(reply{Streams: streams})
 	case foreign && r.Do != doSubscribe && r.Do != doUnsubscribe:
 		return refusef("only site %s itself may change or publish to its streams", h.cfg.Site)
+	case o != nil && o.elsewhere != nil && r.Do != doRemove:
+		return o.unavailableFor(site)
 	case foreign && (o == nil || o.fault != nil):
 		return notGranted(h.cfg.Site+"/"+r.Stream, site)
 	case r.Do == doCreate:

@@ -48,7 +48,8 @@ func wantedPorts(in Input) []port {
 	add(config.DaemonUI, config.UiPort, config.UiHttpsPort, config.GustMetricsUiPort)
 	add(config.DaemonLogviewer, config.LogviewerPort, config.LogviewerHttpsPort, config.GustMetricsLogviewerPort)
 	add(config.DaemonDRPC, config.DrpcPort, config.DrpcInvocationsPort, config.DrpcHttpPort, config.DrpcHttpsPort, config.GustMetricsDrpcPort)
-	add(config.DaemonGateway, config.GustFederationPort, config.GustGatewayStreamsPort, config.GustGatewayStatesPort, config.GustMetricsGatewayPort)
+	add(config.DaemonGateway, config.GustFederationPort, config.GustGatewayStreamsPort, config.GustGatewayStatesPort,
+		config.GustGatewayStandbyPort, config.GustMetricsGatewayPort)
 	return ports
 }
 

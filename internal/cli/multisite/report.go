@@ -25,6 +25,7 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		fmt.Fprintf(out, "The gateway of site %s is not reporting. This is its last report, from %s.\n\n", r.Site, termtext.Time(r.Time))
 	}
 	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
+	printGateways(table, r.Gateways)
 	fmt.Fprintln(table, "SITE\tSINCE\tROUND TRIP\tSEES\tSENT\tRECEIVED\tSTATUS")
 	for _, p := range r.Peers {
 		status, trip := "unreachable: "+p.Why, "-"
@@ -67,6 +68,18 @@ func PrintReport(out io.Writer, r sitestore.Report) error {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", p.Topology, p.Site, p.Placement, countsText(p.Tasks)+replicasText(p))
 	}
 	return table.Flush()
+}
+
+// printGateways prints the site's own gateways, if it has several.
+func printGateways(table io.Writer, gateways []sitestore.GatewayStatus) {
+	if len(gateways) == 0 {
+		return
+	}
+	fmt.Fprintln(table, "GATEWAY\tROLE\tREPLICAS TO HAND OVER\tSTREAMS TO HAND OVER")
+	for _, g := range gateways {
+		fmt.Fprintf(table, "%s\t%s\t%d\t%s\n", g.Host, g.Role, g.Replicas, cmp.Or(strings.Join(g.Streams, ", "), "-"))
+	}
+	fmt.Fprintln(table)
 }
 
 // countsText lists counts by name.

@@ -40,7 +40,7 @@ func (t *Topology) WithOtherSites(own *storm.Assignment) *storm.Assignment {
 	whole := CloneLocations(own)
 	by := t.MultiSite.Plan.Divide(t.MultiSite.Here, t.allExecutors())
 	for site, port := range t.MultiSite.Ports {
-		at := Slot{Node: span.NodePrefix + site, Port: int64(port)}.NodeInfo()
+		at := Slot{Node: t.MultiSite.NodeOf(site), Port: int64(port)}.NodeInfo()
 		whole.NodeHost[at.Node] = t.MultiSite.Host
 		for _, e := range by[site] {
 			whole.ExecutorNodePort[storm.ExecutorID{int64(e.Start), int64(e.End)}] = at

@@ -90,9 +90,12 @@ type Scheduling interface {
 
 // Sites is the part of the sites' znodes that this package uses.
 type Sites interface {
+	ActiveGateway(ctx context.Context) (sitestore.ActiveGateway, error)
 	GatewayProof(ctx context.Context) ([]byte, error)
 	Report(ctx context.Context) (sitestore.Report, error)
 	Span(ctx context.Context, topologyID string) (*span.Span, error)
+	WatchActiveGateway(ctx context.Context, changed func(sitestore.ActiveGateway)) error
+	WatchStreamEndpoint(ctx context.Context, changed func(sitestore.StreamEndpoint)) error
 }
 
 // Statistics is what this package needs from package statistics.
@@ -110,6 +113,9 @@ type Coordinator struct {
 	mu sync.Mutex
 	// portsAllotted counts the gateway ports tried so far, which makes the allotment round-robin. It is guarded by mu.
 	portsAllotted int
+
+	// gateway is where the cluster state says that the site's gateway runs.
+	gateway gatewayLocation
 }
 
 // New returns a Coordinator. It starts nothing.

@@ -9,20 +9,38 @@ import (
 	"crypto/hmac"
 	"fmt"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 )
 
-// fromGateway refuses a caller that does not know the gateway's proof, which only a client of the cluster state can read.
-func (co *Coordinator) fromGateway(ctx context.Context, proof []byte) error {
+// fromGateway refuses a caller that does not know the gateway's proof, which only a client of the cluster state can read. It also
+// refuses a gateway that has been replaced.
+func (co *Coordinator) fromGateway(ctx context.Context, proofAndTerm []byte) error {
 	if err := co.Leader.AssertLeader(); err != nil {
 		return err
 	}
 	want, err := co.Sites.GatewayProof(ctx)
-	if err == nil && !hmac.Equal(want, proof) {
+	if err != nil {
+		return err
+	}
+	proof, term := sitestore.SplitProof(proofAndTerm)
+	if !hmac.Equal(want, proof) {
 		return apierr.Denied("Only the site's gateway may call this")
+	}
+	return co.checkGatewayTerm(ctx, term)
+}
+
+// checkGatewayTerm refuses a term after which another gateway has been elected. A caller that was not elected has the term 0.
+func (co *Coordinator) checkGatewayTerm(ctx context.Context, term uint64) error {
+	if term == 0 {
+		return nil
+	}
+	active, err := co.Sites.ActiveGateway(ctx)
+	if err == nil && active.Term > term {
+		return apierr.Denied("Only the site's active gateway may call this, which is the one on " + active.Host)
 	}
 	return err
 }
@@ -39,6 +57,9 @@ func (co *Coordinator) Step(ctx context.Context, asked span.Proved[span.Step]) (
 		batch := co.Store.Batch()
 		sitestore.RemoveSpan(batch, step.ID)
 		return none, batch.Commit(ctx)
+	case step.Do == span.Record:
+		co.Events.Add(cluster.Event{Kind: cluster.EventKind(step.Notice.Kind), Host: step.Notice.Host, Why: step.Notice.Why})
+		return none, nil
 	case step.Do == span.Follow:
 		return none, co.follow(ctx, step)
 	case step.Do == span.Place:

@@ -23,6 +23,9 @@ func (co *Coordinator) slide(ctx context.Context, r span.Slide) (none span.Slid,
 	if err := co.Leader.AssertLeader(); err != nil {
 		return none, err
 	}
+	if err := co.checkGatewayTerm(ctx, r.GatewayTerm); err != nil {
+		return none, err
+	}
 	co.mu.Lock()
 	defer co.mu.Unlock()
 	t := cmp.Or(co.Model.ByID(r.Topology), co.Model.BySiteName(r.Topology))

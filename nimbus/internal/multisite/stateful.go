@@ -8,6 +8,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -21,12 +22,17 @@ import (
 const statefulEvery = 500 * time.Millisecond
 
 // Run keeps each multi-site record's list of this site's stateful components up to date, until ctx ends. The replication controller
-// cannot do this itself, because it must not wait for a submit that holds mu. Run returns at once if the cluster is not a site.
+// cannot do this itself, because it must not wait for a submit that holds mu. Run also keeps the records' gateway host up to
+// date. It returns at once if the cluster is not a site.
 func (co *Coordinator) Run(ctx context.Context) error {
 	if co.cfg.Site.Name == "" {
 		return nil
 	}
+	var watches sync.WaitGroup
+	defer watches.Wait()
+	co.watchGateway(ctx, &watches)
 	for clock.Wait(ctx, statefulEvery) == nil {
+		co.followGateway(ctx)
 		stateful := co.Replication.StatefulComponents()
 		if stateful == nil || !co.Leader.Ready() {
 			continue

@@ -44,7 +44,7 @@ func (co *Coordinator) Plan(id, name, home string, placement span.Placement, c *
 	if workers, most := span.Workers(c.Conf, site.Name), co.cfg.Conf.Int(config.NimbusSlotsPerTopology, math.MaxInt32); int64(workers) > most {
 		return nil, apierr.Invalid("Topology %s asks for %d workers in site %s, whose %s is %d", name, workers, site.Name, config.NimbusSlotsPerTopology, most)
 	}
-	host := co.cfg.Conf.String(config.GustGatewayHost, co.cfg.Host)
+	host := cmp.Or(co.gateway.host(), co.cfg.Conf.String(config.GustGatewayHost, co.cfg.Host))
 	s := &model.MultiSite{Span: span.Span{ID: id, Home: home, Plan: plan, Host: host, Order: span.Order{Active: active}}, Here: site.Name}
 	nameStates(&s.Span, c.Conf)
 	return s, nil

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file moves buffered tuples from the disk of a standby gateway, which was active before, to the active gateway.
+//
+// The tuples have been acked, so the order is that of a re-routing (reroute.go): the standby frees a run of batches only after
+// the active gateway has synced them in its own buffers. A crash of either gateway in between repeats the run. The tuples queue
+// up behind those that the active gateway has accepted meanwhile, so they arrive out of order.
+
+package border
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/stateapi/journal"
+)
+
+const (
+	// handOverRun is roughly the number of bytes that HandOver passes on at once.
+	handOverRun = 4 << 20
+	// MaxHandOver is the most that it passes on at once.
+	MaxHandOver = handOverRun + maxBatch
+)
+
+// HandOver passes the batches in the buffers of one topology to give, and deletes them once give has succeeded. dir is the
+// Config.Dir of a Border that is not running.
+func HandOver(ctx context.Context, dir string, log *zap.Logger, give func(batches [][]byte) error) error {
+	if err := os.RemoveAll(filepath.Join(dir, trashDir)); err != nil {
+		return err
+	}
+	b := &Border{cfg: Config{Dir: dir}, log: log}
+	take := func(_ context.Context, records []journal.Record) (int, error) {
+		batches := make([][]byte, len(records))
+		for i, r := range records {
+			batches[i] = r.Body
+		}
+		if err := give(batches); err != nil {
+			return 0, err
+		}
+		return len(records), nil
+	}
+	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || filepath.Dir(path) == "." || !entry.IsDir() {
+			return err
+		}
+		if _, err := b.drain(ctx, filepath.Join(dir, path), handOverRun, take); err != nil {
+			return fmt.Errorf("hand over buffer %s: %w", filepath.Join(dir, path), err)
+		}
+		return fs.SkipDir
+	})
+	_ = os.Remove(dir) // This succeeds only after the last buffer.
+	return err
+}
+
+// adoption is a call of Adopt.
+type adoption struct {
+	batches []journal.Record
+	done    chan error
+}
+
+// Adopt adds the batches of another gateway's HandOver to this Border's buffers, and returns when they are durable. It needs
+// Config.Adopts.
+func (b *Border) Adopt(ctx context.Context, batches [][]byte) error {
+	a := adoption{done: make(chan error, 1)}
+	for _, batch := range batches {
+		if len(batch) > maxBatch {
+			return fmt.Errorf("a batch of %d bytes exceeds the limit of %d", len(batch), maxBatch)
+		}
+		a.batches = append(a.batches, journal.Record{Body: batch})
+	}
+	select {
+	case b.adoptions <- a:
+		return <-a.done
+	case <-b.ended:
+		return errors.New("the topology's border is restarting")
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// serveAdoptions carries out the calls of Adopt until ctx ends, which must be Run's context.
+func (b *Border) serveAdoptions(ctx context.Context) {
+	for {
+		select {
+		case a := <-b.adoptions:
+			_, err := b.rerouteBatches(ctx, a.batches)
+			a.done <- err
+		case <-ctx.Done():
+			return
+		}
+	}
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds the ledgers, which say on which gateway's disk each remote replica and each named stream lies.
+
+package sitestore
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/gust-stream/gust/internal/znode"
+)
+
+// ledgerTimeout limits one read or write of a ledger.
+const ledgerTimeout = 10 * time.Second
+
+// Ledger is a JSON document that the active gateway keeps up to date for its successor. From it, a gateway that takes over
+// learns what is missing from its own disk, and which of its own data is outdated.
+type Ledger interface {
+	// Self identifies the gateway that uses the ledger.
+	Self() GatewayID
+	// Read decodes the document into value, which it leaves unchanged if there is none.
+	Read(ctx context.Context, value any) error
+	// Write replaces the document.
+	Write(ctx context.Context, value any) error
+}
+
+// ReplicaLedger returns the ledger of the remote replica store. Call it on the result of During.
+func (s *Store) ReplicaLedger(self GatewayID) Ledger { return ledger{s.nodes, replicaLedgerNode, self} }
+
+// StreamLedger returns the ledger of the named streams. Call it on the result of During.
+func (s *Store) StreamLedger(self GatewayID) Ledger { return ledger{s.nodes, streamLedgerNode, self} }
+
+type ledger struct {
+	nodes znode.Conn
+	node  string
+	self  GatewayID
+}
+
+func (l ledger) Self() GatewayID { return l.self }
+
+func (l ledger) Read(ctx context.Context, value any) error {
+	ctx, cancel := context.WithTimeout(ctx, ledgerTimeout)
+	defer cancel()
+	text, changes, err := znode.ReadJSON[json.RawMessage](ctx, l.nodes, l.node)
+	if err != nil || changes == 0 {
+		return err
+	}
+	if err := json.Unmarshal(text, value); err != nil {
+		return fmt.Errorf("read %s: %w", l.node, err)
+	}
+	return nil
+}
+
+func (l ledger) Write(ctx context.Context, value any) error {
+	ctx, cancel := context.WithTimeout(ctx, ledgerTimeout)
+	defer cancel()
+	return znode.SetJSON(ctx, l.nodes, l.node, value)
+}
