@@ -1491,42 +1491,38 @@ var idleGroups = []idleGroup{
 	{reason: "metrics reporters write numbers and dates as in English", keys: []string{
 		StormDaemonMetricsReporterPluginLocale,
 	}},
-	{reason: "", keys: []string{
+	{reason: "Nimbus has its own blacklist, which follows the other blacklist.scheduler keys", keys: []string{
 		BlacklistSchedulerEnableSendAssignmentFailures,
 		BlacklistSchedulerReporter,
 		BlacklistSchedulerStrategy,
+	}},
+	{reason: "Nimbus keeps blobs on its local disk, and always removes unfinished uploads", keys: []string{
 		BlobstoreCleanupEnable,
 		BlobstoreHdfsKeytab,
 		BlobstoreHdfsPrincipal,
+	}},
+	{reason: "transfers of blobs expire after nimbus.file.copy.expiration.secs", keys: []string{
+		NimbusBlobstoreExpirationSecs,
+	}},
+	{reason: "back-pressure is always on, as in Storm 2", keys: []string{
+		TopologyBackpressureEnable,
+	}},
+	{reason: "gust's daemons do not use Log4j, and log to storm.log.dir", keys: []string{
 		LogviewerAppenderName,
+	}},
+	{reason: "Nimbus keeps assignments in memory, and has a queue of its own for each supervisor", keys: []string{
 		NimbusAssignmentsServiceThreadQueueSize,
 		NimbusAssignmentsServiceThreads,
+		NimbusLocalAssignmentsBackendClass,
+	}},
+	{reason: "Nimbus neither obtains nor renews credentials; use storm upload-credentials", keys: []string{
 		NimbusAutocredentialPluginsClasses,
-		NimbusBlobstoreExpirationSecs,
 		NimbusCredentialRenewersClasses,
 		NimbusCredentialRenewersFreqSecs,
+	}},
+	{reason: "supervisors do not authenticate Nimbus, and their port is not encrypted; restrict it with a firewall", keys: []string{
 		NimbusDaemonUser,
 		NimbusDaemonUsers,
-		NimbusLocalAssignmentsBackendClass,
-		NimbusSupervisorTimeoutSecs,
-		NimbusWorkerHeartbeatsRecoveryStrategyClass,
-		StormCodedistributorClass,
-		StormLocalModeZmq,
-		StormMessagingNettyFlushCheckIntervalMs,
-		StormNimbusZookeeperAclsCheck,
-		StormNimbusZookeeperAclsFixup,
-		StormZookeeperAuthPassword,
-		StormZookeeperAuthUser,
-		StormZookeeperSslHostnameVerification,
-		StormZookeeperSslKeystorePassword,
-		StormZookeeperSslKeystorePath,
-		StormZookeeperSslTruststorePassword,
-		StormZookeeperSslTruststorePath,
-		SupervisorMonitorFrequencySecs,
-		SupervisorQueueSize,
-		SupervisorSupervisors,
-		SupervisorSupervisorsCommands,
-		SupervisorThriftSocketTimeoutMs,
 		SupervisorThriftTlsClientAuthRequired,
 		SupervisorThriftTlsClientCertPath,
 		SupervisorThriftTlsClientKeyPath,
@@ -1538,13 +1534,45 @@ var idleGroups = []idleGroup{
 		SupervisorThriftTlsServerKeystorePath,
 		SupervisorThriftTlsServerTruststorePassword,
 		SupervisorThriftTlsServerTruststorePath,
+	}},
+	{reason: "Nimbus detects failures by gust.nimbus.detection.timeout.secs, and waits for each supervisor separately after a fail-over", keys: []string{
+		NimbusSupervisorTimeoutSecs,
+		NimbusWorkerHeartbeatsRecoveryStrategyClass,
+	}},
+	{reason: "Nimbus does not check or repair the ACLs of existing znodes; use zkCli.sh of ZooKeeper", keys: []string{
+		StormNimbusZookeeperAclsCheck,
+		StormNimbusZookeeperAclsFixup,
+	}},
+	{reason: "gust's connections to ZooKeeper are not encrypted", keys: []string{
+		StormZookeeperSslHostnameVerification,
+		StormZookeeperSslKeystorePassword,
+		StormZookeeperSslKeystorePath,
+		StormZookeeperSslTruststorePassword,
+		StormZookeeperSslTruststorePath,
+	}},
+	{reason: "a supervisor reacts to its workers at once, and has fixed limits on its Thrift port", keys: []string{
+		SupervisorMonitorFrequencySecs,
+		SupervisorQueueSize,
+		SupervisorThriftSocketTimeoutMs,
+	}},
+	{reason: "a supervisor starts workers without a launcher or a log writer process", keys: []string{
 		SupervisorWorkerLauncher,
 		SupervisorWorkerVersionLogwriterMap,
-		TopologyBackpressureEnable,
-		TopologyStateSynchronizationTimeoutSecs,
 		TopologyWorkerLogwriterChildopts,
-		TopologyWorkerReceiverThreadCount,
+	}},
+	{reason: "gust's web UI does not divide its tables into pages", keys: []string{
 		UiPagination,
+	}},
+	{reason: "Storm 2 does not use this key either", keys: []string{
+		StormCodedistributorClass,
+		StormLocalModeZmq,
+		StormMessagingNettyFlushCheckIntervalMs,
+		StormZookeeperAuthPassword,
+		StormZookeeperAuthUser,
+		SupervisorSupervisors,
+		SupervisorSupervisorsCommands,
+		TopologyStateSynchronizationTimeoutSecs,
+		TopologyWorkerReceiverThreadCount,
 		UiUsers,
 	}},
 	{reason: "gust's daemons are not JVMs", keys: []string{
@@ -1576,7 +1604,7 @@ var idleGroups = []idleGroup{
 		StormMetricstoreRocksdbMetadataStringCacheCapacity,
 		StormMetricstoreRocksdbRetentionHours,
 	}},
-	{reason: "gust does not use Pacemaker", keys: []string{
+	{reason: "gust does not use Pacemaker, because supervisors report the heartbeats of workers to Nimbus", keys: []string{
 		PacemakerAuthMethod,
 		PacemakerBaseThreads,
 		PacemakerChildopts,

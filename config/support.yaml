@@ -558,42 +558,39 @@ without_effect:
   - reason: metrics reporters write numbers and dates as in English
     keys:
       - storm.daemon.metrics.reporter.plugin.locale
-  - keys:
+  - reason: Nimbus has its own blacklist, which follows the other blacklist.scheduler keys
+    keys:
       - blacklist.scheduler.enable.send.assignment.failures
       - blacklist.scheduler.reporter
       - blacklist.scheduler.strategy
+  - reason: Nimbus keeps blobs on its local disk, and always removes unfinished uploads
+    keys:
       - blobstore.cleanup.enable
       - blobstore.hdfs.keytab
       - blobstore.hdfs.principal
+  - reason: transfers of blobs expire after nimbus.file.copy.expiration.secs
+    keys:
+      - nimbus.blobstore.expiration.secs
+  - reason: back-pressure is always on, as in Storm 2
+    keys:
+      - topology.backpressure.enable
+  - reason: gust's daemons do not use Log4j, and log to storm.log.dir
+    keys:
       - logviewer.appender.name
+  - reason: Nimbus keeps assignments in memory, and has a queue of its own for each supervisor
+    keys:
       - nimbus.assignments.service.thread.queue.size
       - nimbus.assignments.service.threads
+      - nimbus.local.assignments.backend.class
+  - reason: Nimbus neither obtains nor renews credentials; use storm upload-credentials
+    keys:
       - nimbus.autocredential.plugins.classes
-      - nimbus.blobstore.expiration.secs
       - nimbus.credential.renewers.classes
       - nimbus.credential.renewers.freq.secs
+  - reason: supervisors do not authenticate Nimbus, and their port is not encrypted; restrict it with a firewall
+    keys:
       - nimbus.daemon.user
       - nimbus.daemon.users
-      - nimbus.local.assignments.backend.class
-      - nimbus.supervisor.timeout.secs
-      - nimbus.worker.heartbeats.recovery.strategy.class
-      - storm.codedistributor.class
-      - storm.local.mode.zmq
-      - storm.messaging.netty.flush.check.interval.ms
-      - storm.nimbus.zookeeper.acls.check
-      - storm.nimbus.zookeeper.acls.fixup
-      - storm.zookeeper.auth.password
-      - storm.zookeeper.auth.user
-      - storm.zookeeper.ssl.hostnameVerification
-      - storm.zookeeper.ssl.keystore.password
-      - storm.zookeeper.ssl.keystore.path
-      - storm.zookeeper.ssl.truststore.password
-      - storm.zookeeper.ssl.truststore.path
-      - supervisor.monitor.frequency.secs
-      - supervisor.queue.size
-      - supervisor.supervisors
-      - supervisor.supervisors.commands
-      - supervisor.thrift.socket.timeout.ms
       - supervisor.thrift.tls.client.auth.required
       - supervisor.thrift.tls.client.cert.path
       - supervisor.thrift.tls.client.key.path
@@ -605,13 +602,45 @@ without_effect:
       - supervisor.thrift.tls.server.keystore.path
       - supervisor.thrift.tls.server.truststore.password
       - supervisor.thrift.tls.server.truststore.path
+  - reason: Nimbus detects failures by gust.nimbus.detection.timeout.secs, and waits for each supervisor separately after a fail-over
+    keys:
+      - nimbus.supervisor.timeout.secs
+      - nimbus.worker.heartbeats.recovery.strategy.class
+  - reason: Nimbus does not check or repair the ACLs of existing znodes; use zkCli.sh of ZooKeeper
+    keys:
+      - storm.nimbus.zookeeper.acls.check
+      - storm.nimbus.zookeeper.acls.fixup
+  - reason: gust's connections to ZooKeeper are not encrypted
+    keys:
+      - storm.zookeeper.ssl.hostnameVerification
+      - storm.zookeeper.ssl.keystore.password
+      - storm.zookeeper.ssl.keystore.path
+      - storm.zookeeper.ssl.truststore.password
+      - storm.zookeeper.ssl.truststore.path
+  - reason: a supervisor reacts to its workers at once, and has fixed limits on its Thrift port
+    keys:
+      - supervisor.monitor.frequency.secs
+      - supervisor.queue.size
+      - supervisor.thrift.socket.timeout.ms
+  - reason: a supervisor starts workers without a launcher or a log writer process
+    keys:
       - supervisor.worker.launcher
       - supervisor.worker.version.logwriter.map
-      - topology.backpressure.enable
-      - topology.state.synchronization.timeout.secs
       - topology.worker.logwriter.childopts
-      - topology.worker.receiver.thread.count
+  - reason: gust's web UI does not divide its tables into pages
+    keys:
       - ui.pagination
+  - reason: Storm 2 does not use this key either
+    keys:
+      - storm.codedistributor.class
+      - storm.local.mode.zmq
+      - storm.messaging.netty.flush.check.interval.ms
+      - storm.zookeeper.auth.password
+      - storm.zookeeper.auth.user
+      - supervisor.supervisors
+      - supervisor.supervisors.commands
+      - topology.state.synchronization.timeout.secs
+      - topology.worker.receiver.thread.count
       - ui.users
   - reason: gust's daemons are not JVMs
     keys:
@@ -642,7 +671,7 @@ without_effect:
       - storm.metricstore.rocksdb.location
       - storm.metricstore.rocksdb.metadata_string_cache_capacity
       - storm.metricstore.rocksdb.retention_hours
-  - reason: gust does not use Pacemaker
+  - reason: gust does not use Pacemaker, because supervisors report the heartbeats of workers to Nimbus
     keys:
       - pacemaker.auth.method
       - pacemaker.base.threads

@@ -164,7 +164,7 @@ func TestMisspeltKeys(t *testing.T) {
 		"unknown key topolgy.debug: did you mean topology.debug?",
 		"unknown key topology: keys cannot be nested, write topology.message.timeout.secs as one key",
 		"unknown key topology.wokers: did you mean topology.workers?",
-		"set, and without effect in gust: topology.backpressure.enable",
+		"set, and without effect in gust: topology.backpressure.enable (back-pressure is always on, as in Storm 2)",
 	}
 	if d := cmp.Diff(want, TopologyWarnings(conf)); d != "" {
 		t.Error(d)

@@ -41,12 +41,18 @@ func run(root string, check bool) error {
 	if err != nil {
 		return err
 	}
+	compatibility := filepath.Join(root, "docs", "start", "compatibility.md")
+	summary, err := t.support.compatibility(compatibility)
+	if err != nil {
+		return err
+	}
 	for _, out := range []struct {
 		path string
 		data []byte
 	}{
 		{filepath.Join(root, "config", "keys_gen.go"), code},
 		{filepath.Join(root, "docs", "reference", "config.md"), page(t)},
+		{compatibility, summary},
 	} {
 		have, err := os.ReadFile(out.path)
 		if err != nil && !errors.Is(err, os.ErrNotExist) {

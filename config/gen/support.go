@@ -74,6 +74,9 @@ func (s *support) classify(keys []key) error {
 	put(s.Implied, honoured, "")
 	put(s.Workers, workersOnly, "")
 	for _, group := range s.WithoutEffect {
+		if group.Reason == "" {
+			errs = append(errs, fmt.Errorf("the keys %v have no effect, and need a reason", group.Keys))
+		}
 		put(group.Keys, withoutEffect, group.Reason)
 	}
 	for _, r := range s.Rules {
