@@ -46,7 +46,7 @@ func dividedByTest(dir string) bool {
 // drivesStockCluster reports whether a package of the second tier plays long scripts on Storm's own daemons. Those are as many busy JVMs as
 // the machine can bear, and miss their deadlines beside another cluster.
 func drivesStockCluster(dir string) bool {
-	return dir == "compat-tests" || dir == "compat-tests/client" || dir == "compat-tests/documented"
+	return slices.Contains([]string{"compat-tests", "compat-tests/client", "compat-tests/documented", "compat-tests/nimbuses"}, dir)
 }
 
 // job is the unit that is run, timed, recorded and skipped.
