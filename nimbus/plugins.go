@@ -6,11 +6,13 @@ package nimbus
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"path/filepath"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/pluginhost"
+	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -19,13 +21,18 @@ import (
 func (c *Config) pluginHost() pluginhost.Config {
 	return pluginhost.Config{
 		Conf: c.Conf, Plugins: c.plugins, Home: c.StormHome, StormVersion: c.Version, ConfDir: c.ConfDir, Dir: filepath.Join(c.LocalDir, "nimbus"),
+		Optional: plugins.Optional(c.plugins),
 	}
 }
 
 // CheckPlugins reports why the Java plug-ins that the conf names could not be loaded on this machine. It does not run them.
 func (c *Config) CheckPlugins(ctx context.Context) error {
 	host := c.pluginHost()
-	return host.Check(ctx)
+	err := host.Check(ctx)
+	if err != nil && host.Optional {
+		return fmt.Errorf("%w: %w", pluginhost.ErrOptional, err)
+	}
+	return err
 }
 
 // validated returns a submitted conf and topology as the validator plug-in leaves them, and checks them before and afterwards.

@@ -217,3 +217,11 @@ func missingPlugin(t *testing.T, home string) {
 		}
 	}
 }
+
+// The first release ignored the notifier's key, and needed neither Java nor a Storm home.
+func TestNimbusStartsWithoutAnOptionalPlugin(t *testing.T) {
+	t.Parallel()
+	s := startPluginSite(t, t.TempDir(), config.Conf{config.NimbusTopologyActionNotifierPluginClass: "example.Absent"})
+	s.assignment(s.submit("words", nil))
+	s.awaitReport("plugin-failed/host", cluster.PluginFailed, "Storm home")
+}

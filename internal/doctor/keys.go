@@ -6,12 +6,14 @@ package doctor
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/pluginhost"
 	"github.com/gust-stream/gust/internal/reporting/spec"
 )
 
@@ -39,6 +41,10 @@ func judgeKeys(in Input) []Finding {
 		}
 		err := in.Prepare(DaemonNamed(name), accepted)
 		if err == nil {
+			continue
+		}
+		if errors.Is(err, pluginhost.ErrOptional) {
+			findings = append(findings, Finding{Keys, name, Differs, err.Error(), "Install the plug-ins, or remove their keys."})
 			continue
 		}
 		for fault := range strings.SplitSeq(err.Error(), "\n") {

@@ -45,6 +45,8 @@ type Config struct {
 	ConfDir string
 	// Dir is a directory that belongs to the daemon alone. The host's JAR is written there.
 	Dir string
+	// Optional lets the daemon run while the plug-ins cannot be loaded. A failed first start is then treated like a crash.
+	Optional bool
 }
 
 // timeout returns how long a plug-in may take for one call.

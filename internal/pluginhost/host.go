@@ -31,6 +31,9 @@ const (
 // ErrUnavailable marks a call that was not sent, because the host was not running or the service stayed busy.
 var ErrUnavailable = errors.New("the plug-in host is unavailable")
 
+// ErrOptional marks a failed check of plug-ins without which the daemon starts.
+var ErrOptional = errors.New("it runs without its plug-ins until they can be loaded")
+
 // Host runs the plug-ins of a daemon. It is safe for concurrent use.
 type Host struct {
 	cfg    Config
@@ -65,13 +68,13 @@ func New(cfg Config, log *zap.Logger, report func(error)) *Host {
 	return h
 }
 
-// Started is closed once the first JVM has loaded and prepared all plug-ins.
+// Started is closed once the first JVM has loaded and prepared all plug-ins, or has failed to and they are optional.
 func (h *Host) Started() <-chan struct{} { return h.started }
 
-// Run keeps a JVM running until ctx ends. It returns an error only if the first start fails, which usually means that the conf is wrong.
+// Run keeps a JVM running until ctx ends. It returns an error only if the first start of required plug-ins fails, which usually means that the conf is wrong.
 func (h *Host) Run(ctx context.Context) error {
 	p, err := h.start(ctx)
-	if err != nil {
+	if err != nil && !h.cfg.Optional {
 		return err
 	}
 	close(h.started)

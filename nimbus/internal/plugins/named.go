@@ -52,6 +52,12 @@ func Named(conf config.Conf) ([]pluginhost.Plugin, error) {
 	return list, nil
 }
 
+// Optional reports whether Nimbus can work without all of these plug-ins. The first release ignored the keys of such plug-ins, so a conf
+// that names one whose class is missing must still start.
+func Optional(list []pluginhost.Plugin) bool {
+	return !slices.ContainsFunc(list, func(p pluginhost.Plugin) bool { return p.Service == schedulerService || p.Service == validatorService })
+}
+
 // schedulerAndStrategies returns the scheduler, followed by the users' strategies that it may load. It returns nothing if gust does all
 // the scheduling.
 func schedulerAndStrategies(conf config.Conf) []pluginhost.Plugin {
