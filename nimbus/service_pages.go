@@ -39,7 +39,7 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 	n.detector.AddWorkerErrors(t, faults, storm.NumErrorsChoice_ONE)
 	page := now.Page(stats.WindowOf(window), sys)
 	page.ID, page.Name, page.UptimeSecs, page.Status = t.ID, new(t.Name()), new(t.Uptime(n.now())), new(t.Base.Status.String())
-	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), &conf, t.Base.Owner, new(int32(1))
+	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), &conf, t.Base.Owner, new(n.replicasOf(t))
 	page.StormVersion, page.TopologyVersion, page.DebugOptions = t.Code.User.StormVersion, t.Base.TopologyVersion, t.Base.ComponentDebug[t.ID]
 	page.Workers = workerSummaries(t, now.Topology, sys)
 	n.addPageResources(page, t)

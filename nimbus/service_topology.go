@@ -53,7 +53,7 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *model.Topology, options *s
 		return nil, err
 	}
 	n.detector.AddWorkerErrors(t, faults, choice)
-	replicas := int32(1)
+	replicas := n.replicasOf(t)
 	info := &storm.TopologyInfo{
 		ID: t.ID, Name: t.Name(), UptimeSecs: t.Uptime(n.now()), Executors: now.ExecutorSummaries(), Status: t.Base.Status.String(),
 		Errors: faults, ComponentDebug: t.Base.ComponentDebug, StormVersion: t.Code.User.StormVersion, Owner: t.Base.Owner,

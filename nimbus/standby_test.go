@@ -137,6 +137,11 @@ func TestAStandbyReplacesALeaderThatIsLostWithItsDisk(t *testing.T) {
 		summary, err := c.GetTopologySummary(t.Context(), id)
 		return err == nil && summary.GetReplicationCount() == 2 && onDisk(a.Site, id+"-stormjar.jar")
 	})
+	nimbustest.Until(t, "the topology's info and page count both replicas", func() bool {
+		info, err := c.GetTopologyInfo(t.Context(), id)
+		page, fault := c.GetTopologyPageInfo(t.Context(), id, ":all-time", false)
+		return err == nil && fault == nil && info.GetReplicationCount() == 2 && page.GetReplicationCount() == 2
+	})
 	if info, err := c.GetClusterInfo(t.Context()); err != nil || len(info.Nimbuses) != 2 || a.Ready() {
 		t.Errorf("the cluster is %v, %v", info, err)
 	}

@@ -81,7 +81,7 @@ func (n *Nimbus) topologySummary(t *model.Topology) *storm.TopologySummary {
 	if t.Status != "" {
 		s.SchedStatus = &t.Status
 	}
-	replicas := int32(n.blobsync.Replicas(model.TopologyKeys(t.ID)))
+	replicas := n.replicasOf(t)
 	s.ReplicationCount = &replicas
 	wanted, given := requested(t), assigned(t)
 	s.RequestedMemonheap, s.RequestedMemoffheap, s.RequestedCPU = &wanted.OnHeap, &wanted.OffHeap, &wanted.CPU
@@ -169,4 +169,9 @@ func assigned(t *model.Topology) amounts {
 		return slices.Contains([]string{"cpu.pcore.percent", "onheap.memory.mb", "offheap.memory.mb", "memory.mb"}, name)
 	})
 	return sum
+}
+
+// replicasOf returns the number of Nimbuses that have all blobs of a topology's code.
+func (n *Nimbus) replicasOf(t *model.Topology) int32 {
+	return int32(n.blobsync.Replicas(model.TopologyKeys(t.ID)))
 }
