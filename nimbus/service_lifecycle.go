@@ -79,6 +79,9 @@ func (n *Nimbus) Rebalance(ctx context.Context, name string, options *storm.Reba
 	if err != nil {
 		return err
 	}
+	if err := n.scheduling.CheckRebalance(ctx, t.ID, checked); err != nil {
+		return err
+	}
 	return n.transitName(ctx, t, lifecycle.Request{Event: lifecycle.Rebalance, Rebalance: checked})
 }
 

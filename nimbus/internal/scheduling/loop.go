@@ -135,7 +135,7 @@ type Loop struct {
 	rebalances sync.Map
 	background sync.WaitGroup
 
-	// Only the loop's goroutine uses the remaining fields.
+	// Only the loop's goroutine changes the remaining fields. Others may read verdict and blacklist within model.Model.Change.
 
 	// verdict is the failure detector's verdict at the last pass.
 	verdict model.Verdict

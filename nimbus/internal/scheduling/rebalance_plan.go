@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/nimbus/scheduler"
@@ -85,39 +86,76 @@ func keepWorkers(t *model.Topology, in *scheduler.Input, out *scheduler.Output, 
 	out.Topologies[i] = scheduler.KeepWorkers(in, out, i, keep)
 }
 
+// trial is a pass that places a topology as its rebalance would now, and whose result is not stored.
+type trial struct {
+	// after is the topology with the rebalance's options applied, and index is its position in the input and the output.
+	after model.Topology
+	index int
+	in    scheduler.Input
+	out   scheduler.Output
+	now   time.Time
+}
+
+// try runs a trial for the rebalance in a topology's base. It is called within model.Model.Change.
+func (sl *Loop) try(ctx context.Context, t *model.Topology, j model.Verdict) (_ *trial, err error) {
+	tr, code := &trial{after: *t, now: sl.Now()}, t.Code
+	if lifecycle.HasOverrides(t.Base) {
+		if code, err = sl.Overridden(t, lifecycle.RebalanceOptions(t.Base)); err != nil {
+			return nil, err
+		}
+	}
+	tr.after.Base = lifecycle.Applied(t.Base)
+	tr.after.SetCode(code)
+	topologies := slices.Clone(sl.Model.All())
+	tr.index = slices.IndexFunc(topologies, func(other *model.Topology) bool { return other.ID == t.ID })
+	topologies[tr.index] = &tr.after
+	tr.in = sl.input(topologies, j, t.ID, tr.now)
+	tr.in.Blacklist = sl.blacklist
+	sl.addRacks(&tr.in)
+	sl.Replication.AddSchedulerInput(ctx, &tr.in, topologies, j.Lost)
+	tr.out, err = scheduler.Schedule(tr.in)
+	return tr, err
+}
+
 // predict returns the topology as its rebalance would leave it now, or nil if that cannot be told. It changes nothing.
 func (sl *Loop) predict(ctx context.Context, t *model.Topology) *model.Topology {
 	if sl.byPlugin(t) {
 		return nil // A Java scheduler may keep state, so it is not asked for a trial.
 	}
-	after, code := *t, t.Code
-	after.Base = lifecycle.Applied(t.Base)
-	var err error
-	if lifecycle.HasOverrides(t.Base) {
-		code, err = sl.Overridden(t, lifecycle.RebalanceOptions(t.Base))
-	}
-	now, topologies := sl.Now(), slices.Clone(sl.Model.All())
-	i := slices.IndexFunc(topologies, func(other *model.Topology) bool { return other.ID == t.ID })
-	j := sl.Detector.Verdict(now)
-	var in scheduler.Input
-	var out scheduler.Output
-	if err == nil {
-		after.SetCode(code)
-		topologies[i] = &after
-		in = sl.input(topologies, j, t.ID, now)
-		in.Blacklist = sl.blacklist
-		sl.addRacks(&in)
-		sl.Replication.AddSchedulerInput(ctx, &in, topologies, j.Lost)
-		out, err = scheduler.Schedule(in)
-	}
+	j := sl.Detector.Verdict(sl.Now())
+	tr, err := sl.try(ctx, t, j)
 	if err != nil {
 		sl.Log.Warn("cannot plan a rebalance ahead; keyed state moves after its tasks", zap.String("topology_id", t.ID), zap.Error(err))
 		return nil
 	}
-	c, ok := sl.rebalanced(&after, &in, &out, i, j, now)
+	c, ok := sl.rebalanced(&tr.after, &tr.in, &tr.out, tr.index, j, tr.now)
 	if !ok {
 		return nil
 	}
-	after.Assignment = c.Next
-	return &after
+	tr.after.Assignment = c.Next
+	return &tr.after
+}
+
+// CheckRebalance refuses a rebalance after which the resource-aware scheduler would leave a running topology without workers. A multi-site
+// topology is not checked, because each site schedules its own part, and neither is one with a Java strategy.
+func (sl *Loop) CheckRebalance(ctx context.Context, id string, options *storm.RebalanceOptions) error {
+	if sl.cfg.Scheduler != scheduler.ResourceAware {
+		return nil
+	}
+	return sl.Model.Change(id, func(t *model.Topology) error {
+		if t == nil || !t.Readable() || t.MultiSite != nil || len(t.LocalSlots()) == 0 {
+			return nil
+		}
+		asked, base := *t, *t.Base
+		asked.Base, base.TopologyActionOptions = &base, &storm.TopologyActionOptions{RebalanceOptions: options}
+		tr, err := sl.try(ctx, &asked, sl.verdict) // Only the loop's goroutine may ask for a new verdict.
+		if err != nil || sl.byPlugin(&tr.after) {
+			return err
+		}
+		keepWorkers(&tr.after, &tr.in, &tr.out, tr.index)
+		if o := tr.out.Topologies[tr.index]; len(o.Placements) == 0 && len(o.Unplaced) > 0 && !tr.out.Again {
+			return apierr.Invalid("Topology %s would not fit into the cluster after this rebalance, so it stays as it is. %s", t.Name(), o.Status)
+		}
+		return nil
+	})
 }
