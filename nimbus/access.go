@@ -77,8 +77,8 @@ func (n *Nimbus) mayBlob(ctx context.Context, key string, bits int32) error {
 	return apierr.Denied(fmt.Sprintf("the caller does not have access %d to blob %s", bits, key))
 }
 
-// findBlob checks that this Nimbus has a blob. The leader first fetches one that it lacks. A standby serves only reads, and only of
-// the latest version; it never says that a blob does not exist, because it may be behind.
+// findBlob checks that this Nimbus has a blob. The leader first fetches one that it lacks. Neither serves a version that another Nimbus
+// has replaced. A standby serves only reads, and never says that a blob does not exist, because it may be behind.
 func (n *Nimbus) findBlob(ctx context.Context, key string, reading bool) error {
 	if err := n.election.CheckLoaded(); err != nil {
 		if reading && n.blobsync.Holds(key) && n.blobs.Has(key) {
@@ -91,6 +91,8 @@ func (n *Nimbus) findBlob(ctx context.Context, key string, reading bool) error {
 	}
 	err := n.blobsync.Ensure(ctx, key)
 	switch {
+	case n.blobs.Has(key) && reading:
+		return n.blobsync.CheckLatest(ctx, key)
 	case n.blobs.Has(key):
 		return nil
 	case err != nil:

@@ -5,6 +5,7 @@
 package nimbus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -115,7 +117,12 @@ func (n *Nimbus) readTopology(ctx context.Context, id string) (*model.Topology, 
 		return nil, err
 	}
 	t := &model.Topology{ID: id, Base: lifecycle.Loaded(base), Assignment: assignment}
+	outdated := n.checkCodeIsLatest(ctx, t)
+	if outdated != nil && !errors.Is(outdated, blobsync.ErrOutdated) {
+		return nil, outdated
+	}
 	c, err := n.catalog.ReadCode(ctx, id)
+	err = cmp.Or(err, outdated)
 	if err != nil || span.Wanted(c.Conf) {
 		fault := n.multisite.Load(ctx, t)
 		if fault != nil && !apierr.Damaged(ctx, fault) {
@@ -132,4 +139,13 @@ func (n *Nimbus) readTopology(ctx context.Context, id string) (*model.Topology, 
 	}
 	t.PlacedAt = model.PlacedBefore(t.Assignment, n.now())
 	return t, nil
+}
+
+// checkCodeIsLatest returns an error if this Nimbus has missed a rebalance that rewrote the topology's blobs. An unfinished rebalance
+// does not count, because this Nimbus will apply its overrides again.
+func (n *Nimbus) checkCodeIsLatest(ctx context.Context, t *model.Topology) error {
+	if t.Base.Status == storm.TopologyStatus_REBALANCING && lifecycle.HasOverrides(t.Base) {
+		return nil
+	}
+	return cmp.Or(n.blobsync.CheckLatest(ctx, model.ConfKey(t.ID)), n.blobsync.CheckLatest(ctx, model.CodeKey(t.ID)))
 }

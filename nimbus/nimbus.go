@@ -22,7 +22,6 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/footprint"
-	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
@@ -198,20 +197,10 @@ func (n *Nimbus) closePorts() error {
 }
 
 // Run serves until ctx ends or the cluster state is closed. It may be called once. It waits while another Nimbus uses the same local
-// directory.
-func (n *Nimbus) Run(ctx context.Context) error {
-	held, err := lock.Take(ctx, filepath.Join(n.cfg.LocalDir, "nimbus"), func(busy *lock.BusyError) {
-		n.log.Warn("another nimbus uses the same "+config.StormLocalDir+"; waiting for it to exit",
-			zap.String("dir", busy.Dir), zap.Int("pid", busy.PID))
-	})
-	if err != nil {
-		return errors.Join(fmt.Errorf("nimbus: %w", err), n.closePorts())
-	}
-	err = n.run(ctx)
-	return errors.Join(err, held.Release())
-}
+// directory or blob store.
+func (n *Nimbus) Run(ctx context.Context) error { return n.runLocked(ctx) }
 
-// run opens the ports and the local files, and then runs the servers and the parts. The caller holds the lock on the directory.
+// run opens the ports and the local files, and then runs the servers and the parts. The caller holds the locks on the directories.
 func (n *Nimbus) run(ctx context.Context) error {
 	addr, err := n.Listen()
 	if err != nil {

@@ -55,12 +55,11 @@ func (n *Nimbus) replicateBlob(ctx context.Context, key string) error {
 	if meta, err := n.blobs.Meta(ctx, key); err == nil {
 		required = max(required, int(meta.GetReplicationFactor()))
 	}
-	required = min(required, n.blobsync.Running())
-	have, err := n.blobsync.Await(ctx, []string{key}, required, replicationLimit(n.cfg.Conf))
+	have, err := n.blobsync.AwaitRunning(ctx, []string{key}, required, replicationLimit(n.cfg.Conf))
 	if err != nil {
 		return fmt.Errorf("wait for replicas of blob %q: %w; %w", key, err, cluster.ErrOutcomeUnknown)
 	}
-	if have < required {
+	if have < min(required, n.blobsync.Running()) {
 		n.log.Warn("a blob was accepted with too few replicas", zap.String("blob", key), zap.Int("replicas", have), zap.Int("required", required))
 	}
 	return nil

@@ -87,7 +87,11 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 	if err := n.election.AssertLeader(); err != nil {
 		return err
 	}
-	if err := n.catalog.Publish(ctx, u.key, u.upload.Commit); err != nil {
+	commit := u.upload.Commit
+	if !u.fresh {
+		commit = func() error { return n.blobsync.CommitUpdate(ctx, u.key, u.upload) }
+	}
+	if err := n.catalog.Publish(ctx, u.key, commit); err != nil {
 		return err
 	}
 	if err := n.replicateBlob(ctx, u.key); err != nil || u.fresh {

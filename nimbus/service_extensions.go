@@ -24,6 +24,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	span.StepCall().Serve(p, n.multisite.Step)
 	span.SlideCall().Serve(p, n.multisite.Slide)
 	span.WorkCall().Serve(p, n.multisite.Work)
+	n.blobsync.Serve(p)
 	n.serveMonitor(p)
 	return p
 }

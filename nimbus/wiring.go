@@ -57,7 +57,7 @@ func (n *Nimbus) createParts() {
 	}, n.started)
 	n.catalog = catalog.New(catalog.Config{MonitorEvery: cfg.MonitorEvery})
 	n.blobsync = blobsync.New(blobsync.Config{
-		Several: len(cfg.Conf.Strings(config.NimbusSeeds)) > 1, SyncEvery: time.Duration(cfg.Conf.Int(config.NimbusCodeSyncFreqSecs, 120)) * time.Second,
+		Seeds: len(cfg.Conf.Strings(config.NimbusSeeds)), SyncEvery: time.Duration(cfg.Conf.Int(config.NimbusCodeSyncFreqSecs, 120)) * time.Second,
 	})
 	n.cleaner = cleanup.New(cleanup.Config{
 		BlobDelay: cfg.BlobDelay, HistoryKeep: cfg.HistoryKeep, InboxEvery: cfg.InboxEvery, InboxKeep: cfg.InboxKeep,

@@ -57,6 +57,9 @@ func New(dir string, log *zap.Logger) *Store {
 	return &Store{dir: dir, log: log, index: map[string]*entry{}}
 }
 
+// Dir returns the directory that was given to New.
+func (s *Store) Dir() string { return s.dir }
+
 // Load creates the directory if necessary, cleans up after interrupted writes, builds the index and replays the journal.
 func (s *Store) Load() error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {

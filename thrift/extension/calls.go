@@ -61,10 +61,13 @@ const WorkersEnding Call = "gustWorkersEnding1"
 // (witness.Ask). It carries a string and a bool instead of JSON and cannot be refused, so it is not used with [Bind].
 const SupervisorLives Call = "gustSupervisorLives"
 
+// BlobReplica is the call with which a Nimbus asks another for the size, checksum and metadata of its replica of a blob.
+const BlobReplica Call = "getGustBlobReplica1"
+
 // maxRequest returns the size limit of the call's request, in bytes.
 func (c Call) maxRequest() int {
 	switch c {
-	case Work:
+	case Work, BlobReplica:
 		return 1 << 10
 	case Move, PackSitePart:
 		return 4 << 10

@@ -14,4 +14,5 @@
 //  3. Prune. A standby deletes a blob that is not listed, but only on evidence that it was deleted on purpose (prune.go).
 //
 // The leader runs the same rounds, so it gets the blobs that it lacks as soon as a holder returns. It then reloads its model.
+// diverged.go says what it does with a differing replica while no holder runs.
 package blobsync

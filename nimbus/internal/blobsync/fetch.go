@@ -123,8 +123,12 @@ func (r *Replicator) fetch(ctx context.Context, p *peers, key string) (stored bo
 			return false, err
 		}
 		m := r.members.Load()
+		sources := m.sources(b)
+		if len(sources) == 0 {
+			return false, r.offerUndescribed(ctx, p, m, b)
+		}
 		var faults []error
-		for _, addr := range m.sources(b) {
+		for _, addr := range sources {
 			t := transfer{Replicator: r, blob: b, authoritative: addr == m.leader && m.unfenced[addr] && holds(b, addr)}
 			err := p.call(ctx, addr, func(c *storm.NimbusClient) error { return t.run(ctx, c) })
 			stored = stored || t.stored

@@ -115,24 +115,21 @@ const (
 	current verdict = iota
 	// unconfirmed is missing or outdated, or has to be compared with a holder's.
 	unconfirmed
-	// unpublished is this leader's own content, which is to become the latest version.
-	unpublished
 )
 
 // judge compares the local content of a blob, which is nil if there is none, with the cluster state.
 func (m *members) judge(b *cluster.Blob, local *cluster.BlobContent) verdict {
-	alone := len(m.sources(b)) == 0
+	// Like Storm, trust an undescribed replica if nothing contradicts it. A standby first asks gust's leader, which may not have registered yet.
+	trusted := len(m.sources(b)) == 0 && (m.leads || m.unfenced[m.leader])
 	switch {
 	case local == nil:
 		return unconfirmed
-	case b.Content == nil && (alone || holds(b, m.self)): // Like Storm, trust a replica if nothing contradicts it.
+	case b.Content == nil && (trusted || holds(b, m.self)):
 		return current
 	case b.Content == nil:
 		return unconfirmed
-	case sameData(b.Content, local) && slices.Equal(b.Content.Meta, local.Meta):
+	case sameVersion(b.Content, local):
 		return current
-	case alone && m.leads && b.Content.Writer == m.self: // An update was interrupted here, or a backup was restored.
-		return unpublished
 	default:
 		return unconfirmed
 	}

@@ -34,13 +34,42 @@ func TestJudge(t *testing.T) {
 		"other metadata":                {blob(&cluster.BlobContent{Checksum: 1, Meta: []byte{1}}, "b"), local, unconfirmed},
 		"outdated, the holder is down":  {blob(&cluster.BlobContent{Writer: "d"}, "d"), local, unconfirmed},
 		"own update, a holder runs":     {blob(&cluster.BlobContent{Writer: "a"}, "a", "b"), local, unconfirmed},
-		"own update, no holder runs":    {blob(&cluster.BlobContent{Writer: "a"}, "a"), local, unpublished},
+		"own update, no holder runs":    {blob(&cluster.BlobContent{Writer: "a"}, "a"), local, unconfirmed},
 		"undescribed, registered":       {blob(nil, "a", "b"), local, current},
 		"undescribed, a holder runs":    {blob(nil, "b"), local, unconfirmed},
 		"undescribed, no holder is run": {blob(nil, "d"), local, current},
 	} {
 		if got := threeNimbuses().judge(c.blob, c.local); got != c.want {
 			t.Errorf("%s: verdict %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestAStandbyDoesNotTrustAnUndescribedReplica(t *testing.T) {
+	t.Parallel()
+	m := threeNimbuses()
+	m.leader, m.leads = "c", false
+	if got := m.judge(blob(nil), &cluster.BlobContent{}); got != unconfirmed {
+		t.Errorf("the verdict is %d", got)
+	}
+}
+
+func TestUncontested(t *testing.T) {
+	t.Parallel()
+	local, other := &cluster.BlobContent{Checksum: 1}, &cluster.BlobContent{Checksum: 2}
+	for name, c := range map[string]struct {
+		writer string
+		peer   *cluster.BlobContent
+		want   bool
+	}{
+		"all agree":                     {"b", local, true},
+		"own version, the peer is new":  {"a", nil, true},
+		"own version, the peer differs": {"a", other, false},
+		"the writer has lost its disk":  {"b", nil, false},
+		"the writer is down":            {"c", local, false},
+	} {
+		if got := uncontested(local, c.writer, map[string]*cluster.BlobContent{"a": local, "b": c.peer}); got != c.want {
+			t.Errorf("%s: %t", name, got)
 		}
 	}
 }

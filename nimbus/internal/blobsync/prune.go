@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -18,7 +19,8 @@ import (
 // prune deletes local blobs that are not listed, and reports whether it could decide on all of them.
 //
 // That a blob is not listed is never enough, because the cluster state may have been lost or restored from a backup. Either the leader
-// has recorded the deletion, or the leader lacks the blob too and it is obsolete.
+// has recorded a deletion that is later than the file, or the leader lacks the blob too and it is obsolete or recorded as deleted. The
+// time of a file says nothing if the disk was copied.
 func (r *Replicator) prune(ctx context.Context, m *members) (done bool, err error) {
 	unlisted := slices.DeleteFunc(r.Blobs.Keys(), func(key string) bool { return r.lookup(key).blob != nil })
 	if unlisted, err = r.Catalog.ApplyDeletions(ctx, unlisted); err != nil || len(unlisted) == 0 {
@@ -28,10 +30,15 @@ func (r *Replicator) prune(ctx context.Context, m *members) (done bool, err erro
 	if err != nil {
 		return false, err
 	}
+	deletions, err := r.Store.BlobDeletions(ctx)
+	if err != nil {
+		return false, err
+	}
 	done = true
 	var p peers
 	for _, key := range unlisted {
-		if !r.obsolete(key, ids) || m.leader == m.self {
+		deleted := slices.ContainsFunc(deletions, func(d cluster.BlobDeletion) bool { return d.Key == key })
+		if !deleted && !r.obsolete(key, ids) || m.leader == m.self {
 			continue
 		}
 		err := p.call(ctx, m.leader, func(c *storm.NimbusClient) error {

@@ -33,8 +33,8 @@ const (
 
 // Config holds the settings of a Replicator.
 type Config struct {
-	// Several is true if the conf names more than one Nimbus.
-	Several bool
+	// Seeds is the number of Nimbuses that the conf names.
+	Seeds int
 	// SyncEvery is the longest time between two full surveys.
 	SyncEvery time.Duration
 }
@@ -56,6 +56,7 @@ type Deps struct {
 type Store interface {
 	Blob(ctx context.Context, key string) (*cluster.Blob, error)
 	BlobChanges(ctx context.Context) (int64, error)
+	BlobDeletions(ctx context.Context) ([]cluster.BlobDeletion, error)
 	BlobKeys(ctx context.Context) ([]string, error)
 	Epoch() int64
 	ForgetBlobContent(ctx context.Context, b *cluster.Blob) error
@@ -139,7 +140,7 @@ func (r *Replicator) wake() {
 
 // Run replicates blobs until ctx ends.
 func (r *Replicator) Run(ctx context.Context) error {
-	for m := r.members.Load(); len(m.live) < 2 && (!r.cfg.Several || len(m.live) == 0); m = r.members.Load() {
+	for m := r.members.Load(); len(m.live) < 2 && (r.cfg.Seeds < 2 || len(m.live) == 0); m = r.members.Load() {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -209,7 +210,8 @@ func (r *Replicator) round(ctx context.Context, verify bool) (settled bool, err 
 		}
 	}
 	r.remindStorm(ctx, m)
-	return len(r.keys(unsettled)) == 0, fetchErr
+	err = errors.Join(fetchErr, r.publishUncontested(ctx, m))
+	return len(r.keys(unsettled)) == 0, err
 }
 
 func lacking(s replica) bool   { return !s.held }

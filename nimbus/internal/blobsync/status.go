@@ -88,6 +88,15 @@ func (r *Replicator) Count(ctx context.Context, keys []string) (int, error) {
 // after limit, unless that is not positive. If a standby is running, it also waits a short time for a second replica that is not
 // required, so that the loss of the leader normally loses nothing that it has accepted.
 func (r *Replicator) Await(ctx context.Context, keys []string, required int, limit time.Duration) (int, error) {
+	return r.await(ctx, keys, func() int { return required }, limit)
+}
+
+// AwaitRunning is like Await, but at no moment requires more Nimbuses than are running.
+func (r *Replicator) AwaitRunning(ctx context.Context, keys []string, required int, limit time.Duration) (int, error) {
+	return r.await(ctx, keys, func() int { return min(required, r.Running()) }, limit)
+}
+
+func (r *Replicator) await(ctx context.Context, keys []string, required func() int, limit time.Duration) (int, error) {
 	began := time.Now()
 	defer r.wake()
 	for tries := 0; ; tries++ {
@@ -96,7 +105,7 @@ func (r *Replicator) Await(ctx context.Context, keys []string, required int, lim
 			return n, err
 		}
 		waited := time.Since(began)
-		if n >= required && (n >= min(2, r.Running()) || waited >= standbyWait) || limit > 0 && waited >= limit {
+		if n >= required() && (n >= min(2, r.Running()) || waited >= standbyWait) || limit > 0 && waited >= limit {
 			return n, nil
 		}
 		if err := r.Leader.AssertLeader(); err != nil {

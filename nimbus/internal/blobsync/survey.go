@@ -108,8 +108,6 @@ func (r *Replicator) inspect(ctx context.Context, key string) error {
 	case v == current && before.held && registered && b.Same(before.blob):
 	case v == current:
 		err = r.Store.HoldBlob(ctx, b, self)
-	case v == unpublished && r.Leader.Ready():
-		err = r.Catalog.Register(ctx, key)
 	case registered:
 		err = r.Store.ReleaseBlob(ctx, b, self)
 	}

@@ -103,11 +103,13 @@ func (bc *Catalog) unregisterMissing(ctx context.Context, announced, ids []strin
 }
 
 // restore handles a cluster state that was rebuilt or restored from a backup while this Nimbus ran. It registers the blobs that the
-// cluster state has lost, and protects those of lost topologies from the cleaner.
-func (bc *Catalog) restore(ctx context.Context, ids, _, unlisted []string) error {
+// cluster state has lost, and protects those of lost topologies from the cleaner. If the cluster state is empty, that includes the
+// topologies that were submitted while this Nimbus was a standby, which its model does not have.
+func (bc *Catalog) restore(ctx context.Context, ids, announced, unlisted []string) error {
+	empty := len(announced) == 0 && len(ids) == 0
 	for _, key := range unlisted {
 		if id, ofTopology := model.TopologyOfKey(key); ofTopology && !slices.Contains(ids, id) {
-			if bc.Model.ByID(id) != nil {
+			if empty || bc.Model.ByID(id) != nil {
 				bc.Log.Error("the cluster state has lost a topology; keeping its blob", zap.String("topology_id", id), zap.String("blob", key))
 				bc.Model.Retain(id)
 			}

@@ -62,3 +62,18 @@ func TestOnlyUnlistedBlobsOfTopologiesAreDeletedAndOnlyAtAStart(t *testing.T) {
 		})
 	}
 }
+
+func TestAFormerLeaderKeepsTheBlobsOfALostClusterState(t *testing.T) {
+	t.Parallel()
+	blobs := blobstore.New(t.TempDir(), zap.NewNop())
+	parttest.Must(t, blobs.Load())
+	bc := catalog.New(catalog.Config{})
+	bc.Deps = catalog.Deps{Model: model.New(""), Store: parttest.ZooKeeper(t)(), Blobs: blobs, Log: zap.NewNop()}
+	parttest.Must(t, bc.Reconcile(t.Context(), nil))
+	// It fetches this blob as a standby, so the topology is not in its model.
+	parttest.Must(t, blobs.Put(t.Context(), blobstore.Content{Key: "later-1-1-stormjar.jar"}))
+	parttest.Must(t, bc.Reconcile(t.Context(), nil))
+	if !bc.Model.IsRetained("later-1-1") {
+		t.Error("the cleaner may delete the blobs")
+	}
+}

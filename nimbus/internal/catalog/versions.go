@@ -62,13 +62,19 @@ func (bc *Catalog) Publish(ctx context.Context, key string, store func() error) 
 			return nil
 		}
 		bc.Unregistered(key)
-		return errors.Join(err, cluster.ErrOutcomeUnknown) // The new content stays if no other Nimbus has the old one.
+		return errors.Join(err, cluster.ErrOutcomeUnknown) // The new content stays until another Nimbus offers the old one.
 	})
 }
 
-// Register records in the cluster state that the local content of a blob is its latest version.
+// Register records in the cluster state that the local content of a blob is its latest version. It does nothing if the blob has
+// been deleted meanwhile.
 func (bc *Catalog) Register(ctx context.Context, key string) error {
-	return bc.Exclusive(func() error { return bc.register(ctx, key) })
+	return bc.Exclusive(func() error {
+		if !bc.Blobs.Has(key) {
+			return nil
+		}
+		return bc.register(ctx, key)
+	})
 }
 
 func (bc *Catalog) register(ctx context.Context, key string) error {

@@ -9,11 +9,12 @@
 //   - A Nimbus answers from its model only in the session epoch in which it loaded that model. When the epoch changes, [Elector.Ready]
 //     is false at once, because another Nimbus may have led in between. The Elector then enters the election again.
 //
-// An entry normally lasts until its session expires. Because of the first invariant it is safe to remove it earlier, which a standby
-// does when the port of a Nimbus ahead of it begins to refuse connections (evict.go). If that Nimbus is alive after all, it finds its
-// entry missing and becomes a standby.
+// An entry normally lasts until its session expires. Because of the first invariant it is safe to remove it earlier, which a Nimbus
+// does when the port of another begins to refuse connections (evict.go). That replaces a dead leader, and keeps writes from waiting for
+// replicas on a dead standby. If the evicted Nimbus is alive after all, it finds its entry missing and enters again as a standby.
 //
-// A Nimbus whose turn has come goes to the end of the queue if another candidate has more of the running topologies' blobs.
+// A Nimbus whose turn has come goes to the end of the queue if another candidate has more of the running topologies' blobs, or if its
+// takeovers keep failing, as they may with a read-only disk.
 //
 // A takeover that fails or crashes halfway needs no repair, because the next one starts again from the cluster state.
 package election

@@ -25,6 +25,8 @@ const (
 	// wrong information about blobs cannot leave the cluster without a leader.
 	maxYields   = 3
 	yieldWindow = time.Minute
+	// takeoverPatience is how long the takeovers of a Nimbus may fail before it lets the next candidate try.
+	takeoverPatience = 3 * time.Second
 )
 
 // candidacy is this Nimbus's entry in the election. It is valid only in the session epoch in which it was created, because the znode
@@ -89,7 +91,7 @@ func (el *Elector) resign() bool {
 
 // enter registers this Nimbus and puts it at the end of the election.
 func (el *Elector) enter(ctx context.Context) error {
-	el.mine = candidacy{}
+	el.mine, el.failingSince = candidacy{}, time.Time{}
 	epoch := el.Store.Epoch()
 	if epoch == 0 {
 		return apierr.ErrNoSession
@@ -126,13 +128,16 @@ func (el *Elector) follow(ctx context.Context) error {
 		el.Log.Warn("this nimbus was removed from the election; entering it again", zap.Bool("was_leader", el.resign()))
 		return el.enter(ctx)
 	}
-	el.watch(ctx, candidates[:place])
+	el.watch(ctx, slices.Concat(candidates[:place], candidates[place+1:]))
 	if err := el.publish(ctx, candidates); err != nil {
 		return err
 	}
 	switch {
 	case place > 0:
 		el.standBy(candidates[0])
+	case len(candidates) > 1 && !el.failingSince.IsZero() && time.Since(el.failingSince) > takeoverPatience:
+		el.Log.Error("this nimbus cannot take over; letting another lead", zap.String("nimbus", candidates[1].Addr()))
+		return el.enter(ctx)
 	case !el.leader.Load():
 		return el.lead(ctx)
 	}
@@ -180,8 +185,12 @@ func (el *Elector) lead(ctx context.Context) error {
 	el.Model.SetTerm(cluster.Candidate{Entry: el.mine.entry}.Term())
 	if err := el.TakeOver(ctx, el.mine.entry); err != nil {
 		el.resign() // The next attempt starts from scratch.
+		if el.failingSince.IsZero() {
+			el.failingSince = time.Now()
+		}
 		return fmt.Errorf("take over: %w", err)
 	}
+	el.failingSince = time.Time{}
 	if el.followed.Entry != "" {
 		why := fmt.Sprintf("%s has taken over from %s", el.Self().Addr(), el.followed.Addr())
 		el.Events.Add(cluster.Event{Kind: cluster.NewLeader, Host: el.Self().Host, Why: why})

@@ -84,7 +84,9 @@ type Elector struct {
 	followed cluster.Candidate
 	// yields holds the recent times at which this Nimbus let another go first.
 	yields []time.Time
-	probes probes
+	// failingSince is the time since which all takeovers with the current entry have failed, or zero.
+	failingSince time.Time
+	probes       probes
 }
 
 // New returns an Elector that is not the leader. It starts nothing.

@@ -35,15 +35,15 @@ type probes struct {
 }
 
 // watch starts and stops probes so that exactly those of the candidates are watched that can be evicted.
-func (el *Elector) watch(ctx context.Context, ahead []cluster.Candidate) {
+func (el *Elector) watch(ctx context.Context, others []cluster.Candidate) {
 	maps.DeleteFunc(el.probes.cancels, func(c cluster.Candidate, cancel context.CancelFunc) bool {
-		gone := !slices.Contains(ahead, c)
+		gone := !slices.Contains(others, c)
 		if gone {
 			cancel()
 		}
 		return gone
 	})
-	for _, c := range ahead {
+	for _, c := range others {
 		if el.probes.cancels[c] != nil || !c.Fenced() || c.Addr() == el.Self().Addr() {
 			continue
 		}
@@ -78,7 +78,7 @@ func (el *Elector) probe(ctx context.Context, c cluster.Candidate) {
 				return
 			}
 		case !reached && tries == 0:
-			el.Log.Warn("cannot connect to another nimbus; if it fails, it is replaced only when its ZooKeeper session expires",
+			el.Log.Warn("cannot connect to another nimbus; its failure will be noticed only when its ZooKeeper session expires",
 				zap.String("nimbus", c.Addr()), zap.Error(err))
 		}
 		if clock.Wait(ctx, backoff.Delay(firstProbePause, retryPause, tries)) != nil {

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests Nimbuses whose disks are behind the cluster state or ahead of it, and standbys that fail.
+
+package nimbus_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/parttest"
+	"github.com/gust-stream/gust/nimbus/nimbustest"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// startWithWords starts a leader and a standby, which both have the blob "words" with the content "old".
+func startWithWords(t *testing.T) (leader, standby *nimbustest.Site) {
+	t.Helper()
+	leader = nimbustest.Start(t, nimbustest.Options{Tune: patient, Conf: config.Conf{config.NimbusSeeds: []any{nimbustest.Host, "localhost"}}})
+	putBlob(t, leader.Client(t), "words", "old")
+	standby = addStandby(t, leader)
+	awaitWords(t, standby, "old")
+	return leader, standby
+}
+
+func stopStandby(t *testing.T, leader, standby *nimbustest.Site) {
+	t.Helper()
+	standby.StopNimbus()
+	nimbustest.Until(t, "the leader is alone", func() bool { return leader.BlobFacts().Nimbuses == 1 })
+}
+
+func TestARestoredDiskDoesNotUndoAnUpdate(t *testing.T) {
+	t.Parallel()
+	a, b := startWithWords(t)
+	a.StopNimbus()
+	backup, root := t.TempDir(), config.BlobRoot(a.Conf, "")
+	parttest.Must(t, os.CopyFS(backup, os.DirFS(root)))
+	b.StopNimbus()
+	a.StartNimbus(t, patient)
+	b.RejoinNimbus(t, patient)
+	parttest.Must(t, updateWords(t, a.Client(t), "new"))
+	awaitWords(t, b, "new")
+	b.StopNimbus()
+	a.StopNimbus()
+	loseDisk(t, a)
+	parttest.Must(t, os.CopyFS(root, os.DirFS(backup)))
+	a.StartNimbus(t, patient)
+	nimbustest.Until(t, "it has compared its blobs", func() bool { return a.BlobFacts().Complete })
+	b.RejoinNimbus(t, patient)
+	awaitWords(t, a, "new")
+	awaitWords(t, b, "new")
+}
+
+func TestAStandbyWithAnOldDiskDoesNotUndoAnUpdateOfTheFirstRelease(t *testing.T) {
+	t.Parallel()
+	a, ctx, image := nimbustest.Start(t, nimbustest.Options{}), t.Context(), t.TempDir()
+	putBlob(t, a.Client(t), "words", "old")
+	a.StopNimbus()
+	parttest.Must(t, os.CopyFS(image, os.DirFS(config.BlobRoot(a.Conf, ""))))
+	a.StartNimbus(t, nil)
+	parttest.Must(t, updateWords(t, a.Client(t), "new"))
+	// That release does not describe its blobs, and is no longer registered as their holder after a restart.
+	parttest.Must(t, errors.Join(a.State.RemoveBlob(ctx, "words"), a.State.AddBlob(ctx, "words", cluster.NimbusID{Host: "gone", Port: 1}, 2)))
+	b := a.AddNimbus(t, nimbustest.Options{Conf: config.Conf{config.StormLocalDir: image}})
+	awaitWords(t, b, "new")
+	awaitWords(t, a, "new")
+}
+
+func TestReplicasThatAgreeCorrectARestoredClusterState(t *testing.T) {
+	t.Parallel()
+	a, b := startWithWords(t)
+	// This is what an older cluster state says: the present standby has accepted a version that no longer exists.
+	parttest.Must(t, a.State.PublishBlob(t.Context(), "words", cluster.NimbusID{Host: nimbustest.Host, Port: b.Port()}, &cluster.BlobContent{}))
+	nimbustest.Until(t, "the cluster state describes the replicas", func() bool {
+		blob, err := a.State.Blob(t.Context(), "words")
+		return err == nil && blob.Content != nil && blob.Content.Size == int64(len("old"))
+	})
+	awaitWords(t, a, "old")
+	awaitWords(t, b, "old")
+}
+
+func TestALeaderDoesNotServeVersionsThatWereReplaced(t *testing.T) {
+	t.Parallel()
+	a, b := startWithWords(t)
+	c, ctx := a.Client(t), t.Context()
+	a.Supervisor(t, "sup-1", 6700)
+	id := nimbustest.Submit(t, c, "counts", twoReplicas(-1), nimbustest.WordCount(1, 1, 1))
+	awaitScheduled(t, a, "counts")
+	stopStandby(t, a, b)
+	parttest.Must(t, updateWords(t, c, "new"))
+	parttest.Must(t, c.Rebalance(ctx, "counts", &storm.RebalanceOptions{WaitSecs: new(int32), TopologyConfOverrides: new(`{"colour": "green"}`)}))
+	green := func(site *nimbustest.Site) bool {
+		if !site.Ready() {
+			return false
+		}
+		c := site.Client(t)
+		conf, _ := c.GetTopologyConf(ctx, id)
+		summary, err := c.GetTopologySummary(ctx, id)
+		return err == nil && summary.Status == "ACTIVE" && strings.Contains(conf, "green")
+	}
+	nimbustest.Until(t, "it is rebalanced", func() bool { return green(a) })
+	a.StopNimbus()
+	b.StartNimbus(t, patient)
+	c = b.Client(t)
+	// A supervisor restarts its workers for any version that differs from its own.
+	_, err := c.GetBlobMeta(ctx, id+"-stormconf.ser")
+	if got := words(t, c); err == nil || !strings.Contains(got, "only an older version") || !strings.Contains(got, a.Addr()) {
+		t.Fatalf("the download gives %q, and the version of the old conf %v", got, err)
+	}
+	awaitProblems(t, b, "broken", true)
+	a.RejoinNimbus(t, patient)
+	awaitWords(t, b, "new")
+	nimbustest.Until(t, "a leader has the new conf", func() bool { return slices.ContainsFunc([]*nimbustest.Site{a, b}, green) })
+}
+
+func TestAnUploadKeepsTheAccessListThatTheLeaderHadMissed(t *testing.T) {
+	t.Parallel()
+	a, b := startWithWords(t)
+	stopStandby(t, a, b)
+	ann := &storm.AccessControl{Type: storm.AccessControlType_USER, Name: new("ann"), Access: 1}
+	parttest.Must(t, a.Client(t).SetBlobMeta(t.Context(), "words", &storm.SettableBlobMeta{Acl: []*storm.AccessControl{ann}}))
+	a.StopNimbus()
+	b.StartNimbus(t, patient)
+	c := b.Client(t)
+	parttest.Must(t, updateWords(t, c, "new"))
+	meta, err := c.GetBlobMeta(t.Context(), "words")
+	if err != nil || !slices.ContainsFunc(meta.Settable.Acl, ann.Equals) || words(t, c) != "new" {
+		t.Errorf("the blob has %q, and the metadata %v, %v", words(t, c), meta, err)
+	}
+}
+
+func TestACopiedDiskDoesNotKeepADeletedBlob(t *testing.T) {
+	t.Parallel()
+	a, b := startWithWords(t)
+	stopStandby(t, a, b)
+	parttest.Must(t, a.Client(t).DeleteBlob(t.Context(), "words"))
+	files, _ := filepath.Glob(filepath.Join(config.BlobRoot(b.Conf, ""), "blobs", "*", "data_words", "data"))
+	copied := time.Now().Add(time.Hour)
+	parttest.Must(t, os.Chtimes(files[0], copied, copied))
+	b.RejoinNimbus(t, patient)
+	nimbustest.Until(t, "the standby has deleted it", func() bool { return !onDisk(b, "words") })
+}
+
+func TestAnUploadDoesNotWaitForAStandbyThatHasLeft(t *testing.T) {
+	t.Parallel()
+	a := nimbustest.Start(t, nimbustest.Options{Conf: twoReplicas(-1)})
+	b, c, ctx := addStandby(t, a), a.Client(t), t.Context()
+	blobs := filepath.Join(config.BlobRoot(b.Conf, ""), "blobs")
+	parttest.Must(t, errors.Join(os.RemoveAll(blobs), os.WriteFile(blobs, nil, 0o600))) // It can store nothing any more.
+	session, err := c.BeginCreateBlob(ctx, "words", &storm.SettableBlobMeta{Acl: []*storm.AccessControl{}})
+	parttest.Must(t, err)
+	finished := make(chan error, 1)
+	go func() { finished <- c.FinishBlobUpload(ctx, session) }()
+	nimbustest.Until(t, "the standby misses the blob", func() bool { return b.BlobFacts().Lacking == 1 })
+	b.StopNimbus()
+	parttest.Must(t, <-finished)
+}
+
+// Each write would otherwise wait for a replica on it until its session expires.
+func TestTheLeaderEvictsAKilledStandby(t *testing.T) {
+	t.Parallel()
+	core, logs := observer.New(zap.InfoLevel)
+	a := nimbustest.Start(t, nimbustest.Options{Log: zap.New(core)})
+	b := addStandby(t, a)
+	nimbustest.Until(t, "the leader watches the standby", func() bool { return logs.FilterMessageSnippet("watching the port").Len() > 0 })
+	b.CrashNimbus()
+	nimbustest.Until(t, "the leader is alone", func() bool { return a.BlobFacts().Nimbuses == 1 })
+}
