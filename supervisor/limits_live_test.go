@@ -71,14 +71,14 @@ func (s *site) awaitDeath(sup *Supervisor, want string) {
 
 func TestTheKernelKillsAWorkerAtItsLimit(t *testing.T) {
 	t.Parallel()
-	site, sup, stop := limitedSite(t, map[string]any{config.StormCgroupMemoryEnforcementEnable: true})
+	site, _, stop := limitedSite(t, map[string]any{config.StormCgroupMemoryEnforcementEnable: true})
 	id, pid := site.oneWorker(true)
 	group := groupOf(t, pid, "memory")
 	if filepath.Base(group) != id || len(strings.Fields(control(group, "cgroup.procs"))) != 2 || control(group, "memory.limit_in_bytes") != strconv.Itoa(192<<20) {
 		t.Fatalf("%s has the processes %q and the limit %s", group, control(group, "cgroup.procs"), control(group, "memory.limit_in_bytes"))
 	}
 	stop()
-	sup, _ = site.start(twinned)
+	sup, _ := site.start(twinned)
 	if _, same := site.oneWorker(true); same != pid || sup.groups.Fault() != "" {
 		t.Fatalf("after a restart the worker is %d, not %d, and the fault is %q", same, pid, sup.groups.Fault())
 	}

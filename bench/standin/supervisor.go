@@ -9,7 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -86,8 +86,12 @@ func (s *Supervisor) Run(ctx context.Context, phase int) error {
 	if err != nil {
 		return err
 	}
+	listening, err := netip.ParseAddrPort(addr.String())
+	if err != nil {
+		return errors.Join(err, server.Close())
+	}
 	info := &storm.SupervisorInfo{
-		Hostname: s.Host, AssignmentID: &s.ID, Version: new(config.TableVersion), ServerPort: new(int32(addr.(*net.TCPAddr).AddrPort().Port())),
+		Hostname: s.Host, AssignmentID: &s.ID, Version: new(config.TableVersion), ServerPort: new(int32(listening.Port())),
 		ResourcesMap: map[string]float64{"memory.mb": 1 << 16, "cpu.pcore.percent": 1600},
 	}
 	for i := range int64(s.Slots) {

@@ -154,14 +154,13 @@ func (f *fleet) updateBlob(ctx context.Context) error {
 }
 
 func (f *fleet) rebalance(ctx context.Context) error {
-	_, err := f.gust(ctx, "storm", "rebalance", f.touched, "-w", "0", "-n", "1")
-	return unclear(err)
+	return unclear(f.gust(ctx, "storm", "rebalance", f.touched, "-w", "0", "-n", "1"))
 }
 
 func (f *fleet) move(ctx context.Context) error {
 	id, err := f.SupervisorID([]string{supA, supB}[f.serial%2])
 	if err == nil {
-		_, err = f.gust(ctx, "move", f.touched, "numbers", "--to", id)
+		err = f.gust(ctx, "move", f.touched, "numbers", "--to", id)
 	}
 	return unclear(err)
 }

@@ -159,19 +159,18 @@ func compileNotifier(t *testing.T) []string {
 }
 
 // gust runs a client command.
-func (f *fleet) gust(ctx context.Context, args ...string) (string, error) {
+func (f *fleet) gust(ctx context.Context, args ...string) error {
 	cmd := exec.CommandContext(ctx, f.Binary, args...)
 	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+filepath.Join(f.Dir, "conf"))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("gust %s: %w: %s", strings.Join(args, " "), err, out)
+		return fmt.Errorf("gust %s: %w: %s", strings.Join(args, " "), err, out)
 	}
-	return string(out), nil
+	return nil
 }
 
 func (f *fleet) submit(ctx context.Context, name string) error {
-	_, err := f.gust(ctx, "submit", filepath.Join(f.project, "trickle.yaml"), "--name", name, "-c", "test.out="+f.out)
-	return err
+	return f.gust(ctx, "submit", filepath.Join(f.project, "trickle.yaml"), "--name", name, "-c", "test.out="+f.out)
 }
 
 // round starts a command, causes a fault a random moment later, and checks the cluster when both are over.

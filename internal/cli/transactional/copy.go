@@ -141,9 +141,9 @@ func (s Store) check(ctx context.Context, id string, want tree) error {
 
 func (s Store) write(ctx context.Context, sp spout) error {
 	// The root is open to all, as when Trident creates it, because topologies with different logins share it.
-	root := ""
+	root := "/"
 	for name := range strings.FieldsFuncSeq(s.Root, func(r rune) bool { return r == '/' }) {
-		root += "/" + name
+		root = path.Join(root, name)
 		exists, _, err := s.Conn.Exists(root)
 		if err == nil && !exists {
 			_, err = s.Conn.Create(root, nil, 0, zk.WorldACL(zk.PermAll))

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -39,7 +40,12 @@ func newStore(t *testing.T, root string, nodes map[string]string) Store {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- zkServer.Run(ctx) }()
-	t.Cleanup(func() { cancel(); <-ended })
+	t.Cleanup(func() {
+		cancel()
+		if err := <-ended; err != nil && !errors.Is(err, context.Canceled) {
+			t.Error(err)
+		}
+	})
 	s := Store{Location: Location{Servers: []string{addr.String()}, Root: root}}
 	s.Conn = dial(t, s, "")
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
@@ -149,7 +155,7 @@ func TestAStateLargerThanARequest(t *testing.T) {
 	t.Parallel()
 	nodes := map[string]string{}
 	for i := range 5 {
-		nodes[fmt.Sprint("/a/user/", i)] = strings.Repeat(fmt.Sprint(i), 400<<10)
+		nodes[fmt.Sprint("/a/user/", i)] = strings.Repeat(strconv.Itoa(i), 400<<10)
 	}
 	from, to := newStore(t, "/transactional", nodes), newStore(t, "/transactional", nil)
 	for _, want := range []string{"a copied", "a unchanged"} {
