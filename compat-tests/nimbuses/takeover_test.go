@@ -130,6 +130,11 @@ func (p *production) works(t *testing.T) {
 		return err
 	})
 	await(t, "two placed topologies with two replicas", func(ctx context.Context) error {
+		// Storm's standby exits if Storm's leader fails its createStateInZookeeper, which can happen during a submit. Operators restart it.
+		if p.Stock[site.Nimbus] && p.Stock[second] && p.Daemon(second).Ended() != nil {
+			t.Log("restarting Storm's standby")
+			must(t, p.StartDaemon(ctx, second))
+		}
 		return p.Ask(ctx, func(ctx context.Context, nimbus *leader.Nimbus) error {
 			all, err := nimbus.GetTopologySummaries(ctx)
 			if err == nil && (len(all) != 2 || slices.ContainsFunc(all, func(s *storm.TopologySummary) bool {
