@@ -8,10 +8,29 @@ package config_test
 
 import (
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"github.com/gust-stream/gust/config"
 )
+
+// checkedOnlyByGust are keys whose checks Storm declares but never runs, because their fields in DaemonConfig are not final. gust runs them,
+// so that a mistyped limit is not ignored.
+var checkedOnlyByGust = []string{config.StormWorkerCgroupCpuLimit, config.StormWorkerCgroupMemoryMbLimit}
+
+func TestOnlyGustRefusesAMistypedLimit(t *testing.T) {
+	var rows []row
+	var questions []string
+	for _, k := range checkedOnlyByGust {
+		r := row{Daemon: `"` + k + `": "much"`}
+		rows, questions = append(rows, r), append(questions, r.question(t))
+	}
+	for i, a := range ask(t, questions) {
+		if err := rows[i].ours(); a.Class != "" || err == nil {
+			t.Errorf("%s: Storm answered %q, and gust %v", questions[i], a.Text, err)
+		}
+	}
+}
 
 // TestValidateEveryKeyCompat gives every key of Storm every value of the palette, as a topology's conf and as a daemon's.
 func TestValidateEveryKeyCompat(t *testing.T) {
@@ -21,7 +40,10 @@ func TestValidateEveryKeyCompat(t *testing.T) {
 			continue
 		}
 		for _, v := range palette {
-			rows = append(rows, row{Topology: json.RawMessage(`{"` + k + `":` + v + `}`)}, row{Daemon: `"` + k + `": ` + v})
+			rows = append(rows, row{Topology: json.RawMessage(`{"` + k + `":` + v + `}`)})
+			if !slices.Contains(checkedOnlyByGust, k) {
+				rows = append(rows, row{Daemon: `"` + k + `": ` + v})
+			}
 		}
 	}
 	questions := make([]string, len(rows))
