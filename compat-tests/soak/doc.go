@@ -8,8 +8,8 @@
 // workers: children, workers and gust are killed or stand still, each number has to be
 // acked and to have arrived, and task ids have to be those of their emits. Workers must not
 // grow, and the dead leave no zombie, pid file or folder. A third run fails the
-// leader of three Nimbuses and the members of a ZooKeeper ensemble while commands are in flight,
-// under 50 topologies whose workers must all survive.
+// leader of three Nimbuses, the members of a ZooKeeper ensemble, DRPC clients and Java plug-ins while
+// submits, blob updates, rebalances, moves and slides are in flight, under 50 topologies whose workers must all survive.
 //
 // Its tests need the build tag soak and are run by `make soak`; -soak.for says how
 // long each takes, -soak.seed repeats a run's order of faults.

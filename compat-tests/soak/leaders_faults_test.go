@@ -134,13 +134,18 @@ func (f *fleet) submitBrief(ctx context.Context) error {
 			return err
 		}
 	}
-	return errors.Join(unclear(refused), eventually(ctx, "the end of "+name, func(ctx context.Context) error {
+	return errors.Join(unclear(refused), f.end(ctx, name))
+}
+
+// end kills a topology if it exists, and waits until it is gone.
+func (f *fleet) end(ctx context.Context, name string) error {
+	return eventually(ctx, "the end of "+name, func(ctx context.Context) error {
 		id, err := f.TopologyID(ctx, name)
 		if err == nil && id != "" {
 			err = f.KillTopology(ctx, name)
 		}
 		return err
-	}))
+	})
 }
 
 func (f *fleet) updateBlob(ctx context.Context) error {

@@ -2,7 +2,7 @@
 
 //go:build soak
 
-// This file is the long run of three Nimbuses on an ensemble, with 50 topologies, a DRPC server and a Java plug-in.
+// This file is the long run of three Nimbuses on an ensemble, with 50 topologies, a DRPC server, Java plug-ins and a second site.
 
 package soak
 
@@ -39,6 +39,7 @@ type fleet struct {
 	random   *rand.Rand
 	ensemble *zktest.Ensemble
 	links    map[string]*zktest.Proxy // from each Nimbus to the ensemble
+	peer     *site.Site               // the other site of the slides
 	drpc     *testbed.Process
 	ports    harness.DRPCPorts
 	out      string // where the spouts count their acks
@@ -61,11 +62,15 @@ func TestLeaders(t *testing.T) {
 	faults := map[string]func(context.Context) error{
 		"kill the leader": f.killLeader, "pause the leader": f.pauseLeader, "partition the leader": f.partitionLeader, "lose a disk": f.loseDisk,
 		"kill a member": f.killMember, "freeze a member": f.freezeMember, "lose the quorum": f.loseQuorum, "bad DRPC clients": f.abuseDRPC,
+		"bad plug-ins": f.abuseScheduler,
 	}
-	commands := map[string]func(context.Context) error{"submit": f.submitBrief, "update a blob": f.updateBlob, "rebalance": f.rebalance, "move": f.move}
+	commands := map[string]func(context.Context) error{
+		"submit": f.submitBrief, "update a blob": f.updateBlob, "rebalance": f.rebalance, "move": f.move, "slide": f.slide,
+	}
+	nextFault, nextCommand := deal(f.random, faults), deal(f.random, commands)
 	done, early, late := map[string]int{}, map[string]int64{}, map[string]int64{}
 	for began := time.Now(); time.Since(began) < *given.length; {
-		fault, command := pick(f.random, slices.Sorted(maps.Keys(faults))), pick(f.random, slices.Sorted(maps.Keys(commands)))
+		fault, command := nextFault(), nextCommand()
 		t.Logf("%v: %s during %s", time.Since(began).Round(time.Second), fault, command)
 		peaks := late
 		if time.Since(began) < *given.length/4 {
@@ -86,6 +91,19 @@ func TestLeaders(t *testing.T) {
 
 func pick[T any](random *rand.Rand, among []T) T { return among[random.IntN(len(among))] }
 
+// deal returns a function that yields the names in random order, and repeats none until it has yielded all. Even a short run thus has each.
+func deal[T any](random *rand.Rand, among map[string]T) func() string {
+	var left []string
+	return func() (name string) {
+		if len(left) == 0 {
+			left = slices.Sorted(maps.Keys(among))
+			random.Shuffle(len(left), func(i, j int) { left[i], left[j] = left[j], left[i] })
+		}
+		name, left = left[0], left[1:]
+		return name
+	}
+}
+
 func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -105,7 +123,7 @@ func newFleet(t *testing.T, seed uint64) *fleet {
 	f.drpc, err = harness.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(f.ports.Conf("localhost"), "drpc.request.timeout.secs: 2")...)
 	must(t, err)
 	t.Cleanup(f.drpc.Stop)
-	plugin := compileNotifier(t)
+	plugin, federation := compilePlugins(t), f.startPeer(t)
 	own := map[string][]string{}
 	for _, name := range []string{site.Nimbus, "nimbus-2", "nimbus-3"} {
 		f.links[name] = zktest.StartProxy(t, f.ensemble.Servers()...)
@@ -115,11 +133,12 @@ func newFleet(t *testing.T, seed uint64) *fleet {
 	f.Site, err = site.New(site.Options{
 		Dir: t.TempDir(), Ensemble: f.ensemble, Center: "127.0.0.21", Standbys: map[string]string{"nimbus-2": "127.0.0.22", "nimbus-3": "127.0.0.23"},
 		Supervisors: map[string]string{supA: "localhost", supB: "127.0.0.2"}, Slots: topologies, MoreOf: own,
-		More: []string{"storm.zookeeper.session.timeout: 10000", "nimbus.topology.blobstore.deletion.delay.ms: 5000"},
+		More: append(federation, "storm.zookeeper.session.timeout: 10000", "nimbus.topology.blobstore.deletion.delay.ms: 5000",
+			"gust.gateway.host: 127.0.0.21", "supervisor.memory.capacity.mb: 65536", "supervisor.cpu.capacity: 6400"),
 	})
 	must(t, err)
 	t.Cleanup(func() {
-		for _, name := range append(f.Nimbuses(), supA, supB) {
+		for _, name := range append(f.Nimbuses(), supA, supB, site.Gateway) {
 			if t.Failed() {
 				t.Logf("end of %s:\n%s", name, testbed.Tail(filepath.Join(f.Dir, name+".out")))
 			}
@@ -128,34 +147,15 @@ func newFleet(t *testing.T, seed uint64) *fleet {
 	})
 	must(t, copyProject(f.project))
 	must(t, f.Start(t.Context()))
-	for i := range topologies {
+	must(t, f.StartDaemon(t.Context(), site.Gateway))
+	must(t, f.submit(t.Context(), sliding, "-c", `gust.topology.sites={"*": "eu"}`))
+	for i := 1; i < topologies; i++ {
 		must(t, f.submit(t.Context(), fmt.Sprint("t", i)))
 	}
 	f.blobs = []string{"first"}
 	must(t, f.PutBlob(t.Context(), site.UsersBlob, []byte(f.blobs[0]), false))
 	must(t, f.settle(t.Context()))
 	return f
-}
-
-// compileNotifier returns the conf for an action notifier that misbehaves at the topologies of submitBrief.
-func compileNotifier(t *testing.T) []string {
-	t.Helper()
-	root, err := harness.Root()
-	must(t, err)
-	home, err := harness.StockHome()
-	must(t, err)
-	classes := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), "javac", "-proc:none", "-cp", filepath.Join(home, "lib", "*"), "-d", classes,
-		filepath.Join(root, "nimbus", "testdata", "plugins", "Plugins.java")).CombinedOutput()
-	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	t.Setenv("GUST_STORM_HOME", home) // plug-ins need the server's libraries
-	t.Setenv("STORM_EXT_CLASSPATH_DAEMON", classes)
-	return []string{
-		"nimbus.topology.action.notifier.plugin.class: example.Plugins$Notifier", "gust.plugins.timeout.secs: 10",
-		"gust.plugins.childopts: -Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dexample.calls=" + filepath.Join(classes, "calls"),
-	}
 }
 
 // gust runs a client command.
@@ -169,8 +169,8 @@ func (f *fleet) gust(ctx context.Context, args ...string) error {
 	return nil
 }
 
-func (f *fleet) submit(ctx context.Context, name string) error {
-	return f.gust(ctx, "submit", filepath.Join(f.project, "trickle.yaml"), "--name", name, "-c", "test.out="+f.out)
+func (f *fleet) submit(ctx context.Context, name string, more ...string) error {
+	return f.gust(ctx, append([]string{"submit", filepath.Join(f.project, "trickle.yaml"), "--name", name, "-c", "test.out=" + f.out}, more...)...)
 }
 
 // round starts a command, causes a fault a random moment later, and checks the cluster when both are over.
@@ -178,7 +178,7 @@ func (f *fleet) round(ctx context.Context, fault, command func(context.Context) 
 	ctx, cancel := context.WithTimeout(ctx, 5*limit)
 	defer cancel()
 	f.serial++
-	f.touched = fmt.Sprint("t", f.random.IntN(topologies))
+	f.touched = fmt.Sprint("t", 1+f.random.IntN(topologies-1))
 	delay := time.After(time.Duration(f.random.IntN(300)) * time.Millisecond)
 	commanded := make(chan error, 1)
 	go func() { commanded <- command(ctx) }()
@@ -190,7 +190,7 @@ func (f *fleet) round(ctx context.Context, fault, command func(context.Context) 
 }
 
 // settle waits until there is one leader, all blobs have three replicas, and each topology acks on one worker. No worker but the
-// touched topology's may have been replaced.
+// touched topology's and the sliding one's may have been replaced.
 func (f *fleet) settle(ctx context.Context) error {
 	if _, err := f.Leader(ctx); err != nil {
 		return err
@@ -210,7 +210,7 @@ func (f *fleet) settle(ctx context.Context) error {
 		return err
 	})
 	for name, pid := range f.workers {
-		if err == nil && name != f.touched && workers[name] != pid {
+		if err == nil && name != f.touched && name != sliding && workers[name] != pid {
 			err = fmt.Errorf("the worker of %s was replaced", name)
 		}
 	}
@@ -287,7 +287,7 @@ func (f *fleet) checkStored(ctx context.Context) error {
 
 // weigh records the highest memory of each kind of daemon.
 func (f *fleet) weigh(peaks map[string]int64) error {
-	kinds := map[*testbed.Process]string{f.drpc: "drpc", f.Daemon(supA): "supervisor", f.Daemon(supB): "supervisor"}
+	kinds := map[*testbed.Process]string{f.drpc: "drpc", f.Daemon(supA): "supervisor", f.Daemon(supB): "supervisor", f.Daemon(site.Gateway): "gateway"}
 	for _, name := range f.Nimbuses() {
 		kinds[f.Daemon(name)] = "nimbus"
 	}

@@ -1,4 +1,4 @@
-# Ten numbers a second, from one Python process to a bolt that is built into the Go worker.
+# One number a second, from one Python process to a bolt that is built into the Go worker.
 name: trickle
 config: {topology.workers: 1, topology.min.replication.count: 2}
 spouts:

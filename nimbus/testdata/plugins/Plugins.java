@@ -163,6 +163,11 @@ public final class Plugins {
         @Override
         public SchedulingResult schedule(Cluster cluster, TopologyDetails topology) {
             misbehave("strategy", topology.getName());
+            if (topology.getName().startsWith("strategy-impossible")) {
+                String node = cluster.getSupervisors().keySet().iterator().next();
+                cluster.assign(new WorkerSlot(node, 1), topology.getId(), topology.getExecutors());
+                return SchedulingResult.success();
+            }
             record("strategy places " + topology.getName());
             return super.schedule(cluster, topology);
         }

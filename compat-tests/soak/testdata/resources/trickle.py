@@ -14,7 +14,7 @@ class Trickle(storm.Spout):
         self.number = 0
 
     def nextTuple(self):
-        time.sleep(0.1)
+        time.sleep(1)
         self.number += 1
         storm.emit([self.number], id=self.number)
 
