@@ -24,7 +24,7 @@ func replicationLimit(conf config.Conf) time.Duration {
 // replicateTopology registers the stored blobs of a new topology, and waits until enough Nimbuses have them. If there is nothing to
 // wait for, it does nothing and returns false, and the blobs are registered together with the topology.
 func (n *Nimbus) replicateTopology(ctx context.Context, s *model.Submission) (registered bool, err error) {
-	required := s.State.Code.MinReplicas(n.cfg.Conf)
+	required := s.State.MinReplicas(n.cfg.Conf)
 	if required <= 1 && n.blobsync.Running() == 1 {
 		return false, nil
 	}
@@ -35,7 +35,7 @@ func (n *Nimbus) replicateTopology(ctx context.Context, s *model.Submission) (re
 	if err := batch.Commit(ctx); err != nil {
 		return false, err
 	}
-	limit := replicationLimit(config.Merge(n.cfg.Conf, s.State.Code.Conf))
+	limit := replicationLimit(config.Merge(n.cfg.Conf, s.State.ReplicationConf()))
 	if running := n.blobsync.Running(); running < required {
 		n.log.Warn("a submit waits for more Nimbuses, because of "+config.TopologyMinReplicationCount, zap.String("topology_id", s.ID),
 			zap.Int("running", running), zap.Int("required", required), zap.Duration("limit", limit))

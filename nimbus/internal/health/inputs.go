@@ -147,7 +147,7 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		facts.Broken = t.Broken.Error()
 		return facts, nil
 	}
-	facts.BlobReplicas, facts.MinBlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID)), t.Code.MinReplicas(hm.cfg.Conf)
+	facts.BlobReplicas, facts.MinBlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID)), t.MinReplicas(hm.cfg.Conf)
 	facts.Unsupported = t.Code.Unsupported()
 	now, err := hm.Statistics.AllSites(ctx, t)
 	if err != nil {

@@ -74,9 +74,18 @@ func (c *Code) Unsupported() []string {
 	return engine.Lacking(c.Conf)
 }
 
+// ReplicationConf returns the conf that overrides Nimbus's for the replication of the topology's blobs. That is nil for a site part of
+// another site's topology, whose conf describes the Nimbuses of its home.
+func (t *Topology) ReplicationConf() config.Conf {
+	if t.MultiSite != nil && !t.AtHome() {
+		return nil
+	}
+	return t.Code.Conf
+}
+
 // MinReplicas returns the number of Nimbuses that should hold the topology's blobs. defaults is Nimbus's conf.
-func (c *Code) MinReplicas(defaults config.Conf) int {
-	return int(c.Conf.Int(config.TopologyMinReplicationCount, defaults.Int(config.TopologyMinReplicationCount, 1)))
+func (t *Topology) MinReplicas(defaults config.Conf) int {
+	return int(t.ReplicationConf().Int(config.TopologyMinReplicationCount, defaults.Int(config.TopologyMinReplicationCount, 1)))
 }
 
 // maxBase limits the stored size of a StormBase, in bytes. The margin to cluster.MaxWrite is reserved for changes that must always
