@@ -116,6 +116,7 @@ func (s *Server) Gateway(g *gateway.Gateway, local string) {
 }
 
 func addGateway(out *scrape, f gateway.Facts) {
+	out.add("gust_gateway_active", one(!f.Standby))
 	for _, p := range f.Peers {
 		out.add("gust_peer_up", one(p.Up), p.Name)
 		out.add("gust_peer_sent_bytes_total", float64(p.Sent), p.Name)

@@ -78,6 +78,7 @@ func families() []family {
 		{"gust_state_commit_duration_seconds", "", "Histogram of the time that this primary takes to answer a commit of keyed state, including its waits for the disk and for replicas."},
 		{"gust_state_damaged_tasks", component, "Keyed states that are unavailable until they are repaired or space is freed."},
 
+		{"gust_gateway_active", "", "1 while this gateway acts for its site, and 0 while it is a standby or waits to be elected."},
 		{"gust_peer_up", "peer", "1 while another site answers heartbeats, else 0."},
 		{"gust_peer_round_trip_seconds", "peer", "Round-trip time of the last heartbeat, including time queued behind other traffic on the link."},
 		{"gust_peer_sent_bytes_total", "peer", "Bytes sent to the peer site, after compression."},

@@ -161,3 +161,27 @@ func TestStateIsReplicatedOverTheFailoversOfGateways(t *testing.T) {
 	counts()
 	t.Log(command(t, eu, "events"))
 }
+
+func TestAnOperatorForgetsALostGateway(t *testing.T) {
+	t.Parallel()
+	eu := start(t, "", "eu", "us")[0]
+	refused := func(want string) {
+		t.Helper()
+		if text, err := try(t, eu, "site forget "+hostOf(0)); err == nil || !strings.Contains(text, want) {
+			t.Errorf("want %q, have %v: %s", want, err, text)
+		}
+	}
+	refused("never had standby gateways")
+	gateways := withTwoGateways(t, eu)
+	const create = "stream create notes n:int"
+	command(t, eu, create)
+	refused("no replica or stream is waiting")
+	gateways.processes[0].Kill()
+	awaitText(t, eu, "events", "has replaced the one on "+hostOf(0))
+	if text := command(t, eu, "site forget "+hostOf(0)); !strings.Contains(text, "gave up the named stream notes") {
+		t.Errorf("the command says %q", text)
+	}
+	awaitText(t, eu, "events", "an operator has given up the named stream notes")
+	refused("no replica or stream is waiting")
+	command(t, eu, create)
+}

@@ -125,6 +125,7 @@ func TestTwoSites(t *testing.T) {
 		}
 	})
 	scraped("the link", func() bool { return value(text, `gust_peer_up{peer="us",site="eu"}`) == 1 })
+	scraped("the gateway's role", func() bool { return value(text, `gust_gateway_active{site="eu"}`) == 1 })
 	gust, err := harness.Binary()
 	must(t, err)
 	notes := t.TempDir()

@@ -39,3 +39,18 @@ func TestBuffersAreDeletedOnlyAfterTheirHandover(t *testing.T) {
 		t.Errorf("arrived: %v", numbers)
 	}
 }
+
+// FuzzAdopt checks that a batch is either refused, or taken by a Border that goes on adopting.
+func FuzzAdopt(f *testing.F) {
+	whole := good.appendToBatch(nil)
+	for _, c := range []wireTuple{good, {task: 99, source: 4, stream: 2}, {task: 3, source: 1 << 40, stream: 2}, {task: 4, source: 4, stream: 99}} {
+		f.Add(c.appendToBatch(nil))
+	}
+	f.Add(whole[:len(whole)/2])
+	f.Add([]byte("\x03\x04\x02\xff\xff\xff\xff\x07"))
+	f.Fuzz(func(t *testing.T, batch []byte) {
+		active := runEU(t, t.TempDir(), words())
+		_ = active.Adopt(t.Context(), [][]byte{batch})
+		must(t, active.Adopt(t.Context(), [][]byte{whole}))
+	})
+}

@@ -5,7 +5,9 @@
 package border
 
 import (
+	"context"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"go.uber.org/zap"
@@ -32,5 +34,35 @@ func TestBufferSurvivesPowerLoss(t *testing.T) {
 	must(t, err, b.close(ctx))
 	if last := string(batches[len(batches)-1].Body); last != "acked" {
 		t.Errorf("the last batch after the power loss is %q", last)
+	}
+}
+
+// TestAdoptedTuplesSurvivePowerLoss cuts the active gateway's power when the standby has deleted its buffers.
+func TestAdoptedTuplesSurvivePowerLoss(t *testing.T) {
+	t.Parallel()
+	disk, standby := testbed.NewPowerDisk(t), filepath.Join(t.TempDir(), "words")
+	former := runEU(t, standby, words())
+	former.emit(t, 3, 0, 20)
+	until(t, "the tuples to be buffered", func() bool { return former.Flow("us").Sent == 20 })
+	former.end()
+
+	dir := filepath.Join(disk.Dir, "words")
+	cfg := former.cfg
+	cfg.Dir = dir
+	doomed := New(cfg, zap.NewNop())
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	var running sync.WaitGroup
+	running.Go(func() { _ = doomed.Run(ctx) }) // It ends with an error, since it cannot write any more.
+	must(t, HandOver(ctx, standby, zap.NewNop(), func(batches [][]byte) error { return doomed.Adopt(ctx, batches) }))
+	disk.Cut()
+	stop()
+	running.Wait()
+	disk.Reboot()
+
+	us := inUS()
+	runEU(t, dir, words()).far.Store(us)
+	if numbers := arrived(t, us, 20); len(numbers) != 20 {
+		t.Errorf("arrived: %v", numbers)
 	}
 }

@@ -6,6 +6,9 @@ package depot
 
 import (
 	"context"
+	"os"
+	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/gust-stream/gust/federation/span"
@@ -19,22 +22,13 @@ func TestAStandbysReplicaSurvivesPowerLoss(t *testing.T) {
 	eu, us := startPair(t, withStandby(span.Wait))
 	us.stopDepot()
 	us.dir = disk.Dir
-	doomed := us.newDepot(1 << 28)
-	us.depot.Store(doomed)
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = doomed.Run(ctx) // it ends with an error, since it cannot write any more
-	}()
+	stop := us.runDoomed(t)
 	session := eu.open(t, "count")
 	until(t, "a whole replica", func() bool { return us.replicaStatus().Whole })
 	must(t, eu.write(t.Context(), session, put("a", "1")))
 	reported := us.replicaStatus()
 	disk.Cut()
 	stop()
-	<-ended
 	disk.Reboot()
 
 	// The takeover comes first, so that the primary cannot send the state again.
@@ -45,4 +39,46 @@ func TestAStandbysReplicaSurvivesPowerLoss(t *testing.T) {
 	if got := us.get(t, us.open(t, "count"), "a"); got != "1" {
 		t.Errorf("the committed value is %q after the power loss", got)
 	}
+}
+
+// TestAHandedOverReplicaSurvivesPowerLoss cuts the active gateway's power when the standby has deleted its replica.
+func TestAHandedOverReplicaSurvivesPowerLoss(t *testing.T) {
+	t.Parallel()
+	disk := testbed.NewPowerDisk(t)
+	eu, us, _ := replicatedOnA(t)
+	eu.stopDepot()
+	must(t, os.Symlink(disk.Dir, filepath.Join(us.dir, "b")))
+	us.elect(t, "b")
+	us.stopDepot()
+	stop := us.runDoomed(t)
+	until(t, "the store to be open", func() bool {
+		d := us.depot.Load()
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		return d.open
+	})
+	if stored, kept := us.handOver(t, "a"); stored != 1 || kept != 0 {
+		t.Fatalf("%d replicas were handed over, and %d kept", stored, kept)
+	}
+	disk.Cut()
+	stop()
+	disk.Reboot()
+
+	us.startDepot(t, 1<<28)
+	until(t, "a whole replica", func() bool { return us.replicaStatus().Whole })
+	takeOver(t, us)
+	if got := us.get(t, us.open(t, "count"), "a"); got != "1" {
+		t.Errorf("the committed value is %q after the power loss", got)
+	}
+}
+
+// runDoomed runs a Depot whose disk is about to lose power. It ends with an error, since it cannot write any more.
+func (s *site) runDoomed(t *testing.T) (stop func()) {
+	t.Helper()
+	d := s.newDepot(1 << 28)
+	s.depot.Store(d)
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { _ = d.Run(ctx) })
+	return func() { cancel(); running.Wait() }
 }

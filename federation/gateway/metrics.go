@@ -13,7 +13,9 @@ import (
 
 // Facts is a snapshot of the gateway's metrics.
 type Facts struct {
-	Peers []sites.Status
+	// Standby is true while this gateway leaves the site to another one, or waits to be elected.
+	Standby bool
+	Peers   []sites.Status
 	// Flows describe the tuple traffic to each site. Their Topology is the topology's name in this site, not its id.
 	Flows []span.Flow
 }
@@ -28,13 +30,13 @@ func (g *Gateway) Started() bool {
 	return g.candidate.standing.Load() || active != nil && active.Started()
 }
 
-// Facts returns a metrics snapshot. It may be called at any time, also before Run. That of a standby is empty.
+// Facts returns a metrics snapshot. It may be called at any time, also before Run. A standby has no peers or flows.
 func (g *Gateway) Facts() Facts {
 	if g.candidate != nil {
 		if active := g.candidate.active(); active != nil {
 			return active.Facts()
 		}
-		return Facts{}
+		return Facts{Standby: true}
 	}
 	f := Facts{Peers: g.mesh.Status()}
 	g.mu.Lock()

@@ -46,6 +46,9 @@ func (s *site) awaitRole(t *testing.T, role string) (active *Gateway) {
 		active = s.gateway.candidate.active()
 		return s.gateway.Started() && (active != nil) == (role == roleActive)
 	})
+	if standby := s.gateway.Facts().Standby; standby != (role == roleStandby) {
+		t.Errorf("in the role %s, the metrics say that it is a standby: %t", role, standby)
+	}
 	return active
 }
 
@@ -286,5 +289,19 @@ func TestASlideOutlastsTheNimbusOfAMember(t *testing.T) {
 	again, err := span.SlideCall().Ask(t.Context(), eu.Client(t), r)
 	if must(t, err); again.Placement.Version() != slid.Placement.Version() {
 		t.Errorf("a repeated request leads to placement %s after %s", again.Placement.Version(), slid.Placement.Version())
+	}
+}
+
+func TestASitePartDoesNotWaitForTheNimbusesOfItsHome(t *testing.T) {
+	t.Parallel()
+	eu, us := startPair(t, "run")
+	id := nimbustest.Submit(t, eu.Client(t), "words", config.Conf{
+		config.GustTopologySites:           map[string]any{"count": "us"},
+		config.TopologyMinReplicationCount: int64(2), config.TopologyMaxReplicationWaitTimeSec: int64(1),
+	}, nimbustest.WordCount(1, 1, 1))
+	us.awaitSitePart(t, id)
+	eu.awaitEvent(t, "its blobs were on 1 of 2 Nimbuses")
+	if events, err := us.State.Events(t.Context()); err != nil || strings.Contains(fmt.Sprint(events), "its blobs were on") {
+		t.Errorf("the events of us are %v, %v", events, err)
 	}
 }
