@@ -230,7 +230,9 @@ export function Configuration({ title, conf }: { title: string; conf: Conf }) {
 function eventTone(kind: string): f.Tone {
   if (["supervisor lost", "no room", "no copies"].includes(kind)) return "bad";
   if (["cannot start", "crash loop", "state full", "state unreachable"].includes(kind)) return "bad";
+  if (["limits unenforced", "out of memory", "plug-in failed", "assignment refused", "state conflict", "state lost"].includes(kind)) return "bad";
   if (["straggler", "few copies", "move given up", "move recovers"].includes(kind)) return "warn";
+  if (["evicted", "few blob replicas", "new leader", "gateway failover"].includes(kind)) return "warn";
   return ["supervisor back", "straggler cured"].includes(kind) ? "good" : "plain";
 }
 
