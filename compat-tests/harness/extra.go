@@ -6,22 +6,11 @@ package harness
 
 import (
 	"context"
-	"path/filepath"
 )
 
 // StartClass runs another main class of stock Storm with the cluster's storm.yaml, as a part that Kill can end, and waits until it listens.
 func (s *Stock) StartClass(ctx context.Context, part Part, class string, port int) error {
-	argv, err := java(s.home, s.settings, "96m", "lib", "", "-Dlogfile.name="+string(part)+".log",
-		"-Dlog4j.configurationFile="+filepath.Join(s.home, "log4j2", "cluster.xml"), class)
-	if err != nil {
-		return err
-	}
-	p, err := s.launch("stock-"+string(part), []string{"STORM_CONF_DIR=" + s.settings.Conf()}, argv)
-	if err != nil {
-		return err
-	}
-	s.running[part] = p
-	return s.listening(ctx, p, port)
+	return s.startClass(ctx, part, class, "96m", port)
 }
 
 // WriteConf writes storm.yaml, which Start does too.

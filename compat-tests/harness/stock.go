@@ -61,7 +61,12 @@ func (s *Stock) Restart(ctx context.Context, part Part) error {
 	case Supervisor:
 		class, port = "org.apache.storm.daemon.supervisor.Supervisor", s.settings.Supervisor
 	}
-	argv, err := java(s.home, s.settings, "160m", "lib", "", "-Dlogfile.name="+string(part)+".log",
+	return s.startClass(ctx, part, class, "160m", port)
+}
+
+// startClass runs a main class with a heap size, and waits until it listens.
+func (s *Stock) startClass(ctx context.Context, part Part, class, heap string, port int) error {
+	argv, err := java(s.home, s.settings, heap, "lib", "", "-Dlogfile.name="+string(part)+".log",
 		"-Dlog4j.configurationFile="+filepath.Join(s.home, "log4j2", "cluster.xml"), class)
 	if err != nil {
 		return err
