@@ -7,6 +7,7 @@ package scheduler
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 )
@@ -32,7 +33,7 @@ func (l *ledger) obstacle(j *job, mayEvict bool) string {
 	if j.oneExecutor {
 		workers = j.unplaced
 	} else if heap > 0 {
-		workers = int(math.Ceil(heap / j.maxHeap))
+		workers = max(int(math.Ceil(heap/j.maxHeap)), j.workersForLargest(waiting))
 	}
 	if q := j.demand.Quota; q.Workers > 0 && (len(j.used)+workers > q.Workers || !mayEvict && l.quotas[q.Name]+workers > q.Workers) {
 		return fmt.Sprintf("it needs at least %d more workers, and %s has %d of the %d that it is granted", workers, q.Name, l.quotas[q.Name], q.Workers)
@@ -52,7 +53,51 @@ func (l *ledger) obstacle(j *job, mayEvict bool) string {
 			return fmt.Sprintf("the supervisors have room for at most %.0f of the %.0f waiting executors of %s", room, waiting[c.index], c.name)
 		}
 	}
+	return l.sharedObstacle(j, waiting, mayEvict)
+}
+
+// sharedObstacle finds components that would each fit alone, but are too large to share the supervisors. For each amount that one of them
+// requests, it counts the executors that request at least as much. waiting holds the number of waiting executors of each component.
+func (l *ledger) sharedObstacle(j *job, waiting []float64, mayEvict bool) string {
+	probe := &component{need: l.newAmounts()}
+	for r := range probe.need {
+		for amount, count := range j.atLeast(waiting, func(c *component) float64 { return c.need[r] }) {
+			probe.need[r] = amount
+			room := 0.0
+			for i := 0; i < len(l.supervisors) && room < count; i++ {
+				room += l.supervisors[i].roomFor(probe, mayEvict)
+			}
+			if room < count {
+				unit := append([]string{"MB of memory", "% CPU"}, l.generic...)[r]
+				return fmt.Sprintf("the supervisors have room for at most %.0f of the %.0f waiting executors that need %s %s or more", room, count, amountText(amount), unit)
+			}
+		}
+		probe.need[r] = 0
+	}
 	return ""
+}
+
+// workersForLargest returns a lower bound for the new workers, from how many executors of each size fit into one worker's heap.
+func (j *job) workersForLargest(waiting []float64) (workers int) {
+	for heap, count := range j.atLeast(waiting, func(c *component) float64 { return c.heap }) {
+		workers = max(workers, int(math.Ceil(count/math.Floor(j.maxHeap/heap))))
+	}
+	return workers
+}
+
+// atLeast yields each positive size that a waiting executor has, the largest first, with the number of those that are at least as large.
+func (j *job) atLeast(waiting []float64, size func(*component) float64) iter.Seq2[float64, float64] {
+	return func(yield func(float64, float64) bool) {
+		list := slices.DeleteFunc(slices.Clone(j.components), func(c *component) bool { return waiting[c.index] == 0 || size(c) == 0 })
+		slices.SortFunc(list, func(a, b *component) int { return cmp.Compare(size(b), size(a)) })
+		count := 0.0
+		for i, c := range list {
+			count += waiting[c.index]
+			if (i+1 == len(list) || size(list[i+1]) < size(c)) && !yield(size(c), count) {
+				return
+			}
+		}
+	}
 }
 
 // roomFor returns an upper bound for the executors of a component that a supervisor can take, now or when it is empty.

@@ -78,6 +78,8 @@ type ledger struct {
 	quotas map[string]int
 	// searches and rankings count what their names say, and serve as stamps.
 	searches, rankings int32
+	// visits counts how often a supervisor was offered an executor, which measures the work of a pass.
+	visits int
 	// lastFit is the supervisor at which the next check for room begins.
 	lastFit int
 }
@@ -152,6 +154,11 @@ func (l *ledger) cost(j *job, c *component, s slotRef) (heap, mem, cores float64
 
 // mayHold is the part of fits that is the same for all slots of a supervisor. A worker that is charged the minimum CPU may have some to spare.
 func (l *ledger) mayHold(n *group, it *item) bool {
+	return l.hasRoom(n, it) && n.node.fits(it.state.Layout)
+}
+
+// hasRoom reports whether the free resources of a group cover an executor. If they do not, none of its supervisors may hold it.
+func (l *ledger) hasRoom(n *group, it *item) bool {
 	if it.need[memory] > n.free[memory] || it.need[cpu]-l.cfg.MinWorkerCPU > n.free[cpu] || it.unoffered != nil {
 		return false
 	}
@@ -160,7 +167,7 @@ func (l *ledger) mayHold(n *group, it *item) bool {
 			return false
 		}
 	}
-	return n.node.fits(it.state.Layout)
+	return true
 }
 
 // fits reports whether an executor may be put on slot s, which is unused or belongs to the same topology.

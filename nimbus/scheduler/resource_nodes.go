@@ -54,6 +54,9 @@ type ranking struct {
 	pending candidates
 	// complete is true if the children without executors of the topology have been added to pending.
 	complete bool
+	// After a backtrack, pending is an unordered list whose first begun entries have executors; see walkWithRoom.
+	begun int
+	roomy candidates
 }
 
 // candidate is a group with its sort keys. Higher keys come first.
@@ -200,6 +203,9 @@ func (s *search) walk(g *group, visit func(*group) bool) bool {
 	case g.ranking.stamp != s.rankings:
 		s.beginRanking(g)
 	}
+	if s.backtracks > 0 {
+		return s.walkWithRoom(g, visit)
+	}
 	r := &g.ranking
 	for i := 0; i < len(r.sorted) || s.rankNext(g); i++ {
 		if s.walk(r.sorted[i], visit) {
@@ -209,18 +215,49 @@ func (s *search) walk(g *group, visit func(*group) bool) bool {
 	return false
 }
 
+// walkWithRoom visits the children of g in the same order as walk, but sorts only those that have the resources for the current executor.
+// A search that backtracks ranks again for each state, and nearly all supervisors are full by then.
+func (s *search) walkWithRoom(g *group, visit func(*group) bool) bool {
+	r, it := &g.ranking, &s.job.items[s.sequence[s.at]]
+	among := func(list candidates) bool {
+		r.roomy = r.roomy[:0]
+		for i := range list {
+			if s.hasRoom(list[i].group, it) {
+				r.roomy = append(r.roomy, list[i])
+			}
+		}
+		heap.Init(&r.roomy)
+		for len(r.roomy) > 0 {
+			if next, ok := heap.Pop(&r.roomy).(*group); ok && s.walk(next, visit) {
+				return true
+			}
+		}
+		return false
+	}
+	if among(r.pending[:r.begun]) {
+		return true
+	}
+	if !r.complete {
+		s.completeRanking(g)
+	}
+	return among(r.pending[r.begun:])
+}
+
 // beginRanking starts the ranking of a group's children with those that have executors of the topology, because they come first. The
 // others can be ranked later with the same result, as nothing is placed on them before they are reached.
 func (s *search) beginRanking(g *group) {
 	r := &g.ranking
-	*r = ranking{stamp: s.rankings, whole: append(r.whole[:0], g.free...), sorted: r.sorted[:0], pending: r.pending[:0]}
+	*r = ranking{stamp: s.rankings, whole: append(r.whole[:0], g.free...), sorted: r.sorted[:0], pending: r.pending[:0], roomy: r.roomy}
 	for _, child := range s.own {
 		if child.parent == g && child.executors > 0 {
 			child.rankedIn = s.rankings
 			r.pending = append(r.pending, s.candidate(child, r.whole))
 		}
 	}
-	heap.Init(&r.pending)
+	r.begun = len(r.pending)
+	if s.backtracks == 0 {
+		heap.Init(&r.pending)
+	}
 }
 
 // completeRanking adds the remaining children. Those without a vacant slot could take nothing, so it leaves them out.
@@ -232,7 +269,9 @@ func (s *search) completeRanking(g *group) {
 		}
 	}
 	r.complete = true
-	heap.Init(&r.pending)
+	if s.backtracks == 0 {
+		heap.Init(&r.pending)
+	}
 }
 
 // rankNext appends the next best child to the group's ranking, and reports whether there was one.

@@ -249,6 +249,7 @@ func (s *search) accepts(it *item, slot slotRef) bool {
 
 // offer tries the current executor on the slots of a supervisor, and skips those that it has tried before.
 func (s *search) offer(n *group) bool {
+	s.visits++
 	k, st := s.sequence[s.at], &s.steps[s.at]
 	for _, slot := range s.slotsFor(&s.job.items[k], n) {
 		if s.offers++; s.offers <= st.tried {

@@ -297,7 +297,7 @@ func TestStrategiesThatCannotBeUsed(t *testing.T) {
 func TestASearchEndsAtItsTimeLimit(t *testing.T) {
 	t.Parallel()
 	c := newRacked(t, 100, 100, 100, 100)
-	c.submit("t", config.Conf{config.TopologyRasConstraintMaxTimeSecs: int64(1)}, 60, 60, 60, 60, 60)
+	c.submit("t", config.Conf{config.TopologyRasConstraintMaxTimeSecs: int64(1)}, 60, 60, 60, 45, 45, 45)
 	var now time.Duration
 	c.in.Resources.Clock = func() time.Duration {
 		now += now + 2*time.Second
