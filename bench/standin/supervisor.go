@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/stats/statstest"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -29,6 +30,7 @@ import (
 const (
 	registerEvery   = 5
 	statisticsEvery = 5
+	usageEvery      = int(monitor.UsageEvery / time.Second)
 	pollEvery       = 10
 )
 
@@ -130,7 +132,10 @@ func (s *Supervisor) callNimbus(ctx context.Context, second int) error {
 	for w, executors := range s.assigned() {
 		beats.WorkerHeartbeats = append(beats.WorkerHeartbeats, &storm.SupervisorWorkerHeartbeat{StormID: w.topology, Executors: executors, TimeSecs: now})
 	}
-	if err := s.Nimbus.SendSupervisorWorkerHeartbeats(ctx, beats); err != nil || second%pollEvery != 0 {
+	if err := s.Nimbus.SendSupervisorWorkerHeartbeats(ctx, beats); err != nil {
+		return err
+	}
+	if err := s.reportUsage(ctx, second); err != nil || second%pollEvery != 0 {
 		return err
 	}
 	if _, err := s.Nimbus.GetLeader(ctx); err != nil {
@@ -144,6 +149,19 @@ func (s *Supervisor) callNimbus(ctx context.Context, second int) error {
 		return fmt.Errorf("poll the assignments of %s: %w", s.ID, err)
 	}
 	return s.SendSupervisorAssignments(ctx, all)
+}
+
+func (s *Supervisor) reportUsage(ctx context.Context, second int) error {
+	workers := s.assigned()
+	if second%usageEvery != 0 || len(workers) == 0 {
+		return nil
+	}
+	report := monitor.UsageReport{Supervisor: s.ID}
+	for w := range workers {
+		used := monitor.Usage{CPU: 100 / float64(3+second), Memory: 500 << 20, Processes: 1}
+		report.Workers = append(report.Workers, monitor.WorkerUsage{Topology: w.topology, Port: int32(w.port), Usage: used}) //nolint:gosec // a port
+	}
+	return report.Tell(ctx, s.Nimbus.NimbusClient)
 }
 
 func (s *Supervisor) writeState(ctx context.Context, info *storm.SupervisorInfo, second, phase int) error {
