@@ -10,6 +10,7 @@
 package cluster
 
 import (
+	"bufio"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -30,6 +31,15 @@ const (
 	answerZxidOffset = 8
 	answerHeaderSize = 20
 )
+
+// bufferedConn saves the system calls of reading each answer's header and body separately.
+type bufferedConn struct {
+	net.Conn
+
+	buffered *bufio.Reader
+}
+
+func (c bufferedConn) Read(p []byte) (int, error) { return c.buffered.Read(p) }
 
 // serverConn is a connection to a server. Only one goroutine reads from it at a time, and only one writes.
 type serverConn struct {

@@ -6,6 +6,7 @@
 package cluster
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"math/rand/v2"
@@ -101,7 +102,7 @@ func (d *dialer) dial(network, server string, timeout time.Duration) (net.Conn, 
 	}
 	// One name can stand for a whole ensemble, as that of a headless service in Kubernetes does.
 	share := d.session.timeout() / time.Duration(max(len(d.servers), addresses))
-	return &serverConn{Conn: conn, session: d.session, limit: share, failed: d.failed}, nil
+	return &serverConn{Conn: bufferedConn{conn, bufio.NewReader(conn)}, session: d.session, limit: share, failed: d.failed}, nil
 }
 
 // connect also returns how many addresses the server's name has.

@@ -59,17 +59,17 @@ func (s *State) Supervisors(ctx context.Context) (map[string]*storm.SupervisorIn
 	if err != nil {
 		return nil, err
 	}
+	stored, err := s.getAll(ctx, supervisorsDir, ids)
+	if err != nil {
+		return nil, err
+	}
 	infos := make(map[string]*storm.SupervisorInfo, len(ids))
-	for _, id := range ids {
-		data, err := s.get(ctx, supervisorsDir+"/"+id)
-		if err != nil {
-			return nil, err
-		}
-		if data == nil {
+	for i, id := range ids {
+		if stored[i] == nil {
 			continue // it left between the two reads
 		}
 		info := storm.NewSupervisorInfo()
-		if err := Decode(ctx, data, info); err != nil {
+		if err := Decode(ctx, stored[i], info); err != nil {
 			s.log.Warn("entry of a supervisor is not readable", zap.String("node", id), zap.Error(err))
 			continue
 		}

@@ -5,13 +5,16 @@
 package nimbus
 
 import (
+	"cmp"
 	"context"
+	"encoding/binary"
 	"sync"
 	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -65,26 +68,44 @@ func (n *Nimbus) encoded() map[string]rpc.EncodedFunc {
 		"getTopologySummaries": cached(func() thrift.TStruct {
 			return &storm.NimbusGetTopologySummariesResult{Success: n.topologySummaries(n.model.All())}
 		}),
-		"getSupervisorAssignments": n.largeAssignments,
 	}
 }
 
-// largeAssignments answers a gust supervisor, which accepts larger frames than Storm's. If the answer is too large even for that, it
-// falls back to the ordinary handler, which reports the error.
-func (n *Nimbus) largeAssignments(ctx context.Context, encoded []byte) ([]byte, bool) {
+// encodedAssignments answers a supervisor's poll. A gust supervisor accepts larger frames than Storm's. If the answer is too large for the
+// supervisor, it falls back to the ordinary handler, which reports the error.
+func (n *Nimbus) encodedAssignments(ctx context.Context, encoded []byte) ([][]byte, bool) {
 	args := storm.NewNimbusGetSupervisorAssignmentsArgs()
-	if rpc.Decode(ctx, encoded, args) != nil {
+	if rpc.Decode(ctx, encoded, args) != nil || !n.Ready() {
 		return nil, false
 	}
-	info := n.model.Supervisors()[args.Node]
-	limit := min(cluster.MaxFrame(info, 0), rpc.LargeFrame) - headRoom
-	if limit <= 0 {
-		return nil, false
+	limit := min(cluster.MaxFrame(n.model.Supervisors()[args.Node], n.cfg.smallestFrame()), rpc.LargeFrame) - headRoom
+	pieces, err := assignmentsResult(ctx, n.model.PublishedFor(args.Node))
+	size := 0
+	for _, piece := range pieces {
+		size += len(piece)
 	}
-	set, err := n.GetSupervisorAssignments(ctx, args.Node)
-	if err != nil || set == nil {
-		return nil, false
+	return pieces, err == nil && size <= limit
+}
+
+// smallestFrame returns the frame limit that holds on all of Nimbus's ports.
+func (c *Config) smallestFrame() int {
+	limit := cmp.Or(c.Server.MaxFrame, rpc.DefaultMaxFrame)
+	if c.TLS != nil {
+		limit = min(limit, cmp.Or(c.TLS.MaxFrame, rpc.DefaultMaxFrame))
 	}
-	data, err := rpc.Encode(ctx, &storm.NimbusGetSupervisorAssignmentsResult{Success: set})
-	return data, err == nil && len(data) <= limit
+	return limit
+}
+
+// assignmentsResult encodes a storm.NimbusGetSupervisorAssignmentsResult from assignments that are encoded already.
+func assignmentsResult(ctx context.Context, list []*model.Published) ([][]byte, error) {
+	// The result's field 0 is a struct, whose field 1 maps ids to assignments.
+	parts := [][]byte{binary.BigEndian.AppendUint32([]byte{thrift.STRUCT, 0, 0, thrift.MAP, 0, 1, thrift.STRING, thrift.STRUCT}, uint32(len(list)))}
+	for _, p := range list {
+		assignment, err := p.Encoded(ctx)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, append(binary.BigEndian.AppendUint32(nil, uint32(len(p.ID))), p.ID...), assignment)
+	}
+	return append(parts, []byte{thrift.STOP, thrift.STOP}), nil
 }

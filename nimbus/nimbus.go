@@ -145,11 +145,12 @@ func New(cfg Config, deps Deps) *Nimbus {
 	server.MaxEncoded = rpc.LargeFrame
 	server.Timed = true
 	server.Encoded = n.encoded()
+	server.Assembled = map[string]rpc.AssembledFunc{"getSupervisorAssignments": n.encodedAssignments}
 	n.server = rpc.New(server, explainUnreachable(n.processor()), n.log.Named("thrift"))
 	if cfg.TLS != nil {
 		secure := *cfg.TLS
 		secure.Timed = true
-		secure.Files, secure.Encoded = share(), server.Encoded
+		secure.Files, secure.Encoded, secure.Assembled = share(), server.Encoded, server.Assembled
 		n.tls = rpc.New(secure, explainUnreachable(n.processor()), n.log.Named("thrift-tls"))
 	}
 	return n

@@ -61,12 +61,8 @@ func (n *Nimbus) GetSupervisorAssignments(_ context.Context, node string) (*stor
 		return nil, nil
 	}
 	set := map[string]*storm.Assignment{}
-	for _, t := range n.model.All() {
-		if t.Assignment != nil {
-			if _, here := t.Assignment.NodeHost[node]; here {
-				set[t.ID] = t.WorkerAssignment()
-			}
-		}
+	for _, p := range n.model.PublishedFor(node) {
+		set[p.ID] = p.Assignment
 	}
 	return &storm.SupervisorAssignments{StormAssignment: set}, nil
 }

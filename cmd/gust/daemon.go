@@ -171,20 +171,23 @@ func slim(daemon *cobra.Command) {
 }
 
 // settled runs a daemon, and beside it gives back the memory that it does not use.
-func settled(ctx context.Context, log *zap.Logger, daemon func(context.Context) error) error {
+func settled(ctx context.Context, log *zap.Logger, pacer *footprint.Pacer, daemon func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var beside sync.WaitGroup
-	beside.Go(func() { settle(ctx, log) })
+	beside.Go(func() { settle(ctx, log, pacer) })
 	err := daemon(ctx)
 	cancel()
 	beside.Wait()
 	return err
 }
 
-// settle gives memory back once after the start, and from then on whenever the daemon has been idle, until ctx ends.
-func settle(ctx context.Context, log *zap.Logger) {
+// settle gives memory back once after the start, and from then on whenever the daemon has been idle, until ctx ends. pacer may be nil.
+func settle(ctx context.Context, log *zap.Logger, pacer *footprint.Pacer) {
 	var watch footprint.Watch
 	for pause := settleAfter; clock.Wait(ctx, pause) == nil; pause = settleEvery {
+		if pacer != nil {
+			pacer.Adjust()
+		}
 		if !watch.Idle() && pause == settleEvery {
 			continue
 		}

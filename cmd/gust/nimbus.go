@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 )
@@ -40,6 +41,7 @@ leader and replicate their blobs.`,
 					return err
 				}
 				p.monitor.Nimbus(n, state, p.local())
+				p.pacer = new(footprint.Pacer)
 				return p.serve(ctx, func(ctx context.Context) error { return runNimbus(ctx, n) })
 			})
 		},

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"sync"
 
 	"github.com/klauspost/compress/gzip"
 
@@ -48,18 +49,46 @@ func UnpackLimit(packed []byte, limit int) ([]byte, error) {
 	if zstdframe.Is(packed) {
 		return unpackZstd(packed, limit)
 	}
-	zipped, err := gzip.NewReader(bytes.NewReader(packed))
-	if err != nil {
+	u, ok := unzippers.Get().(*unzipper)
+	if !ok {
+		u = new(unzipper)
+	}
+	defer u.release()
+	u.packed.Reset(packed)
+	if err := u.zipped.Reset(&u.packed); err != nil {
 		return nil, fmt.Errorf("unpack: %w", err)
 	}
-	plain, err := io.ReadAll(io.LimitReader(zipped, int64(limit)+1))
-	if err != nil {
+	if _, err := u.plain.ReadFrom(io.LimitReader(&u.zipped, int64(limit)+1)); err != nil {
 		return nil, fmt.Errorf("unpack: %w", err)
 	}
-	if len(plain) > limit {
+	if u.plain.Len() > limit {
 		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
 	}
-	return plain, nil
+	if u.plain.Cap() > maxReused {
+		return u.plain.Bytes(), nil
+	}
+	return bytes.Clone(u.plain.Bytes()), nil
+}
+
+// unzippers holds idle values of *unzipper. Each has 40 KB of tables, and a large cluster's Nimbus unpacks a thousand payloads a second.
+var unzippers sync.Pool //nolint:gochecknoglobals // a cache without visible state
+
+// maxReused is the size in bytes up to which an unzipper keeps its output buffer.
+const maxReused = 64 << 10
+
+// unzipper is a gzip reader with its input and output.
+type unzipper struct {
+	packed bytes.Reader
+	zipped gzip.Reader
+	plain  bytes.Buffer
+}
+
+func (u *unzipper) release() {
+	u.packed.Reset(nil)
+	if u.plain.Reset(); u.plain.Cap() > maxReused {
+		u.plain = bytes.Buffer{}
+	}
+	unzippers.Put(u)
 }
 
 func unpackZstd(packed []byte, limit int) ([]byte, error) {

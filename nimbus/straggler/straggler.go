@@ -78,9 +78,16 @@ type work struct {
 	measure bool
 }
 
+// sample is the part of a Reading that changes while an executor stays in its worker.
+type sample struct {
+	uptime           int32
+	executed, millis float64
+}
+
 // history is what is known of one executor.
 type history struct {
-	readings []Reading // on its present worker, the oldest first
+	latest   Reading
+	readings []sample // on its present worker, the oldest first
 	work     work
 	fresh    bool // whether the last call of Look had a new reading
 	ill, fit int  // consecutive bad and good readings
@@ -128,7 +135,7 @@ func (w *Watch) Look(readings []Reading) []Straggler {
 	return all
 }
 
-func (h *history) last() *Reading { return &h.readings[len(h.readings)-1] }
+func (h *history) last() *Reading { return &h.latest }
 
 // take adds a reading and computes the work of the window.
 func (h *history) take(r Reading) {
@@ -145,16 +152,16 @@ func (h *history) take(r Reading) {
 			return
 		}
 	}
-	if len(h.readings) > 0 && h.readings[0].Uptime < warmUp {
+	if len(h.readings) > 0 && h.readings[0].uptime < warmUp {
 		h.readings = h.readings[:0]
 	}
-	h.readings = append(h.readings, r)
-	for len(h.readings) > 2 && r.Uptime-h.readings[1].Uptime >= window {
-		h.readings = h.readings[1:]
+	h.latest, h.readings = r, append(h.readings, sample{r.Uptime, r.Executed, r.Millis})
+	for len(h.readings) > 2 && r.Uptime-h.readings[1].uptime >= window {
+		h.readings = slices.Delete(h.readings, 0, 1)
 	}
 	first := h.readings[0]
-	seconds := float64(r.Uptime - first.Uptime)
-	executed, millis := r.Executed-first.Executed, r.Millis-first.Millis
+	seconds := float64(r.Uptime - first.uptime)
+	executed, millis := r.Executed-first.executed, r.Millis-first.millis
 	if seconds <= 0 {
 		return
 	}

@@ -80,7 +80,7 @@ func (c *conn) call(ctx context.Context, fr *frame) bool {
 	// A peer that reads slowly must not block other calls, and many such peers must not use unbounded memory. So a call
 	// stops counting against Config.Workers before its reply is written, unless the reply does not fit into the memory
 	// budget.
-	size := int64(len(m.mem.out) + len(body))
+	size := int64(len(m.mem.out) + sizeOf(body))
 	if size <= smallReply {
 		s.leavePlace()
 		return c.send(m, body)
@@ -95,7 +95,7 @@ func (c *conn) call(ctx context.Context, fr *frame) bool {
 }
 
 // send writes the reply in m, continued by body. A oneway call has none.
-func (c *conn) send(m *message, body []byte) bool {
+func (c *conn) send(m *message, body [][]byte) bool {
 	if len(m.mem.written()) == 0 {
 		return true
 	}
@@ -143,7 +143,7 @@ func readHeader(ctx context.Context, m *message) (header, error) {
 
 // answer runs the handler and leaves the reply in m, or its header in m and the rest in body. It returns false if
 // there is no reply and the connection must be closed.
-func (s *Server) answer(ctx context.Context, c *conn, m *message, h header) (body []byte, ok bool) {
+func (s *Server) answer(ctx context.Context, c *conn, m *message, h header) (body [][]byte, ok bool) {
 	defer func() {
 		if fault := recover(); fault != nil {
 			s.log.Error("handler panicked", zap.String("method", h.method), zap.Stringer("peer", c.peer.Addr),
@@ -158,18 +158,35 @@ func (s *Server) answer(ctx context.Context, c *conn, m *message, h header) (bod
 		m.except(h, thrift.UNKNOWN_METHOD, "Invalid method name: '"+h.method+"'")
 		return nil, true
 	}
-	if encoded := s.cfg.Encoded[h.method]; encoded != nil {
-		if body, ok = encoded(ctx, m.mem.in[m.mem.off:]); ok {
-			m.mem.out = appendHeader(m.mem.out, thrift.REPLY, h.method, h.seq)
-			if size := len(m.mem.written()) + len(body); size > s.cfg.MaxEncoded {
-				s.tooLarge(c, m, h, size, s.cfg.MaxEncoded)
-				return nil, true
-			}
-			return body, true
+	if body, ok = s.preEncoded(ctx, h.method, m.mem.in[m.mem.off:]); ok {
+		m.mem.out = appendHeader(m.mem.out, thrift.REPLY, h.method, h.seq)
+		if size := len(m.mem.written()) + sizeOf(body); size > s.cfg.MaxEncoded {
+			s.tooLarge(c, m, h, size, s.cfg.MaxEncoded)
+			return nil, true
 		}
+		return body, true
 	}
 	_, err := fn.Process(ctx, h.seq, m.prot, m.prot)
 	return nil, s.settle(ctx, c, m, h, err)
+}
+
+// preEncoded asks the method's handler in Config.Encoded or Config.Assembled, if it has one.
+func (s *Server) preEncoded(ctx context.Context, method string, args []byte) (body [][]byte, ok bool) {
+	if encoded := s.cfg.Encoded[method]; encoded != nil {
+		whole, ok := encoded(ctx, args)
+		return [][]byte{whole}, ok
+	}
+	if assembled := s.cfg.Assembled[method]; assembled != nil {
+		return assembled(ctx, args)
+	}
+	return nil, false
+}
+
+func sizeOf(pieces [][]byte) (size int) {
+	for _, piece := range pieces {
+		size += len(piece)
+	}
+	return size
 }
 
 // settle replaces what the generated code has written, where necessary, by what Storm's server would have sent. It

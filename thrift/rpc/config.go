@@ -57,7 +57,7 @@ type Config struct {
 	MaxFrame int
 	// FrameKey is the conf key of MaxFrame, which the error for an oversized reply names. It may be empty.
 	FrameKey string
-	// MaxRequest and MaxEncoded replace MaxFrame for requests and for the answers of Encoded handlers, if they are
+	// MaxRequest and MaxEncoded replace MaxFrame for requests and for the answers of Encoded and Assembled handlers, if they are
 	// larger.
 	MaxRequest, MaxEncoded int
 	// Workers is how many calls run at once.
@@ -97,7 +97,12 @@ type Config struct {
 	// Encoded holds, by method name, handlers that may answer without
 	// decoding and encoding. See EncodedFunc.
 	Encoded map[string]EncodedFunc
+	// Assembled is like Encoded, for answers that consist of several cached pieces.
+	Assembled map[string]AssembledFunc
 }
+
+// AssembledFunc is an [EncodedFunc] whose result is the concatenation of the pieces, which are sent without being copied.
+type AssembledFunc func(ctx context.Context, args []byte) (pieces [][]byte, ok bool)
 
 // EncodedFunc answers a call with bytes that were encoded earlier. args is the encoded argument struct, which is
 // valid only during the call and must not be changed. result is the method's XxxResult struct as Encode returns it.

@@ -5,6 +5,7 @@
 package rpc
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -25,7 +26,7 @@ type conn struct {
 	nc     net.Conn // raw, or TLS over raw
 	peer   PeerInfo
 	frames frameReader
-	vector net.Buffers // for a reply in two pieces
+	vector net.Buffers // for a reply in several pieces
 
 	request frame    // of the current call
 	session *Session // nil without Config.Sessions
@@ -120,27 +121,29 @@ func (c *conn) logEnd(err error) {
 
 // reply writes a message that consists of framed, which begins with room for the length prefix, and body, which may
 // be empty.
-func (c *conn) reply(framed, body []byte) error {
+func (c *conn) reply(framed []byte, body [][]byte) error {
 	if err := c.nc.SetWriteDeadline(time.Now().Add(c.server.cfg.WriteTimeout)); err != nil {
 		return fmt.Errorf("set deadline: %w", err)
 	}
 	if c.frames.unframed {
 		framed = framed[prefixLen:]
 	} else {
-		seal(framed, len(body))
+		seal(framed, sizeOf(body))
 	}
 	if len(body) == 0 {
 		_, err := c.nc.Write(framed)
 		return err
 	}
+	c.vector = append(append(c.vector[:0], framed), body...)
+	kept := c.vector // WriteTo consumes the vector
+	defer func() {
+		clear(kept)
+		c.vector = kept[:0]
+	}()
 	if c.nc != c.raw { // TLS has no vectored write, and a copy is cheaper than another record
-		_, err := c.nc.Write(append(framed, body...))
+		_, err := c.nc.Write(bytes.Join(kept, nil))
 		return err
 	}
-	c.vector = append(c.vector[:0], framed, body)
-	kept := c.vector // WriteTo consumes the vector
 	_, err := c.vector.WriteTo(c.nc)
-	c.vector = kept[:0]
-	clear(kept)
 	return err
 }

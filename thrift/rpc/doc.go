@@ -13,7 +13,7 @@
 // constructor. It replaces the transport half of Storm's ThriftClient; finding the leader and retrying are left to
 // the caller.
 //
-// Encode and Config.Encoded let a handler answer with cached bytes. Peer identifies the caller to a handler.
+// Encode, Config.Encoded and Config.Assembled let a handler answer with cached bytes. Peer identifies the caller to a handler.
 //
 // The package knows no Thrift service, and does neither SASL nor authorization. Its users supply the service as a
 // thrift.TProcessor.

@@ -17,8 +17,9 @@ import (
 const (
 	// prefixLen is the length prefix of a frame, big-endian.
 	prefixLen = 4
-	// headLen is the buffer size of an idle connection. Most requests fit, so they need one read and no pooled buffer.
-	headLen = 256
+	// headLen is the buffer size of an idle connection. Most requests fit, among them the heartbeats of a supervisor with a few
+	// workers, so they need one read and no pooled buffer.
+	headLen = 768
 )
 
 // FrameSizeError says that a frame is larger than its reader or writer allows,

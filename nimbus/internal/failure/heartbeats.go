@@ -147,6 +147,35 @@ func (l *heartbeats) executorSilence(topology string, id storm.ExecutorID, now t
 	return now.Sub(model.Later(l.beats[topology][id].seen, l.since))
 }
 
+// allHeardWithin implements silences.
+func (l *heartbeats) allHeardWithin(t *model.Topology, limit time.Duration, now time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	beats, oldest := l.beats[t.ID], now.Add(-limit)
+	if l.since.After(oldest) {
+		return true
+	}
+	for id := range t.LocalSlots() {
+		if !beats[id].seen.After(oldest) {
+			return false
+		}
+	}
+	return true
+}
+
+// supervisorsHeardWithin implements silences.
+func (l *heartbeats) supervisorsHeardWithin(limit time.Duration, now time.Time) map[string]bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	heard := make(map[string]bool, len(l.supervisors))
+	for node, last := range l.supervisors {
+		if now.Sub(model.Later(last, l.since)) < limit {
+			heard[node] = true
+		}
+	}
+	return heard
+}
+
 // SupervisorSilence returns the time since a supervisor's last heartbeat, and whether it has sent one since the takeover.
 func (l *heartbeats) SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool) {
 	l.mu.Lock()

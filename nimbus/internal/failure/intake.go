@@ -7,6 +7,7 @@ package failure
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 // SupervisorHeartbeat records a supervisor's heartbeat and those of its workers.
 func (fd *Detector) SupervisorHeartbeat(beats *storm.SupervisorWorkerHeartbeats) {
 	own := *beats
-	own.WorkerHeartbeats = nil
+	own.WorkerHeartbeats = make([]*storm.SupervisorWorkerHeartbeat, 0, len(beats.WorkerHeartbeats))
 	for _, hb := range beats.WorkerHeartbeats {
 		if hb == nil {
 			continue
@@ -96,21 +97,22 @@ func (fd *Detector) ownExecutors(hb *storm.SupervisorWorkerHeartbeat, node strin
 	if t == nil || t.Assignment == nil {
 		return nil
 	}
-	out := *hb
-	out.Executors = nil
-	for _, e := range hb.Executors {
+	foreign := func(e *storm.ExecutorInfo) bool {
 		if e == nil {
-			continue
+			return true
 		}
 		slot := t.Assignment.ExecutorNodePort[storm.ExecutorID{int64(e.TaskStart), int64(e.TaskEnd)}]
-		if slot != nil && (node == "" || slot.Node == node || strings.HasPrefix(slot.Node, node+numaMark)) {
-			out.Executors = append(out.Executors, e)
-		}
+		return slot == nil || node != "" && slot.Node != node && !strings.HasPrefix(slot.Node, node+numaMark)
 	}
-	if out.Executors == nil {
+	if slices.ContainsFunc(hb.Executors, foreign) {
+		out := *hb
+		out.Executors = slices.DeleteFunc(slices.Clone(hb.Executors), foreign)
+		hb = &out
+	}
+	if len(hb.Executors) == 0 {
 		return nil
 	}
-	return &out
+	return hb
 }
 
 // numaMark follows the supervisor's id in the id of one of its NUMA zones.

@@ -24,10 +24,14 @@ type timeouts struct {
 type silences interface {
 	// executorSilence is the time since an executor's last heartbeat, or since silence began to count.
 	executorSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration
+	// allHeardWithin reports whether that silence is below limit for all assigned executors of a topology.
+	allHeardWithin(t *model.Topology, limit time.Duration, now time.Time) bool
 	// WorkerSilence is the same for any sign of life of its worker.
 	WorkerSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration
 	// SupervisorSilence is the same for a supervisor. reported is true if it has sent a heartbeat since the takeover.
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
+	// supervisorsHeardWithin returns the supervisors that have reported, and whose silence is below limit.
+	supervisorsHeardWithin(limit time.Duration, now time.Time) map[string]bool
 	// PeerSilence is the time since a witness last reached the supervisor.
 	PeerSilence(node string, now time.Time) time.Duration
 	// leading is the time since this Nimbus began to lead.
@@ -41,7 +45,7 @@ type silences interface {
 // After a takeover, nothing is declared dead before it has had time to report; see pastStartupGrace.
 func detect(topologies []*model.Topology, present func(node string) bool, h silences, l timeouts, now time.Time) model.Verdict {
 	j := model.Verdict{Lost: map[string]bool{}, Suspects: map[string]bool{}, Dead: map[string]map[storm.ExecutorID]bool{}}
-	for node, silence := range nodeSilence(topologies, h, now) {
+	for node, silence := range nodeSilence(topologies, h, l.detection-probeAhead(l.detection), now) {
 		own, reported := h.SupervisorSilence(node, now)
 		if !reported && (present(node) || h.leading(now) < l.task) {
 			continue
@@ -59,6 +63,9 @@ func detect(topologies []*model.Topology, present func(node string) bool, h sile
 		}
 		timeout := executorTimeout(t, l)
 		launch := max(l.launch, timeout)
+		if len(j.Lost) == 0 && h.allHeardWithin(t, timeout, now) {
+			continue
+		}
 		for id, slot := range t.Assignment.ExecutorNodePort {
 			dead := j.Lost[slot.Node]
 			if age := now.Sub(t.PlacedAt[id]); !dead && age >= launch && pastStartupGrace(slot.Node, present, h, l, now) {
@@ -93,14 +100,18 @@ func pastStartupGrace(node string, present func(string) bool, h silences, l time
 	return h.leading(now) >= l.task
 }
 
-// nodeSilence is, for each supervisor with executors, the time since the last sign of life of any of them.
-func nodeSilence(topologies []*model.Topology, h silences, now time.Time) map[string]time.Duration {
-	out := map[string]time.Duration{}
+// nodeSilence is, for each supervisor with executors, the time since the last sign of life of any of them. It omits the supervisors whose
+// own silence is below limit, which are usually all.
+func nodeSilence(topologies []*model.Topology, h silences, limit time.Duration, now time.Time) map[string]time.Duration {
+	out, heard := map[string]time.Duration{}, h.supervisorsHeardWithin(limit, now)
 	for _, t := range topologies {
 		if t.Assignment == nil {
 			continue
 		}
 		for id, slot := range t.Assignment.ExecutorNodePort {
+			if heard[slot.Node] {
+				continue
+			}
 			silence := h.WorkerSilence(t.ID, id, now)
 			if least, ok := out[slot.Node]; !ok || silence < least {
 				out[slot.Node] = silence

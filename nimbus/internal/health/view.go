@@ -24,8 +24,8 @@ import (
 const (
 	// viewAge and oldestView are the usual limits on how long a view is served; see viewLife.
 	viewAge, oldestView = time.Second, 2 * time.Second
-	// viewTimeout bounds the wait for a view.
-	viewTimeout = 8 * time.Second
+	// viewTimeout bounds a caller's wait for a view. Nobody waits for a point of the history, and a late one is better than none.
+	viewTimeout, pointTimeout = 8 * time.Second, 30 * time.Second
 	// checkEvery is the longest time without a view.
 	checkEvery = 30 * time.Second
 	// maxProblems bounds the list of a site.
@@ -101,7 +101,11 @@ func (hm *Monitor) currentView(ctx context.Context, point bool) (*view, error) {
 	if err := hm.Leader.AssertLeader(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+	timeout := viewTimeout
+	if point {
+		timeout = pointTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	version := hm.Model.Version()
 	done, err := hm.lock(ctx)

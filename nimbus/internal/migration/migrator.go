@@ -81,6 +81,7 @@ type Scheduling interface {
 // Statistics is what this package needs from package statistics.
 type Statistics interface {
 	Local(ctx context.Context, t *model.Topology) (*stats.Topology, error)
+	Recent(ctx context.Context, t *model.Topology, age time.Duration) (*stats.Topology, error)
 }
 
 // Migrator migrates executors between supervisors, one migration at a time. It is safe for concurrent use.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/nimbus/straggler"
@@ -21,6 +22,10 @@ import (
 
 // watchStragglers checks for stragglers periodically until ctx ends.
 func (mg *Migrator) watchStragglers(ctx context.Context) error {
+	// By default the history reads all statistics at the same interval. Checking a little later lets both use one reading.
+	if err := clock.Wait(ctx, mg.cfg.StragglersEvery/3); err != nil {
+		return err
+	}
 	every := time.NewTicker(max(mg.cfg.StragglersEvery, time.Millisecond))
 	defer every.Stop()
 	listed := true // The cluster state may list stragglers, at first those of the previous leader.
@@ -123,7 +128,7 @@ func (mg *Migrator) readings(ctx context.Context) ([]straggler.Reading, error) {
 		if policy == config.IgnoreStragglers || t.Assignment == nil || !t.Readable() || !hasSiblings(t) {
 			continue
 		}
-		now, err := mg.Statistics.Local(ctx, t)
+		now, err := mg.Statistics.Recent(ctx, t, mg.cfg.StragglersEvery/2)
 		if err != nil {
 			return nil, err
 		}

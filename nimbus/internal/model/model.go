@@ -32,8 +32,10 @@ type Model struct {
 	loaded bool
 	// version grows with each change, and invalidates cached answers.
 	version     uint64
-	topologies  map[string]*Topology     // by id
-	sorted      []*Topology              // the same, oldest first, because every poll of a supervisor reads them all
+	topologies  map[string]*Topology // by id
+	sorted      []*Topology          // the same, oldest first
+	byNode      publishedIndex
+	byHost      publishedIndex
 	ids         map[string]string        // topology ids by name
 	submitting  map[string]chan struct{} // by name; closed when the submit that holds the name ends
 	incoming    map[string]bool          // the ids whose blobs are being stored
@@ -52,6 +54,8 @@ func New(site string) *Model {
 	return &Model{
 		site:        site,
 		topologies:  map[string]*Topology{},
+		byNode:      publishedIndex{},
+		byHost:      publishedIndex{},
 		ids:         map[string]string{},
 		submitting:  map[string]chan struct{}{},
 		incoming:    map[string]bool{},
@@ -65,6 +69,8 @@ func (m *Model) Load(topologies []*Topology, supervisors map[string]*storm.Super
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.topologies, m.sorted, m.ids = map[string]*Topology{}, nil, map[string]string{}
+	clear(m.byNode)
+	clear(m.byHost)
 	for _, t := range topologies {
 		if t == nil { // The topology was removed while the cluster state was being read.
 			continue
@@ -133,6 +139,7 @@ func byAge(a, b *Topology) int {
 
 // replace puts next, which may be nil, in the place of the topology with an id. The caller holds mu.
 func (m *Model) replace(id string, next *Topology) {
+	m.publish(m.topologies[id], next)
 	if old := m.topologies[id]; old != nil {
 		at := slices.Index(m.sorted, old)
 		m.sorted = slices.Delete(m.sorted, at, at+1)

@@ -131,6 +131,8 @@ type Loop struct {
 	// wakeup makes the loop check what is due, and needPass tells it that a pass is wanted.
 	wakeup   chan struct{}
 	needPass atomic.Bool
+	// inRound is true while periodicRound runs in background.
+	inRound atomic.Bool
 	// rebalances holds the *rebalance in progress of each topology id, and background runs their slow steps.
 	rebalances sync.Map
 	background sync.WaitGroup

@@ -248,7 +248,13 @@ func (sl *Loop) WriteAssignment(ctx context.Context, c model.Reassignment) error
 			}
 			placed[e] = now
 		}
-		t.Assignment, t.FullAssignment, t.PlacedAt, t.FailedLaunches, t.Outdated = c.Next, whole, placed, mute, false
+		failed := map[storm.ExecutorID]int{} // It is nearly always empty, unlike mute.
+		for e, launches := range mute {
+			if launches > 0 {
+				failed[e] = launches
+			}
+		}
+		t.Assignment, t.FullAssignment, t.PlacedAt, t.FailedLaunches, t.Outdated = c.Next, whole, placed, failed, false
 		return t
 	})
 	sl.pusher.enqueue(changedNodes(c.Topology.Assignment, c.Next))

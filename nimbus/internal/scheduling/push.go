@@ -158,16 +158,8 @@ func (sl *Loop) findTarget(node string) (pushTarget, bool) {
 		return pushTarget{}, false
 	}
 	set := map[string]*storm.Assignment{}
-	for _, t := range sl.Model.All() {
-		if t.Assignment == nil {
-			continue
-		}
-		for _, host := range t.Assignment.NodeHost {
-			if host == info.Hostname {
-				set[t.ID] = t.WorkerAssignment()
-				break
-			}
-		}
+	for _, p := range sl.Model.PublishedOnHost(info.Hostname) {
+		set[p.ID] = p.Assignment
 	}
 	return pushTarget{
 		addr:        addr,

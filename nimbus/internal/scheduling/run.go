@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -41,7 +42,7 @@ func (sl *Loop) loop(ctx context.Context) error {
 		case <-look.C:
 			sl.poll()
 		case <-monitor.C:
-			sl.periodicRound(ctx)
+			sl.startRound(ctx)
 		}
 		if !sl.Leader.Ready() {
 			continue
@@ -69,18 +70,29 @@ func (sl *Loop) nextDue() (wait time.Duration, ok bool) {
 	return wait, ok
 }
 
-// periodicRound is the safety net for missed notifications. It reads the supervisors again and requests a pass.
-func (sl *Loop) periodicRound(ctx context.Context) {
-	if !sl.Leader.Ready() {
+// startRound runs periodicRound beside the loop, unless the last one has not ended. Reading thousands of registrations can take seconds. The
+// failure detector would take that wait for a pause of this process and restart its timeouts each time, so it would never find a failure.
+func (sl *Loop) startRound(ctx context.Context) {
+	if !sl.Leader.Ready() || sl.inRound.Swap(true) {
 		return
 	}
+	round := footprint.Steady(ctx, func(ctx context.Context) error {
+		defer sl.inRound.Store(false)
+		sl.periodicRound(ctx)
+		return nil
+	})
+	sl.background.Go(func() { _ = round() }) // it logs its errors
+}
+
+// periodicRound is the safety net for missed notifications. It reads the supervisors again and requests a pass.
+func (sl *Loop) periodicRound(ctx context.Context) {
 	if err := sl.readSupervisors(ctx); err != nil && ctx.Err() == nil {
 		sl.Log.Warn("cannot read the supervisors' registrations", zap.Error(err))
 	}
 	used := model.UsedPorts(sl.Model.All())
 	supervisors := sl.Model.Supervisors()
 	sl.Detector.ForgetSupervisors(func(node string) bool { return supervisors[node] != nil || used[node] != nil })
-	sl.needPass.Store(true)
+	sl.Schedule()
 }
 
 // poll runs the failure detector, and requests a pass if its verdict differs from that of the last pass.

@@ -27,7 +27,9 @@ const (
 	// maxBeat bounds the memory that one worker's statistics take, in bytes: some 60,000 streams of executors.
 	maxBeat = 16 << 20
 	// beatsAtOnce is how many heartbeats of a topology are asked for at a time.
-	beatsAtOnce = 16
+	beatsAtOnce = 32
+	// usualPeriod is how often workers write their statistics under gust's supervisor.
+	usualPeriod = 5 * time.Second
 	// statsKept is how long statistics that nobody asks for stay in memory.
 	statsKept = 2 * time.Minute
 )
@@ -82,10 +84,15 @@ func (st *Cache) Sweep() {
 // decodes only the heartbeats whose version has changed. The result is immutable, and the same pointer is returned while nothing
 // changes.
 func (st *Cache) Local(ctx context.Context, t *model.Topology) (*stats.Topology, error) {
-	called, b := time.Now(), st.entry(t.ID)
+	return st.Recent(ctx, t, 0)
+}
+
+// Recent is like Local, but may omit what workers wrote within age before the call. Periodic readers use it to share one reading.
+func (st *Cache) Recent(ctx context.Context, t *model.Topology, age time.Duration) (*stats.Topology, error) {
+	oldest, b := time.Now().Add(-age), st.entry(t.ID)
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.of == t && b.own != nil && b.read.After(called) {
+	if b.of == t && b.own != nil && b.read.After(oldest) {
 		return b.own, nil
 	}
 	err := st.refresh(ctx, b, t)
@@ -125,9 +132,14 @@ func (st *Cache) readBeats(ctx context.Context, b *entry) error {
 	var group errgroup.Group
 	var unpacking sync.Mutex // A heartbeat of 64 KB may unpack to 64 MiB, so they are unpacked one at a time. This also guards b.own.
 	group.SetLimit(beatsAtOnce)
+	likelyNew := time.Since(b.read) > usualPeriod
 	for slot, known := range b.slots {
 		group.Go(func() error {
-			packed, version, err := st.Store.WorkerBeatSince(ctx, b.of.ID, slot.Node, slot.Port, known.version)
+			since := known.version
+			if likelyNew {
+				since = 0 // Asking for the version first would only add a request.
+			}
+			packed, version, err := st.Store.WorkerBeatSince(ctx, b.of.ID, slot.Node, slot.Port, since)
 			if err != nil && !apierr.Damaged(ctx, err) { // a znode that its worker has made unreadable counts as absent
 				return err
 			}

@@ -5,6 +5,7 @@ package statistics_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"go.uber.org/zap"
 
@@ -35,6 +36,9 @@ func TestStatisticsAreRebuiltOnlyAfterAChange(t *testing.T) {
 		t.Errorf("unchanged statistics were rebuilt: %v", err)
 	}
 	store.packed, store.version = []byte("damaged"), 1
+	if recent, err := cache.Recent(t.Context(), wc, time.Hour); err != nil || recent != first {
+		t.Errorf("recent statistics were read again: %v", err)
+	}
 	second, err := cache.Local(t.Context(), wc)
 	if err != nil || second == first || len(second.Executors) != 1 || second.Executors[0].Worker.Host != "host-a" {
 		t.Fatalf("after a damaged heartbeat the statistics are %+v, %v", second, err)
