@@ -84,9 +84,8 @@ func (r *Run) ownWork(ctx context.Context, c *rig.Cluster, series string, isSite
 		{"submit", func() error { return r.submit(ctx, c, nimbus, "own") }},
 		{"kill", func() error { return testbed.Kill(stamp.PID) }},
 		{"rebalance", func() error {
-			// A new spout can reach the worker that is still ending, and then waits for the timeout of what it sent there.
-			timeout := `{"topology.message.timeout.secs": 10}`
-			return nimbus.Rebalance(ctx, "own", &storm.RebalanceOptions{WaitSecs: new(int32), NumWorkers: new(int32(2)), TopologyConfOverrides: &timeout})
+			// The only worker is split, so the spout restarts. Nimbus would refuse conf overrides for a multi-site topology.
+			return nimbus.Rebalance(ctx, "own", &storm.RebalanceOptions{WaitSecs: new(int32), NumWorkers: new(int32(2))})
 		}},
 	} {
 		began := time.Now()
