@@ -5,10 +5,13 @@
 package nimbus
 
 import (
-	"bytes"
 	"reflect"
+	"slices"
+
+	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/confchange"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -39,21 +42,54 @@ func (n *Nimbus) overridden(t *model.Topology, options *storm.RebalanceOptions) 
 	return n.withEngines(c, jar)
 }
 
-// changedBlobs reports which of the two blobs differ. Supervisors restart all workers for either, so an unchanged one is not rewritten.
+// changedBlobs reports which of the two blobs differ. Storm's supervisors restart all workers for either, so an unchanged one is not
+// rewritten.
 func changedBlobs(old, next *model.Code) (conf, code bool) {
-	before, err := old.Conf.JSON()
-	after, err2 := next.Conf.JSON()
-	return err != nil || err2 != nil || !bytes.Equal(before, after), !reflect.DeepEqual(old.User, next.User)
+	return len(confchange.Between(old.Conf, next.Conf)) > 0, !reflect.DeepEqual(old.User, next.User)
 }
 
-// dropIdleOverrides removes the overrides from checked options if they change nothing, as when a script repeats its settings.
+// dropIdleOverrides removes the overrides that change nothing from checked options, as when a script repeats its settings. The keys that
+// are left decide which workers restart. While another rebalance is pending, the values to compare with are not known.
 func (n *Nimbus) dropIdleOverrides(t *model.Topology, options *storm.RebalanceOptions) {
-	if !t.Readable() || options.GetTopologyConfOverrides() == "" && len(options.TopologyResourcesOverrides) == 0 {
+	if !t.Readable() || t.Base.Status == storm.TopologyStatus_REBALANCING ||
+		options.GetTopologyConfOverrides() == "" && len(options.TopologyResourcesOverrides) == 0 {
 		return
 	}
-	if c, err := n.overridden(t, options); err == nil {
-		if conf, code := changedBlobs(t.Code, c); !conf && !code {
-			options.TopologyConfOverrides, options.TopologyResourcesOverrides = nil, nil
+	c, err := n.overridden(t, options)
+	if err != nil {
+		return
+	}
+	if _, code := changedBlobs(t.Code, c); !code {
+		options.TopologyResourcesOverrides = nil
+	}
+	changed := config.Conf{}
+	for _, key := range confchange.Between(t.Code.Conf, c.Conf) {
+		changed[key] = c.Conf[key]
+	}
+	if len(changed) == 0 {
+		options.TopologyConfOverrides = nil
+	} else if text, err := changed.JSON(); err == nil {
+		options.TopologyConfOverrides = new(string(text))
+	}
+}
+
+// warnOfIgnored logs the conf overrides that a rebalance accepts, as Storm does, but that do not have the effect that their names suggest.
+func (n *Nimbus) warnOfIgnored(t *model.Topology, options *storm.RebalanceOptions) {
+	overrides, _ := config.ParseJSON([]byte(options.GetTopologyConfOverrides())) // there may be none
+	for _, key := range confchange.Between(t.Code.Conf, config.Merge(t.Code.Conf, overrides)) {
+		switch {
+		case slices.Contains(n.fixedKeys(), key):
+			n.log.Warn("a rebalance cannot change this key; submit the topology again", zap.String("topology_id", t.ID), zap.String("key", key))
+		case key == config.TopologyWorkers && options.GetNumWorkers() == 0:
+			n.log.Warn("a rebalance changes the number of workers only with -n", zap.String("topology_id", t.ID), zap.String("key", key))
 		}
 	}
+}
+
+// fixedKeys returns the keys that this Nimbus removes from the overrides of a rebalance.
+func (n *Nimbus) fixedKeys() []string {
+	if n.cfg.Conf.Bool(config.StormTopologyClasspathBeginningEnabled, false) {
+		return notOverridden()
+	}
+	return append(notOverridden(), config.TopologyClasspathBeginning)
 }

@@ -36,7 +36,7 @@ func startFourWorkers(t *testing.T, tune ...func(*nimbus.Config)) *fourWorkers {
 			change(c)
 		}
 	}}), t: t}
-	s.sup = s.Supervisor(t, "a", 1, 2, 3, 4, 5)
+	s.sup = s.Supervisor(t, "a", 1, 2, 3, 4, 5, 6)
 	topology := nimbustest.WordCount(1, 1, 6)
 	topology.Bolts["count"].Common.JSONConf = new(`{"topology.tasks": 7}`)
 	s.id = nimbustest.Submit(t, s.Client(t), "wc", config.Conf{config.TopologyWorkers: int64(4), config.TopologyAckerExecutors: int64(0)}, topology)
@@ -112,7 +112,7 @@ func TestSpoutsPauseUntilTheNewWorkerIsUp(t *testing.T) {
 	}
 }
 
-func TestOnlyAChangedConfRestartsAllWorkers(t *testing.T) {
+func TestOnlyAChangedKeyOfAllWorkersRestartsThemAll(t *testing.T) {
 	t.Parallel()
 	s := startFourWorkers(t)
 	for _, c := range []struct{ overrides, want string }{{`{"topology.workers": 4}`, "[]"}, {`{"topology.debug": true}`, "[1 2 3 4]"}} {

@@ -116,6 +116,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 		if err != nil {
 			return nil, err
 		}
+		n.warnOfIgnored(t, &checked)
 		checked.TopologyConfOverrides = &text
 	}
 	if len(checked.TopologyResourcesOverrides) > 0 {
@@ -151,11 +152,8 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 	if err != nil {
 		return "", apierr.Invalid("The conf overrides for topology %s are not valid: %v", t.Name(), err)
 	}
-	for _, key := range notOverridden() {
+	for _, key := range n.fixedKeys() {
 		delete(overrides, key)
-	}
-	if !n.cfg.Conf.Bool(config.StormTopologyClasspathBeginningEnabled, false) {
-		delete(overrides, config.TopologyClasspathBeginning)
 	}
 	// Only the overrides are validated key by key, because the rules apply to a submitted conf and the saved one is normalized.
 	if err := cmp.Or(config.ValidateTopology(overrides), config.ValidateOwn(overrides)); err != nil {
@@ -190,6 +188,10 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 // checkResources refuses resource overrides that no worker could be given. confOverrides are those of the same rebalance, or "".
 func (n *Nimbus) checkResources(t *model.Topology, overrides map[string]map[string]float64, confOverrides string) error {
 	for id, resources := range overrides {
+		if t.Code.User.Spouts[id] == nil && t.Code.User.Bolts[id] == nil {
+			return apierr.Invalid("Topology %s has no spout or bolt %s whose resources could be changed; those of ackers and metrics consumers are set in the conf",
+				t.Name(), id)
+		}
 		for name, value := range resources {
 			if !(value >= 0) { // NaN too
 				return apierr.Invalid("Resource %s of component %s must not be negative, it is %v", name, id, value)

@@ -81,7 +81,8 @@ func (p *port) localized(attempt int, a *storm.LocalAssignment, topology *locali
 }
 
 func (p *port) request(a *storm.LocalAssignment) localizer.Request {
-	return localizer.Request{TopologyID: a.TopologyID, Owner: a.GetOwner(), Port: p.number, Changed: p.changed}
+	uses := func(keys []string) bool { return p.uses(a.TopologyID, keys) }
+	return localizer.Request{TopologyID: a.TopologyID, Owner: a.GetOwner(), Port: p.number, Changed: p.changed, Uses: uses}
 }
 
 // changed queues a blob change for the slot. The localizer calls it from its own goroutine.

@@ -2,14 +2,19 @@
 
 package supervisor
 
-// This file makes the conf of a rebalance reach the workers at once. Nimbus rewrites the topology's blobs, and then gives all its slots a
-// new start time. A port that sees one asks for newer blobs, where Storm's supervisor finds them up to half a minute later.
+// This file makes the conf of a rebalance reach the workers at once. Nimbus rewrites the topology's blobs, and then gives the slots
+// that the change concerns a new start time. A port that sees one asks for newer blobs, where Storm's supervisor finds them up to
+// half a minute later.
 
 import (
 	"context"
 	"time"
 
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/confchange"
+	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/slot"
+	topo "github.com/gust-stream/gust/topology"
 )
 
 // checkTimeout limits how long an unresponsive Nimbus can stall a slot that checks for new blobs.
@@ -20,6 +25,35 @@ func (p *port) checkBlobs(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	p.blobs.Check(ctx)
+}
+
+// uses reports whether the port's worker must restart for these keys of a topology's conf. It also returns true if it cannot tell, or if
+// the worker is yet to be launched. Any goroutine may call it.
+func (p *port) uses(topologyID string, keys confchange.Keys) bool {
+	a, dir := p.board.currentOf(p.number), p.cfg.Layout.Topology(topologyID)
+	if a == nil || a.TopologyID != topologyID {
+		return true
+	}
+	conf, err := localstate.ReadConf(dir)
+	user, err2 := localstate.ReadCode(context.Background(), dir)
+	if err != nil || err2 != nil {
+		return true
+	}
+	system, err := topo.System(conf, user)
+	if err != nil {
+		return true
+	}
+	tasks, _ := topo.TasksOf(system) // Without tasks, the loop returns true.
+	for _, e := range a.Executors {
+		if e.TaskStart < 1 || int(e.TaskStart) > len(tasks) {
+			return true
+		}
+		component := tasks[e.TaskStart-1]
+		if keys.Restart(confchange.Worker{Java: conf.Map(config.GustTopologyEngines)[component] != onGo, Spout: system.Spouts[component] != nil}) {
+			return true
+		}
+	}
+	return false
 }
 
 // newlyRebalanced reports whether a rebalance has given the port its assignment, and no worker has been launched for that yet.

@@ -96,3 +96,24 @@ func TestNoWorkerStartsBesideAnOldOneOnAnotherMachine(t *testing.T) {
 	first.ok(syscall.Kill(pid, syscall.SIGKILL))
 	second.oneWorker(true)
 }
+
+func TestAConfThatNoWorkerUsesIsReplacedUnderIt(t *testing.T) {
+	t.Parallel()
+	site := newSite(t, 1, map[string]any{"supervisor.localizer.update.blob.interval.secs": int64(3600)})
+	sup, _ := site.start(patient)
+	rebalance := func(at int64, conf map[string]any) {
+		site.Nimbus.submit(topology, conf)
+		site.Nimbus.set(topology, startedAt(assignmentOn(sup.ID(), site.plan.Ports[0]), at))
+		site.push(sup)
+	}
+	rebalance(1, nil)
+	_, pid := site.oneWorker(true)
+	rebalance(2, map[string]any{"topology.priority": 1})
+	site.until("the new conf is in place", func() bool {
+		conf, err := localstate.ReadConf(site.layout().Topology(topology))
+		return err == nil && conf.Has("topology.priority")
+	})
+	if _, same := site.oneWorker(true); same != pid {
+		t.Error("the worker was restarted for a key of the scheduler")
+	}
+}

@@ -37,7 +37,7 @@ type keeper struct {
 	nodes map[string]*keptNode
 	// running holds the live workers that may stay on their slots, ordered by slot.
 	running []keptWorker
-	// busy holds the slots on which a worker runs now, or did until it died.
+	// busy holds the slots on which a worker runs now, is ending, or ran until it died.
 	busy map[Slot]bool
 }
 
@@ -90,6 +90,9 @@ func newKeeper(in *Input, out *Output, i int) *keeper {
 			taken[p.Slot] = taken[p.Slot] || other != i
 		}
 	}
+	for _, at := range k.t.Ending {
+		k.busy[at] = true
+	}
 	for n := range in.Supervisors {
 		if s := &in.Supervisors[n]; out.Blacklist[s.ID].Until == 0 {
 			ports := slices.Compact(slices.Sorted(slices.Values(s.Ports)))
@@ -133,11 +136,13 @@ func (k *keeper) oneLayout() bool {
 	return true
 }
 
-// choosePorts gives each planned worker that runs already its own port, and the others a free one. It returns false if a node has too few.
+// choosePorts gives each planned worker that keeps running its own port, and the others a free one. It returns false if a node has too few.
 func (k *keeper) choosePorts(planned []keptWorker) bool {
 	byFirst, given := map[Executor]keptWorker{}, map[Slot]bool{}
 	for _, w := range k.running {
-		byFirst[w.executors[0]] = w
+		if !slices.Contains(k.t.Ending, w.slot) {
+			byFirst[w.executors[0]] = w
+		}
 	}
 	for n := range planned {
 		w := &planned[n]

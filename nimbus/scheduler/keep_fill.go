@@ -28,6 +28,7 @@ func (k *keeper) refill(planned []keptWorker, keep Keep) (workers []keptWorker) 
 		}
 	}
 	intact := slices.DeleteFunc(slices.Clone(k.running), func(w keptWorker) bool { return engines[k.t.Engines[w.executors[0]]].size(w) == nil })
+	slices.SortStableFunc(intact, func(a, b keptWorker) int { return k.tracking(b) - k.tracking(a) })
 	stays := map[Slot]bool{}
 	for _, w := range intact {
 		k.nodes[w.slot.Node].waiting--
@@ -56,6 +57,16 @@ func (k *keeper) refill(planned []keptWorker, keep Keep) (workers []keptWorker) 
 		workers = append(workers, k.deal(share, homes)...)
 	}
 	return workers
+}
+
+// tracking counts a worker's spouts and ackers.
+func (k *keeper) tracking(w keptWorker) (n int) {
+	for _, e := range w.executors {
+		if k.t.Tracking[e] {
+			n++
+		}
+	}
+	return n
 }
 
 // engineShares counts the planned workers by engine and by node.

@@ -76,6 +76,11 @@ type Topology struct {
 	Spread Spread
 	// Demand is what the resource-aware scheduler needs to know. That scheduler ignores Workers and Moves.
 	Demand *Demand
+	// Tracking marks the spouts and ackers, whose tuple trees a restart loses. Only KeepWorkers reads it, and keeps their workers first.
+	Tracking map[Executor]bool
+	// Ending lists the slots whose workers are ending, or must restart even if their executors stay. Only KeepWorkers reads it, and
+	// uses these slots last.
+	Ending []Slot
 }
 
 // Input is everything a pass looks at.

@@ -118,7 +118,7 @@ func (l *Localizer) checkBlob(ctx context.Context, b *blob) error {
 	if err != nil {
 		return err
 	}
-	u, notices := l.offer(b, s)
+	u, notices := l.offer(b, s, l.unconcerned(ctx, b, s))
 	if len(notices) == 0 {
 		return l.commit(b, s)
 	}
@@ -142,13 +142,13 @@ func send(notices []notice) {
 }
 
 // offer registers s as the blob's pending update if any slots must agree to it, and returns the notices for them.
-func (l *Localizer) offer(b *blob, s *staged) (*update, []notice) {
+func (l *Localizer) offer(b *blob, s *staged, unconcerned map[hold]bool) (*update, []notice) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	u := &update{staged: s, done: make(chan struct{}), agreed: make(chan struct{}), waiting: map[hold]bool{}}
 	var notices []notice
 	for id := range b.holds {
-		if h := l.holds[id]; h != nil && h.blobs[b] && h.request.Changed != nil {
+		if h := l.holds[id]; h != nil && h.blobs[b] && h.request.Changed != nil && !unconcerned[id] {
 			u.waiting[id] = true
 			notices = append(notices, l.noticeFor(b, u, id, h.request))
 		}

@@ -7,7 +7,8 @@
 // topology or, for user blobs, of that owner. The slot gives them back with Release. While it holds them, the Localizer
 // asks Nimbus for new versions every 30 seconds. A user blob without workerRestart is swapped in place; any other change
 // is downloaded first, then offered to every slot that holds it as a Change, and put in place once all have agreed
-// (their workers are stopped) or three minutes have passed.
+// (their workers are stopped) or three minutes have passed. A new conf or code is offered only to the slots whose workers
+// use what has changed in it (package confchange).
 //
 // What is on disk is always whole: a file is written under a temporary name in the supervisor's tmp directory, synced,
 // and renamed; a topology blob counts only with its .version file, which is written last and removed first. Run begins

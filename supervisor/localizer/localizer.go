@@ -97,6 +97,9 @@ type Request struct {
 	// Changed is called for each Change while the slot holds the topology, from the localizer's goroutines or, for a change
 	// already under way, at the end of Localize. It must not block. It may be nil: then the slot agrees to everything.
 	Changed func(*Change)
+	// Uses reports whether the slot's worker must restart for these changed conf keys, which concern only some kinds of worker. It is
+	// called from the localizer's goroutines. If it is nil, the worker must.
+	Uses func(keys []string) bool
 }
 
 // Localizer keeps blobs on disk. It is safe for use by several goroutines.

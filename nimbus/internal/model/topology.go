@@ -41,6 +41,8 @@ type Topology struct {
 	Outdated bool
 	// PlacedAt holds when each executor got its slot, by this process's clock. The launch grace starts then.
 	PlacedAt map[storm.ExecutorID]time.Time
+	// Vacated holds the slots that rebalances have left, with the time by which their workers are gone. It is not stored.
+	Vacated map[Slot]time.Time
 	// FailedLaunches counts the consecutive placements in which an executor never sent a heartbeat. Each one doubles its launch grace.
 	FailedLaunches map[storm.ExecutorID]int
 	// Status is the scheduling status that users see. It is built from SchedulerStatus and Unplaced, which are the last pass's results.

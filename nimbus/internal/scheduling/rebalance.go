@@ -9,7 +9,8 @@
 //     change supervisors. A crash leaves only mirrors, which are discarded. If this step fails or its prediction is wrong, the states follow
 //     their tasks afterwards, as they do after any reassignment.
 //  2. Switch. The new counts, the new blobs and the assignment are written, in that order, so that no worker starts on old blobs. Workers
-//     whose executors stay keep their start times. If the step is repeated, it finds the workers in place and restarts none.
+//     whose executors and settings stay keep their start times. If the step is repeated, it finds the workers in place, and their
+//     supervisors find the blobs unchanged, so none restarts.
 //  3. Await. If the rebalance has deactivated the spouts, they stay inactive until the new workers are up, because a Java worker drops the
 //     tuples for a peer that does not listen yet.
 //  4. Finish. The topology gets its former status back.
@@ -104,10 +105,11 @@ func (sl *Loop) mirrorStates(ctx context.Context, r *rebalance, t *model.Topolog
 
 // switchOver is step 2. It goes on to step 4 at once if there is nothing to wait for.
 func (sl *Loop) switchOver(ctx context.Context, r *rebalance, t *model.Topology) error {
+	r.before = t
 	if err := sl.transit(ctx, t, lifecycle.Request{Event: lifecycle.DoRebalance, KeepStatus: true}); err != nil {
 		return err
 	}
-	r.before, r.switched = t, sl.Now()
+	r.switched = sl.Now()
 	return sl.awaitPlacement(ctx, r, sl.Model.ByID(r.id))
 }
 
@@ -120,6 +122,7 @@ func (sl *Loop) awaitPlacement(ctx context.Context, r *rebalance, after *model.T
 	}
 	t := r.before
 	r.after, r.switched = after, sl.Now()
+	sl.noteVacated(r)
 	replaced, _ := r.workers()
 	disturbed := len(replaced) > 0 && t.Base.GetPrevStatus() == storm.TopologyStatus_ACTIVE
 	if !disturbed || lifecycle.KeepsSpoutsActive(t.Base) {
@@ -193,14 +196,13 @@ func (sl *Loop) workersUp(r *rebalance, now time.Time) bool {
 	}
 	// A heartbeat names the supervisor but not the port. For an executor that has stayed on its supervisor, it may thus come from the old
 	// worker until that is gone and its last heartbeat has been passed on.
-	oldGone := r.switched.Add(time.Duration(sl.cfg.Conf.Int(config.SupervisorWorkerShutdownSleepSecs, 3)+2) * time.Second)
 	old := model.SlotsByExecutor(r.before.Assignment)
 	for slot, executors := range replaced {
 		up := false
 		for _, e := range executors {
 			since := r.switched
 			if old[e].Node == slot.Node {
-				since = oldGone
+				since = sl.oldGone(r)
 			}
 			up = up || sl.Detector.HeardSince(r.id, e, since)
 		}

@@ -17,28 +17,39 @@ import (
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/tuple"
 )
 
-// rebalanced returns the reassignment of topology i, which the pass has placed from scratch, and whether it must be written. All
-// workers restart if the blobs have changed, and otherwise only those whose executors do.
+// rebalanced returns the reassignment of topology i, which the pass has placed from scratch, and whether it must be written. A
+// worker restarts if its executors change, or if it uses a setting that the overrides change.
 func (sl *Loop) rebalanced(t *model.Topology, in *scheduler.Input, out *scheduler.Output, i int, j model.Verdict, now time.Time) (model.Reassignment, bool) {
 	if t.Readable() {
-		keepWorkers(t, in, out, i)
+		sl.keepWorkers(t, in, out, i)
 	}
 	return sl.rebalancedTo(t, out.Topologies[i], j, now)
 }
 
 // rebalancedTo is rebalanced for an outcome that is final.
 func (sl *Loop) rebalancedTo(t *model.Topology, out scheduler.Outcome, j model.Verdict, now time.Time) (model.Reassignment, bool) {
-	all := lifecycle.HasOverrides(t.Base) || reshaped(t)
+	keys := overriddenKeys(t)
+	all := keys.RestartAll() || reshaped(t)
 	c, ok := sl.reassignmentOf(t, out, j, all, now)
-	if !ok && all && t.Readable() && t.Assignment != nil { // The workers were assigned within this second, so nothing differs yet.
-		c, ok = sl.Reassign(t, model.SlotsByExecutor(t.Assignment), true, now), true
+	if !ok && t.Readable() && t.Assignment != nil { // Every executor stays on its slot.
+		c = sl.Reassign(t, model.SlotsByExecutor(t.Assignment), all, now)
+	}
+	outdated := sl.outdatedWorkers(t, keys)
+	for _, id := range c.Restarted {
+		delete(outdated, model.SlotOf(c.Next.ExecutorNodePort[id]))
+	}
+	for id, slot := range model.SlotsByExecutor(c.Next) {
+		if outdated[slot] {
+			c.Restarted = append(c.Restarted, id)
+		}
 	}
 	if c.Event != nil {
 		c.Event.Why = whyRebalanced
 	}
-	if !ok || c.First || len(c.Restarted) == 0 {
+	if c.First || len(c.Restarted) == 0 {
 		return c, ok
 	}
 	// Supervisors tell the new workers from all earlier ones by their start time, so it must be the latest.
@@ -54,10 +65,10 @@ func (sl *Loop) rebalancedTo(t *model.Topology, out scheduler.Outcome, j model.V
 }
 
 // halfSwitched reports whether a rebalance has stored its new counts but not its assignment, as after a crash between the two. Any pass
-// then completes it, because an ordinary placement would restart more workers. With overrides, all of them restart anyway.
+// then completes it, because an ordinary placement would restart more workers. That does not matter if all restart anyway.
 func halfSwitched(t *model.Topology) bool {
 	o := lifecycle.RebalanceOptions(t.Base)
-	if t.Base.Status != storm.TopologyStatus_REBALANCING || o == nil || lifecycle.HasOverrides(t.Base) || !t.Readable() || t.Assignment == nil {
+	if t.Base.Status != storm.TopologyStatus_REBALANCING || o == nil || !t.Readable() || t.Assignment == nil || overriddenKeys(t).RestartAll() {
 		return false
 	}
 	for id := range t.Assignment.ExecutorNodePort {
@@ -70,19 +81,25 @@ func halfSwitched(t *model.Topology) bool {
 
 // keepWorkers changes the outcome of topology i so that it keeps more workers. A rebalance without options is the usual way to use new
 // machines, so only that moves a worker for the sake of a node with more room.
-func keepWorkers(t *model.Topology, in *scheduler.Input, out *scheduler.Output, i int) {
+func (sl *Loop) keepWorkers(t *model.Topology, in *scheduler.Input, out *scheduler.Output, i int) {
 	o, keep := lifecycle.RebalanceOptions(t.Base), scheduler.KeepLoad
-	counts := o != nil && (o.GetNumWorkers() > 0 || len(o.NumExecutors) > 0)
+	options := lifecycle.HasOverrides(t.Base) || o != nil && (o.GetNumWorkers() > 0 || len(o.NumExecutors) > 0)
 	switch {
 	case in.Kind == scheduler.ResourceAware:
-		if keep = scheduler.KeepPorts; counts && !lifecycle.HasOverrides(t.Base) {
-			out.Topologies[i] = scheduler.KeepPlaced(in, out, i)
+		if keep = scheduler.KeepPorts; options && !overriddenKeys(t).ChangePlacement() {
+			// Workers whose resources change may no longer fit where they are, so their executors are placed again.
+			out.Topologies[i] = scheduler.KeepPlaced(without(in, i, sl.outdatedWorkers(t, nil)), out, i)
 		}
 	case in.Kind != scheduler.Default && in.Kind != scheduler.Even:
 		return // Another scheduler may have its reasons even for the ports.
-	case counts || lifecycle.HasOverrides(t.Base):
+	case options:
 		keep = scheduler.KeepSpread
 	}
+	in.Topologies[i].Tracking = map[scheduler.Executor]bool{}
+	for id, component := range t.Components {
+		in.Topologies[i].Tracking[model.SchedulerExecutor(id)] = component == tuple.AckerComponent || t.Code.System.Spouts[component] != nil
+	}
+	in.Topologies[i].Ending = sl.endingSlots(t)
 	out.Topologies[i] = scheduler.KeepWorkers(in, out, i, keep)
 }
 
@@ -152,7 +169,7 @@ func (sl *Loop) CheckRebalance(ctx context.Context, id string, options *storm.Re
 		if err != nil || sl.byPlugin(&tr.after) {
 			return err
 		}
-		keepWorkers(&tr.after, &tr.in, &tr.out, tr.index)
+		sl.keepWorkers(&tr.after, &tr.in, &tr.out, tr.index)
 		if o := tr.out.Topologies[tr.index]; len(o.Placements) == 0 && len(o.Unplaced) > 0 && !tr.out.Again {
 			return apierr.Invalid("Topology %s would not fit into the cluster after this rebalance, so it stays as it is. %s", t.Name(), o.Status)
 		}

@@ -2,7 +2,7 @@
 
 // Making Java spouts replay the tuples that a rebalance has lost.
 //
-// A Java worker drops the tuples for a peer that does not listen. A spout that has stayed then fills its topology.max.spout.pending with
+// A Java worker drops the tuples for a peer that does not listen. A spout then fills its topology.max.spout.pending with
 // lost tuples, and emits nothing until they time out. It measures that timeout in tick tuples: what is pending at one tick fails at the
 // next. Two extra ticks therefore free it.
 
@@ -33,7 +33,7 @@ import (
 // replayAfter is the time between the two ticks, within which a tuple that was not lost must complete, or it is replayed too.
 const replayAfter = 2 * time.Second
 
-// spoutsToReplay returns, by slot, the first task of each Java spout executor that has stayed and that lost tuples could block.
+// spoutsToReplay returns, by slot, the first task of each Java spout executor that lost tuples could block.
 func (sl *Loop) spoutsToReplay(r *rebalance) map[model.Slot][]int32 {
 	t := r.after
 	on := func(key string, def bool) bool { return t.Code.Conf.Bool(key, sl.cfg.Conf.Bool(key, def)) }
@@ -46,8 +46,12 @@ func (sl *Loop) spoutsToReplay(r *rebalance) map[model.Slot][]int32 {
 	if !lifecycle.KeepsSpoutsActive(r.before.Base) && !slices.ContainsFunc(slices.Collect(maps.Keys(replaced)), r.before.HasSlot) {
 		return nil
 	}
+	if len(stayed) == 0 {
+		return nil // New workers connect to each other before their spouts start.
+	}
+	// A new spout is blocked too, if a worker that has stayed drops the acks for it.
 	spouts := map[model.Slot][]int32{}
-	for slot, executors := range stayed {
+	for slot, executors := range model.ExecutorsBySlot(model.SlotsByExecutor(t.Assignment)) {
 		for _, e := range executors {
 			spout := t.Code.User.Spouts[t.Components[e]]
 			if spout == nil || spout.Common == nil || t.OnGo(e) {
