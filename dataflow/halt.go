@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dataflow
+
+// This file marks the errors that stop a job.
+
+import "github.com/gust-stream/gust/dataflow/internal/engine"
+
+// Halt marks an error that a rollback cannot cure, such as a transaction that has expired. When an operator or a connector returns it, the
+// job stops and reports the error instead of trying again. Halt returns nil for nil.
+func Halt(err error) error {
+	if err == nil {
+		return nil
+	}
+	return haltError{err}
+}
+
+type haltError struct{ error }
+
+func (e haltError) Unwrap() []error { return []error{e.error, engine.ErrHalted} }

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dataflow
+
+// This file implements the operator that reads a source's splits in turn.
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow/internal/eventtime"
+	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/progress"
+)
+
+// A step ends after this many records or calls to Read that had records. That spreads the engine's cost over enough records, and still
+// lets tags and barriers follow soon. A stage that waits for another system for each record reads only slowBatch records in a step.
+const (
+	stepRecords = 4096
+	stepReads   = 64
+	slowBatch   = 64
+)
+
+type sourceHead[T any] struct {
+	*sourceSpec[T]
+	sourceState
+	discovery
+	task   *task
+	timed  bool
+	reader Reader[T]
+	output Output[T]
+	// emitLate and emitRejected are nil unless the dataflow has these side outputs.
+	emit, emitLate graph.Consumer[T]
+	emitRejected   graph.Consumer[BadRecord]
+	late           records[T]
+
+	// splits has all splits that the task has ever had, and live those that have not ended. turn is the index of the next one to read.
+	splits map[string]*splitState[T]
+	live   []*splitState[T]
+	turn   int
+	// ended has the splits that have ended since the last snapshot.
+	ended []*splitState[T]
+
+	// now is the processing time of the current step, and wakeAt the earliest time at which it needs another.
+	now, wakeAt time.Time
+	// decoding says that a format is decoding the record at offset.
+	decoding bool
+	offset   int64
+	report   graph.Report
+}
+
+// splitState is a split and how far it has been read.
+type splitState[T any] struct {
+	Split
+	reader SplitReader[T]
+	clock  *eventtime.Clock
+	// silentSince is the processing time since which Read has had nothing, or zero.
+	silentSince time.Time
+	idle, ended bool
+	backlog     int64
+	// position is the latest that is known, and saved is the split's entry in the last snapshot.
+	position, saved []byte
+}
+
+func newSourceHead[T any](t *task, spec *sourceSpec[T]) *sourceHead[T] {
+	main := spec.out.out
+	h := &sourceHead[T]{sourceSpec: spec, task: t, timed: main.timed, emit: emitter(t, spec.out), splits: map[string]*splitState[T]{}}
+	if main.late != nil {
+		h.emitLate = emitter(t, Stream[T]{main.late})
+	}
+	if main.rejected != nil {
+		h.emitRejected = emitter(t, Stream[BadRecord]{main.rejected})
+	}
+	h.output = Output[T]{source: h, length: batchLength[T]()}
+	if t.slow {
+		h.output.length = min(h.output.length, slowBatch)
+	}
+	return h
+}
+
+func (h *sourceHead[T]) wrap(action string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("source %q: %s: %w", h.task.name, action, err)
+}
+
+func (h *sourceHead[T]) Process(int, graph.Batch) error { return nil }
+
+func (h *sourceHead[T]) Step(inherited progress.Ranges) (graph.Status, error) {
+	h.now, h.wakeAt = h.task.Now(), time.Time{}
+	if err := h.discover(); err != nil {
+		return graph.Status{}, err
+	}
+	more, err := h.readSome()
+	if err != nil {
+		return graph.Status{}, err
+	}
+	idle := h.advance(inherited)
+	return graph.Status{Finished: h.stated, More: more, WakeAt: h.wakeAt, Idle: idle}, nil
+}
+
+func (h *sourceHead[T]) wakeBy(t time.Time) {
+	if h.wakeAt.IsZero() || t.Before(h.wakeAt) {
+		h.wakeAt = t
+	}
+}
+
+// readSome reads the splits in turn until none has records or the step is long enough, and reports whether there may be more.
+func (h *sourceHead[T]) readSome() (more bool, err error) {
+	budget := stepRecords
+	if h.task.slow {
+		budget = slowBatch
+	}
+	for empty := 0; empty < len(h.live); {
+		if budget <= 0 {
+			return true, nil
+		}
+		h.turn %= len(h.live)
+		s := h.live[h.turn]
+		count, err := h.read(s)
+		switch {
+		case err != nil:
+			return false, err
+		case s.ended:
+			if err := h.end(s); err != nil {
+				return false, err
+			}
+			h.live = slices.Delete(h.live, h.turn, h.turn+1)
+		case count == 0:
+			h.silent(s)
+			h.turn, empty = h.turn+1, empty+1
+			continue
+		default:
+			h.turn++
+		}
+		empty, budget = 0, budget-max(count, stepRecords/stepReads)
+	}
+	return false, nil
+}
+
+// read calls a split's Read once, and returns the number of records that it added or rejected.
+func (h *sourceHead[T]) read(s *splitState[T]) (count int, err error) {
+	defer func() {
+		if recovered := recover(); recovered != nil {
+			where := fmt.Sprintf("split %q", s.ID)
+			if h.decoding {
+				where += fmt.Sprintf(", offset %d", h.offset)
+			}
+			err = fmt.Errorf("%s: %w", where, panicError(h.task.name, nil, recovered))
+		}
+	}()
+	if s.idle {
+		s.clock.Declare(h.stated)
+	}
+	out := &h.output
+	out.split, out.taken = s, 0
+	if err := s.reader.Read(out); err != nil && out.err == nil {
+		return 0, h.wrap(fmt.Sprintf("read split %q", s.ID), err)
+	}
+	if out.pass(); out.taken > 0 {
+		h.heard(s)
+	}
+	h.report.In += int64(out.taken)
+	return out.taken, out.err
+}
+
+// accept passes on records that were read, except for the late ones.
+func (h *sourceHead[T]) accept(s *splitState[T], values []T, times []int64) error {
+	if !h.timed {
+		return h.emit(values, times)
+	}
+	if h.timeOf != nil {
+		if err := h.stamp(values, times); err != nil {
+			return err
+		}
+	}
+	now, future := h.now.UnixMilli(), s.clock.Future
+	kept := s.clock.Admit(times, now)
+	for next := kept; next < len(values); {
+		if h.report.Late++; h.emitLate != nil {
+			h.late.add(&values[next], times[next])
+		}
+		next++
+		count := s.clock.Admit(times[next:], now)
+		copy(values[kept:], values[next:next+count])
+		copy(times[kept:], times[next:next+count])
+		kept, next = kept+count, next+count
+	}
+	if future == 0 && s.clock.Future > 0 {
+		h.task.Log().Warn("a record is too far ahead to advance event time; see the option MaxJump", zap.String("split", s.ID))
+	}
+	h.report.Future += s.clock.Future - future
+	if err := h.emit(values[:kept], times[:kept]); err != nil || h.emitLate == nil {
+		return err
+	}
+	return h.late.drain(h.emitLate)
+}
+
+func (h *sourceHead[T]) stamp(values []T, times []int64) (err error) {
+	var at int
+	defer blame(h.task.name, values, &at, &err)
+	timeOf := h.timeOf
+	for i := range values {
+		at = i
+		times[i] = timeOf(values[i]).UnixMilli()
+	}
+	return nil
+}
+
+func (h *sourceHead[T]) reject(bad BadRecord, reason error) error {
+	h.report.Rejected++
+	if h.emitRejected != nil {
+		return h.emitRejected([]BadRecord{bad}, []int64{0})
+	}
+	return Halt(fmt.Errorf("source %q: the record at offset %d of split %q cannot be decoded: %w; the record is %q; use dataflow.Rejected to "+
+		"set such records aside", h.task.name, bad.Offset, bad.Split, reason, abbreviate(string(bad.Data))))
+}
+
+func (h *sourceHead[T]) Describe(into *graph.Report) {
+	*into = h.report
+	for _, s := range h.live {
+		into.Splits = append(into.Splits, graph.Split{ID: s.ID, Frontier: max(s.clock.Watermark(), h.stated.Frontier()), Backlog: s.backlog, Idle: s.idle})
+	}
+	for _, id := range h.recent {
+		into.Splits = append(into.Splits, graph.Split{ID: id, Frontier: progress.End, Ended: true})
+	}
+}
+
+func (h *sourceHead[T]) Close() error {
+	h.background.close()
+	if h.reader == nil {
+		return nil
+	}
+	return h.wrap("close", h.reader.Close())
+}

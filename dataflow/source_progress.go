@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dataflow
+
+// This file decides which times a source's task states as finished.
+//
+// The invariant is that the task never emits a record in a time that it has stated. An active split admits no record in what it has
+// finished, and the task states only what all active splits have finished. Any other split, whether idle, new or restored, takes over the
+// statement before it is read, so its records in those times are late.
+//
+// While a split may still wake up or appear, the task must not state the future, although a split that has ended or has declared its range
+// has finished it. So it states no more than its furthest split has reached, and what it inherits from the other sources.
+
+import (
+	"time"
+
+	"github.com/gust-stream/gust/dataflow/internal/progress"
+)
+
+// settleAfter is how long a split's first record waits for a second one before it advances event time.
+const settleAfter = time.Second
+
+// heard notes that a split has had a record or a mark.
+func (h *sourceHead[T]) heard(s *splitState[T]) { s.silentSince, s.idle = time.Time{}, false }
+
+// silent notes that a split has nothing to read. Silence is counted from such a call, so that back-pressure makes no split idle.
+func (h *sourceHead[T]) silent(s *splitState[T]) {
+	if s.backlog > 0 {
+		h.heard(s)
+		return
+	}
+	if s.silentSince.IsZero() {
+		s.silentSince = h.now
+	}
+	lasted := func(d time.Duration) bool {
+		due := s.silentSince.Add(d)
+		if h.now.Before(due) {
+			h.wakeBy(due)
+		}
+		return !h.now.Before(due)
+	}
+	if now := h.now.UnixMilli(); s.clock.Undecided(now) && lasted(settleAfter) {
+		s.clock.Settle(now)
+	}
+	s.idle = h.idleAfter > 0 && lasted(h.idleAfter)
+}
+
+// advance extends the task's statement, and reports whether the task wants to inherit.
+func (h *sourceHead[T]) advance(inherited progress.Ranges) (idle bool) {
+	open := h.info.Discover > 0
+	switch {
+	case !open && len(h.live) == 0:
+		h.stated = progress.All()
+		return false
+	case !h.timed:
+		// The task has no event time, so it must not keep the idle splits of other sources from inheriting.
+		return true
+	}
+	common, holding := progress.All(), false
+	for _, s := range h.live {
+		if h.furthest = max(h.furthest, s.clock.Watermark()); s.idle {
+			open = true
+			continue
+		}
+		common, holding = common.Intersect(s.clock.Finished()), holding || s.To.IsZero()
+	}
+	if idle = open && !holding; open {
+		reached := progress.Before(h.furthest)
+		if idle {
+			reached = reached.Union(withoutFuture(inherited))
+		}
+		common = common.Intersect(reached)
+	}
+	// Only the end of all splits ends the task, even if their marks have passed their declared ranges.
+	if stated := h.stated.Union(common); !stated.IsAll() {
+		h.stated = stated
+	}
+	return idle
+}
+
+// withoutFuture removes the range that reaches the end of time. It comes from sources that have ended or that only back-fill, and says
+// nothing about how far the present has come.
+func withoutFuture(r progress.Ranges) progress.Ranges {
+	if last := len(r) - 1; last >= 0 && r[last].To == progress.End {
+		return r[:last:last]
+	}
+	return r
+}
+
+// outside returns the times that a split has declared not to have.
+func outside(split Split) progress.Ranges {
+	from, to := progress.Start, progress.End
+	if !split.From.IsZero() {
+		from = split.From.UnixMilli()
+	}
+	if !split.To.IsZero() {
+		to = split.To.UnixMilli()
+	}
+	return progress.Between(from, to).Complement()
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dataflow
+
+// This file tests the order in which a sink is called, and the batches that lead to it.
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/dataflow/internal/codec"
+)
+
+func TestATransactionalSinkFollowsTheCheckpoints(t *testing.T) {
+	source, sink := newFakeSource("a"), &fakeSink{info: SinkInfo{Transactional: true}}
+	df := New("job")
+	To(From(df, "in", source), "out", sink)
+	r := newRig(t, df)
+	write := func(v int) { source.add("a", v); r.step(nil) }
+
+	write(1)
+	r.checkpoint(1)
+	write(2)
+	r.snapshot(2, false) // The checkpoint is dropped.
+	r.must(r.restart())
+	r.step(nil)
+	r.snapshot(2, true) // The crash comes before the commit.
+	r.must(r.restart())
+	r.checkpoint(3) // The transaction is empty.
+	r.must(r.restart())
+	rigEqual(t, sink.calls, []string{"open ", "flush", "commit [1]", "flush", "open [1]", "flush", "open [2]", "open "})
+}
+
+func TestASinkThatWritesAtOnceIsFlushedWhenIdle(t *testing.T) {
+	sink := &fakeSink{}
+	df := New("job")
+	To(From(df, "in", Slice([]int64{1})), "out", sink)
+	r := newRig(t, df)
+	r.step(nil)
+	rigEqual(t, sink.calls, []string{"open ", "flush"})
+	r.checkpoint(1)
+	rigEqual(t, sink.calls, []string{"open ", "flush"})
+}
+
+func TestRecordsOfAnySizeReachASink(t *testing.T) {
+	want := append(make([]string, 10_000), strings.Repeat("x", 3*forwardBytes), "y")
+	df := New("job")
+	s := From(df, "in", Slice(want))
+	got, empty := rigCollect(s, "out"), rigCollect(Map(s, func(string) struct{} { return struct{}{} }), "empty")
+	newRig(t, df).step(nil)
+	rigEqual(t, strings.Join(*got, ","), strings.Join(want, ","))
+	rigEqual(t, len(*empty), len(want))
+}
+
+func FuzzForwardBatch(f *testing.F) {
+	c, err := codec.For[string]()
+	if err != nil {
+		f.Fatal(err)
+	}
+	forward := &forwarding[string]{codec: c}
+	for _, seed := range []string{"", "\x01\x02\x01a", "\x01\x02\x05a", "\x80\x80\x80\x80\x08"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if batch, err := forward.decode(data); err == nil && batch.Len() > len(data) {
+			t.Fatalf("%d records in %d bytes", batch.Len(), len(data))
+		}
+	})
+}
