@@ -72,14 +72,11 @@ func (h *history) Expire(keep time.Duration, now time.Time) error {
 	return h.write()
 }
 
-func (h *history) ids() []string {
+// list returns the entries, which the caller must not change.
+func (h *history) list() []*storm.LSTopoHistory {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	out := make([]string, len(h.entries))
-	for i, e := range h.entries {
-		out[i] = e.TopologyID
-	}
-	return out
+	return slices.Clone(h.entries)
 }
 
 // write stores the entries. The caller holds mu.

@@ -106,7 +106,7 @@ func TestHistory(t *testing.T) {
 	if err := again.load(); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]string{"c", "d", "e", "f"}, again.ids()); diff != "" {
+	if diff := cmp.Diff([]string{"c", "d", "e", "f"}, idsOf(again)); diff != "" {
 		t.Errorf("history (-want +have):\n%s", diff)
 	}
 	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
@@ -135,14 +135,14 @@ func TestDamagedHistory(t *testing.T) {
 	for _, content := range [][]byte{nil, {1, 2, 3}} {
 		damage(slices.Max(marks), content...)
 		again := newHistory(dir, zap.NewNop())
-		if err := again.load(); err != nil || !slices.Equal(again.ids(), []string{"a"}) {
-			t.Errorf("with a newest file of %d bytes the history is %v, %v", len(content), again.ids(), err)
+		if err := again.load(); err != nil || !slices.Equal(idsOf(again), []string{"a"}) {
+			t.Errorf("with a newest file of %d bytes the history is %v, %v", len(content), idsOf(again), err)
 		}
 	}
 	damage(slices.Min(marks), 1, 2, 3)
 	again := newHistory(dir, zap.NewNop())
 	if err := again.load(); err == nil || !strings.Contains(err.Error(), dir+"-unreadable-") {
-		t.Errorf("a damaged history was read: %v, %v", again.ids(), err)
+		t.Errorf("a damaged history was read: %v, %v", idsOf(again), err)
 	}
 	if err := again.add(&storm.LSTopoHistory{TopologyID: "c", TimeStamp: 1, Users: []string{}, Groups: []string{}}); err != nil {
 		t.Errorf("no new history is begun: %v", err)
@@ -222,4 +222,11 @@ func TestNoAssignmentsBeforeAnythingIsKnown(t *testing.T) {
 	if _, err := n.IsTopologyNameAllowed(t.Context(), "wc"); !errors.Is(err, apierr.ErrNotReady) {
 		t.Errorf("a name is checked: %v", err)
 	}
+}
+
+func idsOf(h *history) (ids []string) {
+	for _, e := range h.list() {
+		ids = append(ids, e.TopologyID)
+	}
+	return ids
 }

@@ -9,8 +9,10 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/usergroups"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -108,14 +110,30 @@ func (n *Nimbus) GetTopology(_ context.Context, id string) (*storm.StormTopology
 	return topology.System(config.Merge(n.cfg.Conf, t.Code.Conf), t.Code.User)
 }
 
-// GetTopologyHistory returns the ids of topologies that run or were killed.
-func (n *Nimbus) GetTopologyHistory(context.Context, string) (*storm.TopologyHistoryInfo, error) {
+// GetTopologyHistory returns the ids of the running and the killed topologies whose logs a user may read. An empty name stands for
+// Storm's null, which gets all of them.
+func (n *Nimbus) GetTopologyHistory(ctx context.Context, user string) (*storm.TopologyHistoryInfo, error) {
 	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	ids := n.history.ids()
+	own := sync.OnceValue(func() []string { return usergroups.New(n.cfg.Conf).Of(ctx, user) }) // This may start a process.
+	among := func(users, groups []string) bool {
+		return slices.Contains(users, user) || slices.ContainsFunc(groups, func(group string) bool { return slices.Contains(own(), group) })
+	}
+	all := user == "" || among(n.cfg.Conf.Strings(config.NimbusAdmins), n.cfg.Conf.Strings(config.NimbusAdminsGroups))
+	mayRead := func(t *model.Topology) bool {
+		conf := config.Merge(n.cfg.Conf, t.Code.Conf)
+		return among(logUsers(conf), logGroups(conf))
+	}
+	ids := []string{}
+	allKilled := all || among(logUsers(n.cfg.Conf), logGroups(n.cfg.Conf)) // An entry has only the names in its topology's own conf.
+	for _, e := range n.history.list() {
+		if allKilled || among(e.Users, e.Groups) {
+			ids = append(ids, e.TopologyID)
+		}
+	}
 	for _, t := range n.model.All() {
-		if t.Assignment != nil {
+		if t.Assignment != nil && (all || mayRead(t)) {
 			ids = append(ids, t.ID)
 		}
 	}

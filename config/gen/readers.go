@@ -22,7 +22,7 @@ func readers() map[string]string {
 	return map[string]string{
 		"nimbus": "nimbus", "topology": "nimbus", "supervisor": "supervisor", "cmd": "commands", "ui": "ui", "internal/httpd": "ui", "federation": "sites",
 		"worker": "Go worker", "multilang": "Go worker", "messaging": "Go worker", "program": "Go worker",
-		"internal/drpc": "drpc", "monitor": "daemons",
+		"internal/drpc": "drpc", "monitor": "daemons", "internal/usergroups": "ui",
 		"config": "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/usergroups"
 )
 
 // The filters that there are, in the place of Java's classes.
@@ -54,7 +55,7 @@ func CallerOf(ctx context.Context) Caller {
 type Login struct {
 	identify  func(*http.Request) (Caller, error)
 	challenge string // for WWW-Authenticate
-	groups    *groups
+	groups    *usergroups.Mapping
 }
 
 // Guard lets only those on who say who they are; others get 401. A nil Login lets all on.
@@ -77,12 +78,12 @@ func (l *Login) Guard(next http.Handler) http.Handler {
 
 // as gives the request with its caller and all his groups.
 func (l *Login) as(caller Caller, r *http.Request) *http.Request {
-	caller.Groups = append(caller.Groups, l.groups.of(r.Context(), caller.Name)...)
+	caller.Groups = append(caller.Groups, l.groups.Of(r.Context(), caller.Name)...)
 	return r.WithContext(context.WithValue(r.Context(), callerKey{}, caller))
 }
 
 func readLogin(conf config.Conf, k keys) (l *Login, err error) {
-	l = &Login{groups: readGroups(conf)}
+	l = &Login{groups: usergroups.New(conf)}
 	params := config.Conf(conf.Map(k.params))
 	var known []string
 	switch filter := conf.String(k.filter, ""); filter {

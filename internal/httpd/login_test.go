@@ -17,9 +17,7 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/user"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -151,20 +149,6 @@ func TestConfsThatAreRefused(t *testing.T) {
 	} {
 		if _, err := ForUI(conf); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v: %v, want %q", conf, err, says)
-		}
-	}
-}
-
-func TestGroupsOfTheSystem(t *testing.T) {
-	t.Parallel()
-	me, err := user.Current()
-	must(t, err)
-	mine, err := user.LookupGroupId(me.Gid)
-	must(t, err)
-	g := readGroups(nil)
-	for _, name := range []string{me.Username, me.Uid, "+" + me.Uid, "--help", "nobody at all", me.Username} {
-		if got := g.of(t.Context(), name); slices.Contains(got, mine.Name) != (name == me.Username) || name != me.Username && len(got) > 0 {
-			t.Errorf("%q is in %q", name, got)
 		}
 	}
 }

@@ -2,7 +2,7 @@
 
 // This file finds the groups of a user, as storm.group.mapping.service says.
 
-package httpd
+package usergroups
 
 import (
 	"context"
@@ -14,10 +14,15 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// mostMembers bounds the users whose groups are remembered.
-const mostMembers = 4096
+const (
+	// mostMembers bounds the users whose groups are remembered.
+	mostMembers = 4096
+	// lookupTimeout bounds one question to the system.
+	lookupTimeout = 10 * time.Second
+)
 
-type groups struct {
+// Mapping finds the groups of users. It is safe for concurrent use.
+type Mapping struct {
 	fixed config.Conf // nil asks the system
 	keep  time.Duration
 
@@ -26,16 +31,17 @@ type groups struct {
 	since time.Time           // of known; guarded by mu
 }
 
-func readGroups(conf config.Conf) *groups {
-	g := &groups{keep: time.Duration(conf.Int(config.StormGroupMappingServiceCacheDurationSecs, 120)) * time.Second}
+// New returns the Mapping that a conf describes.
+func New(conf config.Conf) *Mapping {
+	g := &Mapping{keep: time.Duration(conf.Int(config.StormGroupMappingServiceCacheDurationSecs, 120)) * time.Second}
 	if strings.HasSuffix(conf.String(config.StormGroupMappingService, ""), ".FixedGroupsMapping") {
 		g.fixed = config.Merge(config.Conf{}, config.Conf(conf.Map(config.StormGroupMappingServiceParams)).Map("storm.fixed.group.mapping"))
 	}
 	return g
 }
 
-// of asks the program id, as Storm does: a static binary reads /etc/group only, and would miss those of a directory service.
-func (g *groups) of(ctx context.Context, user string) []string {
+// Of returns a user's groups. It asks the program id, as Storm does: a static binary reads /etc/group only, and would miss those of a directory service.
+func (g *Mapping) Of(ctx context.Context, user string) []string {
 	if g.fixed != nil {
 		return g.fixed.Strings(user)
 	}
@@ -51,7 +57,7 @@ func (g *groups) of(ctx context.Context, user string) []string {
 	if ok {
 		return list
 	}
-	ctx, cancel := context.WithTimeout(ctx, DefaultTimeout)
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	out, _ := exec.CommandContext(ctx, "id", "-Gn", "--", user).Output() //nolint:gosec // one argument, no shell; an unknown user has no groups
 	if list = strings.Fields(string(out)); ctx.Err() == nil {
