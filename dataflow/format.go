@@ -6,6 +6,7 @@ package dataflow
 
 import (
 	"bytes"
+	standard "encoding/json"
 
 	"github.com/segmentio/encoding/json"
 )
@@ -29,7 +30,16 @@ func Text() Format[string] { return textFormat{} }
 
 type jsonFormat[T any] struct{}
 
-func (jsonFormat[T]) Decode(data []byte, value *T) error { return json.Unmarshal(data, value) }
+// maxJSONDepth is the deepest nesting that package encoding/json accepts.
+const maxJSONDepth = 10_000
+
+func (jsonFormat[T]) Decode(data []byte, value *T) error {
+	// The faster library has no limit on nesting, and a stack overflow would end the worker.
+	if len(data) > maxJSONDepth && bytes.Count(data, []byte("["))+bytes.Count(data, []byte("{")) > maxJSONDepth {
+		return standard.Unmarshal(data, value)
+	}
+	return json.Unmarshal(data, value)
+}
 
 func (jsonFormat[T]) Append(dst []byte, value *T) ([]byte, error) {
 	return json.Append(dst, value, json.EscapeHTML|json.SortMapKeys)

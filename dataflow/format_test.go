@@ -7,6 +7,7 @@ package dataflow
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -29,12 +30,13 @@ func TestJSONBehavesLikeTheStandardLibrary(t *testing.T) {
 		`{"name":"a","name":"b"}`, "{\"name\":\"\xff\"}", `null`, `{"Price":1e-7}`,
 		``, `{`, `{"name":"a"} x`, `{"name":"a",}`, `{"count":128}`, `{"count":1.5}`, `{"count":01}`, `{"name":1}`, `[]`,
 		`{"At":"yesterday"}`, `{"unknown":tru}`, "{\"name\":\"a\nb\"}",
+		`{"unknown":` + strings.Repeat("[", maxJSONDepth) + strings.Repeat("]", maxJSONDepth) + "}",
 	} {
 		var got, want formatSample
 		data := []byte(text)
 		err, wantErr := JSON[formatSample]().Decode(data, &got), json.Unmarshal([]byte(text), &want)
 		if (err == nil) != (wantErr == nil) {
-			t.Errorf("%q: error %v, want %v", text, err, wantErr)
+			t.Errorf("%.80q: error %v, want %v", text, err, wantErr)
 		}
 		if err != nil {
 			continue
