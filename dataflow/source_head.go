@@ -36,6 +36,7 @@ type sourceHead[T any] struct {
 	emit, emitLate graph.Consumer[T]
 	emitRejected   graph.Consumer[BadRecord]
 	late           records[T]
+	stamps         []time.Time
 
 	// splits has all splits that the task has ever had, and live those that have not ended. turn is the index of the next one to read.
 	splits map[string]*splitState[T]
@@ -200,13 +201,13 @@ func (h *sourceHead[T]) accept(s *splitState[T], values []T, times []int64) erro
 	return h.late.drain(h.emitLate)
 }
 
-func (h *sourceHead[T]) stamp(values []T, times []int64) (err error) {
-	var at int
-	defer blame(h.task.name, values, &at, &err)
-	timeOf := h.timeOf
-	for i := range values {
-		at = i
-		times[i] = timeOf(values[i]).UnixMilli()
+func (h *sourceHead[T]) stamp(values []T, times []int64) error {
+	h.stamps = slices.Grow(h.stamps[:0], len(values))[:len(values)]
+	if err := applyEach(h.task.name, h.timeOf, values, h.stamps); err != nil {
+		return err
+	}
+	for i := range h.stamps {
+		times[i] = h.stamps[i].UnixMilli()
 	}
 	return nil
 }

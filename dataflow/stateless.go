@@ -15,15 +15,7 @@ func Map[T, U any](s Stream[T], f func(T) U) Stream[U] {
 	n := addStateless(s, "Map")
 	n.require(f != nil, "function")
 	return transform(n, s, func(*task) func([]T, []U) error {
-		return func(values []T, results []U) (err error) {
-			var at int
-			defer blame(n.name, values, &at, &err)
-			for i := range values {
-				at = i
-				results[i] = f(values[i])
-			}
-			return nil
-		}
+		return func(values []T, results []U) error { return applyEach(n.name, f, values, results) }
 	})
 }
 
@@ -75,12 +67,12 @@ func Filter[T any](s Stream[T], keep func(T) bool) Stream[T] {
 	n.require(keep != nil, "function")
 	var out Stream[T]
 	fuse(n, s, func(t *task) graph.Consumer[T] {
-		emit, kept := emitter(t, out), new(records[T])
+		emit, d := emitter(t, out), &divider[T]{name: n.name, test: keep}
 		return func(values []T, times []int64) error {
-			if err := divide(n.name, keep, values, times, kept, nil); err != nil {
+			if err := d.judge(values); err != nil {
 				return err
 			}
-			return kept.drain(emit)
+			return d.pass(true, values, times, emit)
 		}
 	})
 	out = outputOf[T](n)
@@ -92,15 +84,15 @@ func Branch[T any](s Stream[T], test func(T) bool) (matching, rest Stream[T]) {
 	n := addStateless(s, "Branch")
 	n.require(test != nil, "function")
 	fuse(n, s, func(t *task) graph.Consumer[T] {
-		emitYes, emitNo, yes, no := emitter(t, matching), emitter(t, rest), new(records[T]), new(records[T])
+		emitYes, emitNo, d := emitter(t, matching), emitter(t, rest), &divider[T]{name: n.name, test: test}
 		return func(values []T, times []int64) error {
-			if err := divide(n.name, test, values, times, yes, no); err != nil {
+			if err := d.judge(values); err != nil {
 				return err
 			}
-			if err := yes.drain(emitYes); err != nil {
+			if err := d.pass(true, values, times, emitYes); err != nil {
 				return err
 			}
-			return no.drain(emitNo)
+			return d.pass(false, values, times, emitNo)
 		}
 	})
 	matching = outputOf[T](n)
@@ -108,20 +100,68 @@ func Branch[T any](s Stream[T], test func(T) bool) (matching, rest Stream[T]) {
 	return matching, rest
 }
 
-// divide adds each record to yes or to no, which may be nil.
-func divide[T any](name string, test func(T) bool, values []T, times []int64, yes, no *records[T]) (err error) {
+// applyEach sets each result to what f returns for the value with the same index.
+//
+// The compiler would copy values[i] to a temporary and at once from there to the argument. For a large record that read waits for the
+// write, which costs more than a simple function does. So each record is copied one call ahead, to two variables in turn.
+func applyEach[T, U any](name string, f func(T) U, values []T, results []U) (err error) {
 	var at int
 	defer blame(name, values, &at, &err)
-	times = times[:len(values)]
-	for i := range values {
+	if len(values) == 0 {
+		return nil
+	}
+	results = results[:len(values)]
+	i, even := 0, values[0]
+	for ; i+2 < len(values); i += 2 {
+		odd := values[i+1]
 		at = i
-		if test(values[i]) {
-			yes.add(&values[i], times[i])
-		} else if no != nil {
-			no.add(&values[i], times[i])
-		}
+		results[i] = f(even)
+		even = values[i+2]
+		at = i + 1
+		results[i+1] = f(odd)
+	}
+	for ; i < len(values); i++ {
+		at = i
+		results[i] = f(values[i])
 	}
 	return nil
+}
+
+// divider selects records by a test.
+type divider[T any] struct {
+	name     string
+	test     func(T) bool
+	verdicts []bool
+	indexes  []int32
+	selected records[T]
+}
+
+// judge tests the records.
+func (d *divider[T]) judge(values []T) error {
+	d.verdicts = slices.Grow(d.verdicts[:0], len(values))[:len(values)]
+	return applyEach(d.name, d.test, values, d.verdicts)
+}
+
+// pass emits the judged records that have the given verdict.
+func (d *divider[T]) pass(verdict bool, values []T, times []int64, emit graph.Consumer[T]) error {
+	// The indexes are collected without a branch, because the processor cannot predict most tests.
+	indexes, count := slices.Grow(d.indexes[:0], len(values))[:len(values)], 0
+	for i, v := range d.verdicts {
+		indexes[count] = int32(i)
+		if v == verdict {
+			count++
+		}
+	}
+	if d.indexes = indexes; count == len(values) {
+		return emit(values, times)
+	}
+	selected := records[T]{slices.Grow(d.selected.values, count)[:count], slices.Grow(d.selected.times, count)[:count]}
+	for k, i := range indexes[:count] {
+		selected.values[k] = values[i]
+		selected.times[k] = times[i]
+	}
+	d.selected = selected
+	return d.selected.drain(emit)
 }
 
 // FlatMap returns all that f passes to emit for the records of s. Each result has the event time of its record. emit may be called only

@@ -83,7 +83,7 @@ func TestAPanicNamesTheOperatorAndTheRecord(t *testing.T) {
 		},
 	} {
 		df := New("job")
-		rigCollect(add(Map(From(df, "in", Slice([]int{11, 22, 33})), func(v int) int { return v }).Named("innocent")), "out")
+		rigCollect(add(Map(From(df, "in", Slice([]int{11, 22, 33, 44})), func(v int) int { return v }).Named("innocent")), "out")
 		_, err := newRig(t, df).try(nil)
 		rigFails(t, err, `operator "`+kind+" at stateless_test.go:", "on the record 22: boom")
 	}
