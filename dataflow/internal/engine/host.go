@@ -29,15 +29,19 @@ type Config struct {
 	Self    Worker
 	// Incarnation distinguishes this process from all others that have had or will have the slot.
 	Incarnation uint64
+	// Build identifies the program, and may be empty. Workers run together only if they have the same build and the same graph.
+	Build string
 	// Network may be nil if Self has all tasks.
 	Network Network
 	Stores  Stores
-	// Memory is the number of bytes that all operators of this worker may cache.
+	// Memory is the number of bytes that all operators of this worker may cache. If it is 0, Graph.Memory or else 256 MiB applies.
 	Memory int64
+	// Now is the processing time that operators see, and defaults to the real time. Call Engine.Drain after moving such a clock.
+	Now func() time.Time
 	// Retry makes the engine roll back and try again, with a growing delay, after an operator's error. It also keeps the engine running
 	// after all sources have ended. Without it, Run returns the first error, or nil once the final checkpoint is committed.
 	Retry bool
-	// Report makes an error known as that of a task. It must not block, and may be nil.
+	// Report makes an error known as that of a task. It must neither block nor call the engine, and may be nil.
 	Report func(stage, task int, err error)
 	Log    *zap.Logger
 }
@@ -46,7 +50,7 @@ type Config struct {
 // a Connected and the next Disconnected, frames arrive in order and without gaps, in both directions.
 type Network interface {
 	// Send queues a frame and takes ownership of it. It never blocks, because the engine's credit bounds what is queued. A frame for a worker
-	// that is not connected is dropped.
+	// that is not connected is dropped. The engine holds its lock, so Send must not take a lock that is held during calls of the engine.
 	Send(to Worker, frame []byte)
 }
 
@@ -55,7 +59,8 @@ const MaxFrame = 64 << 20
 
 // Stores opens the state of tasks.
 type Stores interface {
-	// Open opens a task's state, which fences its earlier sessions. It may block.
+	// Open opens a task's state, which fences its earlier sessions. It may block. ctx ends when the session is about to be
+	// closed, and should interrupt its calls.
 	Open(ctx context.Context, stage, task int) (Store, error)
 }
 
@@ -65,6 +70,8 @@ type Store interface {
 	graph.State
 	// Prepared returns the transaction that was prepared, but not committed, when the session began.
 	Prepared() (txid int64, ok bool)
+	// Verify asks the server whether the session is still the task's latest, and changes nothing.
+	Verify() error
 	// Prepare makes an encoded stateapi.Batch durable. It keeps no reference to the batch.
 	Prepare(txid int64, batch []byte) error
 	// Commit commits the prepared batch, and returns when reads show it.

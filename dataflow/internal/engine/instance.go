@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package engine
+
+// This file implements the context of an operator.
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/recovery"
+)
+
+// instance is an operator with its context. It outlives its attempt if that ends with a last checkpoint.
+type instance struct {
+	engine   *Engine
+	id       graph.Task
+	log      *zap.Logger
+	cancel   context.CancelFunc
+	operator graph.Operator
+	task     *task         // changes under the lock, while no method of the operator runs
+	txid     recovery.TxID // the checkpoint at which it has been kept
+	report   graph.Report
+	woken    atomic.Bool // Wake has been called, and the step has not been planned yet
+}
+
+func (e *Engine) newInstance(t *task, cancel context.CancelFunc) *instance {
+	return &instance{
+		engine: e, task: t, cancel: cancel,
+		id:  graph.Task{Dataflow: e.config.Name, Stage: t.stage.index, Index: t.index, Tasks: t.stage.Tasks, Replica: e.config.Replica},
+		log: e.log.WithLazy(zap.String("component_id", t.stage.Name), zap.Int("task_index", t.index)),
+	}
+}
+
+func (o *instance) Task() graph.Task   { return o.id }
+func (o *instance) State() graph.State { return (*view)(o) }
+func (o *instance) Memory() int64      { return o.task.attempt.memory }
+func (o *instance) Log() *zap.Logger   { return o.log }
+
+func (o *instance) Now() time.Time {
+	if now := o.engine.config.Now; now != nil {
+		return now()
+	}
+	return o.engine.driver.now()
+}
+
+func (o *instance) Wake() {
+	if !o.woken.Swap(true) {
+		o.engine.event(func() {
+			o.task.wantsStep = true
+			o.engine.consider(o.task)
+		})
+	}
+}
+
+func (o *instance) Send(edge, index int, batch graph.Batch) {
+	if u := &o.task.turn; u.err == nil {
+		u.err = o.send(u, edge, index, batch)
+	}
+}
+
+// send adds a batch to the turn's output. One for another worker is encoded at once, while it is still in this core's cache.
+func (o *instance) send(u *turn, edge, index int, batch graph.Batch) error {
+	links := o.task.links
+	if u.mute {
+		return errors.New("the operator has sent a batch during a checkpoint")
+	}
+	if edge < 0 || edge >= len(links) || links[edge].output == nil {
+		return fmt.Errorf("the operator has sent a batch on edge %d, which is not one of its own", edge)
+	}
+	out := links[edge].output
+	if out.Routing == graph.Forward {
+		index = links[edge].forward
+	}
+	s := sent{outlet: out.byTask[index], index: index}
+	if s.outlet.peer == nil {
+		s.batch, s.cost = batch, batch.Size()+batchCost
+		u.sent = append(u.sent, s)
+		return nil
+	}
+	defer batch.Release()
+	encoded, err := batch.Append(binary.AppendUvarint(binary.AppendUvarint(u.encoded, uint64(edge)), uint64(index)))
+	if err != nil {
+		return fmt.Errorf("encode a batch: %w", err)
+	}
+	s.from, s.to, s.records = len(u.encoded), len(encoded), batch.Len()
+	if s.to-s.from > maxRecord {
+		return fmt.Errorf("a batch of %d records has %d bytes, and at most %d can be sent to another worker", s.records, s.to-s.from, maxRecord)
+	}
+	s.cost = s.to - s.from + batchCost
+	u.sent, u.encoded = append(u.sent, s), encoded
+	return nil
+}
+
+// describe replaces the report, because earlier ones have been handed out.
+func (o *instance) describe() {
+	o.report = graph.Report{}
+	o.operator.Describe(&o.report)
+}
+
+func (o *instance) close(describe bool) (err error) {
+	defer catch(&err)
+	if describe {
+		o.describe()
+	}
+	return o.operator.Close()
+}
+
+// view is an operator's state. It follows the operator to the store of the next attempt, and hides the engine's records.
+type view instance
+
+func (v *view) Get(dst, key []byte) ([]byte, bool, error) {
+	if v.task.hidden {
+		return dst, false, nil
+	}
+	return v.task.store.Get(dst, key)
+}
+
+func (v *view) Each(visit func(key, value []byte) error) error {
+	if v.task.hidden || v.task.found == (recovery.Report{}) {
+		return nil
+	}
+	return v.task.store.Each(func(key, value []byte) error {
+		if len(key) > 0 && key[0] == 0 {
+			return nil
+		}
+		return visit(key, value)
+	})
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+package engine_test
+
+// This file runs many more schedules.
+
+import (
+	"strconv"
+	"testing"
+)
+
+func TestManySchedules(t *testing.T) {
+	t.Parallel()
+	for part := range uint64(4) {
+		t.Run(strconv.FormatUint(part, 10), func(t *testing.T) {
+			t.Parallel()
+			exactlyOnce(t, 1000+3000*part, 4000+3000*part)
+			withoutReplay(t, 1000+500*part, 1500+500*part)
+		})
+	}
+}

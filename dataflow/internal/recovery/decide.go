@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package recovery
+
+// This file decides what becomes of a checkpoint that a failure has interrupted.
+//
+// A task commits checkpoint n only after all tasks have prepared it, and prepares n+1 only after it has committed n. If any task has
+// committed n, all others can therefore do so too, and they must. If none has, no sink has made its output visible, so n may be dropped.
+// It is still committed if every task has prepared it, which saves a replay.
+//
+// A crash while the decision is being applied does not change it. The first commit is found by the next attempt, and so is the first
+// task that lacks the prepared batch, because no task prepares again until all have applied the decision.
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// Report is what a task's store shows after it has been opened.
+type Report struct{ Committed, Prepared TxID }
+
+// Input is everything that the workers have told each other.
+type Input struct {
+	// Build is the running build, and Removed names the stages whose state the user has chosen to abandon.
+	Build   Build
+	Removed []string
+	// Reports has a report for each task of each stage of Build.
+	Reports [][]Report
+	// Previous is the build that is stored with the highest committed id in Reports.
+	Previous Build
+	// Known is the highest checkpoint that any of the processes remembers having committed.
+	Known int64
+}
+
+// Decision says where the job continues.
+type Decision struct {
+	// Commit is the checkpoint to continue from, or 0. A task commits its prepared batch if it has this id, and otherwise drops it.
+	Commit TxID
+	// Fresh says for each stage whether it starts empty, whatever its stores have.
+	Fresh []bool
+}
+
+// Decide returns the decision, or an error that says why the job must not run. After an error, no store may be changed.
+func Decide(in Input) (Decision, error) {
+	d := Decision{Fresh: make([]bool, len(in.Build))}
+	for _, reports := range in.Reports {
+		for _, r := range reports {
+			d.Commit = max(d.Commit, r.Committed)
+		}
+	}
+	// The prepared batches of another build are dropped, because it may have had stages that have not prepared.
+	if next := preparedByAll(in.Reports); next.Checkpoint() == d.Commit.Checkpoint()+1 && next.writtenBy(in.Build) {
+		d.Commit = next
+	} else if err := errors.Join(match(in, d.Fresh), reconcile(in, d)); err != nil {
+		return Decision{}, err
+	}
+	if n := d.Commit.Checkpoint(); n < in.Known {
+		return Decision{}, fmt.Errorf("checkpoint %d was committed, but the stored state is that of checkpoint %d; state has been lost", in.Known, n)
+	}
+	return d, nil
+}
+
+// preparedByAll returns the id that all tasks have prepared, or 0.
+func preparedByAll(all [][]Report) TxID {
+	id := all[0][0].Prepared
+	for _, reports := range all {
+		if slices.ContainsFunc(reports, func(r Report) bool { return r.Prepared != id }) {
+			return 0
+		}
+	}
+	return id
+}
+
+// match compares the stages of two builds by name, and marks those that start empty.
+func match(in Input, fresh []bool) error {
+	for i, s := range in.Build {
+		fresh[i] = !slices.Contains(in.Previous, s)
+	}
+	var errs []error
+	for _, old := range in.Previous {
+		if slices.Contains(in.Build, old) || slices.Contains(in.Removed, old.Name) {
+			continue
+		}
+		var problem string
+		switch i := slices.IndexFunc(in.Build, func(s Stage) bool { return s.Name == old.Name }); {
+		case i < 0:
+			problem = "has state, but is missing from this build"
+		case in.Build[i].Tasks != old.Tasks:
+			problem = fmt.Sprintf("has state for %d tasks, but this build gives it %d", old.Tasks, in.Build[i].Tasks)
+		default:
+			problem = fmt.Sprintf("has state of type %q, but this build needs %q", old.StateType, in.Build[i].StateType)
+		}
+		errs = append(errs, fmt.Errorf("operator %q %s; undo the change, or declare the operator as removed to abandon its state", old.Name, problem))
+	}
+	return errors.Join(errs...)
+}
+
+// reconcile checks that every task that continues can reach the checkpoint, and that none is ahead of it.
+func reconcile(in Input, d Decision) error {
+	n := d.Commit.Checkpoint()
+	for i, reports := range in.Reports {
+		for task, r := range reports {
+			var problem string
+			switch {
+			case r.Prepared.Checkpoint() > n+1:
+				problem = fmt.Sprintf("has prepared checkpoint %d, but no task has committed the one before", r.Prepared.Checkpoint())
+			case d.Fresh[i] || r.Committed == d.Commit || r.Prepared == d.Commit:
+				continue
+			case r.Committed == 0:
+				problem = fmt.Sprintf("has no state, but other tasks have committed checkpoint %d", n)
+			default:
+				problem = fmt.Sprintf("has the state of checkpoint %d (transaction %d), but other tasks have committed checkpoint %d (transaction %d)",
+					r.Committed.Checkpoint(), r.Committed, n, d.Commit)
+			}
+			return fmt.Errorf("task %d of operator %q %s; state has been lost", task, in.Build[i].Name, problem)
+		}
+	}
+	return nil
+}
