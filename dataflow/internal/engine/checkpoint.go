@@ -163,11 +163,10 @@ func (e *Engine) wantsCheckpoint(a *attempt) bool {
 func (e *Engine) start(a *attempt) {
 	a.started++
 	a.unprepared, a.startedAt, a.changed = len(a.tasks), e.now, false
-	history := e.totals.Checkpoints
-	if len(history) == maxHistory {
-		history = slices.Delete(history, 0, 1)
+	if len(e.totals.Checkpoints) == maxHistory {
+		e.totals.Checkpoints = slices.Delete(e.totals.Checkpoints, 0, 1)
 	}
-	e.totals.Checkpoints = append(history, CheckpointStats{Number: a.started, Started: e.now})
+	e.totals.Checkpoints = append(e.totals.Checkpoints, CheckpointStats{Number: a.started, Started: e.now})
 	for _, t := range a.sources {
 		e.consider(t)
 	}

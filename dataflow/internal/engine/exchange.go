@@ -104,7 +104,8 @@ func (e *Engine) assemble(id uint64) *attempt {
 		s.tasks, s.byIndex[index], a.tasks = append(s.tasks, t), t, append(a.tasks, t)
 		if s.Kind == graph.Source {
 			a.sources = append(a.sources, t)
-		} else if s.Kind == graph.Keyed {
+		}
+		if s.Kind == graph.Keyed {
 			keyed++
 		}
 	})

@@ -101,7 +101,7 @@ func TestCreditStopsSendersButNotBarriers(t *testing.T) {
 			scripts[i].start = time.Second
 		}
 	}
-	j.graph.Interval = 200 * time.Millisecond // The first checkpoint of an idle job, then one at 1 s, which b takes no part in.
+	j.graph.Interval = 200 * time.Millisecond // The sources begin at 1 s, and the checkpoint after that finds them without credit.
 	p := startPair(t, j, sim.Options{Tuning: engine.Tuning{Window: 1000}}, sourcesApart)
 	p.Wait(900 * time.Millisecond)
 	before := p.a.Stats()

@@ -27,14 +27,14 @@ func TestCrashAtEachCall(t *testing.T) {
 	for step := range 40 {
 		p := startPair(t, newJob(2, 10, period/3), sim.Options{Seed: uint64(step)}, alternate)
 		p.committed(1)
-		calls, unapplied := 0, 0
+		calls, crashing := 0, 0
 		p.Intercept = func(c sim.Call) error {
 			switch c.Method {
 			case "Store.Open", "Prepare", "Commit", "Rollback":
 				if calls++; calls == step+1 || calls == 2*step+20 {
-					unapplied++
+					crashing++
 					p.After(0, func() {
-						if unapplied--; c.Process == p.a {
+						if crashing--; c.Process == p.a {
 							p.a.Kill()
 							p.a = p.Start("a", p.placement)
 						} else {
@@ -45,7 +45,7 @@ func TestCrashAtEachCall(t *testing.T) {
 			}
 			return nil
 		}
-		p.until(time.Hour, func() bool { return calls > 2*step+20 && unapplied == 0 })
+		p.until(time.Hour, func() bool { return calls > 2*step+20 && crashing == 0 })
 		if p.finish(); len(p.Errors) > 0 {
 			t.Fatal(p.Errors)
 		}

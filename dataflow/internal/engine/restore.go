@@ -166,11 +166,11 @@ func (e *Engine) decide(a *attempt) {
 	a.resumeAt(recovery.NewTxID(d.Commit.Checkpoint(), e.build, e.counter))
 	e.discard(func(o *instance) bool { return o.txid != d.Commit })
 	for _, t := range a.tasks {
-		switch prepared := t.found.Prepared; {
-		case prepared == 0:
+		switch t.found.Prepared {
+		case 0:
 			continue
-		case prepared == d.Commit:
-			e.callFor(t, "commit the interrupted checkpoint", func() error { return t.store.Commit(int64(prepared)) }, func() { a.pending-- })
+		case d.Commit:
+			e.callFor(t, "commit the interrupted checkpoint", func() error { return t.store.Commit(int64(d.Commit)) }, func() { a.pending-- })
 		default:
 			e.callFor(t, "drop the interrupted checkpoint", t.store.Rollback, func() { a.pending-- })
 		}

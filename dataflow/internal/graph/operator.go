@@ -24,7 +24,7 @@ type Operator interface {
 	Process(input int, batch Batch) error
 	// Step does a bounded amount of the work that no batch causes: a source reads, and other operators fire windows and timers.
 	// For a source, finished is what its idle splits inherit from the other sources. For other stages it is what all senders have finished,
-	// and their records in those ranges have been processed. It starts empty in each attempt, and then only grows.
+	// and their records in those ranges have been processed. It starts empty for each operator, and then only grows.
 	// The engine calls Step after Open, after Process and Committed, when finished has grown, after Context.Wake, and as Status asks.
 	// It does not call a source's Step while that source is paused.
 	Step(finished progress.Ranges) (Status, error)
@@ -35,7 +35,8 @@ type Operator interface {
 	// Snapshot adds what has changed since the last Snapshot to changes. All edges have been flushed, and it sends nothing.
 	// Keys that begin with the byte 0 belong to the engine.
 	Snapshot(checkpoint int64, changes *stateapi.Batch) error
-	// Committed says that every task has prepared the checkpoint, and that State now shows it. It precedes the next Snapshot.
+	// Committed says that every task has prepared the checkpoint, and that State now shows it. It precedes the next Snapshot,
+	// and sends nothing.
 	Committed(checkpoint int64) error
 	// Describe fills in the operator's statistics.
 	Describe(into *Report)
@@ -54,7 +55,7 @@ type Status struct {
 	// Idle says that a source has no split that is being read or that holds event time back, so it wants to inherit.
 	Idle bool
 	// Dirty estimates the bytes that the next Snapshot would write. The engine starts a checkpoint early, and then pauses the sources,
-	// if there are too many.
+	// if there are too many. More than Context.Memory always starts a checkpoint.
 	Dirty int64
 }
 
