@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package keyed
+
+// This file implements process functions.
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/progress"
+)
+
+// Function is a process function in one task.
+type Function[T any] struct {
+	OnRecord func(record T)
+	// OnTimer and OnProcessingTimer may be nil.
+	OnTimer, OnProcessingTimer func(at int64)
+	// Flush passes on the results of the calls so far.
+	Flush func() error
+}
+
+// ProcessOptions configures a process function.
+type ProcessOptions struct {
+	// Untimed says that the input has no event time.
+	Untimed bool
+	// Expiry, unless it is 0, is the time after a key's last record at which its state is cleared. ByClock says that it is processing time.
+	Expiry  int64
+	ByClock bool
+}
+
+// processState is the state of one key.
+type processState[S any] struct {
+	value S
+	set   bool
+	// latest is the greatest event time of the key's calls, and used is the time from which the expiry counts.
+	latest, used int64
+	// timers are sorted, for each clock.
+	timers [2][]int64
+}
+
+// Call is what a process function can do during one call. One task uses the same Call for all its calls.
+type Call[K comparable, S any] struct {
+	// Key is the current key, and Time the event time of the call's results.
+	Key  K
+	Time int64
+
+	task    *perKey[K, processState[S]]
+	options ProcessOptions
+	state   *processState[S]
+	// handles says for which clocks the function has a callback, and last that no further processing timers may be set.
+	handles [2]bool
+	last    bool
+	err     error
+}
+
+// Fail stops the job with an error after the current batch.
+func (c *Call[K, S]) Fail(err error) {
+	if c.err == nil {
+		c.err = err
+	}
+}
+
+// Now returns the processing time.
+func (c *Call[K, S]) Now() int64 { return c.task.now }
+
+// Ended reports whether the input has ended.
+func (c *Call[K, S]) Ended() bool { return c.task.input == progress.End }
+
+// HasState reports whether the key has state.
+func (c *Call[K, S]) HasState() bool { return c.state.set }
+
+// State returns the key's state, which it creates if necessary.
+func (c *Call[K, S]) State() *S {
+	if !c.state.set {
+		c.state.set, c.state.used = true, c.expiryTime()
+	}
+	return &c.state.value
+}
+
+// ClearState deletes the key's state, but not its timers.
+func (c *Call[K, S]) ClearState() {
+	var zero S
+	c.state.value, c.state.set = zero, false
+}
+
+func (c *Call[K, S]) expiryClock() clock {
+	if c.options.ByClock {
+		return processingClock
+	}
+	return eventClock
+}
+
+// expiryTime returns the current time on the clock of the expiry.
+func (c *Call[K, S]) expiryTime() int64 {
+	if c.options.ByClock {
+		return c.task.now
+	}
+	return c.Time
+}
+
+// SetTimer sets an event timer. It cannot precede the call, because its results could then be behind the output's frontier.
+func (c *Call[K, S]) SetTimer(at int64) {
+	switch {
+	case c.options.Untimed:
+		c.Fail(errors.New("it sets a timer in event time, which its input lacks"))
+	case !c.handles[eventClock]:
+		c.Fail(errors.New("it sets a timer, but has no function OnTimer"))
+	default:
+		c.set(eventClock, max(at, c.Time))
+	}
+}
+
+// SetProcessingTimer sets a processing timer.
+func (c *Call[K, S]) SetProcessingTimer(at int64) {
+	if !c.handles[processingClock] {
+		c.Fail(errors.New("it sets a processing timer, but has no function OnProcessingTimer"))
+	} else if !c.last {
+		c.set(processingClock, at)
+	}
+}
+
+// DeleteTimer deletes an event timer, if it exists.
+func (c *Call[K, S]) DeleteTimer(at int64) { c.unset(eventClock, at) }
+
+// DeleteProcessingTimer deletes a processing timer, if it exists.
+func (c *Call[K, S]) DeleteProcessingTimer(at int64) { c.unset(processingClock, at) }
+
+func (c *Call[K, S]) set(k clock, at int64) {
+	if err := checkTime(at); err != nil {
+		c.Fail(fmt.Errorf("set a timer: %w", err))
+	} else if i, found := slices.BinarySearch(c.state.timers[k], at); !found {
+		c.state.timers[k] = slices.Insert(c.state.timers[k], i, at)
+	}
+}
+
+func (c *Call[K, S]) unset(k clock, at int64) {
+	if i, found := slices.BinarySearch(c.state.timers[k], at); found {
+		c.state.timers[k] = slices.Delete(c.state.timers[k], i, i+1)
+	}
+}
+
+// process is the operator.
+type process[K comparable, T, S any] struct {
+	*perKey[K, processState[S]]
+	records  *lane[K, T]
+	function Function[T]
+	call     Call[K, S]
+}
+
+// NewProcess creates the operator of one task. bind returns the function, which acts through the given Call.
+type NewProcess[K comparable, T, S any] func(c graph.Context, bind func(*Call[K, S]) Function[T]) Operator
+
+// Process plans a process function with the state S. It returns the input, the StateType and the operator's constructor.
+func Process[S any, K comparable, T any](s *Stage[K], key func(T) K, options ProcessOptions) (Input[T], string, NewProcess[K, T, S]) {
+	records := newLane[T](s, recordBatch)
+	stateType := fmt.Sprintf("process/1; key %s; state %s", s.keys.Signature, codecOf[S](s).Signature)
+	if options.ByClock {
+		stateType += "; expiry by the clock"
+	}
+	states := codecOf[processState[S]](s)
+	return recordInput(records, key, toFrontier), stateType, func(c graph.Context, bind func(*Call[K, S]) Function[T]) Operator {
+		p := &process[K, T, S]{records: records}
+		p.perKey = newPerKey(c, s, states, p)
+		p.untimed, p.function = options.Untimed, bind(&p.call)
+		p.call = Call[K, S]{task: p.perKey, options: options, handles: [2]bool{p.function.OnTimer != nil, p.function.OnProcessingTimer != nil}}
+		return p
+	}
+}
+
+func (p *process[K, T, S]) Process(_ int, b graph.Batch) error {
+	rows := p.records.rowsOf(b)
+	if rows == nil {
+		return foreignBatch(b)
+	}
+	c := &p.call
+	p.now, c.last = p.context.Now().UnixMilli(), false
+	return eachRow(p.perKey, rows, func(i int, s *processState[S]) {
+		if c.Key, c.Time, c.state = rows.keys[i], rows.times[i], s; p.untimed {
+			c.Time = 0
+		}
+		if !s.set && len(s.timers[eventClock])+len(s.timers[processingClock]) == 0 {
+			s.latest = c.Time
+		}
+		// The frontier lags behind the records, so the state may have expired without its timer. An earlier timer must still see it.
+		now, timers := c.expiryTime(), s.timers[c.expiryClock()]
+		if expiry := p.expiry(s); now >= expiry && (len(timers) == 0 || timers[0] > expiry) {
+			c.ClearState()
+		}
+		s.latest, s.used = max(s.latest, c.Time), max(s.used, now)
+		p.function.OnRecord(rows.values[i])
+	})
+}
+
+// expiry returns the time at which a state expires, or progress.End.
+func (p *process[K, T, S]) expiry(s *processState[S]) int64 {
+	if !s.set || p.call.options.Expiry == 0 {
+		return progress.End
+	}
+	return s.used + p.call.options.Expiry
+}
+
+func (p *process[K, T, S]) due(s *processState[S]) (due dueTimes, empty bool) {
+	due = never()
+	for k, timers := range s.timers {
+		if len(timers) > 0 {
+			due[k] = timers[0]
+		}
+	}
+	empty = !s.set && due == never()
+	k := p.call.expiryClock()
+	due[k] = min(due[k], p.expiry(s))
+	return due, empty
+}
+
+func (p *process[K, T, S]) fire(key K, s *processState[S], k clock, t int64) {
+	c := &p.call
+	c.Key, c.state, c.last = key, s, k == processingClock && c.Ended()
+	if len(s.timers[k]) == 0 || s.timers[k][0] != t {
+		c.ClearState()
+		return
+	}
+	s.timers[k] = s.timers[k][1:]
+	callback := p.function.OnTimer
+	if c.Time = t; k == processingClock {
+		callback, c.Time = p.function.OnProcessingTimer, max(s.latest, p.output)
+	}
+	if callback == nil {
+		c.Fail(errors.New("its state has a timer of an earlier build, but it no longer has a function for that kind of timer"))
+		return
+	}
+	s.latest = max(s.latest, c.Time)
+	callback(t)
+}
+
+func (p *process[K, T, S]) frontier(input, reminder int64) int64 { return min(input, reminder) }
+
+func (p *process[K, T, S]) flush() error {
+	if p.call.err != nil {
+		return p.call.err
+	}
+	return p.function.Flush()
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package keyed
+
+// This file implements session windows.
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/progress"
+)
+
+// session extends from its first record to the gap after its last. A record at its end still joins it, as in Flink, so it fires when the
+// frontier has passed its end.
+type session[A any] struct {
+	start, end int64
+	acc        [1]A
+}
+
+// sessions is the operator. The state of a key is its open sessions, sorted by time.
+type sessions[K comparable, T, A, O any] struct {
+	*perKey[K, []session[A]]
+	lanes  foldLanes[K, T, A]
+	gap    int64
+	fold   Fold[T, A]
+	result func(key K, window progress.Range, acc *A) O
+	out    Buffer[O]
+	at     [1]slot
+}
+
+// Sessions plans an aggregate over the runs of a key's records that are at most gap apart. The other arguments are those of Aggregate.
+func Sessions[K comparable, T, A, O any](
+	s *Stage[K], key func(T) K, gap int64, kind string, fold Fold[T, A], result func(key K, window progress.Range, acc *A) O,
+) (Input[T], Plan[O]) {
+	lanes, states := newFoldLanes(s, fold), codecOf[[]session[A]](s)
+	return lanes.input(key, fold, nil), Plan[O]{
+		StateType: fmt.Sprintf("sessions/1; gap %d; key %s; %s %s", gap, s.keys.Signature, kind, lanes.partials.values.Signature),
+		New: func(c graph.Context, out graph.Consumer[O]) Operator {
+			o := &sessions[K, T, A, O]{lanes: lanes, gap: gap, fold: fold, result: result, out: Buffer[O]{To: out}}
+			o.perKey = newPerKey(c, s, states, o)
+			return o
+		},
+	}
+}
+
+func (o *sessions[K, T, A, O]) Process(_ int, b graph.Batch) error {
+	if rows := o.lanes.partials.rowsOf(b); rows != nil {
+		return eachRow(o.perKey, rows, func(i int, open *[]session[A]) {
+			o.fold.merge(o.extend(open, rows.times[i]), o.at[:], rows.values[i:i+1], nil)
+		})
+	}
+	if rows := o.lanes.records.rowsOf(b); rows != nil {
+		return eachRow(o.perKey, rows, func(i int, open *[]session[A]) {
+			o.fold.add(o.extend(open, rows.times[i]), o.at[:], rows.values[i:i+1], rows.times[i:i+1])
+		})
+	}
+	return foreignBatch(b)
+}
+
+// extend makes a session include the time t, returns its accumulator, and sets o.at to the slot of that.
+func (o *sessions[K, T, A, O]) extend(open *[]session[A], t int64) []A {
+	list, end := *open, t+o.gap
+	// i becomes the first session that ends at t or later.
+	i := 0
+	for to := len(list); i < to; {
+		if middle := (i + to) / 2; list[middle].end < t {
+			i = middle + 1
+		} else {
+			to = middle
+		}
+	}
+	if i == len(list) || list[i].start > end {
+		*open, o.at[0] = slices.Insert(list, i, session[A]{start: t, end: end}), freshSlot
+		return (*open)[i].acc[:]
+	}
+	s := &list[i]
+	s.start, s.end, o.at[0] = min(s.start, t), max(s.end, end), 0
+	if i+1 < len(list) && list[i+1].start <= end {
+		s.end = list[i+1].end
+		o.fold.merge(s.acc[:], o.at[:], list[i+1].acc[:], nil)
+		*open = slices.Delete(list, i+1, i+2)
+	}
+	return s.acc[:]
+}
+
+func (o *sessions[K, T, A, O]) due(open *[]session[A]) (due dueTimes, empty bool) {
+	if due = never(); len(*open) > 0 {
+		due[eventClock] = (*open)[0].end
+	}
+	return due, len(*open) == 0
+}
+
+func (o *sessions[K, T, A, O]) fire(key K, open *[]session[A], _ clock, _ int64) {
+	s := &(*open)[0]
+	o.out.Add(o.result(key, progress.Range{From: s.start, To: s.end}, &s.acc[0]), s.end-1)
+	*s, *open = session[A]{}, (*open)[1:]
+}
+
+// frontier is the result time of the earliest session that is open or could still begin.
+func (o *sessions[K, T, A, O]) frontier(input, reminder int64) int64 {
+	if input != progress.Start && input < rangeLimit {
+		input += o.gap - 1
+	}
+	if reminder != progress.End {
+		return min(input, reminder-1)
+	}
+	return input
+}
+
+func (o *sessions[K, T, A, O]) flush() error { return o.out.Flush() }

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package dataflow
+
+// This file defines the side outputs of process functions.
+
+import (
+	"fmt"
+
+	"github.com/gust-stream/gust/dataflow/internal/keyed"
+)
+
+// SideOutput is a further output of one process function, with records of type T. Declare a variable, list its address in
+// [ProcessFunction.SideOutputs], and read [SideOutput.Stream] after the call of [Process].
+type SideOutput[T any] struct{ stream Stream[T] }
+
+// AnySideOutput is a pointer to a [SideOutput] of any type.
+type AnySideOutput interface {
+	// attach makes it an output of n, and reports whether that was possible.
+	attach(n *node) bool
+	// connect returns its buffer for one task.
+	connect(t *task) resultBuffer
+}
+
+// Emitter is a pointer to a [ProcessContext] of any type.
+type Emitter interface {
+	// side returns the buffer of a side output, or nil, and the event time of the call.
+	side(s AnySideOutput) (resultBuffer, int64)
+}
+
+// resultBuffer is a keyed.Buffer of any type.
+type resultBuffer interface{ Flush() error }
+
+type sideBuffer struct {
+	output AnySideOutput
+	buffer resultBuffer
+}
+
+// Emit adds a record to the side output, with the event time of the call that received c.
+func (s *SideOutput[T]) Emit(c Emitter, record T) {
+	buffer, time := c.side(s)
+	if own, ok := buffer.(*keyed.Buffer[T]); ok {
+		own.Add(record, time)
+	}
+}
+
+// Stream returns the records of the side output.
+func (s *SideOutput[T]) Stream() Stream[T] {
+	if s.stream.out == nil {
+		panic("dataflow: SideOutput.Stream was called before the side output was given to dataflow.Process")
+	}
+	return s.stream
+}
+
+func (s *SideOutput[T]) attach(n *node) bool {
+	switch {
+	case s == nil:
+		n.require(false, "side output")
+	case s.stream.out != nil && s.stream.node().df == n.df:
+		n.failf("one of its side outputs already belongs to the operator %q", s.stream.node().name)
+	case s.stream.out != nil:
+		n.failf("one of its side outputs already belongs to another dataflow; declare it where the dataflow is built")
+	default:
+		s.stream = outputOf[T](n)
+		return true
+	}
+	return false
+}
+
+func (s *SideOutput[T]) connect(t *task) resultBuffer {
+	return &keyed.Buffer[T]{To: emitter(t, s.stream)}
+}
+
+func (c *ProcessContext[K, S, O]) side(s AnySideOutput) (resultBuffer, int64) {
+	for _, side := range c.sides {
+		if side.output == s {
+			return side.buffer, c.call.Time
+		}
+	}
+	c.call.Fail(fmt.Errorf("it emits to a %T that is not in its SideOutputs", s))
+	return nil, 0
+}
