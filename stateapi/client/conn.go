@@ -5,6 +5,7 @@ package client
 // This file implements one connection to the server, and decides which of its errors are temporary.
 
 import (
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -49,6 +50,7 @@ type conn struct {
 	net     net.Conn
 	request uint32
 	out, in []byte
+	tail    net.Buffers // the end of the request, which follows out and is not copied
 }
 
 // opened is the answer to an open.
@@ -64,15 +66,16 @@ type opened struct {
 // pair is an entry of an iteration.
 type pair struct{ Key, Value []byte }
 
-func dial(socket string, deadline time.Time) (*conn, error) {
+func dial(ctx context.Context, socket string, deadline time.Time) (*conn, error) {
 	d := net.Dialer{Deadline: deadline}
-	n, err := d.Dial("unix", socket)
+	n, err := d.DialContext(ctx, "unix", socket)
 	if err != nil {
 		return nil, err
 	}
 	c := &conn{net: n}
+	defer c.interruptOn(ctx)()
 	if err := c.hello(deadline); err != nil {
-		return nil, errors.Join(err, n.Close())
+		return nil, errors.Join(err, c.close())
 	}
 	return c, nil
 }
@@ -106,7 +109,7 @@ func (c *conn) close() error {
 // begin starts building a request, which roundTrip sends.
 func (c *conn) begin(kind byte) {
 	c.request++
-	c.out = append(c.out[:0], 0, 0, 0, 0, kind)
+	c.out, c.tail = append(c.out[:0], 0, 0, 0, 0, kind), nil
 	c.u32(c.request)
 }
 
@@ -118,12 +121,8 @@ func (c *conn) text(s string)  { c.out = append(binary.AppendUvarint(c.out, uint
 // roundTrip sends the request and reads its answer, which is valid until the next request.
 func (c *conn) roundTrip() (*fields, error) {
 	defer c.shrink()
-	if len(c.out)-4 > maxFrame {
-		return nil, fmt.Errorf("request of %d bytes: %w", len(c.out), stateapi.ErrTooLarge)
-	}
-	binary.LittleEndian.PutUint32(c.out, uint32(len(c.out)-4))
 	kind := c.out[4]
-	if _, err := c.net.Write(c.out); err != nil {
+	if err := c.send(); err != nil {
 		return nil, err
 	}
 	var head [frameHead]byte
@@ -154,8 +153,36 @@ func (c *conn) roundTrip() (*fields, error) {
 	return answer, nil
 }
 
+// send completes the request's header and writes the request.
+func (c *conn) send() error {
+	length := len(c.out)
+	for _, piece := range c.tail {
+		length += len(piece)
+	}
+	if length-4 > maxFrame {
+		return fmt.Errorf("request of %d bytes: %w", length, stateapi.ErrTooLarge)
+	}
+	binary.LittleEndian.PutUint32(c.out, uint32(length-4))
+	if len(c.tail) == 0 {
+		_, err := c.net.Write(c.out)
+		return err
+	}
+	pieces := append(net.Buffers{c.out}, c.tail...)
+	_, err := pieces.WriteTo(c.net)
+	return err
+}
+
+// interruptOn closes the connection if ctx ends before stop is called.
+func (c *conn) interruptOn(ctx context.Context) (stop func() bool) {
+	if ctx.Done() == nil {
+		return func() bool { return false }
+	}
+	return context.AfterFunc(ctx, func() { _ = c.net.Close() }) // the request in progress reports it
+}
+
 // shrink releases the buffers of an unusually large message. An answer that was returned stays valid.
 func (c *conn) shrink() {
+	c.tail = nil
 	if cap(c.out) > keepBuffer {
 		c.out = nil
 	}

@@ -8,6 +8,8 @@
 // runs as a child process of any worker. A [State] buffers changes until Prepare or CommitNow. It also keeps
 // committed changes until the shared table has them, so Get always sees them.
 //
+// [OpenBatches] opens a state for a client that buffers and encodes its changes itself, as a dataflow does.
+//
 // While the server is unavailable, calls log a warning and wait for at most [Config].Wait. They then continue
 // in the same session. The package starts no server and stores nothing on disk.
 package client

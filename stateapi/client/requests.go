@@ -5,14 +5,25 @@ package client
 // This file encodes the requests of a session.
 
 import (
-	"context"
+	"encoding/binary"
 	"slices"
 )
 
-func (s *session) prepare(txid int64, batch []byte) error {
+// batchHeader is the size of the operation count with which a batch begins.
+const batchHeader = 4
+
+// prepare sends the operations of well-formed batches as one batch, without copying them.
+func (s *session) prepare(txid int64, batches ...[]byte) error {
 	return s.request(askPrepare, func(c *conn) {
+		count, length := uint32(0), batchHeader
+		for _, batch := range batches {
+			count += binary.LittleEndian.Uint32(batch)
+			length += len(batch) - batchHeader
+			c.tail = append(c.tail, batch[batchHeader:])
+		}
 		c.u64(uint64(txid))
-		c.bytes(batch)
+		c.out = binary.AppendUvarint(c.out, uint64(length))
+		c.u32(count)
 	}, nil)
 }
 
@@ -64,7 +75,7 @@ func (s *session) iterate(cursor uint64) (page []pair, next uint64, err error) {
 // request sends a request in this session. If the server becomes unavailable, body and answer may be called
 // again.
 func (s *session) request(kind byte, body func(*conn), answer func(*fields)) error {
-	return s.do(context.Background(), func(c *conn) error {
+	return s.do(s.life, func(c *conn) error {
 		c.begin(kind)
 		c.u64(s.id)
 		if body != nil {

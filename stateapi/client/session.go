@@ -5,6 +5,7 @@ package client
 // This file opens a session, and resumes it after the server was unavailable.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,10 +25,18 @@ const (
 	warnAfter = 100 * time.Millisecond
 )
 
+// errSessionLost ends a strict session.
+var errSessionLost = errors.New("the state server no longer knows this session, so it has lost or replaced the state")
+
 // session is one opening of a state. It outlives connections and restarts of the server.
 type session struct {
 	cfg        Config
 	definition stateapi.Definition
+	life       context.Context //nolint:containedctx // ends the requests, which have no context of their own
+	// strict refuses to continue if the server has forgotten the session, because it may then have lost data too.
+	strict bool
+	// lost is the error of all requests after that.
+	lost error
 
 	id     uint64
 	conn   *conn  // nil while not connected
@@ -36,7 +45,7 @@ type session struct {
 }
 
 func newSession(cfg Config, d stateapi.Definition) *session {
-	return &session{cfg: cfg, definition: d}
+	return &session{cfg: cfg, definition: d, life: context.Background()}
 }
 
 func (s *session) String() string {
@@ -79,7 +88,7 @@ func (s *session) waitApplied(ctx context.Context) error {
 // reopen resumes the session and maps the table again, after the old one was retired.
 func (s *session) reopen() error {
 	s.drop()
-	return s.do(context.Background(), func(*conn) error { return nil })
+	return s.do(s.life, func(*conn) error { return nil })
 }
 
 // do runs a request, reconnecting and retrying while the server is unavailable. A request whose answer was lost
@@ -89,7 +98,7 @@ func (s *session) do(ctx context.Context, ask func(*conn) error) error {
 	start, warned := time.Now(), false
 	deadline := start.Add(s.cfg.Wait)
 	for try := 0; ; try++ {
-		err := s.attempt(deadline, ask)
+		err := s.attempt(ctx, deadline, ask)
 		if err == nil {
 			if warned {
 				s.cfg.Log.Warn("state server is back", zap.Stringer("state", s), zap.Duration("after", time.Since(start)))
@@ -100,6 +109,9 @@ func (s *session) do(ctx context.Context, ask func(*conn) error) error {
 			return fmt.Errorf("%s: %w", s, err)
 		}
 		s.drop()
+		if ctx.Err() != nil {
+			return fmt.Errorf("%s: %w", s, ctx.Err())
+		}
 		left := time.Until(deadline)
 		if left <= 0 {
 			return fmt.Errorf("%s: no answer at %s within %v: %w: %w", s, s.cfg.Socket, s.cfg.Wait, ErrAway, err)
@@ -114,12 +126,16 @@ func (s *session) do(ctx context.Context, ask func(*conn) error) error {
 	}
 }
 
-func (s *session) attempt(deadline time.Time, ask func(*conn) error) error {
+func (s *session) attempt(ctx context.Context, deadline time.Time, ask func(*conn) error) error {
+	if err := cmp.Or(s.lost, ctx.Err()); err != nil {
+		return err
+	}
 	if s.conn == nil {
-		if err := s.connect(deadline); err != nil {
+		if err := s.connect(ctx, deadline); err != nil {
 			return err
 		}
 	}
+	defer s.conn.interruptOn(ctx)()
 	if err := s.conn.limit(deadline); err != nil {
 		return err
 	}
@@ -128,15 +144,25 @@ func (s *session) attempt(deadline time.Time, ask func(*conn) error) error {
 
 // connect opens or resumes the session on a new connection, and maps the arena. If the arena cannot be mapped,
 // the session falls back to reading through the server.
-func (s *session) connect(deadline time.Time) error {
-	c, err := dial(s.cfg.Socket, deadline)
+func (s *session) connect(ctx context.Context, deadline time.Time) error {
+	c, err := dial(ctx, s.cfg.Socket, deadline)
 	if err != nil {
 		return err
 	}
+	stop := c.interruptOn(ctx)
 	o, err := c.open(&s.definition, s.id)
+	stop()
+	if err == nil && s.strict && s.id != 0 && o.Session != s.id {
+		s.lost = errSessionLost
+		err = s.lost
+	}
 	if err != nil {
 		return errors.Join(err, c.close())
 	}
+	if s.strict {
+		o.Batch = nil // a BatchState never reads it
+	}
+	s.drop()
 	s.conn, s.id, s.opened = c, o.Session, o
 	if s.cfg.Remote {
 		return nil

@@ -41,7 +41,8 @@ type entry struct {
 }
 
 // Snapshot takes a snapshot while changes continue. Segments that have not changed since the previous snapshot
-// keep their images.
+// keep their images. Concurrent calls coalesce: a call returns as soon as any snapshot that began after it has
+// succeeded, so the recovery of many namespaces takes a few snapshots instead of one for each.
 //
 // The invariant is that the manifest on disk, its images and the journal from the manifest's position on
 // reproduce every durable change. A namespace is locked for only one segment at a time, so an image may contain
@@ -56,9 +57,17 @@ type entry struct {
 //  3. Delete the image files and journal files that are no longer needed. This comes last because the previous
 //     snapshot depends on them. A crash leaves only surplus files.
 func (s *Store) Snapshot(ctx context.Context) error {
+	return s.snapshotAfter(ctx, s.snapshotsBegun.Load())
+}
+
+// snapshotAfter takes a snapshot, unless one with a number above earlier has succeeded.
+func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 	s.snapshots.Lock()
 	defer s.snapshots.Unlock()
-	began := time.Now()
+	if s.succeeded > earlier {
+		return nil
+	}
+	began, own := time.Now(), s.snapshotsBegun.Add(1)
 	s.number++ // even if the snapshot fails, because a manifest on disk may refer to the file by then
 	t := &snapshot{
 		store:    s,
@@ -75,6 +84,7 @@ func (s *Store) Snapshot(ctx context.Context) error {
 		e.n.mu.Unlock()
 	}
 	clear(s.staleFiles)
+	s.succeeded = own
 	s.mu.Lock()
 	s.taken = t.position
 	s.mu.Unlock()

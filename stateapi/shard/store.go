@@ -44,7 +44,10 @@ type Store struct {
 	group   *errgroup.Group
 	ctx     context.Context //nolint:containedctx // Run's context, for the goroutines that spawn starts
 
-	snapshots  sync.Mutex      // held while a snapshot is taken or read; guards the next two fields
+	snapshotsBegun atomic.Uint64 // numbers the snapshots of this process
+
+	snapshots  sync.Mutex      // held while a snapshot is taken or read; guards the next three fields
+	succeeded  uint64          // value of snapshotsBegun for the last snapshot that succeeded
 	number     uint64          // number of the newest image file
 	staleFiles map[uint64]bool // image files that the next snapshot must replace
 
