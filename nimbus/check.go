@@ -64,7 +64,7 @@ func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology, ha
 	if n.cfg.Conf.Bool(config.StormDisableSymlinks, false) && len(model.BlobMap(submitted)) > 0 {
 		return apierr.Invalid("symlinks are disabled so blobs are not supported but %s is set", config.TopologyBlobstoreMap)
 	}
-	if err := n.checkClasses(submitted); err != nil {
+	if err := cmp.Or(n.checkClasses(submitted), topology.CheckDataflow(submitted, topo)); err != nil {
 		return err
 	}
 	if _, err := config.ParseStragglerPolicy(submitted[config.GustStragglerPolicy]); err != nil {

@@ -39,6 +39,8 @@ type StateComponent struct {
 	Opened    int64   `json:"opened"` // when a task last opened one, milliseconds since 1970
 	// Committed is when a task last committed, in milliseconds since 1970. Like the sizes, it lags by up to a minute. Zero means unknown.
 	Committed int64 `json:"committed,omitempty"`
+	// Label describes the type of a dataflow's state. It is empty for other states, and until a checkpoint has been committed.
+	Label string `json:"label,omitempty"`
 }
 
 // SetInventory writes a supervisor's inventory, which stays when the supervisor stops.

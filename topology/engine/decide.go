@@ -40,6 +40,9 @@ type decision struct {
 // Decide says where each component runs. The error is a *storm.InvalidTopologyException: Go is asked for where it is impossible, or a conf
 // makes no sense.
 func Decide(in Input) (Plan, error) {
+	if plan, decided, err := decideDataflow(in); decided {
+		return plan, err
+	}
 	wants, err := settingOf(in.Conf)
 	if err != nil {
 		return Plan{}, err

@@ -51,6 +51,9 @@ func Send(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (R
 	} else if !ok {
 		return Result{}, fmt.Errorf("a topology named %s cannot be submitted: %w", d.Name, whyNotAllowed(ctx, nimbus, d.Name))
 	}
+	if err := checkDataflow(ctx, nimbus, d); err != nil {
+		return Result{}, err
+	}
 	jar, err := os.CreateTemp("", "gust-submit-*.jar")
 	if err != nil {
 		return Result{}, fmt.Errorf("pack the resources: %w", err)
@@ -78,7 +81,7 @@ func Send(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (R
 	}
 	err = nimbus.SubmitTopologyWithOpts(ctx, d.Name, location, string(text), d.Storm, &storm.SubmitOptions{InitialStatus: status})
 	if err != nil {
-		return Result{}, stormcli.Explain(err)
+		return Result{}, explainRefusal(d, err)
 	}
 	summary, err := nimbus.GetTopologySummaryByName(ctx, d.Name)
 	if err != nil {

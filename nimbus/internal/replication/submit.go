@@ -102,6 +102,9 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 			known = append(known, statestore.StateComponent{Topology: name, Owner: owner, Component: component, Tasks: count})
 		}
 	}
+	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
+		return rc.checkUpgrade(c.Conf, topology.StagesOf(c.User), known)
+	}
 	var drop []string
 	for _, line := range known {
 		component, _, _ := strings.Cut(line.Component, "/")

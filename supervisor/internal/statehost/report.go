@@ -38,6 +38,7 @@ func (h *Host) reportStates(ctx context.Context, node string, store *shard.Store
 		all := store.Namespaces()
 		seen = seen.update(all, time.Now())
 		report := statestore.Inventory{Host: h.cfg.Hostname, Components: summarize(all, seen)}
+		addLabels(ctx, store, all, report.Components, last.Components)
 		if at.IsZero() || !sameStates(last, report) || time.Since(at) > sizeReportInterval && !reflect.DeepEqual(last, report) {
 			calling, cancel := context.WithTimeout(ctx, callTimeout)
 			err := h.cluster.SetStateReport(calling, node, report)
@@ -116,7 +117,7 @@ func summarize(all []shard.Info, seen commits) []statestore.StateComponent {
 func sameStates(a, b statestore.Inventory) bool {
 	return slices.EqualFunc(a.Components, b.Components, func(x, y statestore.StateComponent) bool {
 		return x.Topology == y.Topology && x.Owner == y.Owner && x.Component == y.Component && x.Tasks == y.Tasks && x.Opened == y.Opened &&
-			slices.Equal(x.Here, y.Here) && (x.Committed == 0) == (y.Committed == 0)
+			slices.Equal(x.Here, y.Here) && (x.Committed == 0) == (y.Committed == 0) && x.Label == y.Label
 	})
 }
 

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file explains why a cluster cannot run a dataflow.
+
+package submit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
+)
+
+// checkDataflow refuses, before anything is uploaded, a dataflow whose conf cannot work or whose Nimbus is Apache Storm's. That Nimbus
+// would accept it, and start Java workers that fail.
+func checkDataflow(ctx context.Context, nimbus storm.Nimbus, d *Topology) error {
+	if topology.StagesOf(d.Storm) == nil {
+		return nil
+	}
+	if err := topology.CheckDataflow(d.Conf, d.Storm); err != nil {
+		return stormcli.Explain(err)
+	}
+	text, err := nimbus.GetNimbusConf(ctx)
+	if err != nil {
+		return stormcli.Explain(err)
+	}
+	conf, err := config.ParseJSON([]byte(text))
+	if err != nil {
+		return fmt.Errorf("read the conf of Nimbus: %w", err)
+	}
+	// Every gust has defaults for these keys. One of them alone may come from a storm.yaml that Storm shares with gust.
+	if !conf.Has(config.GustTopologyWorkerEngine) || !conf.Has(config.GustStateShards) {
+		return fmt.Errorf("%s is a dataflow, which needs gust's Nimbus and supervisors, but this cluster runs Apache Storm", d.Name)
+	}
+	return nil
+}
+
+// explainRefusal is stormcli.Explain for a submit. It also recognizes how a release of gust without dataflows refuses one.
+func explainRefusal(d *Topology, err error) error {
+	unknown := fmt.Sprintf("%s is %q, but it must be", config.GustTopologyWorkerEngine, topology.DataflowEngine)
+	if invalid, ok := errors.AsType[*storm.InvalidTopologyException](err); ok && strings.Contains(invalid.Msg, unknown) && topology.StagesOf(d.Storm) != nil {
+		return fmt.Errorf("%s is a dataflow, but this cluster runs a release of gust that has no dataflows; upgrade it first", d.Name)
+	}
+	return stormcli.Explain(err)
+}

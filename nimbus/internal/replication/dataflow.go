@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The check that a new build of a dataflow can continue from the checkpoint of an earlier one. This file does no I/O.
+//
+// The dataflow's workers make the same check on the states themselves, and halt if it fails. This one is only earlier, so it accepts
+// whatever it cannot tell from the supervisors' inventories.
+
+package replication
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/topology"
+)
+
+// upgrade is a submitted dataflow together with what earlier builds of it have left.
+type upgrade struct {
+	name    string
+	stages  []topology.Stage
+	removed []string
+	// saved holds the most recently opened inventory line of each component that has a state.
+	saved map[string]statestore.StateComponent
+}
+
+// newUpgrade picks the dataflow's own lines from known. It leaves out those of components without records, because the inventory of a
+// supervisor that is down still lists the states that have been removed since.
+func newUpgrade(conf config.Conf, stages []topology.Stage, known []statestore.StateComponent, records map[stateapi.Name]bool) upgrade {
+	u := upgrade{
+		name: conf.String(config.TopologyName, ""), stages: stages, removed: conf.Strings(topology.RemovedKey),
+		saved: map[string]statestore.StateComponent{},
+	}
+	owner := conf.String(config.TopologySubmitterUser, "")
+	for _, line := range known {
+		if line.Topology != u.name || line.Owner != owner || !records[stateapi.Name{Topology: u.name, Owner: owner, Component: line.Component}] {
+			continue
+		}
+		if newest, seen := u.saved[line.Component]; !seen || line.Opened > newest.Opened {
+			u.saved[line.Component] = line
+		}
+	}
+	return u
+}
+
+// check returns why the dataflow cannot continue from the saved states, if it can tell.
+func (u upgrade) check() error {
+	refuse := func(format string, args ...any) error {
+		return apierr.Invalid("Dataflow %s cannot continue from its last checkpoint: "+format+". To start again without any state, run: gust state rm %s",
+			slices.Concat([]any{u.name}, args, []any{u.name})...)
+	}
+	var checkpointed, mirrored bool
+	for _, s := range u.stages {
+		line, found := u.saved[s.Component]
+		switch {
+		case !found:
+		case line.Tasks != s.Tasks:
+			return refuse("operator %q had %d tasks and now has %d", s.Name, line.Tasks, s.Tasks)
+		case line.Label != "" && line.Label != s.StateLabel:
+			return refuse("the state of operator %q has the type %s, and this build needs %s", s.Name, line.Label, s.StateLabel)
+		case s.Replica > 0:
+			mirrored = true
+		case line.Label != "":
+			checkpointed = true
+		}
+	}
+	for _, component := range slices.Sorted(maps.Keys(u.saved)) {
+		stage, _, _ := strings.Cut(component, "@")
+		kept := slices.ContainsFunc(u.stages, func(s topology.Stage) bool { return s.Name == stage })
+		if u.saved[component].Label != "" && !kept && !slices.Contains(u.removed, stage) {
+			return refuse("operator %q has state and is missing from this build; keep its name, or declare that it was removed", stage)
+		}
+	}
+	if checkpointed && !mirrored && topology.DataflowReplicas(u.stages) > 1 {
+		return refuse("it ran with one replica, so the second would start without state and write other results")
+	}
+	return nil
+}
+
+// drops returns the value of gust.state.drop that discards the states of the removed stages.
+func (u upgrade) drops() (entries []any) {
+	for _, stage := range u.removed {
+		if slices.ContainsFunc(u.stages, func(s topology.Stage) bool { return s.Name == stage }) {
+			continue
+		}
+		for replica := range topology.MaxDataflowReplicas {
+			entries = append(entries, stateapi.DropEntry(topology.StageComponent(stage, replica), 0))
+		}
+	}
+	return entries
+}
+
+// checkUpgrade refuses a dataflow that cannot continue from the known states. Otherwise it notes in conf which of them are dropped.
+func (rc *Controller) checkUpgrade(conf config.Conf, stages []topology.Stage, known []statestore.StateComponent) error {
+	u := newUpgrade(conf, stages, known, rc.currentSnapshot().components)
+	if err := u.check(); err != nil {
+		return err
+	}
+	if drops := u.drops(); drops != nil {
+		conf[config.GustStateDrop] = drops
+	}
+	return nil
+}
