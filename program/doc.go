@@ -5,5 +5,5 @@
 // components linked in.
 //
 // It takes the place of the storm jar command and of a Java main class that uses TopologyBuilder. Topologies are declared with
-// package component, and "gust submit" reads the output of --describe.
+// package component or package dataflow, and "gust submit" reads the output of --describe.
 package program

@@ -20,8 +20,8 @@ import (
 const usage = `%[1]s is the topology %[2]s. It does one of these:
 
   gust submit %[1]s        send it to a cluster
-  %[1]s --run --for 30s    run it in this process, without --for until Ctrl-C; status 3: components had errors
-  %[1]s --run --state-dir DIR    the same, keeping its keyed state in DIR for the next run
+  %[1]s --run --for 30s    run it in this process, without --for until Ctrl-C or the end of a dataflow; status 3: components had errors
+  %[1]s --run --state-dir DIR    the same, keeping its keyed state in DIR; the next run continues from it
   %[1]s --describe         print the topology for whoever submits it
   %[1]s --component        be one of its components, as the child of a worker that speaks multilang
   %[1]s worker ARGS...     be a worker of it, as a supervisor starts them
@@ -87,7 +87,7 @@ func run(t *component.Topology, args []string, out, errs io.Writer) error {
 	case m.describe:
 		return describe(t, out)
 	case m.component:
-		return component.Main(func(ctx context.Context, p component.Pipes) error { return component.ServeAny(ctx, t, p) })
+		return component.Main(func(ctx context.Context, p component.Pipes) error { return component.ServeAny(ctx, registryOf(t), p) })
 	case m.run:
 		return runHere(t, m, out, errs)
 	}

@@ -6,6 +6,7 @@ package program
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -35,15 +36,23 @@ func untilTold() (context.Context, context.CancelFunc) {
 // Run runs all of a topology in this process, for a while or, with a length of 0, until ctx ends, and tells what it did. log may be nil.
 // Keyed state begins empty and ends with the run.
 func Run(ctx context.Context, t *component.Topology, length time.Duration, log *zap.Logger) (local.Summary, error) {
-	return runWith(ctx, t, local.Options{For: length, Registry: t, Log: log})
+	return runWith(ctx, t, local.Options{For: length, Registry: t, Log: log}, nil, nil)
 }
 
-func runWith(ctx context.Context, t *component.Topology, o local.Options) (local.Summary, error) {
+// runWith runs a topology and prints its summary to out, unless that is nil. A dataflow also prints its progress.
+func runWith(ctx context.Context, t *component.Topology, o local.Options, progress, out io.Writer) (local.Summary, error) {
 	code, err := t.Storm()
 	if err != nil {
 		return local.Summary{}, err
 	}
-	return local.Run(ctx, t.Name(), code, config.Conf(t.Conf()), o)
+	if r, ok := t.Runtime().(runtime); ok {
+		return r.Run(ctx, o, progress, out)
+	}
+	sum, err := local.Run(ctx, t.Name(), code, config.Conf(t.Conf()), o)
+	if out != nil && sum.Components != nil {
+		err = errors.Join(err, summarize(sum, out))
+	}
+	return sum, err
 }
 
 // componentErrors is the exit status of a topology that ran, but not without errors, as of "gust run".
@@ -55,12 +64,7 @@ func runHere(t *component.Topology, m mode, out, errs io.Writer) error {
 	defer stop()
 	cfg := zap.NewDevelopmentEncoderConfig()
 	log := zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(cfg), zapcore.Lock(zapcore.AddSync(errs)), zap.InfoLevel))
-	sum, err := runWith(ctx, t, local.Options{For: m.length, StateDir: m.stateDir, Registry: t, Log: log})
-	if sum.Components != nil {
-		if err := summarize(sum, out); err != nil {
-			return err
-		}
-	}
+	sum, err := runWith(ctx, t, local.Options{For: m.length, StateDir: m.stateDir, Registry: t, Log: log}, errs, out)
 	if err == nil && len(sum.Errors) > 0 {
 		return exitError(componentErrors) // the summary has them
 	}

@@ -15,7 +15,7 @@ import (
 func work(t *component.Topology, args []string) error {
 	ctx, stop := untilTold()
 	defer stop()
-	if code := worker.Main(ctx, args, worker.Executors(t)); code != 0 {
+	if code := worker.Main(ctx, args, factoryOf(t)); code != 0 {
 		return exitError(code)
 	}
 	return nil

@@ -173,7 +173,7 @@ func (n *node) Connected() <-chan struct{} { return n.peers.connected }
 // Run runs the executors until ctx ends, and the links as long as they do.
 func (n *node) Run(ctx context.Context) error {
 	var config net.ListenConfig
-	listener, err := config.Listen(ctx, "tcp", listenAddr(n.setup.Bind, n.setup.Host, n.setup.Port))
+	listener, err := config.Listen(ctx, "tcp", n.setup.ListenAddr())
 	if err != nil {
 		return fmt.Errorf("listen for other workers: %w", err)
 	}
@@ -199,6 +199,9 @@ func (n *node) Run(ctx context.Context) error {
 	}
 	return err
 }
+
+// ListenAddr returns the address at which the engine must listen for other workers.
+func (s *Setup) ListenAddr() string { return listenAddr(s.Bind, s.Host, s.Port) }
 
 // listenAddr is where a worker listens: at its supervisor's address. If that is every one, a host that is known by a loopback name only keeps to it.
 func listenAddr(bind, host string, port int) string {

@@ -30,6 +30,9 @@ func (t *Topology) Files() map[string]string { return map[string]string{Binary +
 
 // Storm is the topology as it is submitted. The error says all that is wrong with what was declared.
 func (t *Topology) Storm() (*storm.StormTopology, error) {
+	if t.runtime != nil {
+		return t.stormOfRuntime()
+	}
 	out := &storm.StormTopology{Spouts: map[string]*storm.SpoutSpec{}, Bolts: map[string]*storm.Bolt{}, StateSpouts: map[string]*storm.StateSpoutSpec{}}
 	var faults []error
 	if t.name == "" {

@@ -15,6 +15,7 @@ type Topology struct {
 	components []*common
 	spouts     map[string]func() Spout
 	bolts      map[string]func() Bolt
+	runtime    Runtime // nil if the topology consists of spouts and bolts
 }
 
 var _ Registry = (*Topology)(nil)

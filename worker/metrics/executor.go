@@ -133,6 +133,12 @@ func (o *Output) Emitted(tasks int) {
 	o.transferred.total.Add(o.rate * int64(tasks))
 }
 
+// Add counts records that were each emitted to one task. Unlike the other methods, it takes an exact number and not a sample.
+func (o *Output) Add(records int64) {
+	o.emitted.total.Add(records)
+	o.transferred.total.Add(records)
+}
+
 // Acked counts a spout's tuple whose tree was done after a time.
 func (o *Output) Acked(complete time.Duration) {
 	o.acked.total.Add(o.rate)
@@ -163,6 +169,17 @@ type Input struct {
 func (in *Input) Executed(execute time.Duration) {
 	in.executed.total.Add(in.rate)
 	in.execute.record(execute)
+}
+
+// Add counts records that were executed and acked, and the time that they took together. Unlike the other methods, it takes an exact
+// number and not a sample.
+func (in *Input) Add(records int64, took time.Duration) {
+	in.executed.total.Add(records)
+	in.acked.total.Add(records)
+	for _, l := range [...]*latency{&in.execute, &in.process} {
+		l.nanos.total.Add(int64(took))
+		l.count.total.Add(records)
+	}
 }
 
 // Acked counts a tuple that was acked, some time after its execution began.
