@@ -36,6 +36,12 @@ func racedInQuickTier(dir string) bool {
 	}, dir)
 }
 
+// simulates reports whether a package has tests named TestMany..., which run thousands of schedules on one goroutine each. The race
+// detector would make them fifteen times slower and find nothing, so their files are tagged "live && !race", and they are a job of their own.
+func simulates(dir string) bool {
+	return dir == "dataflow/internal/engine" || dir == "dataflow/internal/sim"
+}
+
 // dividedByTest reports whether each test of a package is a job of its own, because its tests are long and run one after the other.
 func dividedByTest(dir string) bool {
 	return slices.Contains([]string{
@@ -162,6 +168,10 @@ func (p goPackage) testJobs(all bool, tags []string, binaries string) []job {
 	if all {
 		j.env = []string{"GUST_COMPAT=live"} // stock Storm runs beside gust, in place of its recorded answers
 		j.alone = drivesStockCluster(p.dir)
+	}
+	if all && simulates(p.dir) {
+		plain := p.compiled(filepath.Join(binaries, "schedules"), tags)
+		return []job{j, plain.part("schedules", "-test.run=^TestMany", "-test.v", "-test.timeout="+testLimit.String())}
 	}
 	if !dividedByTest(p.dir) {
 		return []job{j}
