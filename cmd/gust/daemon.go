@@ -171,23 +171,20 @@ func slim(daemon *cobra.Command) {
 }
 
 // settled runs a daemon, and beside it gives back the memory that it does not use.
-func settled(ctx context.Context, log *zap.Logger, pacer *footprint.Pacer, daemon func(context.Context) error) error {
+func settled(ctx context.Context, log *zap.Logger, daemon func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var beside sync.WaitGroup
-	beside.Go(func() { settle(ctx, log, pacer) })
+	beside.Go(func() { settle(ctx, log) })
 	err := daemon(ctx)
 	cancel()
 	beside.Wait()
 	return err
 }
 
-// settle gives memory back once after the start, and from then on whenever the daemon has been idle, until ctx ends. pacer may be nil.
-func settle(ctx context.Context, log *zap.Logger, pacer *footprint.Pacer) {
+// settle gives memory back once after the start, and from then on whenever the daemon has been idle, until ctx ends.
+func settle(ctx context.Context, log *zap.Logger) {
 	var watch footprint.Watch
 	for pause := settleAfter; clock.Wait(ctx, pause) == nil; pause = settleEvery {
-		if pacer != nil {
-			pacer.Adjust()
-		}
 		if !watch.Idle() && pause == settleEvery {
 			continue
 		}

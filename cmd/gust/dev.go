@@ -153,7 +153,7 @@ func runDev(ctx context.Context, site devSite, ready func(context.Context) error
 		return errors.Join(explainPort(err, site.conf), stack.Stop())
 	}
 	stack.Start("settle", func(ctx context.Context) error {
-		settle(ctx, site.log, nil)
+		settle(ctx, site.log)
 		return nil
 	})
 	return explainPort(stack.Wait(ctx), site.conf)

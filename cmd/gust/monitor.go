@@ -14,7 +14,6 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/internal/run"
@@ -69,8 +68,6 @@ type process struct {
 	log     *zap.Logger
 	files   *openfiles.Pool
 	monitor *monitor.Server
-	// pacer is nil unless the daemon prefers a small heap to few collections.
-	pacer *footprint.Pacer
 }
 
 // local is storm.local.dir.
@@ -99,5 +96,5 @@ func (d *daemonSettings) run(ctx context.Context, key string, daemon func(contex
 // serve runs the daemon that was added to the monitor.
 func (p process) serve(ctx context.Context, daemon func(context.Context) error) error {
 	p.monitor.Started()
-	return quiet(settled(ctx, p.log, p.pacer, daemon))
+	return quiet(settled(ctx, p.log, daemon))
 }

@@ -41,7 +41,7 @@ leader and replicate their blobs.`,
 					return err
 				}
 				p.monitor.Nimbus(n, state, p.local())
-				p.pacer = new(footprint.Pacer)
+				footprint.Pace(ctx)
 				return p.serve(ctx, func(ctx context.Context) error { return runNimbus(ctx, n) })
 			})
 		},

@@ -5,7 +5,9 @@
 package footprint
 
 import (
+	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 )
@@ -16,21 +18,29 @@ const (
 	defaultPercent, tightPercent = 100, 40
 )
 
-// Pacer keeps a large heap from doubling between two collections. It suits a daemon that holds much and allocates little. The zero value is ready.
-type Pacer struct{ tight bool }
+// Pace keeps a large heap from doubling between two collections, until ctx ends. It suits a daemon that holds much and allocates little. It
+// returns at once, and sets the garbage collector's target again after each collection, because a heap can grow by hundreds of megabytes
+// within seconds. It leaves a target that was set with GOGC alone.
+func Pace(ctx context.Context) {
+	if os.Getenv("GOGC") == "" {
+		pace(ctx, false)
+	}
+}
 
-// Adjust sets the garbage collector's target from the size of the live heap. It leaves a target that was set with GOGC alone.
-func (p *Pacer) Adjust() {
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(sample)
-	large := sample[0].Value.Uint64() >= largeHeap
-	if large == p.tight || os.Getenv("GOGC") != "" {
-		return
-	}
-	p.tight = large
-	if large {
-		debug.SetGCPercent(tightPercent)
-	} else {
-		debug.SetGCPercent(defaultPercent)
-	}
+// pace adjusts the target after the next collection, which frees an object that exists only for that purpose.
+func pace(ctx context.Context, tight bool) {
+	runtime.AddCleanup(new(*byte), func(tight bool) {
+		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		metrics.Read(sample)
+		large := ctx.Err() == nil && sample[0].Value.Uint64() >= largeHeap
+		switch {
+		case large && !tight:
+			debug.SetGCPercent(tightPercent)
+		case tight && !large:
+			debug.SetGCPercent(defaultPercent)
+		}
+		if ctx.Err() == nil {
+			pace(ctx, large)
+		}
+	}, tight)
 }

@@ -3,25 +3,57 @@
 package footprint
 
 import (
+	"context"
 	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"testing"
+	"time"
 )
 
-func TestPacerFollowsTheHeap(t *testing.T) {
-	defer debug.SetGCPercent(debug.SetGCPercent(defaultPercent))
-	var p Pacer
-	for _, step := range []struct {
-		gogc       string
-		held, want int
-	}{{"100", largeHeap, defaultPercent}, {"", largeHeap, tightPercent}, {"", 0, defaultPercent}} {
-		t.Setenv("GOGC", step.gogc)
-		held := make([]byte, step.held)
+// collectUntil runs collections until the collector has the wanted target.
+func collectUntil(t *testing.T, want uint64) {
+	t.Helper()
+	sample := []metrics.Sample{{Name: "/gc/gogc:percent"}}
+	for deadline := time.Now().Add(time.Minute); ; {
 		runtime.GC()
-		p.Adjust()
-		runtime.KeepAlive(held)
-		if got := debug.SetGCPercent(step.want); got != step.want {
-			t.Errorf("with %d bytes held and GOGC=%q, the target is %d, want %d", step.held, step.gogc, got, step.want)
+		if metrics.Read(sample); sample[0].Value.Uint64() == want {
+			return
 		}
+		if time.Now().After(deadline) {
+			t.Fatalf("the target is %d, want %d", sample[0].Value.Uint64(), want)
+		}
+	}
+}
+
+func TestPaceFollowsTheHeap(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(defaultPercent))
+	t.Setenv("GOGC", "")
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	Pace(ctx)
+	held := make([]byte, largeHeap)
+	collectUntil(t, tightPercent)
+	runtime.KeepAlive(held)
+	collectUntil(t, defaultPercent)
+
+	held = make([]byte, largeHeap)
+	collectUntil(t, tightPercent)
+	stop()
+	collectUntil(t, defaultPercent)
+	runtime.KeepAlive(held)
+}
+
+func TestPaceLeavesGOGCAlone(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(defaultPercent))
+	t.Setenv("GOGC", "100")
+	Pace(t.Context())
+	held := make([]byte, largeHeap)
+	for range 10 {
+		runtime.GC()
+	}
+	runtime.KeepAlive(held)
+	if got := debug.SetGCPercent(defaultPercent); got != defaultPercent {
+		t.Errorf("the target is %d", got)
 	}
 }
