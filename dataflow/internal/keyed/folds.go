@@ -39,13 +39,7 @@ type Number interface {
 func IsFloat[N Number]() bool { return N(1)/2 != 0 }
 
 func lifting[T, A any](value func(T) A) func([]A, []T) {
-	return func(accs []A, values []T) {
-		i := 0
-		defer annotate(values, &i)
-		for ; i < len(values); i++ {
-			accs[i] = value(values[i])
-		}
-	}
+	return func(accs []A, values []T) { apply(accs, values, value) }
 }
 
 func merging[A any](merge func(A, A) A) step[A, A] {

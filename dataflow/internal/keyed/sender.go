@@ -9,15 +9,28 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
-// keysOf returns the key of each record, in the memory of keys.
-func keysOf[T, K any](keys []K, values []T, key func(T) K) []K {
-	i := 0
-	defer annotate(values, &i)
-	keys = resized(keys, len(values))
-	for ; i < len(values); i++ {
-		keys[i] = key(values[i])
+// apply sets each result to what f returns for the value with the same index. It copies each value one call ahead, because otherwise the
+// copy of a large record to f's argument waits for the compiler's copy to a temporary variable.
+func apply[T, U any](results []U, values []T, f func(T) U) {
+	if len(values) == 0 {
+		return
 	}
-	return keys
+	var at int
+	defer annotate(values, &at)
+	results = results[:len(values)]
+	i, even := 0, values[0]
+	for ; i+2 < len(values); i += 2 {
+		odd := values[i+1]
+		at = i
+		results[i] = f(even)
+		even = values[i+2]
+		at = i + 1
+		results[i+1] = f(odd)
+	}
+	for ; i < len(values); i++ {
+		at = i
+		results[i] = f(values[i])
+	}
 }
 
 // recordSender sends each record as it is.
@@ -35,7 +48,8 @@ func recordInput[K comparable, T any](l *lane[K, T], key func(T) K, round func(p
 
 func (s *recordSender[K, T]) Consume(values []T, times []int64) (err error) {
 	defer rescue(s.out.lane.stage.blame, &err)
-	s.keys = keysOf(s.keys, values, s.key)
+	s.keys = resized(s.keys, len(values))
+	apply(s.keys, values, s.key)
 	s.out.add(s.keys, values, times)
 	return nil
 }
@@ -109,7 +123,8 @@ type foldSender[K comparable, T, A any] struct {
 
 func (s *foldSender[K, T, A]) Consume(values []T, times []int64) (err error) {
 	defer rescue(s.partials.lane.stage.blame, &err)
-	s.keys = keysOf(s.keys, values, s.key)
+	s.keys = resized(s.keys, len(values))
+	apply(s.keys, values, s.key)
 	if s.fold.lift == nil {
 		return route(s.combiner, s.records, s.keys, values, times, s.fold.add)
 	}

@@ -124,26 +124,28 @@ func (t *table[K, V]) reset() {
 
 // between returns the slots whose order is at least from and less than to, in the memory of at.
 func (t *table[K, V]) between(from, to uint64, at []slot) []slot {
-	at = at[:0]
 	if t.len == 0 {
-		return at
+		return at[:0]
 	}
-	size := len(t.orders)
+	at = resized(at, t.len+1)
+	size, found := len(t.orders), 0
 	i, homes := 0, size
 	if t.spread == inOrder {
 		i = t.home(uint32(from))
 		homes = t.home(uint32(to-1)) - i + 1
 	}
+	from = max(from, 1)
 	// A key is no further from its home than the next empty slot.
 	for n := 0; n < size && (n < homes || t.orders[i] != 0); n++ {
-		if order := uint64(t.orders[i]); order != 0 && order >= from && order < to {
-			at = append(at, slot(i))
-		}
+		// This counts without a branch, which could not be predicted. A difference has its top bit set if it is negative.
+		order := uint64(t.orders[i])
+		at[found] = slot(i)
+		found += int(((order - to) &^ (order - from)) >> 63)
 		if i++; i == size {
 			i = 0
 		}
 	}
-	return at
+	return at[:found]
 }
 
 // copyTo replaces the contents of c by the entries in the given slots.
