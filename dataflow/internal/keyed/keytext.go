@@ -38,8 +38,8 @@ func appendParts(dst []byte, v reflect.Value) []byte {
 		}
 		return dst
 	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			dst = appendParts(dst, v.Field(i))
+		for _, field := range v.Fields() {
+			dst = appendParts(dst, field)
 		}
 		return dst
 	}

@@ -64,12 +64,12 @@ func TestStoredStateKeepsOpening(t *testing.T) {
 		path := "testdata/" + name + "-1.txt"
 		if _, err := os.Stat(path); err != nil && *recordLayout {
 			d.fill()
-			text := "type " + d.stateType + "\n"
+			text := fmt.Appendln(nil, "type", d.stateType)
 			for _, key := range slices.Sorted(maps.Keys(d.store.entries)) {
-				text += fmt.Sprintf("entry %x %x\n", key, d.store.entries[key])
+				text = fmt.Appendf(text, "entry %x %x\n", key, d.store.entries[key])
 			}
 			d.resume()
-			d.must(os.WriteFile(path, []byte(text+"result "+strings.Join(d.results, "\nresult ")+"\n"), 0o644))
+			d.must(os.WriteFile(path, fmt.Appendln(text, "result", strings.Join(d.results, "\nresult ")), 0o644))
 		}
 		text, err := os.ReadFile(path)
 		d.must(err)

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"fmt"
 	"math/bits"
+	"slices"
 
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -159,11 +160,11 @@ func (w *paneWriter[K, A]) write() error {
 func (g page) plan(addedBytes, addedKeys, pageBytes int) (first int, split bool) {
 	first = len(g.segments)
 	total, keys := 0, addedKeys
-	for i := len(g.segments) - 1; i >= 0; i-- {
-		if g.segments[i].bytes <= total {
+	for i, x := range slices.Backward(g.segments) {
+		if x.bytes <= total {
 			first = i
 		}
-		total, keys = total+g.segments[i].bytes, max(keys, g.segments[i].keys)
+		total, keys = total+x.bytes, max(keys, x.keys)
 	}
 	switch {
 	case total+addedBytes > 2*pageBytes && keys > 1:

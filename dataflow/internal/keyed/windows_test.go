@@ -24,11 +24,11 @@ func countDriver(t failer, s *Stage[string], shape Shape) *driver {
 	return newDriver(t, plan, in)
 }
 
-// distinct returns n records with different keys.
-func distinct(n int, time int64) []record {
+// distinct returns n records with different keys, and the time 5.
+func distinct(n int) []record {
 	records := make([]record, n)
 	for i := range records {
-		records[i] = record{Key: fmt.Sprint("k", i), Time: time}
+		records[i] = record{Key: fmt.Sprint("k", i), Time: 5}
 	}
 	return records
 }
@@ -86,7 +86,7 @@ func TestSessionsWaitForTheFrontierToPassTheirEnd(t *testing.T) {
 
 func TestAPaneBetweenTwoCheckpointsIsNeverStored(t *testing.T) {
 	d := countDriver(t, testStage(), NewShape(10, 10, 0))
-	d.consume(distinct(100, 5)...)
+	d.consume(distinct(100)...)
 	d.finish(progress.Before(10))
 	d.settle()
 	d.checkpoint()
@@ -103,7 +103,7 @@ func TestALargePaneIsStoredInPagesAndFiresInSteps(t *testing.T) {
 		s.limits.pageBytes, s.limits.step = 2<<10, 200
 		d := countDriver(t, s, NewShape(10, 10, 0))
 		d.memory = memory
-		records := distinct(keys, 5)
+		records := distinct(keys)
 		for range rounds {
 			d.consume(records...)
 			d.checkpoint()
@@ -135,7 +135,7 @@ func TestALargePaneIsStoredInPagesAndFiresInSteps(t *testing.T) {
 
 func TestFewUpdatesDoNotRewriteALargePane(t *testing.T) {
 	d := countDriver(t, testStage(), NewShape(10, 10, 0))
-	d.consume(distinct(5000, 5)...)
+	d.consume(distinct(5000)...)
 	d.checkpoint()
 	written := 0
 	for range 100 {
@@ -162,7 +162,7 @@ func TestTheCombinerSwitchesOffAndTriesAgain(t *testing.T) {
 		d.flush()
 		return d.sent
 	}
-	rows(distinct(100, 5))
+	rows(distinct(100))
 	for range bypassFactor {
 		if n := rows(hot); n != 100 {
 			t.Fatalf("a combiner that saved nothing was used again at once, and sent %d rows", n)
@@ -188,7 +188,7 @@ func TestPanicsNameTheRecord(t *testing.T) {
 		return 0
 	}
 	shape := NewShape(10, 10, 0)
-	inKey, plan := Aggregate(testStage(), func(r record) string { return fmt.Sprint(check(r)) }, shape, "", Count[record](), countResult)
+	inKey, plan := Aggregate(testStage(), func(r record) string { return fmt.Sprint("k", check(r)) }, shape, "", Count[record](), countResult)
 	inValue, _ := Aggregate(testStage(), keyOf, shape, "", Sum(check), countResult)
 	inAdd, _ := Aggregate(testStage(), keyOf, shape, "", Custom(func(_ int64, r record) int64 { return check(r) }, nil), countResult)
 	for _, in := range []Input[record]{inKey, inValue, inAdd} {
