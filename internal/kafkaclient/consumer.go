@@ -1,0 +1,240 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kafkaclient
+
+// This file fetches assigned partitions into one queue each.
+//
+// The fetching goroutine distributes one response, and takes the next only when every queue has been emptied, which bounds the memory.
+// A queue that stays full for a second has its partition paused, so that it does not hold up the others.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	// fetchBytes limits one response, and pauseAfter is how long a full queue may hold up the others.
+	fetchBytes = 4 << 20
+	pauseAfter = time.Second
+)
+
+// ConsumerConfig configures a [Consumer].
+type ConsumerConfig struct {
+	Cluster Cluster
+	// Group receives the offsets that are given to Queue.Commit. It may be empty.
+	Group string
+	// Recycle takes the memory of records from pools, to which kgo.Record.Recycle returns it.
+	Recycle bool
+	// Wake is called when a queue has records, an error or a new end. Warn is called with problems that the consumer survives.
+	// Neither may block.
+	Wake func()
+	Warn func(error)
+}
+
+// Consumer reads the committed records of the partitions that it is given. It joins no group. It is safe for concurrent use.
+type Consumer struct {
+	// Client may be used for other requests too.
+	Client  *kgo.Client
+	config  ConsumerConfig
+	emptied chan struct{}
+
+	mu     sync.Mutex
+	queues map[Partition]*Queue
+	// full counts the queues that have records and are not paused.
+	full int
+	err  error
+}
+
+// Queue has the fetched records of one partition.
+type Queue struct {
+	consumer  *Consumer
+	partition Partition
+	// end is the highest known end of the partition, and commit is the offset for the group, or -1.
+	end, commit atomic.Int64
+
+	// Consumer.mu guards the remaining fields.
+	records []*kgo.Record
+	// next is the offset after the last fetched record.
+	next            int64
+	paused, stopped bool
+}
+
+// NewConsumer creates a consumer. Its caller must close Client, after Run has returned.
+func NewConsumer(config ConsumerConfig) (*Consumer, error) {
+	options := []kgo.Opt{
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.KeepControlRecords(), // without them, a position would stay in front of the markers and aborted records at a partition's end
+		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxWait(500 * time.Millisecond),
+	}
+	if config.Recycle {
+		options = append(options, kgo.WithPools(new(pools)))
+	}
+	client, err := New(config.Cluster, options...)
+	if err != nil {
+		return nil, err
+	}
+	return &Consumer{Client: client, config: config, emptied: make(chan struct{}, 1), queues: map[Partition]*Queue{}}, nil
+}
+
+// Add starts to fetch a partition at an offset. end is the partition's end, as far as the caller knows.
+func (c *Consumer) Add(p Partition, offset, end int64) *Queue {
+	q := &Queue{consumer: c, partition: p, next: offset}
+	q.end.Store(end)
+	q.commit.Store(-1)
+	c.mu.Lock()
+	c.queues[p] = q
+	c.mu.Unlock()
+	c.Client.AddConsumePartitions(map[string]map[int32]kgo.Offset{p.Topic: {p.Number: kgo.NewOffset().At(offset)}})
+	return q
+}
+
+// Run fetches records, follows the ends of the partitions and commits offsets until ctx ends.
+func (c *Consumer) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	wg.Go(func() { c.monitor(ctx) })
+	timer := time.NewTimer(pauseAfter)
+	defer timer.Stop()
+	for {
+		fetches := c.Client.PollFetches(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		err := c.distribute(fetches)
+		c.config.Wake()
+		if err != nil {
+			return
+		}
+		timer.Reset(pauseAfter)
+		for c.anyFull() {
+			select {
+			case <-ctx.Done():
+				return
+			case <-c.emptied:
+			case <-timer.C:
+				c.pauseFull()
+			}
+		}
+	}
+}
+
+func (c *Consumer) distribute(fetches kgo.Fetches) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	fetches.EachPartition(func(f kgo.FetchTopicPartition) {
+		p := Partition{f.Topic, f.Partition}
+		q := c.queues[p]
+		if c.err != nil || q != nil && q.stopped {
+			return
+		}
+		_, lost := errors.AsType[*kgo.ErrDataLoss](f.Err)
+		switch {
+		case q != nil && (lost || errors.Is(f.Err, kerr.OffsetOutOfRange) || q.wasMoved(&f.FetchPartition)):
+			c.err = fmt.Errorf("%v no longer has the offset %d: %w", p, q.next, ErrOutOfRange)
+		case f.Err != nil:
+			c.err = fmt.Errorf("fetch %v: %w", p, f.Err)
+		case q != nil && len(f.Records) > 0:
+			q.raiseEnd(f.LastStableOffset)
+			q.next = f.Records[len(f.Records)-1].Offset + 1
+			if len(q.records) > 0 {
+				q.records = append(q.records, f.Records...)
+			} else if q.records = f.Records; !q.paused {
+				c.full++
+			}
+		}
+	})
+	return c.err
+}
+
+// wasMoved detects that the client has silently moved the first offset into the partition's bounds, which it does in spite of NoResetOffset.
+// Other gaps come from compaction and aborted transactions.
+func (q *Queue) wasMoved(f *kgo.FetchPartition) bool {
+	if len(f.Records) == 0 {
+		return false
+	}
+	first := f.Records[0].Offset
+	return first < q.next || first > q.next && f.LogStartOffset > q.next
+}
+
+func (c *Consumer) anyFull() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.full > 0
+}
+
+func (c *Consumer) pauseFull() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, q := range c.queues {
+		if len(q.records) > 0 && !q.paused {
+			q.paused = true
+			c.Client.PauseFetchPartitions(q.asMap())
+		}
+	}
+	c.full = 0
+}
+
+func (q *Queue) asMap() map[string][]int32 {
+	return map[string][]int32{q.partition.Topic: {q.partition.Number}}
+}
+
+// Take returns the records that have been fetched, including control records, and does not wait. An error ends the whole consumer.
+func (q *Queue) Take() ([]*kgo.Record, error) {
+	c := q.consumer
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(q.records) == 0 {
+		return nil, c.err
+	}
+	if q.paused {
+		defer c.Client.ResumeFetchPartitions(q.asMap())
+	}
+	return q.empty(), nil
+}
+
+// Stop ends the fetching of the partition for good.
+func (q *Queue) Stop() {
+	c := q.consumer
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	q.stopped = true
+	q.empty()
+	c.Client.PauseFetchPartitions(q.asMap())
+}
+
+// empty removes and returns the records. The caller holds Consumer.mu.
+func (q *Queue) empty() []*kgo.Record {
+	c, records := q.consumer, q.records
+	if len(records) > 0 && !q.paused {
+		if c.full--; c.full == 0 {
+			select {
+			case c.emptied <- struct{}{}:
+			default:
+			}
+		}
+	}
+	q.records, q.paused = nil, false
+	return records
+}
+
+// End returns the highest known end of the partition's committed records.
+func (q *Queue) End() int64 { return q.end.Load() }
+
+// raiseEnd reports whether the end has grown.
+func (q *Queue) raiseEnd(end int64) bool {
+	for {
+		if old := q.end.Load(); end <= old || q.end.CompareAndSwap(old, end) {
+			return end > old
+		}
+	}
+}
+
+// Commit sets the offset that is sent to the group within about a second.
+func (q *Queue) Commit(offset int64) { q.commit.Store(offset) }
