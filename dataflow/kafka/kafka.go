@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kafka
+
+// This file defines clusters, records and options.
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/gust-stream/gust/internal/kafkaclient"
+)
+
+// Cluster says how to reach a Kafka cluster. It has these fields, of which only Brokers is required:
+//
+//	Brokers           string // some of the brokers as HOST:PORT, separated by commas
+//	TLS               bool
+//	CAFile            string // the certificates to trust, in PEM format; the default is the system's
+//	CertFile, KeyFile string // the client's certificate and key, in PEM format
+//	Mechanism         string // for SASL: "PLAIN", "SCRAM-SHA-256" or "SCRAM-SHA-512"
+//	User              string
+//	PasswordFile      string
+//	Password          func() (string, error) // in place of PasswordFile
+//
+// The files must exist on each worker's machine. The password is read again for each connection.
+type Cluster = kafkaclient.Cluster
+
+// Brokers returns a cluster without TLS and SASL. addresses lists some of its brokers as HOST:PORT, separated by commas.
+func Brokers(addresses string) Cluster { return Cluster{Brokers: addresses} }
+
+// Record is a Kafka record with a decoded value.
+type Record[T any] struct {
+	// Topic, Partition and Offset say where a source has read the record. A sink ignores them.
+	Topic     string
+	Partition int32
+	Offset    int64
+	// Time is the record's timestamp. If it is zero, a sink uses the time of writing.
+	Time time.Time
+	// Key chooses the partition in a sink, in the same way as in Java's producer. Records with a nil key are spread over all partitions.
+	Key     []byte
+	Headers []Header
+	Value   T
+	// Tombstone says that the record has no value, which deletes its key from a compacted topic.
+	Tombstone bool
+}
+
+// Header is a header of a record.
+type Header struct {
+	Key   string
+	Value []byte
+}
+
+// SourceOption configures a source.
+type SourceOption struct{ apply func(*sourceOptions) error }
+
+type sourceOptions struct {
+	// start is a time in milliseconds, or kafkaclient.Earliest or kafkaclient.Latest.
+	start                int64
+	group                string
+	discover             time.Duration
+	bounded, skipRemoved bool
+}
+
+func startAt(start int64) SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		if o.start != kafkaclient.Earliest {
+			return errors.New("only one of FromLatest and FromTime may be given")
+		}
+		o.start = start
+		return nil
+	}}
+}
+
+// FromLatest starts a new job at the end of each partition. The default is the beginning. Once the job has a checkpoint, it always
+// continues from there, and reads partitions that are added later from their beginning.
+func FromLatest() SourceOption { return startAt(kafkaclient.Latest) }
+
+// FromTime is like [FromLatest], but starts each partition at its first record whose timestamp is t or later, or else at its end.
+func FromTime(t time.Time) SourceOption { return startAt(max(t.UnixMilli(), 0)) }
+
+// Group commits the offsets of each checkpoint to a consumer group, so that Kafka's tools can show the lag. The source never reads them,
+// and no other consumer may use the group.
+func Group(id string) SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		if o.group = id; id == "" {
+			return errors.New("the ID given to Group is empty")
+		}
+		return nil
+	}}
+}
+
+// Bounded ends the source at the offsets that the partitions have when the job first starts.
+func Bounded() SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		o.bounded = true
+		return nil
+	}}
+}
+
+// Discover sets the interval at which the source looks for new partitions. The default is 10 seconds. With 0 it looks only when a task
+// starts, which a dataflow with two replicas requires.
+func Discover(interval time.Duration) SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		if o.discover = interval; interval < 0 {
+			return fmt.Errorf("the interval given to Discover, %v, is negative", interval)
+		}
+		return nil
+	}}
+}
+
+// SkipRemoved continues at the beginning of a partition that no longer has the next offset, and logs a warning. By default the job halts,
+// because records have been lost: retention has removed them, or the topic was truncated or created again.
+func SkipRemoved() SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		o.skipRemoved = true
+		return nil
+	}}
+}
+
+// SinkOption configures a sink.
+type SinkOption struct{ apply func(*sinkOptions) error }
+
+type sinkOptions struct {
+	atOnce, skipExpired bool
+	prefix              string
+	timeout             time.Duration
+}
+
+// AtOnce writes records immediately and without transactions. After a rollback, some of them are written again.
+func AtOnce() SinkOption {
+	return SinkOption{func(o *sinkOptions) error {
+		o.atOnce = true
+		return nil
+	}}
+}
+
+// TransactionTimeout sets the time after which Kafka aborts a transaction. A job that fails during a checkpoint must run again within
+// that time. The default is 15 minutes, which is also the default of the brokers' limit, transaction.max.timeout.ms.
+func TransactionTimeout(d time.Duration) SinkOption {
+	return SinkOption{func(o *sinkOptions) error {
+		if o.timeout = d; d < time.Second || d > 24*24*time.Hour {
+			return fmt.Errorf("TransactionTimeout is %v, but must be from 1 second to 24 days", d)
+		}
+		return nil
+	}}
+}
+
+// TransactionalIDPrefix sets the beginning of the sink's transactional IDs. The default is "gust". The rest is derived from the names of
+// the job, the sink and the topic, so jobs need different prefixes only if they agree in all three, for example on two gust clusters.
+func TransactionalIDPrefix(prefix string) SinkOption {
+	return SinkOption{func(o *sinkOptions) error {
+		if o.prefix = prefix; prefix == "" || len(prefix) > 200 {
+			return errors.New("TransactionalIDPrefix must have from 1 to 200 bytes")
+		}
+		return nil
+	}}
+}
+
+// SkipExpired logs a warning and continues if Kafka refuses to commit the transaction of a checkpoint, whose records may then be missing
+// from the topic. By default the job halts.
+func SkipExpired() SinkOption {
+	return SinkOption{func(o *sinkOptions) error {
+		o.skipExpired = true
+		return nil
+	}}
+}

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kafka
+
+// This file reads the partitions of one task.
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/kafkaclient"
+)
+
+const (
+	positionVersion = 1
+	// noEnd is the end of a partition in a source that is not bounded.
+	noEnd = -1
+)
+
+// position is what a checkpoint has of a partition. Its encoding is the version and then the fields, in big-endian order.
+type position struct {
+	Next, End int64
+	Topic     kafkaclient.TopicID
+}
+
+func decodePosition(data []byte) (p position, err error) {
+	if len(data) != 1+binary.Size(p) || data[0] != positionVersion {
+		return p, errors.New("its position in the checkpoint is damaged, or was written by a newer version of gust")
+	}
+	_, err = binary.Decode(data[1:], binary.BigEndian, &p)
+	return p, err
+}
+
+type reader[T any] struct {
+	source   *source[T]
+	log      *zap.Logger
+	consumer *kafkaclient.Consumer
+	stop     func()
+	// ids, bounds and starts describe the task's partitions as Open found them, so that Assign need not wait for a broker.
+	ids    map[kafkaclient.Partition]kafkaclient.TopicID
+	bounds map[kafkaclient.Partition]kafkaclient.Bounds
+	starts map[kafkaclient.Partition]int64
+	queues map[string]*kafkaclient.Queue
+}
+
+func (s *source[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Reader[T], error) {
+	consumer, err := kafkaclient.NewConsumer(kafkaclient.ConsumerConfig{
+		Cluster: s.cluster, Group: s.group, Recycle: true, Wake: task.Wake,
+		Warn: func(err error) { task.Log.Warn("a request to Kafka failed and will be repeated", zap.Error(err)) },
+	})
+	if err != nil {
+		return nil, err
+	}
+	r := &reader[T]{source: s, log: task.Log, consumer: consumer, queues: map[string]*kafkaclient.Queue{}}
+	if err := r.survey(ctx, task); err != nil {
+		consumer.Client.Close()
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() { consumer.Run(ctx) })
+	r.stop = func() {
+		cancel()
+		wg.Wait()
+		consumer.Client.Close()
+	}
+	return r, nil
+}
+
+// survey finds the task's partitions and their offsets.
+func (r *reader[T]) survey(ctx context.Context, task dataflow.Task) (err error) {
+	s, client := r.source, r.consumer.Client
+	if r.ids, err = kafkaclient.Partitions(ctx, client, s.topics); err != nil {
+		return err
+	}
+	s.remember(r.ids)
+	var own []kafkaclient.Partition
+	for p := range r.ids {
+		if p.Rank()%uint64(task.Count) == uint64(task.Index) {
+			own = append(own, p)
+		}
+	}
+	// The ends are read first. A partition that then has no record from the start time on had none before its end either.
+	if r.bounds, err = kafkaclient.BoundsOf(ctx, client, own); err != nil || s.start < 0 {
+		return err
+	}
+	return kafkaclient.Retry(ctx, func(ctx context.Context) (err error) {
+		r.starts, err = kafkaclient.Offsets(ctx, client, own, s.start)
+		return err
+	})
+}
+
+func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitReader[T], error) {
+	cut := strings.LastIndexByte(split.ID, '-')
+	number, err := strconv.ParseInt(split.ID[cut+1:], 10, 32)
+	if err != nil || cut < 0 {
+		return nil, dataflow.Halt(fmt.Errorf("%q is not the name of a partition", split.ID))
+	}
+	p := kafkaclient.Partition{Topic: split.ID[:cut], Number: int32(number)}
+	s := &partitionReader[T]{skipRemoved: r.source.skipRemoved}
+	s.format = r.source.formatFor(&s.current)
+	if stored == nil {
+		s.position = r.firstPosition(p, split.Added)
+	} else if s.position, err = decodePosition(stored); err != nil {
+		return nil, dataflow.Halt(fmt.Errorf("continue %v: %w", p, err))
+	} else if !slices.Contains(r.source.topics, p.Topic) {
+		r.log.Warn("ending a partition whose topic the source no longer lists", zap.Stringer("partition", p))
+		s.End = s.Next
+		return s, nil
+	} else if err := r.verify(p, &s.position); err != nil {
+		return nil, err
+	}
+	if !r.source.bounded {
+		s.End = noEnd
+	} else if s.End == noEnd {
+		s.End = r.bounds[p].End
+	}
+	s.queue = r.consumer.Add(p, s.Next, r.bounds[p].End)
+	r.queues[split.ID] = s.queue
+	return s, nil
+}
+
+// firstPosition returns the start of a partition that no checkpoint has. One that was created after Open starts at 0.
+func (r *reader[T]) firstPosition(p kafkaclient.Partition, added bool) position {
+	at := position{Next: r.bounds[p].First, End: noEnd, Topic: r.ids[p]}
+	if offset, ok := r.starts[p]; ok && offset >= 0 && !added {
+		at.Next = offset
+	} else if r.source.start != kafkaclient.Earliest && !added {
+		at.Next = r.bounds[p].End
+	}
+	return at
+}
+
+// verify checks that a partition can continue at a position from a checkpoint, and moves the position if the user has allowed that.
+func (r *reader[T]) verify(p kafkaclient.Partition, at *position) error {
+	bounds, exists := r.bounds[p]
+	if !exists {
+		// A broker that has just started may not know the partition yet, so this does not halt the job.
+		return fmt.Errorf("the checkpoint has a position in %v, but the topic has no such partition; was it created again?", p)
+	}
+	err := bounds.Check(p, at.Next)
+	var none kafkaclient.TopicID
+	id := r.ids[p]
+	if at.Topic != none && id != none && at.Topic != id {
+		err = fmt.Errorf("the topic %q was deleted and created again, so the offset %d of %v has no meaning", p.Topic, at.Next, p)
+	}
+	if at.Topic = id; err == nil {
+		return nil
+	}
+	if !r.source.skipRemoved {
+		return removed(err)
+	}
+	r.log.Warn("skipping to the beginning of a partition", zap.Error(err))
+	at.Next = bounds.First
+	at.End = min(at.End, bounds.End)
+	return nil
+}
+
+func removed(err error) error {
+	return dataflow.Halt(fmt.Errorf("%w; to continue at the partition's beginning, add the option kafka.SkipRemoved", err))
+}
+
+func (r *reader[T]) Committed(positions map[string][]byte) error {
+	for id, stored := range positions {
+		at, err := decodePosition(stored)
+		if queue := r.queues[id]; queue != nil && err == nil {
+			queue.Commit(at.Next)
+		}
+	}
+	return nil
+}
+
+func (r *reader[T]) Close() error {
+	r.stop()
+	return nil
+}
+
+type partitionReader[T any] struct {
+	position
+
+	// queue is nil if the partition was ended by Assign.
+	queue       *kafkaclient.Queue
+	format      dataflow.Format[T]
+	skipRemoved bool
+	// fetched has the records that were taken from the queue and not read yet.
+	fetched []*kgo.Record
+	current *kgo.Record
+}
+
+func (s *partitionReader[T]) Read(out *dataflow.Output[T]) error {
+	for room := max(out.Room(), 1); room > 0 && !s.ended(); {
+		if len(s.fetched) == 0 {
+			var err error
+			if s.fetched, err = s.queue.Take(); errors.Is(err, kafkaclient.ErrOutOfRange) && !s.skipRemoved {
+				return removed(err)
+			} else if err != nil {
+				return err // with SkipRemoved, the rollback leads to verify
+			}
+			if len(s.fetched) == 0 {
+				break
+			}
+		}
+		r := s.fetched[0]
+		if s.End != noEnd && r.Offset >= s.End {
+			s.Next = s.End
+			break
+		}
+		if !r.Attrs.IsControl() {
+			s.current = r
+			out.Decode(s.format, r.Value, r.Offset, r.Timestamp)
+			room--
+		}
+		s.Next, s.fetched = r.Offset+1, s.fetched[1:]
+		r.Recycle()
+	}
+	switch {
+	case s.ended():
+		if s.fetched = nil; s.queue != nil {
+			s.queue.Stop()
+		}
+		out.SetBacklog(0)
+		out.End()
+	case s.End != noEnd:
+		out.SetBacklog(s.End - s.Next)
+	default:
+		out.SetBacklog(max(s.queue.End()-s.Next, 0))
+	}
+	return nil
+}
+
+func (s *partitionReader[T]) ended() bool { return s.End != noEnd && s.Next >= s.End }
+
+func (s *partitionReader[T]) Position() ([]byte, error) {
+	return binary.Append([]byte{positionVersion}, binary.BigEndian, &s.position)
+}

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package kafka
+
+// This file describes a sink, and produces its records.
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/kafkaclient"
+)
+
+// maxBuffered limits the bytes that one producer has not yet delivered. Beyond it, writing blocks.
+const maxBuffered = 16 << 20
+
+// Sink writes values to a topic, without keys. They become visible when a checkpoint is committed, unless [AtOnce] is given.
+func Sink[T any](cluster Cluster, topic string, format dataflow.Format[T], options ...SinkOption) dataflow.Sink[T] {
+	s := newSink[T](cluster, topic, format != nil, options)
+	s.encode = func(buffer []byte, value *T, r *kgo.Record) ([]byte, error) {
+		return appendValue(buffer, format, value, r)
+	}
+	return s
+}
+
+// RecordSink is like [Sink], but also writes each record's key, headers and timestamp.
+func RecordSink[T any](cluster Cluster, topic string, format dataflow.Format[T], options ...SinkOption) dataflow.Sink[Record[T]] {
+	s := newSink[Record[T]](cluster, topic, format != nil, options)
+	s.encode = func(buffer []byte, from *Record[T], r *kgo.Record) ([]byte, error) {
+		r.Key, r.Timestamp = bytes.Clone(from.Key), from.Time
+		for _, header := range from.Headers {
+			r.Headers = append(r.Headers, kgo.RecordHeader{Key: header.Key, Value: bytes.Clone(header.Value)})
+		}
+		if from.Tombstone {
+			return buffer, nil
+		}
+		return appendValue(buffer, format, &from.Value, r)
+	}
+	return s
+}
+
+// appendValue encodes a value at the end of buffer, and makes that the value of r.
+func appendValue[T any](buffer []byte, format dataflow.Format[T], value *T, r *kgo.Record) ([]byte, error) {
+	grown, err := format.Append(buffer, value)
+	if err != nil {
+		return buffer, err
+	}
+	r.Value = grown[len(buffer):len(grown):len(grown)]
+	return grown, nil
+}
+
+type sink[T any] struct {
+	sinkOptions
+
+	cluster Cluster
+	topic   string
+	// encode fills r. It may append to buffer, which is not nil.
+	encode func(buffer []byte, value *T, r *kgo.Record) ([]byte, error)
+	err    error
+	// more has further options for the producers. Tests use it to choose an older protocol.
+	more []kgo.Opt
+}
+
+func newSink[T any](cluster Cluster, topic string, hasFormat bool, options []SinkOption) *sink[T] {
+	s := &sink[T]{cluster: cluster, topic: topic}
+	var topics []string
+	if topic != "" {
+		topics = append(topics, topic)
+	}
+	s.err = errors.Join(kafkaclient.Check(cluster), kafkaclient.CheckTopics(topics))
+	for _, option := range options {
+		if option.apply != nil {
+			s.err = errors.Join(s.err, option.apply(&s.sinkOptions))
+		}
+	}
+	if !hasFormat {
+		s.err = errors.Join(s.err, errNoFormat)
+	}
+	if s.atOnce && s.sinkOptions != (sinkOptions{atOnce: true}) {
+		s.err = errors.Join(s.err, errors.New("a sink with AtOnce has no transactions, so the other options do not apply"))
+	}
+	s.prefix, s.timeout = cmp.Or(s.prefix, "gust"), cmp.Or(s.timeout, 15*time.Minute)
+	return s
+}
+
+func (s *sink[T]) Describe() (dataflow.SinkInfo, error) {
+	return dataflow.SinkInfo{Kind: "kafka", Transactional: !s.atOnce, Nondeterministic: "Kafka would keep the records of both"}, s.err
+}
+
+func (s *sink[T]) Open(ctx context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
+	client, err := s.newClient()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := kafkaclient.Partitions(ctx, client, []string{s.topic}); err != nil {
+		client.Close()
+		return nil, err
+	}
+	w := &writer[T]{sink: s, ctx: ctx}
+	if s.atOnce {
+		w.client = client
+		return w, nil
+	}
+	client.Close()
+	return openTransactions(w, task, handle)
+}
+
+func (s *sink[T]) newClient(more ...kgo.Opt) (*kgo.Client, error) {
+	options := append([]kgo.Opt{kgo.DefaultProduceTopic(s.topic), kgo.MaxBufferedBytes(maxBuffered), kgo.StopProducerOnDataLossDetected()}, s.more...)
+	return kafkaclient.New(s.cluster, append(options, more...)...)
+}
+
+// writer produces records with one client.
+type writer[T any] struct {
+	sink   *sink[T]
+	ctx    context.Context //nolint:containedctx // it interrupts the calls of dataflow.Writer, which take none
+	client *kgo.Client
+	// buffer is the unused rest of a block of memory for values.
+	buffer []byte
+	// failure is the first error of any record.
+	failure atomic.Pointer[error]
+}
+
+func (w *writer[T]) Write(values []T, _ []int64) error {
+	const block, low = 64 << 10, 4 << 10
+	records, done, now := make([]kgo.Record, len(values)), w.delivered, time.Now()
+	for i := range values {
+		if cap(w.buffer) < low {
+			w.buffer = make([]byte, 0, block)
+		}
+		r := &records[i]
+		used, err := w.sink.encode(w.buffer, &values[i], r)
+		if err != nil {
+			return dataflow.Halt(fmt.Errorf("encode a record for the topic %q: %w", w.sink.topic, err))
+		}
+		if w.buffer = used[len(used):]; r.Timestamp.IsZero() {
+			r.Timestamp = now
+		}
+		w.client.Produce(w.ctx, r, done)
+	}
+	return w.failed()
+}
+
+func (w *writer[T]) delivered(_ *kgo.Record, err error) {
+	if err != nil {
+		failure := err // only this copy escapes, so a delivered record allocates nothing
+		w.failure.CompareAndSwap(nil, &failure)
+	}
+}
+
+func (w *writer[T]) failed() error {
+	failure := w.failure.Load()
+	if failure == nil {
+		return nil
+	}
+	err := fmt.Errorf("write to the Kafka topic %q: %w", w.sink.topic, *failure)
+	switch {
+	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.InvalidRecord), errors.Is(err, kerr.InvalidTimestamp):
+		return dataflow.Halt(err) // the same record would be written again
+	case errors.Is(err, kerr.ProducerFenced), errors.Is(err, kerr.InvalidProducerEpoch):
+		return fmt.Errorf("%w (the transaction has timed out, or another job uses the same IDs; see kafka.TransactionalIDPrefix)", err)
+	}
+	return err
+}
+
+func (w *writer[T]) Flush() error {
+	if w.client != nil {
+		if err := w.client.Flush(w.ctx); err != nil {
+			return fmt.Errorf("write to the Kafka topic %q: %w", w.sink.topic, err)
+		}
+	}
+	return w.failed()
+}
+
+func (w *writer[T]) Close() error {
+	w.client.Close()
+	return nil
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+package kafka
+
+// This file interrupts the sink's transactions at each step. A writer that is neither used nor closed stands for a crashed process.
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+func textSink(topic string, options ...SinkOption) *sink[string] {
+	s, _ := Sink(Brokers(broker.Plain), topic, dataflow.Text(), options...).(*sink[string])
+	return s
+}
+
+func tryOpen(t *testing.T, s dataflow.Sink[string], job string, handle []byte) (dataflow.TransactionalWriter[string], error) {
+	t.Helper()
+	w, err := s.Open(t.Context(), dataflow.Task{Dataflow: job, Operator: "out", Log: zap.NewNop()}, handle)
+	if err == nil {
+		t.Cleanup(func() { must(t, w.Close()) })
+	}
+	transactional, _ := w.(dataflow.TransactionalWriter[string])
+	return transactional, err
+}
+
+func open(t *testing.T, s dataflow.Sink[string], handle []byte) dataflow.TransactionalWriter[string] {
+	t.Helper()
+	w, err := tryOpen(t, s, "job", handle)
+	must(t, err)
+	return w
+}
+
+func write(t *testing.T, w dataflow.Writer[string], values ...string) {
+	t.Helper()
+	must(t, w.Write(values, nil), w.Flush())
+}
+
+func prepare(t *testing.T, w dataflow.TransactionalWriter[string], values ...string) []byte {
+	t.Helper()
+	write(t, w, values...)
+	handle, err := w.Prepare(0)
+	must(t, err)
+	return handle
+}
+
+func TestRecoveries(t *testing.T) {
+	t.Parallel()
+	for name, more := range map[string][]kgo.Opt{"Kafka4": nil, "Kafka3": {kgo.MaxVersions(kversion.V3_6_0())}} {
+		t.Run(name, func(t *testing.T) {
+			topic := newTopic(t, 2)
+			s := textSink(topic)
+			s.more = more
+
+			// The process crashes between Prepare and Commit, with the next transaction open.
+			w := open(t, s, nil)
+			handle := prepare(t, w, "a")
+			write(t, w, "lost")
+			if got := committed(t, topic); got != nil {
+				t.Fatalf("%v is visible before its commit", got)
+			}
+
+			// Three recoveries in a row find the same handle, and each leaves a prepared and an open transaction.
+			for range 3 {
+				w = open(t, s, handle)
+				expectCommitted(t, topic, "a")
+				prepare(t, w, "dropped")
+				write(t, w, "lost")
+			}
+			fenced, want := w, []string{"a"}
+			w = open(t, s, handle)
+			if err := errors.Join(fenced.Write([]string{"fenced"}, nil), fenced.Flush()); err == nil {
+				t.Error("the old process can still write")
+			}
+
+			// The IDs are used in turn, and the crash follows the producer's own commit.
+			for round, crashAfter := range []int{1, 2, 3, 7} {
+				for i := range crashAfter {
+					value := strings.Repeat("x", len(want))
+					handle = prepare(t, w, value)
+					if want = append(want, value); i < crashAfter-1 {
+						write(t, w, "early")
+						want = append(want, "early")
+					}
+					must(t, w.Commit(handle))
+				}
+				if prepare(t, w, "dropped"); round%2 == 0 {
+					write(t, w, "lost")
+				}
+				open(t, s, handle)
+				w = open(t, s, handle)
+			}
+			must(t, w.Commit(prepare(t, w, "last")))
+			expectCommitted(t, topic, append(want, "last")...)
+		})
+	}
+}
+
+func TestExpiredTransactionHalts(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	s := textSink(topic, TransactionTimeout(15*time.Second))
+	w := open(t, s, nil)
+	handle := prepare(t, w, "expired")
+	expired, err := decodeTransaction(handle)
+	must(t, err, testbed.Await(t.Context(), "the timeout", 100*time.Millisecond, func() (bool, error) {
+		response, err := (&kmsg.DescribeTransactionsRequest{TransactionalIDs: []string{expired.id()}}).RequestWith(t.Context(), broker.Client)
+		return err == nil && response.TransactionStates[0].State == "CompleteAbort", err
+	}))
+	_, first := tryOpen(t, s, "job", handle)
+	_, second := tryOpen(t, s, "job", handle)
+	for _, err := range []error{first, second, w.Commit(handle)} {
+		if !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "has expired") {
+			t.Errorf("got %v", err)
+		}
+	}
+	w = open(t, textSink(topic, SkipExpired()), handle)
+	must(t, w.Commit(prepare(t, w, "next")))
+	expectCommitted(t, topic, "next")
+}
+
+func TestJobsDoNotFenceEachOther(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	w := open(t, textSink(topic), nil)
+	handle := prepare(t, w, "a")
+	other, err := tryOpen(t, textSink(topic), "other", nil)
+	must(t, err)
+	must(t, other.Commit(prepare(t, other, "b")), w.Commit(handle))
+	expectCommitted(t, topic, "a", "b")
+}
+
+func TestNothingIsLeftOpen(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	w := open(t, textSink(topic), nil)
+	handle := prepare(t, w, "a")
+	write(t, w, "lost")
+	// An upgrade changes the prefix. If the old IDs kept a transaction open, it would hide all later records.
+	w = open(t, textSink(topic, TransactionalIDPrefix("new")), handle)
+	must(t, w.Commit(prepare(t, w, "b")))
+	expectCommitted(t, topic, "a", "b")
+}
+
+func TestSinkHalts(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	w := open(t, textSink(topic), nil)
+	if err := errors.Join(w.Write([]string{strings.Repeat("x", 2<<20)}, nil), w.Flush()); !errors.Is(err, engine.ErrHalted) {
+		t.Errorf("a record that is too large gave %v", err)
+	}
+	_, err := tryOpen(t, textSink(topic, TransactionTimeout(time.Hour)), "job", nil)
+	if !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "transaction.max.timeout.ms") {
+		t.Errorf("a timeout that is too long gave %v", err)
+	}
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+package kafka
+
+// This file tests where a source starts and ends, and what it reports.
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/internal/kafkaclient"
+	"github.com/gust-stream/gust/internal/testbed"
+)
+
+func read(t *testing.T, state *engine.Memory, topics string, options ...SourceOption) (*jobtest.Job, *jobtest.Collected[string]) {
+	t.Helper()
+	df := jobtest.New("read")
+	got := jobtest.Collect(dataflow.From(df, "in", Source(Brokers(broker.Plain), topics, dataflow.Text(), options...), dataflow.Tasks(2)), "out")
+	return jobtest.Start(t, df, state, false), got
+}
+
+// expectRead waits for the values and for a checkpoint, ends the job, and compares.
+func expectRead(t *testing.T, job *jobtest.Job, got *jobtest.Collected[string], want ...string) {
+	t.Helper()
+	job.Await(fmt.Sprint(want), func() bool { return len(got.Values()) >= len(want) && hasCheckpoint(job) })
+	if job.Finish(); sorted(got.Values()) != sorted(want) {
+		t.Fatalf("got %v, want %v", got.Values(), want)
+	}
+}
+
+func hasCheckpoint(job *jobtest.Job) bool {
+	checkpoints := job.Stats().Checkpoints
+	return len(checkpoints) > 0 && checkpoints[0].Committed
+}
+
+func TestBoundedSourceReadsOnlyCommittedRecords(t *testing.T) {
+	t.Parallel()
+	first, second := newTopic(t, 1), newTopic(t, 3)
+	must(t, broker.Produce(t.Context(), second, 1, "plain"))
+	w := open(t, textSink(first), nil)
+	handle := prepare(t, w, "committed")
+	must(t, w.Commit(handle))
+	write(t, w, "aborted")
+	w = open(t, textSink(first), handle)
+	write(t, w, "open")
+	job, got := read(t, nil, first+", "+second, Bounded())
+	if must(t, job.Wait()); sorted(got.Values()) != "committed plain" {
+		t.Errorf("got %v", got.Values())
+	}
+}
+
+func TestLatestIsResolvedOnceAndNewPartitionsAreReadWhole(t *testing.T) {
+	t.Parallel()
+	topic, state := newTopic(t, 1), new(engine.Memory)
+	options := []SourceOption{FromLatest(), Discover(100 * time.Millisecond), Group(topic)}
+	must(t, broker.Produce(t.Context(), topic, 0, "old"))
+	job, got := read(t, state, topic, options...)
+	expectRead(t, job, got)
+
+	must(t, broker.GrowTopic(t.Context(), topic, 2), broker.Produce(t.Context(), topic, 0, "a"), broker.Produce(t.Context(), topic, 1, "b"))
+	job, got = read(t, state, topic, options...)
+	job.Await("what was written while the job was stopped", func() bool { return len(got.Values()) == 2 })
+	must(t, broker.GrowTopic(t.Context(), topic, 3), broker.Produce(t.Context(), topic, 2, "c", "d", "e"))
+	partitions := []kafkaclient.Partition{{Topic: topic}, {Topic: topic, Number: 1}, {Topic: topic, Number: 2}}
+	job.Await("the group's offsets", func() bool {
+		offsets, err := kafkaclient.Committed(t.Context(), broker.Client, topic, partitions)
+		must(t, err)
+		return offsets[partitions[0]] == 2 && offsets[partitions[1]] == 1 && offsets[partitions[2]] == 3
+	})
+	expectRead(t, job, got, "a", "b", "c", "d", "e")
+}
+
+func TestRecordsAndStartTime(t *testing.T) {
+	t.Parallel()
+	topic, cluster, start := newTopic(t, 1), Brokers(broker.Plain), time.UnixMilli(1_700_000_000_000)
+	records := []Record[string]{
+		{Topic: topic, Offset: 0, Time: start.Add(-time.Millisecond), Value: "too early"},
+		{Topic: topic, Offset: 1, Time: start, Key: []byte("k"), Headers: []Header{{"h", []byte("v")}}, Value: "a"},
+		{Topic: topic, Offset: 2, Time: start, Key: []byte("k"), Tombstone: true},
+		{Topic: topic, Offset: 3, Time: start.Add(time.Second)},
+	}
+	w, err := RecordSink(cluster, topic, dataflow.Text(), AtOnce()).Open(t.Context(), dataflow.Task{Log: zap.NewNop()}, nil)
+	must(t, err)
+	must(t, w.Write(records, nil), w.Flush(), w.Close())
+	df := jobtest.New("records")
+	got := jobtest.Collect(dataflow.From(df, "in", RecordSource(cluster, topic, dataflow.Text(), FromTime(start), Bounded())), "out")
+	must(t, jobtest.Start(t, df, nil, false).Wait())
+	if diff := cmp.Diff(records[1:], got.Values()); diff != "" {
+		t.Error(diff)
+	}
+	job, none := read(t, nil, topic, FromTime(start.Add(time.Hour)), Bounded())
+	if must(t, job.Wait()); len(none.Values()) > 0 {
+		t.Errorf("from after the last record: %v", none.Values())
+	}
+}
+
+func TestBadRecordIsNamed(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	must(t, broker.Produce(t.Context(), topic, 0, "1", "{oops"))
+	df := jobtest.New("bad")
+	jobtest.Collect(dataflow.From(df, "in", Source(Brokers(broker.Plain), topic, dataflow.JSON[int]())), "out")
+	if err := jobtest.Start(t, df, nil, false).Wait(); err == nil || !strings.Contains(err.Error(), `offset 1 of split "`+topic+`-0"`) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestRemovedOffsetHalts(t *testing.T) {
+	t.Parallel()
+	topic, state := newTopic(t, 1), new(engine.Memory)
+	halts := func(want string) {
+		t.Helper()
+		job, got := read(t, state, topic)
+		if err := job.Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), want) || len(got.Values()) > 0 {
+			t.Fatalf("got %v and %v", got.Values(), err)
+		}
+	}
+	must(t, broker.Produce(t.Context(), topic, 0, "a"))
+	job, got := read(t, state, topic)
+	expectRead(t, job, got, "a")
+	must(t, broker.Produce(t.Context(), topic, 0, "removed", "b"), broker.DeleteRecords(t.Context(), topic, 0, 2))
+	halts("is 1, but the partition begins at 2")
+	job, got = read(t, state, topic, SkipRemoved())
+	expectRead(t, job, got, "b")
+
+	_, err := (&kmsg.DeleteTopicsRequest{TimeoutMillis: 60_000, Topics: []kmsg.DeleteTopicsRequestTopic{{Topic: &topic}}}).RequestWith(t.Context(), broker.Client)
+	broker.Client.PurgeTopicsFromClient(topic)
+	must(t, err, broker.CreateTopic(t.Context(), topic, 1), broker.Produce(t.Context(), topic, 0, "w", "x", "y", "z"))
+	halts("deleted and created again")
+}
+
+// The offset is removed after a reader has checked it, so only the consumer can notice.
+func TestConsumerNeverSkips(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	must(t, broker.Produce(t.Context(), topic, 0, "removed", "a"), broker.DeleteRecords(t.Context(), topic, 0, 1))
+	c, err := kafkaclient.NewConsumer(kafkaclient.ConsumerConfig{Cluster: Brokers(broker.Plain), Wake: func() {}, Warn: func(error) {}})
+	must(t, err)
+	t.Cleanup(c.Client.Close)
+	queue := c.Add(kafkaclient.Partition{Topic: topic}, 0, 0)
+	go c.Run(t.Context())
+	var records []*kgo.Record
+	err = testbed.Await(t.Context(), "a fetch", 10*time.Millisecond, func() (bool, error) {
+		records, err = queue.Take()
+		return len(records) > 0, err
+	})
+	if !errors.Is(err, kafkaclient.ErrOutOfRange) {
+		t.Errorf("got %d records and %v", len(records), err)
+	}
+}
+
+func TestBacklog(t *testing.T) {
+	t.Parallel()
+	const count = 20_000
+	topic := newTopic(t, 1)
+	must(t, broker.Produce(t.Context(), topic, 0, strings.Fields(strings.Repeat("x ", count))...))
+	job, _ := read(t, nil, topic)
+	job.Await("the last record", func() bool {
+		for _, task := range job.Stats().Tasks {
+			if len(task.Splits) > 0 {
+				backlog := task.Splits[0].Backlog
+				if backlog >= 0 && backlog != count-task.In {
+					t.Fatalf("the backlog is %d after %d records", backlog, task.In)
+				}
+				return backlog == 0
+			}
+		}
+		return false
+	})
+}
+
+// BenchmarkRead shows the cost of a record in the read path, without a format's.
+func BenchmarkRead(b *testing.B) {
+	topic, records := fmt.Sprint("benchmark-", time.Now().UnixNano()), make([]string, 10_000)
+	must(b, broker.CreateTopic(b.Context(), topic, 4))
+	for i := range records {
+		records[i] = fmt.Sprintf(`{"user":"%036x","page":"%036x","ad":"%036x","type":"view","time":%d}`, i*7919, i*104729, i%1000, i)
+	}
+	for i := 0; i < b.N; i += len(records) {
+		must(b, broker.Produce(b.Context(), topic, int32(i/len(records)%4), records[:min(len(records), b.N-i)]...))
+	}
+	df := dataflow.New("benchmark")
+	dataflow.Discard(dataflow.From(df, "in", Source[int](Brokers(broker.Plain), topic, length{}, Bounded())))
+	b.ReportAllocs()
+	b.ResetTimer()
+	must(b, jobtest.Start(b, df, nil, false).Wait())
+}
+
+// length is a format that decodes a value as its length.
+type length struct{ dataflow.Format[int] }
+
+func (length) Decode(data []byte, n *int) error {
+	*n = len(data)
+	return nil
+}
