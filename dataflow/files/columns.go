@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package files
+
+// This file maps the fields of a struct to columns, and parses their values.
+
+import (
+	"cmp"
+	"encoding"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// column is a field of the struct. Its key is the result of columnKey.
+type column struct {
+	name, key string
+	index     []int
+	optional  bool
+	parse     parser
+}
+
+// parser sets a field from the text of a cell.
+type parser func(cell []byte, field reflect.Value) error
+
+func columnsOf[T any](o csvOptions) ([]*column, error) {
+	t := reflect.TypeFor[T]()
+	if t.Kind() != reflect.Struct {
+		return nil, fmt.Errorf("CSV is read into a struct, but %v is none", t)
+	}
+	columns, err := appendColumns(nil, t, nil, o)
+	if err == nil && len(columns) == 0 {
+		err = fmt.Errorf("%v has no exported field to read a column into", t)
+	}
+	return columns, err
+}
+
+// appendColumns adds the fields of the struct t, which lies at index, and of the structs that it embeds.
+func appendColumns(columns []*column, t reflect.Type, index []int, o csvOptions) (_ []*column, err error) {
+	for i := range t.NumField() {
+		field := t.Field(i)
+		tag, ok := field.Tag.Lookup("csv")
+		if !ok {
+			tag, _, _ = strings.Cut(field.Tag.Get("json"), ",")
+		}
+		name, option, _ := strings.Cut(tag, ",")
+		c := &column{name: cmp.Or(name, field.Name), index: append(slices.Clone(index), i), optional: option == "optional", parse: parserOf(field.Type, o)}
+		c.key = columnKey(c.name)
+		switch {
+		case tag == "-":
+		case field.Anonymous && field.Type.Kind() == reflect.Struct && c.parse == nil:
+			if columns, err = appendColumns(columns, field.Type, c.index, o); err != nil {
+				return nil, err
+			}
+		case !field.IsExported():
+		case c.parse == nil:
+			return nil, fmt.Errorf("the field %s has the type %v, which cannot be read from CSV; the tag `csv:\"-\"` leaves it out", field.Name, field.Type)
+		case option != "" && !c.optional:
+			return nil, fmt.Errorf("the tag of the field %s has the unknown option %q", field.Name, option)
+		case slices.ContainsFunc(columns, func(other *column) bool { return other.key == c.key }):
+			return nil, fmt.Errorf("two fields would be read from the column %q", c.name)
+		default:
+			columns = append(columns, c)
+		}
+	}
+	return columns, nil
+}
+
+// parserOf returns nil for a type that cannot be read.
+func parserOf(t reflect.Type, o csvOptions) parser {
+	switch zero := reflect.Zero(t); {
+	case t == reflect.TypeFor[time.Time]():
+		return o.parseTime
+	case t == reflect.TypeFor[time.Duration]():
+		return func(cell []byte, field reflect.Value) error {
+			d, err := time.ParseDuration(string(cell))
+			field.SetInt(int64(d))
+			return err
+		}
+	case reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]()):
+		return func(cell []byte, field reflect.Value) error {
+			target, _ := reflect.TypeAssert[encoding.TextUnmarshaler](field.Addr())
+			return target.UnmarshalText(cell)
+		}
+	case t.Kind() == reflect.Pointer && t.Elem().Kind() != reflect.Pointer:
+		return pointerParser(parserOf(t.Elem(), o))
+	case t.Kind() == reflect.String:
+		return func(cell []byte, field reflect.Value) error {
+			field.SetString(string(cell))
+			return nil
+		}
+	case t.Kind() == reflect.Bool:
+		return parseBool
+	case zero.CanInt(), zero.CanUint(), zero.CanFloat():
+		return o.parseNumber
+	}
+	return nil
+}
+
+func pointerParser(parse parser) parser {
+	if parse == nil {
+		return nil
+	}
+	return func(cell []byte, field reflect.Value) error {
+		if len(cell) == 0 {
+			return nil
+		}
+		field.Set(reflect.New(field.Type().Elem()))
+		return parse(cell, field.Elem())
+	}
+}
+
+func parseBool(cell []byte, field reflect.Value) error {
+	switch strings.ToLower(strings.TrimSpace(string(cell))) {
+	case "true", "t", "yes", "y", "1":
+		field.SetBool(true)
+	case "false", "f", "no", "n", "0":
+	default:
+		return fmt.Errorf("%.50q is neither true nor false", cell)
+	}
+	return nil
+}
+
+func (o csvOptions) parseNumber(cell []byte, field reflect.Value) (err error) {
+	number := strings.TrimSpace(string(cell))
+	switch {
+	case number == "":
+		return errors.New(`it is empty; make the field a pointer, or give it the tag csv:",optional"`)
+	case o.decimalComma && strings.Contains(number, "."):
+		return fmt.Errorf("%.50q has a point, but the source has the option DecimalComma, and thousands separators are not accepted", cell)
+	case o.decimalComma:
+		number = strings.Replace(number, ",", ".", 1)
+	case strings.Contains(number, ","):
+		return fmt.Errorf("%.50q has a comma; remove thousands separators, or add the option files.DecimalComma", cell)
+	}
+	// Programs write "3.0" and "3.00" for whole numbers, but "3.000" may mean three thousand.
+	whole := number
+	if before, fraction, _ := strings.Cut(number, "."); fraction == "0" || fraction == "00" {
+		whole = before
+	}
+	switch bits := field.Type().Bits(); {
+	case field.CanInt():
+		var n int64
+		n, err = strconv.ParseInt(whole, 10, bits)
+		field.SetInt(n)
+	case field.CanUint():
+		var n uint64
+		n, err = strconv.ParseUint(whole, 10, bits)
+		field.SetUint(n)
+	default:
+		var n float64
+		n, err = strconv.ParseFloat(number, bits)
+		field.SetFloat(n)
+	}
+	if err != nil {
+		return fmt.Errorf("%.50q is not a number of the type %v", cell, field.Type())
+	}
+	return nil
+}
+
+func (o csvOptions) parseTime(cell []byte, field reflect.Value) error {
+	layouts := []string{
+		time.RFC3339, time.DateTime, "2006-01-02T15:04:05", "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05Z07", "2006-01-02T15:04:05Z0700",
+		"2006-01-02 15:04", "2006-01-02T15:04", "2006-01-02T15:04Z07:00", time.DateOnly,
+	}
+	if o.timeLayout != "" {
+		layouts = append(layouts[:0], o.timeLayout)
+	}
+	value := strings.TrimSpace(string(cell))
+	for _, layout := range layouts {
+		if t, err := time.ParseInLocation(layout, value, cmp.Or(o.location, time.UTC)); err == nil {
+			target, _ := reflect.TypeAssert[*time.Time](field.Addr())
+			*target = t
+			return nil
+		}
+	}
+	return fmt.Errorf("%.50q is not a time like %q; set its format with files.TimeLayout", cell, cmp.Or(o.timeLayout, time.DateTime))
+}

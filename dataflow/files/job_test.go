@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package files
+
+// This file runs the connectors in dataflows.
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+)
+
+func TestCopyIsExactAcrossKills(t *testing.T) {
+	in, out := t.TempDir(), t.TempDir()
+	var want []string
+	for file := range 2 * maxOpen {
+		var text strings.Builder
+		for line := range 3000 {
+			want = append(want, fmt.Sprint(file, "/", line))
+			fmt.Fprintln(&text, want[len(want)-1])
+		}
+		save(t, fmt.Sprint(in, "/", file), []string{text.String(), zipped(text.String())}[file%2])
+	}
+	state := new(engine.Memory)
+	for _, killAt := range []int64{3000, 6000, 0} {
+		df := jobtest.New("copy")
+		df.CheckpointInterval = time.Millisecond
+		var seen atomic.Int64
+		lines := dataflow.Filter(dataflow.From(df, "in", Lines(in, dataflow.Text()), dataflow.Tasks(1)), func(string) bool {
+			if seen.Add(1) == killAt {
+				panic("killed")
+			}
+			return true
+		})
+		dataflow.To(lines, "out", Sink(out, dataflow.Text()))
+		if err := jobtest.Start(t, df, state, false).Wait(); (err == nil) != (killAt == 0) {
+			t.Fatalf("with a panic at record %d: %v", killAt, err)
+		}
+	}
+	got, _ := visible(t, out)
+	slices.Sort(got)
+	if slices.Sort(want); !slices.Equal(got, want) {
+		t.Errorf("got %d lines, which are not the %d of the input", len(got), len(want))
+	}
+}
+
+func TestBadRecordIsNamedByFileAndLine(t *testing.T) {
+	path := save(t, filepath.Join(t.TempDir(), "orders.jsonl"), ordersJSON+"\n{oops\n")
+	df := jobtest.New("bad")
+	in := dataflow.From(df, "in", JSONLines[order](path))
+	good, bad := jobtest.Collect(in, "good"), jobtest.Collect(dataflow.Rejected(in), "bad")
+	must(t, jobtest.Start(t, df, nil, false).Wait())
+	if got := bad.Values(); !slices.Equal(good.Values(), orders) || len(got) != 1 || got[0].Split != path || got[0].Offset != 5 {
+		t.Errorf("got %v and %v", good.Values(), got)
+	}
+}
+
+func TestWatch(t *testing.T) {
+	dir := t.TempDir()
+	df := jobtest.New("watch")
+	got := jobtest.Collect(dataflow.From(df, "in", Lines(dir, dataflow.Text(), Watch(10*time.Millisecond))), "out")
+	job := jobtest.Start(t, df, nil, false)
+	for i, name := range []string{"a", "b"} {
+		must(t, os.Rename(save(t, filepath.Join(dir, name+".tmp"), name), filepath.Join(dir, name)))
+		job.Await("the file "+name, func() bool { return len(got.Values()) > i })
+	}
+	must(t, os.Rename(save(t, filepath.Join(dir, "a.tmp"), "a\nmore"), filepath.Join(dir, "a")))
+	if err := job.Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "/a has changed") || len(got.Values()) != 2 {
+		t.Errorf("got %v and %v", got.Values(), err)
+	}
+}

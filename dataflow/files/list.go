@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package files
+
+// This file lists the files of a source.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/dataflow"
+)
+
+func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
+	found, err := list(ctx, s.path, s.watch > 0)
+	if err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var splits []dataflow.Split
+	for _, path := range slices.Sorted(maps.Keys(found)) {
+		info := found[path]
+		if size, ok := s.finished[path]; ok && size != info.Size() {
+			return nil, dataflow.Halt(fmt.Errorf("the file %s has changed since it was read: it had %d bytes, and now has %d", path, size, info.Size()))
+		}
+		// A time far in the future comes from a wrong clock, and must not keep the file from being read.
+		if time.Since(info.ModTime()).Abs() >= s.watch {
+			splits = append(splits, dataflow.Split{ID: path, Number: uint64(crc32.ChecksumIEEE([]byte(path)))})
+		}
+	}
+	maps.DeleteFunc(s.finished, func(path string, _ int64) bool { return found[path] == nil })
+	return splits, nil
+}
+
+// noteFinished remembers the size of a file whose split has ended, because no reader will look at that file again.
+func (s *source[T]) noteFinished(path string, size int64) {
+	if s.watch > 0 {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.finished[path] = size
+	}
+}
+
+// list returns the files that path names. A path that exists is never taken for a pattern.
+func list(ctx context.Context, path string, watching bool) (map[string]fs.FileInfo, error) {
+	found := map[string]fs.FileInfo{}
+	_, err := os.Stat(path)
+	switch {
+	case err == nil:
+		return found, collect(ctx, path, found, nil)
+	case !errors.Is(err, fs.ErrNotExist) || !strings.ContainsAny(path, "*?["):
+		return nil, fmt.Errorf("find the input: %w", err)
+	}
+	matches, err := filepath.Glob(path)
+	if err != nil {
+		return nil, dataflow.Halt(fmt.Errorf("the pattern %q: %w", path, err))
+	}
+	for _, match := range matches {
+		if !hasIgnoredPart(match, path) {
+			if err := collect(ctx, match, found, nil); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if len(found) == 0 && !watching {
+		return nil, fmt.Errorf("no readable file matches %s", path)
+	}
+	return found, nil
+}
+
+// collect adds a file, or the files below a directory. It follows links. above has the directories that lead to path.
+func collect(ctx context.Context, path string, found map[string]fs.FileInfo, above []fs.FileInfo) error {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		if target, err := os.Readlink(path); err == nil {
+			return fmt.Errorf("%s is a link to %s, which does not exist", path, target)
+		}
+		return nil // it was removed after its directory was read
+	case err != nil:
+		return fmt.Errorf("list the input: %w", err)
+	case info.Mode().IsRegular():
+		found[path] = info
+		return nil
+	case !info.IsDir():
+		return fmt.Errorf("%s is not a regular file, so it could not be read again after a rollback", path)
+	case slices.ContainsFunc(above, func(dir fs.FileInfo) bool { return os.SameFile(dir, info) }):
+		return nil
+	}
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		return fmt.Errorf("list the input: %w", err)
+	}
+	for _, entry := range entries {
+		if !isIgnored(entry.Name()) {
+			if err := collect(ctx, filepath.Join(path, entry.Name()), found, append(above, info)); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// isIgnored recognizes the names of hidden files, of markers such as _SUCCESS, and of files that are still being written.
+func isIgnored(name string) bool {
+	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_") || strings.HasPrefix(name, "~$") || strings.HasSuffix(name, "~") ||
+		slices.Contains([]string{".tmp", ".part", ".crdownload"}, filepath.Ext(name))
+}
+
+// hasIgnoredPart reports whether a match has an ignored name where the pattern does not ask for one, as "*.tmp" does.
+func hasIgnoredPart(match, pattern string) bool {
+	names, patterns := strings.Split(match, "/"), strings.Split(pattern, "/")
+	for i, name := range names[:min(len(names), len(patterns))] {
+		if isIgnored(name) && !isIgnored(patterns[i]) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package files
+
+// This file defines the sources and their options.
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"golang.org/x/text/encoding"
+
+	"github.com/gust-stream/gust/dataflow"
+)
+
+// JSONLines reads files in which each line is a JSON value.
+func JSONLines[T any](path string, options ...SourceOption) dataflow.Source[T] {
+	return Lines(path, dataflow.JSON[T](), options...)
+}
+
+// Lines reads files in which each line is a record. The format receives the line in UTF-8, without its line break.
+func Lines[T any](path string, format dataflow.Format[T], options ...SourceOption) dataflow.Source[T] {
+	s := newSource[T](path, options)
+	if format == nil {
+		s.err = errors.Join(s.err, errNoFormat)
+	}
+	if s.csvOptions != (csvOptions{}) {
+		s.err = errors.Join(s.err, errors.New("the options Separator, DecimalComma and TimeLayout apply only to CSV"))
+	}
+	s.begin = func(*scanner) (layout[T], error) { return layout[T]{format: format}, nil }
+	return s
+}
+
+// CSV reads files with a header line into structs. Each exported field needs a column, whose name is the field's tag "csv", else its tag
+// "json", else its name. Case, spaces, underscores and hyphens in names do not matter, nor does the order of the columns, and further
+// columns are ignored. The tag `csv:"-"` leaves a field out, and `csv:"name,optional"` allows its column to be missing or empty.
+//
+// Fields can be strings, booleans, numbers, [time.Time], [time.Duration], types with an UnmarshalText method, and pointers to any of them,
+// which are nil for an empty cell. Spaces around a value are removed unless they are in quotes. Times are in the format of RFC 3339 or
+// "2006-01-02 15:04:05", of which the zone (UTC), the seconds or the whole time of day may be left out.
+//
+// The header is the first of a file's first 20 lines that has all required columns. It decides whether values are separated by commas,
+// semicolons, tabs or vertical bars. Values in double quotes may contain separators, line breaks and doubled quotes.
+func CSV[T any](path string, options ...SourceOption) dataflow.Source[T] {
+	s := newSource[T](path, options)
+	columns, err := columnsOf[T](s.csvOptions)
+	s.err = errors.Join(s.err, err)
+	s.begin = func(in *scanner) (layout[T], error) { return readHeader[T](in, columns, s.separator) }
+	return s
+}
+
+var errNoFormat = errors.New("the format is nil")
+
+// layout says how to read the records of one file.
+type layout[T any] struct {
+	format dataflow.Format[T]
+	// skip, if not nil, recognizes lines that are no records.
+	skip func(record []byte) bool
+	// titles is the number of lines above the header.
+	titles int
+}
+
+type source[T any] struct {
+	sourceOptions
+
+	path string
+	// begin reads what precedes the first record.
+	begin func(*scanner) (layout[T], error)
+	err   error
+
+	// mu guards the sizes of the files that this process has finished.
+	mu       sync.Mutex
+	finished map[string]int64
+}
+
+func newSource[T any](path string, options []SourceOption) *source[T] {
+	s := &source[T]{path: filepath.Clean(path), finished: map[string]int64{}}
+	s.maxRecord = 1 << 20
+	if path == "" {
+		s.err = errors.New("the path is empty")
+	}
+	for _, option := range options {
+		if option.apply != nil {
+			s.err = errors.Join(s.err, option.apply(&s.sourceOptions))
+		}
+	}
+	return s
+}
+
+func (s *source[T]) Describe() (dataflow.SourceInfo, error) {
+	return dataflow.SourceInfo{Kind: "files", Discover: s.watch, Blocking: true}, s.err
+}
+
+// SourceOption configures a source.
+type SourceOption struct{ apply func(*sourceOptions) error }
+
+type sourceOptions struct {
+	csvOptions
+
+	watch     time.Duration
+	maxRecord int
+	encoding  encoding.Encoding
+}
+
+type csvOptions struct {
+	separator    byte
+	decimalComma bool
+	timeLayout   string
+	location     *time.Location
+}
+
+// Watch looks for new files at an interval, so the source never ends. A file is read once it has not changed for that long. The safe
+// way to add one is to write it under a name that is left out, and then to rename it.
+func Watch(interval time.Duration) SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		if o.watch = interval; interval <= 0 {
+			return fmt.Errorf("the interval given to Watch is %v, but must be positive", interval)
+		}
+		return nil
+	}}
+}
+
+// MaxRecord limits the length of a record in bytes. The default is 1 MiB. A longer line is a bad record. If the limit is reached between
+// quotes in a CSV file, the job halts, because the start of the next record is then uncertain.
+func MaxRecord(bytes int) SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		if o.maxRecord = bytes; bytes < 1 || bytes > 1<<30 {
+			return fmt.Errorf("MaxRecord is %d, but must be from 1 byte to 1 GiB", bytes)
+		}
+		return nil
+	}}
+}
+
+// Encoding sets the encoding of files without a byte order mark, such as charmap.Windows1252 of golang.org/x/text/encoding/charmap. By
+// default, a line that is not valid Unicode is a bad record.
+func Encoding(e encoding.Encoding) SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		if o.encoding = e; e == nil {
+			return errors.New("the encoding is nil")
+		}
+		return nil
+	}}
+}
+
+// Separator sets the ASCII character between the values of a CSV file. By default the header decides.
+func Separator(separator rune) SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		if separator < 1 || separator > '~' || separator == '"' || separator == '\r' || separator == '\n' {
+			return fmt.Errorf("%q cannot be a separator", separator)
+		}
+		o.separator = byte(separator)
+		return nil
+	}}
+}
+
+// DecimalComma says that the numbers in a CSV file have a decimal comma, as in "1,5". By default they have a decimal point. Thousands
+// separators are never accepted.
+func DecimalComma() SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		o.decimalComma = true
+		return nil
+	}}
+}
+
+// TimeLayout sets the format of the times in a CSV file, as for [time.ParseInLocation]. An empty layout keeps the default formats, and a
+// nil location means UTC.
+func TimeLayout(layout string, location *time.Location) SourceOption {
+	return SourceOption{func(o *sourceOptions) error {
+		o.timeLayout, o.location = layout, location
+		return nil
+	}}
+}

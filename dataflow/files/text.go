@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package files
+
+// This file opens a file as a stream of UTF-8, and notices if it changes meanwhile.
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/klauspost/compress/gzip"
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
+
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/internal/regular"
+)
+
+const byteOrderMark = "\uFEFF"
+
+// text is an open file. Read returns its contents, decompressed and in UTF-8, including a byte order mark.
+type text struct {
+	io.Reader
+
+	file *os.File
+	info fs.FileInfo
+	// plain says that Read returns the file's own bytes.
+	plain bool
+}
+
+func openText(path string, fallback encoding.Encoding) (*text, error) {
+	file, err := regular.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	t := &text{file: file, plain: true}
+	if t.info, err = file.Stat(); err == nil {
+		err = t.detect(fallback)
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return t, nil
+}
+
+func (t *text) detect(fallback encoding.Encoding) error {
+	in := bufio.NewReader(&stableFile{t, 0})
+	head, err := in.Peek(4)
+	if bytes.HasPrefix(head, []byte("\x1f\x8b")) {
+		unzipped, zipErr := gzip.NewReader(in)
+		if zipErr != nil {
+			return damaged(zipErr)
+		}
+		in, t.plain = bufio.NewReader(unzipped), false
+		head, err = in.Peek(4)
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
+		return damaged(err)
+	}
+	if slices.Contains([]string{"PK\x03\x04", "\xd0\xcf\x11\xe0", "\x28\xb5\x2f\xfd", "\xfd7zX", "BZh9"}, string(head)) {
+		return dataflow.Halt(errors.New("it is a spreadsheet or an archive; save it as text, which may be compressed with gzip"))
+	}
+	t.Reader = in
+	if e := encodingOf(head, fallback); e != nil {
+		t.Reader, t.plain = e.NewDecoder().Reader(in), false
+	}
+	return nil
+}
+
+// encodingOf returns nil for UTF-8. Without a byte order mark, it recognizes UTF-16 by the zeros in its first characters.
+func encodingOf(head []byte, fallback encoding.Encoding) encoding.Encoding {
+	begins := func(mark string) bool { return bytes.HasPrefix(head, []byte(mark)) }
+	unmarked := fallback == nil && len(head) == 4
+	switch {
+	case begins(byteOrderMark):
+		return nil
+	case begins("\xff\xfe\x00\x00"):
+		return utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM)
+	case begins("\x00\x00\xfe\xff"):
+		return utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM)
+	case begins("\xff\xfe"), unmarked && head[0] != 0 && head[1] == 0 && head[2] != 0:
+		return unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+	case begins("\xfe\xff"), unmarked && head[0] == 0 && head[1] != 0 && head[3] != 0:
+		return unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+	}
+	return fallback
+}
+
+// damaged halts the job for an error of the contents. An error of the file system may pass, and so only causes a rollback.
+func damaged(err error) error {
+	if _, ok := errors.AsType[*fs.PathError](err); ok {
+		return err
+	}
+	if errors.Is(err, errChanged) {
+		return dataflow.Halt(err)
+	}
+	return dataflow.Halt(fmt.Errorf("the file is damaged or incomplete: %w", err))
+}
+
+// seek continues a plain file at an offset.
+func (t *text) seek(offset int64) { t.Reader = &stableFile{t, offset} }
+
+var errChanged = errors.New("the file has changed since the job began to read it")
+
+// stableFile reads a file's bytes. It checks after each read that the file is unchanged, so that it never returns a mixture of two versions.
+type stableFile struct {
+	text   *text
+	offset int64
+}
+
+func (f *stableFile) Read(p []byte) (int, error) {
+	n, err := f.text.file.ReadAt(p, f.offset)
+	now, statErr := f.text.file.Stat()
+	if statErr != nil {
+		return 0, statErr
+	}
+	if before := f.text.info; now.Size() != before.Size() || !now.ModTime().Equal(before.ModTime()) {
+		return 0, fmt.Errorf("%w: it had %d bytes, and now has %d", errChanged, before.Size(), now.Size())
+	}
+	f.offset += int64(n)
+	return n, err
+}
