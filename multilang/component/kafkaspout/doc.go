@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Package kafkaspout is a spout that reads Kafka topics at least once, for topologies written with package component. It corresponds to
+// Storm's KafkaSpout, and continues from the offsets that one has committed.
+//
+// The partitions are divided among the spout's tasks. A task emits a tuple for each record of a committed transaction, emits failed tuples
+// again after a growing delay, and every second commits to a consumer group the offset before which all tuples are acked. After a crash it
+// continues from there. The topology needs ackers, or each tuple counts as acked when it is emitted.
+package kafkaspout

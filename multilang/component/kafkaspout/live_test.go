@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+
+//go:build live
+
+package kafkaspout
+
+// This file tests the spout against a real broker.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/kafkaclient"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/kafkatest"
+	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/multilang/component/componenttest"
+	"github.com/gust-stream/gust/ui/kafka"
+	"github.com/gust-stream/gust/worker/local"
+)
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func await(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	must(t, testbed.Await(ctx, what, 5*time.Millisecond, func() (bool, error) { return holds(), nil }))
+}
+
+// task is a spout with what it has done.
+type task struct {
+	*componenttest.Spout
+
+	t       *testing.T
+	emitted []componenttest.Emitted
+	errors  []error
+}
+
+func startTask(t *testing.T, c Config) *task {
+	t.Helper()
+	c, err := c.checked()
+	must(t, err)
+	s := newSpout(c)
+	s.discoverEvery = 100 * time.Millisecond
+	k := &task{Spout: componenttest.NewSpout(t, s, componenttest.Options{Output: c.Fields}), t: t}
+	t.Cleanup(func() { k.Close() })
+	return k
+}
+
+func (k *task) poll() {
+	step := k.Next()
+	k.emitted, k.errors = append(k.emitted, step.Emitted...), append(k.errors, step.Errors...)
+}
+
+// expect requires the next tuples to have the given values, and returns their IDs.
+func (k *task) expect(want ...string) (ids []any) {
+	k.t.Helper()
+	await(k.t, fmt.Sprint(want), func() bool { k.poll(); return len(k.emitted) >= len(want) })
+	var got []string
+	for _, e := range k.emitted {
+		got, ids = append(got, fmt.Sprint(e.Values[len(e.Values)-1])), append(ids, e.ID)
+	}
+	if k.emitted = nil; !slices.Equal(got, want) {
+		k.t.Fatalf("got %v, want %v; the errors are %v", got, want, k.errors)
+	}
+	return ids
+}
+
+func (k *task) expectError(want string) {
+	k.t.Helper()
+	await(k.t, want, func() bool { k.poll(); return strings.Contains(fmt.Sprint(k.errors), want) })
+}
+
+// fixture is a topic with one partition, and a group of the same name.
+type fixture struct {
+	*kafkatest.Broker
+	Config
+
+	t *testing.T
+}
+
+func (f *fixture) produce(partition int32, values ...string) {
+	f.t.Helper()
+	must(f.t, f.Produce(f.t.Context(), f.Topics, partition, values...))
+}
+
+func (f *fixture) awaitOffset(want int64) {
+	f.t.Helper()
+	p := kafkaclient.Partition{Topic: f.Topics}
+	await(f.t, fmt.Sprint("the offset ", want), func() bool {
+		offsets, err := kafkaclient.Committed(f.t.Context(), f.Client, f.Group, []kafkaclient.Partition{p})
+		must(f.t, err)
+		return offsets[p] == want
+	})
+}
+
+func TestSpout(t *testing.T) {
+	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir()})
+	must(t, err)
+	t.Cleanup(broker.Close)
+	for name, test := range map[string]func(*fixture){
+		"replays": replays, "latest": latest, "removed": removed, "retries": givesUp, "blocked": blocked, "worker": inAWorker,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			must(t, broker.CreateTopic(t.Context(), name, 1))
+			test(&fixture{broker, Config{Cluster: Cluster{Brokers: broker.Plain}, Topics: name, Group: name}, t})
+		})
+	}
+}
+
+func replays(f *fixture) {
+	f.MaxUncommitted = 3
+	f.produce(0, "a", "b", "c", "d", "e", "f")
+	k := startTask(f.t, f.Config)
+	ids := k.expect("a", "b", "c")
+	k.Ack(ids[2])
+	k.Fail(ids[1])
+	k.Fail(k.expect("b")[0])
+	k.expect("b")
+	k.Ack(ids[0])
+	k.Ack(k.expect("d")[0])
+	f.awaitOffset(1)
+	k.Close()
+	k = startTask(f.t, f.Config)
+	for _, id := range k.expect("b", "c", "d") {
+		k.Ack(id)
+	}
+	k.expect("e", "f")
+	f.awaitOffset(4)
+}
+
+func latest(f *fixture) {
+	f.Latest = true
+	f.produce(0, "old")
+	k := startTask(f.t, f.Config)
+	f.awaitOffset(1)
+	k.Close()
+	f.produce(0, "a")
+	k = startTask(f.t, f.Config)
+	k.expect("a")
+	must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
+	f.produce(1, "b")
+	k.expect("b")
+}
+
+func removed(f *fixture) {
+	f.produce(0, "a", "b", "c")
+	must(f.t, kafkaclient.Retry(f.t.Context(), func(ctx context.Context) error {
+		return kafkaclient.Commit(ctx, f.Client, f.Group, map[kafkaclient.Partition]int64{{Topic: f.Topics}: 1})
+	}), f.DeleteRecords(f.t.Context(), f.Topics, 0, 2))
+	k := startTask(f.t, f.Config)
+	k.expectError("is 1, but the partition begins at 2")
+	k.expect()
+	k.Close()
+	f.SkipRemoved = true
+	startTask(f.t, f.Config).expect("c")
+}
+
+func givesUp(f *fixture) {
+	f.MaxRetries, f.Fields = 2, []string{"value"}
+	f.Values = func(r Record) ([]any, error) {
+		if string(r.Value) == "skipped" {
+			return nil, nil
+		}
+		return []any{string(r.Value[:1])}, nil
+	}
+	f.produce(0, "skipped", "", "a")
+	k := startTask(f.t, f.Config)
+	k.Ack(k.expect("a")[0])
+	k.expectError("giving up offset 1 of retries-0 after 3 failures")
+	f.awaitOffset(3)
+}
+
+// blocked checks that a partition whose window and queue are full neither holds up another, nor loses records while it is paused.
+func blocked(f *fixture) {
+	f.MaxUncommitted = 1
+	must(f.t, f.GrowTopic(f.t.Context(), f.Topics, 2))
+	f.produce(0, "0")
+	k := startTask(f.t, f.Config)
+	id := k.expect("0")[0]
+	for i := 1; i <= 3; i++ {
+		f.produce(0, strconv.Itoa(i))
+		f.produce(1, "other")
+		k.Ack(k.expect("other")[0])
+	}
+	for i := 1; i <= 3; i++ {
+		k.Ack(id)
+		id = k.expect(strconv.Itoa(i))[0]
+	}
+}
+
+// inAWorker runs two tasks and a bolt that fails each tuple once, and reads the lag as the web UI does.
+func inAWorker(f *fixture) {
+	t := f.t
+	must(t, f.GrowTopic(t.Context(), f.Topics, 3))
+	for partition := range int32(3) {
+		f.produce(partition, fmt.Sprint(partition, "a"), fmt.Sprint(partition, "b"))
+	}
+	var mu sync.Mutex
+	seen := map[any]int{}
+	topology := component.NewTopology("spout")
+	f.Cluster = Cluster{Brokers: f.TLS, TLS: true, CAFile: f.Dir + "/trust.pem", CertFile: f.Dir + "/key.pem", KeyFile: f.Dir + "/key.pem"}
+	spout, err := Add(topology, "in", f.Config)
+	must(t, err)
+	spout.Parallelism(2)
+	topology.Bolt("flaky", func() component.Bolt {
+		return component.Basic(func(in *component.Tuple, _ *component.BasicOutput) error {
+			mu.Lock()
+			defer mu.Unlock()
+			if seen[in.Values[4]]++; seen[in.Values[4]] == 1 {
+				return errors.New("the first try fails")
+			}
+			return nil
+		})
+	}).From("in").Shuffle()
+	described, err := topology.Storm()
+	must(t, err)
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error, 1)
+	go func() {
+		_, err := local.Run(ctx, topology.Name(), described, topology.Conf(), local.Options{Registry: topology})
+		done <- err
+	}()
+	monitor := kafka.New(config.Conf{config.GustUiLagStores: []any{f.Cluster.CAFile, f.Cluster.KeyFile}})
+	await(t, "a lag of 0", func() bool {
+		lag, want := monitor.Lags(ctx, described)["in"], kafka.Offsets{Committed: 2, Head: 2}
+		return lag.Result[f.Topics][0] == want && lag.Result[f.Topics][1] == want && lag.Result[f.Topics][2] == want
+	})
+	cancel()
+	must(t, <-done)
+	if got := fmt.Sprint(seen); got != "map[0a:2 0b:2 1a:2 1b:2 2a:2 2b:2]" {
+		t.Errorf("the bolt saw %s", got)
+	}
+}
