@@ -236,7 +236,7 @@ keys:
   - key: gust.topology.worker.engine
     checks: [{is: IsString}]
     default: auto
-    doc: "Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. See docs/develop/worker-engines.md."
+    doc: "Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. A dataflow sets it to dataflow, which cannot be changed. See docs/develop/worker-engines.md."
   - key: gust.topology.go.binary
     checks: [{is: IsString}]
     doc: Program in the JAR's resources directory, with Go components linked in, that runs as the topology's Go worker; unset means gust itself.

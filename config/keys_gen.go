@@ -232,7 +232,7 @@ const (
 	GustTopologySplitHeadroom = "gust.topology.split.headroom"
 	// GustTopologyTrustedSites: The other sites that receive a topology's credentials. A multi-site topology with credentials is refused if this is unset.
 	GustTopologyTrustedSites = "gust.topology.trusted.sites"
-	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. See docs/develop/worker-engines.md.
+	// GustTopologyWorkerEngine: Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. A dataflow sets it to dataflow, which cannot be changed. See docs/develop/worker-engines.md.
 	GustTopologyWorkerEngine = "gust.topology.worker.engine"
 	// GustUiJsonp: Whether Storm's REST routes honour the callback parameter (JSONP). Any web page that a user opens can then read whatever that user may read. See docs/reference/rest.md.
 	GustUiJsonp = "gust.ui.jsonp"

@@ -20,7 +20,7 @@ import (
 // countingJob passes the numbers from 0 on to write. With a negative count it never ends.
 func countingJob(source string, count int64, write func(int64) error) *dataflow.Dataflow {
 	df := dataflow.New("numbers")
-	numbers := dataflow.From(df, source, dataflow.Generate(1, count, func(_ int, first int64, values []int64, times []int64) {
+	numbers := dataflow.From(df, source, dataflow.Generate(1, count, func(_ int, first int64, values, times []int64) {
 		for i := range values {
 			values[i], times[i] = first+int64(i), 0
 		}

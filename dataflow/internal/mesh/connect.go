@@ -62,7 +62,7 @@ func (m *Mesh) dial(ctx context.Context, peer engine.Worker, addr string) (net.C
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	var answer []string
 	if err = conn.SetDeadline(time.Now().Add(m.cfg.Timeout)); err == nil {
-		_, err = conn.Write(appendTexts(nil, m.cfg.Job, string(m.cfg.Self), string(peer)))
+		_, err = conn.Write(encodeTexts(m.cfg.Job, string(m.cfg.Self), string(peer)))
 	}
 	if err == nil {
 		answer, err = readTexts(conn, 1)
@@ -88,11 +88,11 @@ func (m *Mesh) greet(ctx context.Context, conn net.Conn, known func()) {
 	}
 	if err != nil {
 		m.cfg.Log.Debug("refused a connection", zap.Stringer("peer", conn.RemoteAddr()), zap.Error(err))
-		_, _ = conn.Write(appendTexts(nil, err.Error())) // the caller logs it if it lasts
+		_, _ = conn.Write(encodeTexts(err.Error())) // the caller logs it if it lasts
 		return
 	}
 	known()
-	if _, err := conn.Write(appendTexts(nil, "")); err == nil { // otherwise the peer dials again
+	if _, err := conn.Write(encodeTexts("")); err == nil { // otherwise the peer dials again
 		m.carry(ctx, engine.Worker(greeting[1]), conn, true)
 	}
 }

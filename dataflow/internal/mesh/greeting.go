@@ -20,9 +20,9 @@ const (
 
 var errForeign = errors.New("the other end is not a worker of a dataflow")
 
-// appendTexts encodes a greeting or an answer.
-func appendTexts(dst []byte, texts ...string) []byte {
-	dst = append(append(dst, magic...), version)
+// encodeTexts encodes a greeting or an answer.
+func encodeTexts(texts ...string) []byte {
+	dst := append([]byte(magic), version)
 	for _, text := range texts {
 		text = text[:min(len(text), maxText)]
 		dst = append(binary.LittleEndian.AppendUint16(dst, uint16(len(text))), text...) //nolint:gosec // at most maxText

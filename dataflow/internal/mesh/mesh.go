@@ -147,7 +147,7 @@ func (m *Mesh) update(ctx context.Context, running *sync.WaitGroup) {
 	}
 	for peer, addr := range m.addrs {
 		if m.dialers[peer] == nil {
-			wanted, stop := context.WithCancel(ctx) //nolint:fatcontext // one for each peer
+			wanted, stop := context.WithCancel(ctx)
 			d := &dialer{addr: addr, stop: stop, wake: make(chan struct{}, 1)}
 			m.dialers[peer] = d
 			running.Go(func() { m.keepDialling(ctx, wanted, peer, d) })

@@ -43,13 +43,13 @@ type node struct {
 	frames      [][]byte
 }
 
-func start(t *testing.T, name engine.Worker, addr string, timeout time.Duration, peers map[engine.Worker]string) *node {
+func start(t *testing.T, name engine.Worker, addr string, peers map[engine.Worker]string) *node {
 	t.Helper()
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &node{Mesh: New(Config{Job: "job", Self: name, Timeout: timeout, Log: zap.NewNop()}), t: t, addr: addr, up: map[engine.Worker]bool{}}
+	n := &node{Mesh: New(Config{Job: "job", Self: name, Timeout: time.Hour, Log: zap.NewNop()}), t: t, addr: addr, up: map[engine.Worker]bool{}}
 	n.SetPeers(peers)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
@@ -125,8 +125,8 @@ func awaitClosed(t *testing.T, conn net.Conn) {
 func pair(t *testing.T) (a, b *node) {
 	t.Helper()
 	addrA, addrB := testbed.Addr(t), testbed.Addr(t)
-	a = start(t, "a", addrA, time.Hour, map[engine.Worker]string{"b": addrB})
-	b = start(t, "b", addrB, time.Hour, map[engine.Worker]string{"a": addrA})
+	a = start(t, "a", addrA, map[engine.Worker]string{"b": addrB})
+	b = start(t, "b", addrB, map[engine.Worker]string{"a": addrA})
 	a.awaitPeer("b", true)
 	b.awaitPeer("a", true)
 	return a, b
@@ -158,7 +158,7 @@ func TestReconnectsToARestartedWorker(t *testing.T) {
 	b.stop()
 	a.awaitPeer("b", false)
 	a.Send("b", []byte("dropped"))
-	b = start(t, "b", b.addr, time.Hour, map[engine.Worker]string{"a": a.addr})
+	b = start(t, "b", b.addr, map[engine.Worker]string{"a": a.addr})
 	a.awaitPeer("b", true)
 	a.Send("b", []byte("kept"))
 	b.await("a frame", func() bool { return len(b.frames) > 0 })
@@ -171,9 +171,9 @@ func TestReconnectsToARestartedWorker(t *testing.T) {
 
 func TestLeavingWorkersReachTheirSuccessor(t *testing.T) {
 	t.Parallel()
-	successor := start(t, "m", testbed.Addr(t), time.Hour, nil)
+	successor := start(t, "m", testbed.Addr(t), nil)
 	for i, name := range []engine.Worker{"a", "z"} {
-		n := start(t, name, testbed.Addr(t), time.Hour, map[engine.Worker]string{"m": successor.addr})
+		n := start(t, name, testbed.Addr(t), map[engine.Worker]string{"m": successor.addr})
 		n.awaitPeer("m", true)
 		n.SetPeers(nil)
 		n.await("the dialer's end", func() bool {
@@ -188,32 +188,32 @@ func TestLeavingWorkersReachTheirSuccessor(t *testing.T) {
 
 func TestNewConnectionReplacesTheOld(t *testing.T) {
 	t.Parallel()
-	b := start(t, "b", testbed.Addr(t), time.Hour, nil)
-	old := b.call(appendTexts(nil, "job", "a", "b"))
+	b := start(t, "b", testbed.Addr(t), nil)
+	old := b.call(encodeTexts("job", "a", "b"))
 	b.awaitPeer("a", true)
-	b.call(appendTexts(nil, "job", "a", "b"))
+	b.call(encodeTexts("job", "a", "b"))
 	awaitClosed(t, old)
 	b.await("the second connection", func() bool { return b.connections == 2 })
 }
 
 func TestBadCallersAreClosed(t *testing.T) {
 	t.Parallel()
-	b := start(t, "b", testbed.Addr(t), time.Hour, nil)
+	b := start(t, "b", testbed.Addr(t), nil)
 	random := make([]byte, 4096)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(random)
 	for data, want := range map[string]string{
-		string(appendTexts(nil, "other", "a", "b")): "another topology",
-		string(appendTexts(nil, "job", "a", "c")):   "another slot",
-		magic + "\x02":         "version 2",
-		magic + "\x01\xff\xff": "65535 bytes",
+		string(encodeTexts("other", "a", "b")): "another topology",
+		string(encodeTexts("job", "a", "c")):   "another slot",
+		magic + "\x02":                         "version 2",
+		magic + "\x01\xff\xff":                 "65535 bytes",
 	} {
 		if answer, err := readTexts(b.call([]byte(data)), 1); err != nil || !strings.Contains(answer[0], want) {
 			t.Errorf("the answer to %q is %q, %v", data, answer, err)
 		}
 	}
 	awaitClosed(t, b.call(random))
-	awaitClosed(t, b.call(binary.LittleEndian.AppendUint32(appendTexts(nil, "job", "a", "b"), 2<<30)))
-	half := b.call(append(binary.LittleEndian.AppendUint32(appendTexts(nil, "job", "c", "b"), engine.MaxFrame), "half"...))
+	awaitClosed(t, b.call(binary.LittleEndian.AppendUint32(encodeTexts("job", "a", "b"), 2<<30)))
+	half := b.call(append(binary.LittleEndian.AppendUint32(encodeTexts("job", "c", "b"), engine.MaxFrame), "half"...))
 	b.awaitPeer("c", true)
 	_ = half.Close()
 	b.awaitPeer("c", false)
@@ -236,7 +236,7 @@ func floodWithIdleConnections(t *testing.T, count int) {
 			idle = idle[1:]
 		}
 	}
-	start(t, "c", testbed.Addr(t), time.Hour, map[engine.Worker]string{"b": b.addr}).awaitPeer("b", true)
+	start(t, "c", testbed.Addr(t), map[engine.Worker]string{"b": b.addr}).awaitPeer("b", true)
 	a.Send("b", []byte("still there"))
 	b.await("the frame, on the first connection", func() bool { return len(b.frames) == 1 && b.connections == 2 })
 }
@@ -283,14 +283,14 @@ func TestDeadPeersAreDetected(t *testing.T) {
 
 // FuzzConnection checks that whatever is read from a connection is encoded to the same bytes again.
 func FuzzConnection(f *testing.F) {
-	f.Add(append(appendTexts(nil, "job", "a", "b"), "\x02\x00\x00\x00hi\xff\xff\xff\xff\x00\x00\x00\x04x"...))
+	f.Add(append(encodeTexts("job", "a", "b"), "\x02\x00\x00\x00hi\xff\xff\xff\xff\x00\x00\x00\x04x"...))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r := bytes.NewReader(data)
 		texts, err := readTexts(r, 3)
 		if err != nil {
 			return
 		}
-		if !bytes.HasPrefix(data, appendTexts(nil, texts...)) {
+		if !bytes.HasPrefix(data, encodeTexts(texts...)) {
 			t.Errorf("the greeting was read as %q", texts)
 		}
 		_ = readFrames(r, func(frame []byte) error {
