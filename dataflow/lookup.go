@@ -9,11 +9,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/dataflow/internal/each"
 )
 
 // Table is reference data for [Lookup]. Each worker process holds one copy of it in memory. It is not part of checkpoints.
@@ -62,18 +65,49 @@ func Lookup[T any, K comparable, V, U any](
 	return transform(n, s, func(t *task) func([]T, []U) error {
 		user := &tableUser[K, V]{table: table, task: t, name: n.name}
 		t.helpers = append(t.helpers, user)
+		l := &looker[T, K, V, U]{key: key, join: join}
 		return func(values []T, results []U) (err error) {
-			entries := user.entries()
 			var at int
 			defer blame(n.name, values, &at, &err)
-			for i := range values {
-				at = i
-				entry, found := entries[key(values[i])]
-				results[i] = join(values[i], entry, found)
-			}
+			l.lookUp(user.entries(), values, results, &at)
 			return nil
 		}
 	})
+}
+
+// looker has one task's buffers for look-ups.
+type looker[T any, K comparable, V, U any] struct {
+	key     func(T) K
+	join    func(T, V, bool) U
+	keys    []K
+	entries []V
+	found   []bool
+}
+
+// lookUp has a loop for each step, so that the processor can overlap the look-ups. If a function panics, *at is the record's index.
+func (l *looker[T, K, V, U]) lookUp(table map[K]V, values []T, results []U, at *int) {
+	n := len(values)
+	keys, entries, found := slices.Grow(l.keys[:0], n)[:n], slices.Grow(l.entries[:0], n)[:n], slices.Grow(l.found[:0], n)[:n]
+	l.keys, l.entries, l.found = keys, entries, found
+	each.Apply(l.key, values, keys, at)
+	for i := range keys {
+		*at = i
+		entries[i], found[i] = table[keys[i]]
+	}
+	// The records are copied one call ahead, as in each.Apply.
+	i, even, join := 0, values[0], l.join
+	for ; i+2 < n; i += 2 {
+		odd := values[i+1]
+		*at = i
+		results[i] = join(even, entries[i], found[i])
+		even = values[i+2]
+		*at = i + 1
+		results[i+1] = join(odd, entries[i+1], found[i+1])
+	}
+	for ; i < n; i++ {
+		*at = i
+		results[i] = join(values[i], entries[i], found[i])
+	}
 }
 
 // tableUser is one task's access to a table.

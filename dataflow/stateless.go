@@ -7,6 +7,7 @@ package dataflow
 import (
 	"slices"
 
+	"github.com/gust-stream/gust/dataflow/internal/each"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 )
 
@@ -101,29 +102,10 @@ func Branch[T any](s Stream[T], test func(T) bool) (matching, rest Stream[T]) {
 }
 
 // applyEach sets each result to what f returns for the value with the same index.
-//
-// The compiler would copy values[i] to a temporary and at once from there to the argument. For a large record that read waits for the
-// write, which costs more than a simple function does. So each record is copied one call ahead, to two variables in turn.
 func applyEach[T, U any](name string, f func(T) U, values []T, results []U) (err error) {
 	var at int
 	defer blame(name, values, &at, &err)
-	if len(values) == 0 {
-		return nil
-	}
-	results = results[:len(values)]
-	i, even := 0, values[0]
-	for ; i+2 < len(values); i += 2 {
-		odd := values[i+1]
-		at = i
-		results[i] = f(even)
-		even = values[i+2]
-		at = i + 1
-		results[i+1] = f(odd)
-	}
-	for ; i < len(values); i++ {
-		at = i
-		results[i] = f(values[i])
-	}
+	each.Apply(f, values, results, &at)
 	return nil
 }
 

@@ -5,6 +5,7 @@ package codec
 // This file gives a derived encoding its static type.
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"reflect"
@@ -49,6 +50,12 @@ func For[T any]() (Codec[T], error) {
 
 // AppendAll appends the encodings of the values, without their number.
 func (c Codec[T]) AppendAll(dst []byte, values []T) (_ []byte, err error) {
+	if numbers, ok := any(values).([]int64); ok { // the most common keys and accumulators
+		for _, n := range numbers {
+			dst = binary.AppendVarint(dst, n)
+		}
+		return dst, nil
+	}
 	for i := 0; i < len(values) && err == nil; i++ {
 		dst, err = c.coder.append(dst, unsafe.Pointer(&values[i]), 0)
 	}

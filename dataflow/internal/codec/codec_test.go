@@ -201,3 +201,21 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestBatchesEqualSingleValues(t *testing.T) {
+	t.Parallel()
+	numbers := []int64{0, -1, 63, 64, 1 << 40, -1 << 63}
+	c, _ := For[int64]()
+	hash, _ := Hasher[int64]()
+	hashes := make([]uint64, len(numbers))
+	HashAll(hash, numbers, hashes)
+	var single []byte
+	for i, n := range numbers {
+		if single, _ = c.Append(single, &numbers[i]); hashes[i] != hash(n) {
+			t.Errorf("%d has the hash %x in a batch, but %x alone", n, hashes[i], hash(n))
+		}
+	}
+	if all, err := c.AppendAll(nil, numbers); err != nil || string(all) != string(single) {
+		t.Errorf("the batch is %x with the error %v, want %x", all, err, single)
+	}
+}

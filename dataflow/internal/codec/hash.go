@@ -27,14 +27,30 @@ func Hasher[K comparable]() (func(K) uint64, error) {
 	if err != nil {
 		return nil, fmt.Errorf("type %v cannot be a key: %w", t, err)
 	}
-	switch kind := t.Kind(); {
-	case kind == reflect.String:
+	switch {
+	case t.Kind() == reflect.String:
 		return func(key K) uint64 { return mix(xxhash.Sum64String(*(*string)(unsafe.Pointer(&key)))) }, nil
-	case kind <= reflect.Uintptr && t.Size() == 8:
+	case isWord(t):
 		return func(key K) uint64 { return mix(*(*uint64)(unsafe.Pointer(&key))) }, nil
 	}
 	return func(key K) uint64 { return hashLeaves(leaves, unsafe.Pointer(&key)) }, nil
 }
+
+// HashAll sets each hash to that of the key with the same index. hash is the result of Hasher, which it avoids calling for 64-bit integers.
+func HashAll[K comparable](hash func(K) uint64, keys []K, hashes []uint64) {
+	hashes = hashes[:len(keys)]
+	if isWord(reflect.TypeFor[K]()) {
+		for i, word := range unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(keys))), len(keys)) {
+			hashes[i] = mix(word)
+		}
+		return
+	}
+	for i := range keys {
+		hashes[i] = hash(keys[i])
+	}
+}
+
+func isWord(t reflect.Type) bool { return t.Kind() <= reflect.Uintptr && t.Size() == 8 }
 
 // Group returns the key group of a hash. It depends on the upper half of the hash, so hash tables within a group should use the lower half.
 func Group(hash uint64, groups int) int { return int(hash >> 32 * uint64(groups) >> 32) }

@@ -76,9 +76,7 @@ func (l *lane[K, V]) decodeRows(src []byte, c *columns[K, V], limit int) (rest [
 	if src, err = l.stage.keys.DecodeAll(src, c.keys); err != nil {
 		return nil, err
 	}
-	for i := range c.keys {
-		c.orders[i] = l.stage.order(l.stage.hash(c.keys[i]))
-	}
+	l.stage.orders(c.keys, c.orders)
 	return l.values.DecodeAll(src, c.values)
 }
 
@@ -155,7 +153,8 @@ type scatter[K comparable, V any] struct {
 	context graph.Context
 	edge    int
 	// open has nil for a key group without rows.
-	open []*batch[K, V]
+	open   []*batch[K, V]
+	hashes []uint64
 }
 
 func (l *lane[K, V]) newScatter(c graph.Context, edge, groups int) *scatter[K, V] {
@@ -164,8 +163,9 @@ func (l *lane[K, V]) newScatter(c graph.Context, edge, groups int) *scatter[K, V
 
 func (s *scatter[K, V]) add(keys []K, values []V, times []int64) {
 	l, stage := s.lane, s.lane.stage
-	for i := range keys {
-		hash := stage.hash(keys[i])
+	s.hashes = resized(s.hashes, len(keys))
+	codec.HashAll(stage.hash, keys, s.hashes)
+	for i, hash := range s.hashes {
 		group := codec.Group(hash, len(s.open))
 		b := s.open[group]
 		if b == nil {

@@ -44,9 +44,7 @@ func combine[K comparable, V, A any](c *combiner[K, A], keys []K, values []V, ti
 	stage := c.out.lane.stage
 	c.orders = resized(c.orders, len(keys))
 	rows := columns[K, V]{keys: keys, orders: c.orders, values: values, times: times}
-	for i := range rows.orders {
-		rows.orders[i] = stage.order(stage.hash(keys[i]))
-	}
+	stage.orders(keys, rows.orders)
 	for from := 0; from < len(keys); {
 		start, n, err := c.shape.samePane(times[from:])
 		if err != nil {

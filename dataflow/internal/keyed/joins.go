@@ -139,15 +139,15 @@ func dropUpTo[T any](records []Stamped[T], t int64) []Stamped[T] {
 	return records[n:]
 }
 
-func (j *intervalJoin[K, L, R, O]) due(s *sides[Stamped[L], Stamped[R]]) (due dueTimes, empty bool) {
-	due = never()
+func (j *intervalJoin[K, L, R, O]) due(s *sides[Stamped[L], Stamped[R]]) (event, processing int64, empty bool) {
+	event = progress.End
 	if len(s.left) > 0 {
-		due[eventClock] = s.left[0].time + j.upper
+		event = s.left[0].time + j.upper
 	}
 	if len(s.right) > 0 {
-		due[eventClock] = min(due[eventClock], s.right[0].time-j.lower)
+		event = min(event, s.right[0].time-j.lower)
 	}
-	return due, len(s.left)+len(s.right) == 0
+	return event, progress.End, len(s.left)+len(s.right) == 0
 }
 
 func (j *intervalJoin[K, L, R, O]) fire(_ K, s *sides[Stamped[L], Stamped[R]], _ clock, _ int64) {

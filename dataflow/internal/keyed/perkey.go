@@ -24,7 +24,8 @@ const (
 	processingClock
 )
 
-// dueTimes has a time on each clock, or progress.End for none.
+// dueTimes has a time on each clock, or progress.End for none. Functions return the two times apart, because an array would be passed
+// in memory and stall its reader.
 type dueTimes [2]int64
 
 func never() dueTimes { return dueTimes{progress.End, progress.End} }
@@ -32,7 +33,7 @@ func never() dueTimes { return dueTimes{progress.End, progress.End} }
 // rules is what distinguishes the operators. S is the state of one key.
 type rules[K comparable, S any] interface {
 	// due returns the earliest timers of a state, and whether it can be deleted.
-	due(state *S) (due dueTimes, empty bool)
+	due(state *S) (event, processing int64, empty bool)
 	// fire handles the earliest timer on a clock, whose time is t.
 	fire(key K, state *S, c clock, t int64)
 	// frontier returns that of the output, given that of the input and a time that no event timer precedes.
@@ -77,6 +78,9 @@ func eachRow[K comparable, S, V any](o *perKey[K, S], rows *columns[K, V], handl
 	defer annotate(rows.values, &i)
 	o.received += int64(len(rows.keys))
 	for ; i < len(rows.keys); i++ {
+		if i%prefetchRows == 0 {
+			o.table.prefetch(rows.orders[i:min(i+prefetchRows, len(rows.orders))])
+		}
 		if !o.untimed {
 			if err := checkTime(rows.times[i]); err != nil {
 				return err
@@ -99,11 +103,11 @@ func eachRow[K comparable, S, V any](o *perKey[K, S], rows *columns[K, V], handl
 // settle notes that an entry has changed, and adds a reminder if its earliest timer precedes the one that it has.
 func (o *perKey[K, S]) settle(key K, order uint32, e *entry[S]) {
 	var due dueTimes
-	if due, e.empty = o.rules.due(&e.state); e.empty {
+	if due[eventClock], due[processingClock], e.empty = o.rules.due(&e.state); e.empty {
 		var zero S
 		e.state, e.reminded = zero, never()
 	}
-	for c, t := range due {
+	for c, t := range &due {
 		if t < e.reminded[c] {
 			e.reminded[c] = t
 			o.agendas[c].push(t, key)
@@ -142,7 +146,8 @@ func (o *perKey[K, S]) remind(c clock) error {
 	}
 	o.loadedToFire += o.loaded - loaded
 	e.reminded[c], o.firing[0] = progress.End, key
-	if due, _ := o.rules.due(&e.state); due[c] <= t {
+	var due dueTimes
+	if due[eventClock], due[processingClock], _ = o.rules.due(&e.state); due[c] <= t {
 		o.rules.fire(key, &e.state, c, due[c])
 	}
 	o.settle(key, order, e)

@@ -202,17 +202,17 @@ func (p *process[K, T, S]) expiry(s *processState[S]) int64 {
 	return s.used + p.call.options.Expiry
 }
 
-func (p *process[K, T, S]) due(s *processState[S]) (due dueTimes, empty bool) {
-	due = never()
-	for k, timers := range s.timers {
+func (p *process[K, T, S]) due(s *processState[S]) (event, processing int64, empty bool) {
+	due := dueTimes{progress.End, progress.End}
+	for k, timers := range &s.timers {
 		if len(timers) > 0 {
 			due[k] = timers[0]
 		}
 	}
-	empty = !s.set && due == never()
+	empty = !s.set && min(due[eventClock], due[processingClock]) == progress.End
 	k := p.call.expiryClock()
 	due[k] = min(due[k], p.expiry(s))
-	return due, empty
+	return due[eventClock], due[processingClock], empty
 }
 
 func (p *process[K, T, S]) fire(key K, s *processState[S], k clock, t int64) {

@@ -5,32 +5,16 @@ package keyed
 // This file implements the sending ends of the keyed exchange.
 
 import (
+	"github.com/gust-stream/gust/dataflow/internal/each"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
-// apply sets each result to what f returns for the value with the same index. It copies each value one call ahead, because otherwise the
-// copy of a large record to f's argument waits for the compiler's copy to a temporary variable.
+// apply sets each result to what f returns for the value with the same index.
 func apply[T, U any](results []U, values []T, f func(T) U) {
-	if len(values) == 0 {
-		return
-	}
 	var at int
 	defer annotate(values, &at)
-	results = results[:len(values)]
-	i, even := 0, values[0]
-	for ; i+2 < len(values); i += 2 {
-		odd := values[i+1]
-		at = i
-		results[i] = f(even)
-		even = values[i+2]
-		at = i + 1
-		results[i+1] = f(odd)
-	}
-	for ; i < len(values); i++ {
-		at = i
-		results[i] = f(values[i])
-	}
+	each.Apply(f, values, results, &at)
 }
 
 // recordSender sends each record as it is.

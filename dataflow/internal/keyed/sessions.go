@@ -85,11 +85,11 @@ func (o *sessions[K, T, A, O]) extend(open *[]session[A], t int64) []A {
 	return s.acc[:]
 }
 
-func (o *sessions[K, T, A, O]) due(open *[]session[A]) (due dueTimes, empty bool) {
-	if due = never(); len(*open) > 0 {
-		due[eventClock] = (*open)[0].end
+func (o *sessions[K, T, A, O]) due(open *[]session[A]) (event, processing int64, empty bool) {
+	if len(*open) == 0 {
+		return progress.End, progress.End, true
 	}
-	return due, len(*open) == 0
+	return (*open)[0].end, progress.End, false
 }
 
 func (o *sessions[K, T, A, O]) fire(key K, open *[]session[A], _ clock, _ int64) {

@@ -97,6 +97,18 @@ const orderEnd = 1 << 32
 // order derives a key's order from its hash. The order places the key in tables and pages, and windows fire by ranges of it. It is never 0.
 func (s *Stage[K]) order(hash uint64) uint32 { return uint32(hash*s.seed>>32) | 1 }
 
+// orders sets the order of each key.
+func (s *Stage[K]) orders(keys []K, orders []uint32) {
+	var hashes [128]uint64
+	for from := 0; from < len(keys); from += len(hashes) {
+		part := keys[from:min(from+len(hashes), len(keys))]
+		codec.HashAll(s.hash, part, hashes[:])
+		for i := range part {
+			orders[from+i] = s.order(hashes[i])
+		}
+	}
+}
+
 // recordPanic is a panic together with the record or key that caused it.
 type recordPanic struct{ record, cause any }
 

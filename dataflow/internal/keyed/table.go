@@ -4,6 +4,8 @@ package keyed
 
 // This file implements the hash table of combiners, panes and caches.
 
+import "unsafe"
+
 // slot is an index into a table's columns, with a flag for a key that has just been inserted. The value of such a key is zero.
 type slot uint32
 
@@ -29,6 +31,8 @@ type table[K comparable, V any] struct {
 	len    int
 	// spread multiplies an order before it is scaled to a slot. With inOrder, the slots are nearly sorted by order.
 	spread uint32
+	// fetched keeps the compiler from removing the reads of prefetch.
+	fetched byte
 }
 
 func (t *table[K, V]) home(order uint32) int {
@@ -67,6 +71,32 @@ func (t *table[K, V]) locate(keys []K, orders []uint32, at []slot) int {
 	return len(at)
 }
 
+// prefetchRows is the number of rows whose slots fit the processor's first-level cache, and prefetchSlots the size from which a table is
+// unlikely to be in its caches, which all key groups share.
+const prefetchRows, prefetchSlots = 128, 2048
+
+// prefetch reads the home slots of some orders. Unlike those of locate, these reads do not depend on each other, so their cache misses overlap.
+func (t *table[K, V]) prefetch(orders []uint32) {
+	if len(t.orders) < prefetchSlots {
+		return
+	}
+	var sum byte
+	for _, order := range orders {
+		i := t.home(order)
+		sum += byte(t.orders[i]) + edges(&t.keys[i]) + edges(&t.values[i])
+	}
+	t.fetched = sum
+}
+
+// edges adds the first and the last byte of a value.
+func edges[T any](value *T) byte {
+	size := unsafe.Sizeof(*value)
+	if size == 0 {
+		return 0
+	}
+	return *(*byte)(unsafe.Pointer(value)) + *(*byte)(unsafe.Add(unsafe.Pointer(value), size-1))
+}
+
 // capacity returns the number of keys that fit a table. Small tables are sparser, because there a collision costs more than the memory.
 func capacity(size int) int {
 	if size <= 1024 {
@@ -77,6 +107,11 @@ func capacity(size int) int {
 
 // find returns the slot of one key, which it inserts if necessary.
 func (t *table[K, V]) find(key K, order uint32) slot {
+	if len(t.orders) > 0 {
+		if i := t.home(order); t.orders[i] == order && t.keys[i] == key {
+			return slot(i)
+		}
+	}
 	keys, orders, at := [1]K{key}, [1]uint32{order}, [1]slot{}
 	for t.locate(keys[:], orders[:], at[:]) == 0 {
 		t.grow()
@@ -157,12 +192,13 @@ func (t *table[K, V]) copyTo(c *columns[K, V], at []slot) {
 }
 
 // slots is working memory for absorb. It is small enough for the table's entries to stay in the processor's cache between the two loops.
-type slots [256]slot
+type slots [prefetchRows]slot
 
 // absorb folds the rows of c from from up to to into the accumulators of their keys.
 func absorb[K comparable, V, A any](t *table[K, A], c *columns[K, V], from, to int, fold step[V, A], at *slots) {
 	for from < to {
 		wanted := min(to-from, len(at))
+		t.prefetch(c.orders[from : from+wanted])
 		n := t.locate(c.keys[from:], c.orders[from:], at[:wanted])
 		var times []int64
 		if len(c.times) > 0 {
