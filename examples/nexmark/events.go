@@ -49,63 +49,70 @@ var (
 type generator struct {
 	epochs int64
 	// spacing is the event time between two events, in microseconds.
-	spacing int64
+	spacing uint64
 }
 
 func (g generator) people(df *dataflow.Dataflow) dataflow.Stream[person] {
-	return source(df, "people", g.epochs, g.person)
+	return source(df, "people", g.epochs, g.fillPeople)
 }
 
 func (g generator) auctions(df *dataflow.Dataflow) dataflow.Stream[auction] {
-	return source(df, "auctions", g.epochs*epochAuctions, g.auction)
+	return source(df, "auctions", g.epochs*epochAuctions, g.fillAuctions)
 }
 
 func (g generator) bids(df *dataflow.Dataflow) dataflow.Stream[bid] {
-	return source(df, "bids", g.epochs*epochBids, g.bid)
+	return source(df, "bids", g.epochs*epochBids, g.fillBids)
 }
 
-// source deals the events out to the splits in turn. create fills in the event with an index, and returns its time.
-func source[T any](df *dataflow.Dataflow, name string, count int64, create func(index int64, event *T) int64) dataflow.Stream[T] {
+// filler writes the events of one kind whose indexes begin with index and increase by step, and their times.
+type filler[T any] func(index, step uint64, events []T, times []int64)
+
+// source deals the events out to the splits in turn.
+func source[T any](df *dataflow.Dataflow, name string, count int64, fill filler[T]) dataflow.Stream[T] {
 	return dataflow.From(df, name, dataflow.Generate(splits, count, func(split int, first int64, events []T, times []int64) {
-		for i := range events {
-			times[i] = create((first+int64(i))*splits+int64(split), &events[i])
-		}
+		fill(uint64(first*splits+int64(split)), splits, events, times)
 	}), dataflow.OutOfOrderness(0))
 }
 
 // place returns the time of the event at a position in an epoch, and 64 pseudo-random bits for it.
-func (g generator) place(epoch, position int64) (time int64, random uint64) {
+func (g generator) place(epoch, position uint64) (time int64, random uint64) {
 	number := epoch*epochEvents + position
-	return number * g.spacing / 1000, mix(uint64(number))
+	return int64(number * g.spacing / 1000), mix(number)
 }
 
-func (g generator) person(index int64, p *person) int64 {
-	time, r := g.place(index, 0)
-	home := r >> 32 % uint64(len(states))
-	p.ID, p.Time, p.Name, p.City, p.State, p.Extra = index, time, names[r%uint64(len(names))], cities[home], states[home], extra
-	return time
+func (g generator) fillPeople(index, step uint64, people []person, times []int64) {
+	for i := range people {
+		time, r := g.place(index, 0)
+		p, home := &people[i], r>>32%uint64(len(states))
+		p.ID, p.Time, p.Name, p.City, p.State, p.Extra = int64(index), time, names[r%uint64(len(names))], cities[home], states[home], extra
+		times[i], index = time, index+step
+	}
 }
 
-func (g generator) auction(index int64, a *auction) int64 {
-	epoch := index / epochAuctions
-	time, r := g.place(epoch, 1+index%epochAuctions)
-	a.ID, a.Seller = index, choose(epoch, r&3 != 0, r>>8&0xffff%activePeople)
-	a.Category, a.Reserve, a.Time, a.Extra = 10+int64(r>>24&0xffff%5), 100+int64(r>>40), time, extra
-	return time
+func (g generator) fillAuctions(index, step uint64, auctions []auction, times []int64) {
+	for i := range auctions {
+		a, epoch := &auctions[i], index/epochAuctions
+		time, r := g.place(epoch, 1+index%epochAuctions)
+		a.ID, a.Seller = int64(index), choose(epoch, r&3 != 0, r>>8&0xffff%activePeople)
+		a.Category, a.Reserve, a.Time, a.Extra = 10+int64(r>>24&0xffff%5), 100+int64(r>>40), time, extra
+		times[i], index = time, index+step
+	}
 }
 
-func (g generator) bid(index int64, b *bid) int64 {
-	epoch := index / epochBids
-	time, r := g.place(epoch, 1+epochAuctions+index%epochBids)
-	b.Auction = choose((epoch+1)*epochAuctions-1, r&4 != 0, r>>24&0xffff%activeAuctions)
-	b.Bidder = choose(epoch, r&3 != 0, r>>8&0xffff%activePeople)
-	b.Price, b.Time, b.Extra = 100+int64(r>>40), time, extra
-	return time
+func (g generator) fillBids(index, step uint64, bids []bid, times []int64) {
+	for i := range bids {
+		b, epoch := &bids[i], index/epochBids
+		time, r := g.place(epoch, 1+epochAuctions+index%epochBids)
+		b.Auction = choose((epoch+1)*epochAuctions-1, r&4 != 0, r>>24&0xffff%activeAuctions)
+		b.Bidder = choose(epoch, r&3 != 0, r>>8&0xffff%activePeople)
+		b.Price, b.Time, b.Extra = 100+int64(r>>40), time, extra
+		times[i], index = time, index+step
+	}
 }
 
 // choose returns the ID that is popular now if hot is true, and otherwise the one that is age before the latest.
-func choose(latest int64, hot bool, age uint64) int64 {
-	id, popular := max(latest-int64(age), 0), latest/hotSpan*hotSpan
+func choose(latest uint64, hot bool, age uint64) int64 {
+	id, popular := max(int64(latest-age), 0), int64(latest/hotSpan*hotSpan)
 	if hot {
 		id = popular
 	}

@@ -56,7 +56,8 @@ func localItems(people dataflow.Stream[person], auctions dataflow.Stream[auction
 	items := dataflow.Filter(auctions, func(a auction) bool { return a.Category == 10 })
 	facts := dataflow.Union(
 		dataflow.Map(locals, func(p person) fact { return fact{Seller: p.ID, Home: &home{p.Name, p.City, p.State}} }),
-		dataflow.Map(items, func(a auction) fact { return fact{Seller: a.Seller, Auction: a.ID} }))
+		dataflow.Map(items, func(a auction) fact { return fact{Seller: a.Seller, Auction: a.ID} }),
+	)
 	bySeller := dataflow.KeyBy(facts, func(f fact) int64 { return f.Seller })
 	return dataflow.Process(bySeller, "sellers", dataflow.ProcessFunction[int64, fact, seller, localItem]{
 		OnRecord: func(c *dataflow.ProcessContext[int64, seller, localItem], f fact) {
@@ -121,7 +122,8 @@ func newSellers(people dataflow.Stream[person], auctions dataflow.Stream[auction
 		"sellers", dataflow.Tumbling(period),
 		func(w dataflow.Window, m member, s sale) newSeller {
 			return newSeller{m.ID, s.Reserve, w.Start.UnixMilli(), m.Name}
-		})
+		},
+	)
 }
 
 // sessions is query 11.

@@ -20,11 +20,9 @@ type history struct {
 	bids     []bid
 }
 
-func all[T any](count int64, create func(int64, *T) int64) []T {
+func all[T any](count int64, fill filler[T]) []T {
 	events := make([]T, count)
-	for i := range events {
-		create(int64(i), &events[i])
-	}
+	fill(0, 1, events, make([]int64, count))
 	return events
 }
 
@@ -101,7 +99,7 @@ var references = map[int]func(h history, emit func(result)){
 func TestQueriesMatchTheirReferences(t *testing.T) {
 	t.Parallel()
 	g := generator{epochs: 1201, spacing: 1000} // a minute, in which many bidders have several sessions
-	h := history{all(g.epochs, g.person), all(g.epochs*epochAuctions, g.auction), all(g.epochs*epochBids, g.bid)}
+	h := history{all(g.epochs, g.fillPeople), all(g.epochs*epochAuctions, g.fillAuctions), all(g.epochs*epochBids, g.fillBids)}
 	for query, reference := range references {
 		t.Run(strconv.Itoa(query), func(t *testing.T) {
 			t.Parallel()

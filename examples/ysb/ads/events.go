@@ -55,14 +55,19 @@ type Workload struct {
 func New(keys int64) *Workload {
 	w := &Workload{Sources: 2, PerMilli: 5000, Campaigns: map[string]int64{}, keys: keys, pool: make([]Event, PoolSize)}
 	ids, rests := make([]string, adCount), make([]string, adCount)
+	var idText strings.Builder
+	idText.Grow(adCount * len(uuid(0)))
 	for ad := range uint64(adCount) {
-		ids[ad], rests[ad] = uuid(ad), uuid(adCount+ad)+uuid(2*adCount+ad)+"192.0.2.10"
+		ids[ad], rests[ad] = extend(&idText, uuid(ad)), uuid(adCount+ad)+uuid(2*adCount+ad)+"192.0.2.10"
 		w.Campaigns[ids[ad]] = int64(ad) % keys
 	}
+	// Each event has its own copy of the text, as it would after decoding.
+	var adText, restText strings.Builder
+	adText.Grow(PoolSize * len(ids[0]))
+	restText.Grow(PoolSize * len(rests[0]))
 	for i := range w.pool {
-		// Each event has its own copy of the text, as it would after decoding.
 		ad := mix(PoolSize+uint64(i)) >> 1 % adCount
-		w.pool[i] = Event{Type: Type(i % 3), Ad: strings.Clone(ids[ad]), Rest: strings.Clone(rests[i%adCount])}
+		w.pool[i] = Event{Type: Type(i % 3), Ad: extend(&adText, ids[ad]), Rest: extend(&restText, rests[i%adCount])}
 	}
 	for i := uint64(PoolSize - 1); i > 0; i-- {
 		a, b := &w.pool[i], &w.pool[mix(i)>>1%(i+1)]
@@ -89,6 +94,12 @@ func (w *Workload) Fill(source int, first int64, events []Event, times []int64) 
 		}
 		events, times, first = events[count:], times[count:], first+int64(count)
 	}
+}
+
+// extend appends s to text, and returns that copy.
+func extend(text *strings.Builder, s string) string {
+	text.WriteString(s)
+	return text.String()[text.Len()-len(s):]
 }
 
 func uuid(seed uint64) string {
