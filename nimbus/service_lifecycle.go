@@ -92,6 +92,9 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 		checked = *options
 	}
 	checked.Principal = nil // the caller is not authenticated
+	if err := adaptToDataflow(t, &checked); err != nil {
+		return nil, err
+	}
 	plain := storm.RebalanceOptions{NumExecutors: maps.Clone(checked.NumExecutors)}
 	maps.DeleteFunc(plain.NumExecutors, func(key string, _ int32) bool {
 		site, _ := t.SiteAndComponent(key)
@@ -250,6 +253,9 @@ func (n *Nimbus) Debug(ctx context.Context, name, component string, enable bool,
 	t, err := n.named(name)
 	if err != nil {
 		return err
+	}
+	if enable && t.IsDataflow() {
+		return apierr.Invalid("Topology %s is a dataflow, which sends no tuples to event loggers", t.Name())
 	}
 	key := component
 	if key == "" {

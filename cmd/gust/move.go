@@ -23,23 +23,27 @@ func newMove() *cobra.Command {
 	var s settings
 	var r move.Request
 	cmd := &cobra.Command{
-		Use:   "move TOPOLOGY {COMPONENT | --task N}",
+		Use:   "move TOPOLOGY {COMPONENT | --task N | --task-ids LIST}",
 		Short: "Migrate a running task and its keyed state to another supervisor",
-		Long: `Migrates the executor of one task, or each executor of a component in turn. The command returns when
-they are assigned to their new slots.
+		Long: `Migrates the executors of some tasks, or each executor of a component, in turn. The command returns
+when they are assigned to their new slots.
 
 A bolt on a Go worker migrates alone, while the rest of its worker keeps running. A spout, an acker
 or a component on a Java worker migrates with its whole worker, which needs a free slot. "gust
-events" names the tasks that are persistently slow.`,
-		Example: "  gust move words --task 7\n  gust move words count --to node3.example.org\n  gust move words --task 7 --json | jq '.[0].to.host'",
-		Args:    usage(cobra.RangeArgs(1, 2)),
+events" names the tasks that are persistently slow.
+
+In a dataflow, each key group and each task of a source or a sink can migrate alone, also to another
+slot of the same supervisor. The tasks that leave one worker migrate together, at a checkpoint.`,
+		Example: "  gust move words --task 7\n  gust move words count --to node3.example.org\n" +
+			"  gust move views --task-ids 5,9-12 --to node3.example.org:6701\n  gust move words --task 7 --json | jq '.[0].to.host'",
+		Args: usage(cobra.RangeArgs(1, 2)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r.Topology = args[0]
 			if len(args) == 2 {
 				r.Component = args[1]
 			}
-			if (r.Component != "") == cmd.Flags().Changed("task") {
-				return usagef("name either a component or --task")
+			if task, list := cmd.Flags().Changed("task"), r.Tasks != ""; task && list || (r.Component != "") == (task || list) {
+				return usagef("name either a component or --task or --task-ids")
 			}
 			conf, _, err := s.load()
 			if err != nil {
@@ -63,7 +67,8 @@ events" names the tasks that are persistently slow.`,
 	s.register(cmd)
 	s.registerJSON(cmd)
 	cmd.Flags().Int32Var(&r.Task, "task", 0, "id of the task whose executor is migrated")
-	cmd.Flags().StringVar(&r.To, "to", "", "id or host of the target supervisor (default the least loaded one that is not known to be slow)")
+	cmd.Flags().StringVar(&r.Tasks, "task-ids", "", "ids of several such tasks, as in 5,9-12")
+	cmd.Flags().StringVar(&r.To, "to", "", "id or host of the target supervisor, optionally with :PORT (default the least loaded one that is not known to be slow)")
 	return cmd
 }
 

@@ -47,6 +47,13 @@
 // ledger with an exact undo where Storm copies the cluster, and from ranking hosts
 // only as far as they are needed. [NeedsJava] reports the settings that are not built in.
 //
+// # Dataflows
+//
+// The workers of a dataflow exchange executors without a restart, and its two
+// replicas must not fail together. Both schedulers therefore leave it to the files
+// named dataflow*.go, which begin with the rules. The resource-aware scheduler
+// contributes its limits, its priorities and its evictions, but not its search.
+//
 // # Invariants
 //
 // Tests check these on generated clusters:
@@ -55,6 +62,7 @@
 //   - All executors of a slot use the same engine (engines.go). A topology's workers
 //     are divided among its engines, and each engine gets at least one.
 //   - An executor has at most one slot.
+//   - No machine has executors of both replicas of a dataflow.
 //   - The resource-aware scheduler adds nothing to a supervisor or worker beyond its limits.
 //   - The same input gives the same output.
 //   - A live executor stays unless its topology is rebalanced or evicted, or its slot

@@ -45,6 +45,10 @@ func (p *pass) placeAll() {
 // as many new slots as the topology may still take.
 func (p *pass) place(i int32) {
 	w := &p.topologies[i]
+	if w.flow != nil {
+		p.placeDataflow(i)
+		return
+	}
 	n := min(w.workers, p.spare(i)+len(w.used)) - len(w.used)
 	if w.stateful && w.unplaced > 0 {
 		p.placeStateful(i, n)
@@ -141,6 +145,9 @@ func (p *pass) bySpace() []int32 {
 // that it can get.
 func (p *pass) freeBadSlots(i int32) {
 	w := &p.topologies[i]
+	if w.flow != nil {
+		return
+	}
 	usable := 0
 	for _, s := range w.used {
 		if n := p.slots[s].node; n >= 0 && !p.nodes[n].barred && !p.slots[s].dead {

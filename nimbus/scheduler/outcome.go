@@ -56,6 +56,9 @@ func differs(now []Placement, before []Current) bool {
 }
 
 func (p *pass) status(a *asked, o *Outcome) string {
+	if w := &p.topologies[a.first]; w.flow != nil {
+		return p.dataflowStatus(w)
+	}
 	placed, all := len(o.Placements), len(o.Placements)+len(o.Unplaced)
 	needs := a.needs()
 	workers := a.workers

@@ -29,6 +29,7 @@ type slot struct {
 // node is a supervisor during a pass; its slots are pass.slots[first:end], by port.
 type node struct {
 	id         string
+	host, rack string
 	first, end slotRef
 	free       int32 // slots that can be assigned
 	barred     bool  // blacklisted
@@ -50,6 +51,7 @@ type wish struct {
 	stateful  bool
 	states    map[Executor]State
 	spread    Spread
+	flow      *flow // nil unless it is a dataflow
 }
 
 // asked is a topology of the input. Its wishes are pass.topologies[first:last].
@@ -117,7 +119,9 @@ func (p *pass) addSupervisors(list []Supervisor) error {
 		for _, port := range ports {
 			p.slots = append(p.slots, slot{Slot: Slot{s.ID, port}, node: n, owner: -1})
 		}
-		p.nodes = append(p.nodes, node{id: s.ID, slow: s.Slow, layout: s.Layout, first: first, end: slotRef(len(p.slots))})
+		p.nodes = append(p.nodes, node{
+			id: s.ID, host: cmp.Or(s.Host, s.ID), rack: s.Rack, slow: s.Slow, layout: s.Layout, first: first, end: slotRef(len(p.slots)),
+		})
 	}
 	return nil
 }
@@ -134,6 +138,10 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 	byExecutor := func(a, b Current) int { return compareExecutors(a.Executor, b.Executor) }
 	if !slices.IsSortedFunc(a.current, byExecutor) {
 		slices.SortStableFunc(a.current, byExecutor)
+	}
+	if t.Dataflow != nil {
+		p.addDataflow(a, t, executors)
+		return
 	}
 	groups, workers := [][]Executor{executors}, []int{t.Workers}
 	if len(t.Engines) > 0 && len(executors) > 0 {

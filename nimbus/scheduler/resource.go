@@ -74,7 +74,7 @@ func scheduleResources(in Input) (Output, error) {
 		return Output{}, fmt.Errorf("schedule %d topologies: %w", len(in.Topologies), err)
 	}
 	out := Output{Topologies: make([]Outcome, len(p.asked)), Blacklist: in.Blacklist.observe(in.Now, in.Limits, p)}
-	waits := func(w wish) bool { return w.unplaced > 0 }
+	waits := func(w wish) bool { return w.waits() }
 	var l *ledger
 	if slices.ContainsFunc(p.topologies, waits) {
 		p.hideBlacklisted(out.Blacklist)
@@ -85,7 +85,9 @@ func scheduleResources(in Input) (Output, error) {
 	}
 	for i := range p.asked {
 		o := p.outcome(&p.asked[i])
-		o.Status = fullyScheduled
+		if p.topologies[i].flow == nil {
+			o.Status = fullyScheduled
+		}
 		if d := in.Topologies[i].Demand; d != nil && strings.HasPrefix(d.Status, running) {
 			o.Status = d.Status
 		}
@@ -112,7 +114,7 @@ func newResourcePass(in Input) (*pass, error) {
 func (l *ledger) placeWaiting() {
 	ranked := l.byPriority()
 	for i, j := range ranked {
-		if j.unplaced > 0 {
+		if j.waits() {
 			l.schedule(j, ranked[i+1:])
 		}
 	}

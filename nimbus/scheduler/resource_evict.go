@@ -29,6 +29,10 @@ func (l *ledger) schedule(j *job, lower []*job) {
 	if l.cfg.NoEviction || j.slotHeldBack { // The slot that is held back may be all that it needs.
 		lower = nil
 	}
+	if j.flow != nil {
+		l.scheduleDataflow(j, lower)
+		return
+	}
 	var evicted []*job
 	if l.attempt(j, lower, &evicted) {
 		for _, victim := range evicted {

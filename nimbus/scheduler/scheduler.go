@@ -35,7 +35,7 @@ type Current struct {
 }
 
 // Supervisor is a registered supervisor with all its ports, used or not, in any order. Only the resource-aware
-// scheduler looks at Host, Rack and Resources.
+// scheduler looks at Resources. Host and Rack matter to it and to dataflows.
 type Supervisor struct {
 	ID    string
 	Host  string
@@ -81,6 +81,8 @@ type Topology struct {
 	// Ending lists the slots whose workers are ending, or must restart even if their executors stay. Only KeepWorkers reads it, and
 	// uses these slots last.
 	Ending []Slot
+	// Dataflow is nil unless the topology is a dataflow.
+	Dataflow *Dataflow
 }
 
 // Input is everything a pass looks at.
@@ -155,6 +157,9 @@ func Schedule(in Input) (Output, error) {
 		p.placeAll()
 	default:
 		p.balance()
+	}
+	for i := range p.topologies {
+		p.placeDataflow(int32(i)) // It can do without free slots, so it may not have had its turn.
 	}
 	out := Output{
 		Topologies: make([]Outcome, len(p.asked)),

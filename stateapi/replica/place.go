@@ -18,6 +18,8 @@ type Candidate struct {
 	Peer   Peer
 	Domain string // its failure domain, such as a rack; if empty, the supervisor is a domain of its own
 	Full   bool   // its disk is full, so it serves the replicas that it has but gets no new ones
+	// Avoided is set if this state's replicas belong elsewhere. Unlike a full host, it keeps them until their successors are complete.
+	Avoided bool
 }
 
 // Place chooses up to the given number of replica hosts for each of a task's shards, and never chooses the primary. It prefers the live
@@ -27,7 +29,7 @@ type Candidate struct {
 func Place(task string, shards, replicas int, primary Peer, live []Candidate, kept [][]Peer) [][]Peer {
 	domains := map[Peer]string{}
 	for _, c := range live {
-		if !c.Full || c.Peer == primary {
+		if !c.Full && !c.Avoided || c.Peer == primary {
 			domains[c.Peer] = cmp.Or(c.Domain, string(c.Peer))
 		}
 	}

@@ -13,13 +13,16 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Request names what is to move: all executors of a component, or the one that runs a task.
+// Request names what is to move: all executors of a component, the one that runs a task, or those that run a list of tasks.
 type Request struct {
 	// Topology is a name.
 	Topology  string `json:"topology"`
 	Component string `json:"component,omitempty"`
 	Task      int32  `json:"task,omitempty"`
-	// To is the id or host of a supervisor. If it is empty, Nimbus takes the least loaded one.
+	// Tasks has task ids and ranges of them, separated by commas, as in "7,9-12".
+	Tasks string `json:"tasks,omitempty"`
+	// To is the id or host of a supervisor, and may end in ":PORT" to name one of its slots. If it is empty, Nimbus takes the least loaded
+	// supervisor.
 	To string `json:"to,omitempty"`
 }
 

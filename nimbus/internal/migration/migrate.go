@@ -148,7 +148,8 @@ func (mg *Migrator) WithdrawOrphan(ctx context.Context) error {
 	if err != nil || a.ID == "" {
 		return err
 	}
-	if t := mg.Model.ByID(a.Topology); t == nil || model.SlotsByExecutor(t.Assignment)[a.Executor].Node != a.Move.To.Supervisor {
+	target := model.Slot{Node: a.Move.To.Supervisor, Port: a.Move.To.Port}
+	if t := mg.Model.ByID(a.Topology); t == nil || model.SlotsByExecutor(t.Assignment)[a.Executor] != target {
 		mg.addEvent(cluster.MoveGivenUp, a, "the nimbus that announced it has stopped")
 	}
 	return mg.Store.WithdrawAnnouncement(ctx)
@@ -185,14 +186,20 @@ func (mg *Migrator) awaitTarget(ctx context.Context, h *migration) error {
 	}
 }
 
-// switchNow changes the assignment, while no scheduling pass can run.
+// switchNow changes the assignment, while no scheduling pass can run. The states follow it when the function returns.
 func (mg *Migrator) switchNow(ctx context.Context, h *migration) error {
-	return mg.Model.Change(h.topology, func(t *model.Topology) error {
+	defer mg.Replication.Wake()
+	defer mg.before.Store(nil)
+	err := mg.Model.Change(h.topology, func(t *model.Topology) error {
 		if t == nil {
 			return errChangedMeanwhile
 		}
 		return mg.switchOver(ctx, t, h.plan)
 	})
+	if before := mg.before.Load(); err == nil && before.IsDataflow() {
+		mg.awaitLastCheckpoint(ctx, before)
+	}
+	return err
 }
 
 // awaitArrival waits until the target is the primary of all states. If a handover fails, it records that the state will be recovered
@@ -228,20 +235,18 @@ func (mg *Migrator) switchOver(ctx context.Context, t *model.Topology, m plan) e
 		slots[id] = m.to
 	}
 	c := mg.Scheduling.Reassign(t, slots, false, mg.Now())
-	c.Restarted = m.executors
+	c.Restarted, c.Joined = m.executors, nil
 	c.Next.ExecutorStartTimeSecs = m.startTimes(t.Assignment, c.Next.ExecutorStartTimeSecs[m.executors[0]])
 	c.Event = &cluster.Event{
 		Kind: cluster.ExecutorsMoved, Topology: t.ID, Executors: len(m.executors), Why: m.why,
 		Moves: []cluster.Move{{From: model.PlaceOf(t.Assignment, m.from), To: model.PlaceOf(c.Next, m.to), Executors: len(m.executors)}},
 	}
 	mg.before.Store(t)
-	defer mg.Replication.Wake()
-	defer mg.before.Store(nil)
 	if err := mg.Scheduling.WriteAssignment(ctx, c); err != nil {
 		return fmt.Errorf("assign topology %s: %w", t.ID, err)
 	}
-	if t.OnGo(m.executors[0]) {
-		mg.awaitLeaving(ctx, m)
+	if t.OnGo(m.executors[0]) && !t.IsDataflow() {
+		mg.awaitLeaving(ctx, m, lastCommitWait)
 	}
 	mg.Log.Info("executors moved", zap.String("topology_id", t.ID), zap.Int("executors", len(m.executors)), zap.String("node", m.from.Node),
 		zap.Int64("port", m.from.Port), zap.String("to_node", m.to.Node), zap.Int64("to_port", m.to.Port), zap.String("why", m.why))
@@ -250,8 +255,8 @@ func (mg *Migrator) switchOver(ctx context.Context, t *model.Topology, m plan) e
 
 // awaitLeaving waits until the old Go worker has closed the executors, which it shows by writing statistics without them. This lets
 // their last commits succeed. A later commit is refused, and its tuples are replayed.
-func (mg *Migrator) awaitLeaving(ctx context.Context, m plan) {
-	ctx, done := context.WithTimeout(ctx, lastCommitWait)
+func (mg *Migrator) awaitLeaving(ctx context.Context, m plan, within time.Duration) {
+	ctx, done := context.WithTimeout(ctx, within)
 	defer done()
 	// The migration continues however the watch ends.
 	_ = mg.Store.WatchWorkerBeat(ctx, m.topology, m.from.Node, m.from.Port, func(beat *storm.ClusterWorkerHeartbeat) {

@@ -44,7 +44,7 @@ func (p *parts) Wake() {
 func (*parts) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot, _ bool, _ time.Time) model.Reassignment {
 	next := storm.NewAssignment()
 	for id, slot := range slots {
-		next.ExecutorNodePort[id] = slot.NodeInfo()
+		next.ExecutorNodePort[id], next.NodeHost[slot.Node] = slot.NodeInfo(), "host-"+slot.Node
 	}
 	return model.Reassignment{Topology: t, Next: next}
 }
@@ -52,6 +52,8 @@ func (*parts) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot,
 func (*parts) RoomFor(*model.Topology, []storm.ExecutorID) func(model.Slot) bool {
 	return func(model.Slot) bool { return true }
 }
+
+func (*parts) SupervisorRacks() map[string]string { return nil }
 
 func (p *parts) WriteAssignment(_ context.Context, c model.Reassignment) error {
 	next, state := *c.Topology, &stateapi.Definition{Name: stateapi.Name{Topology: "wc", Component: "count"}}

@@ -16,12 +16,14 @@ import (
 )
 
 // plan describes a migration of executors from one slot to a slot of another supervisor, which is either free or has a Go worker of
-// the same topology.
+// the same topology. For a dataflow, it may also be another slot of the same supervisor.
 type plan struct {
 	topology  string // an id
 	executors []storm.ExecutorID
 	from, to  model.Slot
 	why       string
+	// host is the machine of the target, and is set only for a dataflow.
+	host string
 }
 
 // errNoPlace means that no candidate supervisor can take the executors.
@@ -31,14 +33,11 @@ var errNoPlace = errors.New("no other supervisor among the candidates has a slot
 // ports. A bolt on a Go worker migrates alone. Any other executor takes its whole worker along, because a Java worker exits when its
 // executors change, and spouts and ackers keep tuple trees only in memory.
 func newPlan(t *model.Topology, id storm.ExecutorID, open map[string][]int64, used map[string]map[int64]bool) (plan, error) {
-	if !t.Readable() || t.Base.Status != storm.TopologyStatus_ACTIVE && t.Base.Status != storm.TopologyStatus_INACTIVE {
-		return plan{}, fmt.Errorf("topology %s is being killed or rebalanced, or cannot be read", t.Name())
+	from, err := slotOfMovable(t, id)
+	if err != nil {
+		return plan{}, err
 	}
 	slots := model.SlotsByExecutor(t.Assignment)
-	from, ok := slots[id]
-	if !ok {
-		return plan{}, errors.New("it has no slot")
-	}
 	workers := model.ExecutorsBySlot(slots)
 	m := plan{topology: t.ID, executors: workers[from], from: from}
 	joins := false
@@ -79,8 +78,23 @@ func newPlan(t *model.Topology, id storm.ExecutorID, open map[string][]int64, us
 	return m, nil
 }
 
+// slotOfMovable returns the slot of an executor, or the reason why it cannot migrate now.
+func slotOfMovable(t *model.Topology, id storm.ExecutorID) (model.Slot, error) {
+	if !t.Readable() || t.Base.Status != storm.TopologyStatus_ACTIVE && t.Base.Status != storm.TopologyStatus_INACTIVE {
+		return model.Slot{}, fmt.Errorf("topology %s is being killed or rebalanced, or cannot be read", t.Name())
+	}
+	info := t.LocalSlots()[id]
+	if info == nil {
+		return model.Slot{}, errors.New("it has no slot")
+	}
+	return model.SlotOf(info), nil
+}
+
 // fits reports whether the plan is still valid.
 func (m plan) fits(t *model.Topology, used map[string]map[int64]bool) bool {
+	if t.IsDataflow() {
+		return m.fitsDataflow(t, used)
+	}
 	return slices.ContainsFunc(m.executors, func(id storm.ExecutorID) bool {
 		now, err := newPlan(t, id, map[string][]int64{m.to.Node: {m.to.Port}}, used)
 		return err == nil && now.from == m.from && slices.Equal(now.executors, m.executors)

@@ -62,8 +62,11 @@ func (mg *Migrator) MoveStates(ctx context.Context, before, after *model.Topolog
 	}
 }
 
-// leavingExecutors returns, by slot, the executors of which a task changes supervisors.
+// leavingExecutors returns, by slot, the executors of which a task changes supervisors. For a dataflow, any change of slots counts.
 func leavingExecutors(before, after *model.Topology) map[model.Slot][]storm.ExecutorID {
+	if before.IsDataflow() {
+		return leavingTasks(before, after)
+	}
 	nodes := map[int64]string{}
 	for id, slot := range model.SlotsByExecutor(after.Assignment) {
 		for task := id[0]; task <= id[1]; task++ {
@@ -137,11 +140,15 @@ func (mg *Migrator) switchStates(ctx context.Context, before *model.Topology, le
 	if t := mg.Model.ByID(before.ID); t == nil || t.Assignment == before.Assignment {
 		return
 	}
+	if before.IsDataflow() {
+		mg.awaitLastCheckpoint(ctx, before)
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, lastCommitWait)
 	defer cancel()
 	for slot, executors := range leaving {
 		if slices.ContainsFunc(executors, before.OnGo) {
-			mg.awaitLeaving(ctx, plan{topology: before.ID, from: slot, executors: executors})
+			mg.awaitLeaving(ctx, plan{topology: before.ID, from: slot, executors: executors}, lastCommitWait)
 		}
 	}
 }

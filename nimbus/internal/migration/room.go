@@ -17,6 +17,9 @@ var errNoResources = errors.New("no other supervisor among the candidates has th
 
 // planWithRoom is newPlan among the supervisors in open that can take the executor's keyed state and have the resources for it.
 func (mg *Migrator) planWithRoom(t *model.Topology, id storm.ExecutorID, open map[string][]int64) (plan, error) {
+	if t.IsDataflow() {
+		return mg.planDataflow(t, []storm.ExecutorID{id}, open, 0)
+	}
 	open, used := mg.Replication.CompatibleTargets(t, id, open), model.UsedPorts(mg.Model.All())
 	m, err := newPlan(t, id, open, used)
 	if err != nil {

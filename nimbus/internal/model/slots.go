@@ -98,6 +98,8 @@ type Reassignment struct {
 	Next     *storm.Assignment
 	// Restarted lists the executors that get a new worker, and therefore a new launch grace.
 	Restarted []storm.ExecutorID
+	// Joined lists the executors that come to a running worker of a dataflow. They get a new launch grace too.
+	Joined []storm.ExecutorID
 	// First is true if there was no assignment, so that the znode must be created.
 	First bool
 	// Event describes the executors that change slots, or is nil.

@@ -31,6 +31,10 @@ type Topology struct {
 	FirstTask map[string]int64
 	// Engines holds the engine of each executor that does not run on Java.
 	Engines map[scheduler.Executor]scheduler.Engine
+	// Stages holds the stage of each executor of a dataflow, and Replicas is how many times the dataflow runs. For any other topology,
+	// they are nil and 0.
+	Stages   map[scheduler.Executor]scheduler.Stage
+	Replicas int
 	// Assignment covers this site's executors. It is nil until the first one is stored.
 	Assignment *storm.Assignment
 	// MultiSite is nil unless the topology runs in several sites.
@@ -89,6 +93,7 @@ func (t *Topology) SetCode(c *Code) {
 			t.Engines[SchedulerExecutor(id)] = scheduler.Engine(engine)
 		}
 	}
+	t.setStages()
 }
 
 // SetBroken marks a topology whose blobs are unreadable. It keeps the executors that are assigned, so that their workers continue.
@@ -96,7 +101,7 @@ func (t *Topology) SetBroken(err error) {
 	t.Broken = err
 	t.Code = &Code{Conf: config.Conf{}, User: storm.NewStormTopology(), System: storm.NewStormTopology()}
 	t.Components = map[storm.ExecutorID]string{}
-	t.Executors = nil
+	t.Executors, t.Stages, t.Replicas = nil, nil, 0
 	if t.Assignment != nil {
 		for id := range t.Assignment.ExecutorNodePort {
 			t.Executors = append(t.Executors, id)

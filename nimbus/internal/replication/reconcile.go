@@ -174,6 +174,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 		s.migration = nil
 		rc.Wake()
 	}
+	s.sides = &sides{find: rc.Model.ByName, infos: supervisors, migration: s.migration}
 	steps := s.decide(reports, rc.wantedFor)
 	if err := rc.States.Apply(ctx, steps); err != nil {
 		return err

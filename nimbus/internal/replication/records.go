@@ -42,6 +42,9 @@ type recordSet struct {
 	// migration is the migration in progress, or nil.
 	migration *model.Migration
 
+	// sides keeps the states of a dataflow's two replicas on different hosts. It is replaced in each round, and may be nil.
+	sides *sides
+
 	// left returns the value that a record's Left should have, and fetch the Fetch for a state that is created now.
 	left  func(replica.Word) string
 	fetch func(stateapi.Definition) string
@@ -171,6 +174,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 		if v.Copies < 0 {
 			v.Copies, v.Data = k.Copies, k.Data
 		}
+		v.Live = s.sides.mark(&k.Def, v.Live, v.Copies)
 		own := reported[name]
 		switch c := s.confirm(k.Word, own, v.Home != ""); {
 		case c == awaited:

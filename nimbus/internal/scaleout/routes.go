@@ -40,6 +40,9 @@ func (sc *Controller) Request(ctx context.Context, r policy.Request) ([]policy.C
 	}
 	declared, ok := topology.CopiesOf(t.Code.User, r.Component)
 	switch {
+	case t.IsDataflow():
+		return nil, apierr.Invalid("Topology %s is a dataflow, which has no helper instances: its aggregates already combine the records of a hot key "+
+			"at their senders. To give a busy key group more cores, use gust move", t.Name())
 	case t.Code.User.Bolts[r.Component] == nil:
 		return nil, apierr.Invalid("Topology %s has no bolt %s", t.Name(), r.Component)
 	case !ok && t.Code.Conf.Map(config.GustTopologyEngines)[r.Component] == nil:

@@ -86,7 +86,7 @@ func (p placement) assignment() *storm.Assignment {
 }
 
 // startTimes keeps the old times and sets new ones for the executors of every slot whose set of executors changed. Like Storm it
-// keeps the times of executors that exist no more.
+// keeps the times of executors that exist no more. The workers of a dataflow keep their times whatever their executors are.
 func (p placement) startTimes(old *storm.Assignment, bySlot map[model.Slot][]storm.ExecutorID) map[storm.ExecutorID]int64 {
 	times := maps.Clone(old.ExecutorStartTimeSecs)
 	if times == nil {
@@ -100,6 +100,11 @@ func (p placement) startTimes(old *storm.Assignment, bySlot map[model.Slot][]sto
 	}
 	for _, id := range restarted(old, bySlot) {
 		times[id] = now
+	}
+	for slot, since := range survivors(p.topology, old, bySlot) {
+		for _, id := range bySlot[slot] {
+			times[id] = since
+		}
 	}
 	return times
 }

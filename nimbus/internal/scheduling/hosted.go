@@ -216,7 +216,7 @@ func (sl *Loop) ownStatuses(topologies []*model.Topology, outcomes []scheduler.O
 // addRacks gives the supervisors that name no rack the one that a Java rack mapping has chosen. It reports false while a rack is
 // still being resolved.
 func (sl *Loop) addRacks(in *scheduler.Input) (ready bool) {
-	if sl.Racks == nil || in.Kind != scheduler.ResourceAware {
+	if sl.Racks == nil || !sl.needsRacks(sl.Model.All()) {
 		return true
 	}
 	hosts := make([]string, len(in.Supervisors))

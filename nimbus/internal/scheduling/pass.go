@@ -115,6 +115,9 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh stri
 	for i, t := range topologies {
 		in.Topologies[i] = schedulerTopology(t, j, t.ID == afresh || halfSwitched(t) || reshaped(t))
 	}
+	if sl.needsRacks(topologies) {
+		sl.nameRacks(in.Supervisors)
+	}
 	if in.Kind == scheduler.ResourceAware {
 		sl.addResources(&in, topologies)
 	}
@@ -125,7 +128,7 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh stri
 func schedulerTopology(t *model.Topology, j model.Verdict, afresh bool) scheduler.Topology {
 	w := scheduler.Topology{
 		ID: t.ID, Workers: int(t.Base.NumWorkers), Rebalance: afresh && t.Broken == nil, Engines: t.Engines,
-		Executors: make([]scheduler.Executor, len(t.Executors)), Moves: true,
+		Executors: make([]scheduler.Executor, len(t.Executors)), Moves: true, Dataflow: schedulerDataflow(t),
 	}
 	var assigned map[storm.ExecutorID]*storm.NodeInfo
 	if t.Assignment != nil {
@@ -191,7 +194,9 @@ func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slo
 	if afresh {
 		old = nil
 	}
-	return model.Reassignment{Topology: t, Next: p.assignment(), First: t.Assignment == nil, Restarted: restarted(old, model.ExecutorsBySlot(slots))}
+	c := model.Reassignment{Topology: t, Next: p.assignment(), First: t.Assignment == nil, Restarted: restarted(old, model.ExecutorsBySlot(slots))}
+	spareSurvivors(&c, old, slots)
+	return c
 }
 
 // sameSlots reports whether every executor of a topology stays on its slot.
@@ -246,6 +251,9 @@ func (sl *Loop) WriteAssignment(ctx context.Context, c model.Reassignment) error
 			if before, ok := t.PlacedAt[e]; !ok || sl.Detector.HeardSince(id, e, before) {
 				mute[e] = 0
 			}
+			placed[e] = now
+		}
+		for _, e := range c.Joined {
 			placed[e] = now
 		}
 		failed := map[storm.ExecutorID]int{} // It is nearly always empty, unlike mute.

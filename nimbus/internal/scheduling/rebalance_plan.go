@@ -71,6 +71,9 @@ func halfSwitched(t *model.Topology) bool {
 	if t.Base.Status != storm.TopologyStatus_REBALANCING || o == nil || !t.Readable() || t.Assignment == nil || overriddenKeys(t).RestartAll() {
 		return false
 	}
+	if t.IsDataflow() {
+		return false // An ordinary pass moves none of its tasks, and their states must be mirrored before any does.
+	}
 	for id := range t.Assignment.ExecutorNodePort {
 		if _, exists := t.Components[id]; !exists {
 			return true
@@ -85,6 +88,8 @@ func (sl *Loop) keepWorkers(t *model.Topology, in *scheduler.Input, out *schedul
 	o, keep := lifecycle.RebalanceOptions(t.Base), scheduler.KeepLoad
 	options := lifecycle.HasOverrides(t.Base) || o != nil && (o.GetNumWorkers() > 0 || len(o.NumExecutors) > 0)
 	switch {
+	case t.IsDataflow():
+		return // The pass has kept its workers.
 	case in.Kind == scheduler.ResourceAware:
 		if keep = scheduler.KeepPorts; options && !overriddenKeys(t).ChangePlacement() {
 			// Workers whose resources change may no longer fit where they are, so their executors are placed again.

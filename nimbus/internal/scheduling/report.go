@@ -29,7 +29,7 @@ func (sl *Loop) updateStatus(topologies []*model.Topology, outcomes []scheduler.
 		}
 		missing := missingComponents(t, outcomes[i].Unplaced)
 		why := "no slot is free for " + missing
-		if sl.cfg.Scheduler == scheduler.ResourceAware { // Its texts are Storm's, and stay as they are.
+		if sl.cfg.Scheduler == scheduler.ResourceAware || t.IsDataflow() { // These texts have the reason, and stay as they are.
 			why = "no room for " + missing + ": " + status
 		} else if missing != "" {
 			status += "; without a slot: " + missing

@@ -19,9 +19,6 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// rackMeta is the entry of supervisor.scheduler.meta with which a supervisor names its rack.
-const rackMeta = "gust.rack"
-
 // addResources adds what supervisors offer and what topologies request to the scheduler's input.
 func (sl *Loop) addResources(in *scheduler.Input, topologies []*model.Topology) {
 	in.Resources = scheduler.ResourcesFrom(sl.cfg.Conf)
@@ -31,10 +28,9 @@ func (sl *Loop) addResources(in *scheduler.Input, topologies []*model.Topology) 
 	infos := sl.Model.Supervisors()
 	for i := range in.Supervisors {
 		if s := &in.Supervisors[i]; infos[s.ID] != nil {
-			s.Resources, s.Rack = infos[s.ID].ResourcesMap, infos[s.ID].SchedulerMeta[rackMeta]
+			s.Resources = infos[s.ID].ResourcesMap
 		}
 	}
-	scheduler.MapRacks(sl.cfg.Conf, in.Supervisors)
 	for i, t := range topologies {
 		in.Topologies[i].Demand = sl.demandOf(t)
 	}

@@ -28,7 +28,8 @@ func vet(round *model.Round, proposals map[string]model.Proposal) map[string]str
 	}
 	refused := map[string]string{}
 	for _, t := range round.Topologies {
-		if why := impossible(t, proposals[t.ID].Placements, offered); why != "" {
+		placements := proposals[t.ID].Placements
+		if why := cmp.Or(impossible(t, placements, offered), sharedMachine(t.Topology, placements, round.Supervisors)); why != "" {
 			refused[t.ID] = why
 		}
 	}

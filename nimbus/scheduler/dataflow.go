@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reads a dataflow into a pass, connects its placement to both schedulers, and describes the result.
+
+package scheduler
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/config"
+)
+
+// Dataflow describes a topology whose workers exchange executors while they run. All schedulers place it by the same rules
+// (dataflow_arrange.go), and KeepWorkers and KeepPlaced do not apply to it.
+type Dataflow struct {
+	// Workers is the number of workers of all replicas together.
+	Workers int
+	// Stages has the stage of each executor.
+	Stages map[Executor]Stage
+	// Hosts has the host of each supervisor in the current assignment, including those that are absent.
+	Hosts map[string]string
+}
+
+// Stage identifies one replica of a stage of a dataflow. Replica is 0 or 1.
+type Stage struct{ Index, Replica int }
+
+// maxReplicas is the highest number of replicas of a dataflow.
+const maxReplicas = 2
+
+// flow is a dataflow during a pass.
+type flow struct {
+	*Dataflow
+	// stages has the same indices as the wish's executors.
+	stages   []Stage
+	replicas int
+	// assigned has the slots of each replica in the current assignment, dead or alive.
+	assigned [maxReplicas]map[Slot]bool
+	// favored and unfavored list the hosts that the conf names for the resource-aware scheduler.
+	favored, unfavored []string
+	// rebalance is true until the rebalance that was asked for has been carried out. tried is true once the default scheduler has had its turn.
+	rebalance, tried bool
+}
+
+// addDataflow is addTopology for a dataflow. Both replicas are one wish, and live executors keep their slots even in a rebalance.
+func (p *pass) addDataflow(a *asked, t *Topology, executors []Executor) {
+	f := &flow{Dataflow: t.Dataflow, stages: make([]Stage, len(executors)), replicas: 1, rebalance: t.Rebalance}
+	for k, e := range executors {
+		f.stages[k] = f.Stages[e]
+		f.replicas = max(f.replicas, f.stages[k].Replica+1)
+	}
+	if d := t.Demand; d != nil {
+		f.favored, f.unfavored = d.Conf.Strings(config.TopologySchedulerFavoredNodes), d.Conf.Strings(config.TopologySchedulerUnfavoredNodes)
+	}
+	for r := range f.assigned {
+		f.assigned[r] = map[Slot]bool{}
+	}
+	for _, c := range a.current {
+		f.assigned[f.Stages[c.Executor].Replica][c.Slot] = true
+	}
+	a.first = int32(len(p.topologies))
+	a.last = a.first + 1
+	p.topologies = append(p.topologies, wish{
+		executors: executors, place: slices.Repeat([]slotRef{none}, len(executors)), unplaced: len(executors), last: a.last, states: t.States, flow: f,
+	})
+	p.keepPlaced(a.first, a.current)
+	w := &p.topologies[a.first]
+	if p.releaseMisfits(w); w.waits() {
+		w.workers = max(f.Workers, len(f.assigned[0])+len(f.assigned[1]))
+	}
+}
+
+// waits reports whether a topology has an executor without a slot, or is a dataflow that has yet to be rebalanced.
+func (w *wish) waits() bool { return w.unplaced > 0 || w.flow != nil && w.flow.rebalance }
+
+// placeDataflow gives wish i its turn in the default scheduler, if it is a dataflow that needs one.
+func (p *pass) placeDataflow(i int32) {
+	if w := &p.topologies[i]; w.flow != nil && !w.flow.tried && w.waits() {
+		w.flow.tried = true
+		arrange(p, w, slotAccount{p, i})
+	}
+}
+
+// slotAccount is the account of the default scheduler, which knows no resources but slots.
+type slotAccount struct {
+	*pass
+	index int32
+}
+
+func (a slotAccount) fits(k int, s slotRef) bool {
+	n := a.slots[s].node
+	return n < 0 || a.nodes[n].fits(a.topologies[a.index].state(k).Layout)
+}
+
+func (a slotAccount) put(k int, s slotRef) {
+	if a.take(a.index, k, s); a.slots[s].count == 1 && a.slots[s].node >= 0 {
+		a.recount(&a.nodes[a.slots[s].node])
+	}
+}
+
+func (a slotAccount) lift(k int) {
+	w := &a.topologies[a.index]
+	s := w.place[k]
+	w.place[k] = none
+	w.unplaced++
+	if a.slots[s].count--; a.slots[s].count == 0 {
+		a.release(w, map[slotRef]bool{s: true})
+	}
+}
+
+// resourceAccount is the account of the resource-aware scheduler.
+type resourceAccount struct {
+	ledger *ledger
+	job    *job
+}
+
+func (a resourceAccount) fits(k int, s slotRef) bool { return a.ledger.fits(a.job, &a.job.items[k], s) }
+func (a resourceAccount) put(k int, s slotRef)       { a.ledger.put(a.job, k, s) }
+func (a resourceAccount) lift(k int)                 { a.ledger.lift(a.job, k) }
+
+// scheduleDataflow is schedule for a dataflow. It evicts topologies from the end of lower only as far as that completes another replica.
+func (l *ledger) scheduleDataflow(j *job, lower []*job) {
+	j.hopeless = true // Repacking knows nothing of replicas.
+	arrange(l.pass, j.wish, resourceAccount{l, j})
+	var evicted []*job
+	for _, victim := range slices.Backward(lower) {
+		waiting := j.unplaced
+		if waiting == 0 || len(victim.used) == 0 {
+			continue
+		}
+		victim.before, evicted = l.liftAll(victim), append(evicted, victim)
+		if arrange(l.pass, j.wish, resourceAccount{l, j}); j.unplaced < waiting {
+			for _, victim := range evicted {
+				victim.evictedBy = j.id
+			}
+			evicted = nil
+		}
+	}
+	for _, victim := range evicted {
+		l.putAll(victim, victim.before)
+		victim.before = nil
+	}
+}
+
+// hostOf returns the machine of a slot.
+func (p *pass) hostOf(f *flow, at Slot) string {
+	if n, present := p.index[at.Node]; present {
+		return p.nodes[n].host
+	}
+	return cmp.Or(f.Hosts[at.Node], at.Node)
+}
+
+// racksOf returns the known racks in which each replica has a worker.
+func (p *pass) racksOf(w *wish) (racks [maxReplicas][]string) {
+	for k, s := range w.place {
+		if s == none || p.slots[s].node < 0 {
+			continue
+		}
+		own := &racks[w.flow.stages[k].Replica]
+		if rack := p.nodes[p.slots[s].node].rack; rack != "" && rack != defaultRack && !slices.Contains(*own, rack) {
+			*own = append(*own, rack)
+		}
+	}
+	return racks
+}
+
+// commonRack returns a rack that both replicas use, or "".
+func commonRack(racks [maxReplicas][]string) string {
+	if i := slices.IndexFunc(racks[0], func(rack string) bool { return slices.Contains(racks[1], rack) }); i >= 0 {
+		return racks[0][i]
+	}
+	return ""
+}
+
+// dataflowStatus is status for a dataflow.
+func (p *pass) dataflowStatus(w *wish) string {
+	f := w.flow
+	var incomplete [maxReplicas]bool
+	for k, s := range w.place {
+		incomplete[f.stages[k].Replica] = incomplete[f.stages[k].Replica] || s == none
+	}
+	if r := slices.Index(incomplete[:], true); r >= 0 {
+		status := fmt.Sprintf("Not all executors scheduled: %d of %d placed; ", len(w.place)-w.unplaced, len(w.place))
+		if f.replicas == 1 || incomplete[1-r] {
+			return status + "no supervisor has a free slot and the resources for the dataflow"
+		}
+		return status + fmt.Sprintf("replica %d of the dataflow needs a machine on which replica %d does not run, and no such machine has room for it", r+1, 2-r)
+	}
+	status := fullyScheduled
+	if workers := min(f.Workers, len(w.place)); len(w.used) < workers {
+		status += fmt.Sprintf(" on %d of %d workers; a rebalance adds the others if there is room for them", len(w.used), workers)
+	}
+	if f.replicas > 1 {
+		if rack := commonRack(p.racksOf(w)); rack != "" {
+			status += "; both replicas run in rack " + rack
+		}
+	}
+	return status
+}

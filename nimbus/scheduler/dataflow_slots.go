@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file ranks the slots on which a replica of a dataflow could have a worker.
+
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+)
+
+// surroundings is where the two replicas are at one moment, as one of them sees it.
+type surroundings struct {
+	*arranger
+	replica int
+	// own counts its workers on each machine, and foreign has the machines of the other replica.
+	own     map[string]int
+	foreign map[string]bool
+	racks   [maxReplicas][]string
+}
+
+func (a *arranger) surroundings(r int) *surroundings {
+	u := &surroundings{arranger: a, replica: r, own: map[string]int{}, foreign: map[string]bool{}, racks: a.racksOf(a.wish)}
+	for at := range a.flow.assigned[1-r] {
+		u.foreign[a.hostOf(a.flow, at)] = true
+	}
+	for _, s := range a.wish.used {
+		if host := a.hostOf(a.flow, a.slots[s].Slot); a.replicaOn[s] == r {
+			u.own[host]++
+		} else {
+			u.foreign[host] = true
+		}
+	}
+	return u
+}
+
+// drawbacks is what speaks against a worker on a slot, the most important first.
+type drawbacks struct {
+	// unreliable is true for a supervisor that is blacklisted or absent.
+	unreliable, sharedRack, slow bool
+	// unfavored and notFavored follow the lists of hosts in the conf.
+	unfavored, notFavored bool
+	// neighbours counts the replica's other workers on the machine.
+	neighbours int
+}
+
+func (d drawbacks) compare(other drawbacks) int {
+	return cmp.Or(falseFirst(d.unreliable, other.unreliable), falseFirst(d.sharedRack, other.sharedRack), falseFirst(d.slow, other.slow),
+		falseFirst(d.unfavored, other.unfavored), falseFirst(d.notFavored, other.notFavored), cmp.Compare(d.neighbours, other.neighbours))
+}
+
+func falseFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case b:
+		return -1
+	}
+	return 1
+}
+
+// drawbacks judges a slot that is free or has a worker of the replica.
+func (u *surroundings) drawbacks(s slotRef) drawbacks {
+	at := &u.slots[s]
+	if at.node < 0 {
+		return drawbacks{unreliable: true}
+	}
+	n := &u.nodes[at.node]
+	d := drawbacks{unreliable: n.barred, sharedRack: slices.Contains(u.racks[1-u.replica], n.rack), slow: n.slow, neighbours: u.own[n.host]}
+	d.unfavored, d.notFavored = slices.Contains(u.flow.unfavored, n.host), !slices.Contains(u.flow.favored, n.host)
+	if at.count > 0 {
+		d.neighbours--
+	}
+	return d
+}
+
+// freeSlots returns the slots that the replica may take, the best first. Unless it cannot run without another worker, that excludes
+// blacklisted supervisors, and the other replica's racks while the two have none in common.
+func (u *surroundings) freeSlots(essential bool) []slotRef {
+	type offer struct {
+		drawbacks
+		slot slotRef
+		// fresh is false if the replica's worker on the slot is still running.
+		fresh bool
+		// free counts the free slots of its supervisor.
+		free int
+	}
+	var offers []offer
+	apart := commonRack(u.racks) == ""
+	for i := range u.nodes {
+		n, first := &u.nodes[i], len(offers)
+		for s := n.first; s < n.end && !u.foreign[n.host]; s++ {
+			if d := u.drawbacks(s); u.givable(s) && (essential || !d.unreliable && (!d.sharedRack || !apart)) {
+				offers = append(offers, offer{drawbacks: d, slot: s, fresh: !u.flow.assigned[u.replica][u.slots[s].Slot]})
+			}
+		}
+		for k := first; k < len(offers); k++ {
+			offers[k].free = len(offers) - first
+		}
+	}
+	slices.SortStableFunc(offers, func(x, y offer) int {
+		return cmp.Or(x.compare(y.drawbacks), falseFirst(x.fresh, y.fresh), cmp.Compare(y.free, x.free))
+	})
+	slots := make([]slotRef, len(offers))
+	for i, o := range offers {
+		slots[i] = o.slot
+	}
+	return slots
+}
