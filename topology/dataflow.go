@@ -24,6 +24,10 @@ const (
 	ReplicaKey = "gust.dataflow.replica"
 	// StateLabelKey, in a component's conf, describes the type of the stage's state.
 	StateLabelKey = "gust.dataflow.state.label"
+	// OperatorsKey, in a component's conf, lists the operators of the stage.
+	OperatorsKey = "gust.dataflow.operators"
+	// GuaranteeKey, in a component's conf, is "exactly once" or "at least once" for a source or a sink, and otherwise empty.
+	GuaranteeKey = "gust.dataflow.guarantee"
 	// RemovedKey, in the topology's conf, lists the stages of an earlier build whose state is abandoned.
 	RemovedKey = "gust.dataflow.removed"
 )

@@ -37,6 +37,8 @@ type explained struct {
 	Kind      engine.Kind   `json:"kind"`
 	Reason    string        `json:"reason"`
 	Command   []string      `json:"command,omitempty"`
+	// Stage is set for the components of a dataflow.
+	Stage *explainedStage `json:"stage,omitempty"`
 }
 
 func newExplain() *cobra.Command {
@@ -49,7 +51,10 @@ func newExplain() *cobra.Command {
 running topology, or the YAML file or Go program of one that has not been submitted.
 
 To override the choice, set gust.topology.worker.engine to auto, java or go, for the topology or for
-one component.`,
+one component.
+
+For a dataflow, it shows each stage with its tasks and operators, and whether its results are exactly
+once or at least once.`,
 		Example: "  gust explain words\n  gust explain words.yaml --json\n  gust explain ./wordcount -c gust.topology.worker.engine=java",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -93,7 +98,7 @@ func (s *settings) explainFile(cmd *cobra.Command, d *submit.Topology) error {
 	if err != nil {
 		return stormcli.Explain(err)
 	}
-	return s.printPlan(cmd.OutOrStdout(), plan)
+	return s.printPlan(cmd.OutOrStdout(), plan, system)
 }
 
 // explainRunning asks Nimbus for what it decided and gives the reasons for it.
@@ -153,7 +158,7 @@ func (s *settings) explainRunning(cmd *cobra.Command, name string) error {
 			plan.Components[component] = choice
 		}
 	}
-	return s.printPlan(cmd.OutOrStdout(), plan)
+	return s.printPlan(cmd.OutOrStdout(), plan, system)
 }
 
 // needsJar says whether the reasons lie in the JAR.
@@ -200,8 +205,12 @@ func downloadJar(ctx context.Context, nimbus *leader.Nimbus, id string) (*zip.Re
 	return jar, nil
 }
 
-// printPlan prints the user's components, then the system's.
-func (s *settings) printPlan(out io.Writer, plan engine.Plan) error {
+// printPlan prints the user's components, then the system's. The text for a dataflow has its stages instead.
+func (s *settings) printPlan(out io.Writer, plan engine.Plan, t *storm.StormTopology) error {
+	stages, order := explainStages(t)
+	if len(order) > 0 && !s.json {
+		return printStages(out, stages, order, plan.Components[order[0]].Reason)
+	}
 	var rows []explained
 	for _, id := range slices.SortedFunc(maps.Keys(plan.Components), func(a, b string) int {
 		if sa, sb := strings.HasPrefix(a, "__"), strings.HasPrefix(b, "__"); sa != sb {
@@ -213,7 +222,7 @@ func (s *settings) printPlan(out io.Writer, plan engine.Plan) error {
 		return strings.Compare(a, b)
 	}) {
 		c := plan.Components[id]
-		row := explained{Component: id, Engine: c.Engine, Kind: c.Kind, Reason: c.Reason}
+		row := explained{Component: id, Engine: c.Engine, Kind: c.Kind, Reason: c.Reason, Stage: stages[id]}
 		if c.Child != nil {
 			row.Command = c.Child.Command
 		}

@@ -39,6 +39,8 @@ type Job struct {
 	// Graph is nil if Err says why the dataflow is not valid.
 	Graph *graph.Graph
 	Err   error
+	// Conf is the configuration that spouts and bolts see in a local run.
+	Conf map[string]any
 }
 
 var _ component.Runtime = (*Job)(nil)
@@ -122,6 +124,7 @@ func (j *Job) common(stage, replica int) (*storm.ComponentCommon, error) {
 	s := &j.Graph.Stages[stage]
 	conf, err := json.Marshal(map[string]any{
 		config.TopologyTasks: s.Tasks, topology.StageKey: s.Name, topology.ReplicaKey: replica, topology.StateLabelKey: labelOf(s),
+		topology.OperatorsKey: s.Operators, topology.GuaranteeKey: s.Guarantee,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("conf of operator %q: %w", s.Name, err)

@@ -16,6 +16,8 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/internal/stateserver"
@@ -46,7 +48,8 @@ func (j *Job) Run(ctx context.Context, o local.Options, progress, summary io.Wri
 		return sum, fmt.Errorf("cannot continue from the checkpoint in %s: %w", o.StateDir, err)
 	}
 	e := engine.New(engine.Config{
-		Graph: g, Name: g.Name, Self: alone, Log: log, Stores: &stores{graph: g, socket: server.Socket(), name: g.Name, log: log},
+		Graph: ambient.Surround(g, ambient.Worker{Conf: config.Normalize(j.Conf), Resources: o.Resources}, nil),
+		Name:  g.Name, Self: alone, Log: log, Stores: &stores{graph: g, socket: server.Socket(), name: g.Name, log: log},
 	})
 	if err := e.SetPlacement(engine.Alone(g, alone)); err != nil {
 		return sum, err

@@ -11,12 +11,14 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/mesh"
 	"github.com/gust-stream/gust/internal/clock"
@@ -39,6 +41,7 @@ type slot struct {
 	mu        sync.Mutex // guards the fields below
 	executors []worker.Executor
 	meters    *meters
+	open      map[worker.Executor]bool // the tasks whose states are open
 }
 
 // NewEngine is a worker.Factory. If the slot cannot run its tasks, the engine reports why as their error and then waits, because a new
@@ -65,16 +68,17 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	}
 	s := &slot{
 		setup: setup, layout: l, self: slotName(setup.Node, setup.Port), log: setup.Log.Named("dataflow"),
-		executors: setup.Executors, meters: newMeters(l, setup.Conf),
+		executors: setup.Executors, meters: newMeters(l, setup.Conf), open: map[worker.Executor]bool{},
 	}
 	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Log: s.log})
 	name := setup.Conf.String(config.TopologyName, j.Graph.Name)
+	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids}
 	s.engine = engine.New(engine.Config{
-		Graph: j.Graph, Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(), //nolint:gosec // it is no secret
+		Graph: ambient.Surround(j.Graph, here, s.report), Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(), //nolint:gosec // it is no secret
 		Network: s.mesh, Retry: true, Report: s.report, Log: s.log,
-		Stores: &stores{
+		Stores: trackedStores{slot: s, Stores: &stores{
 			graph: j.Graph, socket: socket, name: name, owner: setup.Conf.String(config.TopologySubmitterUser, ""), replica: l.replica, log: s.log,
-		},
+		}},
 	})
 	s.engine.SetActive(false)
 	return s, nil
@@ -161,7 +165,7 @@ func (s *slot) place(executors []worker.Executor, peers map[int32]worker.Peer) e
 func (s *slot) Stats() map[worker.Executor]*storm.ExecutorStats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.meters.render(s.executors, s.engine.Stats().Tasks, time.Now())
+	return s.meters.render(slices.Concat(s.executors, s.leaving()), s.engine.Stats().Tasks, time.Now())
 }
 
 // inert has the methods of worker.Engine for which a dataflow has no use.
