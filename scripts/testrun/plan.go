@@ -45,7 +45,7 @@ func simulates(dir string) bool {
 // dividedByTest reports whether each test of a package is a job of its own, because its tests are long and run one after the other.
 func dividedByTest(dir string) bool {
 	return slices.Contains([]string{
-		"compat-tests/dataflow", "compat-tests/documented", "compat-tests/faults", "compat-tests/federation", "compat-tests/state",
+		"compat-tests/dataflow", "compat-tests/dataflow/placement", "compat-tests/documented", "compat-tests/faults", "compat-tests/federation", "compat-tests/state",
 		"compat-tests/versions",
 	}, dir)
 }

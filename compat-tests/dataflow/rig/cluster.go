@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,7 +35,7 @@ const (
 
 // Options say what a cluster consists of.
 type Options struct {
-	// Supervisors are the names of the machines, which have two slots each.
+	// Supervisors are the names of the machines, which have two slots each. A name that is a loopback address is also the host name.
 	Supervisors []string
 	// Power puts the daemons' files on a disk whose power can be cut.
 	Power bool
@@ -65,6 +66,9 @@ func Start(t *testing.T, o Options) *Cluster {
 		c.Must(err)
 		t.Cleanup(func() { c.Must(os.RemoveAll(memory)) })
 		c.memory[name], options.Supervisors[name], options.MoreOf[name] = memory, "localhost", []string{`gust.state.dir: "` + memory + `"`}
+		if net.ParseIP(name).IsLoopback() {
+			options.Supervisors[name] = name
+		}
 	}
 	if o.Power {
 		c.disk = testbed.NewPowerDisk(t)
