@@ -13,9 +13,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -23,9 +21,10 @@ import (
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/kafkatest"
 )
 
-const password = "hunter2-hunter2"
+const password = kafkatest.Password
 
 func must(t *testing.T, errs ...error) {
 	t.Helper()
@@ -39,34 +38,6 @@ func run(t *testing.T, argv ...string) {
 	if text, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput(); err != nil {
 		t.Fatalf("%q: %v\n%s", argv, err, text)
 	}
-}
-
-// startBroker gives the addresses of its listeners PLAINTEXT, SASL_SSL and SSL; the last wants a client's certificate.
-func startBroker(t *testing.T, jars, dir string) []string {
-	t.Helper()
-	store := []string{"-keystore", dir + "/key.p12", "-storepass", password, "-alias", "own"}
-	run(t, append([]string{"keytool", "-genkeypair", "-keyalg", "EC", "-dname", "CN=own", "-ext", "SAN=ip:127.0.0.1"}, store...)...)
-	run(t, append([]string{"keytool", "-exportcert", "-rfc", "-file", dir + "/trust.pem"}, store...)...)
-	at, conf := []string{testbed.Addr(t), testbed.Addr(t), testbed.Addr(t), testbed.Addr(t)}, filepath.Join(dir, "kafka.properties")
-	const module = "listener.name.sasl_ssl.%s.sasl.jaas.config=org.apache.kafka.common.security.%s;"
-	must(t, os.WriteFile(conf, []byte(strings.Join([]string{
-		"process.roles=broker,controller", "node.id=1", "log.dirs=" + dir + "/log", "controller.listener.names=CONTROLLER", "controller.quorum.voters=1@" + at[3],
-		fmt.Sprintf("listeners=PLAINTEXT://%s,SASL_SSL://%s,SSL://%s,CONTROLLER://%s", at[0], at[1], at[2], at[3]),
-		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL,SSL:SSL,CONTROLLER:PLAINTEXT",
-		"offsets.topic.replication.factor=1", "offsets.topic.num.partitions=1", "log.cleaner.dedupe.buffer.size=2097152",
-		"transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1", "transaction.state.log.num.partitions=1",
-		"ssl.keystore.location=" + dir + "/key.p12", "ssl.keystore.password=" + password, "ssl.keystore.type=PKCS12",
-		"ssl.truststore.location=" + dir + "/trust.pem", "ssl.truststore.type=PEM", "listener.name.ssl.ssl.client.auth=required",
-		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
-		fmt.Sprintf(module, "plain", `plain.PlainLoginModule required user_ann="`+password+`"`),
-		fmt.Sprintf(module, "scram-sha-256", "scram.ScramLoginModule required"), fmt.Sprintf(module, "scram-sha-512", "scram.ScramLoginModule required"),
-	}, "\n")), 0o600))
-	java := []string{"java", "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", jars + "/broker/*"}
-	run(t, append(java, "kafka.tools.StorageTool", "format", "-t", "Z3VzdC1sYWctdGVzdC0wMQ", "-c", conf)...)
-	broker, err := testbed.Start(testbed.Command{Name: "Kafka", Log: dir + "/kafka.log", Argv: append(java, "kafka.Kafka", conf)})
-	must(t, err)
-	t.Cleanup(broker.Kill)
-	return at[:3]
 }
 
 // client shows a site to the harness's submitter, which asks only for settings.
@@ -115,17 +86,17 @@ func offsets(committed, head int) string {
 }
 
 func TestLagOfRealSpouts(t *testing.T) {
-	jars, err := testbed.Find("GUST_KAFKA", "build/kafka", "broker", "make kafka")
-	must(t, err)
 	dir := t.TempDir()
-	listeners := startBroker(t, jars, dir)
+	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: dir})
+	must(t, err)
+	t.Cleanup(broker.Close)
 	stores := fmt.Sprintf("gust.ui.lag.stores: [%s/key.p12, %[1]s/trust.pem]", dir)
 	// The second topology gets no slot, so its offsets stand still.
 	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 1, More: []string{"ui.disable.spout.lag.monitoring: false", stores}})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Stop()) })
 	must(t, s.Start(t.Context()))
-	submit(t, s, jars, dir, listeners)
+	submit(t, s, broker.Jars, dir, []string{broker.Plain, broker.SASL, broker.TLS})
 
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
