@@ -45,7 +45,7 @@ func (n *Nimbus) createParts() {
 	n.replication = replication.New(replication.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, ListenAddr: cfg.Server.Addr, SiteName: cfg.Site.Name, TaskTimeout: cfg.TaskTimeout,
 	})
-	n.migration = migration.New(migration.Config{StragglersEvery: cfg.StragglersEvery})
+	n.migration = migration.New(migration.Config{Conf: cfg.Conf, StragglersEvery: cfg.StragglersEvery})
 	n.multisite = multisite.New(multisite.Config{
 		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site,
 	})

@@ -87,7 +87,7 @@ func (mg *Migrator) awaitReplica(ctx context.Context, before, after *model.Topol
 	for slot, executors := range leavingTasks(before, after) {
 		within := lastCheckpointWait
 		if !after.HasSlot(slot) { // Its supervisor is stopping the worker, and will not restart it if it dies with the tasks in its statistics.
-			within = time.Duration(before.Code.Conf.Int(config.SupervisorWorkerShutdownSleepSecs, 3))*time.Second + lastCommitWait
+			within = time.Duration(mg.cfg.Conf.Int(config.SupervisorWorkerShutdownSleepSecs, 3))*time.Second + lastCommitWait
 		}
 		if before.ReplicaOf(executors[0]) == replica {
 			workers.Go(func() { mg.awaitLeaving(ctx, plan{topology: before.ID, from: slot, executors: executors}, within) })

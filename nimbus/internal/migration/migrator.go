@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -20,6 +21,7 @@ import (
 
 // Config holds the settings of a Migrator. The fields of nimbus.Config describe them.
 type Config struct {
+	Conf            config.Conf
 	StragglersEvery time.Duration
 }
 
