@@ -66,7 +66,7 @@ func (df *Dataflow) build() (*graph.Graph, error) {
 // layOut adds the stage that begins with first to g, and the edges that leave it.
 func (df *Dataflow) layOut(g *graph.Graph, heads []*node, first *node) {
 	spec := first.stage
-	stage := graph.Stage{Name: first.name, Kind: spec.kind, Tasks: spec.tasks, StateType: spec.stateType, Guarantee: spec.guarantee}
+	stage := graph.Stage{Name: first.name, Kind: spec.kind, Tasks: spec.tasks, StateType: spec.stateType, Guarantee: spec.guarantee, Timed: first.timed}
 	if stage.Tasks == 0 {
 		stage.Tasks = df.KeyGroups
 	}

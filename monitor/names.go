@@ -4,6 +4,8 @@
 
 package monitor
 
+import "slices"
+
 // family is a metric. One whose name ends in _total is a counter, one that addHistogram fills is a histogram, and any other is a gauge.
 type family struct {
 	name string
@@ -92,5 +94,5 @@ func families() []family {
 		{"gust_border_shed_tuples_total", border + " stream", "Tuples acked and discarded, as gust.shed allows; stream is component/stream."},
 		{"gust_border_waiting_bytes", border, "Lag: bytes in the buffer that the other site has not processed."},
 		{"gust_border_blocked", border, "1 while a full buffer applies back-pressure to workers, else 0."},
-	}, drpcFamilies()...)
+	}, slices.Concat(dataflowFamilies(), drpcFamilies())...)
 }

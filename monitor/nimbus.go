@@ -114,6 +114,9 @@ func addTopologies(ctx context.Context, out *scrape, topologies []nimbus.Topolog
 		for label, c := range next[t.ID].take(read[i], room) {
 			addComponent(out, c, t.Name, label)
 		}
+		if t.Dataflow {
+			addDataflow(out, t.Name, read[i], &next[t.ID].stages)
+		}
 	}
 	return next
 }

@@ -16,6 +16,7 @@ import (
 type tally struct {
 	executors  map[int32]seen // by first task
 	components map[string]*component
+	stages     stageTally
 }
 
 // seen is an executor at the last look.

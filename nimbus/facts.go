@@ -26,6 +26,8 @@ type TopologyFacts struct {
 	ID, Name string
 	Status   storm.TopologyStatus
 	Launched time.Time
+	// Dataflow says that the topology is a dataflow.
+	Dataflow bool
 	// Executors are all that should run, Unplaced those of them that have no slot.
 	Workers, Executors, Unplaced int
 	// Stats reads its current statistics from the cluster state.
@@ -42,7 +44,7 @@ func (n *Nimbus) Facts() Facts {
 			slots[model.SlotOf(info)] = true
 		}
 		f.Topologies[i] = TopologyFacts{
-			ID: t.ID, Name: t.Name(), Status: t.Base.Status, Launched: time.Unix(int64(t.Base.GetLaunchTimeSecs()), 0),
+			ID: t.ID, Name: t.Name(), Status: t.Base.Status, Launched: time.Unix(int64(t.Base.GetLaunchTimeSecs()), 0), Dataflow: t.IsDataflow(),
 			Workers: len(slots), Executors: len(t.Executors), Unplaced: max(len(t.Executors)-len(t.LocalSlots()), 0),
 			Stats: func(ctx context.Context) (*stats.Topology, error) { return n.statistics.Local(ctx, t) },
 		}

@@ -62,11 +62,19 @@ func (w *Worker) tellStats(ctx context.Context) error {
 	return nil
 }
 
+// dataflowEngine is an Engine that runs a dataflow.
+type dataflowEngine interface {
+	DataflowGauges() *monitor.DataflowGauges
+}
+
 // gauges returns the measurements of the executors, if the engine takes any.
 func (w *Worker) gauges() monitor.Gauges {
 	gauges := monitor.Gauges{EverySecs: int32(w.times.stats / time.Second)} //nolint:gosec // a conf's integer
 	if engine, ok := w.engine.(interface{ Gauges() []monitor.Gauge }); ok {
 		gauges.Executors = engine.Gauges()
+	}
+	if engine, ok := w.engine.(dataflowEngine); ok {
+		gauges.Dataflow = engine.DataflowGauges()
 	}
 	return gauges
 }

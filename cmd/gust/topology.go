@@ -36,7 +36,12 @@ fraction of time for which a bolt's busiest executor is working. CPU and MEMORY 
 and its child processes use; 100% is one core.
 
 With --lag, the command prints how far the topology's Kafka spouts are behind. For that, this
-machine connects to the brokers that the topology names.`,
+machine connects to the brokers that the topology names.
+
+For a dataflow, it prints the phase, the stages, the splits that are furthest behind and the latest
+checkpoints. BUSY is the fraction of time for which a stage's busiest task works, BLOCKED is that
+for which a task waits for later stages, and LAG is how far event time is behind the clock. With
+--lag it lists all splits that the workers have reported, such as Kafka partitions.`,
 		Example: "  gust topology words\n  gust topology words --lag\n  gust topology eu/words --json | jq '.components[] | select(.capacity > 0.8) | .id'",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -45,10 +50,14 @@ machine connects to the brokers that the topology names.`,
 				if err != nil {
 					return err
 				}
-				if lag {
+				switch {
+				case lag && f.Dataflow == nil:
 					return s.printLags(cmd, n, f.ID)
-				}
-				if s.json {
+				case lag && s.json:
+					return termtext.PrintJSON(cmd.OutOrStdout(), f.Dataflow.Splits)
+				case lag:
+					return top.PrintSplits(cmd.OutOrStdout(), f.Dataflow)
+				case s.json:
 					return termtext.PrintJSON(cmd.OutOrStdout(), f)
 				}
 				return top.PrintTopology(cmd.OutOrStdout(), &f)
@@ -57,7 +66,7 @@ machine connects to the brokers that the topology names.`,
 	}
 	s.register(cmd)
 	s.registerJSON(cmd)
-	cmd.Flags().BoolVar(&lag, "lag", false, "ask Kafka for the lag of the topology's spouts, and print only that")
+	cmd.Flags().BoolVar(&lag, "lag", false, "print only the lag of the topology's Kafka spouts, or of a dataflow's splits")
 	return cmd
 }
 

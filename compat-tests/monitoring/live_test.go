@@ -195,6 +195,9 @@ func everyNameIsExported(t *testing.T, text string) {
 		}
 	}
 	for _, row := range regexp.MustCompile("(?m)^\\| `(gust_\\w+)` \\| (.*?) \\|").FindAllStringSubmatch(string(read(t, "../reference/metrics.md")), -1) {
+		if strings.HasPrefix(row[1], "gust_dataflow_") {
+			continue // this cluster runs no dataflow; TestDataflowTutorial in ../documented checks these
+		}
 		labels := append(strings.Fields(strings.ReplaceAll(row[2], ",", "")), "site")
 		slices.Sort(labels)
 		if value(text, row[1]+`(?:_count)?{`+strings.Join(labels, `="[^"]+",`)+`="[^"]+"}`) < 0 {

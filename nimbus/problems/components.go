@@ -58,13 +58,20 @@ func (l check) components(t *Topology) {
 		if c.BackPressure && c.Capacity >= working && !crashes && !slices.ContainsFunc(t.Stragglers, func(s Straggler) bool { return s.Component == c.ID }) {
 			l.overloaded(t, c)
 		}
-		if e := c.Error; e != nil && !crashes && l.Now.Sub(time.UnixMilli(e.Time)) < recent {
-			l.add(t, monitor.Problem{
-				Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
-				What: c.Kind + " " + c.ID + " reported an error", Why: fmt.Sprintf("%.*s", longestLine, gist.Of(e.Text)),
-				Advice: fmt.Sprintf("read all of it with storm get-errors, or in the worker.log on %s:%d", e.Host, e.Port),
-			})
+		if !crashes {
+			l.recentError(t, c, c.Kind)
 		}
+	}
+}
+
+// recentError reports a component's last error, if that is recent. noun says what the component is.
+func (l check) recentError(t *Topology, c *monitor.Component, noun string) {
+	if e := c.Error; e != nil && l.Now.Sub(time.UnixMilli(e.Time)) < recent {
+		l.add(t, monitor.Problem{
+			Kind: "errors", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID, Host: e.Host, Port: e.Port}, Since: e.Time,
+			What: noun + " " + c.ID + " reported an error", Why: fmt.Sprintf("%.*s", longestLine, gist.Of(e.Text)),
+			Advice: fmt.Sprintf("read all of it with storm get-errors, or in the worker.log on %s:%d", e.Host, e.Port),
+		})
 	}
 }
 

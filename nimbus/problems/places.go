@@ -102,7 +102,11 @@ func (l check) topology(t *Topology) {
 			l.add(t, s.conflict(t.Flow.Name, s.where(t)))
 		}
 	}
-	l.components(t)
+	if t.Flow.Dataflow != nil {
+		l.dataflow(t)
+	} else {
+		l.components(t)
+	}
 }
 
 // worker reports one cause: a worker that is known not to start, or to keep restarting, is not called dead as well.

@@ -116,10 +116,26 @@ func (m *Meter) Fill(f *monitor.Flow, facts Facts) {
 		}
 	}
 	total(f)
-	findBackPressure(f, strains, facts.Limits)
+	if m.Dataflow {
+		m.fillDataflow(f, components, facts)
+	} else {
+		findBackPressure(f, strains, facts.Limits)
+	}
 	for i := range f.Edges {
 		if e := &f.Edges[i]; components[e.From] != nil {
 			finishEdge(e, components[e.From], components[e.To], facts)
+		}
+	}
+}
+
+// fillDataflow adds the statistics of a dataflow. Its workers measure back-pressure, so none is inferred.
+func (m *Meter) fillDataflow(f *monitor.Flow, components map[string]*monitor.Component, facts Facts) {
+	f.Dataflow = m.last.Dataflow(func(w *stats.Worker) bool { return m.believed(w, facts) })
+	for i := range f.Dataflow.Stages {
+		s := &f.Dataflow.Stages[i]
+		s.InRate, s.OutRate, s.Busy, s.Load, s.Blocked = round(s.InRate), round(s.OutRate), round(s.Busy), round(s.Load), round(s.Blocked)
+		if c := components[s.ID]; c != nil {
+			c.BackPressure = s.Bottleneck
 		}
 	}
 }

@@ -27,6 +27,8 @@ const (
 type Meter struct {
 	// Every is executor.metrics.frequency.secs of the topology's conf, 0 if it is not known.
 	Every time.Duration
+	// Dataflow says that the topology is a dataflow.
+	Dataflow bool
 
 	last      *stats.Topology
 	workers   map[workerKey]*worker

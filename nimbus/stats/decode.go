@@ -21,6 +21,8 @@ type Beat struct {
 	// EverySecs is the heartbeat interval, or 0 if the worker does not report it.
 	EverySecs int32
 	Executors map[storm.ExecutorID]*Counts
+	// Dataflow is nil unless the worker runs a dataflow.
+	Dataflow *monitor.DataflowGauges
 	// Size is how much memory it takes, roughly, in bytes.
 	Size int
 }

@@ -27,6 +27,9 @@ func (b *Beat) addGauges(text []byte, limit int) {
 	}
 	b.Size += 2 * len(text)
 	b.EverySecs = min(max(gauges.EverySecs, 0), maxEverySecs)
+	if b.Dataflow = gauges.Dataflow; b.Dataflow != nil {
+		boundDataflow(b.Dataflow)
+	}
 	byTask := make(map[int64]*Counts, len(b.Executors))
 	for id, counts := range b.Executors {
 		byTask[id[0]] = counts

@@ -4,6 +4,8 @@
 
 package stats
 
+import "github.com/gust-stream/gust/thrift/monitor"
+
 // Topology is the assigned executors of a topology with what their workers reported last.
 type Topology struct {
 	// Workers are sorted by site, host and port.
@@ -22,6 +24,8 @@ type Worker struct {
 	Time, Uptime int32
 	// EverySecs is the heartbeat interval, or 0 if the worker does not report it.
 	EverySecs int32
+	// Dataflow is that of its Beat. It is never changed.
+	Dataflow *monitor.DataflowGauges
 	// OnHeap and OffHeap are the memory that it was given in MB, CPU is in percent of a core.
 	OnHeap, OffHeap, CPU float64
 }

@@ -16,6 +16,8 @@ type Gauges struct {
 	// EverySecs is the time between two reports of statistics.
 	EverySecs int32   `json:"every_secs"`
 	Executors []Gauge `json:"executors,omitempty"`
+	// Dataflow is nil unless the topology is a dataflow.
+	Dataflow *DataflowGauges `json:"dataflow,omitempty"`
 }
 
 // Gauge is the condition of one executor.

@@ -49,6 +49,8 @@ type Flow struct {
 	Edges      []Edge      `json:"edges"`
 	Slots      []Slot      `json:"slots"`
 	Problems   []Problem   `json:"problems"`
+	// Dataflow is nil unless the topology is a dataflow.
+	Dataflow *Dataflow `json:"dataflow,omitempty"`
 }
 
 // The kinds of components.

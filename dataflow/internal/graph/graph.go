@@ -51,6 +51,8 @@ type Stage struct {
 	Blocking bool
 	// Guarantee is "exactly once" or "at least once" for a source or a sink, for display.
 	Guarantee string
+	// Timed says that the stage's first operator has event time, for display.
+	Timed bool
 	// New creates the operator of one task. It opens nothing.
 	New func(Context) Operator
 }

@@ -41,6 +41,7 @@ type slot struct {
 	mu        sync.Mutex // guards the fields below
 	executors []worker.Executor
 	meters    *meters
+	gauges    *gauges
 	open      map[worker.Executor]bool // the tasks whose states are open
 }
 
@@ -68,7 +69,7 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	}
 	s := &slot{
 		setup: setup, layout: l, self: slotName(setup.Node, setup.Port), log: setup.Log.Named("dataflow"),
-		executors: setup.Executors, meters: newMeters(l, setup.Conf), open: map[worker.Executor]bool{},
+		executors: setup.Executors, meters: newMeters(l, setup.Conf), gauges: newGauges(l, time.Now()), open: map[worker.Executor]bool{},
 	}
 	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Log: s.log})
 	name := setup.Conf.String(config.TopologyName, j.Graph.Name)

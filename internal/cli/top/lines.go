@@ -148,8 +148,15 @@ func sparkLines(h *monitor.History, width int) (lines []string) {
 	return lines
 }
 
-// PrintTopology prints a topology's problems, components, streams, workers and last errors.
+// PrintTopology prints a topology's problems, components, streams, workers and last errors. A dataflow has stages, splits and
+// checkpoints in place of components and streams.
 func PrintTopology(out io.Writer, f *monitor.Flow) error {
+	if d := f.Dataflow; d != nil {
+		return termtext.PrintLines(out, termtext.Paragraphs(
+			flowLines(f), problemLines(f.Problems), stageTable(d.Stages), splitTable(firstSplits(d.Splits)), omittedSplits(d, len(firstSplits(d.Splits))),
+			checkpointTable(d.Replicas), slotTable(f.Slots), faultLines(f.Components),
+		))
+	}
 	return termtext.PrintLines(out, termtext.Paragraphs(
 		topologyLines(&f.Topology), problemLines(f.Problems), componentTable(f.Components),
 		edgeTable(f.Edges), slotTable(f.Slots), faultLines(f.Components),

@@ -79,7 +79,7 @@ func (s *screen) page(width, height int) (p page) {
 	p.head = []string{siteLine(&d.overview)}
 	problems := d.overview.Problems
 	if s.at.topology != "" {
-		p.head, problems = append(p.head, topologyLines(&d.flow.Topology)...), d.flow.Problems
+		p.head, problems = append(p.head, flowLines(&d.flow)...), d.flow.Problems
 	}
 	switch {
 	case s.problems && len(problems) == 0:

@@ -139,6 +139,7 @@ func (hm *Monitor) makeView(ctx context.Context, point bool) (*view, error) {
 			k = &tracked{history: rates.History{Step: hm.cfg.HistoryEvery}, shells: map[string]bool{}}
 			hm.topologies[t.ID] = k
 		}
+		k.meter.Dataflow = t.IsDataflow()
 		facts, err := hm.inspect(ctx, t, k, around)
 		if err != nil {
 			return nil, err

@@ -203,7 +203,11 @@ func executorStats(t *model.Topology, id storm.ExecutorID, component string, w *
 		return e
 	}
 	if c := beat.Executors[id]; c != nil && c.Spout == (t.Code.System.Spouts[e.Component] != nil) {
-		e.Counts, w.Time, w.Uptime, w.EverySecs = c, beat.Time, beat.Uptime, beat.EverySecs
+		e.Counts = c
+	}
+	// A worker that cannot run its part of a dataflow reports no executors, but the reason.
+	if e.Counts != nil || beat.Dataflow != nil && len(beat.Executors) == 0 {
+		w.Time, w.Uptime, w.EverySecs, w.Dataflow = beat.Time, beat.Uptime, beat.EverySecs, beat.Dataflow
 	}
 	return e
 }

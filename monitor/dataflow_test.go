@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file checks the series of dataflows.
+
+package monitor
+
+import (
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/nimbus/stats"
+	values "github.com/gust-stream/gust/thrift/monitor"
+)
+
+func TestCountersOfADataflowOnlyRise(t *testing.T) {
+	t.Parallel()
+	worker := func(port, uptime int32, late int64) *stats.Worker {
+		stage := values.Stage{ID: "in", Records: values.Records{In: late, Late: late}}
+		return &stats.Worker{Port: port, Uptime: uptime, Time: int32(time.Now().Unix()), Dataflow: &values.DataflowGauges{ //nolint:gosec // until 2038
+			Replica: values.Replica{Phase: values.Running}, Stages: []values.StageGauge{{Stage: stage}},
+		}}
+	}
+	var counted stageTally
+	for _, step := range []struct {
+		what    string
+		workers []*stats.Worker
+		want    float64
+	}{
+		{"the first scrape", []*stats.Worker{worker(1, 10, 100), worker(2, 10, 5)}, 105},
+		{"one has no statistics", []*stats.Worker{worker(1, 20, 110), {Port: 2}}, 115},
+		{"it is back", []*stats.Worker{worker(1, 30, 110), worker(2, 30, 6)}, 116},
+		{"it has restarted, and counted more", []*stats.Worker{worker(1, 40, 110), worker(2, 5, 7)}, 123},
+		{"the other has left", []*stats.Worker{worker(2, 15, 8)}, 124},
+	} {
+		out := newScrape("")
+		addDataflow(out, "t", &stats.Topology{Workers: step.workers, Executors: []stats.Executor{{Component: "in", Worker: step.workers[0]}}}, &counted)
+		late, running := out.series["gust_dataflow_late_records_total"], out.series["gust_dataflow_phase"]
+		if late[labelValues{"t", "in"}] != step.want || running[labelValues{"t", "1", "running"}] != 1 {
+			t.Errorf("%s: the late records are %v and the phases %v", step.what, late, running)
+		}
+	}
+}
