@@ -33,6 +33,9 @@ export const duration = known((secs) => {
   return first < 0 ? "0s" : parts.slice(first, first + 2).join(" ");
 });
 
+/** lag takes milliseconds. */
+export const lag = known((ms) => (ms < 60_000 ? latency(ms) : duration(ms / 1000)));
+
 /** ago and moment take milliseconds since 1970. */
 export const ago = (time: Known) => (time ? `${duration((Date.now() - time) / 1000)} ago` : none);
 export const moment = (time: Known) => (time ? new Date(time).toLocaleString("sv") : none); // Swedish writes as ISO 8601 does

@@ -191,11 +191,56 @@ export interface FlowEdge extends Numbers<"rate" | "failed"> {
 export interface Graph {
   components: FlowNode[];
   edges: FlowEdge[];
+  /** dataflow is there if the topology was written with package dataflow. */
+  dataflow?: DataflowStats;
 }
 
 export interface Flow extends Rates, Graph {
   time: number;
   problems: Problem[];
+}
+
+export type Progress = Partial<Numbers<"event_time" | "lag_ms">>;
+
+export interface SplitName {
+  source: string;
+  id: string;
+}
+
+export interface Split extends SplitName, Progress {
+  backlog?: number;
+  idle: boolean;
+  holding: boolean;
+}
+
+export interface Stage extends Progress, Numbers<"tasks" | "reporting" | "in_rate" | "out_rate" | "busy" | "load" | "blocked" | "cached_bytes"> {
+  id: string;
+  kind: "source" | "keyed" | "sink";
+  operators?: string[];
+  guarantee?: string;
+  timed: boolean;
+  records: Numbers<"in" | "out" | "late" | "rejected" | "future">;
+  bottleneck: boolean;
+  ended: boolean;
+  held_by?: SplitName;
+  splits?: number;
+  backlog?: number;
+}
+
+export interface Checkpoint extends Numbers<"number" | "started" | "duration_ms" | "bytes" | "retries"> {
+  committed: boolean;
+}
+
+export interface Replica extends Numbers<"number" | "rollbacks" | "checkpoint_wait_ms"> {
+  phase: string;
+  reason?: string;
+  checkpoints: Checkpoint[];
+}
+
+export interface DataflowStats {
+  replicas: Replica[];
+  stages: Stage[];
+  splits: Split[];
 }
 
 export interface History {

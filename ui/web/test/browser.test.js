@@ -232,6 +232,47 @@ test("hostile names are text, and their links are right", async () => {
   assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
 });
 
+test("a dataflow shows its stages, splits and checkpoints, and why it has halted", long, async () => {
+  const halt = await cluster.submitDataflow("clicks");
+  const id = await cluster.idOf("clicks");
+  const row = (table, name) => card(table).getByRole("row", { name });
+  const tile = (name) => page.locator(".tiles > div").filter({ has: page.getByText(name, { exact: true }) });
+  await open(`topology?id=${id}`);
+  await see("running", tile("Phase"));
+  await row("Stages", /^history .*source.* ended /).waitFor();
+  await see(hostile, row("Stages", /^events /)); // the name of an operator
+  await see(hostile, row("Stages", /^count /)); // the split that holds it back
+  await see("holds event time back", row("Splits", hostile));
+  await row("Splits", /^events busy .* 1,234/).waitFor();
+  await see(/^1$/, tile("Late"));
+  await see(/^2$/, tile("Rejected"));
+  await see(/^1h \d+m$/, tile("Event-time lag"));
+  await see(/^[1-9].*\/s$/, tile("Read"));
+  await see("committed", card("Checkpoints"));
+  await card("Dataflow")
+    .getByRole("link", { name: /^keyed count.*lag 1h/ })
+    .waitFor();
+  const kinds = async () => (await cluster.get(`topology/${id}/problems`)).problems.filter((p) => p.severity !== "notice").map((p) => p.kind);
+  await until("a healthy dataflow has no problem", async () => (await kinds()).length === 0);
+  await card("Throughput").locator("canvas").waitFor();
+  await audit("stages");
+  await click("events", card("Stages"));
+  await title("events");
+  await see(hostile, card("Splits"));
+  await audit("stage");
+
+  await page.goBack();
+  halt();
+  await see("the dataflow has halted", card("Problems"));
+  await see(hostile, card("Problems"));
+  await see("halted", tile("Phase"));
+  assert.deepEqual(await kinds(), ["dataflow-halted"]);
+  await audit("stages-halted");
+  assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
+  await confirm("Kill", { Wait: 0 });
+  await slotsFree(1);
+});
+
 test("a Flux file is drawn, and a bad one is told", async () => {
   const draw = async (yaml) => {
     await page.getByLabel("YAML of the topology").fill(yaml);

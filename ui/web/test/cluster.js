@@ -18,7 +18,7 @@ const root = fileURLToPath(new URL("../../..", import.meta.url));
 const binary = process.env.GUST_BINARY ?? path.join(root, "bin/gust");
 
 /** kept is where screenshots and the daemons' output stay after a run. */
-export const kept = path.join(root, "build/ui");
+export const kept = process.env.GUST_UI_OUTPUT ?? path.join(root, "build/ui");
 /** limit is how long anything is waited for, in milliseconds. */
 export const limit = Number(process.env.GUST_UI_LIMIT_MS ?? 60_000);
 /** hostile is also in testdata/topology. */
@@ -104,6 +104,14 @@ export class Cluster {
   /** submit submits a shape of testdata/topology, or with `file` a topology in YAML. */
   async submit(shape, name, conf = {}, file = this.program) {
     await run(binary, ["submit", file, "--name", name, ...flags(conf)], { env: { ...this.env, SHAPE: shape } });
+  }
+
+  /** submitDataflow submits testdata/dataflow, and returns a function that makes it halt. */
+  async submitDataflow(name) {
+    const [program, flag] = ["dataflow", "halt"].map((file) => path.join(this.dir, file));
+    await run("go", ["build", "-trimpath", "-o", program, "./ui/web/testdata/dataflow"], { cwd: root });
+    await this.submit("", name, { "topology.environment": { HALT: flag } }, program);
+    return () => fs.writeFileSync(flag, "");
   }
 
   /** submitIdle submits a topology that does nothing, and is cheap to submit. */

@@ -12,6 +12,7 @@ import { Card, Facts, Head, Loaded, Note, Pill, Tiles } from "../parts/basics";
 import { Charts } from "../parts/heavy";
 import { States } from "../parts/lists";
 import { Problems } from "../parts/problems";
+import { Splits, Stages } from "../parts/stages";
 import { ErrorAt, measures, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
 import { link, to } from "../route";
@@ -30,10 +31,12 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
   const flow = useApi<Flow>(api`topology/${topology}/flow`);
   const states = useApi<{ states: StateLine[] | null }>(api`topology/${topology}/state`).data?.states?.filter((s) => s.component === id) ?? [];
   const now = flow.data?.components.find((c) => c.id === id);
+  const dataflow = flow.data?.dataflow;
+  const stage = dataflow?.stages.find((s) => s.id === id);
   const c = answer.data;
   const beside = c && (
     <>
-      <Pill tone="plain">{c.componentType}</Pill>
+      <Pill tone="plain">{stage?.kind ?? c.componentType}</Pill>
       {now?.back_pressure && <Pill tone="warn">back-pressure</Pill>}
       {now?.queued ? <Pill tone="plain">{f.compact(now.queued)} queued</Pill> : null}
       <small>
@@ -54,10 +57,15 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
       <Problems inside answer={flow} only={(p) => p.component === id} />
       {now && (
         <>
-          <Tiles>
-            <RateTiles now={now} bolt={now.kind === "bolt"} spout={now.kind === "spout"} />
-          </Tiles>
-          <Charts topology={topology} component={id} kind={now.kind} />
+          {stage ? (
+            <Stages topology={topology} rows={[stage]} />
+          ) : (
+            <Tiles>
+              <RateTiles now={now} bolt={now.kind === "bolt"} spout={now.kind === "spout"} />
+            </Tiles>
+          )}
+          {dataflow && stage?.kind === "source" && <Splits topology={topology} of={dataflow} source={id} />}
+          <Charts topology={topology} component={id} kind={now.kind} stages={!!dataflow} />
         </>
       )}
       <Loaded answer={answer} gone={gone}>

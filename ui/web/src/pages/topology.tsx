@@ -12,6 +12,7 @@ import { Charts, Dataflow } from "../parts/heavy";
 import { Lags } from "../parts/lags";
 import { Configuration, Events, States, useResources, Workers } from "../parts/lists";
 import { Problems } from "../parts/problems";
+import { Checkpoints, DataflowTiles, Phases, Splits, Stages } from "../parts/stages";
 import { ErrorAt, RateTiles, statsColumns, useStats, WindowBar, WindowTable } from "../parts/stats";
 import { linked, number, Table, text } from "../parts/table";
 import { here, link, route, to } from "../route";
@@ -76,23 +77,32 @@ function Ended({ id }: { id: string }) {
 
 function OverviewTab({ t, flow }: { t: TopologyPage; flow: Answer<Flow> }) {
   const resources = useResources();
+  const dataflow = flow.data?.dataflow;
   return (
     <>
       <Problems inside answer={flow} />
-      {flow.data && (
-        <Tiles>
-          <RateTiles now={flow.data} />
-        </Tiles>
-      )}
+      {dataflow && <Phases of={dataflow} />}
+      {flow.data && <Tiles>{dataflow ? <DataflowTiles of={dataflow} /> : <RateTiles now={flow.data} />}</Tiles>}
       <Card title="Dataflow" tools={flow.fault?.status === 501 && <small>10-minute averages</small>}>
         {flow.fault?.status === 501 ? <StormDataflow t={t} /> : <Loaded answer={flow}>{(graph) => <Dataflow topology={t.id} graph={graph} />}</Loaded>}
       </Card>
-      {flow.data && <Charts topology={t.id} />}
-      <WindowBar />
-      <Components title="Spouts" topology={t.id} rows={t.spouts} />
-      <Lags topology={t.id} />
-      <Components title="Bolts" topology={t.id} rows={t.bolts} />
-      <WindowTable title="Topology stats" rows={t.topologyStats} />
+      {dataflow ? (
+        <>
+          <Stages topology={t.id} rows={dataflow.stages} />
+          <Splits topology={t.id} of={dataflow} />
+          <Charts topology={t.id} stages />
+          <Checkpoints replicas={dataflow.replicas} />
+        </>
+      ) : (
+        <>
+          {flow.data && <Charts topology={t.id} />}
+          <WindowBar />
+          <Components title="Spouts" topology={t.id} rows={t.spouts} />
+          <Lags topology={t.id} />
+          <Components title="Bolts" topology={t.id} rows={t.bolts} />
+          <WindowTable title="Topology stats" rows={t.topologyStats} />
+        </>
+      )}
       <Card title="Topology summary">
         <Facts
           of={{

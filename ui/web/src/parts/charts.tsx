@@ -15,9 +15,17 @@ import { Card, Note } from "./basics";
 /** A Line's tone is the class that colours it. */
 type Line = [series: string, tone: string];
 
-export function Charts({ topology, component, kind }: { topology: string; component?: string; kind?: string }) {
+/** With `stages`, the topology is a dataflow, which has neither acks nor latencies. */
+export function Charts({ topology, component, kind, stages }: { topology: string; component?: string; kind?: string; stages?: boolean }) {
   const history = useApi<History>(api`topology/${topology}/history` + search({ component })).data;
   if (!history) return null;
+  if (stages)
+    return (
+      <div class="columns">
+        <Chart title="Throughput" history={history} lines={[["emitted", "accent"]]} format={f.rate} />
+        {kind !== "spout" && <Chart title="Busiest keyed or sink task" history={history} lines={[["capacity", "accent"]]} format={f.percent} top={1} />}
+      </div>
+    );
   const flow: Line[] = [
     ["emitted", "accent"],
     ["acked", "good"],

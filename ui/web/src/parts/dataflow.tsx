@@ -4,18 +4,19 @@
 
 import * as f from "../format";
 import { to } from "../route";
-import type { FlowEdge, FlowNode, Graph } from "../types";
+import type { FlowEdge, FlowNode, Graph, Stage } from "../types";
 import { Drawing, type Line } from "./drawing";
 import { box } from "./layout";
 
 /** An error marks its component for so many milliseconds. */
 const errorShown = 5 * 60_000;
 
-export function Dataflow({ topology, graph: { components, edges } }: { topology: string; graph: Graph }) {
+export function Dataflow({ topology, graph: { components, edges, dataflow } }: { topology: string; graph: Graph }) {
   const most = Math.max(1, ...edges.map((e) => e.rate));
+  const stages = new Map(dataflow?.stages.map((s) => [s.id, s]));
   const boxes = components.map((c) => ({
     id: c.id,
-    draw: (transform: string) => <Node key={c.id} c={c} transform={transform} href={to.component(topology, c.id)} />,
+    draw: (transform: string) => <Node key={c.id} c={c} stage={stages.get(c.id)} transform={transform} href={to.component(topology, c.id)} />,
   }));
   const lines = edges.map((e): Line => ({
     ...e,
@@ -58,8 +59,10 @@ function describeEdge(e: FlowEdge): string {
   return `${e.from} to ${e.to}, stream ${e.stream}, ${grouping}: ${f.rate(e.rate)}${trouble}`;
 }
 
-function Node({ c, transform, href }: { c: FlowNode; transform: string; href: string }) {
-  const bolt = c.kind === "bolt";
+/** A stage of a dataflow is drawn like a bolt, even if it is a source, and has its event-time lag in place of a latency. */
+function Node({ c, stage, transform, href }: { c: FlowNode; stage?: Stage; transform: string; href: string }) {
+  const bolt = c.kind === "bolt" || !!stage;
+  const capacity = stage?.busy ?? c.capacity;
   const erred = c.error && Date.now() - c.error.time < errorShown;
   const flags = [
     c.silent > 0 && `${c.silent} not reporting`,
@@ -68,9 +71,12 @@ function Node({ c, transform, href }: { c: FlowNode; transform: string; href: st
     erred && "errors",
   ];
   const flag = f.clip(flags.filter(Boolean).join(" · "), 28);
-  const tone = c.silent >= c.executors ? "plain" : bolt ? f.capacityTone(c.capacity) : "accent";
-  const numbers = `${f.rate(bolt ? c.executed : c.emitted)} · ${f.latency(c.latency_ms)}`;
-  const words = [`${c.kind} ${c.id}`, f.plural(c.executors, "executor"), numbers, bolt && `capacity ${f.percent(c.capacity)}`, ...flags].filter(Boolean);
+  const tone = c.silent >= c.executors ? "plain" : bolt ? f.capacityTone(capacity) : "accent";
+  const time = !stage ? f.latency(c.latency_ms) : stage.ended ? "ended" : `lag ${f.lag(stage.lag_ms)}`;
+  const numbers = `${f.rate(stage?.in_rate ?? (bolt ? c.executed : c.emitted))} · ${time}`;
+  const words = [`${stage?.kind ?? c.kind} ${c.id}`, f.plural(c.executors, "executor"), numbers, bolt && `capacity ${f.percent(capacity)}`, ...flags].filter(
+    Boolean,
+  );
   const bar = box.width - 64;
   return (
     <a href={href} class={`node ${tone}`}>
@@ -89,9 +95,9 @@ function Node({ c, transform, href }: { c: FlowNode; transform: string; href: st
         {bolt ? (
           <>
             <rect class="track" x={12} y={60} width={bar} height={6} rx={3} />
-            <rect class="fill" x={12} y={60} width={bar * Math.min(1, c.capacity)} height={6} rx={3} />
+            <rect class="fill" x={12} y={60} width={bar * Math.min(1, capacity)} height={6} rx={3} />
             <text x={box.width - 12} y={67} class="right toned">
-              {f.percent(c.capacity)}
+              {f.percent(capacity)}
             </text>
           </>
         ) : (
