@@ -6,6 +6,10 @@ STORM_VERSION := 2.8.3
 STORM_HOME_DIR := build/storm-home/$(STORM_VERSION)
 OLDER_VERSIONS := 2.6.4 2.4.0
 ZOOKEEPER_VERSION := 3.9.4
+FLINK_VERSION := 2.3.0
+# The latest release for which there is a Kafka connector, and that connector.
+FLINK_KAFKA_VERSION := 2.2.1
+FLINK_CONNECTOR_VERSION := 5.0.0-2.2
 STORM_STOCK_DIR := build/storm-stock/$(STORM_VERSION)
 TOPOLOGIES_JAR := build/topologies.jar
 STATE_JAR := build/gust-state.jar
@@ -15,7 +19,7 @@ export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka flink topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -59,6 +63,13 @@ zookeeper: setup ## lay out Apache ZooKeeper from Maven, for the tests on an ens
 
 kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for the test of lag
 	@scripts/kafka $(STORM_VERSION) build/kafka
+
+flink: setup ## lay out Apache Flink from Maven, for the benchmarks of dataflows
+	@[ -f build/flink/core/flink-clients-$(FLINK_VERSION).jar ] || scripts/maven-jars build/flink/core org.slf4j:slf4j-simple:1.7.36 \
+		$(foreach part,streaming-java clients,org.apache.flink:flink-$(part):$(FLINK_VERSION))
+	@[ -f build/flink/kafka/flink-clients-$(FLINK_KAFKA_VERSION).jar ] || scripts/maven-jars build/flink/kafka org.slf4j:slf4j-simple:1.7.36 \
+		$(foreach part,streaming-java clients connector-base,org.apache.flink:flink-$(part):$(FLINK_KAFKA_VERSION)) \
+		org.apache.flink:flink-connector-kafka:$(FLINK_CONNECTOR_VERSION)
 
 topologies: setup ## build the JAR of test and demo topologies
 	@scripts/topologies $(TOPOLOGIES_JAR)
@@ -130,7 +141,7 @@ compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers
 	@scripts/compat record
 
-bench: build storm-home storm-stock storm-redis topologies multilang-children ui-modules ## stock Storm and gust side by side, ratios printed
+bench: build storm-home storm-stock storm-redis kafka flink topologies multilang-children ui-modules ## stock Storm and gust side by side, ratios printed
 	@scripts/bench
 
 soak: build storm-home topologies ## long runs under faults

@@ -32,6 +32,7 @@ type options struct {
 	warm time.Duration
 	prof time.Duration
 	pend int
+	flow float64
 	json string
 	plot string
 	dir  string
@@ -55,6 +56,7 @@ func execute(args []string) int {
 	flags.IntVar(&o.long, "long-reps", 1, "repetitions of the rows that wait for minutes on stock Storm")
 	flags.IntVar(&o.work, "worker-reps", 3, "repetitions of the rows about what workers do, some ten minutes each")
 	flags.DurationVar(&o.warm, "warm-up", 20*time.Second, "how long a worker works before it is measured")
+	flags.Float64Var(&o.flow, "flow-scale", 1, "multiplies the numbers of events in the rows about dataflows")
 	flags.IntVar(&o.pend, "pending", 0, "another topology.max.spout.pending where the rows set one, below 0 none; for tries")
 	flags.DurationVar(&o.prof, "profile", 0, "profile gust's workers so long, into .pprof files beside what they write; with --keep")
 	flags.StringVar(&o.json, "json", "", "also write every sample to this file, as JSON")
@@ -93,6 +95,9 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 	if o.side != "" && o.side != "stock" && o.side != "gust" {
 		return fmt.Errorf("--side takes stock or gust, not %q", o.side)
 	}
+	if o.flow <= 0 {
+		return fmt.Errorf("--flow-scale must be positive, not %g", o.flow)
+	}
 	wanted, err := choose(groups, o.rows)
 	if err != nil {
 		return err
@@ -116,7 +121,7 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 	began := time.Now()
 	m := &measure.Run{
 		Wanted: wanted, Reps: o.reps, LongReps: o.long, WorkerReps: o.work, WarmUp: o.warm, Profile: o.prof, Pending: o.pend,
-		Side: o.side, Lock: lock, Samples: report.Samples{},
+		FlowScale: o.flow, Side: o.side, Lock: lock, Samples: report.Samples{},
 		Say: func(format string, args ...any) {
 			fmt.Fprintf(progress, "%7.1fs  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
 		},

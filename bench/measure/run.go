@@ -27,7 +27,7 @@ type Group struct {
 func Groups() []Group {
 	return []Group{
 		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), goWorkers(), stateTable(), stateBolts(), recovery(), outage(), moves(), rebalances(), betweenSites(),
-		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(),
+		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(), dataflows(),
 	}
 }
 
@@ -41,6 +41,8 @@ type Run struct {
 	WorkerReps int
 	// WarmUp is what a worker gets before it is measured, so that Java's compiler is done.
 	WarmUp time.Duration
+	// FlowScale multiplies the numbers of events in the rows about dataflows.
+	FlowScale float64
 	// Pending replaces the bound of spouts that emit as much as they can, unless it is 0; below 0 there is none.
 	Pending int
 	// Profile is how long gust's workers with Go components are profiled, 0 for not.

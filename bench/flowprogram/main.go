@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+// This file chooses the job.
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/gust-stream/gust/bench/flow"
+	"github.com/gust-stream/gust/dataflow"
+	"github.com/gust-stream/gust/examples/ysb/ads"
+	"github.com/gust-stream/gust/program"
+)
+
+func main() {
+	if err := run(os.Args[1:]); err != nil {
+		fmt.Fprintln(os.Stderr, "flowprogram:", err)
+		os.Exit(1)
+	}
+}
+
+func run(args []string) error {
+	switch {
+	case len(args) == 3 && args[0] == "loop":
+		var events, keys int64
+		if _, err := fmt.Sscan(strings.Join(args[1:], " "), &events, &keys); err != nil {
+			return fmt.Errorf("read the events and the keys: %w", err)
+		}
+		fmt.Fprintln(os.Stdout, "counted", flow.Loop(ads.New(keys), events))
+		return nil
+	case len(args) == 4 && args[0] == "kafka":
+		return flow.FromKafka(args[1], args[2], args[3]).Run(context.Background(), dataflow.RunOptions{})
+	}
+	var job flow.Job
+	if err := json.Unmarshal([]byte(os.Getenv(flow.Variable)), &job); err != nil {
+		return fmt.Errorf("read %s: %w", flow.Variable, err)
+	}
+	df, err := job.Dataflow()
+	if err == nil {
+		program.Main(df.Topology())
+	}
+	return err
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file lists the rows about dataflows, and has what their measurements share.
+
+package measure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/bench/report"
+	"github.com/gust-stream/gust/bench/rig"
+)
+
+// The engines that run a workload. A series is named by a workload and one of these.
+const (
+	byGust     = " by gust"
+	byFlink    = " by Flink"
+	byCombiner = " by Flink with a combiner"
+	byLoop     = " by a loop"
+	byStorm    = " by Storm"
+)
+
+// cpuOf is the series with the CPU time for each event, in the runs of a series of rates.
+func cpuOf(series string) string { return series + ", CPU" }
+
+func dataflows() Group {
+	rows := slices.Concat(countRows(), nexmarkRows(), flowClusterRows(), flowFaultRows(), trafficRows(), kafkaRows())
+	return Group{ID: "dataflow", Name: "dataflows", Rows: rows, Measure: func(ctx context.Context, r *Run) (err error) {
+		f := &flows{Run: r, programs: r.Site.NewFlowPrograms(), rows: r.Rows([]Group{{Rows: rows}})}
+		for _, measure := range []func(context.Context) error{
+			f.counts, f.nexmark, f.clusterRates, f.latency, f.faults, f.traffic, f.kafka,
+		} {
+			for rep := 0; rep < r.WorkerReps && ctx.Err() == nil; rep++ {
+				if fault := measure(ctx); fault != nil {
+					r.Say("%v", fault)
+					err = errors.Join(err, fault)
+					break
+				}
+			}
+		}
+		f.noteCPU()
+		return err
+	}}
+}
+
+// flows is a run of the group. Each of its measurements takes one sample of the series that are needed.
+type flows struct {
+	*Run
+	programs *rig.FlowPrograms
+	// rows are those that are wanted.
+	rows []report.Row
+}
+
+// needs reports whether a series should be measured.
+func (f *flows) needs(series string) bool {
+	return slices.ContainsFunc(f.rows, func(row report.Row) bool {
+		return row.Gust == series && f.Side != "stock" || row.Stock == series && f.Side != "gust"
+	})
+}
+
+// scaled returns a number of events for this run, which is divisible among sources and Nexmark's epochs.
+func (f *flows) scaled(events int64) int64 {
+	return max(int64(float64(events)*f.FlowScale)/100, 1) * 100
+}
+
+// runGo runs the program in a directory of the checkout.
+func (f *flows) runGo(ctx context.Context, watchMemory bool, dir string, args ...any) (rig.Outcome, error) {
+	program, err := f.programs.Go(ctx, dir)
+	if err != nil {
+		return rig.Outcome{}, err
+	}
+	return f.execute(ctx, watchMemory, []string{program}, args)
+}
+
+// runJava runs a class after a warm-up, with the garbage collector that has the highest throughput.
+func (f *flows) runJava(ctx context.Context, class string, args ...any) (rig.Outcome, error) {
+	argv, err := f.programs.Java(ctx, class, f.WarmUp, "-Xms4g", "-Xmx4g", "-XX:+UseParallelGC")
+	if err != nil {
+		return rig.Outcome{}, err
+	}
+	return f.execute(ctx, false, argv, args)
+}
+
+func (f *flows) execute(ctx context.Context, watchMemory bool, argv []string, args []any) (o rig.Outcome, err error) {
+	for _, arg := range args {
+		argv = append(argv, fmt.Sprint(arg))
+	}
+	err = f.Lock.Hold(ctx, func() error {
+		o, err = f.programs.Run(ctx, watchMemory, argv...)
+		return err
+	})
+	return o, err
+}
+
+// addRate records the rate of a run and its CPU time. events counts unless the program has reported another number.
+func (f *flows) addRate(series string, events int64, o rig.Outcome) {
+	if o.Events == 0 {
+		o.Events = float64(events)
+	}
+	f.Samples.Add(series, o.Events/o.Seconds)
+	f.Samples.Add(cpuOf(series), o.CPUSeconds/o.Events)
+	f.Say("%s: %.2f million events/s for %.1f s, %.1f ns of CPU time each", series, o.Events/o.Seconds/1e6, o.Seconds, o.CPUSeconds/o.Events*1e9)
+}
+
+// noteCPU adds the CPU time for each event to the rows of rates.
+func (f *flows) noteCPU() {
+	for _, row := range f.rows {
+		if own, other := f.Samples[cpuOf(row.Gust)], f.Samples[cpuOf(row.Stock)]; len(own) > 0 && len(other) > 0 {
+			f.note(row.ID, "%.1f ns of CPU time for each event, against %.1f ns", report.Median(own)*1e9, report.Median(other)*1e9)
+		}
+	}
+}
+
+// agreement checks that all engines report the same result.
+type agreement struct{ series, result string }
+
+func (a *agreement) check(series, result string) error {
+	if a.series == "" {
+		*a = agreement{series, result}
+	}
+	if result != a.result {
+		return fmt.Errorf("%s has the result %q, but %s has %q", series, result, a.series, a.result)
+	}
+	return nil
+}
+
+// rateRow compares gust's rate with another engine's. Without a factor it has no target.
+func rateRow(id, title, workload, engine string, factor float64) report.Row {
+	beside := map[string]string{byFlink: "Flink", byCombiner: "Flink with a combiner", byLoop: "a plain Go loop"}
+	row := report.Row{
+		ID: id, Title: title, Gust: workload + byGust, Stock: workload + engine, Beside: beside[engine], Unit: report.PerSecond, Factor: factor, Target: "-",
+	}
+	if factor > 0 {
+		row.Target = fmt.Sprintf("at least %g times", factor)
+	}
+	return row
+}
