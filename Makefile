@@ -61,7 +61,7 @@ zookeeper: setup ## lay out Apache ZooKeeper from Maven, for the tests on an ens
 	@[ -f build/zookeeper/zookeeper-$(ZOOKEEPER_VERSION).jar ] || scripts/maven-jars build/zookeeper \
 		org.apache.zookeeper:zookeeper:$(ZOOKEEPER_VERSION) io.dropwizard.metrics:metrics-core:4.1.12.1 org.xerial.snappy:snappy-java:1.1.10.5
 
-kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for the test of lag
+kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for the live tests
 	@scripts/kafka $(STORM_VERSION) build/kafka
 
 flink: setup ## lay out Apache Flink from Maven, for the benchmarks of dataflows
