@@ -27,11 +27,11 @@ const (
 func cpuOf(series string) string { return series + ", CPU" }
 
 func dataflows() Group {
-	rows := slices.Concat(countRows(), nexmarkRows(), flowClusterRows(), flowFaultRows(), trafficRows(), kafkaRows())
+	rows := slices.Concat(countRows(), nexmarkRows(), memoryRows(), flowClusterRows(), flowFaultRows(), trafficRows(), kafkaRows())
 	return Group{ID: "dataflow", Name: "dataflows", Rows: rows, Measure: func(ctx context.Context, r *Run) (err error) {
 		f := &flows{Run: r, programs: r.Site.NewFlowPrograms(), rows: r.Rows([]Group{{Rows: rows}})}
 		for _, measure := range []func(context.Context) error{
-			f.counts, f.nexmark, f.clusterRates, f.latency, f.faults, f.traffic, f.kafka,
+			f.counts, f.nexmark, f.memory, f.clusterRates, f.latency, f.faults, f.traffic, f.kafka,
 		} {
 			for rep := 0; rep < r.WorkerReps && ctx.Err() == nil; rep++ {
 				if fault := measure(ctx); fault != nil {
@@ -67,12 +67,12 @@ func (f *flows) scaled(events int64) int64 {
 }
 
 // runGo runs the program in a directory of the checkout.
-func (f *flows) runGo(ctx context.Context, watchMemory bool, dir string, args ...any) (rig.Outcome, error) {
+func (f *flows) runGo(ctx context.Context, dir string, args ...any) (rig.Outcome, error) {
 	program, err := f.programs.Go(ctx, dir)
 	if err != nil {
 		return rig.Outcome{}, err
 	}
-	return f.execute(ctx, watchMemory, []string{program}, args)
+	return f.execute(ctx, false, []string{program}, args)
 }
 
 // runJava runs a class after a warm-up, with the garbage collector that has the highest throughput.

@@ -62,7 +62,7 @@ func (f *flows) kafka(ctx context.Context) (err error) {
 		case !f.needs(fromKafka + engine):
 			continue
 		case engine == byGust:
-			o, err = f.runGo(ctx, false, flowProgram, "kafka", broker.Plain, "events", topic)
+			o, err = f.runGo(ctx, flowProgram, "kafka", broker.Plain, "events", topic)
 		default:
 			o, err = f.runJava(ctx, "FlinkKafka", broker.Plain, "events", events, "warm-up", topic)
 		}

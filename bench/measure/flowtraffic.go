@@ -30,7 +30,7 @@ func trafficRows() (rows []report.Row) {
 		{controlBytes, "bytes of tags and barriers each second for each pair of workers", report.PerEntry, 1.2, "at most 1.2"},
 		{trafficCPU, "CPU time for each event", report.Seconds, 0, "-"},
 	} {
-		for _, workers := range []int{4, 16} {
+		for _, workers := range []int{4, 8, 16} {
 			rows = append(rows, report.Row{
 				ID: what.series(workers), Title: fmt.Sprintf("%s, YSB on %d workers without the combiner", what.title, workers),
 				Gust: what.series(workers), Stock: what.series(2), Beside: "2 workers", Unit: what.unit, Factor: what.factor, Target: what.target,
@@ -42,7 +42,7 @@ func trafficRows() (rows []report.Row) {
 
 func (f *flows) traffic(ctx context.Context) error {
 	const period = 3 * time.Second
-	for _, workers := range []int{2, 4, 16} {
+	for _, workers := range []int{2, 4, 8, 16} {
 		if !f.needs(dataBytes(workers)) && !f.needs(controlBytes(workers)) && !f.needs(trafficCPU(workers)) {
 			continue
 		}
