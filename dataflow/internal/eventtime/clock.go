@@ -9,6 +9,8 @@ package eventtime
 // is judged by the records that follow it, and not only by the wall clock, so that a replay of old data is protected too:
 //   - After a real gap in the data all records are far ahead, so a run of them is believed, from its earliest time on.
 //   - The first record has nothing to be compared with. It is believed if the second is not far behind it, or if there is no second.
+//   - Sparse data may never have such a run. When the split falls silent, the second latest of the times that are far ahead is believed,
+//     which no single record can falsify. So is a time that follows such a record after as long a silence as their difference says.
 
 import (
 	"slices"
@@ -16,8 +18,9 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
-// Limit is the greatest magnitude of a time, about 73 million years. Times beyond it are clamped, so that sums of times cannot overflow.
-const Limit int64 = 1 << 61
+// Limit is the greatest magnitude of a time, about 36 million years. Times beyond it are clamped. It is half of what keyed operators
+// accept, which leaves room for the windows and timers of such a record.
+const Limit int64 = 1 << 60
 
 // Run is the number of consecutive records that confirm a jump.
 const Run = 16
@@ -159,7 +162,11 @@ func (c *Clock) admit(t, now int64) bool {
 		reach = max(c.low, s.Newest) + c.rules.Jump
 	}
 	if c.rules.WallClock {
-		reach += max(now-c.heard, 0)
+		silence := max(now-c.heard, 0)
+		reach += silence
+		if last := len(s.Ahead) - 1; s.Started && last >= 0 && silence > c.rules.Jump && t >= s.Ahead[last] && c.plausible(t, now) {
+			reach = max(reach, s.Ahead[last]+silence+c.rules.Jump)
+		}
 	}
 	switch {
 	case t <= reach:
@@ -192,7 +199,7 @@ func (c *Clock) believeFirst() {
 	c.state.Ahead = c.state.Ahead[:0]
 }
 
-// jump believes the earliest time of a run, and then those that are within reach of it.
+// jump believes the earliest time of a run.
 func (c *Clock) jump(now int64) {
 	s := &c.state
 	earliest := slices.Min(s.Ahead)
@@ -200,7 +207,13 @@ func (c *Clock) jump(now int64) {
 		s.Ahead = slices.Delete(s.Ahead, 0, 1)
 		return
 	}
-	c.believe(earliest)
+	c.catchUp(earliest)
+}
+
+// catchUp believes t, and then the times of the run that are within reach of it.
+func (c *Clock) catchUp(t int64) {
+	s := &c.state
+	c.believe(t)
 	slices.Sort(s.Ahead)
 	for len(s.Ahead) > 0 && s.Ahead[0]-s.Newest <= c.rules.Jump {
 		c.believe(s.Ahead[0])
@@ -208,14 +221,32 @@ func (c *Clock) jump(now int64) {
 	}
 }
 
-// Undecided reports whether the split has had only one record, which Settle would believe.
-func (c *Clock) Undecided(now int64) bool {
-	return c.rules.WallClock && !c.state.Started && len(c.state.Ahead) > 0 && c.plausible(c.state.Ahead[0], now)
+// pending returns the time that Settle would believe: that of the split's only record, or the second latest that the wall clock allows.
+func (c *Clock) pending(now int64) (t int64, ok bool) {
+	if !c.rules.WallClock {
+		return 0, false
+	}
+	latest, second := progress.Start, progress.Start
+	for _, t := range c.state.Ahead {
+		if c.plausible(t, now) {
+			latest, second = max(latest, t), max(second, min(latest, t))
+		}
+	}
+	if t = second; !c.state.Started {
+		t = latest
+	}
+	return t, t != progress.Start
 }
 
-// Settle believes the split's only record. It is called when no second record has come for a while.
+// Undecided reports whether Settle would advance the clock.
+func (c *Clock) Undecided(now int64) bool {
+	_, ok := c.pending(now)
+	return ok
+}
+
+// Settle decides on the records that are not believed yet. It is called when no further record has come for a while.
 func (c *Clock) Settle(now int64) {
-	if c.Undecided(now) {
-		c.believeFirst()
+	if t, ok := c.pending(now); ok {
+		c.catchUp(t)
 	}
 }

@@ -91,3 +91,31 @@ func TestBatchesAndCheckpointsChangeNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestSilenceSettlesSparseData(t *testing.T) {
+	for name, test := range map[string]struct {
+		times []int64
+		want  int64
+	}{
+		"one wrong time":        {[]int64{100, 101, 50_000}, 101},
+		"sparse":                {[]int64{100, 10_000, 20_000, 30_000}, 20_000},
+		"dense after a gap":     {[]int64{100, 10_000, 10_001, 10_002}, 10_002},
+		"sparse with a mistake": {[]int64{100, 900_000, 10_000, 20_000}, 20_000},
+		"in the future":         {[]int64{100, 10_000, 2 * now, 2 * now}, 100},
+	} {
+		c := New(Rules{Jump: 1000, WallClock: true}, State{}, now)
+		feed(c, now, test.times...)
+		if c.Settle(now); c.Watermark() != test.want || c.Undecided(now) {
+			t.Errorf("%s: the watermark is %d, want %d", name, c.Watermark(), test.want)
+		}
+	}
+}
+
+// A restart forgets for how long the split has been silent, so the first record after it is not believed.
+func TestSparseLiveDataRecoversFromARestart(t *testing.T) {
+	c := New(Rules{Jump: 1000, WallClock: true}, State{Started: true, Newest: now - 5000}, now)
+	feed(c, now, now)
+	if feed(c, now+5000, now+5000); c.Watermark() != now+5000 {
+		t.Errorf("the watermark is %d", c.Watermark())
+	}
+}
