@@ -15,7 +15,8 @@ type Dataflow struct {
 	// CheckpointInterval is the time from the start of one checkpoint to the start of the next. A transactional sink's output becomes
 	// visible at this interval. The default is one second.
 	CheckpointInterval time.Duration
-	// CheckpointTimeout is how long a checkpoint may take before the job rolls back. The default is one minute.
+	// CheckpointTimeout is how long a checkpoint may make no progress before the job rolls back. One that waits behind records which are
+	// being processed is making progress. The default is one minute.
 	CheckpointTimeout time.Duration
 	// KeyGroups is the number of tasks of each keyed operator, and so the most cores that it can use. It cannot change after the first
 	// submit. The default is 32.

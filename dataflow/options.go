@@ -75,6 +75,9 @@ func OutOfOrderness(bound time.Duration) Option {
 
 // IdleAfter lets event time advance without a split that has had no records for d. When the split has records again, those in the period
 // that was finished meanwhile are late. By default a silent split holds event time back.
+//
+// An idle split follows the other splits of its source. When the whole source has had no records for d, it follows the sources whose
+// records meet its own in a keyed operator.
 func IdleAfter(d time.Duration) Option {
 	return Option{"IdleAfter", func(n *node, o *options) {
 		if d <= 0 {
@@ -89,8 +92,8 @@ func IdleAfter(d time.Duration) Option {
 // is one hour, or the bound for out-of-order records if that is longer. A record that is further ahead is counted and processed, but event
 // time follows only when 16 records in a row are that far ahead. Raise the limit for data that regularly has longer gaps.
 //
-// Unless the dataflow has two replicas, the clock is consulted too: the limit grows by the time for which the split was silent, and event
-// time never jumps to more than d after the present.
+// Unless the dataflow has two replicas, the clock is consulted too: the limit grows by the time for which the split was silent, two
+// records in a row are enough once the split has nothing more to read, and event time never jumps to more than d after the present.
 func MaxJump(d time.Duration) Option {
 	return Option{"MaxJump", func(n *node, o *options) {
 		if d < time.Millisecond {

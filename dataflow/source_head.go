@@ -22,6 +22,9 @@ const (
 	stepRecords = 4096
 	stepReads   = 64
 	slowBatch   = 64
+	// A step is meant to take at most stepTime, and has at most stepGrowth times as many records as the one before.
+	stepTime   = time.Second
+	stepGrowth = 8
 )
 
 type sourceHead[T any] struct {
@@ -32,6 +35,8 @@ type sourceHead[T any] struct {
 	timed  bool
 	reader Reader[T]
 	output Output[T]
+	// budget is the number of records for the next step, and batchLength that of a full batch.
+	budget, batchLength int
 	// emitLate and emitRejected are nil unless the dataflow has these side outputs.
 	emit, emitLate graph.Consumer[T]
 	emitRejected   graph.Consumer[BadRecord]
@@ -47,6 +52,9 @@ type sourceHead[T any] struct {
 
 	// now is the processing time of the current step, and wakeAt the earliest time at which it needs another.
 	now, wakeAt time.Time
+	// heardAt is the processing time at which the task was opened or last had a record, and reached is what it had finished when it ended.
+	heardAt time.Time
+	reached progress.Ranges
 	// decoding says that a format is decoding the record at offset.
 	decoding bool
 	offset   int64
@@ -75,10 +83,7 @@ func newSourceHead[T any](t *task, spec *sourceSpec[T]) *sourceHead[T] {
 	if main.rejected != nil {
 		h.emitRejected = emitter(t, Stream[BadRecord]{main.rejected})
 	}
-	h.output = Output[T]{source: h, length: batchLength[T]()}
-	if t.slow {
-		h.output.length = min(h.output.length, slowBatch)
-	}
+	h.output, h.budget, h.batchLength = Output[T]{source: h, length: 1}, 1, batchLength[T]()
 	return h
 }
 
@@ -93,15 +98,36 @@ func (h *sourceHead[T]) Process(int, graph.Batch) error { return nil }
 
 func (h *sourceHead[T]) Step(inherited progress.Ranges) (graph.Status, error) {
 	h.now, h.wakeAt = h.task.Now(), time.Time{}
-	if err := h.discover(); err != nil {
+	if err := h.discover(inherited); err != nil {
 		return graph.Status{}, err
 	}
+	before := h.report.In
 	more, err := h.readSome()
 	if err != nil {
 		return graph.Status{}, err
 	}
-	idle := h.advance(inherited)
-	return graph.Status{Finished: h.stated, More: more, WakeAt: h.wakeAt, Idle: idle}, nil
+	h.pace(h.report.In - before)
+	status := graph.Status{Idle: h.advance(h.vet(inherited)), More: more, Reached: h.reached}
+	status.Waiting = status.Idle && h.waiting()
+	status.Finished, status.WakeAt = h.stated, h.wakeAt
+	return status, nil
+}
+
+// pace sets the length of the next step from the speed of this one. No barrier can pass during a step, so steps begin with one record, and
+// stay short if the operators behind the source are slow or multiply their records.
+func (h *sourceHead[T]) pace(read int64) {
+	if read == 0 {
+		return
+	}
+	budget := int64(min(stepGrowth*h.budget, stepRecords))
+	if h.task.slow {
+		budget = min(budget, slowBatch)
+	}
+	if took := h.task.Now().Sub(h.now); took > 0 {
+		budget = min(budget, read*int64(stepTime)/int64(took))
+	}
+	h.budget = int(max(budget, 1))
+	h.output.length = min(h.batchLength, h.budget)
 }
 
 func (h *sourceHead[T]) wakeBy(t time.Time) {
@@ -112,10 +138,7 @@ func (h *sourceHead[T]) wakeBy(t time.Time) {
 
 // readSome reads the splits in turn until none has records or the step is long enough, and reports whether there may be more.
 func (h *sourceHead[T]) readSome() (more bool, err error) {
-	budget := stepRecords
-	if h.task.slow {
-		budget = slowBatch
-	}
+	budget := h.budget
 	for empty := 0; empty < len(h.live); {
 		if budget <= 0 {
 			return true, nil

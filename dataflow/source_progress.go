@@ -9,7 +9,11 @@ package dataflow
 // statement before it is read, so its records in those times are late.
 //
 // While a split may still wake up or appear, the task must not state the future, although a split that has ended or has declared its range
-// has finished it. So it states no more than its furthest split has reached, and what it inherits from the other sources.
+// has finished it. So it states no more than its furthest split has reached, and what it inherits from other tasks.
+//
+// Each task discovers its splits by itself. If two files appear together, the progress of the newer one must not reach the task of the
+// older one before that has found it. A task that has found a split therefore states nothing new for one interval of discovery, and a task
+// inherits only while its last listing began less than one interval ago, or what it was offered before that listing began.
 
 import (
 	"time"
@@ -17,11 +21,35 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
-// settleAfter is how long a split's first record waits for a second one before it advances event time.
+// settleAfter is the silence after which a split decides on the records that are too far ahead, such as its only one.
 const settleAfter = time.Second
 
 // heard notes that a split has had a record or a mark.
-func (h *sourceHead[T]) heard(s *splitState[T]) { s.silentSince, s.idle = time.Time{}, false }
+func (h *sourceHead[T]) heard(s *splitState[T]) {
+	if s.silentSince, s.idle = (time.Time{}), false; s.To.IsZero() {
+		h.heardAt = h.now
+	}
+}
+
+// waiting reports whether an idle task still expects records, so that other sources must not advance its event time.
+func (h *sourceHead[T]) waiting() bool {
+	if h.idleAfter == 0 {
+		return true
+	}
+	due := h.heardAt.Add(h.idleAfter)
+	if h.now.Before(due) {
+		h.wakeBy(due)
+	}
+	return h.now.Before(due)
+}
+
+// vet returns the part of what the engine offers that cannot come from splits that are newer than the task's last listing.
+func (h *sourceHead[T]) vet(inherited progress.Ranges) progress.Ranges {
+	if h.info.Discover <= 0 || h.now.Before(h.listedAt.Add(h.info.Discover)) {
+		h.vetted = inherited
+	}
+	return h.vetted
+}
 
 // silent notes that a split has nothing to read. Silence is counted from such a call, so that back-pressure makes no split idle.
 func (h *sourceHead[T]) silent(s *splitState[T]) {
@@ -50,7 +78,7 @@ func (h *sourceHead[T]) advance(inherited progress.Ranges) (idle bool) {
 	open := h.info.Discover > 0
 	switch {
 	case !open && len(h.live) == 0:
-		h.stated = progress.All()
+		h.stated, h.reached = progress.All(), progress.Before(h.furthest)
 		return false
 	case !h.timed:
 		// The task has no event time, so it must not keep the idle splits of other sources from inheriting.
@@ -70,6 +98,10 @@ func (h *sourceHead[T]) advance(inherited progress.Ranges) (idle bool) {
 			reached = reached.Union(withoutFuture(inherited))
 		}
 		common = common.Intersect(reached)
+	}
+	if h.now.Before(h.quietUntil) {
+		h.wakeBy(h.quietUntil)
+		return idle
 	}
 	// Only the end of all splits ends the task, even if their marks have passed their declared ranges.
 	if stated := h.stated.Union(common); !stated.IsAll() {

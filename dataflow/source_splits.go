@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/eventtime"
+	"github.com/gust-stream/gust/dataflow/internal/progress"
 )
 
 // shownEnded is the number of ended splits that a task keeps in its statistics.
@@ -27,6 +28,11 @@ type discovery struct {
 	// listing is not nil while the splits are being listed. Otherwise listAt is the time at which that starts again.
 	listing chan splitList
 	listAt  time.Time
+	// listedAt is the start of the last listing that has ended, and vetted is what the task may inherit.
+	listedAt time.Time
+	vetted   progress.Ranges
+	// quietUntil is the time by which the other tasks know of the splits that this one has found.
+	quietUntil time.Time
 	// recent has the IDs of the splits that ended last.
 	recent []string
 }
@@ -34,12 +40,15 @@ type discovery struct {
 type splitList struct {
 	splits []Split
 	err    error
+	// began is the start of the listing, and offered is what the task had been offered by then.
+	began   time.Time
+	offered progress.Ranges
 }
 
 func (h *sourceHead[T]) Open(ctx context.Context) error {
 	h.background.open(ctx)
 	h.now = h.task.Now()
-	h.listAt = h.now.Add(h.info.Discover)
+	h.heardAt, h.listedAt, h.listAt = h.now, h.now, h.now.Add(h.info.Discover)
 	saved, restored, err := h.restore()
 	if err != nil {
 		return h.wrap("read the state", err)
@@ -135,7 +144,7 @@ func (h *sourceHead[T]) end(s *splitState[T]) error {
 }
 
 // discover starts a listing of the splits when one is due, and adopts the result of one that is complete.
-func (h *sourceHead[T]) discover() error {
+func (h *sourceHead[T]) discover(inherited progress.Ranges) error {
 	if h.info.Discover <= 0 {
 		return nil
 	}
@@ -145,10 +154,15 @@ func (h *sourceHead[T]) discover() error {
 		if errors.Is(list.err, engine.ErrHalted) {
 			return h.wrap("list the splits", list.err)
 		}
+		h.listedAt, h.vetted = list.began, h.vetted.Union(list.offered)
+		known := len(h.splits)
 		if list.err != nil {
 			h.task.Log().Warn("cannot look for new splits", zap.Error(list.err))
 		} else if err := h.adopt(list.splits, true); err != nil {
 			return err
+		}
+		if len(h.splits) > known && h.task.Task().Tasks > 1 {
+			h.quietUntil = h.listAt
 		}
 	default:
 	}
@@ -157,10 +171,12 @@ func (h *sourceHead[T]) discover() error {
 	case h.now.Before(h.listAt):
 		h.wakeBy(h.listAt)
 	default:
-		result := make(chan splitList, 1)
+		result, began := make(chan splitList, 1), h.now
 		h.listing = result
 		h.background.start(func(ctx context.Context) {
-			result <- h.list(ctx)
+			list := h.list(ctx)
+			list.began, list.offered = began, inherited
+			result <- list
 			h.task.Wake()
 		})
 	}

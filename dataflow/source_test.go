@@ -166,8 +166,10 @@ func TestAGeneratorDividesItsCountAndReplays(t *testing.T) {
 		}
 	}), Tasks(1), OutOfOrderness(0)), "out")
 	r := newRig(t, df)
-	_, err := r.tasks[0].operator.Step(nil)
-	r.must(errors.Join(err, r.tasks[0].operator.Flush(0)))
+	for range 5 {
+		_, err := r.tasks[0].operator.Step(nil)
+		r.must(errors.Join(err, r.tasks[0].operator.Flush(0)))
+	}
 	r.checkpoint(1)
 	before := len(*got)
 	r.step(nil)
@@ -184,4 +186,23 @@ func TestAGeneratorDividesItsCountAndReplays(t *testing.T) {
 	if len(*got) != len(seen) || before == 0 || before == len(seen) {
 		t.Fatalf("%d records, %d of them before the checkpoint", len(*got), before)
 	}
+}
+
+// Two files appear together. One task finds the newer one, and the other task must not hear of it before it has found the older one.
+func TestProgressWaitsForTheListingsOfOtherTasks(t *testing.T) {
+	source := newFakeSource()
+	source.info.Discover = time.Minute
+	r, onTime, _ := rigTimed(t, source, Tasks(2))
+	r.expect(progress.Before(10), progress.Before(10))
+	source.list(Split{ID: "a"})
+	source.add("a", 100, 110, "end")
+	r.now = r.now.Add(time.Minute)
+	source.mu.Lock() // The listing takes a while.
+	r.expect(progress.Before(20), progress.Before(10))
+	r.expect(progress.Before(5000), progress.Before(10))
+	source.mu.Unlock()
+	<-r.woken
+	r.now = r.expect(progress.Before(5000), progress.Before(10)).WakeAt
+	rigEqual(t, *onTime, []int64{100, 110})
+	r.expect(progress.Before(5000), progress.Before(5000))
 }

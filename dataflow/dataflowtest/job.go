@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest"
+
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
@@ -33,7 +36,8 @@ type Job struct {
 }
 
 // Start builds a dataflow, and fails the test if it has mistakes. The job reads nothing before the first [Job.Drain], and ends with the test.
-// Its processing time starts at the beginning of the year 2100, so that no usual event time lies in its future.
+// Its processing time starts at the beginning of the year 2100, so that no usual event time lies in its future. Warnings, such as
+// the one about a record beyond [dataflow.MaxJump], go to the log of the test.
 func Start(tb testing.TB, df *dataflow.Dataflow) *Job {
 	tb.Helper()
 	j := &Job{tb: tb}
@@ -72,6 +76,7 @@ func (j *Job) start() error {
 	j.starts++
 	e := engine.New(engine.Config{
 		Graph: j.graph, Name: j.graph.Name, Self: self, Incarnation: j.starts, Stores: j.state.Stores(j.graph), Now: j.Now,
+		Log: zaptest.NewLogger(j.tb, zaptest.Level(zap.WarnLevel)),
 	})
 	if err := e.SetPlacement(engine.Alone(j.graph, self)); err != nil {
 		return err

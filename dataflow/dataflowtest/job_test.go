@@ -48,7 +48,8 @@ func TestEventTimeSurvivesARestart(t *testing.T) {
 func TestAnIdleSourceInheritsWhenTheClockMoves(t *testing.T) {
 	df, busy, quiet := dataflow.New("job"), dataflowtest.NewInput[int64](), dataflowtest.NewInput[int64]()
 	s := dataflow.From(df, "quiet", quiet, dataflow.EventTime(time.UnixMilli, 0), dataflow.IdleAfter(time.Minute))
-	dataflowtest.Collect(dataflow.Union(s, dataflow.From(df, "busy", busy)), "out")
+	both := dataflow.KeyBy(dataflow.Union(s, dataflow.From(df, "busy", busy)), func(v int64) int64 { return v })
+	dataflowtest.Collect(dataflow.Aggregate(both, "count", dataflow.Tumbling(time.Second), dataflow.Count[int64]()), "out")
 	late := dataflowtest.Collect(dataflow.Late(s), "late")
 	job := dataflowtest.Start(t, df)
 	busy.Mark(time.UnixMilli(500))

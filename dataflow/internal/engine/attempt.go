@@ -68,8 +68,9 @@ type member struct {
 	// outlets lead to the worker and inlets come from it. Both are indexed by edge, and nil where the edge does not connect the two.
 	outlets []*outlet
 	inlets  []*inlet
-	// sources is the summary of its sources, and told the last one that it was sent.
-	sources, told summary
+	// sources has the summaries of its source tasks, and told the last ones that it was sent. Both are indexed by stage.
+	sources, told []summary
+	pulse         bool // its last flagPulse
 }
 
 // all reports whether a condition holds for the statuses of all other workers.

@@ -30,6 +30,8 @@ const (
 	// sources. Both leave room below the 256 MiB that a state server accepts at once.
 	largeChanges = 32 << 20
 	hugeChanges  = 96 << 20
+	// pulsesPerTimeout limits how often a worker tells the others that a checkpoint is making progress.
+	pulsesPerTimeout = 16
 	// maxHistory is the number of checkpoints in Stats.
 	maxHistory = 32
 )
@@ -42,8 +44,10 @@ type checkpoints struct {
 	started, prepared, committed, notified int64
 	unprepared, unnotified                 int // tasks
 	startedAt                              time.Time
-	last                                   int64 // the checkpoint with which the attempt ends, or 0
-	changed                                bool  // a task has worked since the latest start
+	progressAt                             time.Time // when the latest checkpoint started, or was last seen to make progress
+	pulse                                  bool      // the value of flagPulse
+	last                                   int64     // the checkpoint with which the attempt ends, or 0
+	changed                                bool      // a task has worked since the latest start
 
 	endedTasks, finalTasks int   // tasks that have ended, and those that have passed a barrier after that
 	final                  int64 // the checkpoint that has the final state of this worker's tasks, or 0
@@ -79,7 +83,7 @@ func (a *attempt) stopped() bool { return a.last != 0 && a.notified == a.last }
 func (a *attempt) flags() flags {
 	var f flags
 	// In the order of the flags' bits.
-	for i, set := range [...]bool{a.full, a.inherits, a.ended(), a.settled(), a.stopped()} {
+	for i, set := range [...]bool{a.full, a.inherits, a.ended(), a.settled(), a.stopped(), false, a.pulse} {
 		if set {
 			f |= 1 << i
 		}
@@ -94,6 +98,9 @@ func (e *Engine) checkpoint(a *attempt) {
 		if s := &m.peer.status; s.attempt == a.id {
 			started = max(started, s.started)
 			a.propose(s.last)
+			if pulse := s.flags&flagPulse != 0; pulse != m.pulse {
+				m.pulse, a.progressAt = pulse, e.now
+			}
 		}
 	}
 	if started > a.started && (started != a.prepared+1 || !a.open) {
@@ -111,14 +118,22 @@ func (e *Engine) checkpoint(a *attempt) {
 		e.start(a)
 	}
 	switch {
-	case a.notified < a.started && e.due(a.startedAt.Add(e.timeout)):
-		e.fail(a.slowest(), fmt.Errorf("checkpoint %d has taken more than %v: %s", a.started, e.timeout, a.holdup()))
+	case a.notified < a.started && e.due(a.progressAt.Add(e.timeout)):
+		e.fail(a.slowest(), fmt.Errorf("checkpoint %d has made no progress for more than %v: %s", a.started, e.timeout, a.holdup()))
 	case !e.config.Retry && a.settled() && a.allHave(flagSettled):
 		e.complete = true
 		e.end(nil)
 	case a.stopped() && a.allHave(flagStopped):
 		e.publish() // The others must not take the new counter for a failure.
 		e.restart(errors.New("the attempt has taken its last checkpoint"))
+	}
+}
+
+// progressed postpones the timeout in all workers, because a task has done work that the checkpoint waits for. A rollback would only make
+// a job that is merely slow repeat that work, and never get further.
+func (e *Engine) progressed(a *attempt) {
+	if e.now.Sub(a.progressAt) >= e.timeout/pulsesPerTimeout {
+		a.progressAt, a.pulse = e.now, !a.pulse
 	}
 }
 
@@ -162,7 +177,7 @@ func (e *Engine) wantsCheckpoint(a *attempt) bool {
 
 func (e *Engine) start(a *attempt) {
 	a.started++
-	a.unprepared, a.startedAt, a.changed = len(a.tasks), e.now, false
+	a.unprepared, a.startedAt, a.progressAt, a.changed = len(a.tasks), e.now, e.now, false
 	if len(e.totals.Checkpoints) == maxHistory {
 		e.totals.Checkpoints = slices.Delete(e.totals.Checkpoints, 0, 1)
 	}

@@ -39,6 +39,8 @@ type driver interface {
 	call(run func() error, done func(error))
 	// schedule gives a task one turn: Engine.begin with the lock, task.run without it, and Engine.finish as an event.
 	schedule(t *task)
+	// stall releases the lock within a task's turn until free holds, which can change only when Engine.room is signalled.
+	stall(t *task, free func() bool)
 	// backlog reports whether a task that does not block is waiting for its turn.
 	backlog() bool
 	// alarm asks for an event no later than at.
@@ -57,6 +59,7 @@ type Engine struct {
 	ended             chan struct{} // closed when the engine has ended and has closed everything
 
 	mu     sync.Mutex
+	room   sync.Cond // signalled when a channel has credit again, or a task is abandoned
 	driver driver    // nil until the engine runs
 	now    time.Time // when the current event began
 	active bool
@@ -98,7 +101,7 @@ func New(config Config) *Engine {
 		e.build = append(e.build, recovery.Stage{Name: s.Name, StateType: s.StateType, Tasks: s.Tasks})
 		e.tallies = append(e.tallies, make([]tally, s.Tasks))
 	}
-	e.fingerprint = fingerprint(config, e.build)
+	e.fingerprint, e.room.L = fingerprint(config, e.build), &e.mu
 	return e
 }
 

@@ -9,9 +9,9 @@ package engine
 // and a barrier is sent when all of them have passed it. A sender that has passed the barrier gets no work until then.
 //
 // Batches use credit, which the receiving worker returns when it has processed them. A sender gets work only while all its channels have
-// credit, but may overdraw it within a turn, so neither sending nor receiving ever blocks. Tags and barriers need no credit. What follows a
-// barrier waits at the inlet until all inlets of the stage have had that barrier. It holds only the credit of its own channel, so it
-// cannot starve a channel whose barrier is still to come.
+// credit, but may overdraw it within a turn, so receiving never blocks, and sending only as overflow.go describes.
+// Tags and barriers need no credit. What follows a barrier waits at the inlet until all inlets of the stage have had that barrier. It holds
+// only the credit of its own channel, so it cannot starve a channel whose barrier is still to come.
 
 import (
 	"encoding/binary"
@@ -172,6 +172,16 @@ func (e *Engine) hasRoom(t *task) bool {
 
 // dispatch passes on what a task has sent in its turn. Tags follow the batches, which is always safe.
 func (e *Engine) dispatch(t *task) {
+	e.dispatchBatches(t)
+	for _, out := range t.stage.outputs {
+		if l := &t.links[out.index]; l.tagged {
+			l.tagged, out.tags[t.rank] = false, l.tag
+			e.meld(out)
+		}
+	}
+}
+
+func (e *Engine) dispatchBatches(t *task) {
 	for _, s := range t.turn.sent {
 		s.outlet.used += s.cost
 		if s.batch != nil {
@@ -182,12 +192,6 @@ func (e *Engine) dispatch(t *task) {
 		}
 	}
 	t.attempt.emitted += int64(len(t.turn.sent))
-	for _, out := range t.stage.outputs {
-		if l := &t.links[out.index]; l.tagged {
-			l.tagged, out.tags[t.rank] = false, l.tag
-			e.meld(out)
-		}
-	}
 }
 
 // meld sends a tag if all the senders of this worker have finished more than the last one said.
@@ -287,6 +291,7 @@ func (e *Engine) consumed(it *item) {
 func (e *Engine) refund(o *outlet, bytes int) {
 	wasFull := o.used >= e.tuning.Window
 	if o.used -= bytes; wasFull && o.used < e.tuning.Window {
+		e.room.Broadcast()
 		for _, t := range o.stage.tasks {
 			e.consider(t)
 		}

@@ -37,7 +37,7 @@ const (
 	kindTag                     // edge, ranges
 	kindBarrier                 // edge, checkpoint
 	kindCredit                  // edge, bytes
-	kindSources                 // a summary
+	kindSources                 // stage, summary
 )
 
 // ErrMalformed reports a frame that no engine would have sent.
@@ -64,6 +64,7 @@ const (
 	flagSettled                    // they have also committed a checkpoint that they took after that
 	flagStopped                    // they have committed the last checkpoint of the attempt
 	flagComplete                   // it has seen all workers settle, and is exiting
+	flagPulse                      // changes now and then while its tasks work off what precedes a barrier
 )
 
 // status is all that a worker tells the others about itself. It is sent whenever it changes, and replaces the previous one.

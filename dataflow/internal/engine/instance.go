@@ -61,8 +61,12 @@ func (o *instance) Wake() {
 }
 
 func (o *instance) Send(edge, index int, batch graph.Batch) {
-	if u := &o.task.turn; u.err == nil {
-		u.err = o.send(u, edge, index, batch)
+	u := &o.task.turn
+	if u.err != nil {
+		return
+	}
+	if u.err = o.send(u, edge, index, batch); u.err == nil && u.cost >= overflowFactor*o.engine.tuning.Window {
+		u.err = o.engine.overflow(o.task)
 	}
 }
 
@@ -82,7 +86,7 @@ func (o *instance) send(u *turn, edge, index int, batch graph.Batch) error {
 	s := sent{outlet: out.byTask[index], index: index}
 	if s.outlet.peer == nil {
 		s.batch, s.cost = batch, batch.Size()+batchCost
-		u.sent = append(u.sent, s)
+		u.sent, u.cost = append(u.sent, s), u.cost+s.cost
 		return nil
 	}
 	defer batch.Release()
@@ -95,7 +99,7 @@ func (o *instance) send(u *turn, edge, index int, batch graph.Batch) error {
 		return fmt.Errorf("a batch of %d records has %d bytes, and at most %d can be sent to another worker", s.records, s.to-s.from, maxRecord)
 	}
 	s.cost = s.to - s.from + batchCost
-	u.sent, u.encoded = append(u.sent, s), encoded
+	u.sent, u.encoded, u.cost = append(u.sent, s), encoded, u.cost+s.cost
 	return nil
 }
 

@@ -151,7 +151,8 @@ func (e *Engine) handle(p *peer, attempt uint64, k kind, r *reader) bool {
 func (e *Engine) handleFlow(m *member, k kind, r *reader) bool {
 	a := e.attempt
 	if k == kindSources {
-		m.sources, a.heardSources = r.summary(), true
+		stage := r.below(len(m.sources))
+		m.sources[stage], a.heardSources = r.summary(), true
 		return r.whole()
 	}
 	size := len(r.data)

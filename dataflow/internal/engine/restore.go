@@ -241,6 +241,7 @@ func (e *Engine) openOperator(t *task) {
 // abandon interrupts a task, and closes it as soon as nothing runs for it.
 func (e *Engine) abandon(t *task) {
 	t.abandoned, t.queue = true, nil
+	e.room.Broadcast()
 	e.unblock(t)
 	e.closing++
 	switch o := t.instance; {

@@ -28,6 +28,7 @@ type runners struct {
 	// finishing is the task whose turn is being finished. Its goroutine takes the next turn itself, which saves waking another.
 	finishing *task
 	again     bool // finishing may block, and has been scheduled again
+	surplus   int  // runners that have stood in for a stalled one, and are no longer needed
 	timer     *time.Timer
 	alarmAt   time.Time
 }
@@ -102,6 +103,21 @@ func (r *runners) schedule(t *task) {
 	}
 }
 
+// stall lets another runner have the core meanwhile, because the tasks that return the credit may need it.
+func (r *runners) stall(t *task, free func() bool) {
+	if !t.stage.Blocking {
+		if r.surplus > 0 {
+			r.surplus--
+		} else {
+			r.group.Go(r.work)
+		}
+		defer func() { r.surplus++ }()
+	}
+	for !free() {
+		r.e.room.Wait()
+	}
+}
+
 // work is a runner.
 func (r *runners) work() {
 	e := r.e
@@ -109,6 +125,11 @@ func (r *runners) work() {
 	defer e.mu.Unlock()
 	var yielded time.Time
 	for !e.over {
+		if r.surplus > 0 {
+			r.surplus--
+			r.ready.Signal() // A task may have been left for this runner.
+			return
+		}
 		t := r.first
 		if t == nil {
 			r.ready.Wait()

@@ -97,6 +97,9 @@ type stepDriver Stepper
 func (s *stepDriver) now() time.Time { return s.clock() }
 func (s *stepDriver) backlog() bool  { return s.waiting > 0 }
 
+// stall cannot wait, so the task overdraws its credit.
+func (*stepDriver) stall(*task, func() bool) {}
+
 func (s *stepDriver) alarm(at time.Time) {
 	if s.alarmAt.IsZero() || at.Before(s.alarmAt) {
 		s.alarmAt = at

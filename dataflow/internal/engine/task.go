@@ -18,6 +18,8 @@ import (
 const (
 	// maxSkips is the number of turns in a row in which a task that has more to do leaves its batches waiting.
 	maxSkips = 7
+	// turnTime is how long the batches of one turn should take at most.
+	turnTime = time.Second
 	// describeInterval is how old the statistics of a busy task may be.
 	describeInterval = 100 * time.Millisecond
 )
@@ -54,6 +56,7 @@ type task struct {
 	wakeAt                       time.Time
 	owesIdle                     bool
 	skips                        int
+	intake                       int // the bytes of batches that a turn may take, apart from its last batch
 	blockedAt, describedAt       time.Time
 
 	// The latest checkpoints whose barrier the task has passed, that its store has committed, and of which its operator has been told.
@@ -63,7 +66,7 @@ type task struct {
 	dirty, sealed               int64
 
 	// What a source has said in its last step.
-	stated progress.Ranges
+	stated summary
 	idle   bool
 }
 
@@ -186,7 +189,7 @@ func (e *Engine) planWork(t *task) {
 		t.skips++
 	} else {
 		t.skips = 0
-		for bytes := 0; bytes <= e.tuning.Window/8 && t.next() == kindBatch; {
+		for bytes := 0; bytes <= t.intake && t.next() == kindBatch; {
 			it := t.take()
 			bytes += it.cost
 			u.batches, t.wantsStep = append(u.batches, it), true
@@ -207,7 +210,7 @@ func (e *Engine) finish(t *task) {
 	defer u.reset()
 	t.scheduled = false
 	t.attempt.busy--
-	t.tally.busy += e.now.Sub(u.began)
+	t.tally.busy += e.now.Sub(u.began) - u.stalled
 	if u.describe && u.err == nil {
 		t.tally.current = t.instance.report
 	}
@@ -224,8 +227,8 @@ func (e *Engine) finish(t *task) {
 	}
 	t.owesIdle = !u.idled && (t.owesIdle || u.step)
 	e.dispatch(t)
-	for i := range u.batches {
-		e.consumed(&u.batches[i])
+	if len(u.batches) > 0 {
+		e.processed(t)
 	}
 	if u.barrier != 0 {
 		e.prepare(t)
@@ -233,6 +236,19 @@ func (e *Engine) finish(t *task) {
 	}
 	t.scheduled = false
 	e.consider(t)
+}
+
+// processed takes in the batches of a turn. Their speed decides how many the next one takes, so that a slow task has short turns too.
+func (e *Engine) processed(t *task) {
+	u, bytes := &t.turn, int64(0)
+	for i := range u.batches {
+		bytes += int64(u.batches[i].cost)
+		e.consumed(&u.batches[i])
+	}
+	t.intake = int(min(int64(e.tuning.Window/8), bytes*int64(turnTime)/max(int64(e.now.Sub(u.began)), 1)))
+	if t.passed < t.attempt.started {
+		e.progressed(t.attempt)
+	}
 }
 
 // stepped takes in the status of a step.

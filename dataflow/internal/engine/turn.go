@@ -40,6 +40,8 @@ type turn struct {
 
 	sent    []sent
 	encoded []byte
+	cost    int           // of all batches in sent
+	stalled time.Duration // spent waiting for room
 	mute    bool          // the operator must not send now
 	delay   time.Duration // until Status.WakeAt
 	idled   bool
@@ -56,11 +58,16 @@ type sent struct {
 
 func (u *turn) reset() {
 	clear(u.batches)
-	clear(u.sent)
+	u.resetOutput()
 	if cap(u.encoded) > 4*maxBuffer {
 		u.encoded = nil
 	}
-	u.batches, u.sent, u.encoded, u.idled = u.batches[:0], u.sent[:0], u.encoded[:0], false
+	u.batches, u.idled, u.stalled = u.batches[:0], false, 0
+}
+
+func (u *turn) resetOutput() {
+	clear(u.sent)
+	u.sent, u.encoded, u.cost = u.sent[:0], u.encoded[:0], 0
 }
 
 // catch turns a panic into an error.

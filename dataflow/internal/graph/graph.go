@@ -16,7 +16,7 @@ type Graph struct {
 	// Stages are ordered so that each edge leads to a later stage.
 	Stages []Stage
 	Edges  []Edge
-	// Interval is the time from the start of one checkpoint to the start of the next, and Timeout is how long one may take.
+	// Interval is the time from the start of one checkpoint to the start of the next, and Timeout is how long one may make no progress.
 	Interval, Timeout time.Duration
 	// Memory is the number of bytes that all operators of one worker may cache. 0 lets the host choose.
 	Memory int64

@@ -54,6 +54,10 @@ type Status struct {
 	WakeAt time.Time
 	// Idle says that a source has no split that is being read or that holds event time back, so it wants to inherit.
 	Idle bool
+	// Waiting says that an idle source still expects records, so it must inherit only from the other tasks of its stage.
+	Waiting bool
+	// Reached has the times that a source which has ended had finished before that. Idle sources inherit them.
+	Reached progress.Ranges
 	// Dirty estimates the bytes that the next Snapshot would write. The engine starts a checkpoint early, and then pauses the sources,
 	// if there are too many. More than Context.Memory always starts a checkpoint.
 	Dirty int64
@@ -72,8 +76,8 @@ type Task struct {
 // Context is what the engine offers to an operator. Only Wake may be called outside the operator's methods.
 type Context interface {
 	Task() Task
-	// Send hands a batch to a task at the other end of an edge. On a Forward edge, task is ignored. Send never blocks. Instead, the
-	// engine gives the sender no more work until the edge has room again.
+	// Send hands a batch to a task at the other end of an edge. On a Forward edge, task is ignored. The engine gives the sender no
+	// more work until the edge has room again. Send itself waits for room only if the operator has already sent megabytes in this turn.
 	Send(edge, task int, batch Batch)
 	// State reads the task's state as of the last call to Committed, or as of Open.
 	State() State
