@@ -70,7 +70,7 @@ func (n *node) check() []error {
 	case n.stage != nil && !validName(n.name):
 		mistakes = append(mistakes, errors.New("its name is not valid: "+nameRule))
 	case n.stage != nil && slices.Contains(n.df.Removed, n.name):
-		mistakes = append(mistakes, errors.New("it is listed in Removed, but still exists"))
+		mistakes = append(mistakes, errors.New("it is listed in Removed, but still exists; to let it start without state, give it a new name"))
 	case n.name == "" || strings.ContainsFunc(n.name, unicode.IsControl):
 		mistakes = append(mistakes, errors.New("its name is empty or has a control character"))
 	}

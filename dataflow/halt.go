@@ -7,7 +7,8 @@ package dataflow
 import "github.com/gust-stream/gust/dataflow/internal/engine"
 
 // Halt marks an error that a rollback cannot cure, such as a transaction that has expired. When an operator or a connector returns it, the
-// job stops and reports the error instead of trying again. Halt returns nil for nil.
+// job stops and reports the error instead of trying again. A function that cannot return an error, such as that of [Map], may panic with
+// it. Halt returns nil for nil.
 func Halt(err error) error {
 	if err == nil {
 		return nil

@@ -13,6 +13,7 @@ import (
 
 // Join calls join for each pair of a left and a right record that have the same key and are in the same tumbling or sliding window, when
 // that window is complete. A record without a partner has no result. The event time of a result is the window's last millisecond.
+// [Identify] gives the results an identity.
 //
 // Both inputs need event time. Their records are stored until their last window has fired, under the rules that [Aggregate] describes.
 func Join[K comparable, L, R, O any](

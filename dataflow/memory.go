@@ -25,7 +25,8 @@ func Slice[T any](values []T) Source[T] {
 //
 // fill writes the records of a split that have the indexes from first on, counted from 0 in each split, to values. It writes their event
 // times to times, in milliseconds since the Unix epoch, unless the source has the option [EventTime]. Both slices have arbitrary contents
-// before. A record must depend only on its split and index, because it is generated again after a rollback.
+// before, and nothing that these point to may be reused. A record must depend only on its split and index, because it is generated again
+// after a rollback.
 func Generate[T any](splits int, count int64, fill func(split int, first int64, values []T, times []int64)) Source[T] {
 	return &generator[T]{kind: "generator", splits: splits, count: count, fill: fill, timestamps: true}
 }

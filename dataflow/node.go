@@ -123,6 +123,9 @@ func inputOf[T any](s Stream[T], e exchange[T]) input {
 		sender := e.newSender(t, edge)
 		t.senders[edge] = sender
 		return graph.Consumer[T](func(values []T, times []int64) error {
+			if err := t.interrupted(); err != nil {
+				return err
+			}
 			t.sent += int64(len(values))
 			return sender.Consume(values, times)
 		})

@@ -14,12 +14,16 @@ import (
 // ProcessFunction handles records of type T with keys of type K. It has a state of type S for each key, and emits results of type O.
 // Its functions are never called concurrently for one key.
 type ProcessFunction[K comparable, T, S, O any] struct {
-	// OnRecord is called for each record, in the order of arrival.
+	// OnRecord is called for each record, in the order of arrival unless InOrder is set.
 	OnRecord func(c *ProcessContext[K, S, O], record T)
 	// OnTimer is called for each timer that was set with SetTimer, in the order of their times.
 	OnTimer func(c *ProcessContext[K, S, O], at time.Time)
 	// OnProcessingTimer is called for each timer that was set with SetProcessingTimer.
 	OnProcessingTimer func(c *ProcessContext[K, S, O], at time.Time)
+	// InOrder holds each record in its key's state until all event time up to its own is complete. A key's records and timers then come in
+	// the order of their times, with the records first and ties broken by their contents, so the results do not depend on the order of
+	// arrival. The input needs event time, and an upgrade can change neither InOrder nor the type of the records.
+	InOrder bool
 	// Expiry clears the state of a key that has had no record for this long in event time. Timers are not affected. With the default, 0,
 	// state stays until it is cleared.
 	Expiry time.Duration
@@ -30,18 +34,25 @@ type ProcessFunction[K comparable, T, S, O any] struct {
 }
 
 // Process calls f for the records and the timers of each key, and returns its main output. State and timers are part of each checkpoint,
-// under the rules that [Aggregate] describes. The input needs event time only for SetTimer and for an expiry in event time. Because results
-// can depend on the order of arrival, Process is refused with two replicas.
+// under the rules that [Aggregate] describes. The input needs event time only for InOrder, SetTimer and an expiry in event time.
+//
+// With two replicas, f needs InOrder and must not use processing time. Its results must then not depend on [ProcessContext.Now] or
+// [ProcessContext.Ended] either.
 func Process[K comparable, T, S, O any](s KeyedStream[K, T], name string, f ProcessFunction[K, T, S, O]) Stream[O] {
 	b := newKeyedBuilder[K](name)
 	s.stream.node()
-	options := keyed.ProcessOptions{Untimed: !s.stream.out.timed, ByClock: f.ExpireByClock}
+	options := keyed.ProcessOptions{Untimed: !s.stream.out.timed, ByClock: f.ExpireByClock, InOrder: f.InOrder}
 	if f.Expiry != 0 || f.ExpireByClock {
 		options.Expiry = b.positiveMillis("expiry", f.Expiry)
 	}
-	b.spec.needsEventTime = f.OnTimer != nil || f.Expiry != 0 && !f.ExpireByClock
+	b.spec.needsEventTime = f.InOrder || f.OnTimer != nil || f.Expiry != 0 && !f.ExpireByClock
 	b.checks.require(f.OnRecord != nil, "function OnRecord")
-	b.checks.refuseReplicas("a process function receives records in the order of arrival, and can use processing time")
+	if !f.InOrder {
+		b.checks.refuseReplicas("a process function receives records in the order of arrival, unless it has InOrder")
+	}
+	if f.OnProcessingTimer != nil || f.ExpireByClock {
+		b.checks.refuseReplicas("it uses processing time")
+	}
 	in, stateType, create := keyed.Process[S](b.stage, s.key, options)
 	readKeyed(b, s, in)
 	var sides []AnySideOutput

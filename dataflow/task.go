@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/dataflow/internal/graph"
+	"github.com/gust-stream/gust/dataflow/internal/keyed"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -63,6 +64,8 @@ type task struct {
 	// slow says that the stage waits for another system for each record.
 	slow bool
 	sent int64
+	// interrupted returns an error once the task is about to be closed, so that a long step ends early.
+	interrupted func() error
 }
 
 // receivers returns the number of tasks at the other end of an edge.
@@ -108,10 +111,16 @@ func batchLength[T any]() int {
 // record by the loop's index. record may be nil.
 func panicError(operator string, record, recovered any) error {
 	where := ""
-	if record != nil {
+	if key, ok := record.(keyed.Key); ok {
+		where = " for the key " + abbreviate(fmt.Sprintf("%+v", key.Value))
+	} else if record != nil {
 		where = " on the record " + abbreviate(fmt.Sprintf("%+v", record))
 	}
-	return fmt.Errorf("operator %q panicked%s: %v\n%s", operator, where, recovered, debug.Stack())
+	cause, ok := recovered.(error)
+	if !ok {
+		cause = fmt.Errorf("%v", recovered)
+	}
+	return fmt.Errorf("operator %q panicked%s: %w\n%s", operator, where, cause, debug.Stack())
 }
 
 // blame turns a panic into an error that names values[*at]. It must itself be the deferred function.
@@ -143,6 +152,7 @@ func guard(operator string, err *error) {
 
 func (t *task) Open(ctx context.Context) (err error) {
 	defer guard(t.name, &err)
+	t.interrupted = ctx.Err
 	for _, h := range t.helpers {
 		if err := h.open(ctx); err != nil {
 			return err

@@ -156,7 +156,7 @@ func (o *perKey[K, S]) remind(c clock) error {
 
 func (o *perKey[K, S]) Step(finished progress.Ranges) (status graph.Status, err error) {
 	defer rescue(o.stage.blame, &err)
-	defer annotate(o.firing[:], new(int))
+	defer annotateKey(o.firing[:], new(int))
 	o.input = max(o.input, finished.Frontier())
 	o.now = o.context.Now().UnixMilli()
 	// Pausing the sources does not stop timers from filling the cache, so they wait for the next checkpoint themselves.

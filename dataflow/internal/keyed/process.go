@@ -29,6 +29,8 @@ type ProcessOptions struct {
 	// Expiry, unless it is 0, is the time after a key's last record at which its state is cleared. ByClock says that it is processing time.
 	Expiry  int64
 	ByClock bool
+	// InOrder holds each record until its time is complete.
+	InOrder bool
 }
 
 // processState is the state of one key.
@@ -47,9 +49,10 @@ type Call[K comparable, S any] struct {
 	Key  K
 	Time int64
 
-	task    *perKey[K, processState[S]]
-	options ProcessOptions
-	state   *processState[S]
+	// now, input and output are the task's processing time and frontiers.
+	now, input, output *int64
+	options            ProcessOptions
+	state              *processState[S]
 	// handles says for which clocks the function has a callback, and last that no further processing timers may be set.
 	handles [2]bool
 	last    bool
@@ -64,10 +67,10 @@ func (c *Call[K, S]) Fail(err error) {
 }
 
 // Now returns the processing time.
-func (c *Call[K, S]) Now() int64 { return c.task.now }
+func (c *Call[K, S]) Now() int64 { return *c.now }
 
 // Ended reports whether the input has ended.
-func (c *Call[K, S]) Ended() bool { return c.task.input == progress.End }
+func (c *Call[K, S]) Ended() bool { return *c.input == progress.End }
 
 // HasState reports whether the key has state.
 func (c *Call[K, S]) HasState() bool { return c.state.set }
@@ -96,7 +99,7 @@ func (c *Call[K, S]) expiryClock() clock {
 // expiryTime returns the current time on the clock of the expiry.
 func (c *Call[K, S]) expiryTime() int64 {
 	if c.options.ByClock {
-		return c.task.now
+		return *c.now
 	}
 	return c.Time
 }
@@ -142,12 +145,18 @@ func (c *Call[K, S]) unset(k clock, at int64) {
 	}
 }
 
-// process is the operator.
-type process[K comparable, T, S any] struct {
-	*perKey[K, processState[S]]
-	records  *lane[K, T]
+// caller calls a process function. It has the rules of perKey.
+type caller[K comparable, T, S any] struct {
 	function Function[T]
 	call     Call[K, S]
+}
+
+// process is the operator that passes records on as they arrive.
+type process[K comparable, T, S any] struct {
+	*perKey[K, processState[S]]
+
+	caller  caller[K, T, S]
+	records *lane[K, T]
 }
 
 // NewProcess creates the operator of one task. bind returns the function, which acts through the given Call.
@@ -160,13 +169,24 @@ func Process[S any, K comparable, T any](s *Stage[K], key func(T) K, options Pro
 	if options.ByClock {
 		stateType += "; expiry by the clock"
 	}
+	if options.InOrder {
+		return recordInput(records, key, toFrontier), stateType + "; in order " + records.values.Signature, planInOrder[S](records, options)
+	}
 	states := codecOf[processState[S]](s)
 	return recordInput(records, key, toFrontier), stateType, func(c graph.Context, bind func(*Call[K, S]) Function[T]) Operator {
 		p := &process[K, T, S]{records: records}
-		p.perKey = newPerKey(c, s, states, p)
-		p.untimed, p.function = options.Untimed, bind(&p.call)
-		p.call = Call[K, S]{task: p.perKey, options: options, handles: [2]bool{p.function.OnTimer != nil, p.function.OnProcessingTimer != nil}}
+		p.perKey = newPerKey(c, s, states, &p.caller)
+		attach(&p.caller, p.perKey, options, bind)
 		return p
+	}
+}
+
+// attach connects a caller to its task and its function.
+func attach[K comparable, T, S, E any](p *caller[K, T, S], o *perKey[K, E], options ProcessOptions, bind func(*Call[K, S]) Function[T]) {
+	o.untimed, p.function = options.Untimed, bind(&p.call)
+	p.call = Call[K, S]{
+		now: &o.now, input: &o.input, output: &o.output, options: options,
+		handles: [2]bool{p.function.OnTimer != nil, p.function.OnProcessingTimer != nil},
 	}
 }
 
@@ -175,34 +195,37 @@ func (p *process[K, T, S]) Process(_ int, b graph.Batch) error {
 	if rows == nil {
 		return foreignBatch(b)
 	}
+	p.now = p.context.Now().UnixMilli()
+	return eachRow(p.perKey, rows, func(i int, s *processState[S]) { p.caller.deliver(rows.keys[i], s, &rows.values[i], rows.times[i]) })
+}
+
+// deliver calls the function for a record with the time t.
+func (p *caller[K, T, S]) deliver(key K, s *processState[S], record *T, t int64) {
 	c := &p.call
-	p.now, c.last = p.context.Now().UnixMilli(), false
-	return eachRow(p.perKey, rows, func(i int, s *processState[S]) {
-		if c.Key, c.Time, c.state = rows.keys[i], rows.times[i], s; p.untimed {
-			c.Time = 0
-		}
-		if !s.set && len(s.timers[eventClock])+len(s.timers[processingClock]) == 0 {
-			s.latest = c.Time
-		}
-		// The frontier lags behind the records, so the state may have expired without its timer. An earlier timer must still see it.
-		now, timers := c.expiryTime(), s.timers[c.expiryClock()]
-		if expiry := p.expiry(s); now >= expiry && (len(timers) == 0 || timers[0] > expiry) {
-			c.ClearState()
-		}
-		s.latest, s.used = max(s.latest, c.Time), max(s.used, now)
-		p.function.OnRecord(rows.values[i])
-	})
+	if c.Key, c.Time, c.state, c.last = key, t, s, false; c.options.Untimed {
+		c.Time = 0
+	}
+	if !s.set && len(s.timers[eventClock])+len(s.timers[processingClock]) == 0 {
+		s.latest = c.Time
+	}
+	// The frontier lags behind the records, so the state may have expired without its timer. An earlier timer must still see it.
+	now, timers := c.expiryTime(), s.timers[c.expiryClock()]
+	if expiry := p.expiry(s); now >= expiry && (len(timers) == 0 || timers[0] > expiry) {
+		c.ClearState()
+	}
+	s.latest, s.used = max(s.latest, c.Time), max(s.used, now)
+	p.function.OnRecord(*record)
 }
 
 // expiry returns the time at which a state expires, or progress.End.
-func (p *process[K, T, S]) expiry(s *processState[S]) int64 {
+func (p *caller[K, T, S]) expiry(s *processState[S]) int64 {
 	if !s.set || p.call.options.Expiry == 0 {
 		return progress.End
 	}
 	return s.used + p.call.options.Expiry
 }
 
-func (p *process[K, T, S]) due(s *processState[S]) (event, processing int64, empty bool) {
+func (p *caller[K, T, S]) due(s *processState[S]) (event, processing int64, empty bool) {
 	due := dueTimes{progress.End, progress.End}
 	for k, timers := range &s.timers {
 		if len(timers) > 0 {
@@ -215,7 +238,7 @@ func (p *process[K, T, S]) due(s *processState[S]) (event, processing int64, emp
 	return due[eventClock], due[processingClock], empty
 }
 
-func (p *process[K, T, S]) fire(key K, s *processState[S], k clock, t int64) {
+func (p *caller[K, T, S]) fire(key K, s *processState[S], k clock, t int64) {
 	c := &p.call
 	c.Key, c.state, c.last = key, s, k == processingClock && c.Ended()
 	if len(s.timers[k]) == 0 || s.timers[k][0] != t {
@@ -225,7 +248,7 @@ func (p *process[K, T, S]) fire(key K, s *processState[S], k clock, t int64) {
 	s.timers[k] = s.timers[k][1:]
 	callback := p.function.OnTimer
 	if c.Time = t; k == processingClock {
-		callback, c.Time = p.function.OnProcessingTimer, max(s.latest, p.output)
+		callback, c.Time = p.function.OnProcessingTimer, max(s.latest, *c.output)
 	}
 	if callback == nil {
 		c.Fail(errors.New("its state has a timer of an earlier build, but it no longer has a function for that kind of timer"))
@@ -235,9 +258,9 @@ func (p *process[K, T, S]) fire(key K, s *processState[S], k clock, t int64) {
 	callback(t)
 }
 
-func (p *process[K, T, S]) frontier(input, reminder int64) int64 { return min(input, reminder) }
+func (p *caller[K, T, S]) frontier(input, reminder int64) int64 { return min(input, reminder) }
 
-func (p *process[K, T, S]) flush() error {
+func (p *caller[K, T, S]) flush() error {
 	if p.call.err != nil {
 		return p.call.err
 	}

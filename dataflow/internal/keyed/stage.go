@@ -122,6 +122,19 @@ func annotate[T any](values []T, at *int) {
 	}
 }
 
+// Key takes the place of the record in a panic that concerns a key's timer or result.
+type Key struct{ Value any }
+
+// annotateKey is like annotate for keys.
+func annotateKey[K any](keys []K, at *int) {
+	if cause := recover(); cause != nil {
+		if _, known := cause.(recordPanic); !known && *at < len(keys) {
+			cause = recordPanic{Key{keys[*at]}, cause}
+		}
+		panic(cause)
+	}
+}
+
 // rescue turns a panic into an error that names the operator. It must itself be the deferred function.
 func rescue(blame func(record, recovered any) error, err *error) {
 	switch cause := recover().(type) {

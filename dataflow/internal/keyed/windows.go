@@ -211,7 +211,7 @@ func (w *windows[K, A, O]) prepare(list []*pane[K, A]) error {
 func (w *windows[K, A, O]) emit() (emitted int) {
 	window := progress.Range{From: w.cursor.end - w.shape.size, To: w.cursor.end}
 	keys, accs, i := w.merged.keys, w.merged.values, 0
-	defer annotate(keys, &i)
+	defer annotateKey(keys, &i)
 	if w.count == nil {
 		for _, s := range w.pending {
 			i = s.index()

@@ -82,16 +82,16 @@ func match(in Input, fresh []bool) error {
 		if slices.Contains(in.Build, old) || slices.Contains(in.Removed, old.Name) {
 			continue
 		}
-		var problem string
+		problem, remedy := "", "rename the operator and list its old name"
 		switch i := slices.IndexFunc(in.Build, func(s Stage) bool { return s.Name == old.Name }); {
 		case i < 0:
-			problem = "has state, but is missing from this build"
+			problem, remedy = "has state, but is missing from this build", "list its name"
 		case in.Build[i].Tasks != old.Tasks:
 			problem = fmt.Sprintf("has state for %d tasks, but this build gives it %d", old.Tasks, in.Build[i].Tasks)
 		default:
 			problem = fmt.Sprintf("has state of type %q, but this build needs %q", old.StateType, in.Build[i].StateType)
 		}
-		errs = append(errs, fmt.Errorf("operator %q %s; undo the change, or declare the operator as removed to abandon its state", old.Name, problem))
+		errs = append(errs, fmt.Errorf("operator %q %s; undo the change, or %s in Dataflow.Removed to abandon its state", old.Name, problem, remedy))
 	}
 	return errors.Join(errs...)
 }
