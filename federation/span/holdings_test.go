@@ -51,11 +51,11 @@ func TestAPeerHearsOnlyOfStatesThatConcernIt(t *testing.T) {
 		{Site: "eu", For: "us", Home: "asia", Topology: "kept"},
 		{Site: "eu", For: "asia", Home: "eu", Topology: "replicated"},
 	}
-	var told []string
+	var reported []string
 	for _, h := range HoldingsFor("us", own, []Holding{{Site: "us", For: "eu", Home: "eu", Topology: "replicated"}}) {
-		told = append(told, h.Topology)
+		reported = append(reported, h.Topology)
 	}
-	if got := strings.Join(told, " "); got != "replicated theirs kept" {
+	if got := strings.Join(reported, " "); got != "replicated theirs kept" {
 		t.Error(got)
 	}
 }

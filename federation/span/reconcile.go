@@ -119,8 +119,8 @@ func Reconcile(here, peer string, spans []Span, theirs View, steers bool) []Step
 		if _, ok := s.Follow(here, peer, theirs.Placements[s.ID]); ok {
 			steps = append(steps, Step{Do: Follow, Peer: peer, ID: s.ID, Placement: theirs.Placements[s.ID]})
 		}
-		if told, ok := theirs.Keyed[s.ID]; ok && !s.Ended && s.Plan.Placement.Has(peer) {
-			if keyed := s.Plan.Those(func(id string) bool { return slices.Contains(told, id) }); !slices.Equal(keyed, s.Keyed[peer]) {
+		if reported, ok := theirs.Keyed[s.ID]; ok && !s.Ended && s.Plan.Placement.Has(peer) {
+			if keyed := s.Plan.Those(func(id string) bool { return slices.Contains(reported, id) }); !slices.Equal(keyed, s.Keyed[peer]) {
 				steps = append(steps, Step{Do: Note, Peer: peer, ID: s.ID, Keyed: keyed})
 			}
 		}

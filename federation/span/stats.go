@@ -121,14 +121,14 @@ func (s Stats) Complete(answer Stats) (whole Stats, ok bool) {
 // Believe returns the plausible part of another site's Stats, within the size limits. Each task appears at most once, and only if the
 // placement has it in that site. Errors must be of that site's components, and are dated no later than Taken. Names are made safe for
 // links. Heartbeats are not inspected.
-func (p Plan) Believe(site string, told Stats) Stats {
-	out := Stats{Version: fmt.Sprintf("%.64s", told.Version), Partial: told.Partial, Taken: told.Taken, Placement: p.Placement.Version()}
+func (p Plan) Believe(site string, reported Stats) Stats {
+	out := Stats{Version: fmt.Sprintf("%.64s", reported.Version), Partial: reported.Partial, Taken: reported.Taken, Placement: p.Placement.Version()}
 	if !p.Placement.Runs(site) {
 		return out
 	}
 	free, room := p.tasksOf(site), maxBeats
-	out.Errors = believeErrors(free, told)
-	for _, w := range told.Workers {
+	out.Errors = believeErrors(free, reported)
+	for _, w := range reported.Workers {
 		w.Executors = slices.DeleteFunc(slices.Clone(w.Executors), func(e [2]int32) bool { return !claim(free, e) })
 		if len(w.Executors) == 0 {
 			continue
@@ -174,17 +174,17 @@ func claim(free map[int32]string, e [2]int32) bool {
 	return false
 }
 
-func believeErrors(tasks map[int32]string, told Stats) map[string][]*storm.ErrorInfo {
+func believeErrors(tasks map[int32]string, reported Stats) map[string][]*storm.ErrorInfo {
 	out, room := map[string][]*storm.ErrorInfo{}, maxErrorBytes
 	components := slices.Compact(slices.Sorted(maps.Values(tasks)))
 	for rank := range maxErrors { // if room runs out, each component has at least its newest error
 		for _, id := range components {
-			if len(told.Errors[id]) <= rank || told.Errors[id][rank] == nil {
+			if len(reported.Errors[id]) <= rank || reported.Errors[id][rank] == nil {
 				continue
 			}
-			e := told.Errors[id][rank]
+			e := reported.Errors[id][rank]
 			kept := &storm.ErrorInfo{
-				Error: fmt.Sprintf("%.*s", maxError, e.Error), ErrorTimeSecs: int32(min(int64(max(e.ErrorTimeSecs, 0)), told.Taken/1000)), //nolint:gosec // it only falls
+				Error: fmt.Sprintf("%.*s", maxError, e.Error), ErrorTimeSecs: int32(min(int64(max(e.ErrorTimeSecs, 0)), reported.Taken/1000)), //nolint:gosec // it only falls
 				Host: new(harmless(e.GetHost())), Port: new(min(max(e.GetPort(), 0), 1<<16-1)),
 			}
 			room -= len(kept.Error) + maxName

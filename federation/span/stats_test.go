@@ -14,17 +14,17 @@ func TestWhatIsBelievedIsBounded(t *testing.T) {
 	t.Parallel()
 	plan := Plan{Components: []Component{{ID: "count", First: 1, Last: 5000}}, Placement: Placement{Sites: map[string][]string{"count": {"us"}}}}
 	long := strings.Repeat("x", 5000)
-	told := Stats{Version: long, Errors: map[string][]*storm.ErrorInfo{}}
+	reported := Stats{Version: long, Errors: map[string][]*storm.ErrorInfo{}}
 	for task := int32(1); task <= 5000; task++ {
-		told.Workers = append(told.Workers, SiteWorker{Host: long, Supervisor: long, Executors: [][2]int32{{task, task}}, Beat: []byte(long), Written: 1})
-		told.Errors["count"] = append(told.Errors["count"], &storm.ErrorInfo{Error: long, Host: &long})
+		reported.Workers = append(reported.Workers, SiteWorker{Host: long, Supervisor: long, Executors: [][2]int32{{task, task}}, Beat: []byte(long), Written: 1})
+		reported.Errors["count"] = append(reported.Errors["count"], &storm.ErrorInfo{Error: long, Host: &long})
 	}
-	got := plan.Believe("us", told)
+	got := plan.Believe("us", reported)
 	text, err := json.Marshal(got)
 	if err != nil || len(text) > 1200<<10 || !got.Partial || len(got.Workers) != maxWorkers || len(got.Errors["count"]) != maxErrors {
 		t.Errorf("%d bytes, %d workers, partial %t, %v", len(text), len(got.Workers), got.Partial, err)
 	}
-	if got := plan.Believe("asia", told); len(got.Workers)+len(got.Errors) != 0 {
+	if got := plan.Believe("asia", reported); len(got.Workers)+len(got.Errors) != 0 {
 		t.Errorf("a site without tasks has %d workers", len(got.Workers))
 	}
 }

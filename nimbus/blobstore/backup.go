@@ -103,7 +103,7 @@ func (s *Store) openBackup(file *os.File) (*os.File, backupHeader) {
 // openRepaired opens a file of a blob, and first repairs it if it differs from an intact backup copy. The caller holds mu, so that
 // the file is not replaced meanwhile.
 func (s *Store) openRepaired(prefix, key string) (*os.File, error) {
-	file, err := regular.Open(filepath.Join(s.folder(prefix, key), fileName))
+	file, err := regular.Open(filepath.Join(s.blobDir(prefix, key), fileName))
 	if err != nil {
 		return nil, err
 	}

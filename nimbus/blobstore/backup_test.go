@@ -45,7 +45,7 @@ func TestEveryByteOfABlobIsMended(t *testing.T) {
 	t.Parallel()
 	s, meta := backedUp(t)
 	for _, prefix := range []string{dataPrefix, metaPrefix} {
-		path := filepath.Join(s.folder(prefix, "a"), fileName)
+		path := filepath.Join(s.blobDir(prefix, "a"), fileName)
 		whole, err := os.ReadFile(path)
 		must(t, err)
 		for at := range whole {
@@ -66,7 +66,7 @@ func TestEveryByteOfABlobIsMended(t *testing.T) {
 func TestDamagedSpareHarmsNothingAndIsMadeAgain(t *testing.T) {
 	t.Parallel()
 	s, _ := backedUp(t)
-	path, backup := filepath.Join(s.folder(dataPrefix, "a"), fileName), filepath.Join(s.dir+backupSuffix, "data_a")
+	path, backup := filepath.Join(s.blobDir(dataPrefix, "a"), fileName), filepath.Join(s.dir+backupSuffix, "data_a")
 	whole, err := os.ReadFile(backup)
 	must(t, err)
 	for at := range whole {
@@ -91,7 +91,7 @@ func TestDamagedSpareHarmsNothingAndIsMadeAgain(t *testing.T) {
 func TestSpareUndoesNoUpdateByStock(t *testing.T) {
 	t.Parallel()
 	s, _ := backedUp(t)
-	path := filepath.Join(s.folder(dataPrefix, "a"), fileName)
+	path := filepath.Join(s.blobDir(dataPrefix, "a"), fileName)
 	must(t, os.WriteFile(path+tempSuffix, []byte("newer"), 0o600))
 	must(t, os.Rename(path+tempSuffix, path))
 	if got := read(t, open(t, s.dir), "a"); got != "newer" {
@@ -105,7 +105,7 @@ func TestSparesGoWithTheirBlob(t *testing.T) {
 	put(t, s, "b", "removed by somebody else")
 	s = open(t, s.dir)
 	must(t, s.MakeSpares(t.Context()))
-	must(t, os.RemoveAll(s.folder(dataPrefix, "b")))
+	must(t, os.RemoveAll(s.blobDir(dataPrefix, "b")))
 	must(t, open(t, s.dir).Delete("a"))
 	if left, err := os.ReadDir(s.dir + backupSuffix); err != nil || len(left) > 0 {
 		t.Fatalf("left: %v, %v", left, err)

@@ -33,7 +33,7 @@ func crashed(t *testing.T, dir string, lost ...string) string {
 	s := New(after, zap.NewNop())
 	for _, key := range lost {
 		for _, prefix := range []string{dataPrefix, metaPrefix} {
-			if err := os.RemoveAll(s.folder(prefix, key)); err != nil {
+			if err := os.RemoveAll(s.blobDir(prefix, key)); err != nil {
 				t.Fatal(err)
 			}
 		}

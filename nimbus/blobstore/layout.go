@@ -52,7 +52,7 @@ func bucket(prefixed string) int {
 	return int(absolute % buckets)
 }
 
-// folder returns the directory that holds the file of a prefixed key.
-func (s *Store) folder(prefix, key string) string {
+// blobDir returns the directory that holds the file of a prefixed key.
+func (s *Store) blobDir(prefix, key string) string {
 	return filepath.Join(s.dir, strconv.Itoa(bucket(prefix+key)), prefix+key)
 }

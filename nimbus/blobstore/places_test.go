@@ -38,7 +38,7 @@ func TestPipesInPlaceOfFiles(t *testing.T) {
 	put(t, open(t, dir), "a", "content")
 
 	s := open(t, dir) // a new store has no cached digest
-	data, meta := filepath.Join(s.folder(dataPrefix, "a"), fileName), filepath.Join(s.folder(metaPrefix, "a"), fileName)
+	data, meta := filepath.Join(s.blobDir(dataPrefix, "a"), fileName), filepath.Join(s.blobDir(metaPrefix, "a"), fileName)
 	pipe(t, meta)
 	_, err := s.Meta(t.Context(), "a")
 	wantPipe(t, "Meta", meta, err)

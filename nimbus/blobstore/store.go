@@ -162,7 +162,7 @@ func (s *Store) openKnown(key string) *Blob {
 	if err != nil {
 		return nil
 	}
-	file, err := regular.Open(filepath.Join(s.folder(dataPrefix, key), fileName))
+	file, err := regular.Open(filepath.Join(s.blobDir(dataPrefix, key), fileName))
 	if err != nil {
 		return nil
 	}
@@ -221,7 +221,7 @@ func (s *Store) Meta(ctx context.Context, key string) (*storm.SettableBlobMeta, 
 	if _, err := s.find(key); err != nil {
 		return nil, err
 	}
-	path := filepath.Join(s.folder(metaPrefix, key), fileName)
+	path := filepath.Join(s.blobDir(metaPrefix, key), fileName)
 	data, err := s.readMeta(key)
 	if err != nil {
 		return nil, fmt.Errorf("read meta of blob %q: %w", key, err)
@@ -257,11 +257,11 @@ func (s *Store) Delete(key string) error {
 
 func (s *Store) removeFiles(key string) error {
 	for _, prefix := range []string{dataPrefix, metaPrefix} {
-		folder := s.folder(prefix, key)
-		if err := os.RemoveAll(folder); err != nil {
+		dir := s.blobDir(prefix, key)
+		if err := os.RemoveAll(dir); err != nil {
 			return err
 		}
-		if err := regular.SyncDir(filepath.Dir(folder)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := regular.SyncDir(filepath.Dir(dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

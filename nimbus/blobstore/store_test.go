@@ -236,7 +236,7 @@ func TestDamageIsNoUpdate(t *testing.T) {
 			if _, err := open(t, dir).Open("a"); err != nil {
 				t.Fatalf("a sound blob: %v", err)
 			}
-			path := filepath.Join(s.folder(dataPrefix, "a"), fileName)
+			path := filepath.Join(s.blobDir(dataPrefix, "a"), fileName)
 			if err := s.removeBackups("a"); err != nil {
 				t.Fatal(err)
 			}

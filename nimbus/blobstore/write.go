@@ -209,18 +209,18 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 	if mark, ok := sealOf(old); ok {
 		encoded = mark.with(encoded)
 	}
-	folder := s.folder(metaPrefix, key)
+	dir := s.blobDir(metaPrefix, key)
 	if err := os.RemoveAll(filepath.Join(s.dir+backupSuffix, metaPrefix+key)); err != nil { // an inode can be reused within one clock tick
 		return fmt.Errorf("set meta of blob %q: %w", key, err)
 	}
 	temp, err := s.tempMeta(key, encoded, true)
 	if err == nil {
-		if err = os.Rename(temp, filepath.Join(folder, fileName)); err != nil {
+		if err = os.Rename(temp, filepath.Join(dir, fileName)); err != nil {
 			_ = os.Remove(temp)
 		}
 	}
 	if err == nil {
-		err = s.syncPath(folder)
+		err = s.syncPath(dir)
 	}
 	if err != nil {
 		return fmt.Errorf("set meta of blob %q: %w", key, err)
@@ -229,7 +229,7 @@ func (s *Store) SetMeta(ctx context.Context, key string, meta *storm.SettableBlo
 }
 
 func (s *Store) upload(key string) (*Upload, error) {
-	file, err := temporary(s.folder(dataPrefix, key))
+	file, err := temporary(s.blobDir(dataPrefix, key))
 	if err != nil {
 		return nil, fmt.Errorf("write blob %q: %w", key, err)
 	}
@@ -337,12 +337,12 @@ func (u *Upload) show() error {
 		}
 	}
 	if u.metaTemp != "" { // metadata first: it is invisible without data, but data is unreadable without it
-		if err := os.Rename(u.metaTemp, filepath.Join(s.folder(metaPrefix, u.key), fileName)); err != nil {
+		if err := os.Rename(u.metaTemp, filepath.Join(s.blobDir(metaPrefix, u.key), fileName)); err != nil {
 			return fmt.Errorf("write blob %q: %w", u.key, err)
 		}
 		u.metaTemp = ""
 	}
-	if err := os.Rename(u.file.Name(), filepath.Join(s.folder(dataPrefix, u.key), fileName)); err != nil {
+	if err := os.Rename(u.file.Name(), filepath.Join(s.blobDir(dataPrefix, u.key), fileName)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
 	}
 	e := &entry{ready: true}
@@ -354,10 +354,10 @@ func (u *Upload) show() error {
 
 // settle makes the renames durable.
 func (u *Upload) settle() error {
-	if err := u.store.syncPath(u.store.folder(metaPrefix, u.key)); err != nil {
+	if err := u.store.syncPath(u.store.blobDir(metaPrefix, u.key)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
 	}
-	if err := u.store.syncPath(u.store.folder(dataPrefix, u.key)); err != nil {
+	if err := u.store.syncPath(u.store.blobDir(dataPrefix, u.key)); err != nil {
 		return fmt.Errorf("write blob %q: %w", u.key, err)
 	}
 	return nil
@@ -377,7 +377,7 @@ func (u *Upload) Abort() {
 	}
 	u.file = nil
 	if u.fresh != nil {
-		_ = os.Remove(u.store.folder(dataPrefix, u.key))
+		_ = os.Remove(u.store.blobDir(dataPrefix, u.key))
 		u.store.release(u.key)
 		u.fresh = nil
 	}
@@ -385,7 +385,7 @@ func (u *Upload) Abort() {
 
 // tempMeta writes metadata to a temporary file, syncs it if durable is set, and returns its path.
 func (s *Store) tempMeta(key string, encoded []byte, durable bool) (string, error) {
-	file, err := temporary(s.folder(metaPrefix, key))
+	file, err := temporary(s.blobDir(metaPrefix, key))
 	if err != nil {
 		return "", err
 	}
@@ -401,8 +401,8 @@ func (s *Store) tempMeta(key string, encoded []byte, durable bool) (string, erro
 }
 
 // syncPath syncs a directory and its parents, up to the store's directory.
-func (s *Store) syncPath(folder string) error {
-	for dir := folder; ; dir = filepath.Dir(dir) { // the parents may be new too; syncing an unchanged one is cheap
+func (s *Store) syncPath(leaf string) error {
+	for dir := leaf; ; dir = filepath.Dir(dir) { // the parents may be new too; syncing an unchanged one is cheap
 		if err := regular.SyncDir(dir); err != nil {
 			return err
 		}
@@ -413,16 +413,16 @@ func (s *Store) syncPath(folder string) error {
 }
 
 // temporary creates a temporary file in a directory, with the suffix that Storm uses.
-func temporary(folder string) (*os.File, error) {
-	err := os.Mkdir(folder, 0o700) // most often only the last directory is missing
+func temporary(dir string) (*os.File, error) {
+	err := os.Mkdir(dir, 0o700) // most often only the last directory is missing
 	if errors.Is(err, fs.ErrNotExist) {
-		err = os.MkdirAll(folder, 0o700)
+		err = os.MkdirAll(dir, 0o700)
 	}
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
 	for number := time.Now().UnixMilli(); ; number++ {
-		file, err := os.OpenFile(filepath.Join(folder, strconv.FormatInt(number, 10)+tempSuffix), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		file, err := os.OpenFile(filepath.Join(dir, strconv.FormatInt(number, 10)+tempSuffix), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 		if !errors.Is(err, os.ErrExist) {
 			return file, err
 		}

@@ -280,16 +280,16 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, meter *rate
 			Started: hm.Detector.HeardSince(t.ID, id, placed), Lost: around.lost[w.Supervisor], Restarts: meter.Restarts(w, placed, around.Now),
 		}
 		// Uptimes miss a worker that dies before it writes statistics, but Storm's supervisors and new ones provide nothing better.
-		told := hm.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, around.Now)
-		p.Obstacle = told.Obstacle
-		if len(told.Times) >= len(p.Restarts) {
-			p.Restarts, p.LastDeath = told.Times, told.Why
+		deaths := hm.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, around.Now)
+		p.Obstacle = deaths.Obstacle
+		if len(deaths.Times) >= len(p.Restarts) {
+			p.Restarts, p.LastDeath = deaths.Times, deaths.Why
 		}
 		seen, current := meter.Told(w, around.Now)
 		if !current {
 			p.Mute = model.Later(seen, placed)
 		}
-		replaced := len(told.Times) > 0 && told.Times[len(told.Times)-1].After(seen) // the statistics are those of a dead process
+		replaced := len(deaths.Times) > 0 && deaths.Times[len(deaths.Times)-1].After(seen) // the statistics are those of a dead process
 		list = append(list, p)
 		down[w] = replaced || p.Dead && (p.Started || placed.Before(hm.started))
 	}
