@@ -18,8 +18,8 @@ import (
 type placement struct {
 	topology *model.Topology
 	slots    map[storm.ExecutorID]model.Slot
-	// afresh is true if the old assignment is ignored, so that all executors restart.
-	afresh bool
+	// fromScratch is true if the old assignment is ignored, so that all executors restart.
+	fromScratch bool
 	// host gives the host name of a supervisor, "" if it is not known.
 	host func(node string) string
 	// dir is storm.local.dir of this Nimbus.
@@ -54,7 +54,7 @@ func slotsOf(t *model.Topology, out scheduler.Outcome, lost map[string]bool) map
 // assignment builds the assignment that is stored.
 func (p placement) assignment() *storm.Assignment {
 	old := p.topology.Assignment
-	if old == nil || p.afresh {
+	if old == nil || p.fromScratch {
 		old = storm.NewAssignment()
 	}
 	a := storm.NewAssignment()

@@ -65,7 +65,7 @@ func TestStartTimes(t *testing.T) {
 	if next.NodeHost["n"] != "old-host" || next.MasterCodeDir != "/d" || len(next.WorkerResources) != 2 {
 		t.Errorf("assignment is %v", next)
 	}
-	p.afresh = true
+	p.fromScratch = true
 	for id, at := range p.assignment().ExecutorStartTimeSecs {
 		if at != 200 {
 			t.Errorf("after a change of the blobs executor %v keeps its start time", id)

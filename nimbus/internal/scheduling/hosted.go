@@ -48,10 +48,10 @@ type hosted struct {
 	questions chan *question
 	// open is true from step 1 until step 3. again is true if a pass was wanted in that time.
 	open, again bool
-	// afresh holds the topologies whose rebalance the plug-in has yet to carry out. An entry counts only for the same code, so it does
+	// fromScratch holds the topologies whose rebalance the plug-in has yet to carry out. An entry counts only for the same code, so it does
 	// not survive a new leadership, which repeats the rebalance.
-	afresh map[string]*model.Code
-	// rebalances counts the entries that were ever added to afresh.
+	fromScratch map[string]*model.Code
+	// rebalances counts the entries that were ever added to fromScratch.
 	rebalances int
 }
 
@@ -76,19 +76,19 @@ func (sl *Loop) byPlugin(t *model.Topology) bool {
 }
 
 // awaitsRebalance reports whether the plug-in has yet to place a topology from scratch.
-func (sl *Loop) awaitsRebalance(t *model.Topology) bool { return sl.hosted.afresh[t.ID] == t.Code }
+func (sl *Loop) awaitsRebalance(t *model.Topology) bool { return sl.hosted.fromScratch[t.ID] == t.Code }
 
 // passWithPlugin is pass for a Nimbus with a Java scheduler.
-func (sl *Loop) passWithPlugin(ctx context.Context, afresh string) error {
+func (sl *Loop) passWithPlugin(ctx context.Context, fromScratch string) error {
 	h := &sl.hosted
-	maps.DeleteFunc(h.afresh, func(id string, _ *model.Code) bool { return !sl.Model.Has(id) })
-	if t := sl.Model.ByID(afresh); t != nil && sl.byPlugin(t) {
-		h.afresh[t.ID], afresh = t.Code, ""
+	maps.DeleteFunc(h.fromScratch, func(id string, _ *model.Code) bool { return !sl.Model.Has(id) })
+	if t := sl.Model.ByID(fromScratch); t != nil && sl.byPlugin(t) {
+		h.fromScratch[t.ID], fromScratch = t.Code, ""
 		h.rebalances++
 	}
 	all := config.JavaScheduler(sl.cfg.Conf)
 	if !all {
-		if err := sl.ownPass(ctx, afresh); err != nil {
+		if err := sl.ownPass(ctx, fromScratch); err != nil {
 			return err
 		}
 	}
@@ -136,12 +136,12 @@ func (sl *Loop) questionFor(topologies []*model.Topology, in *scheduler.Input, j
 	for i, t := range topologies {
 		q.seen[t.ID] = t
 		shown := model.RoundTopology{Topology: t}
-		afresh := in.Topologies[i].Rebalance || sl.awaitsRebalance(t)
+		fromScratch := in.Topologies[i].Rebalance || sl.awaitsRebalance(t)
 		for _, c := range in.Topologies[i].Current {
 			switch _, exists := t.Components[executorID(c.Executor)]; {
 			case !t.Readable():
 				hidden[c.Slot] = true
-			case afresh || !exists:
+			case fromScratch || !exists:
 			case c.Alive:
 				shown.Running = append(shown.Running, c.Placement)
 			default:
@@ -184,7 +184,7 @@ var errAwaitsPlugin = errors.New("the rebalance is waiting for the scheduler plu
 
 // withFrozen replaces each topology that awaits the plug-in's rebalance by a copy that gust's own scheduler leaves on its slots.
 func (sl *Loop) withFrozen(topologies []*model.Topology) []*model.Topology {
-	if len(sl.hosted.afresh) == 0 {
+	if len(sl.hosted.fromScratch) == 0 {
 		return topologies
 	}
 	topologies = slices.Clone(topologies)

@@ -121,7 +121,7 @@ func (sl *Loop) applyAnswer(ctx context.Context, q *question, proposals map[stri
 		return true, err
 	}
 	for _, t := range accepted {
-		delete(sl.hosted.afresh, t.ID)
+		delete(sl.hosted.fromScratch, t.ID)
 	}
 	if len(changes) > 0 {
 		sl.Replication.Wake()

@@ -150,7 +150,7 @@ type Loop struct {
 // New returns a Loop for a Nimbus that started at the given time. It starts nothing.
 func New(cfg Config, started time.Time, log *zap.Logger) *Loop {
 	sl := &Loop{cfg: cfg, started: started, wakeup: make(chan struct{}, 1)}
-	sl.hosted = hosted{questions: make(chan *question, 1), afresh: map[string]*model.Code{}}
+	sl.hosted = hosted{questions: make(chan *question, 1), fromScratch: map[string]*model.Code{}}
 	sl.pusher = newPusher(log, sl.findTarget)
 	return sl
 }

@@ -28,36 +28,36 @@ const (
 	maxRounds = 2
 )
 
-// pass schedules all topologies. afresh is the id of a topology whose current slots count as free, or "". It is called within
+// pass schedules all topologies. fromScratch is the id of a topology whose current slots count as free, or "". It is called within
 // model.Model.Change or ChangeAll.
-func (sl *Loop) pass(ctx context.Context, afresh string) error {
+func (sl *Loop) pass(ctx context.Context, fromScratch string) error {
 	defer sl.Passes.Since(time.Now())
 	if sl.Plugin != nil {
-		return sl.passWithPlugin(ctx, afresh)
+		return sl.passWithPlugin(ctx, fromScratch)
 	}
-	return sl.ownPass(ctx, afresh)
+	return sl.ownPass(ctx, fromScratch)
 }
 
 // ownPass is a pass of one of gust's own schedulers.
-func (sl *Loop) ownPass(ctx context.Context, afresh string) error {
+func (sl *Loop) ownPass(ctx context.Context, fromScratch string) error {
 	for range maxRounds {
-		again, err := sl.passOnce(ctx, afresh)
+		again, err := sl.passOnce(ctx, fromScratch)
 		if err != nil || !again {
 			return err
 		}
-		afresh = ""
+		fromScratch = ""
 	}
 	return nil
 }
 
-func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err error) {
+func (sl *Loop) passOnce(ctx context.Context, fromScratch string) (again bool, err error) {
 	now := sl.Now()
 	j := sl.Detector.Verdict(now)
 	sl.reportLost(sl.verdict, j)
 	sl.verdict = j
 	topologies := sl.withFrozen(sl.Model.All())
-	in := sl.input(topologies, j, afresh, now)
-	if !sl.addRacks(&in) && afresh == "" {
+	in := sl.input(topologies, j, fromScratch, now)
+	if !sl.addRacks(&in) && fromScratch == "" {
 		return false, nil // Another pass is requested when the racks are known.
 	}
 	in.Blacklist = sl.blacklist
@@ -75,7 +75,7 @@ func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err er
 	for i, t := range topologies {
 		var c model.Reassignment
 		var ok bool
-		if t.ID == afresh || halfSwitched(t) {
+		if t.ID == fromScratch || halfSwitched(t) {
 			c, ok = sl.rebalanced(t, &in, &out, i, j, now)
 		} else {
 			c, ok = sl.reassignmentOf(t, out.Topologies[i], j, reshaped(t), now)
@@ -95,7 +95,7 @@ func (sl *Loop) passOnce(ctx context.Context, afresh string) (again bool, err er
 }
 
 // input builds the scheduler's input from the model.
-func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh string, now time.Time) scheduler.Input {
+func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, fromScratch string, now time.Time) scheduler.Input {
 	in := scheduler.Input{
 		Now: int64(now.Sub(sl.started) / time.Second), Kind: sl.cfg.Scheduler, Limits: sl.cfg.Blacklist,
 		Topologies: make([]scheduler.Topology, len(topologies)),
@@ -113,7 +113,7 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh stri
 		in.Supervisors = append(in.Supervisors, s)
 	}
 	for i, t := range topologies {
-		in.Topologies[i] = schedulerTopology(t, j, t.ID == afresh || halfSwitched(t) || reshaped(t))
+		in.Topologies[i] = schedulerTopology(t, j, t.ID == fromScratch || halfSwitched(t) || reshaped(t))
 	}
 	if sl.needsRacks(topologies) {
 		sl.nameRacks(in.Supervisors)
@@ -125,9 +125,9 @@ func (sl *Loop) input(topologies []*model.Topology, j model.Verdict, afresh stri
 }
 
 // schedulerTopology converts a topology for the scheduler. A topology with unreadable blobs keeps its slots.
-func schedulerTopology(t *model.Topology, j model.Verdict, afresh bool) scheduler.Topology {
+func schedulerTopology(t *model.Topology, j model.Verdict, fromScratch bool) scheduler.Topology {
 	w := scheduler.Topology{
-		ID: t.ID, Workers: int(t.Base.NumWorkers), Rebalance: afresh && t.Broken == nil, Engines: t.Engines,
+		ID: t.ID, Workers: int(t.Base.NumWorkers), Rebalance: fromScratch && t.Broken == nil, Engines: t.Engines,
 		Executors: make([]scheduler.Executor, len(t.Executors)), Moves: true, Dataflow: schedulerDataflow(t),
 	}
 	var assigned map[storm.ExecutorID]*storm.NodeInfo
@@ -160,28 +160,28 @@ func schedulerTopology(t *model.Topology, j model.Verdict, afresh bool) schedule
 }
 
 // reassignmentOf builds the next assignment of a topology, and reports whether it must be written.
-func (sl *Loop) reassignmentOf(t *model.Topology, out scheduler.Outcome, j model.Verdict, afresh bool, now time.Time) (model.Reassignment, bool) {
-	if t.Broken != nil || (!out.Changed && !afresh && !t.Outdated) {
+func (sl *Loop) reassignmentOf(t *model.Topology, out scheduler.Outcome, j model.Verdict, fromScratch bool, now time.Time) (model.Reassignment, bool) {
+	if t.Broken != nil || (!out.Changed && !fromScratch && !t.Outdated) {
 		return model.Reassignment{}, false
 	}
 	slots := slotsOf(t, out, j.Lost)
-	if (t.Assignment == nil && len(slots) == 0) || (!afresh && !t.Outdated && t.Assignment != nil && sameSlots(t, slots)) {
+	if (t.Assignment == nil && len(slots) == 0) || (!fromScratch && !t.Outdated && t.Assignment != nil && sameSlots(t, slots)) {
 		return model.Reassignment{}, false
 	}
-	c := sl.Reassign(t, slots, afresh, now)
+	c := sl.Reassign(t, slots, fromScratch, now)
 	if c.Next.Equals(t.Assignment) && !t.Outdated {
 		return model.Reassignment{}, false
 	}
-	c.Event = moveEvent(t, c.Next, j, afresh)
+	c.Event = moveEvent(t, c.Next, j, fromScratch)
 	return c, true
 }
 
-// Reassign builds the assignment that puts a topology's executors on these slots. With afresh, all executors restart. It stores
+// Reassign builds the assignment that puts a topology's executors on these slots. With fromScratch, all executors restart. It stores
 // nothing.
-func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot, afresh bool, now time.Time) model.Reassignment {
+func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slot, fromScratch bool, now time.Time) model.Reassignment {
 	supervisors := sl.Model.Supervisors()
 	p := placement{
-		topology: t, slots: slots, afresh: afresh, dir: sl.cfg.LocalDir, now: now.Unix(),
+		topology: t, slots: slots, fromScratch: fromScratch, dir: sl.cfg.LocalDir, now: now.Unix(),
 		minCPU: sl.cfg.Conf.Float(config.StormWorkerMinCpuPcorePercent, 0), nodeShared: sl.cfg.Scheduler == scheduler.ResourceAware,
 		host: func(node string) string {
 			if info := supervisors[node]; info != nil {
@@ -191,7 +191,7 @@ func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slo
 		},
 	}
 	old := t.Assignment
-	if afresh {
+	if fromScratch {
 		old = nil
 	}
 	c := model.Reassignment{Topology: t, Next: p.assignment(), First: t.Assignment == nil, Restarted: restarted(old, model.ExecutorsBySlot(slots))}

@@ -82,7 +82,7 @@ const whyRoom = "there is room for more workers"
 const maxMoves = 20
 
 // moveEvent returns the event that says which executors change slots and why, or nil if none does. A first placement is not a move.
-func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, afresh bool) *cluster.Event {
+func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, fromScratch bool) *cluster.Event {
 	if t.Assignment == nil {
 		return nil
 	}
@@ -104,7 +104,7 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, afres
 	}
 	event := &cluster.Event{Kind: cluster.ExecutorsMoved, Topology: t.ID, Executors: total}
 	switch {
-	case afresh:
+	case fromScratch:
 		event.Why = whyRebalanced
 	case lost:
 		event.Why = "their supervisor is lost"
