@@ -51,7 +51,7 @@ func (s *Server) plugins(conf config.Conf, sources config.Sources) (list []spec.
 	for _, class := range conf.Strings(key) {
 		kind := spec.OfPlugin(class)
 		if kind == "" {
-			s.log.Warn("gust does not have this metrics reporter; use the console, CSV or Graphite reporter, or Prometheus",
+			s.log.Warn("gust does not have this metrics reporter; use the full class name of the console or CSV reporter, storm.metrics.reporters for Graphite, or Prometheus",
 				zap.String("key", key), zap.String("class", class))
 			continue
 		}

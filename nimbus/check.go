@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"math"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -90,7 +91,10 @@ func (n *Nimbus) checkClasses(submitted config.Conf) error {
 		return nil
 	}
 	advice := ""
-	if topology.ResourceAware(n.cfg.Conf) {
+	known := config.KnownClasses(config.TopologySchedulerStrategy)
+	if i := slices.IndexFunc(known, func(class string) bool { return strings.HasSuffix(class, "."+name) }); i >= 0 {
+		advice = "; use the full class name, " + known[i]
+	} else if topology.ResourceAware(n.cfg.Conf) {
 		advice = "; to allow it, add it to " + config.NimbusSchedulerStrategyClassWhitelist + " on Nimbus"
 	}
 	return apierr.Invalid("%s '%s' is not a known strategy%s", config.TopologySchedulerStrategy, name, advice)

@@ -179,6 +179,7 @@ func usersStrategy(t *testing.T, home string) {
 		t.Errorf("the topology runs on %v, and so in the small rack", nodes)
 	}
 	s.refused("other", `{"topology.scheduler.strategy": "example.Plugins$Notifier"}`, config.NimbusSchedulerStrategyClassWhitelist)
+	s.refused("short", `{"topology.scheduler.strategy": "DefaultResourceAwareStrategy"}`, "use the full class name, "+stock)
 	own := config.Conf{config.TopologySchedulerStrategy: "example.Plugins$Strategy"}
 	id := s.submit("custom", own)
 	s.assignment(id)

@@ -55,6 +55,10 @@ func newRebalance() *cobra.Command {
 				return usageError{err}
 			}
 			err := s.ask(cmd.Context(), func(n *leader.Nimbus) error { return n.Rebalance(cmd.Context(), args[0], options) })
+			// Nimbus's refusal has Storm's text and no type of its own.
+			if err != nil && strings.Contains(err.Error(), "No transition for event: REBALANCE, status: REBALANCING") {
+				return fmt.Errorf("topology %q is still rebalancing; try again when storm list shows that it has finished (%w)", args[0], err)
+			}
 			if err != nil {
 				return err
 			}

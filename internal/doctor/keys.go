@@ -47,8 +47,12 @@ func judgeKeys(in Input) []Finding {
 			findings = append(findings, Finding{Keys, name, Differs, err.Error(), "Install the plug-ins, or remove their keys."})
 			continue
 		}
+		action := "Correct this in storm.yaml."
+		if missing := new(pluginhost.NotInstalledError); errors.As(err, &missing) {
+			action = "Install what is missing, as docs/operate/plugins.md describes, or correct the class name in storm.yaml."
+		}
 		for fault := range strings.SplitSeq(err.Error(), "\n") {
-			detail, action := fmt.Sprintf("gust %s does not start: %s", name, fault), "Correct this in storm.yaml."
+			detail := fmt.Sprintf("gust %s does not start: %s", name, fault)
 			if f := byKey[firstKey(fault, byKey)]; f != nil {
 				f.note(Blocks, detail, action)
 			} else {

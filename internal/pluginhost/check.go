@@ -35,8 +35,17 @@ func (c *Config) Check(ctx context.Context) error {
 				p.Key, p.Class, filepath.Join(c.Home, "extlib-daemon")))
 		}
 	}
-	return errors.Join(errs...)
+	if len(errs) == 0 {
+		return nil
+	}
+	return &NotInstalledError{errors.Join(errs...)}
 }
+
+// NotInstalledError is the error of a check that found Java, Storm's libraries or a class missing. It has a line for each plug-in.
+type NotInstalledError struct{ causes error }
+
+func (e *NotInstalledError) Error() string { return e.causes.Error() }
+func (e *NotInstalledError) Unwrap() error { return e.causes }
 
 // holds reports whether an entry of a class path, which is a JAR, a directory or DIR/*, has a file.
 func holds(entry, file string) bool {

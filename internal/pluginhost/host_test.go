@@ -173,7 +173,7 @@ func TestCheckFindsMissingClasses(t *testing.T) {
 		{Key: "present", Class: "org.apache.storm.scheduler.IsolationScheduler"}, {Key: "absent", Class: "example.Absent"},
 	}}
 	want := "absent names the class example.Absent, which is not in " + filepath.Join(home, "extlib-daemon") + " or on STORM_EXT_CLASSPATH_DAEMON"
-	if err := cfg.Check(t.Context()); err == nil || err.Error() != want {
+	if err := cfg.Check(t.Context()); !errors.As(err, new(*NotInstalledError)) || err.Error() != want {
 		t.Errorf("Check returns %v", err)
 	}
 	cfg.Home = t.TempDir()

@@ -65,6 +65,15 @@ func (l check) site() {
 	}
 }
 
+// placementAdvice returns the remedy for executors without a slot. The resource-aware scheduler, in gust and in Storm, begins its
+// status with these words, and more ports seldom help it.
+func placementAdvice(status string) string {
+	if strings.HasPrefix(status, "Not enough resources") || strings.HasPrefix(status, "Failed to make enough resources") {
+		return "lower its requests, add supervisors, capacity or ports, or kill another topology; see docs/operate/scheduling.md"
+	}
+	return "add a supervisor or ports (supervisor.slots.ports), or kill or shrink another topology"
+}
+
 func (l check) topology(t *Topology) {
 	switch {
 	case t.Broken != "":
@@ -74,7 +83,7 @@ func (l check) topology(t *Topology) {
 	case t.Unplaced > 0:
 		l.add(t, monitor.Problem{
 			Kind: "no-slots", Severity: monitor.Critical, What: "no slot for " + count(t.Unplaced, "executor"), Why: t.Verdict,
-			Advice: "add a supervisor or ports (supervisor.slots.ports), or kill or shrink another topology",
+			Advice: placementAdvice(t.Verdict),
 		})
 	case t.Cramped:
 		l.add(t, monitor.Problem{
