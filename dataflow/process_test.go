@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -22,7 +23,7 @@ func TestInOrderSortsRecordsAndTimers(t *testing.T) {
 	out := dataflowtest.Collect(dataflow.Process(dataflow.KeyBy(visits, userOf), "sorted", sumFunction{
 		InOrder: true,
 		OnRecord: func(c *sumContext, v visit) {
-			c.Emit(fmt.Sprint(v.Cents))
+			c.Emit(strconv.FormatInt(v.Cents, 10))
 			c.SetTimer(c.Time().Add(time.Second))
 		},
 		OnTimer: func(c *sumContext, at time.Time) { c.Emit(fmt.Sprint("timer", at.Unix())) },

@@ -197,10 +197,12 @@ func TestProgressWaitsForTheListingsOfOtherTasks(t *testing.T) {
 	source.list(Split{ID: "a"})
 	source.add("a", 100, 110, "end")
 	r.now = r.now.Add(time.Minute)
-	source.mu.Lock() // The listing takes a while.
-	r.expect(progress.Before(20), progress.Before(10))
-	r.expect(progress.Before(5000), progress.Before(10))
-	source.mu.Unlock()
+	func() {
+		source.mu.Lock() // The listing takes a while.
+		defer source.mu.Unlock()
+		r.expect(progress.Before(20), progress.Before(10))
+		r.expect(progress.Before(5000), progress.Before(10))
+	}()
 	<-r.woken
 	r.now = r.expect(progress.Before(5000), progress.Before(10)).WakeAt
 	rigEqual(t, *onTime, []int64{100, 110})
