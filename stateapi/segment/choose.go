@@ -11,7 +11,8 @@ type Stats struct {
 	packed, records    int // bytes that the entries would occupy in those kinds
 	largest            int // size of the largest entry in kind Packed
 	keySize, valueSize int // sizes common to all entries, unless mixed is set
-	mixed, flagged     bool
+	mixed              bool
+	recordsOnly        bool // an entry has flags, or the sizes of the entries are unknown
 }
 
 // Add counts an entry.
@@ -25,7 +26,7 @@ func statsOf(entries, keyLength, valueLength int, flags byte) Stats {
 	return Stats{
 		Entries: entries,
 		packed:  entries * size, records: entries * recordSize(keyLength, valueLength), largest: size,
-		keySize: keyLength, valueSize: valueLength, flagged: flags != 0,
+		keySize: keyLength, valueSize: valueLength, recordsOnly: flags != 0,
 	}
 }
 
@@ -43,7 +44,7 @@ func (s *Stats) AddAll(o Stats) {
 	s.packed += o.packed
 	s.records += o.records
 	s.largest = max(s.largest, o.largest)
-	s.flagged = s.flagged || o.flagged
+	s.recordsOnly = s.recordsOnly || o.recordsOnly
 }
 
 // Measure returns the Stats of a segment's entries.
@@ -60,6 +61,26 @@ func Measure(seg []byte) (Stats, error) {
 		return true
 	})
 	return s, err
+}
+
+// sampleEntries is the number of entries that show whether the kind Records still suits a segment.
+const sampleEntries = 256
+
+// MeasureToGrow is Measure for a segment that is full. If the segment has the kind Records, and a sample of its entries needs that kind
+// too, it does not read the other entries.
+func MeasureToGrow(seg []byte) (Stats, error) {
+	if checkHeader(seg) != nil || Kind(seg) != Records || Entries(seg) < 2*sampleEntries {
+		return Measure(seg)
+	}
+	var sample Stats
+	err := recordsEach(seg, func(key []byte, v Value) bool {
+		sample.Add(len(key), len(v.Bytes), v.Flags)
+		return sample.Entries < sampleEntries
+	})
+	if err != nil || liveRecordBytes(seg) <= 0 || Choose(sample).Kind != Records {
+		return Measure(seg)
+	}
+	return Stats{Entries: Entries(seg), records: liveRecordBytes(seg), recordsOnly: true}, nil
 }
 
 // MeasureHalves returns the Stats of the two segments into which the next hash bit would split this one.
@@ -116,7 +137,7 @@ const (
 // MaxEntries, or the length exceeds SlotSize, the caller must split the segment.
 func Choose(s Stats) Shape {
 	best := chooseRecords(s)
-	if s.flagged {
+	if s.recordsOnly {
 		return best
 	}
 	if s.largest <= packedLargest {
@@ -214,7 +235,7 @@ func Sparse(seg []byte) bool {
 		}
 		want = choosePacked(s)
 	default:
-		s.records = int(get32(seg, atUsed)-get32(seg, atDead)) - int(recordStart(get32(seg, atBlocks)))
+		s.records = liveRecordBytes(seg)
 		want = chooseRecords(s)
 	}
 	return uint64(want.Length)*4 <= uint64(Length(seg))*3

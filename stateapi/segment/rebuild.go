@@ -20,6 +20,9 @@ func Rebuild(to [][]byte, from []byte) (bool, error) {
 	if sameFixed(to, from) {
 		return rebuildFixed(to, from), nil
 	}
+	if len(to) == 1 && sameRecords(to[0], from) {
+		return rebuildRecords(to[0], from)
+	}
 	ok := true
 	err := Each(from, func(key []byte, v Value) bool {
 		hash := Hash(key)
@@ -68,6 +71,56 @@ func recordsFree(seg []byte, hash uint64) uint32 {
 		}
 	}
 	return words
+}
+
+// sameRecords reports whether both segments have the kind Records and the same range, and to is empty, as when a segment grows.
+func sameRecords(to, from []byte) bool {
+	return Kind(from) == Records && checkHeader(to) == nil && Kind(to) == Records && Entries(to) == 0 &&
+		Prefix(to) == Prefix(from) && Depth(to) == Depth(from)
+}
+
+// rebuildRecords is Rebuild for segments that satisfy sameRecords. It copies each record as it is, and so writes the same bytes as insert.
+func rebuildRecords(to, from []byte) (bool, error) {
+	words, used, room := get32(to, atBlocks), get32(to, atUsed), uint32(Length(to))
+	first, end := recordStart(get32(from, atBlocks)), get32(from, atUsed)
+	touch(from[first:end])
+	entries := 0
+	for index := from[HeaderSize:first]; len(index) > 0; index = index[4:] {
+		w := binary.LittleEndian.Uint32(index)
+		if w <= wordDeleted {
+			continue
+		}
+		start := wordOffset(w)
+		key, size := shortRecord(from[:end], start)
+		if size == 0 || start < first {
+			r, err := recordAt(from, w, end)
+			if err != nil {
+				return false, err
+			}
+			key, size = r.key, uint32(r.size)
+		}
+		hash := Hash(key)
+		at := recordsFree(to, hash)
+		if at == words || used+size > room {
+			return false, nil
+		}
+		copy(to[used:], from[start:start+size])
+		setWord(to, at, recordTag(hash)|used/recordUnit)
+		used, entries = used+size, entries+1
+	}
+	set32(to, atUsed, used)
+	add32(to, atEntries, entries)
+	return true, nil
+}
+
+// touch reads a byte of each cache line in order, which the processor does much faster than the reads at random that follow.
+//
+//go:noinline
+func touch(b []byte) (sum byte) {
+	for i := 0; i < len(b); i += 64 {
+		sum += b[i]
+	}
+	return sum
 }
 
 // sameFixed reports whether all segments are Fixed with the same entry sizes, and to consists of one or two

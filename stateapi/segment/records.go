@@ -66,6 +66,24 @@ func parseRecord(b []byte) (record, bool) {
 	return record{key: b[at:middle:middle], value: b[middle:end:end], flags: b[0], size: pad(end)}, true
 }
 
+// shortRecord returns the key and the size of the record at start, if each of its lengths takes one byte and it lies within b. Otherwise
+// the size is 0.
+func shortRecord(b []byte, start uint32) (key []byte, size uint32) {
+	if int(start)+3 > len(b) || b[start+1]|b[start+2] >= 0x80 {
+		return nil, 0
+	}
+	b = b[start:]
+	if n := pad(3 + int(b[1]) + int(b[2])); n <= len(b) {
+		return b[3 : 3+b[1]], uint32(n)
+	}
+	return nil, 0
+}
+
+// liveRecordBytes returns the size of the records that are entries.
+func liveRecordBytes(seg []byte) int {
+	return int(get32(seg, atUsed)) - int(get32(seg, atDead)) - int(recordStart(get32(seg, atBlocks)))
+}
+
 func pad(n int) int { return (n + recordUnit - 1) &^ (recordUnit - 1) }
 
 // recordSize is the size of a record, padding included.

@@ -64,7 +64,7 @@ func (t *Table) firstSegment(hash uint64, key []byte, v segment.Value) error {
 // grow makes room for one more entry by rebuilding or splitting a segment. again is set if an earlier attempt
 // for the same entry did not help.
 func (t *Table) grow(e uint64, seg []byte, more entrySize, again bool) error {
-	s, err := segment.Measure(seg)
+	s, err := segment.MeasureToGrow(seg)
 	if err != nil {
 		return fmt.Errorf("measure segment: %w", err)
 	}
