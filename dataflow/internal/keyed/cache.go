@@ -25,6 +25,8 @@ type entry[S any] struct {
 	size       meter
 	// empty says that the key needs no entry in the store, and stored that it has one as of the last snapshot.
 	empty, stored bool
+	// unmeasured says that the entry has changed since its size was measured.
+	unmeasured bool
 }
 
 type cache[K comparable, S any] struct {
@@ -114,7 +116,7 @@ func (c *cache[K, S]) update(key K, order uint32, e *entry[S]) {
 		c.dirty += e.size.bytes
 		c.changed.keys, c.changed.orders = append(c.changed.keys, key), append(c.changed.orders, order)
 	}
-	if e.size.due(1) {
+	if e.unmeasured = true; e.size.due(1) {
 		c.resize(key, e)
 	}
 }
@@ -125,17 +127,24 @@ func (c *cache[K, S]) resize(key K, e *entry[S]) {
 	c.bytes += size - e.size.bytes
 	c.dirty += size - e.size.bytes
 	e.size.set(size)
+	e.unmeasured = false
 }
 
 // snapshot writes the current generation, and begins the next.
 func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
 	for i, key := range c.changed.keys {
+		if i%prefetchRows == 0 {
+			c.table.prefetch(c.changed.orders[i:min(i+prefetchRows, len(c.changed.orders))])
+		}
 		e := &c.table.values[c.table.find(key, c.changed.orders[i]).index()]
 		name, err := c.nameOf(key)
 		if err != nil {
 			return err
 		}
-		if c.resize(key, e); e.empty {
+		if e.unmeasured {
+			c.resize(key, e)
+		}
+		if e.empty {
 			if c.emptied++; e.stored {
 				changes.Delete(name)
 			}
