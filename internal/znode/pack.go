@@ -49,25 +49,13 @@ func UnpackLimit(packed []byte, limit int) ([]byte, error) {
 	if zstdframe.Is(packed) {
 		return unpackZstd(packed, limit)
 	}
-	u, ok := unzippers.Get().(*unzipper)
-	if !ok {
-		u = new(unzipper)
-	}
+	u := newUnzipper()
 	defer u.release()
-	u.packed.Reset(packed)
-	if err := u.zipped.Reset(&u.packed); err != nil {
-		return nil, fmt.Errorf("unpack: %w", err)
+	plain, err := u.unzip(packed, limit)
+	if err != nil || u.plain.Cap() > maxReused {
+		return plain, err
 	}
-	if _, err := u.plain.ReadFrom(io.LimitReader(&u.zipped, int64(limit)+1)); err != nil {
-		return nil, fmt.Errorf("unpack: %w", err)
-	}
-	if u.plain.Len() > limit {
-		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
-	}
-	if u.plain.Cap() > maxReused {
-		return u.plain.Bytes(), nil
-	}
-	return bytes.Clone(u.plain.Bytes()), nil
+	return bytes.Clone(plain), nil
 }
 
 // unzippers holds idle values of *unzipper. Each has 40 KB of tables, and a large cluster's Nimbus unpacks a thousand payloads a second.
@@ -81,6 +69,28 @@ type unzipper struct {
 	packed bytes.Reader
 	zipped gzip.Reader
 	plain  bytes.Buffer
+}
+
+func newUnzipper() *unzipper {
+	if u, ok := unzippers.Get().(*unzipper); ok {
+		return u
+	}
+	return new(unzipper)
+}
+
+// unzip returns bytes that are valid until release.
+func (u *unzipper) unzip(packed []byte, limit int) ([]byte, error) {
+	u.packed.Reset(packed)
+	if err := u.zipped.Reset(&u.packed); err != nil {
+		return nil, fmt.Errorf("unpack: %w", err)
+	}
+	if _, err := u.plain.ReadFrom(io.LimitReader(&u.zipped, int64(limit)+1)); err != nil {
+		return nil, fmt.Errorf("unpack: %w", err)
+	}
+	if u.plain.Len() > limit {
+		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
+	}
+	return u.plain.Bytes(), nil
 }
 
 func (u *unzipper) release() {
@@ -112,6 +122,22 @@ func UnpackStruct(data []byte, limit int) ([]byte, error) {
 		return nil, fmt.Errorf("unpack: %w %d bytes", ErrExpands, limit)
 	}
 	return data, nil
+}
+
+// DecodeStruct passes the result of UnpackStruct to decode, which must keep no reference to it. That saves a copy.
+func DecodeStruct[T any](data []byte, limit int, decode func(plain []byte) (T, error)) (decoded T, err error) {
+	var plain []byte
+	if isPlainStruct(data) || zstdframe.Is(data) {
+		plain, err = UnpackStruct(data, limit)
+	} else {
+		u := newUnzipper()
+		defer u.release()
+		plain, err = u.unzip(data, limit)
+	}
+	if err != nil {
+		return decoded, err
+	}
+	return decode(plain)
 }
 
 // isPlainStruct reports whether data looks like a struct in Thrift's binary protocol, which is the type of its first field, from 2 to 15,

@@ -43,7 +43,7 @@ var (
 )
 
 // Decode reads a ClusterWorkerHeartbeat in Thrift's binary protocol. The input is untrusted, because workers run users' code:
-// impossible numbers become zero, unknown windows are dropped, and a Size above limit is an error.
+// impossible numbers become zero, unknown windows are dropped, and a Size above limit is an error. The result does not refer to data.
 func Decode(data []byte, limit int) (*Beat, error) {
 	d := decoder{data: data, limit: limit, beat: &Beat{Executors: map[storm.ExecutorID]*Counts{}}, names: [2]map[string]*name{{}, {}}}
 	complete := false

@@ -262,7 +262,7 @@ func (s *siblings) usual(h *history, elsewhere bool) work {
 	if known, ok := s.medians[p]; ok {
 		return known
 	}
-	var rates, millis []float64
+	rates, millis := make([]float64, 0, 32), make([]float64, 0, 32) // This many fit on the stack.
 	for _, sibling := range s.components[p.component] {
 		if elsewhere && sibling.last().Supervisor == p.without || len(sibling.readings) < 2 {
 			continue

@@ -22,6 +22,13 @@ type beat struct {
 	answered time.Time
 }
 
+// floor is a time since which every executor of an assignment has been heard. Heartbeats only move forward, so it stays true, and most polls
+// need not look at each executor.
+type floor struct {
+	assignment *storm.Assignment
+	seen       time.Time
+}
+
 // heartbeats remembers the heartbeats of executors and supervisors. It is safe for concurrent use.
 type heartbeats struct {
 	// mu guards all fields. No other lock is taken while it is held.
@@ -29,6 +36,8 @@ type heartbeats struct {
 	// beats and deaths are indexed by topology id.
 	beats  map[string]map[storm.ExecutorID]beat
 	deaths map[string]map[model.Slot]model.WorkerDeaths
+	// floors is indexed by topology id.
+	floors map[string]floor
 	// supervisors holds each supervisor's last heartbeat since the takeover.
 	supervisors map[string]time.Time
 	// reached holds when a witness last reached each supervisor.
@@ -43,6 +52,7 @@ func newHeartbeats(now time.Time) *heartbeats {
 	return &heartbeats{
 		beats:       map[string]map[storm.ExecutorID]beat{},
 		deaths:      map[string]map[model.Slot]model.WorkerDeaths{},
+		floors:      map[string]floor{},
 		supervisors: map[string]time.Time{},
 		reached:     map[string]time.Time{},
 		started:     now,
@@ -56,6 +66,7 @@ func (l *heartbeats) Reset(now time.Time) {
 	defer l.mu.Unlock()
 	clear(l.beats)
 	clear(l.deaths)
+	clear(l.floors)
 	clear(l.supervisors)
 	clear(l.reached)
 	l.started, l.since = now, now
@@ -126,6 +137,7 @@ func (l *heartbeats) ForgetTopology(id string) {
 	defer l.mu.Unlock()
 	delete(l.beats, id)
 	delete(l.deaths, id)
+	delete(l.floors, id)
 }
 
 // ForgetSupervisors drops the heartbeats of the supervisors for which keep returns false.
@@ -152,13 +164,21 @@ func (l *heartbeats) allHeardWithin(t *model.Topology, limit time.Duration, now 
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	beats, oldest := l.beats[t.ID], now.Add(-limit)
-	if l.since.After(oldest) {
+	if f := l.floors[t.ID]; l.since.After(oldest) || f.assignment == t.Assignment && f.seen.After(oldest) {
 		return true
 	}
+	f := floor{assignment: t.Assignment, seen: now}
 	for id := range t.LocalSlots() {
-		if !beats[id].seen.After(oldest) {
+		seen := beats[id].seen
+		if !seen.After(oldest) {
 			return false
 		}
+		if seen.Before(f.seen) {
+			f.seen = seen
+		}
+	}
+	if beats != nil { // Otherwise the topology may have been forgotten.
+		l.floors[t.ID] = f
 	}
 	return true
 }

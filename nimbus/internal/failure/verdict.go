@@ -105,7 +105,7 @@ func pastStartupGrace(node string, present func(string) bool, h silences, l time
 func nodeSilence(topologies []*model.Topology, h silences, limit time.Duration, now time.Time) map[string]time.Duration {
 	out, heard := map[string]time.Duration{}, h.supervisorsHeardWithin(limit, now)
 	for _, t := range topologies {
-		if t.Assignment == nil {
+		if t.Assignment == nil || allAmong(t.Assignment.NodeHost, heard) {
 			continue
 		}
 		for id, slot := range t.Assignment.ExecutorNodePort {
@@ -119,6 +119,16 @@ func nodeSilence(topologies []*model.Topology, h silences, limit time.Duration, 
 		}
 	}
 	return out
+}
+
+// allAmong reports whether an assignment names its supervisors, and all of them are in a set.
+func allAmong(hosts map[string]string, nodes map[string]bool) bool {
+	for node := range hosts {
+		if !nodes[node] {
+			return false
+		}
+	}
+	return len(hosts) > 0
 }
 
 // executorTimeout is nimbus.task.timeout.secs, or the topology's own worker timeout where that is longer.

@@ -122,8 +122,12 @@ func stragglerEvent(s straggler.Straggler, host string) cluster.Event {
 
 // readings collects the executors' latest statistics. It skips topologies that ignore stragglers or cannot have any.
 func (mg *Migrator) readings(ctx context.Context) ([]straggler.Reading, error) {
-	var all []straggler.Reading
-	for _, t := range mg.Model.All() {
+	topologies, executors := mg.Model.All(), 0
+	for _, t := range topologies {
+		executors += len(t.LocalSlots())
+	}
+	all := make([]straggler.Reading, 0, executors)
+	for _, t := range topologies {
 		policy, _ := config.ParseStragglerPolicy(t.Code.Conf[config.GustStragglerPolicy]) // it was checked at the submit
 		if policy == config.IgnoreStragglers || t.Assignment == nil || !t.Readable() || !hasSiblings(t) {
 			continue

@@ -15,7 +15,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -164,11 +164,7 @@ func (st *Cache) readBeats(ctx context.Context, b *entry) error {
 }
 
 func unpackBeat(packed []byte) (*stats.Beat, error) {
-	plain, err := cluster.UnpackStruct(packed)
-	if err != nil {
-		return nil, err
-	}
-	return stats.Decode(plain, maxBeat)
+	return znode.DecodeStruct(packed, znode.MaxPayload, func(plain []byte) (*stats.Beat, error) { return stats.Decode(plain, maxBeat) })
 }
 
 // localStats combines the assignment with the heartbeats.
