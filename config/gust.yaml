@@ -464,7 +464,7 @@ docs:
   ui.actions.enabled: "Whether the UI may kill, rebalance and otherwise change topologies."
   ui.disable.http.binding: "Whether ui.port stays closed where there is a ui.https.port."
   ui.disable.spout.lag.monitoring: "If false, the route lag asks the brokers that Kafka spouts name, see docs/reference/rest.md."
-  ui.filter: "How the UI authenticates callers: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate. See docs/reference/rest.md."
+  ui.filter: "How the UI authenticates callers: Hadoop's AuthenticationFilter (Kerberos), gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate. See docs/reference/rest.md."
   ui.filter.params: "Settings of ui.filter."
   ui.header.buffer.bytes: Maximum size in bytes of the headers of a request to the UI.
   ui.https.keystore.path: "The UI's key and certificates, as JKS, PKCS12 or PEM."

@@ -789,7 +789,7 @@ const (
 	UiDisableHttpBinding = "ui.disable.http.binding"
 	// UiDisableSpoutLagMonitoring: If false, the route lag asks the brokers that Kafka spouts name, see docs/reference/rest.md.
 	UiDisableSpoutLagMonitoring = "ui.disable.spout.lag.monitoring"
-	// UiFilter: How the UI authenticates callers: gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate. See docs/reference/rest.md.
+	// UiFilter: How the UI authenticates callers: Hadoop's AuthenticationFilter (Kerberos), gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate. See docs/reference/rest.md.
 	UiFilter = "ui.filter"
 	// UiFilterParams: Settings of ui.filter.
 	UiFilterParams = "ui.filter.params"
@@ -1575,7 +1575,7 @@ var idleGroups = []idleGroup{
 		TopologyWorkerReceiverThreadCount,
 		UiUsers,
 	}},
-	{reason: "gust's daemons are not JVMs", keys: []string{
+	{reason: "gust's daemons are not JVMs, and read only the -D options that configure logins", keys: []string{
 		DrpcChildopts,
 		DrpcInvocationsThreads,
 		LogviewerChildopts,

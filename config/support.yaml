@@ -642,7 +642,7 @@ without_effect:
       - topology.state.synchronization.timeout.secs
       - topology.worker.receiver.thread.count
       - ui.users
-  - reason: gust's daemons are not JVMs
+  - reason: gust's daemons are not JVMs, and read only the -D options that configure logins
     keys:
       - drpc.childopts
       - drpc.invocations.threads

@@ -102,7 +102,8 @@ func (s *Server) askLogviewer(ctx context.Context, r *http.Request, host, route 
 	if span := r.Header.Get("Range"); span != "" {
 		out.Header.Set("Range", span)
 	}
-	if caller := httpd.CallerOf(ctx); caller.Name != "" && s.cfg.logSecret != "" {
+	caller := httpd.CallerOf(ctx)
+	if caller.Name != "" && s.cfg.logSecret != "" {
 		s.cfg.logSecret.Vouch(out, caller, time.Now())
 	}
 	// One for each request: it follows no redirect, asks no proxy, and leaves nothing behind.
@@ -115,7 +116,14 @@ func (s *Server) askLogviewer(ctx context.Context, r *http.Request, host, route 
 			return nil, refuse(http.StatusBadGateway, "TLS to logviewers: %v", err)
 		}
 	}
-	answer, err := way.RoundTrip(out)
+	var transport http.RoundTripper = way
+	if caller.Name != "" && s.cfg.logSecret == "" {
+		transport = s.cfg.logLogin.Transport(way, caller)
+	}
+	answer, err := transport.RoundTrip(out)
+	if errors.Is(err, httpd.ErrNegotiate) {
+		return nil, refuse(http.StatusBadGateway, "the UI cannot log in to %s: %v", out.URL.Host, err)
+	}
 	if err != nil {
 		return nil, refuse(http.StatusBadGateway, "no answer from %s; does gust logviewer run there? %v", out.URL.Host, err)
 	}

@@ -33,6 +33,8 @@ type Config struct {
 	conf      config.Conf // for the keys that answers repeat
 	logviewer logLinks
 	logSecret httpd.Secret
+	// logLogin logs in to logviewers that ask for Kerberos, if there is no logSecret.
+	logLogin *httpd.Negotiator
 }
 
 // ConfigFrom reads a conf. It refuses one that asks for a protection that it cannot give, or everybody could do what is meant for some.
@@ -44,6 +46,7 @@ func ConfigFrom(conf config.Conf) (cfg Config, err error) {
 	if cfg.Authorizer, err = httpd.ReadAuthorizer(conf); err != nil {
 		return Config{}, err
 	}
+	cfg.logLogin = httpd.UINegotiator(conf)
 	if cfg.logSecret, err = httpd.ReadSecret(conf); err != nil {
 		return Config{}, err
 	}

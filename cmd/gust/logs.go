@@ -22,7 +22,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/logtail"
+	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 )
@@ -50,8 +52,9 @@ it continues until you press Ctrl-C or the topology ends, and includes workers t
 With --json it prints one object per line.
 
 The logs come from the logviewer on each worker's machine (logviewer.port). If the logviewers
-require a login or are unreachable from here, give the UI's URL with --ui. If that URL names a user,
-the password is read from ` + passwordVariable + `.`,
+require a password or are unreachable from here, give the UI's URL with --ui. If that URL names a user,
+the password is read from ` + passwordVariable + `. A server that asks for Kerberos gets the login of the JAAS
+section StormClient, or else your ticket from kinit.`,
 		Example: "  gust logs words\n  gust logs words -f | grep ERROR\n  gust logs words --file worker.log.err -n 100\n" +
 			"  gust logs words --ui https://ann@nimbus.example.com:8443",
 		Args: usage(cobra.ExactArgs(1)),
@@ -78,8 +81,9 @@ func (l *logsLine) run(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	client := &http.Client{Timeout: 30 * time.Second}
-	defer client.CloseIdleConnections()
+	negotiator := httpd.UserNegotiator(conf, stormcli.JVMOptions(os.Getenv("STORM_JAR_JVM_OPTS")))
+	client := &http.Client{Timeout: 30 * time.Second, Transport: negotiator.Transport(http.DefaultTransport, httpd.Caller{})}
+	defer http.DefaultClient.CloseIdleConnections()
 	reader := logtail.Topology{
 		Workers: func(ctx context.Context) ([]logtail.Worker, error) { return l.workers(ctx, name) },
 		Open: func(w logtail.Worker) *logtail.Tail {

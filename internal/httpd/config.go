@@ -24,7 +24,7 @@ type Config struct {
 	// TLS, where set, is spoken on TLSPort.
 	TLS     *tls.Config
 	TLSPort int
-	// HeaderBytes bounds a request's line and headers; net/http allows 4 KiB more.
+	// HeaderBytes bounds a request's line and headers; net/http allows 4 KiB more. A Kerberos login adds room for a ticket.
 	HeaderBytes int
 	// Timeout bounds the arrival of a request; twice that its answer, but for those that go through [Flowing].
 	Timeout time.Duration
@@ -53,6 +53,8 @@ type keys struct {
 	need, want                                       string
 	// proxies is what counts where the parameter of that name is not set.
 	proxies string
+	// jvmOptions may name the Kerberos configuration.
+	jvmOptions string
 }
 
 // ForUI reads the ui.* keys. An error names the key.
@@ -61,7 +63,7 @@ func ForUI(conf config.Conf) (Config, error) {
 		port: config.UiPort, tlsPort: config.UiHttpsPort, noPlain: config.UiDisableHttpBinding, filter: config.UiFilter, params: config.UiFilterParams,
 		store: config.UiHttpsKeystorePath, storePassword: config.UiHttpsKeystorePassword, keyPassword: config.UiHttpsKeyPassword,
 		trust: config.UiHttpsTruststorePath, opener: config.UiHttpsTruststorePassword,
-		need: config.UiHttpsNeedClientAuth, want: config.UiHttpsWantClientAuth, proxies: "127.0.0.1, ::1",
+		need: config.UiHttpsNeedClientAuth, want: config.UiHttpsWantClientAuth, proxies: "127.0.0.1, ::1", jvmOptions: config.UiChildopts,
 	})
 }
 
@@ -73,7 +75,7 @@ func ForLogviewer(conf config.Conf) (Config, error) {
 		filter: config.LogviewerFilter, params: config.LogviewerFilterParams,
 		store: config.LogviewerHttpsKeystorePath, storePassword: config.LogviewerHttpsKeystorePassword, keyPassword: config.LogviewerHttpsKeyPassword,
 		trust: config.LogviewerHttpsTruststorePath, opener: config.LogviewerHttpsTruststorePassword,
-		need: config.LogviewerHttpsNeedClientAuth, want: config.LogviewerHttpsWantClientAuth,
+		need: config.LogviewerHttpsNeedClientAuth, want: config.LogviewerHttpsWantClientAuth, jvmOptions: config.LogviewerChildopts,
 	}
 	if conf.String(k.filter, "") == "" {
 		k.filter, k.params = config.UiFilter, config.UiFilterParams

@@ -7,4 +7,5 @@
 // [Login.Guard] finds the [Caller] in its request's context, and asks an [Authorizer], or [Caller.Among] for rules of its own.
 //
 // It stands for Jetty as Storm sets it up, for the servlet filters of ui.filter, and for SimpleACLAuthorizer. It knows no route.
+// A [Negotiator] is the client's side of its Kerberos login.
 package httpd

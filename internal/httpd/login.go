@@ -56,6 +56,16 @@ type Login struct {
 	identify  func(*http.Request) (Caller, error)
 	challenge string // for WWW-Authenticate
 	groups    *usergroups.Mapping
+	spnego    *spnego  // where set, it takes the place of identify
+	warnings  []string // about parameters without effect
+}
+
+// who identifies a caller, and may add headers to the response.
+func (l *Login) who(w http.ResponseWriter, r *http.Request) (Caller, error) {
+	if l.spnego != nil {
+		return l.spnego.identify(w, r)
+	}
+	return l.identify(r)
 }
 
 // Guard lets only those on who say who they are; others get 401. A nil Login lets all on.
@@ -64,7 +74,7 @@ func (l *Login) Guard(next http.Handler) http.Handler {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		caller, err := l.identify(r)
+		caller, err := l.who(w, r)
 		if err != nil {
 			if l.challenge != "" {
 				w.Header().Set("WWW-Authenticate", l.challenge)
@@ -87,6 +97,10 @@ func readLogin(conf config.Conf, k keys) (l *Login, err error) {
 	params := config.Conf(conf.Map(k.params))
 	var known []string
 	switch filter := conf.String(k.filter, ""); filter {
+	case hadoopFilter:
+		l.challenge = negotiate
+		l.spnego, l.warnings, err = readSPNEGO(conf, k)
+		return l, err
 	case proxyFilter:
 		known = []string{"groups.header", "proxies", "user.header"}
 		l.identify, err = byProxy(params, k.proxies, strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".KerberosPrincipalToLocal"))
@@ -99,8 +113,8 @@ func readLogin(conf config.Conf, k keys) (l *Login, err error) {
 		}
 		l.identify, err = byCertificate(conf.String(certificateKey, "^(.+)$"))
 	default:
-		return nil, fmt.Errorf("gust runs no servlet filters such as %q; it has %s (behind a proxy, which may speak Kerberos or OIDC), %s and %s",
-			filter, proxyFilter, passwordFilter, certificateFilter)
+		return nil, fmt.Errorf("gust runs no servlet filters such as %q; it has %s (Kerberos), %s (behind a proxy, which may speak OIDC), %s and %s",
+			filter, hadoopFilter, proxyFilter, passwordFilter, certificateFilter)
 	}
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		if !slices.Contains(known, name) {

@@ -138,7 +138,9 @@ func TestTLSAndCertificates(t *testing.T) {
 func TestConfsThatAreRefused(t *testing.T) {
 	t.Parallel()
 	for says, conf := range map[string]config.Conf{
-		"runs no servlet filters":   {config.UiFilter: "org.apache.hadoop.security.authentication.server.AuthenticationFilter"},
+		"runs no servlet filters":   {config.UiFilter: "com.example.Filter"},
+		`not "simple"`:              {config.UiFilter: hadoopFilter, config.UiFilterParams: map[string]any{"type": "simple"}},
+		"needs kerberos.principal":  {config.UiFilter: hadoopFilter, config.UiFilterParams: map[string]any{"type": "kerberos"}},
 		"needs the parameter file":  {config.UiFilter: passwordFilter},
 		"line 1":                    {config.UiFilter: passwordFilter, config.UiFilterParams: map[string]any{"file": "doc.go"}},
 		`has "proxy"`:               {config.UiFilter: proxyFilter, config.UiFilterParams: map[string]any{"proxy": "10.0.0.1"}},

@@ -90,6 +90,12 @@ func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, f
 		ReadTimeout: c.Timeout, WriteTimeout: 2 * c.Timeout, IdleTimeout: idleTimeout,
 		BaseContext: func(net.Listener) context.Context { return serving },
 	}
+	if c.Login != nil && c.Login.spnego != nil {
+		server.MaxHeaderBytes += negotiateHeaderBytes
+		for _, warning := range c.Login.warnings {
+			log.Warn("a parameter of the login filter is not applied", zap.String("reason", warning))
+		}
+	}
 	server.ErrorLog, _ = zap.NewStdLogAt(log, zap.InfoLevel) // it fails for unknown levels only
 	defer context.AfterFunc(serving, l.Close)()
 	if l.Plain != nil {

@@ -60,7 +60,7 @@ func (s Secret) seal(body string, r *http.Request) string {
 
 // Guard is that of login, but also lets on who is vouched for. host is the name by which the cluster knows this machine.
 func (s Secret) Guard(login *Login, host string, next http.Handler) http.Handler {
-	guarded := login.Guard(next)
+	guarded := login.guardOnBehalf(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if login == nil || r.Header.Get(voucherHeader) == "" {
 			guarded.ServeHTTP(w, r)

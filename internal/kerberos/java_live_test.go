@@ -48,7 +48,8 @@ func TestWithJava(t *testing.T) {
 	}
 	start := func(options string) javaPeer {
 		file := write(t, fmt.Sprint(dir, "/jaas", len(options)), fmt.Sprintf(
-			"Peer { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab=%q %s; };", keytab, options))
+			"Peer { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true keyTab=%q %s; };", keytab, options,
+		))
 		cmd := exec.CommandContext(t.Context(), "java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-Djava.security.krb5.conf="+k.Conf,
 			"-Djava.security.auth.login.config="+file, "testdata/Peer.java")
 		cmd.Stderr = os.Stderr

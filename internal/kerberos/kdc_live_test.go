@@ -8,6 +8,7 @@ package kerberos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -208,7 +209,10 @@ func TestKDCThatIsDown(t *testing.T) {
 
 	k.Stop()
 	fresh := keytabLogin(t, k.Conf, keytab, "ann")
-	wantError(t, connect(ctx, fresh, a), "no KDC of the realm GUST.TEST answers")
+	err = connect(ctx, fresh, a)
+	if wantError(t, err, "no KDC of the realm GUST.TEST answers"); !errors.Is(err, ErrNoKDC) {
+		t.Error("the error is not ErrNoKDC")
+	}
 	running.kdc.now, a.now = ahead(9*time.Hour), ahead(9*time.Hour) // the ticket is due, but still valid
 	must(t, connect(ctx, running, a))
 	k.Restart(t)

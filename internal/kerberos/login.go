@@ -197,7 +197,7 @@ func (l *Login) replace(ctx context.Context, cache *ticketCache, service, host s
 	case l.turn <- struct{}{}:
 		defer func() { <-l.turn }()
 	case <-ctx.Done():
-		return nil, fmt.Errorf("no KDC answers an earlier request: %w", ctx.Err())
+		return nil, fmt.Errorf("%w answers an earlier request: %w", ErrNoKDC, ctx.Err())
 	}
 	id := service + "/" + host
 	if t, _ := l.lookUp(id, cache); t != nil && t != old {

@@ -25,6 +25,9 @@ const (
 	maxReplyBytes = 1 << 20
 )
 
+// ErrNoKDC is found in the error when no KDC has answered, so that another attempt may succeed.
+var ErrNoKDC = errors.New("no KDC")
+
 // endpoint is one way to reach a KDC.
 type endpoint struct{ network, address string }
 
@@ -43,9 +46,12 @@ func (s *settings) endpoints(ctx context.Context, realm string) (list []endpoint
 		addresses = append(addresses, address)
 	}
 	if len(addresses) == 0 && s.enabled("dns_lookup_kdc") {
-		_, records, _ := net.DefaultResolver.LookupSRV(ctx, "kerberos", "tcp", realm+".") // the lack of records is reported below
+		_, records, err := net.DefaultResolver.LookupSRV(ctx, "kerberos", "tcp", realm+".")
+		if failure, ok := errors.AsType[*net.DNSError](err); ok && !failure.IsNotFound && len(records) == 0 {
+			return nil, fmt.Errorf("%w is known for the realm %q, and DNS fails (%w); add the realm to [realms] in %s", ErrNoKDC, realm, err, s.source)
+		}
 		if len(records) == 0 {
-			_, records, _ = net.DefaultResolver.LookupSRV(ctx, "kerberos", "udp", realm+".") // likewise
+			_, records, _ = net.DefaultResolver.LookupSRV(ctx, "kerberos", "udp", realm+".") // the lack of records is reported below
 		}
 		for _, record := range records {
 			addresses = append(addresses, net.JoinHostPort(record.Target, strconv.Itoa(int(record.Port))))
@@ -103,7 +109,8 @@ func (s *settings) send(ctx context.Context, realm string, request []byte) ([]by
 		case <-next:
 		}
 	}
-	return nil, fmt.Errorf("no KDC of the realm %s answers (%s); check that one is running, and [realms] in %s", realm, strings.Join(failures, "; "), s.source)
+	return nil, fmt.Errorf("%w of the realm %s answers (%s); check that one is running, and [realms] in %s",
+		ErrNoKDC, realm, strings.Join(failures, "; "), s.source)
 }
 
 func (e endpoint) ask(ctx context.Context, request []byte) ([]byte, error) {
