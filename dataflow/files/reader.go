@@ -52,7 +52,13 @@ type reader[T any] struct {
 	open   map[*fileReader[T]]bool
 }
 
-func (s *source[T]) Open(_ context.Context, task dataflow.Task) (dataflow.Reader[T], error) {
+func (s *source[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Reader[T], error) {
+	if task.Index == 0 && s.watch == 0 {
+		// The error of a listing is reported by Splits.
+		if found, err := list(ctx, s.path, false); err == nil && len(found) == 0 {
+			task.Log.Warn("the input directory has no files, apart from any with hidden or temporary names", zap.String("directory", s.path))
+		}
+	}
 	return &reader[T]{source: s, task: task, open: map[*fileReader[T]]bool{}}, nil
 }
 

@@ -27,6 +27,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"go.uber.org/zap"
+
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/internal/regular"
 )
@@ -63,6 +65,8 @@ func Header(line string) SinkOption {
 // Sink writes each record and a line break into a directory, which it creates if necessary. A task writes one file for each checkpoint in
 // which it has records, named "part-CHECKPOINT-TASK-RANDOM.jsonl". A file has a hidden name until the checkpoint is committed, and is
 // complete and durable when it appears. Other programs may then move or remove it, but must leave the hidden files alone.
+//
+// The output of earlier runs stays in the directory. A job that starts without a checkpoint logs a warning if it finds any.
 func Sink[T any](dir string, format dataflow.Format[T], options ...SinkOption) dataflow.Sink[T] {
 	s := &sink[T]{dir: dir, format: format}
 	s.extension = ".jsonl"
@@ -106,6 +110,9 @@ type writer[T any] struct {
 	// prefix begins the names of all hidden files of the task.
 	prefix string
 	index  int
+	log    *zap.Logger
+	// earlier is the number of committed files that the directory had when the writer was opened.
+	earlier int
 	// file has the data of the open transaction.
 	file                      *os.File
 	out                       *bufio.Writer
@@ -118,7 +125,8 @@ func (s *sink[T]) Describe() (dataflow.SinkInfo, error) {
 
 func (s *sink[T]) Open(_ context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {
 	owner := sha256.Sum256(fmt.Appendf(nil, "%q%q", task.Dataflow, task.Operator))
-	w := &writer[T]{sink: s, prefix: fmt.Sprintf(".gust-%x-%d-", owner[:8], task.Index), index: task.Index, out: bufio.NewWriterSize(nil, 64<<10)}
+	w := &writer[T]{sink: s, index: task.Index, log: task.Log, out: bufio.NewWriterSize(nil, 64<<10)}
+	w.prefix = fmt.Sprintf(".gust-%x-%d-", owner[:8], task.Index)
 	if handle != nil {
 		t := new(transaction)
 		if json.Unmarshal(handle, t) != nil || t.Version != handleVersion || !filepath.IsLocal(t.Stem) || !filepath.IsLocal(t.Name) {
@@ -150,6 +158,7 @@ func makeDir(dir string) error {
 	return nil
 }
 
+// removeLeftovers removes the task's unfinished output, and counts the committed files of all tasks.
 func (w *writer[T]) removeLeftovers() error {
 	entries, err := os.ReadDir(w.dir)
 	if err != nil {
@@ -157,6 +166,9 @@ func (w *writer[T]) removeLeftovers() error {
 	}
 	for _, entry := range entries {
 		name := entry.Name()
+		if strings.HasPrefix(name, "part-") {
+			w.earlier++
+		}
 		if strings.HasPrefix(name, w.prefix) && (w.committed == nil || name != w.committed.Stem+markerSuffix) {
 			if err := remove(filepath.Join(w.dir, name)); err != nil {
 				return err
@@ -233,6 +245,11 @@ func (w *writer[T]) Write(values []T, _ []int64) error {
 func (w *writer[T]) Flush() error { return w.out.Flush() }
 
 func (w *writer[T]) Prepare(checkpoint int64) ([]byte, error) {
+	// Only the checkpoint's number shows that the job is new: Open also has no handle after a checkpoint without records.
+	if checkpoint == 1 && w.index == 0 && w.earlier > 0 && w.log != nil {
+		w.log.Warn("the job has started from the beginning, and adds to the output of an earlier run; results may appear twice",
+			zap.String("directory", w.dir), zap.Int("files", w.earlier))
+	}
 	t := w.open
 	if t == nil {
 		return nil, nil

@@ -56,7 +56,12 @@ func (j *Job) Run(ctx context.Context, o local.Options, progress, summary io.Wri
 	}
 	began := time.Now()
 	err = runWatched(ctx, g, e, o.For, progress)
-	r := newReport(g, e.Stats(), time.Since(began))
+	stats := e.Stats()
+	r := newReport(g, stats, time.Since(began))
+	if err == nil {
+		r.complete = stats.Reason == ""
+		r.stopped = !r.complete
+	}
 	if r.checkpoint > 0 { // no task refers to the abandoned states any more
 		for _, name := range abandoned {
 			err = errors.Join(err, server.Store().Remove(context.WithoutCancel(ctx), name))

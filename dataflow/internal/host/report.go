@@ -28,6 +28,8 @@ type report struct {
 	read, written, late, rejected int64
 	// checkpoint is the last one that this run has committed, or 0.
 	checkpoint int64
+	// stopped says that the run was told to end, and complete that all its sources have ended.
+	stopped, complete bool
 }
 
 func newReport(g *graph.Graph, stats engine.Stats, ran time.Duration) report {
@@ -88,15 +90,23 @@ func (r *report) progress(before report) string {
 	return strings.Join(parts, ", ")
 }
 
-// summarize prints a table of the stages, and where a later run would continue.
+// summarize prints a table of the stages, whether the output is complete, and where a later run would continue.
 func (r *report) summarize(out io.Writer, stateDir string) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintf(w, "after %.1f s\tin\tout\tlate\trejected\t\n", r.ran.Seconds())
 	for i, s := range r.stages {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t\n", r.graph.Stages[i].Name, s.In, s.Out, s.Late, s.Rejected)
 	}
-	if stateDir != "" && r.checkpoint > 0 {
+	if r.stopped {
+		fmt.Fprintln(w, "The run was stopped before its input ended, so the output lacks the results of any open windows.")
+	}
+	switch saved := stateDir != "" && r.checkpoint > 0; {
+	case saved && r.complete:
+		fmt.Fprintf(w, "The input has ended. Checkpoint %d is saved in %s, so a run with that directory does not read it again.\n", r.checkpoint, stateDir)
+	case saved:
 		fmt.Fprintf(w, "Checkpoint %d is saved in %s, and the next run with that directory continues from it.\n", r.checkpoint, stateDir)
+	case r.stopped && stateDir == "":
+		fmt.Fprintln(w, "No checkpoint was kept. With --state-dir DIR, a run continues where the last one stopped.")
 	}
 	return w.Flush()
 }
