@@ -42,6 +42,8 @@ type sourceHead[T any] struct {
 	emitRejected   graph.Consumer[BadRecord]
 	late           records[T]
 	stamps         []time.Time
+	// warnedOfZero says that the task has logged a record whose event time is the zero time.
+	warnedOfZero bool
 
 	// splits has all splits that the task has ever had, and live those that have not ended. turn is the index of the next one to read.
 	splits map[string]*splitState[T]
@@ -231,6 +233,12 @@ func (h *sourceHead[T]) stamp(values []T, times []int64) error {
 	}
 	for i := range h.stamps {
 		times[i] = h.stamps[i].UnixMilli()
+	}
+	// One record of each batch is enough. A field with the wrong name affects them all, and a zero time after a real one is counted as late.
+	if len(h.stamps) > 0 && h.stamps[0].IsZero() && !h.warnedOfZero {
+		h.warnedOfZero = true
+		h.task.Log().Warn("a record's event time is the zero time; its field may be missing from the input, or have another name there",
+			zap.String("split", h.output.split.ID))
 	}
 	return nil
 }
