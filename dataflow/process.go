@@ -24,8 +24,9 @@ type ProcessFunction[K comparable, T, S, O any] struct {
 	// the order of their times, with the records first and ties broken by their contents, so the results do not depend on the order of
 	// arrival. The input needs event time, and an upgrade can change neither InOrder nor the type of the records.
 	InOrder bool
-	// Expiry clears the state of a key that has had no record for this long in event time. Timers are not affected. With the default, 0,
-	// state stays until it is cleared.
+	// Expiry clears a key's state when event time is complete up to this long after the key's latest record. Without InOrder, a later
+	// record that arrives before then still sees the state, and prolongs it. Timers are not affected. With the default, 0, state stays
+	// until it is cleared.
 	Expiry time.Duration
 	// ExpireByClock measures Expiry in processing time instead.
 	ExpireByClock bool

@@ -146,3 +146,26 @@ func TestTheGreatestTimePassesThroughChainedWindows(t *testing.T) {
 		t.Errorf("the results are %v", results)
 	}
 }
+
+func TestOnlyCompleteEventTimeExpiresState(t *testing.T) {
+	for inOrder, want := range map[bool]string{false: "1 2 3", true: "1 2 1"} {
+		df, in, visits := newVisits()
+		out := dataflowtest.Collect(dataflow.Process(dataflow.KeyBy(visits, userOf), "count", sumFunction{
+			InOrder: inOrder, Expiry: time.Minute,
+			OnRecord: func(c *sumContext, _ visit) {
+				*c.State()++
+				c.Emit(strconv.FormatInt(*c.State(), 10))
+			},
+		}), "out")
+		for _, at := range []int64{1, 4_000_000_000, 2} {
+			in.SendAt(second(at), visit{User: "ann"})
+		}
+		job := dataflowtest.Start(t, df)
+		job.Drain()
+		in.End()
+		job.Drain()
+		if got := strings.Join(out.Take(), " "); got != want {
+			t.Errorf("with InOrder %v, the counts are %s, want %s", inOrder, got, want)
+		}
+	}
+}

@@ -208,9 +208,10 @@ func (p *caller[K, T, S]) deliver(key K, s *processState[S], record *T, t int64)
 	if !s.set && len(s.timers[eventClock])+len(s.timers[processingClock]) == 0 {
 		s.latest = c.Time
 	}
-	// The frontier lags behind the records, so the state may have expired without its timer. An earlier timer must still see it.
+	// The state may have expired without its timer having fired yet. An earlier timer must still see it. A record's own time is no proof
+	// of the expiry, because it may be wrong, or earlier records may follow it.
 	now, timers := c.expiryTime(), s.timers[c.expiryClock()]
-	if expiry := p.expiry(s); now >= expiry && (len(timers) == 0 || timers[0] > expiry) {
+	if expiry := p.expiry(s); now >= expiry && (c.options.ByClock || *c.input >= expiry) && (len(timers) == 0 || timers[0] > expiry) {
 		c.ClearState()
 	}
 	s.latest, s.used = max(s.latest, c.Time), max(s.used, now)

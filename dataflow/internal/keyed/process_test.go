@@ -82,14 +82,16 @@ func TestProcessingTimersSurviveARestoreAndFireAtTheEnd(t *testing.T) {
 
 func TestStateExpiresInEventTime(t *testing.T) {
 	d := counter(t, testStage(), ProcessOptions{Expiry: 10})
-	d.give(record{Key: "a", Time: 0}, record{Key: "a", Time: 9}, record{Key: "a", Time: 19})
+	d.give(record{Key: "a", Time: 0}, record{Key: "a", Time: 9})
+	d.advance(19)
+	d.give(record{Key: "a", Time: 19})
 	d.expect("a 1 @0", "a 2 @9", "a 1 @19")
 
 	// A timer that precedes the expiry keeps the state, and one that follows it does not.
-	d.give(record{Key: "b", Time: 0, Value: 5}, record{Key: "b", Time: 20, Value: 40})
+	d.give(record{Key: "b", Time: 20, Value: 25}, record{Key: "b", Time: 40, Value: 60})
 	d.checkpoint()
 	d.advance(100)
-	d.expect("b 1 @0", "b 2 @20", "b timer true @5", "b timer false @40")
+	d.expect("b 1 @20", "b 2 @40", "b timer true @25", "b timer false @60")
 	if d.checkpoint(); len(d.store.entries) != 2 {
 		t.Errorf("the store still has %q", d.store.entries)
 	}
