@@ -292,6 +292,7 @@ type fakeSink struct {
 	info  SinkInfo
 	open  []int64
 	calls []string
+	jobID string
 }
 
 func (f *fakeSink) log(call string) error {
@@ -304,8 +305,8 @@ func (f *fakeSink) Flush() error                { return f.log("flush") }
 func (f *fakeSink) Commit(handle []byte) error  { return f.log("commit " + string(handle)) }
 func (f *fakeSink) Close() error                { return nil }
 
-func (f *fakeSink) Open(_ context.Context, _ Task, handle []byte) (Writer[int64], error) {
-	f.open = nil
+func (f *fakeSink) Open(_ context.Context, task Task, handle []byte) (Writer[int64], error) {
+	f.open, f.jobID = nil, task.JobID
 	return f, f.log("open " + string(handle))
 }
 

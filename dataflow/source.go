@@ -62,6 +62,9 @@ type Split struct {
 type Task struct {
 	// Dataflow is the name under which the job was submitted, and Operator is the name of the source or sink.
 	Dataflow, Operator string
+	// JobID tells the job from others of the same name, such as those in other clusters. It is set only for a transactional sink, and not by
+	// package dataflowtest. It is kept in the checkpoints, so it stays the same through restarts and upgrades.
+	JobID string
 	// Index counts the operator's Count tasks from 0, and Replica counts the dataflow's replicas from 0.
 	Index, Count, Replica int
 	// Wake tells a source's task that a split has something to read. It may be called from any goroutine, and does not block.

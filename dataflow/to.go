@@ -11,6 +11,9 @@ package dataflow
 //   - A crash after that, but before or during Commit, leaves the new handle, and Sink.Open completes the commit.
 //
 // The next Snapshot replaces the handle, which is safe because Commit has returned by then.
+//
+// The state also has Task.JobID, by which the sink finds its transactions. Until the first checkpoint has stored it, it is the origin that
+// the host provides. A crash does not change that, and an upgrade changes only the origin.
 
 import (
 	"bytes"
@@ -19,14 +22,18 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/gust-stream/gust/dataflow/internal/ambient"
 	"github.com/gust-stream/gust/dataflow/internal/codec"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// handleKey is the state key of a transactional sink's handle.
-const handleKey = "h"
+// The state keys of a transactional sink's handle and of its Task.JobID.
+const (
+	handleKey = "h"
+	jobIDKey  = "j"
+)
 
 // The guarantees of sources and sinks.
 const (
@@ -78,6 +85,8 @@ type sinkHead[T any] struct {
 	prepared  []byte
 	unflushed bool
 	written   int64
+	// newJobID is the Task.JobID that the next snapshot must store, or "".
+	newJobID string
 }
 
 func (h *sinkHead[T]) wrap(action string, err error) error {
@@ -95,7 +104,18 @@ func (h *sinkHead[T]) Open(ctx context.Context) error {
 	if h.stored = stored; !stored {
 		handle = nil
 	}
-	writer, err := h.sink.Open(ctx, h.task.public(), handle)
+	task := h.task.public()
+	if h.transactional {
+		id, found, err := h.task.State().Get(nil, []byte(jobIDKey))
+		if err != nil {
+			return h.wrap("read the state", err)
+		}
+		if task.JobID = string(id); !found {
+			h.newJobID = ambient.From(ctx).Origin
+			task.JobID = h.newJobID
+		}
+	}
+	writer, err := h.sink.Open(ctx, task, handle)
 	if err != nil {
 		return h.wrap("open", err)
 	}
@@ -137,6 +157,10 @@ func (h *sinkHead[T]) flush() error {
 func (h *sinkHead[T]) Snapshot(checkpoint int64, changes *stateapi.Batch) error {
 	if err := h.flush(); err != nil || !h.transactional {
 		return err
+	}
+	if h.newJobID != "" {
+		changes.Put([]byte(jobIDKey), []byte(h.newJobID))
+		h.newJobID = ""
 	}
 	handle, err := h.transactions.Prepare(checkpoint)
 	switch {

@@ -5,6 +5,8 @@ package dataflow
 // This file tests the order in which a sink is called, and the batches that lead to it.
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -29,6 +31,32 @@ func TestATransactionalSinkFollowsTheCheckpoints(t *testing.T) {
 	r.checkpoint(3) // The transaction is empty.
 	r.must(r.restart())
 	rigEqual(t, sink.calls, []string{"open ", "flush", "commit [1]", "flush", "open [1]", "flush", "open [2]", "open "})
+}
+
+func TestTheJobIDFollowsTheCheckpoints(t *testing.T) {
+	t.Parallel()
+	run := func(stateDir string) string {
+		df, sink := New("job"), &fakeSink{info: SinkInfo{Transactional: true, Tasks: 1}}
+		To(From(df, "in", Slice([]int64{1}), Tasks(1)), "out", sink)
+		if err := df.Run(t.Context(), RunOptions{StateDir: stateDir}); err != nil {
+			t.Fatal(err)
+		}
+		return sink.jobID
+	}
+	dir, moved := filepath.Join(t.TempDir(), "state"), filepath.Join(t.TempDir(), "state")
+	first := run(dir)
+	if err := os.Rename(dir, moved); err != nil {
+		t.Fatal(err)
+	}
+	if got := run(moved); got != first {
+		t.Errorf("the job %q has continued as %q", first, got)
+	}
+	if got := run(dir); got != first {
+		t.Errorf("a job without a checkpoint has the ID %q, and cannot abort the transactions of %q", got, first)
+	}
+	if got := run(t.TempDir()); got == first {
+		t.Errorf("two jobs have the ID %q", got)
+	}
 }
 
 func TestASinkThatWritesAtOnceIsFlushedWhenIdle(t *testing.T) {

@@ -147,7 +147,7 @@ func TransactionTimeout(d time.Duration) SinkOption {
 }
 
 // TransactionalIDPrefix sets the beginning of the sink's transactional IDs. The default is "gust". The rest is derived from the names of
-// the job, the sink and the topic, so jobs need different prefixes only if they agree in all three, for example on two gust clusters.
+// the job, the sink and the topic, and from [dataflow.Task.JobID], so a prefix is needed mainly to match the brokers' ACLs.
 func TransactionalIDPrefix(prefix string) SinkOption {
 	return SinkOption{func(o *sinkOptions) error {
 		if o.prefix = prefix; prefix == "" || len(prefix) > 200 {

@@ -49,6 +49,7 @@ func TestTransactionalIDsDiffer(t *testing.T) {
 		stem("gust", "t", dataflow.Task{Dataflow: "a-b", Operator: "c"}),
 		stem("gust", "t", dataflow.Task{Dataflow: "a", Operator: "b-c"}),
 		stem("gust", "t", dataflow.Task{Dataflow: "a", Operator: "b-c", Index: 1}),
+		stem("gust", "t", dataflow.Task{Dataflow: "a", Operator: "b-c", JobID: "other"}),
 		stem("gust", "u", dataflow.Task{Dataflow: "a", Operator: "b-c"}),
 		stem("test", "t", dataflow.Task{Dataflow: "a", Operator: "b-c"}),
 	} {

@@ -7,6 +7,7 @@ package kafka
 // This file interrupts the sink's transactions at each step. A writer that is neither used nor closed stands for a crashed process.
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/dataflow/internal/jobtest"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -166,4 +168,42 @@ func TestSinkHalts(t *testing.T) {
 	if !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "transaction.max.timeout.ms") {
 		t.Errorf("a timeout that is too long gave %v", err)
 	}
+}
+
+func TestJobsOfOneNameDoNotFenceEachOther(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	run := func(value string, meanwhile func()) error {
+		df := jobtest.New("job")
+		dataflow.To(dataflow.From(df, "in", dataflow.Slice([]string{value})), "out", pausingSink{textSink(topic), meanwhile}, dataflow.Tasks(1))
+		return df.Run(t.Context(), dataflow.RunOptions{StateDir: t.TempDir()})
+	}
+	var inner error
+	outer := run("a", func() { inner = run("b", func() {}) })
+	must(t, outer, inner)
+	expectCommitted(t, topic, "a", "b")
+}
+
+// pausingSink calls a function before each commit.
+type pausingSink struct {
+	dataflow.Sink[string]
+
+	meanwhile func()
+}
+
+func (s pausingSink) Open(ctx context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[string], error) {
+	w, err := s.Sink.Open(ctx, task, handle)
+	transactional, _ := w.(dataflow.TransactionalWriter[string])
+	return pausingWriter{transactional, s.meanwhile}, err
+}
+
+type pausingWriter struct {
+	dataflow.TransactionalWriter[string]
+
+	meanwhile func()
+}
+
+func (w pausingWriter) Commit(handle []byte) error {
+	w.meanwhile()
+	return w.TransactionalWriter.Commit(handle)
 }

@@ -63,10 +63,10 @@ func decodeTransaction(handle []byte) (*transaction, error) {
 	return t, nil
 }
 
-// stem returns the common beginning of a task's transactional IDs. It has no random part, so that a job that starts without a checkpoint
-// aborts what its last run has left open. The hash distinguishes names that differ only in where their hyphens are.
+// stem returns the common beginning of a task's transactional IDs. It has no random part, so that a job that crashes before its first
+// checkpoint aborts what it has left open. The hash distinguishes jobs of the same name, and names that differ only in where their hyphens are.
 func stem(prefix, topic string, task dataflow.Task) string {
-	hash := sha256.Sum256(fmt.Appendf(nil, "%q%q%q", task.Dataflow, task.Operator, topic))
+	hash := sha256.Sum256(fmt.Appendf(nil, "%q%q%q%s", task.Dataflow, task.Operator, topic, task.JobID))
 	return fmt.Sprintf("%s-%.100s-%.100s-%x-%d", prefix, task.Dataflow, task.Operator, hash[:6], task.Index)
 }
 

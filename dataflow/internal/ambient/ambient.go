@@ -17,6 +17,8 @@ type Worker struct {
 	// Topology is the topology's id, and Conf is its configuration.
 	Topology string
 	Conf     config.Conf
+	// Origin tells this submit or local run from those of other jobs with the same name. A restart of the process does not change it.
+	Origin string
 	// Resources is the directory in which child processes run, and Pids the one in which they note their process ids.
 	Resources, Pids string
 	// Report, if not nil, shows an error as that of the task, without stopping anything.

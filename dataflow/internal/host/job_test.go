@@ -126,3 +126,11 @@ func TestStatisticsAreThoseOfExecutors(t *testing.T) {
 		}
 	}
 }
+
+func TestSubmitsHaveDifferentOrigins(t *testing.T) {
+	t.Parallel()
+	east, west := config.Conf{config.NimbusSeeds: []any{"east"}}, config.Conf{config.NimbusSeeds: []any{"west"}}
+	if first := clusterOrigin("flow-1-100", east); first == clusterOrigin("flow-1-101", east) || first == clusterOrigin("flow-1-100", west) {
+		t.Errorf("two submits have the origin %s", first)
+	}
+}

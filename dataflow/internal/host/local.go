@@ -38,6 +38,10 @@ func (j *Job) Run(ctx context.Context, o local.Options, progress, summary io.Wri
 		return sum, j.Err
 	}
 	g, log := j.Graph, cmp.Or(o.Log, zap.NewNop())
+	here := ambient.Worker{Conf: config.Normalize(j.Conf), Resources: o.Resources}
+	if here.Origin, err = localOrigin(o.StateDir); err != nil {
+		return sum, err
+	}
 	server, err := stateserver.Start(ctx, o.StateDir, log)
 	if err != nil {
 		return sum, err
@@ -48,7 +52,7 @@ func (j *Job) Run(ctx context.Context, o local.Options, progress, summary io.Wri
 		return sum, fmt.Errorf("cannot continue from the checkpoint in %s: %w", o.StateDir, err)
 	}
 	e := engine.New(engine.Config{
-		Graph: ambient.Surround(g, ambient.Worker{Conf: config.Normalize(j.Conf), Resources: o.Resources}, nil),
+		Graph: ambient.Surround(g, here, nil),
 		Name:  g.Name, Self: alone, Log: log, Stores: &stores{graph: g, socket: server.Socket(), name: g.Name, log: log},
 	})
 	if err := e.SetPlacement(engine.Alone(g, alone)); err != nil {

@@ -74,6 +74,7 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Log: s.log})
 	name := setup.Conf.String(config.TopologyName, j.Graph.Name)
 	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids}
+	here.Origin = clusterOrigin(setup.TopologyID, setup.Conf)
 	s.engine = engine.New(engine.Config{
 		Graph: ambient.Surround(j.Graph, here, s.report), Name: name, Replica: l.replica, Self: s.self, Incarnation: rand.Uint64(), //nolint:gosec // it is no secret
 		Network: s.mesh, Retry: true, Report: s.report, Log: s.log,
