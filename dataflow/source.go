@@ -101,6 +101,12 @@ type CommitListener interface {
 	Committed(positions map[string][]byte) error
 }
 
+// EndListener may be implemented by a [Reader] that checks whether its splits stay as they were read.
+type EndListener interface {
+	// Ended is called after Open and before Source.Splits, for each split that has ended in the last checkpoint, with its final position.
+	Ended(split Split, position []byte) error
+}
+
 // BadRecord is a record that a source could not decode.
 type BadRecord struct {
 	// Split and Offset say where the record is. The offset's unit, such as a line or a Kafka offset, depends on the source.

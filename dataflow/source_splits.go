@@ -58,12 +58,20 @@ func (h *sourceHead[T]) Open(ctx context.Context) error {
 		return h.wrap("open", err)
 	}
 	h.reader = reader
+	ids := slices.Sorted(maps.Keys(saved))
+	for _, id := range ids {
+		if listener, ok := reader.(EndListener); ok && saved[id].Ended {
+			if err := listener.Ended(saved[id].split(id), saved[id].Position); err != nil {
+				return h.wrap(fmt.Sprintf("restore split %q", id), err)
+			}
+		}
+	}
 	listed, err := h.source.Splits(ctx)
 	if err != nil {
 		return h.wrap("list the splits", err)
 	}
 	// A split that is no longer listed keeps its state, and its reader decides what its absence means.
-	for _, id := range slices.Sorted(maps.Keys(saved)) {
+	for _, id := range ids {
 		if err := h.assign(saved[id].split(id), saved[id]); err != nil {
 			return err
 		}

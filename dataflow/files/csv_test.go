@@ -58,6 +58,20 @@ func TestBadCSV(t *testing.T) {
 	}
 }
 
+func TestAStrayQuoteSpoilsOnlyItsLine(t *testing.T) {
+	const start = "id,buyer_name,price\n1,\"a,1\n"
+	for rest, want := range map[string][]order{
+		"2,b,2":                      {{2, "b", 2}},
+		"2,b,2\n3,c,3\n":             {{2, "b", 2}, {3, "c", 3}},
+		"2,b,2\n3,\"c\nd\",3\n4,e,4": {{2, "b", 2}, {3, "c\nd", 3}, {4, "e", 4}},
+	} {
+		got, err := readAll(t, CSV[order], start+rest)
+		if diff := cmp.Diff(want, got.values); err != nil || diff != "" || len(got.bad) != 1 || !strings.Contains(got.bad[0], "line 2: a quote is not closed") {
+			t.Errorf("before %q: %v %q\n%s", rest, err, got.bad, diff)
+		}
+	}
+}
+
 func TestTypesOfColumns(t *testing.T) {
 	type Inner struct{ OK bool }
 	type row struct {

@@ -79,3 +79,27 @@ func TestWatch(t *testing.T) {
 		t.Errorf("got %v and %v", got.Values(), err)
 	}
 }
+
+func TestAppendingToAFinishedFileHaltsTheNextRun(t *testing.T) {
+	for _, options := range [][]SourceOption{nil, {Watch(10 * time.Millisecond)}} {
+		path, state := save(t, filepath.Join(t.TempDir(), "in"), "a\n"), new(engine.Memory)
+		start := func() *jobtest.Job {
+			df := jobtest.New("copy")
+			dataflow.Discard(dataflow.From(df, "in", Lines(path, dataflow.Text(), options...), dataflow.Tasks(1)))
+			return jobtest.Start(t, df, state, false)
+		}
+		job := start()
+		if options != nil {
+			job.Await("the end of the file", func() bool {
+				stats := job.Stats()
+				return stats.Phase == "running" && len(stats.Tasks[0].Splits) == 1 && stats.Tasks[0].Splits[0].Ended
+			})
+			job.Stop()
+		}
+		must(t, job.Wait())
+		save(t, path, "a\nb\n")
+		if err := start().Wait(); !errors.Is(err, engine.ErrHalted) || !strings.Contains(err.Error(), "it had 2 bytes, and now has 4") {
+			t.Errorf("with %d options, the run ended with %v", len(options), err)
+		}
+	}
+}

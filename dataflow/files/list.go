@@ -30,25 +30,35 @@ func (s *source[T]) Splits(ctx context.Context) ([]dataflow.Split, error) {
 	var splits []dataflow.Split
 	for _, path := range slices.Sorted(maps.Keys(found)) {
 		info := found[path]
-		if size, ok := s.finished[path]; ok && size != info.Size() {
-			return nil, dataflow.Halt(fmt.Errorf("the file %s has changed since it was read: it had %d bytes, and now has %d", path, size, info.Size()))
+		if read, ok := s.finished[path]; ok && read.size != info.Size() {
+			return nil, dataflow.Halt(fmt.Errorf("the file %s has changed since it was read: it had %d bytes, and now has %d; "+
+				"put its new records into a file with a new name, and remove this one or undo the change", path, read.size, info.Size()))
 		}
 		// A time far in the future comes from a wrong clock, and must not keep the file from being read.
 		if time.Since(info.ModTime()).Abs() >= s.watch {
 			splits = append(splits, dataflow.Split{ID: path, Number: uint64(crc32.ChecksumIEEE([]byte(path)))})
 		}
 	}
-	maps.DeleteFunc(s.finished, func(path string, _ int64) bool { return found[path] == nil })
 	return splits, nil
 }
 
-// noteFinished remembers the size of a file whose split has ended, because no reader will look at that file again.
-func (s *source[T]) noteFinished(path string, size int64) {
-	if s.watch > 0 {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.finished[path] = size
-	}
+// finishedFile is a file whose split has ended. No reader will look at it again, so each listing checks its size.
+type finishedFile[T any] struct {
+	reader *reader[T]
+	size   int64
+}
+
+func (r *reader[T]) noteFinished(path string, size int64) {
+	r.source.mu.Lock()
+	defer r.source.mu.Unlock()
+	r.source.finished[path] = finishedFile[T]{r, size}
+}
+
+// forgetFinished leaves it to the next reader's checkpoint to say which files are finished.
+func (r *reader[T]) forgetFinished() {
+	r.source.mu.Lock()
+	defer r.source.mu.Unlock()
+	maps.DeleteFunc(r.source.finished, func(_ string, f finishedFile[T]) bool { return f.reader == r })
 }
 
 // list returns the files that path names. A path that exists is never taken for a pattern.

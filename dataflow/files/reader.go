@@ -37,6 +37,14 @@ type position struct {
 	Size, Modified int64
 }
 
+func decodePosition(stored []byte) (p position, err error) {
+	_, err = binary.Decode(stored[min(1, len(stored)):], binary.BigEndian, &p)
+	if err != nil || len(stored) != 1+binary.Size(p) || stored[0] != positionVersion || p.Place.Offset < 0 {
+		return p, dataflow.Halt(errors.New("its position in the checkpoint is damaged, or was written by a newer version of gust"))
+	}
+	return p, nil
+}
+
 // output is the part of dataflow.Output that a file uses.
 type output[T any] interface {
 	Room() int
@@ -62,19 +70,26 @@ func (s *source[T]) Open(ctx context.Context, task dataflow.Task) (dataflow.Read
 	return &reader[T]{source: s, task: task, open: map[*fileReader[T]]bool{}}, nil
 }
 
-func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (dataflow.SplitReader[T], error) {
+func (r *reader[T]) Assign(split dataflow.Split, stored []byte) (_ dataflow.SplitReader[T], err error) {
 	f := &fileReader[T]{reader: r, path: split.ID}
-	if stored == nil {
-		return f, nil
-	}
-	_, err := binary.Decode(stored[min(1, len(stored)):], binary.BigEndian, &f.saved)
-	if err != nil || len(stored) != 1+binary.Size(f.saved) || stored[0] != positionVersion || f.saved.Place.Offset < 0 {
-		return nil, dataflow.Halt(errors.New("its position in the checkpoint is damaged, or was written by a newer version of gust"))
+	if stored != nil {
+		if f.saved, err = decodePosition(stored); err != nil {
+			return nil, err
+		}
 	}
 	return f, nil
 }
 
+func (r *reader[T]) Ended(split dataflow.Split, stored []byte) error {
+	end, err := decodePosition(stored)
+	if err == nil {
+		r.noteFinished(split.ID, end.Size)
+	}
+	return err
+}
+
 func (r *reader[T]) Close() (err error) {
+	r.forgetFinished()
 	for f := range r.open {
 		err = errors.Join(err, f.close())
 	}
@@ -133,7 +148,7 @@ func (f *fileReader[T]) read(out output[T]) error {
 		case errors.Is(err, io.EOF):
 			out.SetBacklog(0)
 			out.End()
-			f.reader.source.noteFinished(f.path, f.text.info.Size())
+			f.reader.noteFinished(f.path, f.text.info.Size())
 			return f.close()
 		case err != nil:
 			return err

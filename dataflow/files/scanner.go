@@ -141,6 +141,10 @@ func (s *scanner) next() (record, error) {
 		if size == 0 {
 			size = len(window)
 		}
+		if complete && (lines > 1 || lines == 1 && window[size-1] != s.eol) && !wellQuoted(window[:size], s.separator) {
+			// A stray quote has taken in the following lines. Only its own line is a bad record.
+			size, lines = bytes.IndexByte(window, s.eol)+1, 1
+		}
 		r := record{data: trimLine(window[:size]), line: s.at.Lines + 1}
 		if !complete && quoted {
 			return r, dataflow.Halt(fmt.Errorf("the record in line %d has a quote that is not closed within %d bytes; "+
@@ -195,6 +199,12 @@ func measure(data []byte, eol, separator byte) (size, lines int, quoted bool) {
 		}
 	}
 	return 0, lines, quoted
+}
+
+// wellQuoted reports whether each quoted value of a CSV record is closed, and ends at its closing quote.
+func wellQuoted(record []byte, separator byte) bool {
+	_, err := splitFields(nil, trimLine(record), separator)
+	return err == nil
 }
 
 func isPadding(c byte) bool { return c == ' ' || c == '\t' }

@@ -71,13 +71,13 @@ type source[T any] struct {
 	begin func(*scanner) (layout[T], error)
 	err   error
 
-	// mu guards the sizes of the files that this process has finished.
+	// mu guards the files that the open readers have finished, in this run or an earlier one.
 	mu       sync.Mutex
-	finished map[string]int64
+	finished map[string]finishedFile[T]
 }
 
 func newSource[T any](path string, options []SourceOption) *source[T] {
-	s := &source[T]{path: filepath.Clean(path), finished: map[string]int64{}}
+	s := &source[T]{path: filepath.Clean(path), finished: map[string]finishedFile[T]{}}
 	s.maxRecord = 1 << 20
 	if path == "" {
 		s.err = errors.New("the path is empty")
