@@ -52,6 +52,7 @@ func (n *node) setTasks(count int) {
 
 // EventTime gives a source event time. timeOf returns the time of a record, of which whole milliseconds count. A record may be up to bound
 // older than the newest one before it in its split. Older records are late: they are counted, and go only to the side output [Late].
+// A decoded record whose time is the zero time, as when JSON lacks the field, is a bad record: see [Rejected].
 func EventTime[T any](timeOf func(T) time.Time, bound time.Duration) Option {
 	return Option{"EventTime", func(n *node, o *options) {
 		n.require(timeOf != nil, "function for event time")

@@ -6,6 +6,7 @@ package dataflow
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"time"
 )
@@ -17,8 +18,10 @@ type Output[T any] struct {
 	times  []int64
 	// length is the number of records in a full batch, and taken counts those of this call that are no longer in values.
 	length, taken int
-	source        *sourceHead[T]
-	split         *splitState[T]
+	// stamped counts the values whose times Decode has already taken from the option EventTime.
+	stamped int
+	source  *sourceHead[T]
+	split   *splitState[T]
 	// err is the first error of this call.
 	err error
 }
@@ -44,14 +47,25 @@ func (o *Output[T]) Extend(n int) (values []T, times []int64) {
 	return o.values[from:], o.times[from:]
 }
 
-// Decode adds the record that data encodes, with the time t, or rejects it if it cannot be decoded. It keeps no reference to data.
+var errNoEventTime = errors.New("it has no event time; the field may be missing, be null or have another name")
+
+// Decode adds the record that data encodes, with the time t. It rejects a record that cannot be decoded, or for which the function of
+// [EventTime] returns the zero time. It keeps no reference to data.
 func (o *Output[T]) Decode(format Format[T], data []byte, offset int64, t time.Time) {
 	var zero T
 	last := len(o.values)
 	o.values = append(o.values, zero)
 	o.source.decoding, o.source.offset = true, offset
 	err := format.Decode(data, &o.values[last])
-	o.source.decoding = false
+	if err == nil && o.source.timeOf != nil {
+		o.source.stamping = true
+		if t = o.source.timeOf(o.values[last]); t.IsZero() {
+			err = errNoEventTime
+		} else {
+			o.stamped++
+		}
+	}
+	o.source.decoding, o.source.stamping = false, false
 	if err != nil {
 		o.values = o.values[:last]
 		o.Reject(data, offset, err)
@@ -91,5 +105,5 @@ func (o *Output[T]) pass() {
 		o.err = o.source.accept(o.split, o.values, o.times)
 	}
 	o.taken += len(o.values)
-	o.values, o.times = o.values[:0], o.times[:0]
+	o.values, o.times, o.stamped = o.values[:0], o.times[:0], 0
 }

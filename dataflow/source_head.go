@@ -57,10 +57,10 @@ type sourceHead[T any] struct {
 	// heardAt is the processing time at which the task was opened or last had a record, and reached is what it had finished when it ended.
 	heardAt time.Time
 	reached progress.Ranges
-	// decoding says that a format is decoding the record at offset.
-	decoding bool
-	offset   int64
-	report   graph.Report
+	// decoding says that the record at offset is being decoded, and stamping that this has got as far as its event time.
+	decoding, stamping bool
+	offset             int64
+	report             graph.Report
 }
 
 // splitState is a split and how far it has been read.
@@ -176,7 +176,11 @@ func (h *sourceHead[T]) read(s *splitState[T]) (count int, err error) {
 			if h.decoding {
 				where += fmt.Sprintf(", offset %d", h.offset)
 			}
-			err = fmt.Errorf("%s: %w", where, panicError(h.task.name, nil, recovered))
+			var record any
+			if h.stamping {
+				record = h.output.values[len(h.output.values)-1]
+			}
+			err = fmt.Errorf("%s: %w", where, panicError(h.task.name, record, recovered))
 		}
 	}()
 	if s.idle {
@@ -199,7 +203,7 @@ func (h *sourceHead[T]) accept(s *splitState[T], values []T, times []int64) erro
 	if !h.timed {
 		return h.emit(values, times)
 	}
-	if h.timeOf != nil {
+	if h.timeOf != nil && h.output.stamped < len(values) {
 		if err := h.stamp(values, times); err != nil {
 			return err
 		}
@@ -217,13 +221,22 @@ func (h *sourceHead[T]) accept(s *splitState[T], values []T, times []int64) erro
 		kept, next = kept+count, next+count
 	}
 	if future == 0 && s.clock.Future > 0 {
-		h.task.Log().Warn("a record is too far ahead to advance event time; see the option MaxJump", zap.String("split", s.ID))
+		h.warnOfJump(s)
 	}
 	h.report.Future += s.clock.Future - future
 	if err := h.emit(values[:kept], times[:kept]); err != nil || h.emitLate == nil {
 		return err
 	}
 	return h.late.drain(h.emitLate)
+}
+
+// warnOfJump shows the split's event time, because that is the wrong one if an earlier record lacked its time and so got the year 1970.
+func (h *sourceHead[T]) warnOfJump(s *splitState[T]) {
+	fields := []zap.Field{zap.String("split", s.ID)}
+	if t := s.clock.Watermark(); t != progress.Start {
+		fields = append(fields, zap.Time("event_time", time.UnixMilli(t).UTC()))
+	}
+	h.task.Log().Warn("a record is too far ahead to advance event time; its time or an earlier record's may be wrong, or MaxJump too small", fields...)
 }
 
 func (h *sourceHead[T]) stamp(values []T, times []int64) error {
@@ -234,7 +247,7 @@ func (h *sourceHead[T]) stamp(values []T, times []int64) error {
 	for i := range h.stamps {
 		times[i] = h.stamps[i].UnixMilli()
 	}
-	// One record of each batch is enough. A field with the wrong name affects them all, and a zero time after a real one is counted as late.
+	// These records were not added by Output.Decode, so they cannot be rejected with their offsets. One of each batch is enough for a warning.
 	if len(h.stamps) > 0 && h.stamps[0].IsZero() && !h.warnedOfZero {
 		h.warnedOfZero = true
 		h.task.Log().Warn("a record's event time is the zero time; its field may be missing from the input, or have another name there",

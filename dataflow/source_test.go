@@ -158,6 +158,14 @@ func TestRecordsThatCannotBeDecoded(t *testing.T) {
 	rigEqual(t, (*bad)[0], BadRecord{Split: "a", Offset: 1, Data: []byte("{oops"), Reason: (*bad)[0].Reason})
 }
 
+func TestAPanicInEventTimeNamesTheDecodedRecord(t *testing.T) {
+	source, df := newFakeSource("a"), New("job")
+	source.add("a", 42)
+	Discard(From(df, "in", source, EventTime(func(int64) time.Time { panic("boom") }, 0)))
+	_, err := newRig(t, df).try(nil)
+	rigFails(t, err, `split "a", offset 0`, "on the record 42: boom")
+}
+
 func TestAGeneratorDividesItsCountAndReplays(t *testing.T) {
 	df := New("job")
 	got := rigCollect(From(df, "in", Generate(3, 10_001, func(split int, first int64, values, times []int64) {

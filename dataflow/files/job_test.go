@@ -103,3 +103,21 @@ func TestAppendingToAFinishedFileHaltsTheNextRun(t *testing.T) {
 		}
 	}
 }
+
+func TestARecordWithoutItsTimeIsRejected(t *testing.T) {
+	const good = `{"time": "2026-01-01T12:00:00Z"}`
+	lines := []string{`{"timestamp": "2026-01-01T12:00:00Z"}`, good, `{"time": null}`, good, `{}`}
+	path := save(t, filepath.Join(t.TempDir(), "in"), strings.Join(lines, "\n"))
+	df := jobtest.New("times")
+	in := dataflow.From(df, "in", JSONLines[stamped](path), dataflow.EventTime(func(s stamped) time.Time { return s.Time }, 0))
+	kept, bad := jobtest.Collect(in, "good"), jobtest.Collect(dataflow.Rejected(in), "bad")
+	must(t, jobtest.Start(t, df, nil, false).Wait())
+	if len(kept.Values()) != 2 || len(bad.Values()) != 3 {
+		t.Fatalf("got %v and %v", kept.Values(), bad.Values())
+	}
+	for i, r := range bad.Values() {
+		if r.Offset != int64(2*i+1) || string(r.Data) != lines[2*i] || !strings.Contains(r.Reason, "no event time") {
+			t.Errorf("the bad record %d is %+v", i, r)
+		}
+	}
+}

@@ -56,11 +56,3 @@ func TestWarnsOfDirectoryWithoutInput(t *testing.T) {
 		t.Errorf("the run warned: %q", got)
 	}
 }
-
-func TestWarnsOfMissingEventTime(t *testing.T) {
-	t.Parallel()
-	in := save(t, filepath.Join(t.TempDir(), "in"), strings.Repeat(`{"timestamp": "2026-01-01T12:00:00Z"}`+"\n", 20))
-	if got := copyWarnings(t, in, t.TempDir(), ""); strings.Count(got, "is the zero time") != 1 {
-		t.Errorf("the run warned: %q", got)
-	}
-}
