@@ -163,6 +163,15 @@ func TestFaultsOfProcessFunctionsNameTheOperator(t *testing.T) {
 	}
 }
 
+func TestReadingAnUnlistedSideOutputSaysWhereToListIt(t *testing.T) {
+	defer func() {
+		if text := fmt.Sprint(recover()); !strings.Contains(text, "SideOutput[int]") || !strings.Contains(text, "in the SideOutputs") {
+			t.Errorf("the panic is %s", text)
+		}
+	}()
+	new(dataflow.SideOutput[int]).Stream()
+}
+
 func TestAnUpgradeCannotChangeAnAggregate(t *testing.T) {
 	build := func(size time.Duration, a dataflow.Aggregator[visit, int64, int64]) *dataflow.Dataflow {
 		df, _, visits := newVisits()

@@ -47,7 +47,8 @@ func (s *SideOutput[T]) Emit(c Emitter, record T) {
 // Stream returns the records of the side output.
 func (s *SideOutput[T]) Stream() Stream[T] {
 	if s.stream.out == nil {
-		panic("dataflow: SideOutput.Stream was called before the side output was given to dataflow.Process")
+		panic(fmt.Sprintf("dataflow: Stream was called on a %T that belongs to no operator; list its address in the SideOutputs "+
+			"of the ProcessFunction that emits to it, and call Stream after dataflow.Process", s))
 	}
 	return s.stream
 }
@@ -77,6 +78,6 @@ func (c *ProcessContext[K, S, O]) side(s AnySideOutput) (resultBuffer, int64) {
 			return side.buffer, c.call.Time
 		}
 	}
-	c.call.Fail(fmt.Errorf("it emits to a %T that is not in its SideOutputs", s))
+	c.call.Fail(fmt.Errorf("it emits to a %T that is not in its SideOutputs; list the address of that variable there", s))
 	return nil, 0
 }

@@ -121,3 +121,11 @@ func TestARecordWithoutItsTimeIsRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestAnErrorNamesItsSinkAndActionOnce(t *testing.T) {
+	df, file := jobtest.New("copy"), save(t, filepath.Join(t.TempDir(), "file"), "")
+	dataflow.To(dataflow.From(df, "in", dataflow.Slice([]string{"a"})), "out", Sink(file, dataflow.Text()), dataflow.Tasks(1))
+	if err := jobtest.Start(t, df, nil, false).Wait(); !strings.HasPrefix(fmt.Sprint(err), `task 0: sink "out": open: create the output directory: `) {
+		t.Errorf("got %v", err)
+	}
+}

@@ -90,3 +90,16 @@ func (l check) bottleneck(t *Topology, s *monitor.Stage) {
 		Why: fmt.Sprintf("its senders wait for it at least half of the time, and its busiest task works %.0f%% of the time", 100*s.Busy), Advice: advice,
 	}, swings)
 }
+
+// statesForReplicas returns the states whose missing replicas are one problem each. The stages of a dataflow all have state and share one
+// setting, so they are added up to a State without a component.
+func (t *Topology) statesForReplicas() []State {
+	if t.Flow.Dataflow == nil {
+		return t.States
+	}
+	var all State
+	for _, s := range t.States {
+		all.Bare, all.Short, all.Wanted = all.Bare+s.Bare, all.Short+s.Short, max(all.Wanted, s.Wanted)
+	}
+	return []State{all}
+}

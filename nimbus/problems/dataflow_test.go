@@ -59,3 +59,14 @@ func TestProblemsOfDataflows(t *testing.T) {
 		}
 	}
 }
+
+func TestADataflowWithoutReplicasIsOneProblem(t *testing.T) {
+	t.Parallel()
+	found := new(problems.Watch).Look(&problems.Site{Now: time.Unix(1000, 0), Supervisors: 1, Topologies: []problems.Topology{{
+		Flow:   &monitor.Flow{Topology: monitor.Topology{ID: "t-1"}, Dataflow: &monitor.Dataflow{}},
+		States: []problems.State{{Component: "in", Bare: 4, Wanted: 1}, {Component: "count", Bare: 32, Wanted: 1}},
+	}}})
+	if len(found) != 1 || found[0].What != "the keyed state of 36 tasks of the dataflow has no replica" || found[0].Severity != monitor.Notice {
+		t.Errorf("the problems are %+v", found)
+	}
+}

@@ -104,9 +104,11 @@ func (l check) topology(t *Topology) {
 	for _, b := range t.Borders {
 		l.border(t, b)
 	}
+	for _, s := range t.statesForReplicas() {
+		l.replicas(t, s)
+	}
 	for _, s := range t.States {
 		l.recovery(t, s)
-		l.replicas(t, s)
 		if s.Conflicting > 0 {
 			l.add(t, s.conflict(t.Flow.Name, s.where(t)))
 		}
@@ -218,9 +220,10 @@ func (l check) replicas(t *Topology, s State) {
 	if s.Bare+s.Short == 0 {
 		return
 	}
+	owner := cmp.Or(s.Component, "the dataflow")
 	p := monitor.Problem{
 		Kind: "state-no-copy", Severity: monitor.Notice, Where: s.where(t),
-		What: fmt.Sprintf("the keyed state of %s of %s has no replica", count(s.Bare, "task"), s.Component),
+		What: fmt.Sprintf("the keyed state of %s of %s has no replica", count(s.Bare, "task"), owner),
 		Why:  "no other supervisor has confirmed the missing replicas yet", Advice: "see gust state ls; if it lasts, check the room on the other supervisors",
 	}
 	switch {
@@ -230,7 +233,7 @@ func (l check) replicas(t *Topology, s State) {
 		p.Why, p.Advice = fmt.Sprintf("the requested replicas need %d supervisors, and the site has %d", s.Wanted+1, l.Supervisors), "add supervisors"
 	}
 	if s.Bare == 0 {
-		p.What = fmt.Sprintf("the keyed state of %s of %s has too few replicas", count(s.Short, "task"), s.Component)
+		p.What = fmt.Sprintf("the keyed state of %s of %s has too few replicas", count(s.Short, "task"), owner)
 	} else if s.Wanted > 0 && l.Supervisors > 1 {
 		p.Severity = monitor.Warning
 	}

@@ -17,6 +17,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"go.uber.org/zap"
 
@@ -30,12 +31,13 @@ const (
 	keyBuild = "\x00build"
 )
 
-// callFor runs a blocking call for a task, and then done, unless the call has failed or the attempt has been abandoned.
+// callFor runs a blocking call for a task, and then done, unless the call has failed or the attempt has been abandoned. action is
+// empty for a call whose errors say what it was doing.
 func (e *Engine) callFor(t *task, action string, run func() error, done func()) {
 	t.calls++
 	e.driver.call(run, func(err error) {
 		t.calls--
-		if err != nil {
+		if err != nil && action != "" {
 			err = fmt.Errorf("%s: %w", action, err)
 		}
 		if e.survives(t, err) {
@@ -48,7 +50,7 @@ func (e *Engine) callFor(t *task, action string, run func() error, done func()) 
 func (e *Engine) survives(t *task, err error) bool {
 	if err != nil {
 		t.failed = true
-		err = fmt.Errorf("task %d of %q: %w", t.index, t.stage.Name, err)
+		err = t.blame(err)
 	}
 	switch {
 	case t.abandoned:
@@ -60,6 +62,16 @@ func (e *Engine) survives(t *task, err error) bool {
 		e.fail(t, err)
 	}
 	return !t.abandoned
+}
+
+// blame adds the task to an error, and its stage unless the error names that already.
+func (t *task) blame(err error) error {
+	for _, kind := range [...]string{"source", "sink", "operator"} {
+		if strings.Contains(err.Error(), fmt.Sprintf("%s %q", kind, t.stage.Name)) {
+			return fmt.Errorf("task %d: %w", t.index, err)
+		}
+	}
+	return fmt.Errorf("task %d of %q: %w", t.index, t.stage.Name, err)
 }
 
 func (e *Engine) openStores(a *attempt) {
@@ -225,7 +237,7 @@ func (e *Engine) openOperator(t *task) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t.instance = e.newInstance(t, cancel)
 	t.hidden = a.decision.Fresh[t.stage.index] && t.found.Committed != 0
-	e.callFor(t, "open", func() (err error) {
+	e.callFor(t, "", func() (err error) {
 		defer catch(&err)
 		if t.hidden {
 			// The abandoned state is deleted by the first checkpoint, so it is still there if the upgrade is undone before that.

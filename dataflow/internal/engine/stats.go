@@ -125,13 +125,13 @@ func (e *Engine) phase() (phase, reason string) {
 func (e *Engine) awaited() string {
 	switch a := e.attempt; {
 	case a != nil && a.pending > 0 && a.released:
-		return fmt.Sprintf("opening %d operators", a.pending)
+		return "opening " + count(a.pending, "operator")
 	case a != nil && a.pending > 0:
-		return fmt.Sprintf("waiting for the state of %d tasks", a.pending)
+		return "waiting for the state of " + count(a.pending, "task")
 	case a != nil:
 		return "waiting for the other workers to restore their tasks"
 	case e.closing > 0:
-		return fmt.Sprintf("closing %d tasks", e.closing)
+		return "closing " + count(e.closing, "task")
 	case !e.target.has(e.config.Self):
 		return "waiting for a placement that gives this worker tasks"
 	}
@@ -141,4 +141,11 @@ func (e *Engine) awaited() string {
 		}
 	}
 	return "waiting to try again"
+}
+
+func count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }
