@@ -43,6 +43,20 @@ func (df *Dataflow) check() []error {
 	return mistakes
 }
 
+// checkForCluster returns the reasons why a valid dataflow can run only locally.
+func (df *Dataflow) checkForCluster() error {
+	var reasons []error
+	for _, n := range df.nodes {
+		if n.localOnly != "" {
+			reasons = append(reasons, fmt.Errorf("operator %q: %s", n.name, n.localOnly))
+		}
+	}
+	if reasons == nil {
+		return nil
+	}
+	return fmt.Errorf("dataflow %q cannot run on a cluster:\n%w", df.name, errors.Join(reasons...))
+}
+
 func (df *Dataflow) checkSettings() []error {
 	var mistakes []error
 	need := func(ok bool, format string, args ...any) {

@@ -37,6 +37,7 @@ func From[T any](df *Dataflow, name string, source Source[T], options ...Option)
 	n.stage.stateType, n.blocking, n.timed = "source/1 with positions of "+info.Kind, info.Blocking, o.bounded || info.Marks
 	spec.setEventTime(n, o)
 	n.refuseReplicas(info.Nondeterministic)
+	n.localOnly = info.LocalOnly
 	if info.AtLeastOnce {
 		n.stage.guarantee = atLeastOnce
 		n.refuseReplicas("it cannot replay its records exactly")

@@ -34,6 +34,8 @@ type node struct {
 	// nondeterministic has the reasons why two replicas could produce different results.
 	nondeterministic []string
 	mistakes         []error
+	// localOnly says why the operator cannot run on a cluster, or is "".
+	localOnly string
 }
 
 // fail records a mistake, which Build reports with the operator's name. It ignores nil.

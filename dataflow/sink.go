@@ -35,6 +35,8 @@ type SinkInfo struct {
 	Idempotent bool
 	// Nondeterministic, if not empty, says why two replicas cannot both write to the sink, as in "both would write the same files".
 	Nondeterministic string
+	// LocalOnly, if not empty, says why the sink works only in a local run, as in "its path is relative". A submit is then refused.
+	LocalOnly string
 }
 
 // Writer writes the records of one task. Its methods may block, and are never called concurrently. After an error it is closed, and the

@@ -41,6 +41,8 @@ type SourceInfo struct {
 	AtLeastOnce bool
 	// Nondeterministic, if not empty, says why two replicas could read different records, as in "it starts at the latest offset".
 	Nondeterministic string
+	// LocalOnly, if not empty, says why the source works only in a local run, as in "its path is relative". A submit is then refused.
+	LocalOnly string
 }
 
 // Split is a part of a source that is read in order.

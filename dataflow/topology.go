@@ -54,5 +54,5 @@ func (df *Dataflow) Run(ctx context.Context, o RunOptions) error {
 
 func (df *Dataflow) job() *host.Job {
 	g, err := df.build()
-	return &host.Job{Graph: g, Err: err, Conf: df.Conf}
+	return &host.Job{Graph: g, Err: err, LocalOnly: df.checkForCluster(), Conf: df.Conf}
 }

@@ -31,6 +31,11 @@ func Describe(t *component.Topology) (Description, error) {
 	if err != nil {
 		return Description{}, err
 	}
+	if r, ok := t.Runtime().(runtime); ok {
+		if err := r.CheckForCluster(); err != nil {
+			return Description{}, err
+		}
+	}
 	buffer := thrift.NewTMemoryBuffer()
 	if err := code.Write(context.Background(), thrift.NewTBinaryProtocolConf(buffer, nil)); err != nil {
 		return Description{}, fmt.Errorf("encode topology %q: %w", t.Name(), err)

@@ -16,6 +16,8 @@ import (
 
 // runtime is what the component.Runtime of a dataflow can do.
 type runtime interface {
+	// CheckForCluster returns the reason why the topology can run only in this process, or nil.
+	CheckForCluster() error
 	// NewEngine is a worker.Factory.
 	NewEngine(setup worker.Setup) (worker.Engine, error)
 	// Run runs all tasks in this process. It writes its progress and its summary to the writers that are not nil.

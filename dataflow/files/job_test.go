@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/jobtest"
+	"github.com/gust-stream/gust/program"
 )
 
 func TestCopyIsExactAcrossKills(t *testing.T) {
@@ -128,4 +129,25 @@ func TestAnErrorNamesItsSinkAndActionOnce(t *testing.T) {
 	if err := jobtest.Start(t, df, nil, false).Wait(); !strings.HasPrefix(fmt.Sprint(err), `task 0: sink "out": open: create the output directory: `) {
 		t.Errorf("got %v", err)
 	}
+}
+
+func TestRelativePathsRunOnlyLocally(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	job := func(dir string) *dataflow.Dataflow {
+		df := jobtest.New("copy")
+		lines := dataflow.From(df, "in", Lines(save(t, filepath.Join(dir, "in.txt"), "a"), dataflow.Text()), dataflow.Tasks(1))
+		dataflow.To(lines, "out", Sink(filepath.Join(dir, "copies"), dataflow.Text()))
+		return df
+	}
+	_, err := program.Describe(job("").Topology())
+	for _, want := range []string{`operator "in": the path "in.txt" is relative`, `operator "out": the path "copies" is relative`} {
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("the error lacks %s: %v", want, err)
+		}
+	}
+	_, err = program.Describe(job(dir).Topology())
+	must(t, err)
+	_, err = program.Run(t.Context(), job("").Topology(), 0, nil)
+	must(t, err)
 }

@@ -120,7 +120,7 @@ type writer[T any] struct {
 }
 
 func (s *sink[T]) Describe() (dataflow.SinkInfo, error) {
-	return dataflow.SinkInfo{Kind: "files", Transactional: true}, s.err
+	return dataflow.SinkInfo{Kind: "files", Transactional: true, LocalOnly: localOnly(s.dir)}, s.err
 }
 
 func (s *sink[T]) Open(_ context.Context, task dataflow.Task, handle []byte) (dataflow.Writer[T], error) {

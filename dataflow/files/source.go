@@ -91,7 +91,16 @@ func newSource[T any](path string, options []SourceOption) *source[T] {
 }
 
 func (s *source[T]) Describe() (dataflow.SourceInfo, error) {
-	return dataflow.SourceInfo{Kind: "files", Discover: s.watch, Blocking: true}, s.err
+	return dataflow.SourceInfo{Kind: "files", Discover: s.watch, Blocking: true, LocalOnly: localOnly(s.path)}, s.err
+}
+
+// localOnly says why a path cannot be used on a cluster, or returns "".
+func localOnly(path string) string {
+	if filepath.IsAbs(path) {
+		return ""
+	}
+	return fmt.Sprintf("the path %q is relative, and each worker has a directory of its own; "+
+		"write an absolute path that leads to the same files on every machine", path)
 }
 
 // SourceOption configures a source.

@@ -5,6 +5,7 @@ package host
 // This file declares a dataflow as a Storm topology.
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
@@ -39,11 +40,16 @@ type Job struct {
 	// Graph is nil if Err says why the dataflow is not valid.
 	Graph *graph.Graph
 	Err   error
+	// LocalOnly says why the dataflow cannot run on a cluster, or is nil.
+	LocalOnly error
 	// Conf is the configuration that spouts and bolts see in a local run.
 	Conf map[string]any
 }
 
 var _ component.Runtime = (*Job)(nil)
+
+// CheckForCluster returns the reason why the job must not be submitted, or nil.
+func (j *Job) CheckForCluster() error { return cmp.Or(j.Err, j.LocalOnly) }
 
 // Topology returns the job's topology, with workers for each replica.
 func (j *Job) Topology(name string, workers int) *component.Topology {

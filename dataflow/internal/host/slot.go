@@ -56,8 +56,8 @@ func (j *Job) NewEngine(setup worker.Setup) (worker.Engine, error) {
 }
 
 func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
-	if j.Err != nil {
-		return nil, j.Err
+	if err := j.CheckForCluster(); err != nil {
+		return nil, err
 	}
 	l, err := newLayout(j.Graph, &setup)
 	if err != nil {
