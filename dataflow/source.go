@@ -96,6 +96,12 @@ type SplitReader[T any] interface {
 	Position() ([]byte, error)
 }
 
+// BacklogReporter may be implemented by a [SplitReader] whose backlog grows while it is not read, as under back-pressure.
+type BacklogReporter interface {
+	// Backlog returns the number of records that the split has not read yet, for display. It must not block.
+	Backlog() int64
+}
+
 // CommitListener may be implemented by a [Reader] that reports its progress to another system, such as a consumer group.
 type CommitListener interface {
 	// Committed receives the positions in a checkpoint that has been committed, by split ID. No record before them will be read again.

@@ -268,7 +268,11 @@ func (h *sourceHead[T]) reject(bad BadRecord, reason error) error {
 func (h *sourceHead[T]) Describe(into *graph.Report) {
 	*into = h.report
 	for _, s := range h.live {
-		into.Splits = append(into.Splits, graph.Split{ID: s.ID, Frontier: max(s.clock.Watermark(), h.stated.Frontier()), Backlog: s.backlog, Idle: s.idle})
+		backlog := s.backlog
+		if reporter, ok := s.reader.(BacklogReporter); ok {
+			backlog = reporter.Backlog()
+		}
+		into.Splits = append(into.Splits, graph.Split{ID: s.ID, Frontier: max(s.clock.Watermark(), h.stated.Frontier()), Backlog: backlog, Idle: s.idle})
 	}
 	for _, id := range h.recent {
 		into.Splits = append(into.Splits, graph.Split{ID: id, Frontier: progress.End, Ended: true})

@@ -44,7 +44,8 @@ type RunOptions struct {
 }
 
 // Run runs the dataflow in this process, with one replica. It returns nil when all sources have ended and the sinks have committed their
-// output. When ctx ends first, it takes a last checkpoint and then returns nil too; windows that are still open do not fire.
+// output. When ctx ends first, it takes a last checkpoint and then returns nil too; windows that are still open do not fire. It
+// returns an error if that checkpoint takes longer than [Dataflow.CheckpointTimeout].
 //
 // Unlike a cluster, Run does not try again after an operator's error, but returns it.
 func (df *Dataflow) Run(ctx context.Context, o RunOptions) error {

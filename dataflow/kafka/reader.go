@@ -223,19 +223,20 @@ func (s *partitionReader[T]) Read(out *dataflow.Output[T]) error {
 		s.Next, s.fetched = r.Offset+1, s.fetched[1:]
 		r.Recycle()
 	}
-	switch {
-	case s.ended():
+	if out.SetBacklog(s.Backlog()); s.ended() {
 		if s.fetched = nil; s.queue != nil {
 			s.queue.Stop()
 		}
-		out.SetBacklog(0)
 		out.End()
-	case s.End != noEnd:
-		out.SetBacklog(s.End - s.Next)
-	default:
-		out.SetBacklog(max(s.queue.End()-s.Next, 0))
 	}
 	return nil
+}
+
+func (s *partitionReader[T]) Backlog() int64 {
+	if s.End != noEnd {
+		return max(s.End-s.Next, 0)
+	}
+	return max(s.queue.End()-s.Next, 0)
 }
 
 func (s *partitionReader[T]) ended() bool { return s.End != noEnd && s.Next >= s.End }

@@ -206,3 +206,23 @@ func (length) Decode(data []byte, n *int) error {
 	*n = len(data)
 	return nil
 }
+
+func TestTheBacklogGrowsWhileTheSourceIsPaused(t *testing.T) {
+	t.Parallel()
+	topic := newTopic(t, 1)
+	job, got := read(t, nil, topic)
+	job.Await("a checkpoint", func() bool { return hasCheckpoint(job) })
+	job.SetActive(false)
+	for sent := int64(1); sent <= 2; sent++ { // The second record is not even fetched.
+		must(t, broker.Produce(t.Context(), topic, 0, "a"))
+		job.Await("the backlog", func() bool {
+			var backlog int64
+			for _, task := range job.Stats().Tasks {
+				for _, split := range task.Splits {
+					backlog += split.Backlog
+				}
+			}
+			return backlog+int64(len(got.Values())) == sent
+		})
+	}
+}

@@ -220,6 +220,9 @@ func (e *Engine) advance() {
 		e.checkpoint(a)
 	}
 	if e.stopping && (e.attempt == nil || !e.attempt.steady) {
+		if e.cause != nil && !e.ending {
+			e.log.Warn("stopping during a recovery, without a last checkpoint; the records since the previous one will be read again")
+		}
 		e.end(nil)
 	}
 	if e.attempt == nil && !e.ending {

@@ -19,6 +19,22 @@ type tally struct {
 	busy, blocked   time.Duration
 	frontier        int64
 	stepped         bool // frontier is valid
+	// running is the task whose turn has begun, even if its attempt has been abandoned. shown is the last result of busyAt.
+	running *task
+	shown   time.Duration
+}
+
+// busyAt returns the busy time including that of a turn which has not ended, because a user's function may never return.
+func (t *tally) busyAt(now time.Time) time.Duration {
+	busy := t.busy
+	if r := t.running; r != nil {
+		if !r.blockedAt.IsZero() {
+			now = r.blockedAt
+		}
+		busy += now.Sub(r.turn.began) - r.turn.stalled
+	}
+	t.shown = max(t.shown, busy)
+	return t.shown
 }
 
 // sum returns the report r with the counters of earlier added.
@@ -78,7 +94,7 @@ func (e *Engine) taskStats() []TaskStats {
 	var tasks []TaskStats
 	l.each(e.config.Self, func(stage, index int) {
 		t := &e.tallies[stage][index]
-		s := TaskStats{Stage: stage, Index: index, Report: sum(t.current, t.closed), Busy: t.busy, Blocked: t.blocked, Frontier: progress.Start}
+		s := TaskStats{Stage: stage, Index: index, Report: sum(t.current, t.closed), Busy: t.busyAt(e.now), Blocked: t.blocked, Frontier: progress.Start}
 		if t.stepped {
 			s.Frontier = t.frontier
 		}

@@ -160,7 +160,7 @@ func (e *Engine) unblock(t *task) {
 // begin plans a task's turn.
 func (e *Engine) begin(t *task) {
 	u := &t.turn
-	u.plan = plan{began: e.now, void: t.abandoned}
+	u.plan, t.tally.running = plan{began: e.now, void: t.abandoned}, t
 	if t.abandoned {
 		return
 	}
@@ -208,7 +208,7 @@ func (e *Engine) planWork(t *task) {
 func (e *Engine) finish(t *task) {
 	u := &t.turn
 	defer u.reset()
-	t.scheduled = false
+	t.scheduled, t.tally.running = false, nil
 	t.attempt.busy--
 	t.tally.busy += e.now.Sub(u.began) - u.stalled
 	if u.describe && u.err == nil {

@@ -84,16 +84,22 @@ func (j *Job) Run(ctx context.Context, o local.Options, progress, summary io.Wri
 // runWatched runs the engine for at most length, unless that is 0, and writes its progress.
 func runWatched(ctx context.Context, g *graph.Graph, e *engine.Engine, length time.Duration, progress io.Writer) error {
 	var watching sync.WaitGroup
-	defer watching.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if length > 0 {
 		defer time.AfterFunc(length, cancel).Stop()
 	}
+	ended := make(chan struct{})
 	if progress != nil {
-		watching.Go(func() { watch(ctx, g, e, progress) })
+		watching.Go(func() { watch(ctx.Done(), ended, g, e, progress) })
 	}
-	return runUntil(ctx, e, g.Timeout)
+	err := runUntil(ctx, e, g.Timeout)
+	close(ended)
+	watching.Wait()
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("stopped without a last checkpoint, so a run that continues reads the records since the previous one again: %w", err)
+	}
+	return err
 }
 
 // abandonedStates returns the saved states of the stages that the graph has declared as removed. It refuses a graph that lacks any other

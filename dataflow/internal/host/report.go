@@ -5,7 +5,6 @@ package host
 // This file prints the progress and the summary of a local run.
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"strings"
@@ -53,14 +52,18 @@ func newReport(g *graph.Graph, stats engine.Stats, ran time.Duration) report {
 	return r
 }
 
-// watch writes a line of progress at intervals until ctx ends.
-func watch(ctx context.Context, g *graph.Graph, e *engine.Engine, out io.Writer) {
+// watch writes a line of progress at intervals until the run has ended, and says what the run waits for once it has been told to stop.
+func watch(stop, ended <-chan struct{}, g *graph.Graph, e *engine.Engine, out io.Writer) {
 	tick := time.NewTicker(progressEvery)
 	defer tick.Stop()
 	var before report
 	for began := time.Now(); ; {
 		select {
-		case <-ctx.Done():
+		case <-stop:
+			fmt.Fprintf(out, "stopping: waiting up to %v for a last checkpoint; ending the process now would skip it\n", g.Timeout)
+			stop = nil
+			continue
+		case <-ended:
 			return
 		case <-tick.C:
 		}
@@ -107,6 +110,8 @@ func (r *report) summarize(out io.Writer, stateDir string) error {
 		fmt.Fprintf(w, "Checkpoint %d is saved in %s, and the next run with that directory continues from it.\n", r.checkpoint, stateDir)
 	case r.stopped && stateDir == "":
 		fmt.Fprintln(w, "No checkpoint was kept. With --state-dir DIR, a run continues where the last one stopped.")
+	case r.stopped:
+		fmt.Fprintf(w, "The run was stopped while it started, and took no checkpoint. The next run with %s begins where this one did.\n", stateDir)
 	}
 	return w.Flush()
 }

@@ -112,7 +112,7 @@ func (s *slot) Run(ctx context.Context) error {
 	return err
 }
 
-var errNoLastCheckpoint = errors.New("the last checkpoint was not committed in time")
+var errNoLastCheckpoint = errors.New("it was not committed in time")
 
 // runUntil runs an engine, and stops it gracefully when ctx ends. It interrupts the engine if that takes longer than grace.
 func runUntil(ctx context.Context, e *engine.Engine, grace time.Duration) error {
