@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/client"
+	"github.com/gust-stream/gust/stateapi/wire"
 	"github.com/gust-stream/gust/topology"
 )
 
@@ -53,6 +54,14 @@ type store struct {
 }
 
 func (s *store) Prepare(txid int64, batch []byte) error {
+	err := s.prepare(txid, batch)
+	if errors.Is(err, stateapi.ErrTooLarge) {
+		return fmt.Errorf("one task's changes in one checkpoint may have at most %d MiB: %w", wire.MaxFrame>>20, err)
+	}
+	return err
+}
+
+func (s *store) prepare(txid int64, batch []byte) error {
 	if s.label != "" {
 		saved, _, err := s.Get(nil, []byte(stateapi.LabelKey))
 		if err != nil {
