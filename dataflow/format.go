@@ -6,6 +6,7 @@ package dataflow
 
 import (
 	"bytes"
+	"cmp"
 	standard "encoding/json"
 
 	"github.com/segmentio/encoding/json"
@@ -38,7 +39,12 @@ func (jsonFormat[T]) Decode(data []byte, value *T) error {
 	if len(data) > maxJSONDepth && bytes.Count(data, []byte("["))+bytes.Count(data, []byte("{")) > maxJSONDepth {
 		return standard.Unmarshal(data, value)
 	}
-	return json.Unmarshal(data, value)
+	err := json.Unmarshal(data, value)
+	if err != nil {
+		// The faster library's messages often lack the cause, such as the format that a time must have.
+		return cmp.Or(standard.Unmarshal(data, new(T)), err)
+	}
+	return nil
 }
 
 func (jsonFormat[T]) Append(dst []byte, value *T) ([]byte, error) {

@@ -274,3 +274,14 @@ func FuzzRestarts(f *testing.F) {
 		_, _ = readAll(t, JSONLines[order], contents, MaxRecord(50))
 	})
 }
+
+func TestBadJSONIsRejectedWithItsCause(t *testing.T) {
+	for line, want := range map[string]string{
+		`{"time": "2026-01-13 12:00:03Z"}`:  `as "2006-01-02T15:04:05Z07:00"`,
+		`{"time": "2026-01-13T12:00:03Z",}`: "invalid character '}'",
+	} {
+		if got, err := readAll(t, JSONLines[stamped], line); err != nil || len(got.bad) != 1 || !strings.Contains(got.bad[0], want) {
+			t.Errorf("%s: got %q and %v, want %s", line, got.bad, err, want)
+		}
+	}
+}
