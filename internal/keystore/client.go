@@ -9,25 +9,50 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+
+	"github.com/gust-stream/gust/internal/reload"
 )
 
 // Client returns the settings of a client that shows the certificate in key, or none where key has no path, and believes a server that
 // trust vouches for. As with Storm's client the server may have any name: certificates that work there need not have one.
+// The files are read now, and again for a connection when they have changed.
 func Client(key, trust File) (*tls.Config, error) {
-	pool, err := trust.Trusted()
-	if err != nil {
+	cfg, check := LazyClient(key, trust)
+	if err := check(); err != nil {
 		return nil, err
 	}
-	cfg := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool}
-	AnyName(cfg)
-	if key.Path != "" {
-		pair, err := key.Key()
-		if err != nil {
-			return nil, err
-		}
-		cfg.Certificates = []tls.Certificate{pair}
-	}
 	return cfg, nil
+}
+
+// LazyClient is like Client, but reads the files only for a connection, or when check is called.
+func LazyClient(key, trust File) (cfg *tls.Config, check func() error) {
+	roots := reload.New(trust.Trusted, trust.Path)
+	own := reload.New(func() (*tls.Certificate, error) {
+		if key.Path == "" {
+			return &tls.Certificate{}, nil
+		}
+		pair, err := key.Key()
+		return &pair, err
+	}, key.Path, key.Certificates)
+	cfg = &tls.Config{
+		MinVersion:           tls.VersionTLS12,
+		InsecureSkipVerify:   true, //nolint:gosec // VerifyConnection does it, without the name
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own.Get() },
+		VerifyConnection: func(state tls.ConnectionState) error {
+			pool, err := roots.Get()
+			if err != nil {
+				return err
+			}
+			return verify(state.PeerCertificates, pool)
+		},
+	}
+	return cfg, func() error {
+		if _, err := roots.Get(); err != nil {
+			return err
+		}
+		_, err := own.Get()
+		return err
+	}
 }
 
 // AnyName has a client believe a server that its RootCAs vouch for, whatever name the certificate has.

@@ -35,4 +35,6 @@ type Identity struct {
 	Principal string
 	// ActingAs is the name that the client asks to act as, or "" if it acts as itself. The exchange does not prove that it may.
 	ActingAs string
+	// Topology is the id of the topology whose worker token the client proved, or "".
+	Topology string
 }

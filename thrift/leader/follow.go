@@ -16,7 +16,7 @@ const checkEvery = time.Second
 
 // Leads reports whether this Nimbus answers and still names itself as the leader.
 func (n *Nimbus) Leads(ctx context.Context) bool {
-	named, err := n.leaderAddr(ctx)
+	named, err := n.LeaderAddr(ctx)
 	return err == nil && named == n.Addr()
 }
 

@@ -41,7 +41,7 @@ func (n *Nimbus) Close() error { return n.conn.Close() }
 // Addr is the leader's host:port.
 func (n *Nimbus) Addr() string { return n.conn.Peer() }
 
-// Dial connects to the leader. The error says for each seed why it was of no use.
+// Dial connects to the leader. The error says for each seed why it was of no use, and holds rpc.ErrLogin if a login failed.
 func Dial(ctx context.Context, cfg Config) (*Nimbus, error) {
 	if len(cfg.Seeds) == 0 {
 		return nil, fmt.Errorf("%w: nimbus.seeds names no host", ErrNone)
@@ -51,12 +51,22 @@ func Dial(ctx context.Context, cfg Config) (*Nimbus, error) {
 		find = askOnlySeed
 	}
 	nimbus, err := find(ctx, cfg)
+	if errors.Is(err, rpc.ErrLogin) {
+		return nil, loginError(err.Error())
+	}
 	if err != nil {
 		// The cause is only text, because callers take a deadline in the chain for their own.
 		return nil, fmt.Errorf("%w among nimbus.seeds %v: %s", ErrNone, cfg.Seeds, err.Error())
 	}
 	return nimbus, nil
 }
+
+// loginError is the text of a search that found no leader and in which a login failed.
+type loginError string
+
+func (e loginError) Error() string { return string(e) }
+
+func (loginError) Unwrap() []error { return []error{ErrNone, rpc.ErrLogin} }
 
 func seedAddr(seed string, port int) string {
 	if _, _, err := net.SplitHostPort(seed); err == nil {
@@ -80,15 +90,15 @@ func ask(ctx context.Context, addr string, cfg rpc.ClientConfig) (_ *Nimbus, nam
 	if err != nil {
 		return nil, "", err
 	}
-	if named, err = nimbus.leaderAddr(ctx); named == addr {
+	if named, err = nimbus.LeaderAddr(ctx); named == addr {
 		return nimbus, named, nil
 	}
 	_ = nimbus.Close() // the connection is not used again
 	return nil, named, err
 }
 
-// leaderAddr returns the address of the leader that this Nimbus names.
-func (n *Nimbus) leaderAddr(ctx context.Context) (string, error) {
+// LeaderAddr returns the address of the leader that this Nimbus names.
+func (n *Nimbus) LeaderAddr(ctx context.Context) (string, error) {
 	summary, err := n.GetLeader(ctx)
 	if err != nil {
 		return "", err // it names the method and the address

@@ -42,8 +42,10 @@ type candidate struct {
 	asked   time.Time
 	waiting bool
 	// slow is set if its last attempt failed only after a long wait. Asking it again would keep the search from ending.
-	slow  bool
-	fault string
+	slow bool
+	// denied is set if its last attempt failed at the login.
+	denied bool
+	fault  string
 }
 
 // searcher holds the state of one search. Only the goroutine of search uses known and waiting.
@@ -118,6 +120,7 @@ func (s *searcher) record(ctx context.Context, a answer) {
 	s.waiting--
 	if a.err != nil {
 		c.fault, c.slow = a.err.Error(), time.Since(c.asked) > 2*askAgain
+		c.denied = errors.Is(a.err, rpc.ErrLogin)
 		return
 	}
 	c.fault = a.addr + " names " + a.named + " as the leader"
@@ -136,8 +139,12 @@ func (s *searcher) repeat(ctx context.Context) {
 // faults says for each address why it was of no use.
 func (s *searcher) faults() error {
 	var faults []string
+	denied := false
 	for _, addr := range slices.Sorted(maps.Keys(s.known)) {
-		faults = append(faults, s.known[addr].fault)
+		faults, denied = append(faults, s.known[addr].fault), denied || s.known[addr].denied
+	}
+	if denied {
+		return loginError(strings.Join(faults, "; "))
 	}
 	return errors.New(strings.Join(faults, "; "))
 }

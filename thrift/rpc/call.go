@@ -158,6 +158,14 @@ func (s *Server) answer(ctx context.Context, c *conn, m *message, h header) (bod
 		m.except(h, thrift.UNKNOWN_METHOD, "Invalid method name: '"+h.method+"'")
 		return nil, true
 	}
+	if s.cfg.Guard != nil {
+		guarded, err := s.cfg.Guard(ctx, h.method, m.mem.in[m.mem.off:])
+		if err != nil {
+			s.refuse(ctx, c, m, h, err)
+			return nil, true
+		}
+		ctx = guarded
+	}
 	if body, ok = s.preEncoded(ctx, h.method, m.mem.in[m.mem.off:]); ok {
 		m.mem.out = appendHeader(m.mem.out, thrift.REPLY, h.method, h.seq)
 		if size := len(m.mem.written()) + sizeOf(body); size > s.cfg.MaxEncoded {

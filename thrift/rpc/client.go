@@ -6,7 +6,6 @@ package rpc
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -44,19 +43,16 @@ type Client struct {
 
 var _ thrift.TClient = (*Client)(nil)
 
-// Dial connects to host:port. It returns once the connection and any TLS handshake are complete, or with an error
+// Dial connects to host:port. It returns once the connection and any TLS and SASL handshakes are complete, or with an error
 // that names the address.
 func Dial(ctx context.Context, addr string, cfg ClientConfig) (*Client, error) {
 	cfg = cfg.withDefaults()
 	if cfg.MaxFrame < 0 {
 		return nil, fmt.Errorf("connect to %s: largest frame of %d bytes", addr, cfg.MaxFrame)
 	}
-	nc, err := dial(ctx, addr, cfg)
-	if _, told := errors.AsType[*net.OpError](err); told {
-		return nil, err // it already names the address
-	}
+	nc, err := dial(ctx, addr, &cfg)
 	if err != nil {
-		return nil, fmt.Errorf("connect to %s: %w", addr, err)
+		return nil, err
 	}
 	return &Client{
 		cfg:    cfg,
@@ -65,15 +61,6 @@ func Dial(ctx context.Context, addr string, cfg ClientConfig) (*Client, error) {
 		frames: frameReader{r: nc, limit: cfg.MaxFrame, pool: newBufferPool(cfg.MaxFrame), unframed: cfg.Unframed},
 		msg:    newMessage(cfg.MaxFrame),
 	}, nil
-}
-
-func dial(ctx context.Context, addr string, cfg ClientConfig) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)
-	defer cancel()
-	if cfg.TLS == nil {
-		return (&net.Dialer{}).DialContext(ctx, "tcp", addr)
-	}
-	return (&tls.Dialer{Config: cfg.TLS}).DialContext(ctx, "tcp", addr)
 }
 
 // Peer returns the address that was dialled.

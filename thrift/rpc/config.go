@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/sasl"
 )
 
 // Defaults for settings that are left at zero. They are those of Storm's
@@ -40,7 +41,7 @@ const (
 	DefaultWriteTimeout = 30 * time.Second
 	// DefaultShutdownGrace bounds the time running calls get when a server stops.
 	DefaultShutdownGrace = 5 * time.Second
-	// DefaultConnectTimeout bounds a client's connect and TLS handshake together.
+	// DefaultConnectTimeout bounds a client's connect and handshakes together.
 	DefaultConnectTimeout = 10 * time.Second
 	// DefaultCallTimeout bounds a client's call where its context has no earlier deadline.
 	DefaultCallTimeout = 10 * time.Minute
@@ -63,7 +64,7 @@ type Config struct {
 	// Workers is how many calls run at once.
 	Workers int
 	// MaxConns is how many connections are open at once. At the limit a new connection evicts the one that has been idle
-	// longest, or is refused when none is idle.
+	// longest, or is refused when none is idle. With TLS or SASL, it does so only after its handshake.
 	MaxConns int
 	// Files, if set, limits connections to a share of the process's file descriptors, with the same eviction as
 	// MaxConns.
@@ -78,7 +79,8 @@ type Config struct {
 	MaxBuffered int64
 	// ReadIdleTimeout is how long a connection may stay without a call.
 	ReadIdleTimeout time.Duration
-	// FrameTimeout is how long a frame may take from its first byte to its last.
+	// FrameTimeout is how long a frame may take from its first byte to its last, and how long a new connection may take for TLS
+	// and SASL together.
 	FrameTimeout time.Duration
 	// WriteTimeout is how long a peer may take to accept a reply.
 	WriteTimeout time.Duration
@@ -87,8 +89,23 @@ type Config struct {
 	ShutdownGrace time.Duration
 	// TLS, if set, is used on every connection.
 	TLS *tls.Config
+	// CheckCertificate, if set, says what is wrong with the server's own certificate. Its error is added to that of a failed
+	// handshake, because clients do not say why they reject a certificate.
+	CheckCertificate func() error
+	// Mechanisms, if set, makes every connection log in with one of these SASL mechanisms. Each function begins one exchange.
+	Mechanisms map[string]func() (sasl.Server, error)
+	// OptionalSASL lets a peer that uses TLS make calls without logging in with one of Mechanisms.
+	OptionalSASL bool
+	// LocalSASL lets a peer on this machine do without TLS if it logs in with one of Mechanisms.
+	LocalSASL bool
+	// Refused, if set, is told of each failed handshake, except if the peer sent nothing. It is called concurrently.
+	Refused func(peer PeerInfo, err error)
+	// Guard, if set, runs before every handler, including those of Encoded and Assembled, and returns the handler's context. args is
+	// the encoded argument struct, which is valid only during the call. An error refuses the call: a *Refusal is sent as its result,
+	// and the text of any other error as a TApplicationException.
+	Guard func(ctx context.Context, method string, args []byte) (context.Context, error)
 	// Unframed sends and expects messages without frames, as Storm does over TLS. The frame limits then apply to
-	// messages.
+	// messages. A connection that has logged in with SASL always has frames.
 	Unframed bool
 	// Sessions gives each connection a [Session].
 	Sessions bool
@@ -157,7 +174,7 @@ func (c Config) check() error {
 // ClientConfig bounds what a Client waits for and accepts. Zero fields take
 // the defaults above.
 type ClientConfig struct {
-	// ConnectTimeout bounds connecting, the TLS handshake included.
+	// ConnectTimeout bounds connecting, including TLS and the login.
 	ConnectTimeout time.Duration
 	// CallTimeout bounds each call; an earlier deadline of the call's context counts.
 	CallTimeout time.Duration
@@ -165,8 +182,12 @@ type ClientConfig struct {
 	MaxFrame int
 	// TLS, if set, is used on the connection. Its ServerName defaults to the dialled host.
 	TLS *tls.Config
-	// Unframed leaves out the frames, as Storm's servers expect over TLS.
+	// Unframed leaves out the frames, as Storm's servers expect over TLS, unless the connection logs in with SASL.
 	Unframed bool
+	// VerifyHost requires a server certificate that names the dialled host, even if TLS skips the standard verification.
+	VerifyHost bool
+	// Login, if set, authenticates the connection with SASL.
+	Login Login
 }
 
 func (c ClientConfig) withDefaults() ClientConfig {

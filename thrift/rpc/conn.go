@@ -7,7 +7,6 @@ package rpc
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -31,15 +30,14 @@ type conn struct {
 	request frame    // of the current call
 	session *Session // nil without Config.Sessions
 
-	older, newer *conn // guarded by conns.mu, as is idle
-	idle         bool
+	older, newer *conn // guarded by conns.mu, as are the flags
+	idle         bool  // it is in a ring
+	pending      bool  // it has not finished its handshake
+	extra        bool  // it was admitted beyond the limit, and has no share of files
 }
 
 func newConn(s *Server, raw net.Conn) *conn {
 	c := &conn{server: s, raw: raw, nc: raw, peer: PeerInfo{Addr: raw.RemoteAddr(), Local: raw.LocalAddr()}}
-	if s.cfg.TLS != nil {
-		c.nc = tls.Server(raw, s.cfg.TLS)
-	}
 	c.frames = frameReader{r: c.nc, limit: s.cfg.MaxRequest, pool: s.buffers, budget: s.budget, unframed: s.cfg.Unframed}
 	return c
 }
@@ -48,8 +46,7 @@ func newConn(s *Server, raw net.Conn) *conn {
 func (c *conn) serve(base context.Context) {
 	s := c.server
 	defer s.conns.remove(c)
-	if err := c.handshake(base); err != nil {
-		s.log.Warn("TLS handshake refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
+	if s.cfg.hasHandshake() && !c.authenticate(base) {
 		return
 	}
 	ctx := c.openSession(context.WithValue(context.WithValue(base, serverKey{}, s), peerKey{}, &c.peer))
@@ -58,29 +55,16 @@ func (c *conn) serve(base context.Context) {
 		var err error
 		if c.request, err = c.next(ctx); err != nil {
 			c.logEnd(err)
+			if errors.Is(err, errUnaskedSASL) && c.nc.SetWriteDeadline(time.Now().Add(lingerTime)) == nil {
+				c.refuseSASL(err.Error())
+				c.linger()
+			}
 			return
 		}
 		if !c.call(ctx, &c.request) || !s.conns.rest(c) {
 			return
 		}
 	}
-}
-
-// handshake performs the TLS handshake, if the connection uses TLS.
-func (c *conn) handshake(ctx context.Context) error {
-	tc, ok := c.nc.(*tls.Conn)
-	if !ok {
-		return nil
-	}
-	if err := c.nc.SetDeadline(time.Now().Add(c.server.cfg.FrameTimeout)); err != nil {
-		return fmt.Errorf("set deadline: %w", err)
-	}
-	if err := tc.HandshakeContext(ctx); err != nil {
-		return err
-	}
-	state := tc.ConnectionState()
-	c.peer.TLS = &state
-	return nil
 }
 
 // next waits for a frame. It returns io.EOF whenever the connection ends between calls.
@@ -110,7 +94,7 @@ func (c *conn) logEnd(err error) {
 	case errors.Is(err, io.EOF):
 	case errors.As(err, &size):
 		c.server.log.Warn("frame refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
-	case errors.Is(err, errMalformed):
+	case errors.Is(err, errMalformed), errors.Is(err, errUnaskedSASL):
 		c.server.log.Warn("message refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
 		c.server.log.Warn("incomplete frame discarded", zap.Stringer("peer", c.peer.Addr), zap.Error(err))

@@ -19,6 +19,7 @@ type conns struct {
 	mu       sync.Mutex
 	all      map[*conn]struct{} // guarded by mu
 	idle     ring               // guarded by mu
+	pending  pending            // guarded by mu
 	draining bool               // guarded by mu
 }
 
@@ -32,14 +33,17 @@ func newConns(limit int, files *openfiles.Share) *conns {
 }
 
 // add registers a new connection as idle. At the limit it closes and returns the longest idle one, or returns false
-// if none is idle.
+// if none is idle. A connection that begins with a handshake is registered as pending instead.
 func (s *conns) add(c *conn) (evicted *conn, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.draining {
 		return nil, false
 	}
-	if len(s.all) >= s.limit || !s.files.Take() {
+	if c.server.cfg.hasHandshake() {
+		return s.addPending(c), true
+	}
+	if !s.takeRoom() {
 		evicted = s.idle.first
 		if evicted == nil {
 			return nil, false
@@ -50,6 +54,9 @@ func (s *conns) add(c *conn) (evicted *conn, ok bool) {
 	s.idle.push(c)
 	return evicted, true
 }
+
+// takeRoom takes a share of files if the limits allow another connection. The caller holds mu.
+func (s *conns) takeRoom() bool { return len(s.all)-s.pending.extra < s.limit && s.files.Take() }
 
 // busy marks a connection as one that has begun a frame. False means that it
 // has been closed meanwhile.
@@ -81,13 +88,16 @@ func (s *conns) remove(c *conn) {
 	s.drop(c)
 }
 
-// drain closes the idle connections and lets none become idle again.
+// drain closes the idle and pending connections, and lets none become idle again.
 func (s *conns) drain() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.draining = true
 	for s.idle.first != nil {
 		s.drop(s.idle.first)
+	}
+	for s.pending.count > 0 {
+		s.drop(s.pending.victim())
 	}
 }
 
@@ -113,7 +123,9 @@ func (s *conns) len() int {
 func (s *conns) drop(c *conn) {
 	if _, ok := s.all[c]; ok {
 		s.end(c)
-		s.files.Give()
+		if !c.extra {
+			s.files.Give()
+		}
 	}
 }
 
@@ -121,6 +133,7 @@ func (s *conns) drop(c *conn) {
 // caller holds mu.
 func (s *conns) end(c *conn) {
 	delete(s.all, c)
+	s.pending.remove(c)
 	s.idle.remove(c)
 	_ = c.raw.Close() // nothing is left to be done about it
 }

@@ -15,6 +15,6 @@
 //
 // Encode, Config.Encoded and Config.Assembled let a handler answer with cached bytes. Peer identifies the caller to a handler.
 //
-// The package knows no Thrift service, and does neither SASL nor authorization. Its users supply the service as a
-// thrift.TProcessor.
+// Config.Mechanisms and ClientConfig.Login add Thrift's SASL exchange to the start of a connection, and Config.Guard can refuse each
+// call. The package knows no Thrift service, user or permission. Its users supply the service as a thrift.TProcessor.
 package rpc

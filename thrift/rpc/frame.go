@@ -108,6 +108,10 @@ func (f *frameReader) read(ctx context.Context, until time.Time) (frame, error) 
 		return frame{}, fmt.Errorf("read frame length: %w", err)
 	}
 	size := int32(binary.BigEndian.Uint32(f.head[:])) //nolint:gosec // the sign is looked at
+	// The start of a SASL exchange reads as this size, followed by the length of a name. No message begins with such a byte.
+	if size == int32(saslStart)<<24 && f.fill(saslHeaderLen) == nil && f.head[prefixLen] > 0 && f.head[prefixLen] <= maxMechanismName {
+		return frame{}, errUnaskedSASL
+	}
 	if size <= 0 || int64(size) > int64(f.limit) {
 		return frame{}, &FrameSizeError{Size: int64(size), Limit: f.limit}
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file gives handlers the address and the TLS state of their caller.
+// This file gives handlers the address, the TLS state and the identity of their caller.
 
 package rpc
 
@@ -19,6 +19,15 @@ type PeerInfo struct {
 	// TLS is the state after the handshake, nil on a plain connection. A
 	// verified client certificate is in its VerifiedChains.
 	TLS *tls.ConnectionState
+	// Principal is the name that the peer proved with SASL, or else the subject of its verified certificate. It is "" for an
+	// anonymous peer.
+	Principal string
+	// ActingAs is the name that the peer asks to act as, or "". The server has not checked that it may.
+	ActingAs string
+	// Mechanism is the SASL mechanism, MechanismCertificate or MechanismToken, or "" for an anonymous peer.
+	Mechanism string
+	// Topology is the id of the topology whose worker token the peer proved, or "".
+	Topology string
 }
 
 // String is the remote address, or "unknown" outside of a call.

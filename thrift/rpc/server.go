@@ -150,15 +150,22 @@ func (s *Server) accept(ctx, base context.Context) error {
 func (s *Server) welcome(base context.Context, raw net.Conn) {
 	c := newConn(s, raw)
 	evicted, ok := s.conns.add(c)
-	if evicted != nil {
-		s.log.Warn("idle connection closed for a new one", zap.Stringer("peer", evicted.peer.Addr), zap.Int("connections", s.cfg.MaxConns))
-	}
+	s.logLimit(c, evicted, ok)
 	if !ok {
-		s.log.Warn("connection refused", zap.Stringer("peer", c.peer.Addr), zap.Int("connections", s.cfg.MaxConns))
 		_ = raw.Close() // nothing is left to be done about it
 		return
 	}
 	s.running.Go(func() { c.serve(base) })
+}
+
+// logLimit logs that c has evicted another connection, or was not admitted.
+func (s *Server) logLimit(c, evicted *conn, admitted bool) {
+	if evicted != nil {
+		s.log.Warn("idle connection closed for a new one", zap.Stringer("peer", evicted.peer.Addr), zap.Int("connections", s.cfg.MaxConns))
+	}
+	if !admitted {
+		s.log.Warn("connection refused", zap.Stringer("peer", c.peer.Addr), zap.Int("connections", s.cfg.MaxConns))
+	}
 }
 
 // finish waits for running calls during the grace period, then cancels them and waits once more.

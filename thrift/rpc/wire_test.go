@@ -247,7 +247,7 @@ func TestTLS(t *testing.T) {
 	}
 
 	hasty := start(t, Config{FrameTimeout: 50 * time.Millisecond, TLS: s.cfg.TLS}, handler) // good clients would not always be in time for it
-	closedBy(t, plain(t, hasty.addr))                                                       // says nothing
+	closedBy(t, plain(t, hasty.addr))                                                       // says nothing, which is not logged
 	c := plain(t, s.addr)
 	if _, err := c.Write(request(t, "getTopologyConf", thrift.CALL, 1, &storm.NimbusGetTopologyConfArgs{ID: "x"})); err != nil {
 		t.Fatal(err)
@@ -264,7 +264,7 @@ func TestTLS(t *testing.T) {
 		t.Error("the client trusts anybody")
 	}
 	eventually(t, "refusals are logged", func() bool {
-		return s.logs.FilterMessage("TLS handshake refused").Len() >= 3 && hasty.logs.FilterMessage("TLS handshake refused").Len() == 1
+		return s.logs.FilterMessage("TLS handshake refused").Len() >= 3 && hasty.logs.Len() == 0
 	})
 }
 

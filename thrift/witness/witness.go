@@ -21,7 +21,12 @@ const method = string(extension.SupervisorLives)
 
 // Ask asks the supervisor at addr whether the one with this id is alive.
 func Ask(ctx context.Context, addr, id string) (bool, error) {
-	client, err := rpc.Dial(ctx, addr, rpc.ClientConfig{})
+	return AskWith(ctx, rpc.ClientConfig{}, addr, id)
+}
+
+// AskWith is like Ask for a supervisor that needs TLS or a login.
+func AskWith(ctx context.Context, cfg rpc.ClientConfig, addr, id string) (bool, error) {
+	client, err := rpc.Dial(ctx, addr, cfg)
 	if err != nil {
 		return false, err
 	}
@@ -34,15 +39,19 @@ func Ask(ctx context.Context, addr, id string) (bool, error) {
 }
 
 // Lives reports whether the supervisor at addr, gust's or Storm's, answers a call. A frozen process does not.
-func Lives(ctx context.Context, addr string) bool {
-	client, err := rpc.Dial(ctx, addr, rpc.ClientConfig{})
+func Lives(ctx context.Context, addr string) bool { return LivesWith(ctx, rpc.ClientConfig{}, addr) }
+
+// LivesWith is like Lives for a supervisor that needs TLS or a login.
+func LivesWith(ctx context.Context, cfg rpc.ClientConfig, addr string) bool {
+	client, err := rpc.Dial(ctx, addr, cfg)
 	if err != nil {
 		return false
 	}
 	defer func() { _ = client.Close() }() // as above
 	_, err = storm.NewSupervisorClient(client).GetLocalAssignmentForStorm(ctx, "")
 	_, unknown := errors.AsType[*storm.NotAliveException](err) // there is no such topology
-	return unknown
+	_, denied := errors.AsType[*storm.AuthorizationException](err)
+	return unknown || denied
 }
 
 // Serve registers lives as the handler of the call. The id that it receives is untrusted.

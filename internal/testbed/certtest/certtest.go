@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file implements the authority.
+
+package certtest
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// Authority signs certificates.
+type Authority struct {
+	// Trust is the path of a trust store with the authority's certificate.
+	Trust string
+
+	certificate *x509.Certificate
+	key         *ecdsa.PrivateKey
+}
+
+// New returns a new authority.
+func New(tb testing.TB) *Authority {
+	tb.Helper()
+	a := &Authority{Trust: filepath.Join(tb.TempDir(), "trust.pem"), key: newKey(tb), certificate: template("authority", time.Hour)}
+	a.certificate.IsCA, a.certificate.BasicConstraintsValid, a.certificate.KeyUsage = true, true, x509.KeyUsageCertSign
+	check(tb, os.WriteFile(a.Trust, a.sign(tb, a.certificate, a.key), 0o600))
+	return a
+}
+
+// Issue returns the path of a key store for a common name and some host names. The certificate expires after life, which may be negative.
+func (a *Authority) Issue(tb testing.TB, name string, life time.Duration, hosts ...string) string {
+	tb.Helper()
+	key, certificate := newKey(tb), template(name, life)
+	certificate.DNSNames = hosts
+	private, err := x509.MarshalPKCS8PrivateKey(key)
+	check(tb, err)
+	path := filepath.Join(tb.TempDir(), "key.pem")
+	check(tb, os.WriteFile(path, append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), a.sign(tb, certificate, key)...), 0o600))
+	return path
+}
+
+func (a *Authority) sign(tb testing.TB, certificate *x509.Certificate, key *ecdsa.PrivateKey) []byte {
+	tb.Helper()
+	der, err := x509.CreateCertificate(rand.Reader, certificate, a.certificate, key.Public(), a.key)
+	check(tb, err)
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+}
+
+func template(name string, life time.Duration) *x509.Certificate {
+	return &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: time.Now().Add(-24 * time.Hour), NotAfter: time.Now().Add(life)}
+}
+
+func newKey(tb testing.TB) *ecdsa.PrivateKey {
+	tb.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	check(tb, err)
+	return key
+}
+
+func check(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
