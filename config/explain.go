@@ -21,7 +21,7 @@ const (
 	EffectMisspelt                 // the key is unknown, but looks like one of Storm's or gust's
 	EffectNone                     // the value has no effect
 	EffectLimited                  // the daemon starts with a warning
-	EffectUnenforced               // a protection that gust lacks, and that gust.unenforced.keys lists
+	EffectUnenforced               // a protection that gust.unenforced.keys lists
 	EffectProtection               // a protection that gust lacks; the daemon does not start
 	EffectRefused                  // the daemon does not start
 	EffectInvalid                  // Storm's or gust's own check refuses the value
@@ -77,7 +77,7 @@ func (r rule) explain(key string, conf Conf) Explanation {
 	what, applies := r.match(key, conf)
 	refusal := Explanation{Effect: EffectRefused, Reason: fmt.Sprintf("%s is not supported: %s", strings.TrimSpace(what), r.reason), Supported: slices.Clone(r.except)}
 	switch {
-	case !applies:
+	case !applies, r.action == actionEnforce && !Unenforced(conf, key):
 		return Explanation{}
 	case r.action == actionWarn:
 		return Explanation{Effect: EffectLimited, Reason: r.reason}

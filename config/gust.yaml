@@ -7,7 +7,7 @@ keys:
   - key: gust.unenforced.keys
     checks: [{is: IsStringOrStringList}]
     default: []
-    doc: Storm keys that request a protection which gust lacks, and which should not stop a daemon from starting. Each is logged as a warning. See docs/start/migrate-from-storm.md.
+    doc: Storm keys that request a protection without which the daemons should run, usually because gust lacks it. Each is logged as a warning. See docs/start/migrate-from-storm.md.
   - key: gust.worker.twin.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
@@ -159,6 +159,30 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 6687
     doc: Port of /metrics and /health of gust drpc; 0 picks a free port, and -1 turns it off.
+  - key: gust.tls.keystore.path
+    checks: [{is: IsString}]
+    doc: Key store (JKS, PKCS12 or PEM) with this machine's private key and certificate, which only daemons may be able to read. See docs/operate/authentication.md.
+  - key: gust.tls.keystore.password
+    checks: [{is: IsString}]
+    doc: Password of gust.tls.keystore.path.
+  - key: gust.tls.truststore.path
+    checks: [{is: IsString}]
+    doc: Trust store (JKS, PKCS12 or PEM) with the authorities whose certificates this machine's daemons accept.
+  - key: gust.tls.truststore.password
+    checks: [{is: IsString}]
+    doc: Password of gust.tls.truststore.path.
+  - key: gust.supervisor.thrift.tls
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether supervisor.thrift.port requires mutual TLS with the stores of gust.tls.*, except from workers on the same machine, which log in with SASL.
+  - key: gust.drpc.thrift.tls
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether drpc.port requires mutual TLS with the stores of gust.tls.*. See docs/operate/authentication.md.
+  - key: gust.drpc.invocations.thrift.tls
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether drpc.invocations.port requires mutual TLS with the stores of gust.tls.*. See docs/operate/authentication.md.
   - key: gust.drpc.max.functions
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 1024

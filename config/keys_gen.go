@@ -78,10 +78,14 @@ const (
 	GustDrpcBufferMb = "gust.drpc.buffer.mb"
 	// GustDrpcFetchHoldMs: Milliseconds for which a DRPC server may hold the poll of an idle spout until a request arrives, at most 1000. It holds none with 0, or unless drpc.servers lists exactly one host.
 	GustDrpcFetchHoldMs = "gust.drpc.fetch.hold.ms"
+	// GustDrpcInvocationsThriftTls: Whether drpc.invocations.port requires mutual TLS with the stores of gust.tls.*. See docs/operate/authentication.md.
+	GustDrpcInvocationsThriftTls = "gust.drpc.invocations.thrift.tls"
 	// GustDrpcLostWorkerSecs: Seconds after which a DRPC request fails if the connection that fetched it has closed.
 	GustDrpcLostWorkerSecs = "gust.drpc.lost.worker.secs"
 	// GustDrpcMaxFunctions: Number of functions for which a DRPC server keeps requests or spouts. See docs/operate/drpc.md.
 	GustDrpcMaxFunctions = "gust.drpc.max.functions"
+	// GustDrpcThriftTls: Whether drpc.port requires mutual TLS with the stores of gust.tls.*. See docs/operate/authentication.md.
+	GustDrpcThriftTls = "gust.drpc.thrift.tls"
 	// GustFederationLabels: Lists of sites by label, such as the sites that have a data source. In gust.topology.sites, "@label" refers to such a list.
 	GustFederationLabels = "gust.federation.labels"
 	// GustFederationPeers: The peer sites. Each is a map of name, address (host:port) or addresses (a list, for a peer with several gateways), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it).
@@ -210,8 +214,18 @@ const (
 	GustSupervisorLogMaxBytes = "gust.supervisor.log.max.bytes"
 	// GustSupervisorLogMaxFiles: Number of rotated files of captured output that are kept for each worker, in addition to the current one.
 	GustSupervisorLogMaxFiles = "gust.supervisor.log.max.files"
+	// GustSupervisorThriftTls: Whether supervisor.thrift.port requires mutual TLS with the stores of gust.tls.*, except from workers on the same machine, which log in with SASL.
+	GustSupervisorThriftTls = "gust.supervisor.thrift.tls"
 	// GustSupervisorWorkerUsers: The users that workers may run as under supervisor.run.worker.as.user, see docs/operate/security.md. Topologies of other owners get no worker here.
 	GustSupervisorWorkerUsers = "gust.supervisor.worker.users"
+	// GustTlsKeystorePassword: Password of gust.tls.keystore.path.
+	GustTlsKeystorePassword = "gust.tls.keystore.password"
+	// GustTlsKeystorePath: Key store (JKS, PKCS12 or PEM) with this machine's private key and certificate, which only daemons may be able to read. See docs/operate/authentication.md.
+	GustTlsKeystorePath = "gust.tls.keystore.path"
+	// GustTlsTruststorePassword: Password of gust.tls.truststore.path.
+	GustTlsTruststorePassword = "gust.tls.truststore.password"
+	// GustTlsTruststorePath: Trust store (JKS, PKCS12 or PEM) with the authorities whose certificates this machine's daemons accept.
+	GustTlsTruststorePath = "gust.tls.truststore.path"
 	// GustTopologyBorderFailures: Number of times (up to 65535) that bolts may fail a tuple from another site before it is discarded and counted. If unset, it is redelivered indefinitely.
 	GustTopologyBorderFailures = "gust.topology.border.failures"
 	// GustTopologyBorderPending: Maximum number of unacked tuples from other sites for each task. If unset, the limit starts at 256 and adapts to the rate of acks.
@@ -238,7 +252,7 @@ const (
 	GustUiJsonp = "gust.ui.jsonp"
 	// GustUiLagStores: The key stores and trust stores on this machine that lag monitoring may open when a Kafka spout names them. Every topology may use them. See docs/reference/rest.md.
 	GustUiLagStores = "gust.ui.lag.stores"
-	// GustUnenforcedKeys: Storm keys that request a protection which gust lacks, and which should not stop a daemon from starting. Each is logged as a warning. See docs/start/migrate-from-storm.md.
+	// GustUnenforcedKeys: Storm keys that request a protection without which the daemons should run, usually because gust lacks it. Each is logged as a warning. See docs/start/migrate-from-storm.md.
 	GustUnenforcedKeys = "gust.unenforced.keys"
 	// GustWorkerCdsEnabled: Whether workers start from an archive of loaded classes (class data sharing), made once per Storm home and JDK.
 	GustWorkerCdsEnabled = "gust.worker.cds.enabled"
@@ -1390,6 +1404,13 @@ var keyTable = [...]keySpec{
 	{key: GustMetricsUiPort, field: "GUST_METRICS_UI_PORT", class: classGust, def: "6685", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustMetricsLogviewerPort, field: "GUST_METRICS_LOGVIEWER_PORT", class: classGust, def: "6686", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustMetricsDrpcPort, field: "GUST_METRICS_DRPC_PORT", class: classGust, def: "6687", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustTlsKeystorePath, field: "GUST_TLS_KEYSTORE_PATH", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustTlsKeystorePassword, field: "GUST_TLS_KEYSTORE_PASSWORD", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustTlsTruststorePath, field: "GUST_TLS_TRUSTSTORE_PATH", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustTlsTruststorePassword, field: "GUST_TLS_TRUSTSTORE_PASSWORD", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustSupervisorThriftTls, field: "GUST_SUPERVISOR_THRIFT_TLS", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustDrpcThriftTls, field: "GUST_DRPC_THRIFT_TLS", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustDrpcInvocationsThriftTls, field: "GUST_DRPC_INVOCATIONS_THRIFT_TLS", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustDrpcMaxFunctions, field: "GUST_DRPC_MAX_FUNCTIONS", class: classGust, def: "1024", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustDrpcBufferMb, field: "GUST_DRPC_BUFFER_MB", class: classGust, def: "64", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustDrpcLostWorkerSecs, field: "GUST_DRPC_LOST_WORKER_SECS", class: classGust, def: "30", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
@@ -1452,35 +1473,35 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 572, 571, 570, 525, 553, 555, 554, 552, 567, 532, 533, 557, 536, 534, 535,
-	556, 537, 540, 539, 538, 524, 542, 544, 551, 548, 541, 550, 546, 543, 547, 549, 545, 581, 579, 580,
-	582, 576, 583, 578, 577, 517, 518, 519, 520, 514, 566, 530, 569, 531, 529, 568, 587, 590, 593, 585,
-	601, 584, 592, 595, 586, 598, 596, 600, 597, 588, 589, 594, 591, 599, 521, 527, 528, 526, 561, 560,
-	565, 573, 575, 563, 559, 558, 564, 562, 574, 522, 523, 511, 516, 513, 515, 512, 435, 433, 606, 371,
-	370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358,
-	357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509,
-	510, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142,
-	145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342,
-	333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440,
-	438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219,
-	291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321,
-	323, 322, 97, 284, 215, 237, 607, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251,
-	259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453,
-	455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311,
-	480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 602, 603, 487, 285, 488, 223, 222,
-	489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335,
-	409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491,
-	178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279,
-	191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126,
-	124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72,
-	23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111,
-	53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17,
-	98, 106, 500, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63,
-	127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4,
-	87, 82, 86, 85, 95, 96, 503, 504, 505, 0, 604, 506, 507, 9, 31, 15, 68, 69, 70, 36,
-	59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389,
-	383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292,
-	6, 189, 60, 427, 429, 428, 605,
+	405, 136, 179, 182, 293, 579, 578, 577, 525, 560, 562, 558, 561, 559, 557, 574, 532, 533, 564, 536,
+	534, 535, 563, 537, 540, 539, 538, 524, 542, 544, 551, 548, 541, 550, 546, 543, 547, 549, 545, 588,
+	586, 587, 589, 583, 590, 585, 584, 517, 518, 519, 520, 514, 573, 530, 576, 531, 529, 575, 594, 597,
+	600, 592, 608, 591, 599, 602, 593, 605, 603, 607, 604, 595, 596, 601, 598, 606, 521, 527, 528, 556,
+	526, 553, 552, 555, 554, 568, 567, 572, 580, 582, 570, 566, 565, 571, 569, 581, 522, 523, 511, 516,
+	513, 515, 512, 435, 433, 613, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362,
+	368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328,
+	446, 267, 337, 324, 270, 508, 509, 510, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418,
+	330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153,
+	155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470,
+	134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449,
+	473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264,
+	110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 614, 310, 239, 241, 242, 240, 248,
+	305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238,
+	203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464,
+	479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276,
+	609, 610, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199,
+	198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415,
+	232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169,
+	168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24,
+	101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80,
+	74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50,
+	498, 499, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29,
+	57, 28, 27, 204, 128, 16, 17, 98, 106, 500, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11,
+	45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 501,
+	502, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 503, 504, 505, 0, 611, 506, 507,
+	9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346,
+	347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350,
+	345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 612,
 }
 
 // idleGroups are the keys that have no effect in gust.

@@ -36,6 +36,7 @@ const (
 	actionRefuse  action = iota
 	actionProtect        // refuse, unless gust.unenforced.keys lists the key
 	actionWarn
+	actionEnforce // obey, unless gust.unenforced.keys lists the key
 )
 
 // rule is an entry of rules in support.yaml, which explains the fields.
@@ -74,6 +75,11 @@ func (r rule) keyIn(conf Conf) string {
 	return r.key
 }
 
+// Unenforced reports whether gust.unenforced.keys lists a key, so that gust runs without the protection that the key asks for.
+func Unenforced(conf Conf, key string) bool {
+	return slices.Contains(conf.Strings(GustUnenforcedKeys), key)
+}
+
 // Unsupported reports the values in a conf that the given daemons refuse, each with its key and the reason.
 func Unsupported(conf Conf, daemons Daemon) error {
 	_, err := applyRules(conf, daemons)
@@ -90,7 +96,7 @@ func applyRules(conf Conf, daemons Daemon) (warnings []string, err error) {
 		}
 		what, applies := r.match(key, conf)
 		switch {
-		case !applies:
+		case !applies, r.action == actionEnforce && !slices.Contains(unenforced, key):
 		case r.action == actionWarn:
 			warnings = append(warnings, fmt.Sprintf("%s: %s", key, r.reason))
 		case r.action == actionRefuse:

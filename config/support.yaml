@@ -7,7 +7,8 @@
 # Rules for values that gust does not support. A rule applies to a key that is set and not switched off (null, false or empty).
 #   key:        the key that the rule is about
 #   by:         the daemons concerned; the others say nothing
-#   action:     "refuse" stops the daemon; "protect" does so unless gust.unenforced.keys lists the key; "warn" only logs
+#   action:     "refuse" stops the daemon; "protect" does so unless gust.unenforced.keys lists the key; "warn" only logs;
+#               "enforce" marks a protection that gust has, and warns if gust.unenforced.keys switches it off
 #   except:     the supported values
 #   fallback:   a key whose value counts where this one is not set
 #   containing: the rule applies only to a value that contains one of these texts

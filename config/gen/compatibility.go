@@ -27,6 +27,9 @@ func (s *support) compatibility(file string) ([]byte, error) {
 	b.WriteString(generatedBelow + "\n| Keys | Status | Details |\n|---|---|---|\n")
 	outcomes := map[string]string{"refuse": "are refused", "protect": "are refused unless `gust.unenforced.keys` lists the key", "warn": "get a warning"}
 	for _, r := range s.Rules {
+		if r.Action == "enforce" { // no difference from Storm
+			continue
+		}
 		names := strings.Join(strings.Fields(r.Key+" "+r.Fallback), "`, `")
 		fmt.Fprintf(b, "| `%s` | differs | Some values (%s) %s, because %s. |\n", names, r.values(), outcomes[r.Action], r.Reason)
 	}

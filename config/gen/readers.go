@@ -23,7 +23,8 @@ func readers() map[string]string {
 		"nimbus": "nimbus", "topology": "nimbus", "supervisor": "supervisor", "cmd": "commands", "ui": "ui", "internal/httpd": "ui", "federation": "sites",
 		"worker": "Go worker", "multilang": "Go worker", "messaging": "Go worker", "program": "Go worker",
 		"internal/drpc": "drpc", "monitor": "daemons", "internal/usergroups": "ui",
-		"config": "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
+		"internal/auth": "all",
+		"config":        "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
 	}
 }
 

@@ -80,10 +80,10 @@ func (s *support) classify(keys []key) error {
 		put(group.Keys, withoutEffect, group.Reason)
 	}
 	for _, r := range s.Rules {
-		if len(r.By) == 0 || r.Reason == "" || !slices.Contains([]string{"refuse", "protect", "warn"}, r.Action) {
-			errs = append(errs, fmt.Errorf("the rule for %s needs daemons, a reason, and the action refuse, protect or warn", r.Key))
+		if len(r.By) == 0 || r.Reason == "" || !slices.Contains([]string{"refuse", "protect", "warn", "enforce"}, r.Action) {
+			errs = append(errs, fmt.Errorf("the rule for %s needs daemons, a reason, and the action refuse, protect, warn or enforce", r.Key))
 		}
-		if r.Action != "warn" {
+		if r.Action == "refuse" || r.Action == "protect" {
 			put(strings.Fields(r.Key+" "+r.Fallback), refused, "")
 		}
 	}
@@ -139,7 +139,7 @@ func (s *support) source(b *bytes.Buffer) {
 // ruleRows prints the rules as a table of the reference page.
 func (s *support) ruleRows(b *bytes.Buffer) {
 	b.WriteString("| key | values | daemons | action | why |\n| --- | --- | --- | --- | --- |\n")
-	actions := map[string]string{"refuse": "refused", "protect": "refused unless listed", "warn": "warning"}
+	actions := map[string]string{"refuse": "refused", "protect": "refused unless listed", "warn": "warning", "enforce": "enforced unless listed"}
 	for _, r := range s.Rules {
 		name := "`" + r.Key + "`"
 		if r.Fallback != "" {
