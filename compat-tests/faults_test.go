@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // This file kills parts of a running gust and counts tuples.
 
 package compat

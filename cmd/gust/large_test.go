@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // More executors on one machine than fit into a frame of Storm's.
 
 package main

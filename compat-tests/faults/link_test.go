@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // This file breaks the way between Nimbus and one supervisor, while all others stand.
 
 package faults

@@ -50,6 +50,15 @@ func dividedByTest(dir string) bool {
 	}, dir)
 }
 
+// leftToSecondTier reports whether "make test" leaves out a job. These long tests cannot be tagged "live", because their files hold helpers
+// of tests in the first tier.
+func leftToSecondTier(j job) bool {
+	return slices.Contains([]string{
+		"compat-tests/federation TestCopiesInASecondSite", "compat-tests/federation TestWordCountOverThreeSites",
+		"compat-tests/state TestBoltsUnderFaults", "compat-tests/state TestCopiesOutliveEverybody",
+	}, j.name)
+}
+
 // drivesStockCluster reports whether a package of the second tier plays long scripts on Storm's own daemons. Those are as many busy JVMs as
 // the machine can bear, and miss their deadlines beside another cluster.
 func drivesStockCluster(dir string) bool {
@@ -96,6 +105,9 @@ func plan(ctx context.Context, all bool, binaries string) ([]job, error) {
 				fuzzing = append(fuzzing, p.fuzzJobs(binaries)...)
 			}
 		}
+	}
+	if !all {
+		jobs = slices.DeleteFunc(jobs, leftToSecondTier)
 	}
 	return append(jobs, fuzzing...), nil
 }

@@ -101,13 +101,13 @@ func TestTiers(t *testing.T) {
 	}
 	quick, all := names(false), names(true)
 	for _, name := range []string{
-		"compat-tests/versions TestTakeOver", "compat-tests/federation TestWordCountOverThreeSites", "compat-tests/state TestBoltsLoseMachines",
+		"compat-tests/versions TestTakeOver", "compat-tests/federation TestStateSlidesAndFailsOver", "compat-tests/state TestBoltsLoseMachines",
 	} {
 		if !slices.Contains(quick, name) {
 			t.Errorf("make test lacks %s", name)
 		}
 	}
-	for _, name := range append(quick, "compat-tests/faults TestDaemons", "compat-tests/kafka") {
+	for _, name := range append(quick, "compat-tests/faults TestDaemons", "compat-tests/federation TestWordCountOverThreeSites", "compat-tests/kafka") {
 		if !slices.Contains(all, name) {
 			t.Errorf("make test-all lacks %s", name)
 		}
