@@ -118,6 +118,7 @@ func TestStoredFormatsDoNotChange(t *testing.T) {
 }
 
 func hashOf[K comparable](t *testing.T, key K) uint64 {
+	t.Helper()
 	hash, err := Hasher[K]()
 	if err != nil {
 		t.Fatal(err)
