@@ -207,7 +207,7 @@ func TestLoadKeysWithoutEffect(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{
-		"set, and without effect in gust: nimbus.daemon.users (supervisors do not authenticate Nimbus, and their port is not encrypted; restrict it with a firewall)",
+		"set, and without effect in gust: nimbus.daemon.users (supervisors do not authorize their callers)",
 		"set, and without effect in gust: ui.childopts (gust's daemons are not JVMs, and read only the -D options that configure logins)",
 		"set, and without effect in gust: drpc.authorizer.acl.strict (gust does not authenticate or authorize DRPC clients)",
 	}

@@ -14,18 +14,46 @@
 #   containing: the rule applies only to a value that contains one of these texts
 #   with:       the rule applies only where one of these other keys has the given value; "*" stands for any value that is not in except
 rules:
-  - key: nimbus.thrift.transport
+  - &unknown-transport
+    key: nimbus.thrift.transport
     fallback: storm.thrift.transport
     by: [nimbus]
     action: protect
-    except: [org.apache.storm.security.auth.SimpleTransportPlugin]
-    reason: Nimbus cannot authenticate clients on nimbus.thrift.port
-  - key: supervisor.thrift.transport
+    except:
+      - org.apache.storm.security.auth.SimpleTransportPlugin
+      - org.apache.storm.security.auth.kerberos.KerberosSaslTransportPlugin
+      - org.apache.storm.security.auth.digest.DigestSaslTransportPlugin
+      - org.apache.storm.security.auth.plain.PlainSaslTransportPlugin
+      - org.apache.storm.security.auth.tls.TlsTransportPlugin
+      - io.github.guststream.security.TlsTransportPlugin
+    reason: gust cannot run a Java class as a Thrift transport
+  - &unenforced-transport
+    key: nimbus.thrift.transport
     fallback: storm.thrift.transport
+    by: [nimbus]
+    action: enforce
+    containing: [.KerberosSaslTransportPlugin, .DigestSaslTransportPlugin, .TlsTransportPlugin]
+    reason: the port is open to all clients; gust supports this transport, so remove the key from that list
+  - &plain-transport
+    key: nimbus.thrift.transport
+    fallback: storm.thrift.transport
+    by: [nimbus]
+    action: warn
+    containing: [.PlainSaslTransportPlugin]
+    reason: the PLAIN transport proves nothing, and any client can claim to be any user
+  - {<<: *unknown-transport, key: supervisor.thrift.transport, by: [supervisor]}
+  - {<<: *unenforced-transport, key: supervisor.thrift.transport, by: [supervisor]}
+  - {<<: *plain-transport, key: supervisor.thrift.transport, by: [supervisor]}
+  - {<<: *unknown-transport, key: drpc.thrift.transport, by: [drpc]}
+  - {<<: *unenforced-transport, key: drpc.thrift.transport, by: [drpc]}
+  - {<<: *plain-transport, key: drpc.thrift.transport, by: [drpc]}
+  - {<<: *unknown-transport, key: drpc.invocations.thrift.transport, by: [drpc]}
+  - {<<: *unenforced-transport, key: drpc.invocations.thrift.transport, by: [drpc]}
+  - {<<: *plain-transport, key: drpc.invocations.thrift.transport, by: [drpc]}
+  - key: supervisor.thrift.client.use.tls
     by: [supervisor]
-    action: protect
-    except: [org.apache.storm.security.auth.SimpleTransportPlugin]
-    reason: a supervisor cannot authenticate clients on supervisor.thrift.port
+    action: enforce
+    reason: supervisor.thrift.port is not encrypted; gust supports TLS there, so remove the key from that list
   - key: nimbus.authorizer
     by: [nimbus]
     action: protect
@@ -40,10 +68,6 @@ rules:
     by: [nimbus, supervisor, zookeeper, gateway, ui, client]
     action: protect
     reason: gust's connections to ZooKeeper are not encrypted
-  - key: supervisor.thrift.client.use.tls
-    by: [supervisor]
-    action: protect
-    reason: supervisor.thrift.port is not encrypted
   - key: nimbus.childopts
     containing: [-Djava.security.auth.login.config=, -Dzookeeper.client.secure=true]
     by: [nimbus]
@@ -68,18 +92,6 @@ rules:
       storm.resource.isolation.plugin: "*"
     except: [org.apache.storm.container.cgroup.CgroupManager, org.apache.storm.container.DefaultResourceIsolationManager]
     reason: gust limits workers with cgroups only, and does not run them in containers
-  - key: drpc.thrift.transport
-    fallback: storm.thrift.transport
-    by: [drpc]
-    action: protect
-    except: [org.apache.storm.security.auth.SimpleTransportPlugin]
-    reason: the DRPC server cannot authenticate clients on drpc.port
-  - key: drpc.invocations.thrift.transport
-    fallback: storm.thrift.transport
-    by: [drpc]
-    action: protect
-    except: [org.apache.storm.security.auth.SimpleTransportPlugin]
-    reason: the DRPC server cannot authenticate workers on drpc.invocations.port
   - key: drpc.authorizer
     by: [drpc]
     action: protect
@@ -105,10 +117,6 @@ rules:
       - org.apache.storm.serialization.ZstdThriftSerializationDelegate
       - org.apache.storm.serialization.ThriftSerializationDelegate
     reason: gust keeps the cluster state as Thrift in gzip, in Zstd or uncompressed, and Java workers with this delegate cannot read it
-  - key: nimbus.thrift.tls.server.only
-    by: [nimbus]
-    action: refuse
-    reason: supervisors and workers need nimbus.thrift.port
   - key: nimbus.blobstore.class
     by: [nimbus]
     action: refuse
@@ -137,10 +145,6 @@ rules:
     action: refuse
     except: [org.apache.storm.security.auth.ShellBasedGroupsMapping, org.apache.storm.security.auth.FixedGroupsMapping]
     reason: gust cannot run a Java class to find a user's groups
-  - key: nimbus.thrift.client.use.tls
-    by: [supervisor]
-    action: warn
-    reason: clients and the UI use TLS, but a supervisor connects to nimbus.thrift.port, which is not encrypted
 
 # Keys that a daemon, a command or the Go worker reads and obeys.
 honoured:
@@ -163,14 +167,17 @@ honoured:
   - drpc.https.truststore.path
   - drpc.https.want.client.auth
   - drpc.invocations.port
+  - drpc.invocations.thrift.transport
   - drpc.max_buffer_size
   - drpc.port
   - drpc.queue.size
   - drpc.request.timeout.secs
   - drpc.servers
+  - drpc.thrift.transport
   - drpc.worker.threads
   - executor.metrics.frequency.secs
   - java.library.path
+  - java.security.auth.login.config
   - logs.groups
   - logs.users
   - logviewer.cleanup.age.mins
@@ -221,10 +228,12 @@ honoured:
   - nimbus.thrift.tls.port
   - nimbus.thrift.tls.server.keystore.password
   - nimbus.thrift.tls.server.keystore.path
+  - nimbus.thrift.tls.server.only
   - nimbus.thrift.tls.server.truststore.password
   - nimbus.thrift.tls.server.truststore.path
   - nimbus.thrift.tls.threads
   - nimbus.thrift.tls.transport
+  - nimbus.thrift.transport
   - nimbus.topology.action.notifier.plugin.class
   - nimbus.topology.blobstore.deletion.delay.ms
   - nimbus.topology.validator
@@ -252,6 +261,7 @@ honoured:
   - storm.daemon.metrics.reporter.plugin.rate.unit
   - storm.daemon.metrics.reporter.plugins
   - storm.disable.symlinks
+  - storm.doAsUser
   - storm.group.mapping.service
   - storm.group.mapping.service.cache.duration.secs
   - storm.group.mapping.service.params
@@ -281,6 +291,7 @@ honoured:
   - storm.supervisor.medium.memory.grace.period.ms
   - storm.supervisor.medium.memory.threshold.mb
   - storm.supervisor.memory.limit.tolerance.margin.mb
+  - storm.thrift.transport
   - storm.topology.classpath.beginning.enabled
   - storm.topology.metrics.system.reporters
   - storm.worker.cgroup.cpu.limit
@@ -313,9 +324,22 @@ honoured:
   - supervisor.run.worker.as.user
   - supervisor.scheduler.meta
   - supervisor.slots.ports
+  - supervisor.thrift.client.use.tls
   - supervisor.thrift.max_buffer_size
   - supervisor.thrift.port
   - supervisor.thrift.threads
+  - supervisor.thrift.tls.client.auth.required
+  - supervisor.thrift.tls.client.cert.path
+  - supervisor.thrift.tls.client.key.path
+  - supervisor.thrift.tls.client.keystore.password
+  - supervisor.thrift.tls.client.keystore.path
+  - supervisor.thrift.tls.client.truststore.password
+  - supervisor.thrift.tls.client.truststore.path
+  - supervisor.thrift.tls.server.keystore.password
+  - supervisor.thrift.tls.server.keystore.path
+  - supervisor.thrift.tls.server.truststore.password
+  - supervisor.thrift.tls.server.truststore.path
+  - supervisor.thrift.transport
   - supervisor.worker.default.version
   - supervisor.worker.heartbeats.max.timeout.secs
   - supervisor.worker.shutdown.sleep.secs
@@ -451,7 +475,6 @@ implied:
 workers:
   - client.blobstore.class
   - isolation.scheduler.machines
-  - java.security.auth.login.config
   - multitenant.scheduler.user.pools
   - scheduler.config.loader.artifactory.base.directory
   - scheduler.config.loader.polltime.secs
@@ -462,7 +485,6 @@ workers:
   - storm.compression.gzip.max.decompressed.bytes
   - storm.compression.zstd.level
   - storm.compression.zstd.max.decompressed.bytes
-  - storm.doAsUser
   - storm.hdfs.login.keytab
   - storm.hdfs.login.principal
   - storm.messaging.netty.buffer.high.watermark
@@ -588,21 +610,10 @@ without_effect:
       - nimbus.autocredential.plugins.classes
       - nimbus.credential.renewers.classes
       - nimbus.credential.renewers.freq.secs
-  - reason: supervisors do not authenticate Nimbus, and their port is not encrypted; restrict it with a firewall
+  - reason: supervisors do not authorize their callers
     keys:
       - nimbus.daemon.user
       - nimbus.daemon.users
-      - supervisor.thrift.tls.client.auth.required
-      - supervisor.thrift.tls.client.cert.path
-      - supervisor.thrift.tls.client.key.path
-      - supervisor.thrift.tls.client.keystore.password
-      - supervisor.thrift.tls.client.keystore.path
-      - supervisor.thrift.tls.client.truststore.password
-      - supervisor.thrift.tls.client.truststore.path
-      - supervisor.thrift.tls.server.keystore.password
-      - supervisor.thrift.tls.server.keystore.path
-      - supervisor.thrift.tls.server.truststore.password
-      - supervisor.thrift.tls.server.truststore.path
   - reason: Nimbus detects failures by gust.nimbus.detection.timeout.secs, and waits for each supervisor separately after a fail-over
     keys:
       - nimbus.supervisor.timeout.secs

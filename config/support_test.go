@@ -48,14 +48,13 @@ func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 		value any
 		by    Daemon
 	}{
-		{NimbusThriftTransport, digestSASL, DaemonNimbus},
-		{SupervisorThriftTransport, digestSASL, DaemonSupervisor},
-		{StormThriftTransport, digestSASL, DaemonNimbus | DaemonSupervisor},
+		{NimbusThriftTransport, "com.example.Mine", DaemonNimbus},
+		{SupervisorThriftTransport, "com.example.Mine", DaemonSupervisor},
+		{StormThriftTransport, "com.example.Mine", DaemonNimbus | DaemonSupervisor},
 		{NimbusAuthorizer, authPackage + "authorizer.SimpleACLAuthorizer", DaemonNimbus},
 		{SupervisorAuthorizer, authPackage + "authorizer.DenyAuthorizer", DaemonSupervisor},
 		{SupervisorAuthorizer, "com.example.Mine", DaemonSupervisor},
 		{StormZookeeperSslEnable, true, AllDaemons&^DaemonLogviewer | DaemonClient},
-		{SupervisorThriftClientUseTls, true, DaemonSupervisor},
 		{NimbusChildopts, jaas, DaemonNimbus},
 		{SupervisorChildopts, jaas, DaemonSupervisor},
 		{UiHttpCredsPlugin, "com.example.Mine", DaemonUI | DaemonLogviewer},
@@ -80,6 +79,20 @@ func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 	}
 }
 
+func TestWeakTransportsGetAWarning(t *testing.T) {
+	t.Parallel()
+	for want, set := range map[string]Conf{
+		"":               {StormThriftTransport: digestSASL, SupervisorThriftClientUseTls: true},
+		"proves nothing": {SupervisorThriftTransport: authPackage + "plain.PlainSaslTransportPlugin"},
+		"gust supports":  {StormThriftTransport: digestSASL, GustUnenforcedKeys: []any{StormThriftTransport}},
+	} {
+		warnings, err := CheckDaemon(withDefaults(t, set), DaemonSupervisor)
+		if err != nil || (want == "") != (len(warnings) == 0) || !strings.Contains(strings.Join(warnings, ""), want) {
+			t.Errorf("%v gives %q, %v; want %q", set, warnings, err, want)
+		}
+	}
+}
+
 func TestOtherValuesStopOnlyTheDaemonConcerned(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -90,7 +103,7 @@ func TestOtherValuesStopOnlyTheDaemonConcerned(t *testing.T) {
 		{NimbusBlobstoreClass, Conf{NimbusBlobstoreClass: "com.example.Mine", GustUnenforcedKeys: NimbusBlobstoreClass}, DaemonNimbus},
 		{"", Conf{StormScheduler: "com.example.Mine", NimbusTopologyValidator: "com.example.Mine"}, 0},
 		{NimbusBlobstoreClass, Conf{NimbusBlobstoreClass: "org.apache.storm.hdfs.blobstore.HdfsBlobStore"}, DaemonNimbus},
-		{StormThriftTransport, Conf{StormThriftTransport: digestSASL, NimbusThriftTransport: authPackage + "SimpleTransportPlugin"}, DaemonSupervisor},
+		{StormThriftTransport, Conf{StormThriftTransport: "com.example.Mine", NimbusThriftTransport: authPackage + "SimpleTransportPlugin"}, DaemonSupervisor},
 		{StormResourceIsolationPluginEnable, Conf{StormResourceIsolationPluginEnable: true, StormResourceIsolationPlugin: "com.example.Mine"}, DaemonSupervisor},
 		{"", Conf{StormResourceIsolationPluginEnable: true, StormWorkerCgroupCpuLimit: int64(50)}, 0},
 		{"", Conf{StormResourceIsolationPlugin: "org.apache.storm.container.docker.DockerManager"}, 0},

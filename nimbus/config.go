@@ -7,7 +7,6 @@ package nimbus
 import (
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -35,6 +34,8 @@ type Config struct {
 	Server rpc.Config
 	// TLS holds the same for the TLS server, or is nil if there is none.
 	TLS *rpc.Config
+	// TLSOnly keeps the port of Server closed if there is a TLS server.
+	TLSOnly bool
 	// LocalDir is the absolute path of storm.local.dir, which holds the inbox and the history.
 	LocalDir string
 	// ConfDir is the directory of storm.yaml, which may also hold user-resource-pools.yaml. It may be "".
@@ -83,6 +84,7 @@ type Config struct {
 
 	// plugins are the Java classes that the conf names and gust does not have.
 	plugins []pluginhost.Plugin
+	clients clients
 }
 
 // sessionTimeout is the default of nimbus.file.copy.expiration.secs.
@@ -94,7 +96,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 	kind, _ := scheduler.ParseKind(conf.String(config.StormScheduler, "")) // A scheduler that gust does not have is one of the plug-ins.
 	hosted, err := plugins.Named(conf)
 	_, err2 := config.ParseStragglerPolicy(conf[config.GustStragglerPolicy])
-	tls, err3 := tlsServer(conf, listen)
+	servers, err3 := readThriftPorts(conf, listen)
 	site, err4 := sites.ConfigFrom(conf)
 	ports, err5 := gatewayPorts(conf)
 	named, err6 := certificateUser(conf)
@@ -116,19 +118,15 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 	limits.Resume = conf.Int(config.BlacklistSchedulerResumeTimeSecs, limits.Resume)
 	limits.BadSlots = conf.Bool(config.BlacklistSchedulerAssumeSupervisorBadBasedOnBadSlot, limits.BadSlots)
 	return Config{
-		Conf:     conf,
-		Host:     host,
-		LocalDir: dir,
-		User:     processUser(),
-		TLS:      tls,
-		Version:  stormVersion,
-		Server: rpc.Config{
-			Addr:     net.JoinHostPort(listen, strconv.FormatInt(conf.Int(config.NimbusThriftPort, 6627), 10)),
-			MaxFrame: int(conf.Int(config.NimbusThriftMaxBufferSize, rpc.DefaultMaxFrame)),
-			FrameKey: config.NimbusThriftMaxBufferSize,
-			Workers:  int(conf.Int(config.NimbusThriftThreads, rpc.DefaultWorkers)),
-			QueueLen: int(conf.Int(config.NimbusQueueSize, rpc.DefaultQueueLen)),
-		},
+		Conf:            conf,
+		Host:            host,
+		LocalDir:        dir,
+		User:            processUser(),
+		TLS:             servers.tls,
+		TLSOnly:         servers.only,
+		clients:         servers.clients,
+		Version:         stormVersion,
+		Server:          servers.plain,
 		CertificateUser: named,
 		StormHome:       stormHome,
 		plugins:         hosted,

@@ -165,8 +165,12 @@ func (n *Nimbus) Standby() bool {
 	return leader != "" && n.cluster.Epoch() != 0 && n.election.OtherLeader() != ""
 }
 
-// Listen binds the Thrift port and returns its address. Calls are answered once Run has started. Listen may be called again.
+// Listen binds the Thrift port and returns its address. Calls are answered once Run has started. Listen may be called again. With
+// Config.TLSOnly, it is the same as ListenTLS.
 func (n *Nimbus) Listen() (net.Addr, error) {
+	if n.cfg.tlsOnly() {
+		return n.ListenTLS()
+	}
 	addr, err := n.server.Listen()
 	if err != nil {
 		return nil, fmt.Errorf("nimbus: open %s: %w", config.NimbusThriftPort, err)
@@ -212,7 +216,7 @@ func (n *Nimbus) run(ctx context.Context) error {
 		return err
 	}
 	n.log.Info("nimbus listens", zap.Stringer("address", addr), zap.Int("tls_port", portOf(secure)))
-	n.self = cluster.NimbusID{Host: n.cfg.Host, Port: portOf(addr), TLSPort: portOf(secure)}
+	n.self = cluster.NimbusID{Host: n.cfg.Host, Port: n.cfg.plainPort(addr), TLSPort: portOf(secure)}
 	if err := n.blobs.Load(); err != nil {
 		return errors.Join(fmt.Errorf("nimbus: %w", err), n.closePorts())
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The second Thrift port, for clients that speak TLS.
+// The security of Nimbus's two Thrift ports, and of its calls to supervisors and to other Nimbuses.
 
 package nimbus
 
@@ -10,53 +10,71 @@ import (
 	"strconv"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/keystore"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
-const tlsPlugin = "org.apache.storm.security.auth.tls.TlsTransportPlugin"
+// tlsBuffered bounds the memory for large messages on all TLS connections together, in bytes.
+const tlsBuffered = 64 << 20
 
-// tlsServer reads the settings of the TLS port from a conf. It returns nil if no port is configured.
-func tlsServer(conf config.Conf, listen string) (*rpc.Config, error) {
-	if conf.Bool(config.NimbusThriftTlsServerOnly, false) {
-		return nil, fmt.Errorf("%s: true is not supported, supervisors and workers need %s", config.NimbusThriftTlsServerOnly, config.NimbusThriftPort)
+// thriftPorts holds the settings of both ports, and the clients for Nimbus's own calls.
+type thriftPorts struct {
+	plain rpc.Config
+	tls   *rpc.Config // nil if no TLS port is configured
+	// only is set if the TLS port is the only one.
+	only    bool
+	clients clients
+}
+
+// clients are nil where the other side's port is not secured. Their faults do not stop Nimbus, because supervisors also poll for their
+// assignments, and a single Nimbus calls no other.
+type clients struct{ supervisors, nimbuses *auth.Client }
+
+// readThriftPorts reads them from a conf. listen is the address to bind to, or "" for all.
+func readThriftPorts(conf config.Conf, listen string) (thriftPorts, error) {
+	p := thriftPorts{
+		plain: rpc.Config{
+			Addr:     net.JoinHostPort(listen, strconv.FormatInt(conf.Int(config.NimbusThriftPort, 6627), 10)),
+			MaxFrame: int(conf.Int(config.NimbusThriftMaxBufferSize, rpc.DefaultMaxFrame)),
+			FrameKey: config.NimbusThriftMaxBufferSize,
+			Workers:  int(conf.Int(config.NimbusThriftThreads, rpc.DefaultWorkers)),
+			QueueLen: int(conf.Int(config.NimbusQueueSize, rpc.DefaultQueueLen)),
+		},
+		only:    conf.Bool(config.NimbusThriftTlsServerOnly, false),
+		clients: clients{supervisors: auth.LazyClient(conf, auth.Supervisor), nimbuses: auth.LazyClient(conf, auth.Nimbus)},
 	}
-	port := conf.Int(config.NimbusThriftTlsPort, 0)
-	if port <= 0 {
-		return nil, nil //nolint:nilnil // the port is optional
-	}
-	if class := conf.String(config.NimbusThriftTlsTransport, tlsPlugin); class != tlsPlugin {
-		return nil, fmt.Errorf("%s: %q is not supported, only %s is", config.NimbusThriftTlsTransport, class, tlsPlugin)
-	}
-	key := keystore.File{
-		Path:     conf.String(config.NimbusThriftTlsServerKeystorePath, ""),
-		Password: conf.String(config.NimbusThriftTlsServerKeystorePassword, ""),
-	}
-	if key.Path == "" {
-		return nil, fmt.Errorf("%s needs %s", config.NimbusThriftTlsPort, config.NimbusThriftTlsServerKeystorePath)
-	}
-	var trust keystore.File
-	if conf.Bool(config.NimbusThriftTlsClientAuthRequired, true) {
-		trust.Path = conf.String(config.NimbusThriftTlsServerTruststorePath, "")
-		trust.Password = conf.String(config.NimbusThriftTlsServerTruststorePassword, "")
-		if trust.Path == "" {
-			return nil, fmt.Errorf("%s needs %s, or %s: false", config.NimbusThriftTlsPort, config.NimbusThriftTlsServerTruststorePath,
-				config.NimbusThriftTlsClientAuthRequired)
+	if !p.only {
+		if err := auth.Serve(conf, auth.Nimbus, nil, &p.plain); err != nil {
+			return p, err
 		}
 	}
-	settings, err := keystore.Server(key, trust)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", config.NimbusThriftTlsPort, err)
+	port := conf.Int(config.NimbusThriftTlsPort, 0)
+	if port <= 0 && p.only {
+		return p, fmt.Errorf("%s needs %s", config.NimbusThriftTlsServerOnly, config.NimbusThriftTlsPort)
 	}
-	return &rpc.Config{
-		Addr: net.JoinHostPort(listen, strconv.FormatInt(port, 10)), TLS: settings, Unframed: true,
+	if port <= 0 {
+		return p, nil
+	}
+	p.tls = &rpc.Config{
+		Addr: net.JoinHostPort(listen, strconv.FormatInt(port, 10)),
 		// Storm does not limit messages on this unframed port, and answers may be large.
 		MaxFrame: max(rpc.LargeFrame, int(conf.Int(config.NimbusThriftTlsMaxBufferSize, 0))), FrameKey: config.NimbusThriftTlsMaxBufferSize,
 		MaxBuffered: tlsBuffered,
 		Workers:     int(conf.Int(config.NimbusThriftTlsThreads, rpc.DefaultWorkers)),
-		QueueLen:    int(conf.Int(config.NimbusQueueSize, rpc.DefaultQueueLen)),
-	}, nil
+		QueueLen:    p.plain.QueueLen,
+	}
+	return p, auth.Serve(conf, auth.NimbusTLS, nil, p.tls)
 }
 
-// tlsBuffered bounds the memory for large messages on all TLS connections together, in bytes.
-const tlsBuffered = 64 << 20
+// tlsOnly reports whether the non-TLS port stays closed.
+func (c *Config) tlsOnly() bool { return c.TLSOnly && c.TLS != nil }
+
+// plainPort returns the number of the non-TLS port. As in Storm, it is part of this Nimbus's name even if the port stays closed.
+func (c *Config) plainPort(listening net.Addr) int {
+	if !c.tlsOnly() {
+		return portOf(listening)
+	}
+	_, text, _ := net.SplitHostPort(c.Server.Addr)
+	port, _ := strconv.Atoi(text) // ConfigFrom has written a number
+	return port
+}

@@ -80,7 +80,7 @@ func TestTLSSettingsThatCannotWork(t *testing.T) {
 	t.Parallel()
 	base := config.Conf{config.NimbusThriftTlsPort: int64(6667), config.NimbusThriftTlsServerKeystorePath: keyFile(t)}
 	for key, change := range map[string]config.Conf{
-		config.NimbusThriftTlsServerOnly:           {config.NimbusThriftTlsServerOnly: true},
+		config.NimbusThriftTlsServerOnly:           {config.NimbusThriftTlsServerOnly: true, config.NimbusThriftTlsPort: nil},
 		config.NimbusThriftTlsTransport:            {config.NimbusThriftTlsTransport: "a.Transport"},
 		config.NimbusThriftTlsServerKeystorePath:   {config.NimbusThriftTlsServerKeystorePath: nil},
 		config.NimbusThriftTlsServerTruststorePath: nil,

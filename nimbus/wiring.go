@@ -36,11 +36,11 @@ func (n *Nimbus) createParts() {
 	n.election = election.New()
 	n.detector = failure.New(failure.Config{
 		Detection: cfg.Detection, LaunchTimeout: cfg.LaunchTimeout, RecoveryTimeout: cfg.RecoveryTimeout,
-		TaskTimeout: cfg.TaskTimeout,
+		TaskTimeout: cfg.TaskTimeout, Supervisors: cfg.clients.supervisors,
 	}, n.started)
 	n.scheduling = scheduling.New(scheduling.Config{
 		Blacklist: cfg.Blacklist, Conf: cfg.Conf, Detection: cfg.Detection, LocalDir: cfg.LocalDir, MonitorEvery: cfg.MonitorEvery,
-		Scheduler: cfg.Scheduler, ConfDir: cfg.ConfDir, Site: cfg.Site,
+		Scheduler: cfg.Scheduler, ConfDir: cfg.ConfDir, Site: cfg.Site, Supervisors: cfg.clients.supervisors,
 	}, n.started, n.log)
 	n.replication = replication.New(replication.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, ListenAddr: cfg.Server.Addr, SiteName: cfg.Site.Name, TaskTimeout: cfg.TaskTimeout,
@@ -58,6 +58,7 @@ func (n *Nimbus) createParts() {
 	n.catalog = catalog.New(catalog.Config{MonitorEvery: cfg.MonitorEvery})
 	n.blobsync = blobsync.New(blobsync.Config{
 		Seeds: len(cfg.Conf.Strings(config.NimbusSeeds)), SyncEvery: time.Duration(cfg.Conf.Int(config.NimbusCodeSyncFreqSecs, 120)) * time.Second,
+		Nimbuses: cfg.clients.nimbuses,
 	})
 	n.cleaner = cleanup.New(cleanup.Config{
 		BlobDelay: cfg.BlobDelay, HistoryKeep: cfg.HistoryKeep, InboxEvery: cfg.InboxEvery, InboxKeep: cfg.InboxKeep,
@@ -71,7 +72,7 @@ func (n *Nimbus) connectParts() {
 	self := func() cluster.NimbusID { return n.self }
 	n.election.Deps = election.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobsync, Events: n.events, Scheduling: n.scheduling, Log: n.log, Self: self,
-		Summary: n.summary, TakeOver: n.takeOver,
+		Summary: n.summary, TakeOver: n.takeOver, ProbeTLS: n.cfg.tlsOnly(),
 	}
 	n.detector.Deps = failure.Deps{
 		Model: n.model, Events: n.events, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Log: n.log,
@@ -132,7 +133,6 @@ type job interface {
 // so neither checks.
 func (n *Nimbus) jobs() []job {
 	jobs := []job{
-		n.server,
 		n.election,
 		n.scheduling,
 		n.detector,
@@ -145,6 +145,9 @@ func (n *Nimbus) jobs() []job {
 		n.migration,
 		n.health,
 		n.scaleout,
+	}
+	if !n.cfg.tlsOnly() {
+		jobs = append(jobs, n.server)
 	}
 	if n.tls != nil {
 		jobs = append(jobs, n.tls)

@@ -119,7 +119,7 @@ func (s *Supervisor) awaitPeer(ctx context.Context, node string, q endingQuestio
 	if err != nil || info == nil {
 		return
 	}
-	conn, err := rpc.Dial(ctx, net.JoinHostPort(info.Hostname, strconv.Itoa(int(info.GetServerPort()))), rpc.ClientConfig{})
+	conn, err := rpc.Dial(ctx, net.JoinHostPort(info.Hostname, strconv.Itoa(int(info.GetServerPort()))), s.peers)
 	if err != nil {
 		return
 	}

@@ -8,9 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -93,11 +91,10 @@ func (n *nimbus) give(c *leader.Nimbus, err error) {
 // accepts heartbeats but discards them.
 func (n *nimbus) confirm(ctx context.Context) error {
 	return n.call(ctx, func(ctx context.Context, c *leader.Nimbus) error {
-		summary, err := c.GetLeader(ctx)
+		named, err := c.LeaderAddr(ctx)
 		if err != nil {
 			return err
 		}
-		named := net.JoinHostPort(summary.Host, strconv.Itoa(int(summary.Port)))
 		if named != c.Addr() {
 			return fmt.Errorf("nimbus at %s says that %s leads: %w", c.Addr(), named, errMoved)
 		}

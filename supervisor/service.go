@@ -65,5 +65,6 @@ func (s *Supervisor) lives(ctx context.Context, id string) bool {
 	ctx, cancel := context.WithTimeout(ctx, livesTimeout)
 	defer cancel()
 	info, err := s.state.Supervisor(ctx, id)
-	return err == nil && info != nil && info.GetServerPort() > 0 && witness.Lives(ctx, net.JoinHostPort(info.Hostname, strconv.Itoa(int(info.GetServerPort()))))
+	return err == nil && info != nil && info.GetServerPort() > 0 &&
+		witness.LivesWith(ctx, s.peers, net.JoinHostPort(info.Hostname, strconv.Itoa(int(info.GetServerPort()))))
 }

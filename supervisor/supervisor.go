@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -84,9 +83,10 @@ type Supervisor struct {
 	board   *board
 	states  *statehost.Host
 	server  *rpc.Server
-	poll    chan struct{} // signals that assignments should be polled now
-	ready   chan struct{} // closed when Run serves
-	heard   atomic.Bool   // Nimbus took the last report of heartbeats
+	peers   rpc.ClientConfig // for calls to other supervisors
+	poll    chan struct{}    // signals that assignments should be polled now
+	ready   chan struct{}    // closed when Run serves
+	heard   atomic.Bool      // Nimbus took the last report of heartbeats
 
 	// Set by prepare, before any goroutine runs.
 	id           string
@@ -114,18 +114,20 @@ type Deps struct {
 	Log        *zap.Logger
 }
 
-// New makes a supervisor. It opens nothing and starts nothing.
+// New makes a supervisor. It reads its credentials, but opens no port and starts nothing.
 func New(cfg Config, deps Deps) (*Supervisor, error) {
-	if err := cfg.check(); err != nil {
+	settings, err := cfg.readThriftSettings()
+	if err := errors.Join(cfg.check(), err); err != nil {
 		return nil, fmt.Errorf("configure supervisor: %w", err)
 	}
 	cfg.State.Files = deps.StateFiles
 	cfg.State.FreeOnStop = cfg.KillWorkersOnStop
 	logger := deps.Log.Named("supervisor")
 	n := newNimbus(cfg)
+	n.cfg = settings.nimbus.Leader(n.cfg)
 	groups := cgroup.New(cfg.Conf, logger.Named("cgroup"))
 	s := &Supervisor{
-		cfg: cfg, state: deps.Cluster, log: logger, origin: time.Now(), nimbus: n, groups: groups,
+		cfg: cfg, state: deps.Cluster, log: logger, origin: time.Now(), nimbus: n, peers: settings.peers, groups: groups,
 		blobs: localizer.New(localizer.Config{
 			Layout:     cfg.Layout,
 			Users:      cfg.Users,
@@ -150,11 +152,8 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	witness.Serve(processor, s.lives)
 	endingCall().Serve(processor, s.answerEnding)
 	push.Guard(processor, &service{s}, s.askNow)
-	s.server = rpc.New(rpc.Config{
-		Addr:    net.JoinHostPort(cfg.BindHost, strconv.Itoa(cfg.ThriftPort)),
-		Workers: cfg.ThriftThreads, MaxFrame: cfg.MaxFrame, MaxRequest: maxFrame, Files: deps.Files,
-		FrameKey: config.SupervisorThriftMaxBufferSize,
-	}, processor, logger.Named("thrift"))
+	settings.server.Files = deps.Files
+	s.server = rpc.New(settings.server, processor, logger.Named("thrift"))
 	return s, nil
 }
 

@@ -7,14 +7,18 @@ package worker
 import (
 	"context"
 	"errors"
+	"maps"
 	"net"
+	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -25,21 +29,52 @@ const callTimeout = 5 * time.Second
 
 // upstream is the supervisor. It keeps one connection and is safe for concurrent use; one call runs at a time.
 type upstream struct {
-	addr   string
-	nimbus leader.Config
+	addr string
+	// conf is the machine's. It says where Nimbus is and how the ports are secured.
+	conf config.Conf
 
-	mu   sync.Mutex
-	conn *rpc.Client // nil if there is none
+	mu sync.Mutex
+	// supervisor and nimbus are set by secure.
+	supervisor rpc.ClientConfig
+	nimbus     leader.Config
+	conn       *rpc.Client // nil if there is none
 }
 
-func newUpstream(conf config.Conf, host string, supervisorPort int) *upstream {
-	limits := rpc.ClientConfig{ConnectTimeout: callTimeout, CallTimeout: callTimeout}
-	return &upstream{
-		addr: net.JoinHostPort(host, strconv.Itoa(supervisorPort)),
-		nimbus: leader.Config{
-			Seeds: conf.Strings(config.NimbusSeeds), Port: int(conf.Int(config.NimbusThriftPort, 6627)), RPC: limits,
-		},
+// newUpstream returns a client with the credentials that the machine's conf names, unless they are among its private keys.
+func newUpstream(conf config.Conf, host string, supervisorPort int, private ...string) *upstream {
+	u := &upstream{addr: net.JoinHostPort(host, strconv.Itoa(supervisorPort)), conf: conf}
+	visible := maps.Clone(conf)
+	maps.DeleteFunc(visible, func(key string, _ any) bool { return slices.Contains(private, key) })
+	u.secure(visible)
+	return u
+}
+
+// secure takes the credentials for new connections from the conf that the components see, as a Java worker does.
+func (u *upstream) secure(visible config.Conf) {
+	conf := config.Conf{}
+	for key, value := range u.conf {
+		if !isCredential(key) {
+			conf[key] = value
+		}
 	}
+	for key, value := range visible {
+		if isCredential(key) {
+			conf[key] = value
+		}
+	}
+	limits := rpc.ClientConfig{ConnectTimeout: callTimeout, CallTimeout: callTimeout}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.supervisor = auth.WorkerClient(conf, auth.Supervisor).Config(limits)
+	u.nimbus = auth.WorkerClient(conf, auth.Nimbus).Leader(leader.Config{
+		Seeds: conf.Strings(config.NimbusSeeds), Port: int(conf.Int(config.NimbusThriftPort, 6627)), RPC: limits,
+	})
+}
+
+// isCredential reports whether a key belongs to a worker's own identity, which a topology may choose.
+func isCredential(key string) bool {
+	return key == config.JavaSecurityAuthLoginConfig || key == config.NimbusThriftClientUseTls ||
+		strings.HasPrefix(key, "nimbus.thrift.tls.client.") || strings.HasPrefix(key, "supervisor.thrift.tls.client.")
 }
 
 // call makes a call to the supervisor, anew if a connection that was left open turns out to be dead.
@@ -49,7 +84,7 @@ func (u *upstream) call(ctx context.Context, do func(context.Context, *storm.Sup
 	for {
 		kept := u.conn != nil
 		if !kept {
-			conn, err := rpc.Dial(ctx, u.addr, u.nimbus.RPC)
+			conn, err := rpc.Dial(ctx, u.addr, u.supervisor)
 			if err != nil {
 				return err
 			}
@@ -88,7 +123,10 @@ func (u *upstream) beat(ctx context.Context, beat *storm.SupervisorWorkerHeartbe
 	if err == nil || isAnswer(err) || ctx.Err() != nil {
 		return err
 	}
-	n, err2 := leader.Dial(ctx, u.nimbus)
+	u.mu.Lock()
+	way := u.nimbus
+	u.mu.Unlock()
+	n, err2 := leader.Dial(ctx, way)
 	if err2 != nil {
 		return errors.Join(err, err2)
 	}

@@ -69,7 +69,7 @@ func newWorker(args Args, local localstate.GoWorker, logs *logs, factory Factory
 			refresh: secs(config.TaskRefreshPollSecs, 10),
 		},
 		factory: factory, logs: logs, log: logs.logger().Named("worker"), started: time.Now(),
-		upstream: newUpstream(conf, host, args.SupervisorPort), ending: make(chan struct{}), moved: make(chan struct{}, 1),
+		upstream: newUpstream(conf, host, args.SupervisorPort, local.Private...), ending: make(chan struct{}), moved: make(chan struct{}, 1),
 	}
 }
 
@@ -134,6 +134,7 @@ func (w *Worker) start(ctx context.Context) error {
 	if err := group.Wait(); err != nil {
 		return err
 	}
+	w.upstream.secure(w.plan.conf)
 	return w.makeEngine(assignment, creds, base)
 }
 

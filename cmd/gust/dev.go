@@ -96,8 +96,12 @@ func announce(out io.Writer, site devSite) error {
 	if name := conf.String(config.GustSiteName, ""); name != "" {
 		rest += " site " + name + ","
 	}
+	port := conf.Int(config.NimbusThriftPort, 0)
+	if conf.Bool(config.NimbusThriftTlsServerOnly, false) {
+		port = conf.Int(config.NimbusThriftTlsPort, 0)
+	}
 	_, err := fmt.Fprintf(out, "gust ready: nimbus %s:%d, cluster state port %d, slots %v,%s conf %s\n", conf.String(config.StormLocalHostname, ""),
-		conf.Int(config.NimbusThriftPort, 0), conf.Int(config.StormZookeeperPort, 0), conf.Ints(config.SupervisorSlotsPorts), rest, site.confDir)
+		port, conf.Int(config.StormZookeeperPort, 0), conf.Ints(config.SupervisorSlotsPorts), rest, site.confDir)
 	return err
 }
 

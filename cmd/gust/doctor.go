@@ -24,7 +24,6 @@ import (
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
 	"github.com/gust-stream/gust/thrift/leader"
-	"github.com/gust-stream/gust/ui"
 )
 
 // doctorFlags are the flags of "gust doctor".
@@ -148,9 +147,12 @@ func prepareDaemon(ctx context.Context, daemon config.Daemon, conf config.Conf, 
 			err = cfg.CheckPlugins(ctx)
 		}
 	case config.DaemonSupervisor:
-		_, err = supervisor.FromConf(conf, sources)
+		var cfg supervisor.Config
+		if cfg, err = supervisor.FromConf(conf, sources); err == nil {
+			err = cfg.CheckCredentials()
+		}
 	case config.DaemonUI:
-		_, err = ui.ConfigFrom(conf)
+		_, _, err = prepareUI(conf, zap.NewNop())
 	case config.DaemonLogviewer:
 		_, err = logviewer.ConfigFrom(conf, sources.StormHome)
 	case config.DaemonDRPC:

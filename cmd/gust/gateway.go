@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"time"
 
 	"github.com/spf13/cobra"
 	"go.uber.org/zap"
@@ -69,7 +70,11 @@ func prepareGateway(conf config.Conf, sources config.Sources, bind string, log *
 	if err != nil {
 		return nil, err
 	}
-	nimbus := func(ctx context.Context) (*leader.Nimbus, error) { return dialNimbus(ctx, conf) }
+	way, err := wayToNimbus(conf, time.Minute)
+	if err != nil {
+		return nil, err
+	}
+	nimbus := func(ctx context.Context) (*leader.Nimbus, error) { return dialLeader(ctx, way) }
 	return func(state *cluster.State) *gateway.Gateway {
 		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: nimbus, Log: log})
 	}, nil

@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/thrift/rpc"
 )
 
 const (
@@ -26,9 +27,13 @@ const (
 // awaitNimbus is like dialNimbusFor. If the conf names several Nimbuses and none leads, it waits for as long as a fail-over can take.
 func awaitNimbus(ctx context.Context, conf config.Conf, timeout time.Duration) (*leader.Nimbus, error) {
 	limit := time.Duration(conf.Int(config.StormZookeeperSessionTimeout, 20_000))*time.Millisecond + takeoverTime
+	way, err := wayToNimbus(conf, timeout)
+	if err != nil {
+		return nil, err
+	}
 	for began, said := time.Now(), false; ; {
-		nimbus, err := dialNimbusFor(ctx, conf, timeout)
-		if !errors.Is(err, leader.ErrNone) || len(conf.Strings(config.NimbusSeeds)) < 2 || time.Since(began) > limit {
+		nimbus, err := dialLeader(ctx, way)
+		if !errors.Is(err, leader.ErrNone) || errors.Is(err, rpc.ErrLogin) || len(conf.Strings(config.NimbusSeeds)) < 2 || time.Since(began) > limit {
 			return nimbus, err
 		}
 		if !said && time.Since(began) > time.Second {

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormhome"
 	"github.com/gust-stream/gust/internal/termtext"
@@ -116,8 +117,13 @@ func dialNimbusFor(ctx context.Context, conf config.Conf, timeout time.Duration)
 	if err != nil {
 		return nil, err
 	}
+	return dialLeader(ctx, cfg)
+}
+
+// dialLeader connects to the leading Nimbus. Callers that connect repeatedly keep cfg, because it caches Kerberos tickets.
+func dialLeader(ctx context.Context, cfg leader.Config) (*leader.Nimbus, error) {
 	nimbus, err := leader.Dial(ctx, cfg)
-	if errors.Is(err, leader.ErrNone) && ctx.Err() == nil {
+	if errors.Is(err, leader.ErrNone) && !errors.Is(err, rpc.ErrLogin) && ctx.Err() == nil {
 		err = fmt.Errorf("%w\ncheck nimbus.seeds and nimbus.thrift.port, in storm.yaml or with -c; for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf", err)
 	}
 	return nimbus, err
@@ -134,12 +140,14 @@ func wayToNimbus(conf config.Conf, timeout time.Duration) (leader.Config, error)
 			CallTimeout:    timeout,
 		},
 	}
-	if conf.Bool(config.NimbusThriftClientUseTls, false) {
-		if err := useTLS(conf, &cfg); err != nil {
-			return cfg, fmt.Errorf("%s: %w", config.NimbusThriftClientUseTls, err)
-		}
+	credentials, err := auth.NewClient(conf, auth.Nimbus)
+	if err != nil {
+		return cfg, fmt.Errorf("read the credentials for Nimbus: %w", err)
 	}
-	return cfg, nil
+	if conf.String(config.StormDoAsUser, "") != "" && !credentials.CanImpersonate() {
+		fmt.Fprintf(os.Stderr, "warning: %s has no effect, because it needs the Kerberos or the digest transport\n", config.StormDoAsUser)
+	}
+	return credentials.Leader(cfg), nil
 }
 
 // tell prints a line, or with --json a value.

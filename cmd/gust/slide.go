@@ -99,9 +99,11 @@ gust.balance.cores and gust.balance.contracts. Set gust.balance.auto to balance 
 
 // requestSlide asks Nimbus for a slide. With several Nimbuses, it outlasts a fail-over.
 func requestSlide(cmd *cobra.Command, conf config.Conf, r span.Slide) (span.Slid, error) {
-	dial := func(ctx context.Context) (*leader.Nimbus, error) {
-		return dialNimbusFor(ctx, conf, 2*multisite.FollowTimeout) // Nimbus also waits for the target site
+	way, err := wayToNimbus(conf, 2*multisite.FollowTimeout) // Nimbus also waits for the target site
+	if err != nil {
+		return span.Slid{}, err
 	}
+	dial := func(ctx context.Context) (*leader.Nimbus, error) { return dialLeader(ctx, way) }
 	if len(conf.Strings(config.NimbusSeeds)) > 1 {
 		return multisite.RequestSlide(cmd.Context(), dial, r, cmd.ErrOrStderr())
 	}

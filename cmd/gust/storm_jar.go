@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormcli/artifacts"
 	"github.com/gust-stream/gust/internal/stormhome"
@@ -192,10 +193,10 @@ func (l *jarLine) command(ctx context.Context, conf config.Conf, sources config.
 	}
 	home := sources.StormHome
 	argv := slices.Concat([]string{javaCommand()}, userOptions, l.jvmOptions)
-	for _, property := range []string{
-		"-Ddaemon.name=", "-Dstorm.options=" + options, "-Dstorm.home=" + home, "-Dstorm.log.dir=" + config.LogDir(conf, home),
-		"-Djava.library.path=" + conf.String("java.library.path", ""), "-Dstorm.conf.file=" + l.confFile,
-	} {
+	for _, property := range append(kerberosOptions(conf),
+		"-Ddaemon.name=", "-Dstorm.options="+options, "-Dstorm.home="+home, "-Dstorm.log.dir="+config.LogDir(conf, home),
+		"-Djava.library.path="+conf.String("java.library.path", ""), "-Dstorm.conf.file="+l.confFile,
+	) {
 		name, _, _ := strings.Cut(property, "=") // STORM_JAR_JVM_OPTS overrides these, as in Storm
 		if !slices.ContainsFunc(userOptions, func(option string) bool { return strings.HasPrefix(option, name+"=") }) {
 			argv = append(argv, property)
@@ -204,6 +205,16 @@ func (l *jarLine) command(ctx context.Context, conf config.Conf, sources config.
 	argv = append(argv, "-Dstorm.jar="+l.jar, "-Dstorm.dependency.jars="+strings.Join(l.jars, ","),
 		"-Dstorm.dependency.artifacts="+dependencies, "-cp", path, l.class)
 	return append(argv, l.args...), nil
+}
+
+// kerberosOptions gives a JVM the Kerberos configuration that gust's own commands use. Java ignores KRB5_CONFIG, and reads only one file.
+func kerberosOptions(conf config.Conf) []string {
+	for _, path := range append([]string{auth.Krb5Conf(conf)}, filepath.SplitList(os.Getenv("KRB5_CONFIG"))...) {
+		if _, err := os.Stat(path); err == nil {
+			return []string{"-Djava.security.krb5.conf=" + path}
+		}
+	}
+	return nil
 }
 
 // classpath resolves the artifacts. It returns the class path, and the JSON object that tells StormSubmitter which artifacts to upload.

@@ -35,7 +35,11 @@ Press p to see the cause of each problem and what to do, s to change the sort or
 			if err != nil {
 				return err
 			}
-			dial := func(ctx context.Context) (*leader.Nimbus, error) { return dialNimbusFor(ctx, conf, topTimeout) }
+			way, err := wayToNimbus(conf, topTimeout)
+			if err != nil {
+				return err
+			}
+			dial := func(ctx context.Context) (*leader.Nimbus, error) { return dialLeader(ctx, way) }
 			return top.Run(cmd.Context(), cmd.OutOrStdout(), top.Options{Dial: dial, Once: once, JSON: s.json})
 		},
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -28,8 +29,12 @@ func Dial(ctx context.Context, conf config.Conf) (*Client, error) {
 		return nil, fmt.Errorf("%s is not set; list the DRPC servers in storm.yaml or with -c, or for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf",
 			config.DrpcServers)
 	}
+	credentials, err := auth.NewClient(conf, auth.DRPC)
+	if err != nil {
+		return nil, err
+	}
 	// Storm's server may notice a timeout as late as after one and a half times the limit.
-	cfg := rpc.ClientConfig{MaxFrame: frameLimit(conf), CallTimeout: 2*requestTimeout(conf) + time.Minute}
+	cfg := credentials.Config(rpc.ClientConfig{MaxFrame: frameLimit(conf), CallTimeout: 2*requestTimeout(conf) + time.Minute})
 	var errs []error
 	for _, i := range rand.Perm(len(hosts)) {
 		conn, err := rpc.Dial(ctx, net.JoinHostPort(hosts[i], strconv.FormatInt(conf.Int(config.DrpcPort, 3772), 10)), cfg)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -23,6 +24,8 @@ type Config struct {
 	// Port is the callers' Thrift port, and InvocationsPort that of topologies. With 0 the system chooses, and Port -1 is none.
 	Port, InvocationsPort int
 	HTTP                  httpd.Config
+	// Calls and Invocations hold the security settings of the two Thrift ports. The server adds the limits.
+	Calls, Invocations rpc.Config
 	// MaxFrame limits a Thrift message, and with it arguments and results, in bytes.
 	MaxFrame int
 	// Timeout is the time from a request's arrival until it fails.
@@ -67,6 +70,10 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 	if cfg.Hold > maxHold {
 		err = errors.Join(err, fmt.Errorf("conf key %s: it must be at most %d", config.GustDrpcFetchHoldMs, maxHold.Milliseconds()))
 	}
+	if cfg.Port >= 0 {
+		err = errors.Join(err, auth.Serve(conf, auth.DRPC, nil, &cfg.Calls))
+	}
+	err = errors.Join(err, auth.Serve(conf, auth.DRPCInvocations, nil, &cfg.Invocations))
 	// A spout may poll several servers in turn, and would neglect the others while this one holds its fetch.
 	if len(conf.Strings(config.DrpcServers)) != 1 {
 		cfg.Hold = 0

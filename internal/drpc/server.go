@@ -72,10 +72,12 @@ func (s *Server) Run(ctx context.Context) error {
 	defer closePorts()
 	group, serving := errgroup.WithContext(ports)
 	group.Go(func() error {
-		return s.serveThrift(serving, l.Invocations, storm.NewDistributedRPCInvocationsProcessor(svc))
+		return s.serveThrift(serving, l.Invocations, s.cfg.Invocations, storm.NewDistributedRPCInvocationsProcessor(svc))
 	})
 	if l.Calls != nil {
-		group.Go(func() error { return s.serveThrift(serving, l.Calls, storm.NewDistributedRPCProcessor(svc)) })
+		group.Go(func() error {
+			return s.serveThrift(serving, l.Calls, s.cfg.Calls, storm.NewDistributedRPCProcessor(svc))
+		})
 	}
 	if l.HTTP.URL() != "" {
 		group.Go(func() error {
@@ -100,7 +102,7 @@ func (s *Server) Run(ctx context.Context) error {
 
 // serveThrift creates the Thrift server only when the first peer connects, so that a "gust dev" without DRPC topologies does not
 // pay for it.
-func (s *Server) serveThrift(ctx context.Context, l net.Listener, processor thrift.TProcessor) error {
+func (s *Server) serveThrift(ctx context.Context, l net.Listener, cfg rpc.Config, processor thrift.TProcessor) error {
 	files := s.deps.Files()
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() }) // it fails only if the listener is closed already
 	first, _ := l.Accept()                                   // the server retries after an error, and reports it
@@ -110,13 +112,12 @@ func (s *Server) serveThrift(ctx context.Context, l net.Listener, processor thri
 		}
 		return nil
 	}
-	return rpc.New(rpc.Config{
-		Listener: &resumedListener{Listener: l, first: first}, Sessions: true, Files: files,
-		MaxFrame: s.cfg.MaxFrame, FrameKey: config.DrpcMaxBufferSize, MaxBuffered: s.cfg.MaxBytes,
-		// A waiting call costs no thread, and must not keep other calls from running. The broker sets the limits.
-		Workers:         rpc.DefaultMaxConns,
-		ReadIdleTimeout: noIdleTimeout, WriteTimeout: s.writeTimeout, ShutdownGrace: s.grace,
-	}, processor, s.deps.Log).Run(ctx)
+	cfg.Listener, cfg.Sessions, cfg.Files = &resumedListener{Listener: l, first: first}, true, files
+	cfg.MaxFrame, cfg.FrameKey, cfg.MaxBuffered = s.cfg.MaxFrame, config.DrpcMaxBufferSize, s.cfg.MaxBytes
+	// A waiting call costs no thread, and must not keep other calls from running. The broker sets the limits.
+	cfg.Workers = rpc.DefaultMaxConns
+	cfg.ReadIdleTimeout, cfg.WriteTimeout, cfg.ShutdownGrace = noIdleTimeout, s.writeTimeout, s.grace
+	return rpc.New(cfg, processor, s.deps.Log).Run(ctx)
 }
 
 // resumedListener first returns a connection that was accepted earlier, if there is one.

@@ -43,7 +43,7 @@ func readServer(key, trust File) (*tls.Config, error) {
 	return cfg, nil
 }
 
-// Validity returns a function that reports whether the certificate now in key has expired or is not valid yet.
+// Validity returns a function that reports whether the certificate now in key is unreadable, has expired or is not valid yet.
 func Validity(key File) func() error {
 	current := reload.New(func() (*x509.Certificate, error) {
 		pair, err := key.Key()
@@ -55,7 +55,8 @@ func Validity(key File) func() error {
 	return func() error {
 		leaf, err := current.Get()
 		switch now := time.Now(); {
-		case err != nil: // the handshake has reported it
+		case err != nil:
+			return err
 		case now.After(leaf.NotAfter):
 			return fmt.Errorf("the certificate in %s expired at %s", key.Path, leaf.NotAfter.Format(time.RFC3339))
 		case now.Before(leaf.NotBefore):

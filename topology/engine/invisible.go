@@ -26,10 +26,8 @@ func Lacking(conf config.Conf) []string {
 			keys = append(keys, key)
 		}
 	}
-	for _, key := range []string{config.TopologyWorkerNimbusThriftClientUseTls, config.TopologyStatsEwmaEnable} {
-		if conf.Bool(key, false) {
-			keys = append(keys, key)
-		}
+	if conf.Bool(config.TopologyStatsEwmaEnable, false) {
+		keys = append(keys, config.TopologyStatsEwmaEnable)
 	}
 	if conf.String(config.TopologyLoggingConfig, "") != "" {
 		keys = append(keys, config.TopologyLoggingConfig)

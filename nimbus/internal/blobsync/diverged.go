@@ -101,7 +101,7 @@ func (r *Replicator) publishUncontested(ctx context.Context, m *members) error {
 	if len(m.live) < max(2, r.cfg.Seeds) || len(m.unfenced) > 0 || !r.Leader.Ready() {
 		return nil
 	}
-	var p peers
+	p := peers{replicator: r}
 	var published []string
 	defer func() { r.reloadFor(ctx, published) }() // The takeover may have marked their topologies as broken.
 	for key, s := range r.keys(lacking) {

@@ -34,8 +34,22 @@ const (
 
 // peers makes the calls of one round, and gives each Nimbus only one chance to be unreachable. It is safe for concurrent use.
 type peers struct {
+	replicator *Replicator
 	// down maps an address to the error of the attempt to connect.
 	down sync.Map
+}
+
+// dial connects to the Nimbus that the cluster state knows by addr, which is the address of its non-TLS port.
+func (r *Replicator) dial(ctx context.Context, addr string) (*rpc.Client, error) {
+	cfg := r.cfg.Nimbuses.Config(rpc.ClientConfig{ConnectTimeout: connectTimeout, CallTimeout: callTimeout, MaxFrame: rpc.LargeFrame})
+	if cfg.TLS == nil {
+		return rpc.Dial(ctx, addr, cfg)
+	}
+	secure, ok := r.members.Load().tls[addr]
+	if !ok {
+		return nil, fmt.Errorf("connect to %s: it has registered no TLS port", addr)
+	}
+	return rpc.Dial(ctx, secure, cfg)
 }
 
 // call runs do with a new connection to a Nimbus.
@@ -44,7 +58,7 @@ func (p *peers) call(ctx context.Context, addr string, do func(*storm.NimbusClie
 	if err, ok := known.(error); ok {
 		return err
 	}
-	conn, err := rpc.Dial(ctx, addr, rpc.ClientConfig{ConnectTimeout: connectTimeout, CallTimeout: callTimeout, MaxFrame: rpc.LargeFrame})
+	conn, err := p.replicator.dial(ctx, addr)
 	if err != nil {
 		p.down.Store(addr, err)
 		return err
@@ -68,7 +82,7 @@ func (r *Replicator) fetchAll(ctx context.Context, m *members, verify bool) erro
 	})
 	var (
 		group   errgroup.Group
-		p       peers
+		p       = peers{replicator: r}
 		mu      sync.Mutex // guards changed
 		changed []string
 	)
@@ -108,7 +122,7 @@ func (r *Replicator) Ensure(ctx context.Context, key string) error {
 	if len(r.members.Load().live) < 2 || r.Blobs.Has(key) && !r.Lacks(key) {
 		return nil
 	}
-	stored, err := r.fetch(ctx, &peers{}, key)
+	stored, err := r.fetch(ctx, &peers{replicator: r}, key)
 	if stored {
 		r.reloadFor(ctx, []string{key})
 	}
@@ -261,7 +275,7 @@ func download(ctx context.Context, c *storm.NimbusClient, key string, to io.Writ
 // remindStorm makes Storm's standbys fetch the blobs that they lack, which they do when a client asks for one. Left alone, they notice an
 // update only after nimbus.code.sync.freq.secs. They notice a new blob themselves, so they first get time to download it.
 func (r *Replicator) remindStorm(ctx context.Context, m *members) {
-	var p peers
+	p := peers{replicator: r}
 	for addr := range m.unfenced {
 		for key, s := range r.keys(func(s replica) bool { return s.held && !s.short.IsZero() && !holds(s.blob, addr) }) {
 			if sequenceOf(s.blob, addr) <= 0 && time.Since(s.short) < pollEvery {

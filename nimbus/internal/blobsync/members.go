@@ -18,6 +18,8 @@ type members struct {
 	leads bool
 	// live has the start time of each running Nimbus, including this one.
 	live map[string]int32
+	// tls has the address of the TLS port of each running Nimbus that has one.
+	tls map[string]string
 	// rivals are the other candidates in the election.
 	rivals []string
 	// unfenced has the running Nimbuses that are not known to describe and announce their updates, which are usually Storm's.
@@ -28,11 +30,14 @@ type members struct {
 func (r *Replicator) Follow(entry string, candidates []cluster.Candidate, nimbuses []*storm.NimbusSummary) {
 	m := &members{
 		self: r.Self().Addr(), leader: candidates[0].Addr(), leads: candidates[0].Entry == entry,
-		live: map[string]int32{}, unfenced: map[string]bool{},
+		live: map[string]int32{}, unfenced: map[string]bool{}, tls: map[string]string{},
 	}
 	for _, s := range nimbuses {
 		addr := cluster.NimbusID{Host: s.Host, Port: int(s.Port)}.Addr()
 		m.live[addr], m.unfenced[addr] = s.UptimeSecs, true
+		if port := s.GetTlsPort(); port > 0 {
+			m.tls[addr] = cluster.NimbusID{Host: s.Host, Port: int(port)}.Addr()
+		}
 	}
 	for _, c := range candidates {
 		if c.Fenced() {

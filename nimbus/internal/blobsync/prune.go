@@ -35,7 +35,7 @@ func (r *Replicator) prune(ctx context.Context, m *members) (done bool, err erro
 		return false, err
 	}
 	done = true
-	var p peers
+	p := peers{replicator: r}
 	for _, key := range unlisted {
 		deleted := slices.ContainsFunc(deletions, func(d cluster.BlobDeletion) bool { return d.Key == key })
 		if !deleted && !r.obsolete(key, ids) || m.leader == m.self {

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/outage"
@@ -37,6 +38,8 @@ type Config struct {
 	Seeds int
 	// SyncEvery is the longest time between two full surveys.
 	SyncEvery time.Duration
+	// Nimbuses secures the calls to other Nimbuses. It may be nil.
+	Nimbuses *auth.Client
 }
 
 // Deps holds the collaborators of a Replicator. They must be set before any method is called.

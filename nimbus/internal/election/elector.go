@@ -32,6 +32,8 @@ type Deps struct {
 	// TakeOver fences the writes with the given entry, loads the model and calls MarkLeading. After an error the Elector resigns and
 	// tries again.
 	TakeOver func(ctx context.Context, entry string) error
+	// ProbeTLS makes the Elector watch the TLS ports of other Nimbuses, because their other ports are closed.
+	ProbeTLS bool
 }
 
 // Store is the part of the cluster state that this package uses. It must be fenced.

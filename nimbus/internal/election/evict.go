@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -58,7 +59,7 @@ func (el *Elector) watch(ctx context.Context, others []cluster.Candidate) {
 // A refusal counts only from the very IP address that has accepted a connection since the candidate entered the election. A firewall
 // that rejects connections, or a name that leads to the wrong machine, would otherwise make two healthy Nimbuses evict each other forever.
 func (el *Elector) probe(ctx context.Context, c cluster.Candidate) {
-	addr, reached := c.Addr(), false
+	addr, reached := el.probedAddr(c), false
 	for tries := 0; ; tries++ {
 		conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", addr)
 		switch {
@@ -85,6 +86,16 @@ func (el *Elector) probe(ctx context.Context, c cluster.Candidate) {
 			return
 		}
 	}
+}
+
+// probedAddr returns the address of a port that the candidate has open. Only the ids of Nimbuses that can be evicted get here, and
+// those end with the TLS port.
+func (el *Elector) probedAddr(c cluster.Candidate) string {
+	host, _, err := net.SplitHostPort(c.Addr())
+	if tlsPort := c.ID[strings.LastIndexByte(c.ID, ':')+1:]; el.ProbeTLS && err == nil && tlsPort != "0" {
+		return net.JoinHostPort(host, tlsPort)
+	}
+	return c.Addr()
 }
 
 // awaitEnd waits until the other side closes a connection or ctx ends, and returns how long that took.

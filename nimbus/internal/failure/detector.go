@@ -10,6 +10,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -19,6 +20,8 @@ type Config struct {
 	LaunchTimeout   time.Duration
 	RecoveryTimeout time.Duration
 	TaskTimeout     time.Duration
+	// Supervisors secures the calls to witnesses. It may be nil.
+	Supervisors *auth.Client
 }
 
 // Deps holds the collaborators of a Detector. They must be set before any method is called.

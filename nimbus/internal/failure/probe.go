@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/thrift/witness"
 )
@@ -80,7 +81,7 @@ func (fd *Detector) probe(ctx context.Context, suspects map[string]bool) {
 		}
 		for node := range suspects {
 			group.Go(func() error {
-				lives, err := witness.Ask(ctx, addr, node)
+				lives, err := witness.AskWith(ctx, fd.cfg.Supervisors.Config(rpc.ClientConfig{}), addr, node)
 				if lives {
 					fd.reachedByPeer(node, fd.Now())
 				}

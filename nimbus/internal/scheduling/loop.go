@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/histogram"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -33,6 +34,8 @@ type Config struct {
 	MonitorEvery time.Duration
 	Scheduler    scheduler.Kind
 	Site         sites.Config
+	// Supervisors secures the pushes of assignments. It may be nil.
+	Supervisors *auth.Client
 }
 
 // Deps holds the collaborators of a Loop. They must be set before any method is called.

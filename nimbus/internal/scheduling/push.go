@@ -31,10 +31,10 @@ const (
 	pushTimeout = 5 * time.Second // Storm's supervisor socket timeout
 )
 
-// pushTarget holds a supervisor's address, its frame size limit and its assignments.
+// pushTarget holds a supervisor's address, the settings of the connection to it and its assignments.
 type pushTarget struct {
 	addr        string
-	maxFrame    int
+	conn        rpc.ClientConfig
 	term        int64 // of the leadership in which the assignments were read
 	leads       func() bool
 	assignments *storm.SupervisorAssignments
@@ -135,7 +135,7 @@ func (p *pusher) push(ctx context.Context, node string) {
 }
 
 func send(ctx context.Context, to pushTarget) error {
-	client, err := rpc.Dial(ctx, to.addr, rpc.ClientConfig{ConnectTimeout: pushTimeout, CallTimeout: pushTimeout, MaxFrame: to.maxFrame})
+	client, err := rpc.Dial(ctx, to.addr, to.conn)
 	if err != nil {
 		return err
 	}
@@ -161,11 +161,12 @@ func (sl *Loop) findTarget(node string) (pushTarget, bool) {
 	for _, p := range sl.Model.PublishedOnHost(info.Hostname) {
 		set[p.ID] = p.Assignment
 	}
+	maxFrame := min(cluster.MaxFrame(info, rpc.DefaultMaxFrame), rpc.LargeFrame)
 	return pushTarget{
 		addr:        addr,
 		term:        term,
 		leads:       sl.Leader.Ready,
-		maxFrame:    min(cluster.MaxFrame(info, rpc.DefaultMaxFrame), rpc.LargeFrame),
+		conn:        sl.cfg.Supervisors.Config(rpc.ClientConfig{ConnectTimeout: pushTimeout, CallTimeout: pushTimeout, MaxFrame: maxFrame}),
 		assignments: &storm.SupervisorAssignments{StormAssignment: set},
 	}, true
 }
