@@ -71,6 +71,12 @@ func newSpread(t *testing.T, policy string, onGo ...string) spread {
 	conf := config.Conf{config.TopologyWorkers: int64(2), config.TopologyAckerExecutors: int64(0), config.GustStragglerPolicy: policy}
 	s.id = nimbustest.Submit(t, site.Client(t), "wc", conf, shells(nimbustest.WordCount(1, 1, 2), onGo...))
 	nimbustest.Until(t, "both supervisors have work", func() bool { return s.slots() == "a1 b1 a1 b1" })
+	// Nimbus stores an assignment before it puts it into its model, from which moves are planned.
+	c := site.Client(t)
+	nimbustest.Until(t, "Nimbus shows the workers", func() bool {
+		summary, err := c.GetTopologySummary(t.Context(), s.id)
+		return err == nil && summary.NumWorkers == 2
+	})
 	return s
 }
 
