@@ -77,6 +77,7 @@ const (
 	AuthFailed              Code = -115
 	NoWatcher               Code = -121
 	ReconfigDisabled        Code = -123
+	LoginRequired           Code = -124
 	ThrottledOp             Code = -127
 )
 
@@ -126,6 +127,8 @@ func (c Code) name() string {
 		return "no watcher"
 	case ReconfigDisabled:
 		return "reconfig disabled"
+	case LoginRequired:
+		return "login required"
 	case ThrottledOp:
 		return "throttled"
 	}

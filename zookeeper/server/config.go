@@ -6,8 +6,10 @@ package server
 
 import (
 	"cmp"
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,7 +37,7 @@ type Config struct {
 	// open, in the same way as MaxConns.
 	Files *openfiles.Share
 	// HandshakeTimeout is how long a connection may stay silent before its session
-	// starts. Default 10 s.
+	// starts, and how long a required login may take. Default 10 s.
 	HandshakeTimeout time.Duration
 	// SnapshotBytes is how much log is written between two snapshots. Default 16 MiB.
 	SnapshotBytes int64
@@ -44,6 +46,10 @@ type Config struct {
 	// SuperDigest is user:hash of a digest identity that every ACL lets through,
 	// zookeeper.DigestAuthenticationProvider.superDigest. Default: nobody.
 	SuperDigest string
+	// TLS, where set, makes the server speak only TLS. A verified certificate gives its client an identity of the scheme x509.
+	TLS *tls.Config
+	// Logins, where set, offers SASL or requires a login.
+	Logins *Logins
 }
 
 const (
@@ -88,5 +94,11 @@ func (c Config) Validate() error {
 	check(c.SnapshotBytes > 0, "snapshot interval %d bytes is not positive", c.SnapshotBytes)
 	check(c.ContainerCheck > 0, "container check interval %v is not positive", c.ContainerCheck)
 	check(c.SuperDigest == "" || strings.Contains(c.SuperDigest, ":"), "super digest is not user:hash")
+	if c.Logins != nil {
+		for _, id := range slices.Concat(c.Logins.Admins, c.Logins.Users) {
+			scheme, name, _ := strings.Cut(id, ":")
+			check(name != "" && slices.Contains([]string{"digest", "sasl", "x509"}, scheme), "identity %q is not digest:user:hash, sasl:name or x509:subject", id)
+		}
+	}
 	return errors.Join(errs...)
 }

@@ -6,6 +6,7 @@
 package server
 
 import (
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/sasl"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
 
@@ -38,11 +40,12 @@ const (
 
 // conn is one client connection.
 type conn struct {
-	s    *Server
-	nc   net.Conn
-	id   uint64
-	slot chan struct{} // one a request that is not answered yet
-	done chan struct{} // closed with the connection
+	s      *Server
+	nc     net.Conn
+	stream io.ReadWriter // nc, or TLS on it; closing nc never blocks, unlike closing that
+	id     uint64
+	slot   chan struct{} // one a request that is not answered yet
+	done   chan struct{} // closed with the connection
 
 	mu      sync.Mutex // guards the fields below
 	pending []byte
@@ -51,13 +54,25 @@ type conn struct {
 	last    bool // close when pending is written
 	closed  bool
 
+	// The reader's. It sets subject before it delivers the first request.
+	subject   string
+	sasl      sasl.Server
+	saslEnded bool
+
 	// The engine's.
-	client  *tree.Client
-	timeout time.Duration
+	client   *tree.Client
+	timeout  time.Duration
+	resumes  bool // the client has asked for an existing session
+	admitted bool // the session is attached, and requests are served
+	refused  bool // the last answer is on its way
 }
 
 func newConn(s *Server, nc net.Conn, id uint64) *conn {
-	return &conn{s: s, nc: nc, id: id, slot: make(chan struct{}, inFlight), done: make(chan struct{})}
+	c := &conn{s: s, nc: nc, stream: nc, id: id, slot: make(chan struct{}, inFlight), done: make(chan struct{})}
+	if s.cfg.TLS != nil {
+		c.stream = tls.Server(nc, s.cfg.TLS)
+	}
+	return c
 }
 
 // close may be called from anywhere, any number of times.
@@ -101,31 +116,25 @@ func (c *conn) read() {
 }
 
 func (c *conn) readAll() error {
-	kind := kindHello
+	if ok, err := c.readOpening(); !ok {
+		return err
+	}
 	var head [4]byte
 	for {
-		deadline := time.Time{}
-		if kind == kindHello {
-			deadline = time.Now().Add(c.s.cfg.HandshakeTimeout)
-		}
-		if err := c.nc.SetReadDeadline(deadline); err != nil {
+		if err := c.nc.SetReadDeadline(time.Time{}); err != nil {
 			return err
 		}
-		if _, err := io.ReadFull(c.nc, head[:]); err != nil {
+		if _, err := io.ReadFull(c.stream, head[:]); err != nil {
 			return err
 		}
-		if kind == kindHello && c.word(string(head[:])) {
-			return nil
-		}
-		frame, err := c.readBody(int32(binary.BigEndian.Uint32(head[:])), kind)
+		frame, err := c.readBody(int32(binary.BigEndian.Uint32(head[:])))
 		if err != nil {
 			return err
 		}
-		if !c.deliver(request{c: c, kind: kind, frame: frame}) {
+		if !c.deliver(request{c: c, kind: kindFrame, frame: frame, step: c.stepSASL(frame)}) {
 			c.s.handled(frame)
 			return nil
 		}
-		kind = kindFrame
 	}
 }
 
@@ -153,23 +162,18 @@ func (s *Server) handled(frame []byte) {
 }
 
 // readBody reads a frame of n bytes. Memory follows the bytes that arrive.
-func (c *conn) readBody(n int32, kind requestKind) ([]byte, error) {
+func (c *conn) readBody(n int32) ([]byte, error) {
 	limit := c.s.cfg.MaxFrame
-	if kind == kindHello {
-		limit = min(limit, maxHello)
-	}
 	if n < 0 || int(n) > limit {
 		return nil, fmt.Errorf("frame of %d bytes announced, at most %d are taken", n, limit)
 	}
-	if kind != kindHello {
-		if err := c.nc.SetReadDeadline(time.Now().Add(frameTimeout)); err != nil {
-			return nil, err
-		}
+	if err := c.nc.SetReadDeadline(time.Now().Add(frameTimeout)); err != nil {
+		return nil, err
 	}
 	size := int(n)
 	if size <= smallFrame {
 		b := make([]byte, size)
-		_, err := io.ReadFull(c.nc, b)
+		_, err := io.ReadFull(c.stream, b)
 		return b, err
 	}
 	if !c.s.large.take(size, c.done) {
@@ -180,7 +184,7 @@ func (c *conn) readBody(n int32, kind requestKind) ([]byte, error) {
 		if len(b) == cap(b) {
 			b = append(b, 0)[:len(b)]
 		}
-		m, err := io.ReadFull(c.nc, b[len(b):min(cap(b), size)])
+		m, err := io.ReadFull(c.stream, b[len(b):min(cap(b), size)])
 		b = b[:len(b)+m]
 		if err != nil {
 			c.s.large.give(size)
@@ -238,7 +242,7 @@ func (c *conn) flush() {
 
 		err := c.nc.SetWriteDeadline(time.Now().Add(frameTimeout))
 		if err == nil {
-			_, err = c.nc.Write(b)
+			_, err = c.stream.Write(b)
 		}
 		c.s.outBytes.Add(-int64(len(b)))
 		for range answers {

@@ -14,11 +14,12 @@ import (
 // conns holds open connections; those without a session are also in order of
 // arrival. Its owner guards it.
 type conns struct {
-	limit   int
-	files   *openfiles.Share        // one taken for each connection
-	open    map[*conn]*list.Element // nil element: has a session
-	waiting *list.List
-	closed  bool
+	limit      int
+	maxWaiting int                     // bounds those without a session, unless it is 0
+	files      *openfiles.Share        // one taken for each connection
+	open       map[*conn]*list.Element // nil element: has a session
+	waiting    *list.List
+	closed     bool
 }
 
 func newConns(limit int, files *openfiles.Share) conns {
@@ -29,6 +30,9 @@ func (cs *conns) len() int { return len(cs.open) }
 
 // room takes a file for one more connection, if need be from one that has not said who it is.
 func (cs *conns) room() bool {
+	if cs.maxWaiting > 0 && cs.waiting.Len() >= cs.maxWaiting {
+		cs.evict()
+	}
 	if cs.len() < cs.limit && cs.files.Take() {
 		return true
 	}

@@ -7,7 +7,6 @@ package server
 import (
 	"crypto/sha1" //nolint:gosec // ZooKeeper's digest scheme is defined with SHA-1
 	"encoding/base64"
-	"slices"
 	"strings"
 
 	"go.uber.org/zap"
@@ -22,34 +21,42 @@ func (e *engine) handle(r request) {
 	switch {
 	case r.kind == kindGone:
 		e.gone(r.c)
-	case r.c.isClosed():
+	case r.c.isClosed() || r.c.refused:
 	case r.kind == kindHello:
 		e.hello(r.c, r.frame)
 	default:
-		e.frame(r.c, r.frame)
+		e.frame(r.c, r.frame, r.step)
+	}
+	if r.admitted != nil {
+		r.admitted <- r.c.admitted
 	}
 }
 
 // frame answers one request. A frame without a whole header, or one of a connection
 // without a session, ends the connection.
-func (e *engine) frame(c *conn, frame []byte) {
+func (e *engine) frame(c *conn, frame []byte, step *saslStep) {
 	d := jute.NewDecoder(frame)
 	xid, op := d.Int(), jute.Op(d.Int())
 	if d.Err() != nil || c.client == nil {
 		c.close()
 		return
 	}
-	ses := e.sessions[c.client.Session]
-	if ses == nil || ses.conn != c {
+	switch ses := e.sessions[c.client.Session]; {
+	case !c.admitted && op != jute.OpAuth && op != jute.OpSASL && op != jute.OpPing:
+		e.refuse(c, xid, op)
+		return
+	case !c.admitted:
+	case ses == nil || ses.conn != c:
 		c.close()
 		return
+	default:
+		ses.deadline = e.expiry(ses.timeout)
 	}
-	ses.deadline = e.expiry(ses.timeout)
 	if op == jute.OpCloseSession {
 		e.closeRequest(c, xid)
 		return
 	}
-	q := query{e: e, c: c, cl: c.client, d: d, size: len(frame), op: op}
+	q := query{e: e, c: c, cl: c.client, d: d, size: len(frame), op: op, step: step}
 	// The body is appended behind room for the header; events go out before both.
 	code := q.run()
 	e.sendEvents()
@@ -63,8 +70,16 @@ func (e *engine) frame(c *conn, frame []byte) {
 		zxid, last = 0, code != jute.OK
 	case code == jute.Unimplemented && q.unknown:
 		zxid, last = -1, true // the original gives such connections up
+	case op == jute.OpSASL:
+		zxid, last = 0, code != jute.OK
+	}
+	if !c.admitted {
+		zxid, c.refused = 0, last
 	}
 	e.cur.out = jute.AppendReply(e.cur.out, xid, zxid, code)
+	if op == jute.OpSASL && code == jute.AuthFailed {
+		e.cur.out = jute.AppendBuffer(e.cur.out, nil) // Java's client reads a token whatever the code
+	}
 	if code == jute.OK && q.answer != nil {
 		e.cur.out = q.answer(e.cur.out)
 	}
@@ -92,6 +107,7 @@ type query struct {
 	d      *jute.Decoder
 	size   int
 	op     jute.Op
+	step   *saslStep
 	answer func([]byte) []byte
 
 	unknown bool // a kind of request that does not exist here
@@ -118,6 +134,8 @@ func (q *query) run() jute.Code {
 		return q.watches()
 	case jute.OpAuth:
 		return q.auth()
+	case jute.OpSASL:
+		return q.sasl()
 	case jute.OpWhoAmI:
 		q.answer = q.whoAmI
 		return jute.OK
@@ -333,7 +351,7 @@ func (q *query) watches() jute.Code {
 const maxIdentities = 64
 
 // auth adds an identity to the connection. A scheme that is not known, or data that
-// proves nothing, ends the connection.
+// proves nothing, ends the connection. So does a digest that a server which requires a login does not admit.
 func (q *query) auth() jute.Code {
 	a := q.d.Auth()
 	if q.d.Err() != nil {
@@ -345,18 +363,12 @@ func (q *query) auth() jute.Code {
 	case a.Scheme != "digest" || len(q.cl.Auth) >= maxIdentities:
 		return jute.AuthFailed
 	}
-	id := digest(a.Data)
-	if id == q.e.s.cfg.SuperDigest {
-		q.addAuth(jute.ID{Scheme: tree.SchemeSuper})
+	q.e.identify(q.c, jute.ID{Scheme: "digest", ID: digest(a.Data)})
+	if !q.c.admitted {
+		q.e.logs.Warn("login refused: the digest is neither that of the daemons nor that of a topology", zap.Stringer("peer", q.c.nc.RemoteAddr()))
+		return jute.AuthFailed
 	}
-	q.addAuth(jute.ID{Scheme: "digest", ID: id})
 	return jute.OK
-}
-
-func (q *query) addAuth(id jute.ID) {
-	if !slices.Contains(q.cl.Auth, id) {
-		q.cl.Auth = append(q.cl.Auth, id)
-	}
 }
 
 // digest turns user:password into user:hash.

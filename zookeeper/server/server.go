@@ -56,6 +56,9 @@ type request struct {
 	c     *conn
 	kind  requestKind
 	frame []byte
+	step  *saslStep // for a SASL request
+	// admitted, unless it is nil, is told whether the connection is admitted once the request has been handled.
+	admitted chan<- bool
 }
 
 type requestKind uint8
@@ -85,11 +88,15 @@ func New(cfg Config, logger *zap.Logger) (*Server, error) {
 	logger = logger.WithOptions(zap.WrapCore(func(core zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(core, time.Second, sameLogs, 0)
 	}))
+	open := newConns(cfg.MaxConns, cfg.Files)
+	if cfg.TLS != nil || cfg.Logins.required() {
+		open.maxWaiting = maxUnadmitted
+	}
 	return &Server{
 		cfg: cfg, log: logger.Named("zookeeper"),
 		reqs: make(chan request, requestQueue), stopped: make(chan struct{}),
 		large:  newBudget(largeBudget),
-		conns:  newConns(cfg.MaxConns, cfg.Files),
+		conns:  open,
 		wall:   time.Now,
 		mono:   func() time.Duration { return time.Since(started) },
 		opener: openOSFile,

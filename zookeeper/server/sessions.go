@@ -59,19 +59,27 @@ func (e *engine) hello(c *conn, frame []byte) {
 	}
 	c.timeout = min(max(time.Duration(r.Timeout)*time.Millisecond, e.s.cfg.MinSessionTimeout), e.s.cfg.MaxSessionTimeout)
 	id := r.Session
-	if id == 0 {
-		if id = e.openSession(c); id == 0 {
+	if c.resumes = id != 0; !c.resumes {
+		if id, err = e.newSessionID(); err != nil {
 			c.close()
 			return
 		}
-	} else if !e.resume(c, id, r.Password) {
+	} else if e.sessions[id] == nil || !hmac.Equal(r.Password, e.password(id)) {
 		start := e.begin()
 		e.cur.out = jute.ConnectResponse{Password: make([]byte, passwordSize), WithReadOnly: r.HasReadOnly}.Append(e.cur.out)
 		e.end(c, start, 1, true)
 		return
 	}
-	c.client = &tree.Client{ID: c.id, Session: id, Auth: []jute.ID{{Scheme: "ip", ID: host(c.nc)}}}
-	e.s.greeted(c)
+	c.client = &tree.Client{ID: c.id, Session: id, Auth: []jute.ID{{Scheme: "ip", ID: host(c.nc)}}, Schemes: e.s.cfg.schemes()}
+	if !e.s.cfg.Logins.required() {
+		if c.admitted = e.attach(c); !c.admitted {
+			c.close()
+			return
+		}
+	}
+	if c.subject != "" {
+		e.identify(c, jute.ID{Scheme: tree.SchemeX509, ID: c.subject})
+	}
 	start := e.begin()
 	e.cur.out = jute.ConnectResponse{
 		Timeout: int32(c.timeout / time.Millisecond), Session: id, Password: e.password(id), WithReadOnly: r.HasReadOnly,
@@ -79,23 +87,32 @@ func (e *engine) hello(c *conn, frame []byte) {
 	e.end(c, start, 1, false)
 }
 
-// openSession makes a session, 0 if that cannot be made durable.
-func (e *engine) openSession(c *conn) int64 {
-	id, err := e.newSessionID()
-	if err != nil || !e.reserve(0) {
-		return 0
+// attach opens or resumes the session that a connection has asked for, and reports whether it could.
+func (e *engine) attach(c *conn) bool {
+	if c.resumes && !e.resume(c) || !c.resumes && !e.openSession(c) {
+		return false
+	}
+	e.s.greeted(c)
+	return true
+}
+
+// openSession makes a session, unless that cannot be made durable.
+func (e *engine) openSession(c *conn) bool {
+	id := c.client.Session
+	if e.tree.HasSession(id) || !e.reserve(0) {
+		return false
 	}
 	before := len(e.cur.log)
 	e.cur.log = e.tree.OpenSession(id, int32(c.timeout/time.Millisecond), e.s.wall().UnixMilli(), e.cur.log)
 	e.sessions[id] = &session{timeout: c.timeout, deadline: e.expiry(c.timeout), conn: c}
 	e.changed(before)
-	return id
+	return true
 }
 
 // resume attaches a live session to a new connection; an older one is closed.
-func (e *engine) resume(c *conn, id int64, password []byte) bool {
-	ses := e.sessions[id]
-	if ses == nil || !hmac.Equal(password, e.password(id)) {
+func (e *engine) resume(c *conn) bool {
+	ses := e.sessions[c.client.Session]
+	if ses == nil {
 		return false
 	}
 	if old := ses.conn; old != nil {

@@ -13,12 +13,16 @@ func (c *conn) word(w string) bool {
 	case "ruok":
 		text = "imok"
 	case "srvr":
+		if c.s.cfg.Logins.required() {
+			text = "srvr is not answered, because this server requires a login.\n"
+			break
+		}
 		f := &c.s.facts
 		text = fmt.Sprintf("Zookeeper version: gust embedded\nConnections: %d\nZxid: 0x%x\nMode: standalone\nNode count: %d\n",
 			c.s.connCount(), f.zxid.Load(), f.nodes.Load())
 	default:
 		return false
 	}
-	_, _ = c.nc.Write([]byte(text)) // the connection ends either way
+	_, _ = c.stream.Write([]byte(text)) // the connection ends either way
 	return true
 }

@@ -22,6 +22,10 @@ const (
 	SchemeAuth = "auth"
 	// SchemeSuper is the identity that every ACL lets through.
 	SchemeSuper = "super"
+	// SchemeSASL has the name that a client has proved by SASL.
+	SchemeSASL = "sasl"
+	// SchemeX509 has the subject of a client's certificate.
+	SchemeX509 = "x509"
 )
 
 func anyone() jute.ID { return jute.ID{Scheme: schemeWorld, ID: "anyone"} }
@@ -83,7 +87,7 @@ func allowed(acl []jute.ACL, perm int32, ids []jute.ID) bool {
 
 func matches(id jute.ID, expr string) bool {
 	switch id.Scheme {
-	case schemeDigest:
+	case schemeDigest, SchemeSASL, SchemeX509:
 		return id.ID == expr
 	case schemeIP:
 		prefix, ok := parsePrefix(expr)
@@ -111,7 +115,7 @@ func parsePrefix(expr string) (netip.Prefix, bool) {
 
 // expandACL checks what a client wants to set and replaces the scheme auth by the
 // identities that the client has proved.
-func expandACL(acl []jute.ACL, ids []jute.ID) ([]jute.ACL, bool) {
+func expandACL(acl []jute.ACL, c *Client) ([]jute.ACL, bool) {
 	if len(acl) == 0 {
 		return nil, false
 	}
@@ -129,14 +133,12 @@ func expandACL(acl []jute.ACL, ids []jute.ID) ([]jute.ACL, bool) {
 		}
 		switch a.ID.Scheme {
 		case SchemeAuth:
-			found := false
-			for _, id := range ids {
-				if id.Scheme == schemeDigest { // an address proves nothing
-					out, found = append(out, jute.ACL{Perms: a.Perms, ID: id}), true
-				}
-			}
-			if !found {
+			ids := creators(c.Auth)
+			if len(ids) == 0 {
 				return nil, false
+			}
+			for _, id := range ids {
+				out = append(out, jute.ACL{Perms: a.Perms, ID: id})
 			}
 			continue
 		case schemeWorld:
@@ -151,12 +153,40 @@ func expandACL(acl []jute.ACL, ids []jute.ID) ([]jute.ACL, bool) {
 			if _, ok := parsePrefix(a.ID.ID); !ok {
 				return nil, false
 			}
+		case SchemeSASL, SchemeX509:
+			if !slices.Contains(c.Schemes, a.ID.Scheme) || a.ID.ID == "" || a.ID.Scheme == SchemeX509 && !strings.Contains(a.ID.ID, "=") {
+				return nil, false
+			}
 		default:
 			return nil, false
 		}
 		out = append(out, a)
 	}
 	return out, true
+}
+
+// creators returns the identities that the scheme auth stands for. An address proves nothing. Unlike in Apache ZooKeeper, a certificate
+// counts only if the client has no login, because Storm's daemons and all its workers share one key store.
+func creators(ids []jute.ID) []jute.ID {
+	logins := slices.DeleteFunc(slices.Clone(ids), func(id jute.ID) bool { return id.Scheme != schemeDigest && id.Scheme != SchemeSASL })
+	if len(logins) > 0 {
+		return logins
+	}
+	return slices.DeleteFunc(slices.Clone(ids), func(id jute.ID) bool { return id.Scheme != SchemeX509 })
+}
+
+// NamedBelow reports whether the ACL of a child of the given znode has an entry for an identity.
+func (t *Tree) NamedBelow(path string, id jute.ID) bool {
+	parent := t.nodes[path]
+	if parent == nil {
+		return false
+	}
+	for _, child := range parent.children {
+		if slices.ContainsFunc(child.acl.list, func(a jute.ACL) bool { return a.ID == id }) {
+			return true
+		}
+	}
+	return false
 }
 
 // validDigest wants a user, one colon and something behind it; Java's split drops

@@ -35,6 +35,7 @@ type Client struct {
 	ID      uint64 // orders events for several clients
 	Session int64
 	Auth    []jute.ID // proved identities, the address among them
+	Schemes []string  // those of SchemeSASL and SchemeX509 that its server knows
 
 	watched    [2]map[string]struct{} // paths in the data and child tables
 	watchBytes int                    // cost of both

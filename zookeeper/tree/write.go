@@ -139,7 +139,7 @@ func (t *Tree) prepareSetACL(c *Client, w jute.Write) (change, jute.Code) {
 	if !validPath(w.Path) {
 		return change{}, jute.BadArguments
 	}
-	acl, ok := expandACL(w.ACL, c.Auth)
+	acl, ok := expandACL(w.ACL, c)
 	if !ok {
 		return change{}, jute.InvalidACL
 	}
@@ -203,7 +203,7 @@ func (t *Tree) prepareCreate(c *Client, w jute.Write) (change, jute.Code) {
 	if strings.IndexByte(w.Path, '/') < 0 || strings.IndexByte(w.Path, 0) >= 0 {
 		return change{}, jute.BadArguments
 	}
-	acl, ok := expandACL(w.ACL, c.Auth)
+	acl, ok := expandACL(w.ACL, c)
 	if !ok {
 		return change{}, jute.InvalidACL
 	}
