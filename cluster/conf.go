@@ -12,8 +12,17 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// ConfigFrom reads storm.zookeeper.*.
+// ConfigFrom reads storm.zookeeper.*, and the options for ZooKeeper in nimbus.childopts. Given the stored conf of a topology, which has
+// its storm.id, it returns the settings of that topology's workers.
 func ConfigFrom(conf config.Conf) Config {
+	if conf.Has(config.StormId) {
+		return ConfigForWorker(conf, conf)
+	}
+	return ConfigFor(conf, config.NimbusChildopts)
+}
+
+// baseConfig reads storm.zookeeper.*.
+func baseConfig(conf config.Conf) Config {
 	port := strconv.FormatInt(conf.Int(config.StormZookeeperPort, 2181), 10)
 	var servers []string
 	for _, host := range conf.Strings(config.StormZookeeperServers) {
@@ -32,5 +41,8 @@ func ConfigFrom(conf config.Conf) Config {
 		ConnectTimeout: time.Duration(conf.Int(config.StormZookeeperConnectionTimeout, 15_000)) * time.Millisecond,
 		Scheme:         conf.String(config.StormZookeeperAuthScheme, ""),
 		Auth:           []byte(conf.String(config.StormZookeeperAuthPayload, "")),
+		TLS:            TLSFrom(conf),
+		SuperACL:       conf.String(config.StormZookeeperSuperACL, ""),
+		DRPCACL:        conf.String(config.StormZookeeperDrpcACL, ""),
 	}
 }

@@ -46,7 +46,8 @@ type serverConn struct {
 	net.Conn
 
 	session *session
-	limit   time.Duration // for the answer to the connect request
+	limit   time.Duration // for the answer to the connect request, and the login
+	login   login
 	failed  func(error)
 
 	requested bool // the connect request has been written

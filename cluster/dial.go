@@ -13,6 +13,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"go.uber.org/zap"
 )
 
 // stableAfter is how long a connection must have lasted for its loss to be followed by new attempts without a pause.
@@ -25,16 +27,20 @@ type lookupFunc func(ctx context.Context, host string) ([]string, error)
 type dialer struct {
 	session *session
 	lookup  lookupFunc
+	creds   credentials
+	// rejected gets an error when authentication has failed as often as there are servers.
+	rejected chan error
 
-	mu        sync.Mutex // guards all fields below
-	servers   []string
-	next      int       // index of the server to try next
-	tried     int       // attempts since the last pause or the last stable connection
-	connected time.Time // when a server last granted a session
-	conn      net.Conn  // the newest connection
-	cancel    func()    // ends the attempt that is under way
-	closed    bool
-	err       error // why the last attempt failed, nil if it did not
+	mu         sync.Mutex // guards all fields below
+	servers    []string
+	next       int       // index of the server to try next
+	tried      int       // attempts since the last pause or the last stable connection
+	connected  time.Time // when a server last granted a session
+	conn       net.Conn  // the newest connection
+	cancel     func()    // ends the attempt that is under way
+	closed     bool
+	err        error // why the last attempt failed, nil if it did not
+	rejections int   // failed authentications since the last session
 }
 
 // Init takes the servers, which the library has shuffled. It resolves nothing, so that an unknown name does not hide the others.
@@ -72,7 +78,7 @@ func (d *dialer) Connected() {
 	if time.Since(d.connected) >= stableAfter {
 		d.tried = 0
 	}
-	d.connected, d.err = time.Now(), nil
+	d.connected, d.err, d.rejections = time.Now(), nil, 0
 }
 
 // dial connects to one of the addresses of a server, in random order. The timeout applies to each address.
@@ -90,19 +96,25 @@ func (d *dialer) dial(network, server string, timeout time.Duration) (net.Conn, 
 	d.mu.Unlock()
 
 	conn, addresses, err := d.connect(ctx, network, server, timeout)
-	d.mu.Lock()
-	defer d.mu.Unlock()
 	if err != nil {
-		d.err = err
+		d.failed(err)
 		return nil, err
 	}
+	secured, login, err := d.creds.secure(ctx, conn, server)
+	if err != nil {
+		_ = conn.Close() // nothing of the session was sent
+		d.failed(err)
+		return nil, err
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	d.conn, d.err = conn, errSilent
 	if d.closed {
 		_ = conn.Close() // the library notices this and stops
 	}
 	// One name can stand for a whole ensemble, as that of a headless service in Kubernetes does.
 	share := d.session.timeout() / time.Duration(max(len(d.servers), addresses))
-	return &serverConn{Conn: bufferedConn{conn, bufio.NewReader(conn)}, session: d.session, limit: share, failed: d.failed}, nil
+	return &serverConn{Conn: bufferedConn{secured, bufio.NewReader(secured)}, session: d.session, limit: share, login: login, failed: d.failed}, nil
 }
 
 // connect also returns how many addresses the server's name has.
@@ -128,11 +140,22 @@ func (d *dialer) connect(ctx context.Context, network, server string, timeout ti
 // errSilent is the error for a server that accepts the connection but does not answer.
 var errSilent = errors.New("connected, and no session yet")
 
-// failed notes why an attempt failed after its connection was open.
+// failed notes why an attempt failed. The library would only try again, so a failed authentication ends the wait for the first session.
+// Later it is logged, at growing intervals, and the attempts go on, because the operator may renew a keytab or a certificate.
 func (d *dialer) failed(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.err = err
+	if !errors.Is(err, ErrAuthentication) {
+		return
+	}
+	d.rejections++
+	switch {
+	case d.connected.IsZero() && d.rejections == len(d.servers):
+		d.rejected <- err
+	case !d.connected.IsZero() && d.rejections&(d.rejections-1) == 0:
+		d.session.log.Error("cannot authenticate with ZooKeeper, still trying", zap.Int("attempts", d.rejections), zap.Error(err))
+	}
 }
 
 // fault says why the last attempt to connect failed. It is nil if that attempt succeeded.

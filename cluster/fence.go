@@ -126,3 +126,14 @@ func (s *State) apply(op any) (result zk.MultiResponse, err error) {
 	}
 	return result, err
 }
+
+// setACL replaces the ACL of a znode, given its full path. A multi cannot contain this write, so the fence is checked just before it.
+func (s *State) setACL(ctx context.Context, full string, acl []zk.ACL) error {
+	if err := s.CheckFence(ctx); err != nil {
+		return err
+	}
+	return s.call(ctx, func() error {
+		_, err := s.conn.SetACL(full, acl, -1)
+		return err
+	})
+}

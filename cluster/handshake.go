@@ -26,9 +26,18 @@ const (
 //
 // A server hangs up on a client that has seen a later transaction than it has, which is every client after ZooKeeper was rebuilt or
 // restored from a backup. Once the session timeout has passed, such a refusal is therefore reported as the expiry of the session, as
-// Curator does. The library then forgets the session and the transaction, and asks for a new session.
+// Curator does. The library then forgets the session and the transaction, and asks for a new session. The same applies to a
+// login that keeps failing, since each attempt would extend a session that this client cannot use.
 func (c *serverConn) handshake() ([]byte, error) {
 	answer, err := c.readAnswer()
+	switch {
+	case isAlert(err):
+		err = classify(err)
+	case errors.Is(err, io.EOF) && c.session.epoch.Load() == 0:
+		err = fmt.Errorf("%w (it may be starting, or require TLS or another certificate)", err)
+	case err == nil && binary.BigEndian.Uint64(answer[sessionIDOffset:]) != 0:
+		err = c.login.run(c.Conn)
+	}
 	if err == nil {
 		timeout := time.Duration(binary.BigEndian.Uint32(answer[timeoutOffset:])) * time.Millisecond
 		c.session.grant(binary.BigEndian.Uint64(answer[sessionIDOffset:]), timeout)

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 
 	"github.com/apache/thrift/lib/go/thrift"
 	"github.com/go-zookeeper/zk"
@@ -107,7 +108,8 @@ func (s *State) create(ctx context.Context, node string, data []byte, flags int3
 
 // creation returns the operation that creates a node, given its full path.
 func (s *State) creation(full string, data []byte, flags int32) *zk.CreateRequest {
-	return &zk.CreateRequest{Path: full, Data: data, Acl: s.acl, Flags: flags}
+	acl, _ := s.aclOf(strings.TrimPrefix(full, s.root), s.acl)
+	return &zk.CreateRequest{Path: full, Data: data, Acl: acl, Flags: flags}
 }
 
 // mkdir makes a node and its parents; one that exists is left alone.
@@ -122,6 +124,9 @@ func (s *State) mkdir(ctx context.Context, node string) error {
 		}
 		err := s.call(ctx, func() error {
 			exists, _, err := s.conn.Exists(full[:end])
+			if s.cfg.Guest && errors.Is(err, zk.ErrNoAuth) {
+				return nil // it exists, and belongs to the daemons
+			}
 			if err != nil || exists {
 				return err
 			}

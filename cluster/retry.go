@@ -123,8 +123,10 @@ func (s *State) repeat(ctx context.Context, session uint64, do func() error) (se
 }
 
 // unreachable returns the error for a request that is abandoned for the given cause.
-func (s *State) unreachable(cause error) error {
-	if fault := s.dial.fault(); fault != nil {
+func (s *State) unreachable(cause error) error { return s.dial.unreachable(cause) }
+
+func (d *dialer) unreachable(cause error) error {
+	if fault := d.fault(); fault != nil {
 		return fmt.Errorf("%w: %w; last attempt to connect: %w", ErrUnreachable, cause, fault)
 	}
 	return fmt.Errorf("%w: %w", ErrUnreachable, cause)
@@ -175,7 +177,7 @@ func connectionLost(err error) bool {
 }
 
 // named translates the error codes that the client library has no name for. Code -4 is ZooKeeper's ConnectionLoss, and gust's own server
-// refuses changes with code -7 while its disk is full.
+// refuses changes with code -7 while its disk is full. It also says what to do about a missing login.
 func named(err error) error {
 	if err == nil {
 		return nil
@@ -185,7 +187,13 @@ func named(err error) error {
 		return zk.ErrConnectionClosed
 	case "unknown error: -7":
 		return fmt.Errorf("the cluster state accepts no changes: %w", syscall.ENOSPC)
+	case "unknown error: -124":
+		return fmt.Errorf("%w: the server requires a login; %s", ErrAuthentication, loginAdvice)
+	case zk.ErrNoAuth.Error():
+		return fmt.Errorf("%w: the znode's ACL does not admit this client; %s", err, loginAdvice)
 	default:
 		return err
 	}
 }
+
+const loginAdvice = "the daemons' login is storm.zookeeper.auth.payload, or the JAAS file in nimbus.childopts"

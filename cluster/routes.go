@@ -6,8 +6,10 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/go-zookeeper/zk"
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/znode"
@@ -72,7 +74,22 @@ func (s *State) SetMeasures(ctx context.Context, topologyID, node string, port i
 	if err != nil {
 		return err
 	}
-	return znode.SetJSON(ctx, s.Nodes(), own, measures)
+	err = znode.SetJSON(ctx, s.Nodes(), own, measures)
+	if s.cfg.Guest && errors.Is(err, zk.ErrNoAuth) {
+		if data, readErr := s.get(ctx, dir+measuresDir); data == nil && readErr == nil {
+			return nil // Nimbus has not called MakeRoutes yet, and the next measures follow within seconds
+		}
+	}
+	return err
+}
+
+// MakeRoutes creates the znode below which a topology's workers write their measures, if ACLs keep them from creating it.
+func (s *State) MakeRoutes(ctx context.Context, topologyID string) error {
+	dir, err := znode.Child(routesDir, topologyID)
+	if err != nil || !s.Authenticated() {
+		return err
+	}
+	return s.mkdir(ctx, dir+measuresDir)
 }
 
 // Measures returns the latest measure of each task that has reported one.

@@ -43,11 +43,23 @@ type Config struct {
 	ConnectTimeout time.Duration
 	// Retry says how requests are repeated after a lost connection; nil stands for Storm's defaults.
 	Retry *Retry
-	// Scheme and Auth authenticate the session when Scheme is not empty; nodes are then open to their creator only.
+	// Scheme and Auth authenticate the session when Scheme is not empty; znodes then have ACLs.
 	Scheme string
 	Auth   []byte
+	// JAAS is the path of a JAAS file, or "". Its section Client has the SASL login, and znodes then have ACLs.
+	JAAS string
+	// JVMOptions may set the system properties by which ZooKeeper's Java client finds its JAAS section and the server's principal.
+	JVMOptions []string
+	// TLS encrypts the connections unless it is nil.
+	TLS *TLS
+	// SuperACL and DRPCACL are the identities of the daemons and of the DRPC servers as scheme:id (storm.zookeeper.superACL and .drpcACL).
+	SuperACL, DRPCACL string
+	// Guest is true for a client that may not be one of the daemons. It does not create the znodes that Storm's processes expect.
+	Guest bool
 	// Format is how Thrift structs are written. All formats are read.
 	Format Format
+
+	worker bool // the login is that of a topology
 }
 
 // State is a client of the cluster state. It opens a new session when its session has expired. It is safe for use by many goroutines.
@@ -59,6 +71,8 @@ type State struct {
 	acl     []zk.ACL
 	log     *zap.Logger
 	fence   *fence // nil unless the State comes from Fenced
+	cfg     *Config
+	login   func(topologyID string) string // nil unless the State comes from WithLogins
 
 	connectTimeout time.Duration
 	retry          Retry
@@ -81,37 +95,25 @@ func Connect(ctx context.Context, cfg Config, log *zap.Logger) (*State, error) {
 }
 
 func connect(ctx context.Context, cfg Config, lookup lookupFunc, log *zap.Logger) (*State, error) {
-	if cfg.Retry == nil {
-		cfg.Retry = new(defaultRetry())
-	}
-	if cfg.SessionTimeout == 0 {
-		cfg.SessionTimeout = 20 * time.Second
-	}
-	if cfg.ConnectTimeout == 0 {
-		cfg.ConnectTimeout = 15 * time.Second
-	}
+	cfg = cfg.withDefaults()
 	if len(cfg.Servers) == 0 {
 		return nil, errors.New("connect to cluster state: no server is named (storm.zookeeper.servers)")
 	}
-	session := newSession(cfg.SessionTimeout, log)
-	_, ready := session.connection()
-	dial := &dialer{session: session, lookup: lookup}
-	conn, events, err := zk.Connect(cfg.Servers, cfg.SessionTimeout, zk.WithLogInfo(false), zk.WithLogger(printer{log.Named("zk").Sugar()}),
-		zk.WithMaxBufferSize(znode.MaxPayload), zk.WithHostProvider(dial), zk.WithDialer(dial.dial), zk.WithEventCallback(session.follow))
+	c, err := startClient(cfg, lookup, znode.MaxPayload, log)
 	if err != nil {
 		return nil, fmt.Errorf("connect to cluster state at %s: %w", strings.Join(cfg.Servers, ","), err)
 	}
 	s := &State{
-		conn: conn, dial: dial, session: session, root: strings.TrimSuffix(cfg.Root, "/"), acl: zk.WorldACL(zk.PermAll), log: log,
+		conn: c.conn, dial: c.dial, session: c.dial.session, root: strings.TrimSuffix(cfg.Root, "/"), acl: cfg.ACL(), log: log, cfg: &cfg,
 		connectTimeout: cfg.ConnectTimeout, retry: *cfg.Retry, format: cfg.Format, done: make(chan struct{}), drained: make(chan struct{}),
 	}
-	go s.drain(events)
+	go s.drain(c.events)
 	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)
 	var complaints sync.WaitGroup
 	complaints.Go(func() { s.complain(ctx, cfg.Servers) })
 	defer complaints.Wait()
 	defer cancel()
-	if err := s.open(ctx, cfg, ready); err != nil {
+	if err := s.open(ctx, c); err != nil {
 		s.Close()
 		return nil, fmt.Errorf("connect to cluster state at %s: %w", strings.Join(cfg.Servers, ","), err)
 	}
@@ -127,18 +129,15 @@ func (s *State) complain(ctx context.Context, servers []string) {
 	}
 }
 
-func (s *State) open(ctx context.Context, cfg Config, ready <-chan struct{}) error {
-	select {
-	case <-ready:
-	case <-ctx.Done():
-		return s.unreachable(fmt.Errorf("no session within %s: %w", cfg.ConnectTimeout, ctx.Err()))
+func (s *State) open(ctx context.Context, c client) error {
+	if err := c.await(ctx, s.connectTimeout); err != nil || s.cfg.Guest {
+		return err
 	}
-	if cfg.Scheme != "" {
-		s.acl = zk.AuthACL(zk.PermAll)
-		if err := s.call(ctx, func() error { return s.conn.AddAuth(cfg.Scheme, cfg.Auth) }); err != nil {
-			return err
-		}
-	}
+	return s.makeRoots(ctx)
+}
+
+// makeRoots creates the znodes that every Storm process expects.
+func (s *State) makeRoots(ctx context.Context) error {
 	for _, dir := range roots() {
 		if err := s.mkdir(ctx, dir); err != nil {
 			return err

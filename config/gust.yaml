@@ -131,6 +131,20 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 6680
     doc: Port of /metrics and /health of gust dev; 0 picks a free port, and -1 turns it off.
+  - key: gust.zookeeper.login.required
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether gust's ZooKeeper server admits only the daemons, the workers of existing topologies and gust.zookeeper.users.
+  - key: gust.zookeeper.users
+    checks: [{is: IsStringList}]
+    doc: Further identities, as scheme:id, that gust's ZooKeeper server admits when it requires a login.
+  - key: gust.zookeeper.jaas.path
+    checks: [{is: IsString}]
+    doc: JAAS file whose section Server lets clients of gust's ZooKeeper server log in with Kerberos or DIGEST-MD5.
+  - key: gust.zookeeper.short.names
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether gust's ZooKeeper server removes the host and the realm from the Kerberos principals of its own realm.
   - key: gust.metrics.zookeeper.port
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 6681
@@ -433,6 +447,8 @@ docs:
   storm.zookeeper.root: Root znode of the cluster state.
   storm.zookeeper.servers: Hosts of the ZooKeeper ensemble that holds the cluster state.
   storm.zookeeper.session.timeout: Milliseconds of silence after which ZooKeeper ends a daemon's session and drops its ephemeral nodes.
+  storm.zookeeper.ssl.enable: Whether connections to ZooKeeper use TLS, and gust's own server speaks only TLS.
+  storm.zookeeper.superACL: The identity under which ZooKeeper knows the daemons, as scheme:id; a digest login needs none.
   storm.zookeeper.topology.auth.payload: The workers' ZooKeeper credentials; set by the submitting client. Never shown.
   storm.zookeeper.topology.auth.scheme: Scheme of the workers' ZooKeeper credentials.
   supervisor.blobstore.download.max_retries: How often a download is tried again.

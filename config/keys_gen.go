@@ -262,6 +262,14 @@ const (
 	GustWorkerJavaHomeMap = "gust.worker.java.home.map"
 	// GustWorkerTwinEnabled: Whether each Java worker has a warm standby JVM that replaces it when it dies. A topology may set it too. See docs/operate/warm-standby-jvm.md.
 	GustWorkerTwinEnabled = "gust.worker.twin.enabled"
+	// GustZookeeperJaasPath: JAAS file whose section Server lets clients of gust's ZooKeeper server log in with Kerberos or DIGEST-MD5.
+	GustZookeeperJaasPath = "gust.zookeeper.jaas.path"
+	// GustZookeeperLoginRequired: Whether gust's ZooKeeper server admits only the daemons, the workers of existing topologies and gust.zookeeper.users.
+	GustZookeeperLoginRequired = "gust.zookeeper.login.required"
+	// GustZookeeperShortNames: Whether gust's ZooKeeper server removes the host and the realm from the Kerberos principals of its own realm.
+	GustZookeeperShortNames = "gust.zookeeper.short.names"
+	// GustZookeeperUsers: Further identities, as scheme:id, that gust's ZooKeeper server admits when it requires a login.
+	GustZookeeperUsers = "gust.zookeeper.users"
 	// IsolationSchedulerMachines: Topology name to the number of machines that it has for itself.
 	IsolationSchedulerMachines = "isolation.scheduler.machines"
 	// JavaLibraryPath: Where workers look for native libraries.
@@ -557,14 +565,16 @@ const (
 	// StormZookeeperServers: Hosts of the ZooKeeper ensemble that holds the cluster state.
 	StormZookeeperServers = "storm.zookeeper.servers"
 	// StormZookeeperSessionTimeout: Milliseconds of silence after which ZooKeeper ends a daemon's session and drops its ephemeral nodes.
-	StormZookeeperSessionTimeout          = "storm.zookeeper.session.timeout"
+	StormZookeeperSessionTimeout = "storm.zookeeper.session.timeout"
+	// StormZookeeperSslEnable: Whether connections to ZooKeeper use TLS, and gust's own server speaks only TLS.
 	StormZookeeperSslEnable               = "storm.zookeeper.ssl.enable"
 	StormZookeeperSslHostnameVerification = "storm.zookeeper.ssl.hostnameVerification"
 	StormZookeeperSslKeystorePassword     = "storm.zookeeper.ssl.keystore.password"
 	StormZookeeperSslKeystorePath         = "storm.zookeeper.ssl.keystore.path"
 	StormZookeeperSslTruststorePassword   = "storm.zookeeper.ssl.truststore.password"
 	StormZookeeperSslTruststorePath       = "storm.zookeeper.ssl.truststore.path"
-	StormZookeeperSuperACL                = "storm.zookeeper.superACL"
+	// StormZookeeperSuperACL: The identity under which ZooKeeper knows the daemons, as scheme:id; a digest login needs none.
+	StormZookeeperSuperACL = "storm.zookeeper.superACL"
 	// StormZookeeperTopologyAuthPayload: The workers' ZooKeeper credentials; set by the submitting client. Never shown.
 	StormZookeeperTopologyAuthPayload = "storm.zookeeper.topology.auth.payload"
 	// StormZookeeperTopologyAuthScheme: Scheme of the workers' ZooKeeper credentials.
@@ -1397,6 +1407,10 @@ var keyTable = [...]keySpec{
 	{key: GustMetricsBearerFile, field: "GUST_METRICS_BEARER_FILE", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustMetricsOpen, field: "GUST_METRICS_OPEN", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustMetricsDevPort, field: "GUST_METRICS_DEV_PORT", class: classGust, def: "6680", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustZookeeperLoginRequired, field: "GUST_ZOOKEEPER_LOGIN_REQUIRED", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustZookeeperUsers, field: "GUST_ZOOKEEPER_USERS", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
+	{key: GustZookeeperJaasPath, field: "GUST_ZOOKEEPER_JAAS_PATH", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustZookeeperShortNames, field: "GUST_ZOOKEEPER_SHORT_NAMES", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustMetricsZookeeperPort, field: "GUST_METRICS_ZOOKEEPER_PORT", class: classGust, def: "6681", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustMetricsNimbusPort, field: "GUST_METRICS_NIMBUS_PORT", class: classGust, def: "6682", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustMetricsSupervisorPort, field: "GUST_METRICS_SUPERVISOR_PORT", class: classGust, def: "6683", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
@@ -1473,35 +1487,35 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 579, 578, 577, 525, 560, 562, 558, 561, 559, 557, 574, 532, 533, 564, 536,
-	534, 535, 563, 537, 540, 539, 538, 524, 542, 544, 551, 548, 541, 550, 546, 543, 547, 549, 545, 588,
-	586, 587, 589, 583, 590, 585, 584, 517, 518, 519, 520, 514, 573, 530, 576, 531, 529, 575, 594, 597,
-	600, 592, 608, 591, 599, 602, 593, 605, 603, 607, 604, 595, 596, 601, 598, 606, 521, 527, 528, 556,
-	526, 553, 552, 555, 554, 568, 567, 572, 580, 582, 570, 566, 565, 571, 569, 581, 522, 523, 511, 516,
-	513, 515, 512, 435, 433, 613, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362,
-	368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328,
-	446, 267, 337, 324, 270, 508, 509, 510, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418,
-	330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153,
-	155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470,
-	134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449,
-	473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264,
-	110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 614, 310, 239, 241, 242, 240, 248,
-	305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238,
-	203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464,
-	479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276,
-	609, 610, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199,
-	198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415,
-	232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169,
-	168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24,
-	101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80,
-	74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50,
-	498, 499, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29,
-	57, 28, 27, 204, 128, 16, 17, 98, 106, 500, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11,
-	45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 501,
-	502, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 503, 504, 505, 0, 611, 506, 507,
-	9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346,
-	347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350,
-	345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 612,
+	405, 136, 179, 182, 293, 583, 582, 581, 525, 564, 566, 562, 565, 563, 561, 578, 532, 533, 568, 536,
+	534, 535, 567, 537, 540, 539, 538, 524, 542, 544, 555, 552, 541, 554, 550, 543, 551, 553, 549, 592,
+	590, 591, 593, 587, 594, 589, 588, 517, 518, 519, 520, 514, 577, 530, 580, 531, 529, 579, 598, 601,
+	604, 596, 612, 595, 603, 606, 597, 609, 607, 611, 608, 599, 600, 605, 602, 610, 521, 527, 528, 560,
+	526, 557, 556, 559, 558, 572, 571, 576, 584, 586, 574, 570, 569, 575, 573, 585, 522, 523, 511, 516,
+	513, 515, 512, 547, 545, 548, 546, 435, 433, 617, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369,
+	363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268,
+	416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509, 510, 421, 332, 218, 277, 336, 329, 144, 327,
+	143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163,
+	148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469,
+	390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274,
+	212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304,
+	302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 618, 310, 239,
+	241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260,
+	253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477,
+	478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164,
+	187, 432, 205, 276, 613, 614, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192,
+	287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411,
+	412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173,
+	172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295,
+	26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117,
+	78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30,
+	73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129,
+	62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 500, 88, 48, 41, 44, 39, 43,
+	42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56,
+	33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 503, 504, 505,
+	0, 615, 506, 507, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108,
+	493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386,
+	387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 616,
 }
 
 // idleGroups are the keys that have no effect in gust.
@@ -1549,17 +1563,6 @@ var idleGroups = []idleGroup{
 		NimbusSupervisorTimeoutSecs,
 		NimbusWorkerHeartbeatsRecoveryStrategyClass,
 	}},
-	{reason: "Nimbus does not check or repair the ACLs of existing znodes; use zkCli.sh of ZooKeeper", keys: []string{
-		StormNimbusZookeeperAclsCheck,
-		StormNimbusZookeeperAclsFixup,
-	}},
-	{reason: "gust's connections to ZooKeeper are not encrypted", keys: []string{
-		StormZookeeperSslHostnameVerification,
-		StormZookeeperSslKeystorePassword,
-		StormZookeeperSslKeystorePath,
-		StormZookeeperSslTruststorePassword,
-		StormZookeeperSslTruststorePath,
-	}},
 	{reason: "a supervisor reacts to its workers at once, and has fixed limits on its Thrift port", keys: []string{
 		SupervisorMonitorFrequencySecs,
 		SupervisorQueueSize,
@@ -1600,7 +1603,6 @@ var idleGroups = []idleGroup{
 		DrpcAuthorizerAcl,
 		DrpcAuthorizerAclFilename,
 		DrpcAuthorizerAclStrict,
-		StormZookeeperDrpcACL,
 	}},
 	{reason: "every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for", keys: []string{
 		StormBlobstoreReplicationFactor,
@@ -1671,10 +1673,9 @@ var rules = []rule{
 	{key: SupervisorThriftClientUseTls, by: DaemonSupervisor, action: actionEnforce, reason: "supervisor.thrift.port is not encrypted; gust supports TLS there, so remove the key from that list"},
 	{key: NimbusAuthorizer, by: DaemonNimbus, action: actionProtect, reason: "Nimbus serves every Thrift client; only the UI and the logviewer apply an authorizer", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
 	{key: SupervisorAuthorizer, by: DaemonSupervisor, action: actionProtect, reason: "a supervisor serves every Thrift client", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
-	{key: StormZookeeperSslEnable, by: DaemonNimbus | DaemonSupervisor | DaemonZookeeper | DaemonGateway | DaemonUI | DaemonClient, action: actionProtect, reason: "gust's connections to ZooKeeper are not encrypted"},
-	{key: NimbusChildopts, by: DaemonNimbus, action: actionProtect, reason: "these JVM options secure Storm's connection to ZooKeeper with SASL or TLS, and gust supports neither", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
-	{key: SupervisorChildopts, by: DaemonSupervisor, action: actionProtect, reason: "these JVM options secure Storm's connection to ZooKeeper with SASL or TLS, and gust supports neither", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
-	{key: StormZookeeperAuthScheme, by: DaemonNimbus, action: actionProtect, reason: "topologies have no ZooKeeper login of their own, and the daemons' login is withheld from topologies that belong to different users", with: []setting{{StormPrincipalTolocal, "org.apache.storm.security.auth.X509CertPrincipalToLocal"}, {SupervisorRunWorkerAsUser, "true"}}},
+	{key: StormZookeeperSslEnable, by: DaemonNimbus | DaemonSupervisor | DaemonZookeeper | DaemonGateway | DaemonUI | DaemonClient, action: actionEnforce, reason: "connections to ZooKeeper are not encrypted; gust supports TLS there, so remove the key from that list"},
+	{key: NimbusChildopts, by: DaemonNimbus, action: actionEnforce, reason: "the daemon uses neither SASL nor TLS with ZooKeeper; gust supports these options, so remove the key from that list", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
+	{key: SupervisorChildopts, by: DaemonSupervisor, action: actionEnforce, reason: "the daemon uses neither SASL nor TLS with ZooKeeper; gust supports these options, so remove the key from that list", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
 	{key: StormResourceIsolationPluginEnable, by: DaemonSupervisor, action: actionProtect, reason: "gust limits workers with cgroups only, and does not run them in containers", except: []string{"org.apache.storm.container.cgroup.CgroupManager", "org.apache.storm.container.DefaultResourceIsolationManager"}, with: []setting{{StormResourceIsolationPlugin, "*"}}},
 	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server lets every client call and serve every function", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
 	{key: DrpcHttpCredsPlugin, by: DaemonDRPC, action: actionProtect, reason: "only drpc.http.filter determines who a caller is", except: []string{"org.apache.storm.security.auth.DefaultHttpCredentialsPlugin"}},

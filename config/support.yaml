@@ -66,25 +66,18 @@ rules:
     reason: a supervisor serves every Thrift client
   - key: storm.zookeeper.ssl.enable
     by: [nimbus, supervisor, zookeeper, gateway, ui, client]
-    action: protect
-    reason: gust's connections to ZooKeeper are not encrypted
+    action: enforce
+    reason: connections to ZooKeeper are not encrypted; gust supports TLS there, so remove the key from that list
   - key: nimbus.childopts
     containing: [-Djava.security.auth.login.config=, -Dzookeeper.client.secure=true]
     by: [nimbus]
-    action: protect
-    reason: these JVM options secure Storm's connection to ZooKeeper with SASL or TLS, and gust supports neither
+    action: enforce
+    reason: the daemon uses neither SASL nor TLS with ZooKeeper; gust supports these options, so remove the key from that list
   - key: supervisor.childopts
     containing: [-Djava.security.auth.login.config=, -Dzookeeper.client.secure=true]
     by: [supervisor]
-    action: protect
-    reason: these JVM options secure Storm's connection to ZooKeeper with SASL or TLS, and gust supports neither
-  - key: storm.zookeeper.auth.scheme
-    with:
-      supervisor.run.worker.as.user: true
-      storm.principal.tolocal: org.apache.storm.security.auth.X509CertPrincipalToLocal
-    by: [nimbus]
-    action: protect
-    reason: topologies have no ZooKeeper login of their own, and the daemons' login is withheld from topologies that belong to different users
+    action: enforce
+    reason: the daemon uses neither SASL nor TLS with ZooKeeper; gust supports these options, so remove the key from that list
   - key: storm.resource.isolation.plugin.enable
     by: [supervisor]
     action: protect
@@ -280,6 +273,8 @@ honoured:
   - storm.meta.serialization.delegate
   - storm.metrics.reporters
   - storm.network.topography.plugin
+  - storm.nimbus.zookeeper.acls.check
+  - storm.nimbus.zookeeper.acls.fixup
   - storm.principal.tolocal
   - storm.resource.isolation.plugin
   - storm.resource.isolation.plugin.enable
@@ -301,6 +296,7 @@ honoured:
   - storm.zookeeper.auth.payload
   - storm.zookeeper.auth.scheme
   - storm.zookeeper.connection.timeout
+  - storm.zookeeper.drpcACL
   - storm.zookeeper.port
   - storm.zookeeper.retry.interval
   - storm.zookeeper.retry.intervalceiling.millis
@@ -308,6 +304,12 @@ honoured:
   - storm.zookeeper.root
   - storm.zookeeper.servers
   - storm.zookeeper.session.timeout
+  - storm.zookeeper.ssl.enable
+  - storm.zookeeper.ssl.hostnameVerification
+  - storm.zookeeper.ssl.keystore.password
+  - storm.zookeeper.ssl.keystore.path
+  - storm.zookeeper.ssl.truststore.password
+  - storm.zookeeper.ssl.truststore.path
   - storm.zookeeper.superACL
   - storm.zookeeper.topology.auth.payload
   - storm.zookeeper.topology.auth.scheme
@@ -618,17 +620,6 @@ without_effect:
     keys:
       - nimbus.supervisor.timeout.secs
       - nimbus.worker.heartbeats.recovery.strategy.class
-  - reason: Nimbus does not check or repair the ACLs of existing znodes; use zkCli.sh of ZooKeeper
-    keys:
-      - storm.nimbus.zookeeper.acls.check
-      - storm.nimbus.zookeeper.acls.fixup
-  - reason: gust's connections to ZooKeeper are not encrypted
-    keys:
-      - storm.zookeeper.ssl.hostnameVerification
-      - storm.zookeeper.ssl.keystore.password
-      - storm.zookeeper.ssl.keystore.path
-      - storm.zookeeper.ssl.truststore.password
-      - storm.zookeeper.ssl.truststore.path
   - reason: a supervisor reacts to its workers at once, and has fixed limits on its Thrift port
     keys:
       - supervisor.monitor.frequency.secs
@@ -670,7 +661,6 @@ without_effect:
       - drpc.authorizer.acl
       - drpc.authorizer.acl.filename
       - drpc.authorizer.acl.strict
-      - storm.zookeeper.drpcACL
   - reason: every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for
     keys:
       - storm.blobstore.replication.factor

@@ -42,7 +42,6 @@ func refusers(t *testing.T, conf Conf, key string) Daemon {
 
 func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 	t.Parallel()
-	const jaas = "-Xmx1g -Djava.security.auth.login.config=/etc/jaas.conf"
 	for _, c := range []struct {
 		key   string
 		value any
@@ -54,9 +53,6 @@ func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 		{NimbusAuthorizer, authPackage + "authorizer.SimpleACLAuthorizer", DaemonNimbus},
 		{SupervisorAuthorizer, authPackage + "authorizer.DenyAuthorizer", DaemonSupervisor},
 		{SupervisorAuthorizer, "com.example.Mine", DaemonSupervisor},
-		{StormZookeeperSslEnable, true, AllDaemons&^DaemonLogviewer | DaemonClient},
-		{NimbusChildopts, jaas, DaemonNimbus},
-		{SupervisorChildopts, jaas, DaemonSupervisor},
 		{UiHttpCredsPlugin, "com.example.Mine", DaemonUI | DaemonLogviewer},
 		{StormMetaSerializationDelegate, "org.apache.storm.serialization.GzipSerializationDelegate", DaemonNimbus | DaemonSupervisor},
 	} {
@@ -84,6 +80,7 @@ func TestWeakTransportsGetAWarning(t *testing.T) {
 	for want, set := range map[string]Conf{
 		"":               {StormThriftTransport: digestSASL, SupervisorThriftClientUseTls: true},
 		"proves nothing": {SupervisorThriftTransport: authPackage + "plain.PlainSaslTransportPlugin"},
+		"supports TLS":   {StormZookeeperSslEnable: true, GustUnenforcedKeys: []any{StormZookeeperSslEnable}},
 		"gust supports":  {StormThriftTransport: digestSASL, GustUnenforcedKeys: []any{StormThriftTransport}},
 	} {
 		warnings, err := CheckDaemon(withDefaults(t, set), DaemonSupervisor)
@@ -107,7 +104,7 @@ func TestOtherValuesStopOnlyTheDaemonConcerned(t *testing.T) {
 		{StormResourceIsolationPluginEnable, Conf{StormResourceIsolationPluginEnable: true, StormResourceIsolationPlugin: "com.example.Mine"}, DaemonSupervisor},
 		{"", Conf{StormResourceIsolationPluginEnable: true, StormWorkerCgroupCpuLimit: int64(50)}, 0},
 		{"", Conf{StormResourceIsolationPlugin: "org.apache.storm.container.docker.DockerManager"}, 0},
-		{StormZookeeperAuthScheme, Conf{StormZookeeperAuthScheme: "digest", SupervisorRunWorkerAsUser: true}, DaemonNimbus},
+		{"", Conf{StormZookeeperAuthScheme: "digest", SupervisorRunWorkerAsUser: true, StormZookeeperSslEnable: true}, 0},
 		{"", Conf{StormNetworkTopographyPlugin: "com.example.Racks", NimbusTopologyActionNotifierPluginClass: "com.example.Mine"}, 0},
 		{"", Conf{NimbusChildopts: "-Xmx2g", DrpcServers: []any{"a"}, TopologyMinReplicationCount: int64(2), NimbusSeeds: []any{"a", "b"}}, 0},
 	} {

@@ -80,6 +80,9 @@ func (n *Nimbus) readModel(ctx context.Context) error {
 	if err := group.Wait(); err != nil {
 		return err
 	}
+	if err := n.verifyACLs(ctx, topologies); err != nil {
+		return err
+	}
 	if err := n.states.EnsureKey(ctx); err != nil {
 		return err
 	}

@@ -117,7 +117,9 @@ func New(cfg Config, deps Deps) *Nimbus {
 	}
 	log := deps.Log.Named("nimbus")
 	state := deps.Cluster.Fenced()
-	n := &Nimbus{
+	var n *Nimbus
+	state = state.WithLogins(func(id string) string { return loginOf(n.model.ByID(id)) })
+	n = &Nimbus{
 		cfg:     cfg,
 		cluster: state,
 		states:  statestore.New(state),

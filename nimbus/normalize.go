@@ -52,6 +52,7 @@ func withSite(nimbus, own config.Conf, sub submission) config.Conf {
 	}
 	saved := config.Merge(forTopologies(nimbus), own)
 	delete(saved, config.StormLocalHostname)
+	delete(saved, config.StormZookeeperAuthPayload)
 	return saved
 }
 

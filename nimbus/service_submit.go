@@ -263,7 +263,7 @@ func (n *Nimbus) register(ctx context.Context, s *model.Submission, blobsRegiste
 
 // storeState writes the znodes of a new topology.
 func (n *Nimbus) storeState(ctx context.Context, s *model.Submission, blobsRegistered bool) error {
-	batch := n.cluster.Batch()
+	batch := n.clusterFor(s.State).Batch()
 	if !blobsRegistered {
 		for _, key := range s.Keys() {
 			batch.AddBlob(key, n.self, 1)

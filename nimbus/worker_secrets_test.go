@@ -3,6 +3,8 @@
 package nimbus
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/gust-stream/gust/config"
@@ -21,12 +23,19 @@ func TestWorkersGetCredentialsThatWork(t *testing.T) {
 	}
 	submitted := config.Conf{scheme: "digest", payload: "topology:own"}
 	login := config.Conf{config.StormZookeeperAuthScheme: "digest", config.StormZookeeperAuthPayload: "daemons:sesame"}
-	if got := save(login, submitted); got[scheme] != "digest" || got[payload] != "daemons:sesame" || !got.Has(config.StormZookeeperSuperACL) {
+	got := save(login, submitted)
+	if got[scheme] != "digest" || got[payload] != "topology:own" || got[config.StormZookeeperSuperACL] != "digest:daemons:tD7Mhs8sumTKcZCZVbMnuPMHlwo=" {
 		t.Errorf("with a ZooKeeper login the workers get %v", got)
 	}
-	login[config.SupervisorRunWorkerAsUser] = true
-	if got := save(login, submitted); got[payload] != "topology:own" || got.Has(config.StormZookeeperAuthPayload) {
-		t.Errorf("the workers of a user get the daemons' login: %v", got)
+	if strings.Contains(fmt.Sprint(got), "sesame") {
+		t.Errorf("the workers get the daemons' login: %v", got)
+	}
+	if a, b := save(login, nil), save(login, nil); a[scheme] != "digest" || a[payload] == b[payload] {
+		t.Errorf("two topologies that bring no login get %v and %v", a[payload], b[payload])
+	}
+	sasl := config.Conf{config.NimbusChildopts: "-Djava.security.auth.login.config=/etc/jaas.conf", config.StormZookeeperSuperACL: "sasl:storm"}
+	if got := save(sasl, submitted); got[payload] != "topology:own" || got[config.StormZookeeperSuperACL] != "sasl:storm" {
+		t.Errorf("with a SASL login the workers get %v", got)
 	}
 	netty := config.Conf{config.StormMessagingNettyAuthentication: true}
 	if got := save(netty, submitted); got.Has(scheme) || got[payload] != "topology:own" {

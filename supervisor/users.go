@@ -28,9 +28,6 @@ func workerUsers(conf config.Conf, uid int) (account.Users, error) {
 	if uid != 0 {
 		refuse("the supervisor must run as root; gust has no setuid launcher")
 	}
-	if conf.String(config.StormZookeeperAuthScheme, "") != "" {
-		refuse("cannot be combined with " + config.StormZookeeperAuthScheme + " yet: workers would need the supervisor's login")
-	}
 	names := conf.Strings(config.GustSupervisorWorkerUsers)
 	if len(names) == 0 {
 		refuse(config.GustSupervisorWorkerUsers + " must list the users that workers may run as")

@@ -21,9 +21,9 @@ import (
 func TestUsersThatCannotWork(t *testing.T) {
 	t.Parallel()
 	_, err := workerUsers(config.Conf{
-		config.SupervisorRunWorkerAsUser: true, config.GustSupervisorWorkerUsers: []any{"root", "no-such-user"}, config.StormZookeeperAuthScheme: "digest",
+		config.SupervisorRunWorkerAsUser: true, config.GustSupervisorWorkerUsers: []any{"root", "no-such-user"},
 	}, 1000)
-	for _, want := range []string{"must run as root", "no worker runs as root", `"no-such-user" is not a user`, config.StormZookeeperAuthScheme} {
+	for _, want := range []string{"must run as root", "no worker runs as root", `"no-such-user" is not a user`} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error does not say %q: %v", want, err)
 		}

@@ -98,7 +98,7 @@ func (w *Worker) start(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	connected := make(chan struct{})
 	group.Go(func() (err error) {
-		w.cluster, err = connect(ctx, w.local.Conf, w.log)
+		w.cluster, err = w.connect(ctx)
 		close(connected)
 		return err
 	})
@@ -231,7 +231,11 @@ func (w *Worker) leave() {
 	}
 }
 
-// connect opens a session with the cluster state.
-func connect(ctx context.Context, conf config.Conf, log *zap.Logger) (*cluster.State, error) {
-	return cluster.Connect(ctx, cluster.ConfigFrom(conf), log.Named("cluster"))
+// connect opens a session with the cluster state, with the topology's login if it has one.
+func (w *Worker) connect(ctx context.Context) (*cluster.State, error) {
+	topology, err := localstate.ReadConf(w.layout.Topology(w.args.TopologyID))
+	if err != nil {
+		return nil, err
+	}
+	return cluster.Connect(ctx, cluster.ConfigForWorker(w.local.Conf, topology), w.log.Named("cluster"))
 }

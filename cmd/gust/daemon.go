@@ -107,10 +107,15 @@ func validate(conf config.Conf, sources *config.Sources, daemons config.Daemon) 
 // connectCluster opens a session with the ZooKeeper servers that the conf names, and does not give up while they do not answer or
 // their names are not known: daemons may be started in any order.
 func connectCluster(ctx context.Context, conf config.Conf, log *zap.Logger) (*cluster.State, error) {
+	return connectClusterAs(ctx, conf, config.NimbusChildopts, log)
+}
+
+// connectClusterAs is connectCluster with the login of the daemon whose JVM options are under the given key.
+func connectClusterAs(ctx context.Context, conf config.Conf, childopts string, log *zap.Logger) (*cluster.State, error) {
 	if err := config.Unsupported(conf, config.DaemonClient); err != nil {
 		return nil, err
 	}
-	cfg := cluster.ConfigFrom(conf)
+	cfg := cluster.ConfigFor(conf, childopts)
 	for try := 0; ; try++ {
 		state, err := cluster.Connect(ctx, cfg, log.Named("cluster"))
 		if _, unknown := errors.AsType[*net.DNSError](err); err == nil || ctx.Err() != nil || !unknown && !errors.Is(err, context.DeadlineExceeded) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/nimbus"
@@ -54,6 +55,9 @@ leader and replicate their blobs.`,
 func buildNimbus(conf config.Conf, sources config.Sources, bind string, deps nimbus.Deps) (*nimbus.Nimbus, error) {
 	cfg, err := nimbus.ConfigFrom(conf, sources.StormHome, sources.StormVersion, bind)
 	if err != nil {
+		return nil, err
+	}
+	if err := cluster.ConfigFrom(conf).CheckACLs(); err != nil {
 		return nil, err
 	}
 	cfg.NoJava = lacksJava(sources)

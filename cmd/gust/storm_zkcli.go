@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,23 +56,21 @@ func newZkCli() *cobra.Command {
 		Use:   "zk_cli [-- COMMAND [ARG ...]]",
 		Short: "Open a ZooKeeper shell on the cluster state",
 		Long: "Runs one command, or those on standard input. Paths are below storm.zookeeper.root, and the login is that of\n" +
-			"storm.zookeeper.auth.payload; with --server neither applies. The shell is read-only without --write. Its commands are:\n\n" + zkshell.Help(),
+			"the daemons; with --server neither applies. The shell is read-only without --write. Its commands are:\n\n" + zkshell.Help(),
 		Example: "  storm admin zk_cli\n  storm admin zk_cli -- ls -R /storms",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := atLeast(cmd, "time-out", millis, 0); err != nil {
 				return err
 			}
-			if jaas != "" {
-				return errors.New("--jaas is not supported, because gust has no SASL client; use zkCli.sh of ZooKeeper for such a login")
-			}
 			adjust := func(cfg *cluster.Config) {
 				if server != "" {
 					hosts, root, _ := strings.Cut(server, "/")
-					cfg.Servers, cfg.Root, cfg.Scheme = strings.Split(hosts, ","), root, ""
+					cfg.Servers, cfg.Root, cfg.Scheme, cfg.JAAS = strings.Split(hosts, ","), root, "", ""
 				} else if noRoot {
 					cfg.Root = ""
 				}
+				cfg.JAAS = cmp.Or(jaas, cfg.JAAS)
 				if millis > 0 { // servers raise a shorter timeout to their minimum anyway
 					cfg.SessionTimeout = max(time.Duration(millis)*time.Millisecond, time.Second)
 				}
@@ -95,7 +94,7 @@ func newZkCli() *cobra.Command {
 	flags.Int32VarP(&millis, "time-out", "t", 0, "session timeout in milliseconds (default storm.zookeeper.session.timeout)")
 	flags.BoolVarP(&write, "write", "w", false, "allow commands that change nodes")
 	flags.BoolVarP(&noRoot, "no-root", "n", false, "start at the root of ZooKeeper instead of storm.zookeeper.root")
-	flags.StringVarP(&jaas, "jaas", "j", "", "not supported: a JAAS file for a SASL login")
+	flags.StringVarP(&jaas, "jaas", "j", "", "JAAS `FILE` whose section Client has the SASL login (default that of nimbus.childopts)")
 	return cmd
 }
 

@@ -36,7 +36,7 @@ and the next supervisor with the same storm.local.dir adopts them.`,
 				if obstacle != "" {
 					p.log.Warn("conf", zap.String("warning", obstacle))
 				}
-				state, err := connectCluster(ctx, p.conf, p.log)
+				state, err := connectClusterAs(ctx, p.conf, config.SupervisorChildopts, p.log)
 				if err != nil {
 					return told(ctx, err)
 				}

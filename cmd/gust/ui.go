@@ -42,7 +42,9 @@ with ui.filter.`,
 					return err
 				}
 				deps.Files, cfg.HTTP.Load = p.files.Share(), p.monitor.UI(deps.Nimbus)
-				deps.Connect = func(ctx context.Context) (*cluster.State, error) { return connectCluster(ctx, p.conf, p.log) }
+				deps.Connect = func(ctx context.Context) (*cluster.State, error) {
+					return connectClusterAs(ctx, p.conf, config.UiChildopts, p.log)
+				}
 				return p.serve(ctx, ui.New(cfg, deps).Run)
 			})
 		},

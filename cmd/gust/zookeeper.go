@@ -28,7 +28,10 @@ func newZookeeper() *cobra.Command {
 		Short: "Run gust's own ZooKeeper server",
 		Long: `Runs a ZooKeeper-compatible server for the cluster state on storm.zookeeper.port, and stores its
 files in --dir. It is a single server, for a cluster with one Nimbus where you do not want to
-operate an ensemble.`,
+operate an ensemble.
+
+It serves only TLS if storm.zookeeper.ssl.enable is true, and admits only the daemons and the
+cluster's topologies if gust.zookeeper.login.required is true.`,
 		Example: "  gust zookeeper --dir /var/lib/gust/zookeeper",
 		Args:    usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -59,7 +62,15 @@ func serveZookeeper(ctx context.Context, p process, bind, dir string) error {
 
 func newZookeeperServer(conf config.Conf, bind, dir string, files *openfiles.Pool, log *zap.Logger) (*server.Server, error) {
 	port := strconv.FormatInt(conf.Int(config.StormZookeeperPort, 2181), 10)
-	return server.New(server.Config{Addr: net.JoinHostPort(bind, port), Dir: dir, Files: files.Share()}, log)
+	encryption, err := zookeeperTLS(conf)
+	if err != nil {
+		return nil, err
+	}
+	logins, err := zookeeperLogins(conf)
+	if err != nil {
+		return nil, err
+	}
+	return server.New(server.Config{Addr: net.JoinHostPort(bind, port), Dir: dir, Files: files.Share(), TLS: encryption, Logins: logins}, log)
 }
 
 func listenZookeeper(zk *server.Server) (net.Addr, error) {

@@ -35,7 +35,7 @@ func checkNetwork(ctx context.Context, in Input) []Finding {
 	}
 	name := checkHostname(ctx, in)
 	dials.Wait()
-	return []Finding{name, judgeZookeeper(servers, faults, in.runs(config.DaemonZookeeper))}
+	return append([]Finding{name, judgeZookeeper(servers, faults, in.runs(config.DaemonZookeeper))}, checkZookeeperSecurity(ctx, in)...)
 }
 
 func checkHostname(ctx context.Context, in Input) Finding {

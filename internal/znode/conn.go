@@ -83,3 +83,6 @@ const KeyNode = "/gust-copies/key"
 
 // WorkerBeatsDir is Storm's directory of worker heartbeats. The site store keeps other sites' statistics among them.
 const WorkerBeatsDir = "/workerbeats"
+
+// StreamAddressNode is the one znode of the site store that workers may read, whatever their topology.
+const StreamAddressNode = "/gust-stream-address"

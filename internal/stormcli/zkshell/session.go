@@ -12,8 +12,6 @@ import (
 	"io"
 	"path"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/go-zookeeper/zk"
 
@@ -31,49 +29,17 @@ type Shell struct {
 	acl  []zk.ACL // of the nodes that it creates
 }
 
-type silent struct{}
-
-func (silent) Printf(string, ...any) {}
-
 // Connect waits for a session for at most cfg.ConnectTimeout.
 func Connect(ctx context.Context, cfg cluster.Config) (*Shell, error) {
 	conn, err := Dial(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	s := &Shell{conn: conn, root: cfg.Root, acl: zk.WorldACL(zk.PermAll)}
-	if cfg.Scheme != "" {
-		s.acl = zk.AuthACL(zk.PermAll)
-	}
-	return s, nil
+	return &Shell{conn: conn, root: cfg.Root, acl: cfg.ACL()}, nil
 }
 
 // Dial is like Connect, but returns the bare session, to which cfg.Root does not apply.
-func Dial(ctx context.Context, cfg cluster.Config) (*zk.Conn, error) {
-	servers := strings.Join(cfg.Servers, ",")
-	conn, events, err := zk.Connect(cfg.Servers, cfg.SessionTimeout, zk.WithLogger(silent{}))
-	if err != nil {
-		return nil, fmt.Errorf("connect to ZooKeeper at %s: %w", servers, err)
-	}
-	timeout := time.After(cfg.ConnectTimeout)
-	for err == nil && conn.State() != zk.StateHasSession {
-		select {
-		case <-events:
-		case <-timeout:
-			err = fmt.Errorf("no session within %s", cfg.ConnectTimeout)
-		case <-ctx.Done():
-			err = ctx.Err()
-		}
-	}
-	if err == nil && cfg.Scheme != "" {
-		err = conn.AddAuth(cfg.Scheme, cfg.Auth)
-	}
-	if err != nil {
-		conn.Close()
-		return nil, fmt.Errorf("connect to ZooKeeper at %s: %w", servers, err)
-	}
-	return conn, nil
-}
+func Dial(ctx context.Context, cfg cluster.Config) (*zk.Conn, error) { return cluster.Dial(ctx, cfg) }
 
 // Close ends the session.
 func (s *Shell) Close() { s.conn.Close() }

@@ -32,6 +32,7 @@ type Deps struct {
 
 // Store is the part of the cluster state that this package uses.
 type Store interface {
+	MakeRoutes(ctx context.Context, topologyID string) error
 	Measures(ctx context.Context, topologyID string) (map[int32]policy.Measure, error)
 	RemoveRoutes(ctx context.Context, topologyID string) error
 	Routed(ctx context.Context) ([]string, error)

@@ -157,7 +157,7 @@ func (sc *Controller) Run(ctx context.Context) error {
 		for _, t := range sc.Model.All() {
 			if t.Readable() && scalableBolts(t) != nil {
 				pause, left = routesEvery, true
-				err = errors.Join(err, sc.steerRoutes(ctx, t, known))
+				err = errors.Join(err, sc.Store.MakeRoutes(ctx, t.ID), sc.steerRoutes(ctx, t, known))
 			}
 		}
 		maps.DeleteFunc(known, func(id string, _ map[int32]policy.Trend) bool { return !sc.Model.Has(id) })
