@@ -56,3 +56,14 @@ func TestStormAndGustShareASecuredZooKeeper(t *testing.T) {
 		}
 	}
 }
+
+func TestStormsSupervisorUnderAZooKeeperLogin(t *testing.T) {
+	s := open(t, site.Options{
+		Dir: t.TempDir(), Slots: 1, Supervisors: map[string]string{"one": "localhost"}, Stock: map[string]bool{"one": true},
+		More: []string{"storm.zookeeper.auth.scheme: digest", `storm.zookeeper.auth.payload: "daemons:sesame"`, "gust.zookeeper.login.required: true"},
+	})
+	check(t, s.Start(t.Context()))
+	steady := s.NewSteady("shared", 1)
+	check(t, steady.Submit(t.Context()))
+	check(t, steady.Flow(t.Context(), 50, jvmLimit))
+}
