@@ -84,7 +84,7 @@ keys:
     doc: PEM file with the private key of gust.site.certificate. Only the gateway reads it.
   - key: gust.federation.peers
     checks: [{is: IsListEntryType, type: java.util.Map}]
-    doc: "The peer sites. Each is a map of name, address (host:port) or addresses (a list, for a peer with several gateways), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it)."
+    doc: "The peer sites. Each is a map of name, address (host:port) or addresses (a list, for a peer with several gateways), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here), user (the owner of its topologies here) and compress (zstd compresses the data sent to it)."
   - key: gust.federation.port
     checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
     default: 6629
@@ -107,6 +107,10 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0
     doc: Port on which the gateway serves named streams to this site's workers and commands, which look it up in the cluster state; 0 picks a free port. See docs/multi-site/named-streams.md.
+  - key: gust.gateway.streams.tls
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether the gateway encrypts the connections to its port for named streams. Clients find the hash of its certificate in the cluster state, and need no setting.
   - key: gust.gateway.states.port
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0
@@ -127,6 +131,10 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false
     doc: Whether /metrics is served without a token even though the UI requires a login. It shows the names and statistics of all users' topologies.
+  - key: gust.metrics.tls
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether the ports for metrics and health speak HTTPS instead of HTTP, with the certificate in gust.tls.keystore.path.
   - key: gust.metrics.dev.port
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 6680
@@ -275,6 +283,9 @@ keys:
     checks: [{is: IsString}]
     default: auto
     doc: "Which workers run a topology: auto, java or go. With auto, components that need no Java run on Go workers. A component's configuration may set it too. A dataflow sets it to dataflow, which cannot be changed. See docs/develop/worker-engines.md."
+  - key: gust.topology.go.secure
+    checks: [{is: IsBoolean}]
+    doc: Whether the program in gust.topology.go.binary supports authentication and TLS between workers. Programs that do so set it themselves.
   - key: gust.topology.go.binary
     checks: [{is: IsString}]
     doc: Program in the JAR's resources directory, with Go components linked in, that runs as the topology's Go worker; unset means gust itself.
@@ -356,6 +367,14 @@ keys:
     checks: [{is: IsInteger}, {is: NotNull}]
     default: 0
     doc: Port on which a supervisor receives replicas of other supervisors' keyed state; 0 picks a free port.
+  - key: gust.state.tls
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether keyed state is encrypted between supervisors, between supervisors and the gateway, and between a site's gateways, with the stores in gust.tls.*. See docs/operate/encryption.md.
+  - key: gust.state.tls.optional
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether a daemon with gust.state.tls also exchanges unencrypted state with daemons that lack it. Set it only while a running cluster turns TLS on or off.
   - key: gust.state.replay.early
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true

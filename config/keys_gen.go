@@ -88,7 +88,7 @@ const (
 	GustDrpcThriftTls = "gust.drpc.thrift.tls"
 	// GustFederationLabels: Lists of sites by label, such as the sites that have a data source. In gust.topology.sites, "@label" refers to such a list.
 	GustFederationLabels = "gust.federation.labels"
-	// GustFederationPeers: The peer sites. Each is a map of name, address (host:port) or addresses (a list, for a peer with several gateways), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here) and compress (zstd compresses the data sent to it).
+	// GustFederationPeers: The peer sites. Each is a map of name, address (host:port) or addresses (a list, for a peer with several gateways), certificate (PEM file of the peer or its authority), may (its grants: run, steer, relay), workers (its maximum number of workers here), mb (maximum MB of its JARs and blobs here), user (the owner of its topologies here) and compress (zstd compresses the data sent to it).
 	GustFederationPeers = "gust.federation.peers"
 	// GustFederationPort: Port on which the gateway accepts connections from other sites.
 	GustFederationPort = "gust.federation.port"
@@ -110,6 +110,8 @@ const (
 	GustGatewayStatesPort = "gust.gateway.states.port"
 	// GustGatewayStreamsPort: Port on which the gateway serves named streams to this site's workers and commands, which look it up in the cluster state; 0 picks a free port. See docs/multi-site/named-streams.md.
 	GustGatewayStreamsPort = "gust.gateway.streams.port"
+	// GustGatewayStreamsTls: Whether the gateway encrypts the connections to its port for named streams. Clients find the hash of its certificate in the cluster state, and need no setting.
+	GustGatewayStreamsTls = "gust.gateway.streams.tls"
 	// GustLogviewerSecret: A secret of at least 16 characters that the UI and all logviewers share. If logins are required, the UI needs it to fetch logs on behalf of its caller. See docs/operate/logs.md.
 	GustLogviewerSecret = "gust.logviewer.secret"
 	// GustMetricsBearerFile: File with the bearer token that /metrics requires. It is read at each scrape.
@@ -130,6 +132,8 @@ const (
 	GustMetricsOpen = "gust.metrics.open"
 	// GustMetricsSupervisorPort: Port of /metrics and /health of gust supervisor; 0 picks a free port, and -1 turns it off.
 	GustMetricsSupervisorPort = "gust.metrics.supervisor.port"
+	// GustMetricsTls: Whether the ports for metrics and health speak HTTPS instead of HTTP, with the certificate in gust.tls.keystore.path.
+	GustMetricsTls = "gust.metrics.tls"
 	// GustMetricsUiPort: Port of /metrics and /health of gust ui; 0 picks a free port, and -1 turns it off.
 	GustMetricsUiPort = "gust.metrics.ui.port"
 	// GustMetricsZookeeperPort: Port of /metrics and /health of gust zookeeper; 0 picks a free port, and -1 turns it off.
@@ -208,6 +212,10 @@ const (
 	GustStateStandby = "gust.state.standby"
 	// GustStateTakeStale: Whether a topology may start from stale or empty keyed state even though an earlier topology of the same name left newer state in another site.
 	GustStateTakeStale = "gust.state.take.stale"
+	// GustStateTls: Whether keyed state is encrypted between supervisors, between supervisors and the gateway, and between a site's gateways, with the stores in gust.tls.*. See docs/operate/encryption.md.
+	GustStateTls = "gust.state.tls"
+	// GustStateTlsOptional: Whether a daemon with gust.state.tls also exchanges unencrypted state with daemons that lack it. Set it only while a running cluster turns TLS on or off.
+	GustStateTlsOptional = "gust.state.tls.optional"
 	// GustStragglerPolicy: What Nimbus does about executors that are slower than the others of their component: report, move or off. A topology may set it too. See docs/operate/moving-tasks.md.
 	GustStragglerPolicy = "gust.straggler.policy"
 	// GustSupervisorLogMaxBytes: Size in bytes at which the file with the captured output of a worker is rotated.
@@ -236,6 +244,8 @@ const (
 	GustTopologyEngines = "gust.topology.engines"
 	// GustTopologyGoBinary: Program in the JAR's resources directory, with Go components linked in, that runs as the topology's Go worker; unset means gust itself.
 	GustTopologyGoBinary = "gust.topology.go.binary"
+	// GustTopologyGoSecure: Whether the program in gust.topology.go.binary supports authentication and TLS between workers. Programs that do so set it themselves.
+	GustTopologyGoSecure = "gust.topology.go.secure"
 	// GustTopologyLeaseSecs: Seconds for which the home site may be unreachable before a site stops its part of a topology, until the home site returns. If unset, the part keeps running.
 	GustTopologyLeaseSecs = "gust.topology.lease.secs"
 	// GustTopologySiteWorkers: Number of workers of a topology in each site; a site that is not listed gets topology.workers.
@@ -1401,11 +1411,13 @@ var keyTable = [...]keySpec{
 	{key: GustGatewayFailoverSecs, field: "GUST_GATEWAY_FAILOVER_SECS", class: classGust, def: "6", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustGatewayStandbyPort, field: "GUST_GATEWAY_STANDBY_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustGatewayStreamsPort, field: "GUST_GATEWAY_STREAMS_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustGatewayStreamsTls, field: "GUST_GATEWAY_STREAMS_TLS", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustGatewayStatesPort, field: "GUST_GATEWAY_STATES_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustGatewayStatesMaxMb, field: "GUST_GATEWAY_STATES_MAX_MB", class: classGust, def: "16384", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustMetricsHost, field: "GUST_METRICS_HOST", class: classGust, def: `"127.0.0.1"`, checks: []check{{is: "NotNull"}}},
 	{key: GustMetricsBearerFile, field: "GUST_METRICS_BEARER_FILE", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustMetricsOpen, field: "GUST_METRICS_OPEN", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustMetricsTls, field: "GUST_METRICS_TLS", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustMetricsDevPort, field: "GUST_METRICS_DEV_PORT", class: classGust, def: "6680", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
 	{key: GustZookeeperLoginRequired, field: "GUST_ZOOKEEPER_LOGIN_REQUIRED", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustZookeeperUsers, field: "GUST_ZOOKEEPER_USERS", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
@@ -1448,6 +1460,7 @@ var keyTable = [...]keySpec{
 	{key: GustBalanceAuto, field: "GUST_BALANCE_AUTO", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}}},
 	{key: GustTopologyEngines, field: "GUST_TOPOLOGY_ENGINES", class: classGust, def: "", checks: []check{{is: "IsMapEntryType", a: []string{"java.lang.String"}, b: []string{"java.lang.String"}}}},
 	{key: GustTopologyWorkerEngine, field: "GUST_TOPOLOGY_WORKER_ENGINE", class: classGust, def: `"auto"`, checks: []check{{is: "IsString"}}},
+	{key: GustTopologyGoSecure, field: "GUST_TOPOLOGY_GO_SECURE", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
 	{key: GustTopologyGoBinary, field: "GUST_TOPOLOGY_GO_BINARY", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustMultilangSerializer, field: "GUST_MULTILANG_SERIALIZER", class: classGust, def: "", checks: []check{{is: "IsString", a: []string{"json", "msgpack"}}}},
 	{key: GustMultilangTaskIds, field: "GUST_MULTILANG_TASK_IDS", class: classGust, def: `"auto"`, checks: []check{{is: "IsString", a: []string{"auto", "exact", "ignored"}}}},
@@ -1470,6 +1483,8 @@ var keyTable = [...]keySpec{
 	{key: GustStateSpreadMb, field: "GUST_STATE_SPREAD_MB", class: classGust, def: "256", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber", zero: true}}},
 	{key: GustStateFailureDomain, field: "GUST_STATE_FAILURE_DOMAIN", class: classGust, def: "", checks: []check{{is: "IsString"}}},
 	{key: GustStatePeersPort, field: "GUST_STATE_PEERS_PORT", class: classGust, def: "0", checks: []check{{is: "IsInteger"}, {is: "NotNull"}}},
+	{key: GustStateTls, field: "GUST_STATE_TLS", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
+	{key: GustStateTlsOptional, field: "GUST_STATE_TLS_OPTIONAL", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustStateReplayEarly, field: "GUST_STATE_REPLAY_EARLY", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustStateOnChange, field: "GUST_STATE_ON_CHANGE", class: classGust, def: `"refuse"`, checks: []check{{is: "IsString"}}},
 	{key: GustStateTakeStale, field: "GUST_STATE_TAKE_STALE", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
@@ -1487,35 +1502,36 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 583, 582, 581, 525, 564, 566, 562, 565, 563, 561, 578, 532, 533, 568, 536,
-	534, 535, 567, 537, 540, 539, 538, 524, 542, 544, 555, 552, 541, 554, 550, 543, 551, 553, 549, 592,
-	590, 591, 593, 587, 594, 589, 588, 517, 518, 519, 520, 514, 577, 530, 580, 531, 529, 579, 598, 601,
-	604, 596, 612, 595, 603, 606, 597, 609, 607, 611, 608, 599, 600, 605, 602, 610, 521, 527, 528, 560,
-	526, 557, 556, 559, 558, 572, 571, 576, 584, 586, 574, 570, 569, 575, 573, 585, 522, 523, 511, 516,
-	513, 515, 512, 547, 545, 548, 546, 435, 433, 617, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369,
-	363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268,
-	416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509, 510, 421, 332, 218, 277, 336, 329, 144, 327,
-	143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163,
-	148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469,
-	390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274,
-	212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304,
-	302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 618, 310, 239,
-	241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260,
-	253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477,
-	478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164,
-	187, 432, 205, 276, 613, 614, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192,
-	287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411,
-	412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173,
-	172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295,
-	26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117,
-	78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30,
-	73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129,
-	62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 500, 88, 48, 41, 44, 39, 43,
-	42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56,
-	33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 503, 504, 505,
-	0, 615, 506, 507, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108,
-	493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386,
-	387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 616,
+	405, 136, 179, 182, 293, 585, 584, 583, 525, 566, 568, 564, 567, 565, 563, 580, 532, 533, 570, 536,
+	534, 535, 569, 537, 541, 540, 538, 539, 524, 543, 546, 557, 554, 542, 556, 552, 544, 553, 545, 555,
+	551, 595, 593, 594, 596, 590, 597, 592, 591, 517, 518, 519, 520, 514, 579, 530, 582, 531, 529, 581,
+	601, 604, 607, 599, 617, 598, 606, 609, 600, 614, 610, 616, 613, 602, 603, 608, 605, 615, 611, 612,
+	521, 527, 528, 562, 526, 559, 558, 561, 560, 574, 573, 578, 586, 589, 588, 576, 572, 571, 577, 575,
+	587, 522, 523, 511, 516, 513, 515, 512, 549, 547, 550, 548, 435, 433, 622, 371, 370, 372, 354, 356,
+	355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271,
+	272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509, 510, 421, 332, 218,
+	277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158,
+	157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300,
+	133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320,
+	312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496,
+	497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284,
+	215, 237, 623, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256,
+	249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139,
+	140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483,
+	484, 485, 486, 147, 164, 187, 432, 205, 276, 618, 619, 487, 285, 488, 223, 222, 489, 286, 195, 193,
+	288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422,
+	229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235,
+	233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280,
+	282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5,
+	118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21,
+	14, 1, 13, 32, 30, 73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111, 53, 54, 52, 2,
+	3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 500, 88,
+	48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115,
+	116, 112, 40, 35, 56, 33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85,
+	95, 96, 503, 504, 505, 0, 620, 506, 507, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92,
+	190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382,
+	388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427,
+	429, 428, 621,
 }
 
 // idleGroups are the keys that have no effect in gust.

@@ -268,7 +268,17 @@ honoured:
   - storm.log4j2.conf.dir
   - storm.messaging.netty.authentication
   - storm.messaging.netty.max_wait_ms
+  - storm.messaging.netty.tls.ciphers
+  - storm.messaging.netty.tls.client.keystore.password
+  - storm.messaging.netty.tls.client.keystore.path
+  - storm.messaging.netty.tls.client.truststore.password
+  - storm.messaging.netty.tls.client.truststore.path
   - storm.messaging.netty.tls.enable
+  - storm.messaging.netty.tls.keystore.password
+  - storm.messaging.netty.tls.keystore.path
+  - storm.messaging.netty.tls.ssl.protocols
+  - storm.messaging.netty.tls.truststore.password
+  - storm.messaging.netty.tls.truststore.path
   - storm.messaging.transport
   - storm.meta.serialization.delegate
   - storm.metrics.reporters
@@ -497,17 +507,7 @@ workers:
   - storm.messaging.netty.min_wait_ms
   - storm.messaging.netty.server_worker_threads
   - storm.messaging.netty.socket.backlog
-  - storm.messaging.netty.tls.ciphers
-  - storm.messaging.netty.tls.client.keystore.password
-  - storm.messaging.netty.tls.client.keystore.path
-  - storm.messaging.netty.tls.client.truststore.password
-  - storm.messaging.netty.tls.client.truststore.path
-  - storm.messaging.netty.tls.keystore.password
-  - storm.messaging.netty.tls.keystore.path
   - storm.messaging.netty.tls.require.open.ssl
-  - storm.messaging.netty.tls.ssl.protocols
-  - storm.messaging.netty.tls.truststore.password
-  - storm.messaging.netty.tls.truststore.path
   - storm.messaging.netty.transfer.batch.size
   - storm.nimbus.retry.interval.millis
   - storm.nimbus.retry.intervalceiling.millis

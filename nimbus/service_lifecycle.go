@@ -166,6 +166,10 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 	if key := config.StormMessagingNettyAuthentication; merged.Bool(key, false) != t.Code.Conf.Bool(key, false) {
 		return "", apierr.Invalid("A rebalance cannot change %s: the workers' secret and engines are chosen when a topology is submitted", key)
 	}
+	if key := config.StormMessagingNettyTlsEnable; merged.Bool(key, false) != t.Code.Conf.Bool(key, false) &&
+		(t.MultiSite != nil || t.Code.Conf.Has(config.GustTopologyEngines)) {
+		return "", apierr.Invalid("A rebalance cannot change %s, because Go workers and gateways keep their connections; submit the topology again", key)
+	}
 	if err := n.checkWhole(merged, t.Code.User, n.blobs.Has); err != nil {
 		return "", err
 	}

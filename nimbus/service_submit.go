@@ -143,6 +143,9 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 
 // newTopology builds a new topology and checks it against the existing keyed states. home is the site to which it was submitted.
 func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c *model.Code, status storm.TopologyStatus) (t *model.Topology, err error) {
+	if err := n.multisite.CheckOwner(home, sub.owner); err != nil {
+		return nil, err
+	}
 	if err := n.replication.CheckTaskCounts(ctx, c); err != nil {
 		return nil, err
 	}

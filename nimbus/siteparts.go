@@ -61,6 +61,15 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 	shipped = span.Shipped(shipped, nil)
 	sub := submission{id: d.ID, name: shipped.String(config.TopologyName, ""), owner: n.cfg.User}
 	sub.placement = part.Plan.Placement
+	if user := n.cfg.Site.Peers[d.Peer].User; user != "" {
+		sub.owner, sub.principal = user, user
+		if err := n.replication.CheckFormerOwners(ctx, sub.name, d.Peer, user); err != nil {
+			return nil, err
+		}
+	}
+	if key := config.StormMessagingNettyAuthentication; n.cfg.Conf.Bool(key, false) {
+		shipped[key] = true // Another site cannot turn it off, just as a local submitter cannot.
+	}
 	numbers, ok := strings.CutPrefix(sub.id, sub.name+"-"+d.Peer+"-")
 	if !ok || strings.Trim(numbers, "0123456789-") != "" || !model.SitePartID.MatchString(sub.id) || n.model.Has(sub.id) {
 		return nil, apierr.Invalid("'%s' cannot be the id of topology %s of site %s", sub.id, sub.name, d.Peer)

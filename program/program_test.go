@@ -56,7 +56,7 @@ func TestDescribe(t *testing.T) {
 	if bolt := code.Bolts["out"]; bolt == nil || len(bolt.Common.Inputs) != 1 || code.Spouts["in"] == nil {
 		t.Errorf("topology %v", code)
 	}
-	if diff := cmp.Diff(map[string]any{"key": "value", "gust.topology.go.binary": "topology"}, d.Conf); d.Name != "words" || diff != "" {
+	if diff := cmp.Diff(map[string]any{"key": "value", "gust.topology.go.binary": "topology", "gust.topology.go.secure": true}, d.Conf); d.Name != "words" || diff != "" {
 		t.Errorf("%s: conf (-want +got):\n%s", d.Name, diff)
 	}
 }

@@ -161,7 +161,8 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 		Private:   privateKeys(src),
 		Intervals: map[string]int{},
 	}
-	cfg.State, cfg.Copies = stateConfig(conf, cfg.Layout), copiesConfig(conf)
+	copies, copiesErr := copiesConfig(conf)
+	cfg.State, cfg.Copies, faults = stateConfig(conf, cfg.Layout), copies, append(faults, copiesErr)
 	for key, secs := range intervals() {
 		if from := src.Of[key]; from == "" || from == "defaults" {
 			cfg.Intervals[key] = secs

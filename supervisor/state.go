@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/stateapi/table"
 	"github.com/gust-stream/gust/supervisor/internal/statehost"
@@ -47,25 +48,28 @@ func withSocket(environ []string, cfg server.MachineConfig) []string {
 
 // CopiesConfig configures the replication of keyed state between this supervisor and others.
 type CopiesConfig struct {
-	Port      int    // 0 chooses any free port
-	CopyBytes int    // limits the bytes per second that are sent to build new replicas; 0 is no limit
-	Site      string // gust.site.name
-	Domain    string // the failure domain of this machine; if empty, its host name
+	Port      int       // 0 chooses any free port
+	CopyBytes int       // limits the bytes per second that are sent to build new replicas; 0 is no limit
+	Site      string    // gust.site.name
+	Domain    string    // the failure domain of this machine; if empty, its host name
+	TLS       *peer.TLS // encrypts the connections to other supervisors and to the gateway; nil for none
 }
 
-func copiesConfig(conf config.Conf) CopiesConfig {
+func copiesConfig(conf config.Conf) (CopiesConfig, error) {
+	tls, err := peer.TLSFrom(conf)
 	return CopiesConfig{
+		TLS:       tls,
 		Port:      int(conf.Int(config.GustStatePeersPort, 0)),
 		CopyBytes: int(max(conf.Int(config.GustStateCopyMbPerSec, 0), 0)) << 20,
 		Site:      conf.String(config.GustSiteName, ""),
 		Domain:    conf.String(config.GustStateFailureDomain, ""),
-	}
+	}, err
 }
 
 // newStateHost returns the part that hosts this machine's keyed state.
 func newStateHost(cfg Config, state ClusterState, log *zap.Logger) *statehost.Host {
 	return statehost.New(statehost.Config{
 		Server: cfg.State, Hostname: cfg.Hostname, BindHost: cfg.BindHost,
-		Port: cfg.Copies.Port, CopyBytes: cfg.Copies.CopyBytes, Site: cfg.Copies.Site, Domain: cfg.Copies.Domain,
+		Port: cfg.Copies.Port, CopyBytes: cfg.Copies.CopyBytes, Site: cfg.Copies.Site, Domain: cfg.Copies.Domain, TLS: cfg.Copies.TLS,
 	}, state, log)
 }

@@ -113,15 +113,12 @@ func CheckDataflow(conf config.Conf, t *storm.StormTopology) error {
 // unsupportedByDataflows returns the first key that asks for something that dataflows cannot do, and the reason.
 func unsupportedByDataflows(conf config.Conf) (key, why string) {
 	consumers, _ := conf[config.TopologyMetricsConsumerRegister].([]any)
-	const unprotected = "the connections between its workers are neither authenticated nor encrypted"
 	for _, rule := range []struct {
 		key    string
 		broken bool
 		why    string
 	}{
 		{config.GustTopologySites, len(conf.Map(config.GustTopologySites)) > 0, "it cannot span sites, because its workers connect directly to each other"},
-		{config.StormMessagingNettyAuthentication, conf.Bool(config.StormMessagingNettyAuthentication, false), unprotected},
-		{config.StormMessagingNettyTlsEnable, conf.Bool(config.StormMessagingNettyTlsEnable, false), unprotected},
 		{config.TopologyAckerExecutors, conf.Int(config.TopologyAckerExecutors, 0) != 0, "it takes checkpoints, and has no ackers"},
 		{config.TopologyEventloggerExecutors, conf.Int(config.TopologyEventloggerExecutors, 0) != 0, "it sends no tuples to event loggers"},
 		{config.TopologyMetricsConsumerRegister, len(consumers) > 0, "it sends no tuples to metrics consumers"},

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/internal/workerauth"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/messaging/link"
@@ -39,13 +40,18 @@ type node struct {
 	setup  Setup
 	server *link.Server
 	peers  *peers
+	guard  workerauth.Guard
 	// executors are those of now; placed says that SetPeers was called before.
 	executors []Executor
 	placed    bool
 }
 
 func newNode(s Setup, registry component.Registry) (*node, error) {
-	n := &node{setup: s, executors: s.Executors}
+	guard, err := workerauth.New(s.Conf)
+	if err != nil {
+		return nil, err
+	}
+	n := &node{setup: s, executors: s.Executors, guard: guard}
 	sources := sourcesOf(s.Topology, s.Tasks)
 	n.peers = newPeers(func(addr string) peer { return n.dial(addr, sources) }, s.Log)
 	n.server = link.NewServer(link.ServerConfig{
@@ -53,9 +59,8 @@ func newNode(s Setup, registry component.Registry) (*node, error) {
 		Deliver: func(batch []tuple.Message) { n.Deliver(batch) },
 		Refused: func(m tuple.Message, err error) { n.refuse(m.Task, m.Tuple, err) },
 		Load:    func() map[int32]float64 { return n.Load() },
-		Names:   classNames(s), MaxExpanded: topology.DecompressionLimit(s.Conf, s.Topology),
+		Names:   classNames(s), MaxExpanded: topology.DecompressionLimit(s.Conf, s.Topology), Secure: guard.Server,
 	})
-	var err error
 	n.Engine, err = executor.New(executor.Config{
 		TopologyID: s.TopologyID, Host: s.Host, Port: s.Port, Conf: s.Conf, Topology: s.Topology, Tasks: s.Tasks, Executors: s.Executors,
 		Registry: registry, Credentials: s.Credentials, Resources: s.Resources, Pids: s.Pids, Report: s.Report, Log: s.Log, ComponentLog: s.ComponentLog,
@@ -96,7 +101,7 @@ func (n *node) dial(addr string, sources *frame.Sources) peer {
 		expect = startWait
 	}
 	return link.NewClient(link.ClientConfig{
-		Address: addr, Sources: sources, Log: n.setup.Log, Expect: expect,
+		Address: addr, Sources: sources, Log: n.setup.Log, Expect: expect, Secure: n.guard.Client,
 		Notify:  n.notice,
 		Refused: func(m tuple.Message, err error) { n.refuse(m.Tuple.Task, m.Tuple, err) },
 		MinWait: firstWait, MaxWait: time.Duration(n.setup.Conf.Int(config.StormMessagingNettyMaxWaitMs, 1000)) * time.Millisecond,

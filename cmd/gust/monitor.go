@@ -7,7 +7,9 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
+	"fmt"
 	"os"
 	"syscall"
 
@@ -15,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/keystore"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/internal/run"
 	"github.com/gust-stream/gust/monitor"
@@ -30,6 +33,10 @@ type monitored struct {
 // openMonitor opens the port that a key names. Where nobody chose it any other will do, or none: metrics are no reason not to run.
 func openMonitor(ctx context.Context, conf config.Conf, sources config.Sources, key, bind string, log *zap.Logger) (monitored, error) {
 	cfg, host := monitor.ConfigFrom(conf, key), cmp.Or(bind, conf.String(config.GustMetricsHost, "127.0.0.1"))
+	encryption, err := metricsTLS(conf)
+	if err != nil {
+		return monitored{}, err
+	}
 	listeners, err := cfg.HTTP.Listen(ctx, host)
 	if errors.Is(err, syscall.EADDRINUSE) && ofHome(sources, key) {
 		log.Info("the metrics port is in use; using a free port instead", zap.String("key", key), zap.Int("port", cfg.HTTP.Port))
@@ -40,8 +47,28 @@ func openMonitor(ctx context.Context, conf config.Conf, sources config.Sources, 
 		log.Warn("metrics and health are not served", zap.Error(err))
 		err = nil
 	}
+	if encryption != nil { // the same port speaks only HTTPS
+		cfg.HTTP.TLS, listeners = encryption, httpd.Listeners{TLS: listeners.Plain}
+	}
 	server := monitor.New(cfg, log)
 	return monitored{server, listeners, server.Reporters(conf, sources, os.Stdout)}, err
+}
+
+// metricsTLS returns the settings for gust.metrics.tls, or nil if it is off. They ask for no client certificate, because health probes
+// have none, and readers of metrics show a bearer token.
+func metricsTLS(conf config.Conf) (*tls.Config, error) {
+	if !conf.Bool(config.GustMetricsTls, false) {
+		return nil, nil
+	}
+	key := keystore.File{Path: conf.String(config.GustTlsKeystorePath, ""), Password: conf.String(config.GustTlsKeystorePassword, "")}
+	if key.Path == "" {
+		return nil, fmt.Errorf("%s needs %s", config.GustMetricsTls, config.GustTlsKeystorePath)
+	}
+	cfg, err := keystore.Server(key, keystore.File{})
+	if err != nil {
+		return nil, fmt.Errorf("%s is on: %w", config.GustMetricsTls, err)
+	}
+	return cfg, nil
 }
 
 // openMonitor gives a "gust dev" one port for all of its daemons.
@@ -55,7 +82,7 @@ func (m monitored) start(stack *run.Stack, files *openfiles.Pool) {
 	if m.report != nil {
 		stack.Start("metrics reporters", m.report)
 	}
-	if m.listeners.Plain != nil {
+	if m.listeners.URL() != "" {
 		share := files.ShareUpTo(httpd.MostConns)
 		stack.Start("metrics", func(ctx context.Context) error { return m.Run(ctx, m.listeners, share) })
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/cli/multisite"
 	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/stateapi/peer"
 )
 
 func newSite() *cobra.Command {
@@ -116,7 +117,11 @@ one, and otherwise empty.`,
 				return err
 			}
 			defer state.Close()
-			forgotten, err := gateway.Forget(cmd.Context(), state, args[0])
+			tls, err := peer.TLSFrom(conf)
+			if err != nil {
+				return err
+			}
+			forgotten, err := gateway.ForgetWithTLS(cmd.Context(), state, tls, args[0])
 			if err != nil {
 				return err
 			}

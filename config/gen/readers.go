@@ -22,6 +22,7 @@ func readers() map[string]string {
 	return map[string]string{
 		"nimbus": "nimbus", "topology": "nimbus", "supervisor": "supervisor", "cmd": "commands", "ui": "ui", "internal/httpd": "ui", "federation": "sites",
 		"worker": "Go worker", "multilang": "Go worker", "messaging": "Go worker", "program": "Go worker",
+		"internal/workerauth": "Go worker", "stateapi/peer": "supervisor",
 		"internal/drpc": "drpc", "monitor": "daemons", "internal/usergroups": "ui",
 		"internal/auth": "all",
 		"config":        "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",

@@ -54,6 +54,9 @@ type Config struct {
 	// Open opens a stream to the Receive method of another site's Border. The stream ends with ctx. Open also returns the
 	// position from which the receiver wants batches.
 	Open func(ctx context.Context, site string, hello Hello) (conn net.Conn, from uint64, err error)
+	// Guard returns the functions that authenticate or encrypt the connections to and from workers. Run calls it before it
+	// opens a port. Guard and both functions may be nil.
+	Guard func(ctx context.Context) (client, server func(net.Conn) (net.Conn, error), err error)
 }
 
 // Border carries the tuples of one topology for as long as its tasks stay in the same sites. Its methods may be called from
@@ -74,6 +77,8 @@ type Border struct {
 	stop      context.CancelCauseFunc // ends Run
 	adoptions chan adoption
 	inherited []*workerConn // connections of the previous Border, until Run serves them
+	// These are the results of Config.Guard. Run sets them before it starts any goroutine.
+	secureClient, secureServer func(net.Conn) (net.Conn, error)
 
 	opening    sync.Mutex // guards queues, unbuffered and stranded
 	queues     map[channel]*outboundQueue
@@ -130,14 +135,18 @@ func New(cfg Config, log *zap.Logger) *Border {
 func (b *Border) Run(ctx context.Context) error {
 	defer close(b.ended)
 	ctx, b.stop = context.WithCancelCause(ctx)
-	b.parts.Go(func() { b.keepConnected(ctx) })
-	b.parts.Go(func() {
-		if err := b.open(ctx); err != nil {
-			b.stop(err)
-		} else if b.cfg.Adopts {
-			b.serveAdoptions(ctx)
-		}
-	})
+	if err := b.loadGuard(ctx); err != nil {
+		b.stop(err)
+	} else {
+		b.parts.Go(func() { b.keepConnected(ctx) })
+		b.parts.Go(func() {
+			if err := b.open(ctx); err != nil {
+				b.stop(err)
+			} else if b.cfg.Adopts {
+				b.serveAdoptions(ctx)
+			}
+		})
+	}
 	here := b.cfg.Span.Plan.TasksIn(b.cfg.Site)
 	stateful := slices.ContainsFunc(b.cfg.Span.Plan.Components, func(c span.Component) bool {
 		return c.Stateful && here[c.ID] > 0
@@ -154,6 +163,13 @@ func (b *Border) Run(ctx context.Context) error {
 	err := context.Cause(ctx)
 	for _, q := range b.allQueues() {
 		err = errors.Join(err, q.buffer.close(context.WithoutCancel(ctx)))
+	}
+	return err
+}
+
+func (b *Border) loadGuard(ctx context.Context) (err error) {
+	if b.cfg.Guard != nil {
+		b.secureClient, b.secureServer, err = b.cfg.Guard(ctx)
 	}
 	return err
 }
@@ -176,7 +192,7 @@ func (b *Border) open(ctx context.Context) error {
 		}
 		b.parts.Go(func() {
 			accept.Serve(ctx, port{ln, site}, maxIdleConns, func(conn net.Conn, known func()) {
-				if c, ours := conn.(*workerConn); ours {
+				if c, ours := conn.(*workerConn); ours && b.admitWorker(ctx, c) {
 					b.serveWorker(ctx, c, known)
 				}
 			})

@@ -22,6 +22,22 @@ import (
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
+// admitWorker authenticates or encrypts a new connection if the topology asks for that, and reports whether it may be served.
+func (b *Border) admitWorker(ctx context.Context, conn *workerConn) bool {
+	if b.secureServer == nil {
+		return true
+	}
+	secured, err := b.secureServer(conn.socket)
+	if err != nil {
+		if ctx.Err() == nil && !errors.Is(err, io.EOF) { // Supervisors connect only to see whether the port is open.
+			b.warnLimited("refused a connection to a port for workers", zap.Stringer("address", conn.RemoteAddr()), zap.Error(err))
+		}
+		return false
+	}
+	conn.Conn = secured
+	return true
+}
+
 // serveWorker reads a worker's tuples and reports back-pressure to it, until the connection ends or is detached. It calls
 // known after the first tuple.
 func (b *Border) serveWorker(ctx context.Context, conn *workerConn, known func()) {

@@ -25,7 +25,9 @@ const maxLinger = 2 * time.Second
 // workerConn is a worker's connection, as used by one Border.
 type workerConn struct {
 	net.Conn
-	site string
+	// socket is the connection below any TLS. Close uses it, because that may run while admitWorker replaces Conn.
+	socket net.Conn
+	site   string
 	// unread holds the bytes that the previous Border read but did not process. Once served is closed, it holds those that
 	// this Border leaves to the next.
 	unread []byte
@@ -46,7 +48,8 @@ func (p port) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &workerConn{Conn: brisk.Wrap(conn), site: p.site, served: make(chan struct{})}, nil
+	conn = brisk.Wrap(conn)
+	return &workerConn{Conn: conn, socket: conn, site: p.site, served: make(chan struct{})}, nil
 }
 
 func (c *workerConn) Read(b []byte) (int, error) {
@@ -77,7 +80,7 @@ func (c *workerConn) Close() error {
 	if c.isDetached() {
 		return nil
 	}
-	return c.Conn.Close()
+	return c.socket.Close()
 }
 
 // detach stops this Border's use of the connection, and returns a wrapper for the next Border.
@@ -88,7 +91,7 @@ func (c *workerConn) detach() *workerConn {
 	c.mu.Unlock()
 	<-c.served
 	_ = c.SetDeadline(time.Time{})
-	return &workerConn{Conn: c.Conn, site: c.site, unread: c.unread, served: make(chan struct{})}
+	return &workerConn{Conn: c.Conn, socket: c.socket, site: c.site, unread: c.unread, served: make(chan struct{})}
 }
 
 // Retire stops accepting tuples, and hands the connections that have sent any to next. It then waits for a limited time

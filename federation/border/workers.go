@@ -91,13 +91,33 @@ func (b *Border) keepConnected(ctx context.Context) {
 	}
 }
 
+// dial connects to a worker, and returns nil if that fails.
+func (b *Border) dial(ctx context.Context, address string) net.Conn {
+	socket, err := (&net.Dialer{Timeout: ioTimeout}).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil // The worker is probably starting. Its supervisor reports it if it fails.
+	}
+	if b.secureClient == nil {
+		return brisk.Wrap(socket)
+	}
+	defer context.AfterFunc(ctx, func() { _ = socket.Close() })()
+	conn, err := b.secureClient(brisk.Wrap(socket))
+	if err != nil {
+		_ = socket.Close() // It was never used.
+		if ctx.Err() == nil {
+			b.warnLimited("cannot connect to a worker", zap.String("address", address), zap.Error(err))
+		}
+		return nil
+	}
+	return conn
+}
+
 func (b *Border) keepDialing(ctx context.Context, address string) {
 	for again := true; again; again = clock.Wait(ctx, retryPause) == nil {
-		conn, err := (&net.Dialer{Timeout: ioTimeout}).DialContext(ctx, "tcp", address)
-		if err != nil {
-			continue // The worker is probably starting. Its supervisor reports it if it fails.
+		conn := b.dial(ctx, address)
+		if conn == nil {
+			continue
 		}
-		conn = brisk.Wrap(conn)
 		w := &worker{conn: conn, toWrite: newSignal()}
 		group, open := errgroup.WithContext(ctx)
 		context.AfterFunc(open, func() { _ = conn.Close() })

@@ -48,6 +48,9 @@ type Cluster interface {
 // replicates within the site.
 type Courier struct {
 	shard.Copies
+	// TLS encrypts the connections to this site's gateway. It may be nil, and must be set before the Courier is used.
+	TLS *peer.TLS
+
 	site     string
 	self     replica.Peer
 	store    *shard.Store
@@ -265,17 +268,18 @@ func (c *Courier) dial(ctx context.Context, host string, hello Hello) (net.Conn,
 	if err := errors.Join(err, err2); err != nil {
 		return nil, err
 	}
-	conn, err := (&net.Dialer{KeepAlive: 5 * time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
+	raw, err := (&net.Dialer{KeepAlive: 5 * time.Second}).DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(port)))
 	if err != nil {
 		return nil, fmt.Errorf("connect to the site's gateway: %w", err)
 	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
 	defer stop()
-	if err = peer.Greet(conn, proof, true); err == nil {
+	conn, err := c.TLS.Greet(raw, proof, true)
+	if err == nil {
 		err = newFrameConn(conn).roundTrip(frameHeader{Kind: kindHello, Hello: hello})
 	}
 	if err != nil {
-		_ = conn.Close()
+		_ = raw.Close()
 		return nil, err
 	}
 	return conn, nil

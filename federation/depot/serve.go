@@ -19,7 +19,6 @@ import (
 
 	"github.com/gust-stream/gust/internal/accept"
 	"github.com/gust-stream/gust/stateapi"
-	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
@@ -27,10 +26,14 @@ import (
 const maxUnauthenticated = 256
 
 func (d *Depot) serve(ctx context.Context, ln net.Listener) {
-	accept.Serve(ctx, ln, maxUnauthenticated, func(conn net.Conn, known func()) {
+	accept.Serve(ctx, ln, maxUnauthenticated, func(raw net.Conn, known func()) {
 		key := d.proof.Load()
-		if key == nil || conn.SetDeadline(time.Now().Add(callTimeout)) != nil || peer.Greet(conn, *key, false) != nil {
+		if key == nil || raw.SetDeadline(time.Now().Add(callTimeout)) != nil {
 			return
+		}
+		conn, err := d.cfg.TLS.Greet(raw, *key, false)
+		if err != nil {
+			return // the supervisor logs the error
 		}
 		known()
 		l := newFrameConn(conn)

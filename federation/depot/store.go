@@ -22,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/shard"
 )
 
@@ -39,6 +40,8 @@ type Config struct {
 	Most uint64
 	// Listen is the host:port for this site's supervisors.
 	Listen string
+	// TLS encrypts the connections of supervisors. It may be nil.
+	TLS *peer.TLS
 	// Spans returns the site's current multi-site topologies, and never an older version than before. It is called with the
 	// Depot's lock held, so it must not call the Depot.
 	Spans func() []span.Span

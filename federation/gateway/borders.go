@@ -27,6 +27,7 @@ import (
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/workerauth"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -143,6 +144,7 @@ func (g *Gateway) newBorder(s span.Span) *border.Border {
 			conn, err = g.mesh.Open(ctx, site, tuplesKind, hello, &from)
 			return conn, from, err
 		},
+		Guard: func(ctx context.Context) (client, server workerauth.Secure, _ error) { return g.workerGuard(ctx, s) },
 	}, g.Log)
 }
 

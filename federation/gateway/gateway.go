@@ -29,6 +29,7 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/federation/stream"
 	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -61,6 +62,10 @@ type Config struct {
 	Failover time.Duration
 	Balance  balance.Config
 	Election ElectionConfig
+	// StateTLS encrypts the connections with this site's supervisors and other gateways, and may be nil. WorkerTLS has the keys
+	// storm.messaging.netty.tls.*, for topologies whose workers use TLS.
+	StateTLS  *peer.TLS
+	WorkerTLS config.Conf
 }
 
 // ConfigFrom reads the settings from conf. Relative directories are resolved against stormHome.
@@ -77,7 +82,10 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 		}
 	}
 	election, electionErr := electionFrom(conf, bind)
+	stateTLS, tlsErr := peer.TLSFrom(conf)
 	return Config{
+		StateTLS:   stateTLS,
+		WorkerTLS:  workerTLS(conf),
 		Election:   election,
 		Standby:    standby,
 		Failover:   time.Duration(conf.Int(config.GustSiteFailoverSecs, 0)) * time.Second,
@@ -91,7 +99,7 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) (Config, error) {
 		StateBytes: uint64(max(conf.Int(config.GustGatewayStatesMaxMb, 0), 0)) << 20,
 		Retain:     time.Duration(conf.Int(config.GustStateRetainSecs, 0)) * time.Second,
 		Streams:    stream.ConfigFrom(conf, stormHome, bind),
-	}, errors.Join(err, peersErr, electionErr)
+	}, errors.Join(err, peersErr, electionErr, tlsErr)
 }
 
 // Deps holds the dependencies of a gateway.
@@ -111,8 +119,9 @@ type Gateway struct {
 	hub  *stream.Hub
 	// siteStore reads and writes the multi-site znodes in the cluster state.
 	siteStore *sitestore.Store
-	// stats has its own locks.
-	stats statsExchange
+	// stats and secrets have their own locks.
+	stats   statsExchange
+	secrets secretCache
 	// shipping has one semaphore for each peer, so that a peer fetches only one site part at a time.
 	transfers map[string]chan struct{}
 	// replicaStore is nil until the site first needs a remote replica store.
@@ -176,6 +185,7 @@ func assemble(cfg Config, deps Deps, t *term) *Gateway {
 		g.transfers[name] = make(chan struct{}, 1)
 	}
 	g.hub = stream.NewHub(cfg.Streams, deps.Cluster, deps.Log)
+	g.hub.SetAccounts(g.streamAccount)
 	g.mesh = sites.NewMesh(cfg.Site, deps.Identity, map[string]sites.Handler{
 		viewKind:     g.serveView,
 		sitePartKind: g.serveSitePart,
@@ -241,9 +251,9 @@ func (g *Gateway) serve(ctx context.Context) error {
 	if g.cfg.Balance.Cores > 0 {
 		parts.Go(func() { g.balanceLoop(ctx) })
 	}
-	for _, peer := range g.cfg.Site.Peers {
-		parts.Go(func() { g.pollViews(ctx, peer) })
-		parts.Go(func() { g.pollStats(ctx, peer.Name) })
+	for _, other := range g.cfg.Site.Peers {
+		parts.Go(func() { g.pollViews(ctx, other) })
+		parts.Go(func() { g.pollStats(ctx, other.Name) })
 	}
 	return g.siteStore.WatchSpans(ctx, func() { g.syncBorders(ctx, &parts) })
 }

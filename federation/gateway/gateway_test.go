@@ -43,22 +43,28 @@ func startPair(t *testing.T, grants ...any) (eu, us *site) {
 
 func startPairWithQuota(t *testing.T, workers int64, grants ...any) (eu, us *site) {
 	t.Helper()
+	return startPairWith(t, func(_ string, _ config.Conf, peer map[string]any) { peer["may"], peer["workers"] = grants, workers })
+}
+
+// startPairWith lets tune change the conf of each site, and its entry for the other.
+func startPairWith(t *testing.T, tune func(name string, conf config.Conf, peer map[string]any)) (eu, us *site) {
+	t.Helper()
 	dir, names, both := t.TempDir(), []string{"eu", "us"}, [2]*site{}
 	ports, err := testbed.Ports(4)
 	must(t, err, sites.NewIdentity(dir, "eu"), sites.NewIdentity(dir, "us"))
 	for i, name := range names {
 		own, key := sites.Files(dir, name)
 		other, _ := sites.Files(dir, names[1-i])
-		both[i] = &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: config.Conf{
+		peer := map[string]any{"name": names[1-i], "address": fmt.Sprint("127.0.0.1:", ports[1-i]), "certificate": other, "mb": int64(3)}
+		conf := config.Conf{
 			config.GustSiteName: name, config.GustSiteCertificate: own, config.GustSiteKey: key, "only.in." + name: "x",
 			config.GustFederationPort: int64(ports[i]), config.GustGatewayPorts: []any{int64(ports[2+i]), int64(ports[2+i])},
 			config.NimbusTopologyBlobstoreDeletionDelayMs: int64(0), config.NimbusMonitorFreqSecs: int64(1),
 			config.GustFederationLabels: map[string]any{"far": []any{names[1-i]}},
-			config.GustFederationPeers: []any{map[string]any{
-				"name": names[1-i], "address": fmt.Sprint("127.0.0.1:", ports[1-i]), "certificate": other, "may": grants, "workers": workers,
-				"mb": int64(3),
-			}},
-		}})}
+			config.GustFederationPeers:  []any{peer},
+		}
+		tune(name, conf, peer)
+		both[i] = &site{Site: nimbustest.Start(t, nimbustest.Options{Quiet: true, Conf: conf})}
 		both[i].start(t, nil)
 	}
 	// Without this wait, a site report that lists a member as unreachable could be written, and would be valid for 2 s.
@@ -270,7 +276,7 @@ func TestWhatCannotSpanSitesIsRefused(t *testing.T) {
 		{`{"count": "us"}, "gust.shed": {"split": "some"}`, "", "not some"},
 		{`{"count": []}`, "", "list of different sites"},
 		{`{"spout": ["eu", "us", "asia"]}`, "", "2 tasks for 3 sites"},
-		{`{"count": "us"}, "storm.messaging.netty.authentication": true`, "", "does not speak"},
+		{`{"count": "us"}, "storm.messaging.netty.tls.enable": true`, "", "TLS settings of its own"},
 		{`{"count": "us"}`, "$mastercoord-bg0", "Trident"},
 	} {
 		words := nimbustest.WordCount(2, 2, 2)

@@ -65,6 +65,11 @@ func (f Forgotten) String() string { return describeData(f.Replicas, f.Streams) 
 
 // Forget makes a site's active gateway give up the remote replicas and the named streams that lie on the gateway of a host.
 func Forget(ctx context.Context, state *cluster.State, host string) (Forgotten, error) {
+	return ForgetWithTLS(ctx, state, nil, host)
+}
+
+// ForgetWithTLS is Forget for a site that may have gust.state.tls.
+func ForgetWithTLS(ctx context.Context, state *cluster.State, tls *peer.TLS, host string) (Forgotten, error) {
 	store := sitestore.New(state)
 	active, err := store.ActiveGateway(ctx)
 	if err != nil {
@@ -73,7 +78,7 @@ func Forget(ctx context.Context, state *cluster.State, host string) (Forgotten, 
 	if active.Term == 0 {
 		return Forgotten{}, fmt.Errorf("this site has never had standby gateways; see %s", config.GustGatewayHosts)
 	}
-	conn, err := dialSite(ctx, store, active, siteRequest{Do: doForget, From: sitestore.GatewayID{Host: host}})
+	conn, err := dialSite(ctx, store, tls, active, siteRequest{Do: doForget, From: sitestore.GatewayID{Host: host}})
 	if err != nil {
 		return Forgotten{}, err
 	}
@@ -86,8 +91,12 @@ func Forget(ctx context.Context, state *cluster.State, host string) (Forgotten, 
 }
 
 // admit authenticates a connection, and passes it to the Gateway of the current term if there is one.
-func (c *candidate) admit(ctx context.Context, conn net.Conn, known func()) {
-	if a := c.acting.Load(); a != nil && greet(ctx, c.store, conn, false) == nil {
+func (c *candidate) admit(ctx context.Context, raw net.Conn, known func()) {
+	a := c.acting.Load()
+	if a == nil {
+		return
+	}
+	if conn, err := greet(ctx, c.store, c.cfg.StateTLS, raw, false); err == nil { // the other end reports a failure
 		known()
 		a.serve(conn)
 	}

@@ -39,6 +39,7 @@ func (g *Gateway) runReplicaStore(ctx context.Context) {
 		Dir:      g.cfg.replicaStoreDir(),
 		Most:     g.cfg.StateBytes,
 		Listen:   net.JoinHostPort(g.cfg.Bind, strconv.Itoa(g.cfg.StatePort)),
+		TLS:      g.cfg.StateTLS,
 		Spans:    g.topologies,
 		Holdings: g.allHoldings,
 		Retain:   g.cfg.Retain,

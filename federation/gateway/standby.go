@@ -70,7 +70,7 @@ func (c *candidate) standBy(ctx context.Context, active sitestore.ActiveGateway)
 func (c *candidate) watch(ctx context.Context, active sitestore.ActiveGateway) (gone bool) {
 	faults := outage.New(c.Log, "cannot reach the active gateway, so a fail-over will wait for its session to expire", "reached the active gateway")
 	for try, reached := 0, false; ; try++ {
-		conn, err := dialSite(ctx, c.store, active, siteRequest{Do: doWatch, From: c.self})
+		conn, err := dialSite(ctx, c.store, c.cfg.StateTLS, active, siteRequest{Do: doWatch, From: c.self})
 		if reached && errors.Is(err, syscall.ECONNREFUSED) {
 			return true
 		}
@@ -109,35 +109,36 @@ func (c siteConn) Close() error {
 }
 
 // dialSite connects to the active gateway, and returns when that has accepted a request.
-func dialSite(ctx context.Context, store *sitestore.Store, active sitestore.ActiveGateway, r siteRequest) (net.Conn, error) {
+func dialSite(ctx context.Context, store *sitestore.Store, tls *peer.TLS, active sitestore.ActiveGateway, r siteRequest) (net.Conn, error) {
 	raw, err := (&net.Dialer{Timeout: sites.Patience}).DialContext(ctx, "tcp", net.JoinHostPort(active.Host, strconv.Itoa(active.Port)))
 	if err != nil {
 		return nil, fmt.Errorf("connect to the active gateway: %w", err)
 	}
-	conn := siteConn{raw, context.AfterFunc(ctx, func() { _ = raw.Close() })}
-	if err = greet(ctx, store, conn, true); err == nil {
+	socket := siteConn{raw, context.AfterFunc(ctx, func() { _ = raw.Close() })}
+	conn, err := greet(ctx, store, tls, socket, true)
+	if err == nil {
 		err = peer.WriteFrame(conn, r)
 	}
 	if err == nil {
 		_, err = readAnswer(conn)
 	}
-	if err = errors.Join(err, conn.SetDeadline(time.Time{})); err != nil {
-		_ = conn.Close() // the first error is the one to report
+	if err = errors.Join(err, socket.SetDeadline(time.Time{})); err != nil {
+		_ = socket.Close() // the first error is the one to report
 		// The cause is only text, so that a refusal by ZooKeeper is not taken for one by the gateway.
 		return nil, fmt.Errorf("call the active gateway on %s: %s", active.Host, err.Error())
 	}
 	return conn, nil
 }
 
-// greet runs the handshake, and leaves a deadline on the connection.
-func greet(ctx context.Context, store *sitestore.Store, conn net.Conn, dialed bool) error {
+// greet runs the handshake, and returns the connection to use from then on, which still has a deadline.
+func greet(ctx context.Context, store *sitestore.Store, tls *peer.TLS, conn net.Conn, dialed bool) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, sites.Patience)
 	defer cancel()
 	proof, err := store.GatewayProof(ctx)
 	if err := errors.Join(err, conn.SetDeadline(time.Now().Add(sites.Patience))); err != nil {
-		return err
+		return nil, err
 	}
-	return peer.Greet(conn, proof, dialed)
+	return tls.Greet(conn, proof, dialed)
 }
 
 func readAnswer(conn net.Conn) (siteAnswer, error) {
@@ -153,7 +154,7 @@ func (c *candidate) keepHandingOver(ctx context.Context, active sitestore.Active
 	faults := outage.New(c.Log, "cannot hand this gateway's data over to the active gateway; keeping it and retrying", "handed over this gateway's data")
 	dial := func(do, topology string) func() (net.Conn, error) {
 		return func() (net.Conn, error) {
-			return dialSite(ctx, c.store, active, siteRequest{Do: do, From: c.self, Topology: topology})
+			return dialSite(ctx, c.store, c.cfg.StateTLS, active, siteRequest{Do: do, From: c.self, Topology: topology})
 		}
 	}
 	for try := 0; clock.Wait(ctx, backoff.Delay(minHandOverPause, maxHandOverPause, try)) == nil; try++ {

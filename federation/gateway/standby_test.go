@@ -200,7 +200,7 @@ func TestASiteThatElectsRefusesOtherGatewaysAndCallers(t *testing.T) {
 		_, _ = io.WriteString(conn, strings.Repeat("\x7f\xff", i%3*20))
 	}
 	nimbustest.Until(t, "the refusal of an unknown request", func() bool {
-		_, err := dialSite(t.Context(), sitestore.New(eu.State), active, siteRequest{Do: "other"})
+		_, err := dialSite(t.Context(), sitestore.New(eu.State), nil, active, siteRequest{Do: "other"})
 		return strings.Contains(fmt.Sprint(err), "unknown request")
 	})
 

@@ -43,6 +43,8 @@ type Peer struct {
 	Workers int `json:"workers"`
 	// MB limits the total size of the JARs and blobs of the peer's topologies in this site. 0 means no limit.
 	MB int64 `json:"mb"`
+	// User owns the peer's topologies in this site. If it is empty, they belong to the user who runs Nimbus.
+	User string `json:"user,omitempty"`
 	// Compress enables zstd compression of the data that is sent to the peer.
 	Compress bool `json:"compress"`
 }
@@ -84,7 +86,7 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 	}
 	var peers []Peer
 	if err := config.Decode(conf[config.GustFederationPeers], &peers); err != nil {
-		return cfg, fmt.Errorf("%s takes a list of {name, address or addresses, certificate, may, workers, mb, compress}: %w",
+		return cfg, fmt.Errorf("%s takes a list of {name, address or addresses, certificate, may, workers, mb, user, compress}: %w",
 			config.GustFederationPeers, err)
 	}
 	var faults []error
@@ -121,10 +123,30 @@ func (c Config) check(p Peer) error {
 	if p.Workers < 0 || p.MB < 0 {
 		return errors.New("workers and mb must not be negative")
 	}
+	if err := c.checkUser(p.User); err != nil {
+		return err
+	}
 	for _, g := range p.Grants {
 		if g != Run && g != Steer && g != Relay {
 			return fmt.Errorf("the grants in \"may\" must be %s, %s or %s, not %q", Run, Steer, Relay, g)
 		}
 	}
 	return CheckName(p.Name)
+}
+
+// checkUser checks the user of a peer that is not in c.Peers yet. The name appears in paths, and after a slash in the owner of keyed state.
+func (c Config) checkUser(user string) error {
+	if user == "" {
+		return nil
+	}
+	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
+	if len(user) > 64 || strings.Trim(user, letters) != "" || user[0] == '.' || user[0] == '-' || user == "root" {
+		return fmt.Errorf("%q cannot be its user: use an account other than root, whose name has up to 64 letters, digits, _, . and -", user)
+	}
+	for _, other := range c.Peers {
+		if other.User == user {
+			return fmt.Errorf("%s is already the user of site %s, and the two could open each other's keyed state", user, other.Name)
+		}
+	}
+	return nil
 }

@@ -107,6 +107,8 @@ func (s *Store) ReplicaStorePort(ctx context.Context) (int, error) {
 type StreamEndpoint struct {
 	Address string `json:"address"`
 	Token   string `json:"token"`
+	// Certificate is the SHA-256 hash of the port's certificate in hexadecimal, or "" if the port does not use TLS.
+	Certificate string `json:"certificate,omitempty"`
 }
 
 // SetStreamEndpoint writes the endpoint, which stays when the gateway stops.
@@ -117,6 +119,18 @@ func (s *Store) SetStreamEndpoint(ctx context.Context, endpoint StreamEndpoint) 
 // StreamEndpoint returns the last endpoint. Its Address is empty if no gateway has ever run.
 func (s *Store) StreamEndpoint(ctx context.Context) (StreamEndpoint, error) {
 	endpoint, _, err := znode.ReadJSON[StreamEndpoint](ctx, s.nodes, streamEndpointNode)
+	return endpoint, err
+}
+
+// SetStreamAddress writes the endpoint without its token to a znode that workers may read even if ZooKeeper requires a login.
+func (s *Store) SetStreamAddress(ctx context.Context, endpoint StreamEndpoint) error {
+	endpoint.Token = ""
+	return znode.SetJSON(ctx, s.nodes, znode.StreamAddressNode, endpoint)
+}
+
+// StreamAddress returns what SetStreamAddress wrote last.
+func (s *Store) StreamAddress(ctx context.Context) (StreamEndpoint, error) {
+	endpoint, _, err := znode.ReadJSON[StreamEndpoint](ctx, s.nodes, znode.StreamAddressNode)
 	return endpoint, err
 }
 

@@ -24,11 +24,6 @@ func check(conf config.Conf, t *storm.StormTopology, tasks int) error {
 			return errors.New("a batch of Trident is committed when its tuple tree is complete, and tuple trees end at the border")
 		}
 	}
-	for _, key := range []string{config.StormMessagingNettyAuthentication, config.StormMessagingNettyTlsEnable} {
-		if conf.Bool(key, false) {
-			return fmt.Errorf("%s is on, but a gateway does not speak that protocol with workers", key)
-		}
-	}
 	for _, key := range []string{config.TopologyTupleSerializer, config.TopologyKryoFactory} {
 		if class := conf.String(key, ""); class != "" && !strings.HasPrefix(class, "org.apache.storm.serialization.") {
 			return fmt.Errorf("%s is %s, but gateways support only Storm's own serialization for messages to ackers", key, class)

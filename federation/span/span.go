@@ -31,6 +31,9 @@ type Span struct {
 	Ports map[string]int `json:"ports"`
 	// Relocated is set once Host has changed while the topology runs.
 	Relocated bool `json:"relocated,omitempty"`
+	// Authenticated and Encrypted say whether this site's workers use Netty's authentication and TLS, as the gateway then must.
+	Authenticated bool `json:"authenticated,omitempty"`
+	Encrypted     bool `json:"encrypted,omitempty"`
 	// Keyed lists, by member, the components that have keyed state there, as the member last reported. A Go or Python component appears
 	// only once it has opened a state.
 	Keyed map[string][]string `json:"keyed,omitempty"`

@@ -83,6 +83,7 @@ func (s *site) start() {
 	ln, err2 := net.Listen("tcp", "127.0.0.1:0")
 	must(s.t, err, err2)
 	s.address, s.hub = ln.Addr().String(), NewHub(ConfigFrom(s.conf, s.base.Dir, "127.0.0.1"), s.base.State, s.base.Log)
+	s.hub.SetAccounts(accountOf)
 	answer := s.answer
 	if answer == nil {
 		answer = s.hub.Answer

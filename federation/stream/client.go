@@ -10,16 +10,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"strings"
 	"time"
 
+	"github.com/go-zookeeper/zk"
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/stream/query"
 )
@@ -33,11 +31,16 @@ type Client struct {
 	cluster  cluster.Config
 	refused  error                    // set if the configuration has a setting that clients do not support
 	endpoint sitestore.StreamEndpoint // the gateway's address and token, cached until a connection fails
+	// topologyID and secret are set in a worker. They are its login if it may not read the token.
+	topologyID, secret string
 }
 
 // NewClient returns a Client for the site whose cluster state conf refers to. It opens nothing.
 func NewClient(conf config.Conf) *Client {
-	return &Client{cluster: cluster.ConfigFrom(conf), refused: config.Unsupported(conf, config.DaemonClient)}
+	return &Client{
+		cluster: cluster.ConfigFrom(conf), refused: config.Unsupported(conf, config.DaemonClient),
+		topologyID: conf.String(config.StormId, ""), secret: conf.String(config.StormZookeeperTopologyAuthPayload, ""),
+	}
 }
 
 func (c *Client) findEndpoint(ctx context.Context) error {
@@ -51,7 +54,10 @@ func (c *Client) findEndpoint(ctx context.Context) error {
 		return err
 	}
 	defer state.Close()
-	c.endpoint, err = sitestore.New(state).StreamEndpoint(ctx)
+	store := sitestore.New(state)
+	if c.endpoint, err = store.StreamEndpoint(ctx); errors.Is(err, zk.ErrNoAuth) && c.topologyID != "" {
+		c.endpoint, err = store.StreamAddress(ctx)
+	}
 	if err == nil && c.endpoint.Address == "" {
 		return errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
 	}
@@ -69,9 +75,8 @@ func (c *Client) open(ctx context.Context, name string, r request) (l *lineConn,
 			return nil, answer, err
 		}
 	}
-	conn, err := (&net.Dialer{Timeout: sites.Patience}).DialContext(ctx, "tcp", c.endpoint.Address)
+	conn, err := c.dial(ctx)
 	if err == nil {
-		_, _ = io.WriteString(conn, c.endpoint.Token) // If this fails, so does the next write.
 		l = newLineConn(conn, maxLine)
 		if answer, err = l.call(ctx, r); err == nil {
 			return l, answer, nil

@@ -116,7 +116,7 @@ func TestHalfMessagesAndSlowReadersAreGivenUp(t *testing.T) {
 		here, there := net.Pipe()
 		half := func() { _, _ = io.WriteString(there, `{"ver`) }
 		go half()
-		same(t, authenticate(here, rand.Text()), "false")
+		new(Hub).serveConn(t.Context(), here, func() { t.Error("half a token was accepted") }, nil, rand.Text(), nil)
 		go half()
 		if l := newLineConn(here, maxLine); l.receive(new(request)) == nil || !errors.Is(l.send(reply{}), os.ErrDeadlineExceeded) {
 			t.Error("no error")

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -19,8 +20,10 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"go.uber.org/zap"
+	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
@@ -48,6 +51,8 @@ type Config struct {
 	Dir string
 	// Listen is the address on which to accept this site's clients. Host is the host name that is advertised to them.
 	Listen, Host string
+	// TLS encrypts the connections of those clients.
+	TLS bool
 }
 
 // ConfigFrom reads the settings from conf. Relative directories are resolved against stormHome, and bind is the address on
@@ -62,6 +67,7 @@ func ConfigFrom(conf config.Conf, stormHome, bind string) Config {
 		Dir:    filepath.Join(config.LocalDir(conf, stormHome), "streams"),
 		Listen: net.JoinHostPort(bind, strconv.FormatInt(conf.Int(config.GustGatewayStreamsPort, 0), 10)),
 		Host:   conf.String(config.GustGatewayHost, host),
+		TLS:    conf.Bool(config.GustGatewayStreamsTls, false),
 	}
 }
 
@@ -71,6 +77,11 @@ type Hub struct {
 	log    *zap.Logger
 	store  *sitestore.Store
 	ledger sitestore.Ledger // nil unless the site has standby gateways
+	// guarded is set if workers may not read the token, because ZooKeeper requires a login.
+	guarded bool
+	// accounts looks up the topologies that log in, and may be nil. refusals limits the warnings about failed logins.
+	accounts func(ctx context.Context, topologyID string) (Account, error)
+	refusals rate.Sometimes
 
 	mu      sync.Mutex              // guards streams; held while a stream is created or removed
 	streams map[string]*ownedStream // nil before and after Run
@@ -82,11 +93,21 @@ type Hub struct {
 
 // NewHub returns a Hub. It opens and starts nothing.
 func NewHub(cfg Config, state *cluster.State, log *zap.Logger) *Hub {
-	return &Hub{cfg: cfg, store: sitestore.New(state), log: log.Named("streams")}
+	return &Hub{
+		cfg: cfg, store: sitestore.New(state), log: log.Named("streams"), guarded: state != nil && state.Authenticated(),
+		refusals: rate.Sometimes{First: 10, Interval: 10 * time.Second},
+	}
 }
 
 // Run serves until ctx ends. mesh connects to the other sites, and must have Answer as its handler for Kind.
-func (h *Hub) Run(ctx context.Context, mesh *sites.Mesh) error {
+func (h *Hub) Run(ctx context.Context, mesh *sites.Mesh) (err error) {
+	var encryption *tls.Config
+	endpoint := sitestore.StreamEndpoint{Token: rand.Text()}
+	if h.cfg.TLS {
+		if encryption, endpoint.Certificate, err = newCertificate(); err != nil {
+			return fmt.Errorf("create the certificate for named streams: %w", err)
+		}
+	}
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", h.cfg.Listen)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", config.GustGatewayStreamsPort, err)
@@ -95,16 +116,12 @@ func (h *Hub) Run(ctx context.Context, mesh *sites.Mesh) error {
 		return errors.Join(err, ln.Close())
 	}
 	_, port, _ := net.SplitHostPort(ln.Addr().String()) // A TCP address always has a port.
-	endpoint := sitestore.StreamEndpoint{Address: net.JoinHostPort(h.cfg.Host, port), Token: rand.Text()}
+	endpoint.Address = net.JoinHostPort(h.cfg.Host, port)
 	var parts sync.WaitGroup
 	parts.Go(func() { h.keepReporting(ctx, endpoint) })
 	parts.Go(func() { h.keepSaving(ctx) })
 	accept.Serve(ctx, ln, maxUnauthenticated, func(conn net.Conn, known func()) {
-		if authenticate(conn, endpoint.Token) {
-			known()
-			l := newLineConn(conn, maxLine)
-			l.end(h.serveClient(ctx, l, mesh))
-		}
+		h.serveConn(ctx, conn, known, encryption, endpoint.Token, mesh)
 	})
 	parts.Wait()
 	h.mu.Lock()
@@ -146,7 +163,7 @@ func (h *Hub) load(ctx context.Context) error {
 // keepReporting publishes the Hub's address and token in the cluster state, and then the status of its streams. It writes
 // the status only when it has changed, so a site without streams causes no periodic writes.
 func (h *Hub) keepReporting(ctx context.Context, endpoint sitestore.StreamEndpoint) {
-	for h.store.SetStreamEndpoint(ctx, endpoint) != nil {
+	for h.store.SetStreamEndpoint(ctx, endpoint) != nil || h.guarded && h.store.SetStreamAddress(ctx, endpoint) != nil {
 		if clock.Wait(ctx, retryPause) != nil {
 			return
 		}

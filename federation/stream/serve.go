@@ -6,24 +6,13 @@
 package stream
 
 import (
+	"cmp"
 	"context"
-	"crypto/subtle"
 	"encoding/json"
 	"fmt"
-	"io"
-	"net"
-	"time"
 
 	"github.com/gust-stream/gust/federation/sites"
 )
-
-// authenticate reports whether a client's first bytes are the token.
-func authenticate(conn net.Conn, token string) bool {
-	shown := make([]byte, len(token))
-	_ = conn.SetReadDeadline(time.Now().Add(sites.Patience)) // If the connection is closed, the read reports it.
-	_, err := io.ReadFull(conn, shown)
-	return err == nil && subtle.ConstantTimeCompare(shown, []byte(token)) == 1
-}
 
 // Answer serves a request from another site. It never forwards one, because a grant to this site does not extend to its
 // peers.
@@ -40,14 +29,17 @@ func (h *Hub) Answer(ctx context.Context, c *sites.Call) error {
 }
 
 // serveClient serves a local client. For a stream of another site, it relays messages in both directions and stores
-// nothing.
-func (h *Hub) serveClient(ctx context.Context, l *lineConn, mesh *sites.Mesh) error {
+// nothing. confinedTo is the client's Account.Site.
+func (h *Hub) serveClient(ctx context.Context, l *lineConn, confinedTo string, mesh *sites.Mesh) error {
 	var r request
 	if err := l.receive(&r); err != nil {
 		return err
 	}
 	if r.Site == "" || r.Site == h.cfg.Site {
-		return h.serve(ctx, l, h.cfg.Site, r)
+		return h.serve(ctx, l, cmp.Or(confinedTo, h.cfg.Site), r)
+	}
+	if confinedTo != "" && r.Site != confinedTo {
+		return refusef("a topology of site %s cannot use what site %s has granted to site %s", confinedTo, r.Site, h.cfg.Site)
 	}
 	if text, _ := json.Marshal(r); len(text) >= maxPeerLine { // r was just decoded from JSON.
 		return refusef("a request to another site must be smaller than %d bytes", maxPeerLine)

@@ -47,6 +47,8 @@ type ClientConfig struct {
 	Expect time.Duration
 	// Dial makes connections.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Secure authenticates or encrypts each new connection, and returns the one to use in its place.
+	Secure func(net.Conn) (net.Conn, error)
 }
 
 // ErrFull says that too many tuples wait for another worker.
@@ -86,6 +88,8 @@ type Client struct {
 	cfg  ClientConfig
 	log  *zap.Logger
 	wake chan struct{}
+	// refused is when a failed handshake was last logged as a warning. Only Run uses it.
+	refused time.Time
 
 	mu sync.Mutex
 	// queue, spare and all of flow are guarded by mu. spare is the queue's other buffer.

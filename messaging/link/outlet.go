@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/gust-stream/gust/internal/brisk"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/native"
 	"github.com/gust-stream/gust/tuple"
@@ -32,7 +33,9 @@ const (
 // outlet encodes and writes.
 type outlet struct {
 	conn net.Conn
-	raw  syscall.RawConn // nil if senders cannot write by themselves
+	// Senders write by themselves through one of these. Both are nil if they cannot.
+	raw   syscall.RawConn
+	trier brisk.Trier
 
 	// mu is held by whoever writes, and guards what follows. Client.mu may be taken under it.
 	mu      sync.Mutex
@@ -52,6 +55,7 @@ type refusal struct {
 
 func newOutlet(conn net.Conn) *outlet {
 	o := &outlet{conn: conn}
+	o.trier, _ = conn.(brisk.Trier)
 	if c, ok := conn.(syscall.Conn); ok {
 		if raw, err := c.SyscallConn(); err == nil {
 			o.raw = raw
@@ -81,6 +85,9 @@ func (o *outlet) write(b []byte) error {
 
 // tryWrite writes what the connection takes without waiting, and gives how much.
 func (o *outlet) tryWrite(b []byte) int {
+	if o.trier != nil {
+		return o.trier.TryWrite(b)
+	}
 	written := 0
 	// An error comes back when the rest is written.
 	_ = o.raw.Write(func(fd uintptr) bool {
@@ -96,7 +103,7 @@ func (o *outlet) tryWrite(b []byte) int {
 // sendAtOnce is a sender's try to write what waits. It is false if the goroutine has to.
 func (s *session) sendAtOnce() bool {
 	o := s.out
-	if o.raw == nil || !o.mu.TryLock() {
+	if o.raw == nil && o.trier == nil || !o.mu.TryLock() {
 		return false
 	}
 	defer o.mu.Unlock()

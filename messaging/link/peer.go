@@ -113,7 +113,7 @@ func (p *peer) read() error {
 			return p.readNative(&native.Reader{In: r.Rest(), Max: p.cfg.MaxTuple + frameSize})
 		case frame.Control:
 			if f.Code == frame.SASLRequest {
-				return errors.New("the peer wants to authenticate, which Go workers do not support")
+				return errors.New("the peer wants to authenticate, but this worker does not expect that")
 			}
 		case frame.Load, frame.Status, frame.SASL:
 			return fmt.Errorf("%w: code %d from a client", frame.ErrMalformed, f.Code)

@@ -55,6 +55,8 @@ type ServerConfig struct {
 	MaxOver int64
 	// Stall is how long a peer may take to send the rest of a frame, or to read what it is told.
 	Stall time.Duration
+	// Secure authenticates or encrypts each new connection within a time limit of its own, and returns the one to use in its place.
+	Secure func(net.Conn) (net.Conn, error)
 }
 
 func (c *ServerConfig) setDefaults() {
@@ -167,6 +169,9 @@ func (s *Server) Run(ctx context.Context, ln net.Listener) error {
 		<-ctx.Done()
 		_ = ln.Close()
 	})
+	if s.cfg.Secure != nil {
+		return s.acceptSecured(ctx, ln)
+	}
 	retry := accept.Retry{First: time.Millisecond, Max: time.Second, Report: func(err error, _ time.Duration) {
 		s.log.Warn("cannot accept a connection from a worker", zap.Error(err))
 	}}

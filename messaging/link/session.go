@@ -52,9 +52,17 @@ func (c *Client) Run(ctx context.Context) error {
 // attempt is one connection from its beginning to its end, if there is one.
 func (c *Client) attempt(ctx context.Context, level zapcore.Level) (connected bool) {
 	conn, err := c.cfg.Dial(ctx, c.cfg.Address)
-	if err == nil {
+	switch {
+	case err != nil:
+	case c.cfg.Secure == nil:
 		connected, level = true, zap.WarnLevel
 		err = c.session(ctx, conn)
+	default:
+		if connected, err = c.securedSession(ctx, conn); connected {
+			level = zap.WarnLevel
+		} else if time.Since(c.refused) > time.Minute {
+			level, c.refused = zap.WarnLevel, time.Now()
+		}
 	}
 	if ctx.Err() == nil {
 		c.log.Log(level, "no connection to a worker", zap.Error(err))

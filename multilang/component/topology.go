@@ -23,7 +23,7 @@ var _ Registry = (*Topology)(nil)
 // NewTopology makes an empty topology.
 func NewTopology(name string) *Topology {
 	return &Topology{
-		name: name, conf: map[string]any{"gust.topology.go.binary": Binary},
+		name: name, conf: map[string]any{"gust.topology.go.binary": Binary, "gust.topology.go.secure": true},
 		spouts: map[string]func() Spout{}, bolts: map[string]func() Bolt{},
 	}
 }

@@ -147,6 +147,7 @@ func (s *Site) connect(tb testing.TB, tune func(*cluster.Config)) *cluster.State
 	ctx, cancel := context.WithTimeout(tb.Context(), Limit)
 	defer cancel()
 	cfg := cluster.Config{Servers: []string{s.zookeeper}, Root: s.Conf.String(config.StormZookeeperRoot, ""), ConnectTimeout: Limit}
+	cfg.Scheme, cfg.Auth = s.Conf.String(config.StormZookeeperAuthScheme, ""), []byte(s.Conf.String(config.StormZookeeperAuthPayload, ""))
 	if tune != nil {
 		tune(&cfg)
 	}

@@ -42,6 +42,8 @@ import (
 type Keeper struct {
 	// Table configures the table in which tails are merged. A new primary uses the resulting images as they are. It must be set before Run.
 	Table table.Options
+	// TLS encrypts the connections of peers. It may be nil, and must be set before Serve.
+	TLS *TLS
 
 	dir   string
 	log   *zap.Logger

@@ -25,6 +25,7 @@ var errRefused = errors.New("the peer refused the request")
 // link is one connection to a peer. The first request dials it. Once it is broken, it stays broken.
 type link struct {
 	key     []byte
+	tls     *TLS
 	addr    func(context.Context) (string, error)
 	hello   head
 	buffers chan []byte // the buffers of chunks that have been consumed
@@ -143,13 +144,15 @@ func (l *link) connect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c, err := (&net.Dialer{KeepAlive: 5 * time.Second}).DialContext(ctx, "tcp", addr)
+	raw, err := (&net.Dialer{KeepAlive: 5 * time.Second}).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnreachable, err)
 	}
 	deadline, _ := ctx.Deadline()
-	if err := errors.Join(c.SetDeadline(deadline), Greet(c, l.key, true), c.SetDeadline(time.Time{})); err != nil {
-		return errors.Join(err, c.Close())
+	_ = raw.SetDeadline(deadline) // if the connection is closed, Greet reports it
+	c, err := l.tls.Greet(raw, l.key, true)
+	if err := errors.Join(err, raw.SetDeadline(time.Time{})); err != nil {
+		return errors.Join(err, raw.Close())
 	}
 	out := bufio.NewWriterSize(c, 64<<10)
 	if err := errors.Join(WriteFrame(out, l.hello), out.Flush()); err != nil {

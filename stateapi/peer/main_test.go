@@ -43,6 +43,7 @@ type site struct {
 	pace          int            // Config.CopyBytes of machines that start
 	notifications []replica.Word // the records that a machine finds when it starts
 	retain        time.Duration  // Config.Retain of machines that start
+	tls           *peer.TLS      // of machines that start
 
 	mu        sync.Mutex
 	records   map[stateapi.Name]replica.Word
@@ -109,7 +110,10 @@ func (s *site) start(id replica.Peer) {
 	}
 	m.addr = l.Addr().String()
 	key := []byte("the key of this site")
-	m.peers = peer.New(peer.Config{Self: id, Key: key, Store: m.store, Control: control{s}, CopyBytes: s.pace, Claims: claimant{s, id}, Retain: s.retain}, log)
+	m.host.TLS = s.tls
+	m.peers = peer.New(peer.Config{
+		Self: id, Key: key, Store: m.store, Control: control{s}, CopyBytes: s.pace, Claims: claimant{s, id}, Retain: s.retain, TLS: s.tls,
+	}, log)
 	m.store.SetCopies(m.peers)
 	m.host.FeedFrom(m.peers)
 	for _, w := range s.notifications {

@@ -75,6 +75,7 @@ func (t *task) follow(ctx context.Context, c replica.Config) error {
 	// The link uses a name of its own, because a newer generation would end this machine's other connections to the source.
 	l := &link{
 		key:     p.Key,
+		tls:     p.TLS,
 		addr:    func(ctx context.Context) (string, error) { return p.Control.Addr(ctx, c.Owner) },
 		buffers: make(chan []byte, 4),
 		hello:   head{Kind: kindHello, From: p.Self + replica.Peer("/"+t.def.Key()), Generation: began.UnixNano()},

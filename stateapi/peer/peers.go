@@ -58,6 +58,8 @@ type Config struct {
 	Claims Claims
 	// Retain is how long such data is kept. 0 means forever.
 	Retain time.Duration
+	// TLS encrypts the connections to other peers. It may be nil.
+	TLS *TLS
 }
 
 // Peers is this machine in its role as a primary. It implements the store's shard.Copies.
@@ -256,7 +258,7 @@ func (p *Peers) remote(peer replica.Peer) *remote {
 	defer p.mu.Unlock()
 	r := p.remotes[peer]
 	if r == nil {
-		r = &remote{peer: peer, self: p.Self, key: p.Key, addr: p.Control.Addr, installs: make(chan struct{}, installsAtOnce)}
+		r = &remote{peer: peer, self: p.Self, key: p.Key, tls: p.TLS, addr: p.Control.Addr, installs: make(chan struct{}, installsAtOnce)}
 		p.remotes[peer] = r
 	}
 	return r

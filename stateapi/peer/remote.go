@@ -30,6 +30,7 @@ type remote struct {
 	peer replica.Peer
 	self replica.Peer
 	key  []byte
+	tls  *TLS
 	addr func(context.Context, replica.Peer) (string, error)
 
 	installs chan struct{} // a semaphore with one entry for each full snapshot being sent
@@ -48,8 +49,8 @@ func (r *remote) links() (control, bulk *link) {
 		r.newest = max(r.newest+1, time.Now().UnixNano())
 		hello := head{Kind: kindHello, From: r.self, Generation: r.newest}
 		addr := func(ctx context.Context) (string, error) { return r.addr(ctx, r.peer) }
-		r.control = &link{key: r.key, addr: addr, hello: hello}
-		r.bulk = &link{key: r.key, addr: addr, hello: hello, buffers: make(chan []byte, 4)}
+		r.control = &link{key: r.key, tls: r.tls, addr: addr, hello: hello}
+		r.bulk = &link{key: r.key, tls: r.tls, addr: addr, hello: hello, buffers: make(chan []byte, 4)}
 	}
 	return r.control, r.bulk
 }

@@ -19,6 +19,7 @@ import (
 
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/internal/accept"
 	"github.com/gust-stream/gust/internal/regular"
@@ -37,10 +38,15 @@ const (
 // Serve answers the peers that connect to l and know key, until ctx ends. It closes l.
 func (k *Keeper) Serve(ctx context.Context, l net.Listener, key []byte) error {
 	places := make(chan struct{}, maxConns)
-	accept.Serve(ctx, l, maxConns, func(c net.Conn, known func()) {
-		err := c.SetDeadline(time.Now().Add(greetTimeout))
-		if err == nil {
-			err = Greet(c, key, false)
+	mismatches := rate.Sometimes{Interval: time.Minute}
+	accept.Serve(ctx, l, maxConns, func(raw net.Conn, known func()) {
+		_ = raw.SetDeadline(time.Now().Add(greetTimeout)) // if the connection is closed, Greet reports it
+		c, err := k.TLS.Greet(raw, key, false)
+		if errors.Is(err, ErrTLSMismatch) {
+			mismatches.Do(func() {
+				k.log.Error("refused a peer, whose commits and recoveries wait until the settings agree", zap.Stringer("from", raw.RemoteAddr()), zap.Error(err))
+			})
+			return
 		}
 		if err == nil {
 			known()
@@ -53,7 +59,7 @@ func (k *Keeper) Serve(ctx context.Context, l net.Listener, key []byte) error {
 			}
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
-			k.log.Info("connection of a peer ended", zap.Stringer("from", c.RemoteAddr()), zap.Error(err))
+			k.log.Info("connection of a peer ended", zap.Stringer("from", raw.RemoteAddr()), zap.Error(err))
 		}
 	})
 	if ctx.Err() == nil {

@@ -110,6 +110,10 @@ func (c Command) jvmOptions(m memory) []string {
 		options = append(options, "-Dworker.memory_limit_mb="+strconv.FormatInt(m.heap, 10))
 	}
 	options = append(options, "-Dlog4j.configurationFile="+c.loggingConfig())
+	if conf.Bool(config.StormMessagingNettyTlsEnable, host.Conf.Bool(config.StormMessagingNettyTlsEnable, false)) {
+		// Netty 4.2 checks a server's host name by default, but Storm's client gives it none, so every handshake would fail.
+		options = append(options, "-Dorg.apache.storm.shade.io.netty.handler.ssl.defaultEndpointVerificationAlgorithm=NONE")
+	}
 	gc := conf[config.TopologyWorkerGcChildopts]
 	if gc == nil {
 		gc = host.Conf[config.WorkerGcChildopts]

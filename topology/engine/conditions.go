@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/topology"
 )
 
 // Classes of Storm's whose work Go workers do themselves.
@@ -34,10 +35,8 @@ func (d *decision) barred(c *component) string {
 	if len(d.in.Topology.WorkerHooks) > 0 {
 		return "the topology has worker hooks, which are Java"
 	}
-	for _, key := range []string{config.StormMessagingNettyAuthentication, config.StormMessagingNettyTlsEnable} {
-		if d.in.Conf.Bool(key, false) {
-			return key + " is on"
-		}
+	if why := topology.ProtectionObstacle(d.in.Conf); why != "" {
+		return why
 	}
 	for _, k := range []struct{ key, own string }{
 		{config.StormMessagingTransport, nettyTransport},

@@ -23,6 +23,9 @@ func decideDataflow(in Input) (plan Plan, decided bool, err error) {
 	if binary == "" {
 		return Plan{}, true, invalid("A dataflow runs only on workers of its own program, but %s is not set", config.GustTopologyGoBinary)
 	}
+	if why := topology.ProtectionObstacle(in.Conf); why != "" {
+		return Plan{}, true, invalid("The dataflow cannot run: %s", why)
+	}
 	plan.Components = map[string]Choice{
 		topology.SystemID: {Engine: Both, Kind: System, Reason: "part of every worker"},
 		topology.AckerID:  {Engine: Go, Kind: System, Reason: "has no tasks in a dataflow"},

@@ -200,8 +200,9 @@ func TestDecideByConditions(t *testing.T) {
 		{"OldStorm", old, allJava},
 		{"NewStorm", newer, allGo},
 		{"WorkerHooks", hooks, allJava},
-		{"Authentication", set(python(), config.StormMessagingNettyAuthentication, true), allJava},
-		{"TLS", set(python(), config.StormMessagingNettyTlsEnable, true), allJava},
+		{"Authentication", set(python(), config.StormMessagingNettyAuthentication, true), allGo},
+		{"TLS", set(python(), config.StormMessagingNettyTlsEnable, true), allGo},
+		{"OldTLS", set(set(python(), config.StormMessagingNettyTlsEnable, true), config.StormMessagingNettyTlsSslProtocols, "TLSv1.1"), allJava},
 		{"Transport", set(python(), config.StormMessagingTransport, "com.example.Transport"), allJava},
 		{"Serializer", set(python(), config.TopologyMultilangSerializer, "com.example.Fast"), allJava},
 		{"MsgpackByName", set(python(), config.TopologyMultilangSerializer, "com.example.MessagePackSerializer"), allJava},
@@ -241,7 +242,9 @@ func TestDecideRefusesGo(t *testing.T) {
 	forced.conf[config.GustTopologyWorkerEngine] = "go"
 	sasl := python()
 	sasl.conf[config.GustTopologyWorkerEngine] = "go"
-	sasl.conf[config.StormMessagingNettyAuthentication] = true
+	sasl.conf[config.StormMessagingNettyAuthentication], sasl.conf[config.GustTopologyGoBinary] = true, "old"
+	const outdated = "storm.messaging.netty.authentication is on, and the program would ignore it; " +
+		"build the program with this release of gust, which sets gust.topology.go.secure"
 	consumer := python()
 	consumer.conf[config.GustTopologyWorkerEngine] = "go"
 	consumer.conf[config.TopologyMetricsConsumerRegister] = []any{map[string]any{"class": "com.example.Consumer"}}
@@ -255,8 +258,7 @@ func TestDecideRefusesGo(t *testing.T) {
 	}{
 		{"Java", forced, head + "component count cannot: Java class Variants$Bolt"},
 		{"One", mixed(t).own("count", config.GustTopologyWorkerEngine, "go"), head + "component count cannot: Java class Variants$Bolt"},
-		{"Authentication", sasl, head + "component split cannot: storm.messaging.netty.authentication is on; " +
-			"component words cannot: storm.messaging.netty.authentication is on"},
+		{"OutdatedProgram", sasl, head + "component split cannot: " + outdated + "; component words cannot: " + outdated},
 		{"MetricsConsumer", consumer, head + "component __metrics_com.example.Consumer cannot: Java class com.example.Consumer"},
 		{"Typo", typo, `gust.topology.worker.engine is "golang", but it must be auto, java or go`},
 	} {

@@ -69,8 +69,8 @@ func TestNimbusDecides(t *testing.T) {
 	}
 	for key, value := range map[string]any{
 		config.GustTopologyWorkerEngine: "java", config.GustTopologySites: map[string]any{"in": "east"}, config.TopologyWorkers: int64(1),
-		config.StormMessagingNettyAuthentication: true, config.StormMessagingNettyTlsEnable: true, config.TopologyMaxTaskParallelism: int64(1),
-		config.GustStateOnChange: "drop", config.TopologyEventloggerExecutors: int64(1), config.GustTopologySplitHeadroom: int64(2),
+		config.TopologyMaxTaskParallelism: int64(1),
+		config.GustStateOnChange:          "drop", config.TopologyEventloggerExecutors: int64(1), config.GustTopologySplitHeadroom: int64(2),
 	} {
 		s := submitted(twice(), config.Conf{key: value})
 		if _, err := engines.Decide(engines.Input{Conf: s.Conf, Topology: s.Topology}); err == nil || !strings.Contains(err.Error(), key) {

@@ -22,6 +22,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/mesh"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/workerauth"
 	"github.com/gust-stream/gust/stateapi/client"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/worker"
@@ -67,11 +68,15 @@ func (j *Job) newSlot(setup worker.Setup) (*slot, error) {
 	if socket == "" {
 		return nil, fmt.Errorf("a dataflow needs keyed state, but %s is false on this worker's supervisor", config.GustStateEnabled)
 	}
+	guard, err := workerauth.New(setup.Conf)
+	if err != nil {
+		return nil, err
+	}
 	s := &slot{
 		setup: setup, layout: l, self: slotName(setup.Node, setup.Port), log: setup.Log.Named("dataflow"),
 		executors: setup.Executors, meters: newMeters(l, setup.Conf), gauges: newGauges(l, time.Now()), open: map[worker.Executor]bool{},
 	}
-	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Log: s.log})
+	s.mesh = mesh.New(mesh.Config{Job: fmt.Sprintf("%s/%d", setup.TopologyID, l.replica), Self: s.self, Guard: guard, Log: s.log})
 	name := setup.Conf.String(config.TopologyName, j.Graph.Name)
 	here := ambient.Worker{Topology: setup.TopologyID, Conf: setup.Conf, Resources: setup.Resources, Pids: setup.Pids}
 	here.Origin = clusterOrigin(setup.TopologyID, setup.Conf)

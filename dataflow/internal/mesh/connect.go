@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/outage"
+	"github.com/gust-stream/gust/internal/workerauth"
 )
 
 // The pause between two attempts to connect grows from firstPause to maxPause. A worker that starts does not wait for its peers'
@@ -55,13 +57,14 @@ func (m *Mesh) keepDialling(ctx, wanted context.Context, peer engine.Worker, d *
 
 // dial returns a connection that the peer has accepted.
 func (m *Mesh) dial(ctx context.Context, peer engine.Worker, addr string) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: m.cfg.Timeout}).DialContext(ctx, "tcp", addr)
+	raw, err := (&net.Dialer{Timeout: m.cfg.Timeout}).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 	var answer []string
-	if err = conn.SetDeadline(time.Now().Add(m.cfg.Timeout)); err == nil {
+	conn, err := m.prepare(raw, m.cfg.Guard.Client)
+	if err == nil {
 		_, err = conn.Write(encodeTexts(m.cfg.Job, string(m.cfg.Self), string(peer)))
 	}
 	if err == nil {
@@ -71,15 +74,30 @@ func (m *Mesh) dial(ctx context.Context, peer engine.Worker, addr string) (net.C
 		err = fmt.Errorf("the worker refused the connection: %q", answer[0])
 	}
 	if err != nil {
-		_ = conn.Close() // it was never used
+		_ = raw.Close() // it was never used
 		return nil, err
 	}
 	return conn, nil
 }
 
+// prepare protects a new connection if secure is not nil, and sets the deadline for its greeting.
+func (m *Mesh) prepare(conn net.Conn, secure workerauth.Secure) (_ net.Conn, err error) {
+	if secure != nil {
+		if conn, err = secure(conn); err != nil {
+			return nil, err
+		}
+	}
+	return conn, conn.SetDeadline(time.Now().Add(m.cfg.Timeout))
+}
+
 // greet answers the greeting of an accepted connection, and carries its frames if it is welcome.
-func (m *Mesh) greet(ctx context.Context, conn net.Conn, known func()) {
-	if ctx.Err() != nil || conn.SetDeadline(time.Now().Add(m.cfg.Timeout)) != nil {
+func (m *Mesh) greet(ctx context.Context, raw net.Conn, known func()) {
+	conn, err := m.prepare(raw, m.cfg.Guard.Server)
+	if ctx.Err() != nil || errors.Is(err, io.EOF) || errors.Is(err, net.ErrClosed) {
+		return
+	}
+	if err != nil {
+		m.refusals.Do(func() { m.cfg.Log.Warn("refused a connection", zap.Stringer("peer", raw.RemoteAddr()), zap.Error(err)) })
 		return
 	}
 	greeting, err := readTexts(conn, 3)

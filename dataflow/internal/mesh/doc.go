@@ -11,5 +11,6 @@
 //	text      u16 length, bytes
 //	frame     u32 length, bytes; the length 0xffffffff has no bytes, and only shows that the sender is alive
 //
-// Numbers are little-endian. The greeting keeps out the workers of other topologies. It is not authentication.
+// Numbers are little-endian. The greeting keeps out the workers of other topologies. It is not authentication: Config.Guard
+// provides that, and TLS, before the greeting.
 package mesh

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
+	"github.com/gust-stream/gust/internal/tlsconn"
 )
 
 const (
@@ -26,6 +27,8 @@ const (
 	pingsPerTimeout = 6
 	// smallFrame is the length up to which copying a frame is cheaper than giving it its own place in a vectored write.
 	smallFrame = 2 << 10
+	// smallEncryptedFrame is that length with TLS, which has no vectored writes.
+	smallEncryptedFrame = 64 << 10
 	// readBuffer is the size of the reader's buffer. Longer frames are read in place.
 	readBuffer = 32 << 10
 	// firstAllocation is how much of a frame is allocated before its bytes have arrived.
@@ -119,6 +122,7 @@ func (l *link) writeAll(finish, stop <-chan struct{}) error {
 	tick := time.NewTicker(l.timeout / pingsPerTimeout)
 	defer tick.Stop()
 	var w frameWriter
+	_, w.encrypted = l.conn.(*tlsconn.Conn)
 	var frames [][]byte
 	for last := false; !last; {
 		pinging := false
@@ -140,7 +144,7 @@ func (l *link) writeAll(finish, stop <-chan struct{}) error {
 		clear(frames)
 	}
 	// Closing the whole connection with unread input would reset it, and the other end could lose the last frames.
-	if tcp, ok := l.conn.(*net.TCPConn); ok {
+	if tcp, ok := l.conn.(interface{ CloseWrite() error }); ok {
 		return tcp.CloseWrite()
 	}
 	return net.ErrClosed
@@ -167,6 +171,8 @@ func (l *link) write(pieces net.Buffers) error {
 type frameWriter struct {
 	small  []byte // lengths and small frames
 	pieces net.Buffers
+	// encrypted is set if each piece costs a TLS record and a system call of its own.
+	encrypted bool
 }
 
 // encode returns the bytes of frames, or of a ping if there are none and one is due. They are valid until the next call.
@@ -178,7 +184,7 @@ func (w *frameWriter) encode(frames [][]byte, pinging bool) net.Buffers {
 	start := 0
 	for _, frame := range frames {
 		w.small = binary.LittleEndian.AppendUint32(w.small, uint32(len(frame))) //nolint:gosec // at most engine.MaxFrame
-		if len(frame) <= smallFrame {
+		if len(frame) <= smallFrame || w.encrypted && len(frame) <= smallEncryptedFrame {
 			w.small = append(w.small, frame...)
 			continue
 		}

@@ -20,9 +20,11 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/internal/accept"
+	"github.com/gust-stream/gust/internal/workerauth"
 )
 
 const (
@@ -50,14 +52,17 @@ type Config struct {
 	Self engine.Worker
 	// Timeout is how long a peer may send nothing, or read nothing, before it counts as dead. 0 means three seconds.
 	Timeout time.Duration
-	Log     *zap.Logger
+	// Guard authenticates or encrypts the connections before their greeting.
+	Guard workerauth.Guard
+	Log   *zap.Logger
 }
 
 // Mesh is an engine.Network.
 type Mesh struct {
 	cfg      Config
-	changed  chan struct{} // holds a signal while Run has not seen addrs
-	receiver Receiver      // set by Run
+	changed  chan struct{}  // holds a signal while Run has not seen addrs
+	receiver Receiver       // set by Run
+	refusals rate.Sometimes // limits the warnings about failed handshakes
 
 	mu      sync.RWMutex // guards the fields below; never held while the receiver is called
 	addrs   map[engine.Worker]string
@@ -75,7 +80,10 @@ type dialer struct {
 // New returns a mesh without peers. It opens nothing.
 func New(cfg Config) *Mesh {
 	cfg.Timeout = cmp.Or(cfg.Timeout, defaultTimeout)
-	return &Mesh{cfg: cfg, changed: make(chan struct{}, 1), links: map[engine.Worker]*link{}, dialers: map[engine.Worker]*dialer{}}
+	return &Mesh{
+		cfg: cfg, changed: make(chan struct{}, 1), links: map[engine.Worker]*link{}, dialers: map[engine.Worker]*dialer{},
+		refusals: rate.Sometimes{First: 10, Interval: 10 * time.Second},
+	}
 }
 
 // SetPeers says to which workers the mesh connects, with their addresses. It keeps the map, does not block, and closes no connection.

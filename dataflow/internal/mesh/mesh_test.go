@@ -25,6 +25,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/workerauth"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -45,11 +46,17 @@ type node struct {
 
 func start(t *testing.T, name engine.Worker, addr string, peers map[engine.Worker]string) *node {
 	t.Helper()
+	return startGuarded(t, name, addr, peers, workerauth.Guard{})
+}
+
+func startGuarded(t *testing.T, name engine.Worker, addr string, peers map[engine.Worker]string, guard workerauth.Guard) *node {
+	t.Helper()
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := &node{Mesh: New(Config{Job: "job", Self: name, Timeout: time.Hour, Log: zap.NewNop()}), t: t, addr: addr, up: map[engine.Worker]bool{}}
+	cfg := Config{Job: "job", Self: name, Timeout: time.Hour, Guard: guard, Log: zap.NewNop()}
+	n := &node{Mesh: New(cfg), t: t, addr: addr, up: map[engine.Worker]bool{}}
 	n.SetPeers(peers)
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

@@ -12,6 +12,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
@@ -26,13 +27,24 @@ func partKeys(t *model.Topology) []string {
 	return append([]string{model.CodeKey(t.ID), model.JarKey(t.ID)}, model.NamedBlobs(t.Code.Conf, t.Code.User)...)
 }
 
+// withoutTokens returns the credentials that may pass between sites, or nil if there are none. A worker token is a login to the site that
+// has issued it, and each site issues its own.
+func withoutTokens(creds map[string]string) map[string]string {
+	rest := maps.Clone(creds)
+	maps.DeleteFunc(rest, func(key, _ string) bool { return strings.HasPrefix(key, "STORM_WORKER_TOKEN_") })
+	if len(rest) == 0 {
+		return nil
+	}
+	return rest
+}
+
 // CheckShipping refuses, in the home site, a topology whose blobs or credentials could not be provided to the other sites.
 func CheckShipping(t *model.Topology, creds *storm.Credentials) error {
 	switch {
 	case !t.AtHome():
 	case len(partKeys(t)) > span.FirstBlob+span.MostBlobs:
 		return apierr.Invalid("Topology %s cannot span sites: it names more than %d blobs and dependencies", t.Name(), span.MostBlobs)
-	case creds != nil && len(creds.Creds) > 0 && t.Code.Conf[config.GustTopologyTrustedSites] == nil:
+	case creds != nil && len(withoutTokens(creds.Creds)) > 0 && t.Code.Conf[config.GustTopologyTrustedSites] == nil:
 		return apierr.Invalid(`Topology %s spans sites and has credentials: submit it with %s, the other sites that get them, such as ["us"] or []`,
 			t.Name(), config.GustTopologyTrustedSites)
 	}
@@ -65,7 +77,7 @@ func (co *Coordinator) PackPart(ctx context.Context, asked span.Proved[span.Addr
 			return none, err
 		}
 		if creds != nil {
-			part.Credentials = creds.Creds
+			part.Credentials = withoutTokens(creds.Creds)
 		}
 	}
 	parcel := span.Parcel{Keys: partKeys(t)}
@@ -137,6 +149,7 @@ func (co *Coordinator) unpack(d *delivery) error {
 	if err := cmp.Or(err, json.Unmarshal(text, &d.part)); err != nil {
 		return err
 	}
+	d.part.Credentials = withoutTokens(d.part.Credentials)
 	if d.bytes, err = d.part.Bytes(); err != nil {
 		return err
 	}

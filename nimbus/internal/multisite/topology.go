@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -47,7 +48,24 @@ func (co *Coordinator) Plan(id, name, home string, placement span.Placement, c *
 	host := cmp.Or(co.gateway.host(), co.cfg.Conf.String(config.GustGatewayHost, co.cfg.Host))
 	s := &model.MultiSite{Span: span.Span{ID: id, Home: home, Plan: plan, Host: host, Order: span.Order{Active: active}}, Here: site.Name}
 	nameStates(&s.Span, c.Conf)
+	s.Authenticated, s.Encrypted = c.Conf.Bool(config.StormMessagingNettyAuthentication, false), c.Conf.Bool(config.StormMessagingNettyTlsEnable, false)
+	if s.Encrypted && !co.cfg.Conf.Bool(config.StormMessagingNettyTlsEnable, false) {
+		return nil, apierr.Invalid("Topology %s cannot span sites with TLS settings of its own: set %s and the stores in each site's storm.yaml, "+
+			"from which the gateways take them", name, config.StormMessagingNettyTlsEnable)
+	}
 	return s, nil
+}
+
+// CheckOwner refuses a topology that would belong to the user of a peer other than its home, because the two could open each other's
+// keyed state.
+func (co *Coordinator) CheckOwner(home, owner string) error {
+	for _, peer := range co.cfg.Site.Peers {
+		if peer.User != "" && peer.User == owner && peer.Name != home {
+			return apierr.Denied(fmt.Sprintf("The topology would belong to %s, whom %s reserves for the topologies of site %s",
+				owner, config.GustFederationPeers, peer.Name))
+		}
+	}
+	return nil
 }
 
 // Allocate checks a new topology against its home site's quota, and allots its gateway ports. It must be called within Exclusive.

@@ -130,6 +130,24 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 	return nil
 }
 
+// CheckFormerOwners refuses a peer's topology that is to belong to user, while the keyed states of its predecessor belong to another
+// user. It would not find them, and would start empty.
+func (rc *Controller) CheckFormerOwners(ctx context.Context, name, home, user string) error {
+	reports, err := rc.States.Inventories(ctx)
+	if err != nil {
+		return err
+	}
+	for _, report := range reports {
+		for _, line := range report.Components {
+			if line.Topology == name && strings.HasPrefix(line.Owner, home+"/") && stateapi.UserOf(line.Owner) != user && rc.Retained(line) {
+				return apierr.Invalid("Topology %s of site %s has keyed state of the owner %s here, but its user is now %s; "+
+					"restore the former user in %s, or remove that state with gust state rm", name, home, line.Owner, user, config.GustFederationPeers)
+			}
+		}
+	}
+	return nil
+}
+
 // Retained reports whether a component in a supervisor's inventory is still within gust.state.retain.secs.
 func (rc *Controller) Retained(line statestore.StateComponent) bool {
 	retain := time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0)) * time.Second

@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/stateapi/shard"
@@ -52,6 +53,8 @@ type Config struct {
 	Site string
 	// Domain is the failure domain of this machine.
 	Domain string
+	// TLS encrypts the connections to other supervisors and to the gateway. It may be nil.
+	TLS *peer.TLS
 }
 
 // Cluster is what a Host needs of the cluster state. *cluster.State implements it and documents the methods.

@@ -84,8 +84,10 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 		dir: dir, replicas: peer.NewKeeper(dir, h.log), control: newControl(h.cluster, node), key: key, domain: h.cfg.Domain,
 		listen: net.JoinHostPort(h.cfg.BindHost, strconv.Itoa(h.cfg.Port)), host: h.cfg.Hostname, merge: filepath.Join(m.Memory(), mergeDir), log: h.log,
 	}
-	c.replicas.Table = h.cfg.Server.Table
-	cfg := peer.Config{Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: h.cfg.CopyBytes, Retain: h.cfg.Server.Retain}
+	c.replicas.Table, c.replicas.TLS = h.cfg.Server.Table, h.cfg.TLS
+	cfg := peer.Config{
+		Self: replica.Peer(node), Key: key, Store: m.Store(), Control: c.control, CopyBytes: h.cfg.CopyBytes, Retain: h.cfg.Server.Retain, TLS: h.cfg.TLS,
+	}
 	if store, ok := h.cluster.(claimStore); ok {
 		cfg.Claims = claims{store, cfg.Self}
 	}
@@ -94,7 +96,9 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 	if h.cfg.Site == "" {
 		return c
 	}
-	return siteReplication{depot.NewCourier(h.cfg.Site, c.Self, m.Store(), c, h.cluster, h.log), c}
+	courier := depot.NewCourier(h.cfg.Site, c.Self, m.Store(), c, h.cluster, h.log)
+	courier.TLS = h.cfg.TLS
+	return siteReplication{courier, c}
 }
 
 // Run serves replicas and replicates changes until ctx ends. The order of its start matters:
