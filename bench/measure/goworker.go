@@ -62,6 +62,10 @@ func goWorkerRows() []report.Row {
 		rate("python-json", splitter+", storm.py, JSON", pythonJSON, 3, "at least 3 times"), alone, recorded, packed, packedRecorded, beside,
 		rate("acked-one", "spout and bolt, acked, one worker, tuples", ackedOne, 5, "at least 5 times"), each,
 		rate("acked-two", "spout and bolt, acked, two workers, tuples", ackedTwo, 4, "at least 4 times"),
+		{
+			ID: "acked-two-tls", Title: "the same with TLS between the workers, beside plain connections", Stock: ackedTwo + "gust", Beside: "plain",
+			Gust: "acked-two-tls gust", Unit: report.PerSecond, Factor: 0.8, Target: "at least 0.8 of plain",
+		},
 	}
 	for _, at := range []struct{ id, workers string }{{"latency-one", "one worker"}, {"latency-two", "two workers"}} {
 		for _, p := range []string{"p50", "p99"} {
@@ -112,7 +116,12 @@ func loads() []load {
 			conf: map[string]any{"bench.acked": false},
 		},
 		{
-			name: "acked-two", rows: []string{"acked-two"}, spouts: 1, sinks: 1, workers: 2, conf: flat, pending: flatBound, counted: spoutID,
+			name: "acked-two", rows: []string{"acked-two", "acked-two-tls"}, spouts: 1, sinks: 1, workers: 2, conf: flat, pending: flatBound,
+			counted: spoutID,
+		},
+		{
+			name: "acked-two-tls", rows: []string{"acked-two-tls"}, spouts: 1, sinks: 1, workers: 2, conf: flat, pending: flatBound,
+			counted: spoutID, only: "gust", tls: true,
 		},
 		{
 			name: "latency-one", rows: []string{"latency-one-p50", "latency-one-p99", "first-tuple"}, spouts: 1, sinks: 1, workers: 1,
@@ -131,7 +140,7 @@ func loads() []load {
 		},
 	}
 	for _, l := range slices.Clone(all) {
-		if l.pending == flatBound {
+		if l.pending == flatBound && l.only == "" {
 			l = unbound(l)
 			l.only = "stock"
 			all = append(all, l)

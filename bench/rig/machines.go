@@ -34,6 +34,9 @@ const (
 
 // Machines is a site of gust with its Nimbus on this machine's own network.
 type Machines struct {
+	// Conf has more lines for the storm.yaml of the machines that are added.
+	Conf []string
+
 	site      *Site
 	dir       string
 	nimbus    int // ports
@@ -129,6 +132,7 @@ func (m *Machines) start(ctx context.Context, name, address, command string, arg
 		fmt.Sprintf("gust.state.dir: %q", m.memory(name)),
 		"supervisor.slots.ports: [6700]", "gust.worker.cds.enabled: false", // no worker starts
 	}
+	lines = append(lines, m.Conf...)
 	argv := []string{m.site.Gust, command, "--config", filepath.Join(folder, "storm.yaml"), "--storm-home", m.site.Home}
 	if address != "" {
 		host = address

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"github.com/gust-stream/gust/compat-tests/stockjava"
+	"github.com/gust-stream/gust/internal/workerauth"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/messaging/link"
@@ -83,12 +84,15 @@ func messageTexts(ms []tuple.Message) []string {
 }
 
 // TestClientCompat sends to Storm's server.
-func TestClientCompat(t *testing.T) {
+func TestClientCompat(t *testing.T) { sendToStorm(t, nil) }
+
+func sendToStorm(t *testing.T, secure workerauth.Secure) {
+	t.Helper()
 	sources := sourcesOf(t)
 	d := stockjava.Start(t, "java", "NettyDriver")
 	port := d.Ask(t, "bind 0")
 	d.Ask(t, "status 3 1,2")
-	c := link.NewClient(link.ClientConfig{Address: "127.0.0.1:" + port, Sources: sources, Log: zaptest.NewLogger(t), Greet: limit})
+	c := link.NewClient(link.ClientConfig{Address: "127.0.0.1:" + port, Sources: sources, Log: zaptest.NewLogger(t), Greet: limit, Secure: secure})
 	stop := start(t, c.Run)
 	await(t, d, "a connection", c.Ready)
 	if !c.Blocked(3) || c.Blocked(2) {
@@ -152,7 +156,10 @@ func (s *sink) all() []tuple.Message {
 }
 
 // TestServerCompat takes tuples from Storm's client. Our greeting must not bother it.
-func TestServerCompat(t *testing.T) {
+func TestServerCompat(t *testing.T) { receiveFromStorm(t, nil) }
+
+func receiveFromStorm(t *testing.T, secure workerauth.Secure) {
+	t.Helper()
 	sources := sourcesOf(t)
 	d := stockjava.Start(t, "java", "NettyDriver")
 	var s sink
@@ -160,7 +167,7 @@ func TestServerCompat(t *testing.T) {
 	load := make(chan map[int32]float64, 1)
 	load <- map[int32]float64{1: 0, 2: 0.5, 3: 1}
 	server := link.NewServer(link.ServerConfig{
-		Worker: "gust-worker", Tasks: []int32{1, 2, 3}, Sources: sources, Deliver: s.deliver, Log: zaptest.NewLogger(t),
+		Worker: "gust-worker", Tasks: []int32{1, 2, 3}, Sources: sources, Deliver: s.deliver, Log: zaptest.NewLogger(t), Secure: secure,
 		Names: kryo.Registered([]string{"java.util.TreeMap"}), LoadEvery: 20 * time.Millisecond,
 		Load: func() map[int32]float64 { l := <-load; load <- l; return l },
 		Refused: func(m tuple.Message, err error) {

@@ -26,6 +26,7 @@ final class Topology {
         Map<String, Object> conf = Utils.readDefaultConfig();
         conf.put("topology.acker.executors", 1);
         conf.put("topology.name", "wire");
+        conf.putAll(Utils.readCommandLineOpts());
         return conf;
     }
 
