@@ -12,6 +12,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -66,7 +67,7 @@ func TestInterruptedWritesLeaveTheStreamIntact(t *testing.T) {
 	if sender.TryWrite(piece) != 0 {
 		t.Fatal("a second try was accepted before the first was complete")
 	}
-	rest := append(piece, make([]byte, 300_000)...)
+	rest := slices.Concat(piece, make([]byte, 300_000))
 	want = append(want, rest[len(piece):]...)
 	must(t, sender.SetWriteDeadline(time.Unix(1, 0)))
 	n, err := sender.Write(rest)
