@@ -58,7 +58,9 @@ func classKeys() []classKey {
 			"SimpleTransportPlugin", "digest.DigestSaslTransportPlugin", "plain.PlainSaslTransportPlugin",
 			"kerberos.KerberosSaslTransportPlugin", "tls.TlsTransportPlugin",
 		}},
-		{key: StormPrincipalTolocal, prefix: security, names: []string{"DefaultPrincipalToLocal", "KerberosPrincipalToLocal", "X509CertPrincipalToLocal"}},
+		{key: StormPrincipalTolocal, prefix: security, names: []string{
+			"DefaultPrincipalToLocal", "KerberosPrincipalToLocal", "X509CertPrincipalToLocal", "X509CertOrKerberosPrincipalToLocal",
+		}},
 		{key: StormGroupMappingService, prefix: security, names: []string{"ShellBasedGroupsMapping", "FixedGroupsMapping"}},
 		{key: StormResourceIsolationPlugin, prefix: "org.apache.storm.container.", names: []string{
 			"DefaultResourceIsolationManager", "cgroup.CgroupManager",

@@ -58,6 +58,20 @@ keys:
   - key: gust.logviewer.secret
     checks: [{is: IsString}]
     doc: A secret of at least 16 characters that the UI and all logviewers share. If logins are required, the UI needs it to fetch logs on behalf of its caller. See docs/operate/logs.md.
+  - key: gust.audit.enabled
+    checks: [{is: IsBoolean}]
+    doc: Whether daemons write an audit log. If unset, they do when the conf authenticates or authorizes callers. See docs/operate/authorization.md.
+  - key: gust.audit.dir
+    checks: [{is: IsString}]
+    doc: Directory of the audit logs. If unset, it is audit in storm.log.dir.
+  - key: gust.audit.max.bytes
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 104857600
+    doc: Size in bytes at which an audit log is rotated.
+  - key: gust.audit.max.files
+    checks: [{is: IsInteger}, {is: IsPositiveNumber}, {is: NotNull}]
+    default: 9
+    doc: Number of rotated files that are kept of each audit log, in addition to the current one.
   - key: gust.daemon.log.files
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true

@@ -66,6 +66,14 @@ const (
 	// DrpcWorkerThreads: Added to drpc.queue.size, because a waiting request takes no thread in gust.
 	DrpcWorkerThreads            = "drpc.worker.threads"
 	ExecutorMetricsFrequencySecs = "executor.metrics.frequency.secs"
+	// GustAuditDir: Directory of the audit logs. If unset, it is audit in storm.log.dir.
+	GustAuditDir = "gust.audit.dir"
+	// GustAuditEnabled: Whether daemons write an audit log. If unset, they do when the conf authenticates or authorizes callers. See docs/operate/authorization.md.
+	GustAuditEnabled = "gust.audit.enabled"
+	// GustAuditMaxBytes: Size in bytes at which an audit log is rotated.
+	GustAuditMaxBytes = "gust.audit.max.bytes"
+	// GustAuditMaxFiles: Number of rotated files that are kept of each audit log, in addition to the current one.
+	GustAuditMaxFiles = "gust.audit.max.files"
 	// GustBalanceAuto: Whether the gateway slides work to other sites automatically. Otherwise, run gust site balance.
 	GustBalanceAuto = "gust.balance.auto"
 	// GustBalanceContracts: For each peer, a map of cores and price (how much of its work this site accepts, and at what price), pay (the highest price that this site pays it) and mbits (the maximum traffic that a slide may add to the link).
@@ -1397,6 +1405,10 @@ var keyTable = [...]keySpec{
 	{key: GustUiJsonp, field: "GUST_UI_JSONP", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustUiLagStores, field: "GUST_UI_LAG_STORES", class: classGust, def: "", checks: []check{{is: "IsListEntryType", a: []string{"java.lang.String"}}}},
 	{key: GustLogviewerSecret, field: "GUST_LOGVIEWER_SECRET", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustAuditEnabled, field: "GUST_AUDIT_ENABLED", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
+	{key: GustAuditDir, field: "GUST_AUDIT_DIR", class: classGust, def: "", checks: []check{{is: "IsString"}}},
+	{key: GustAuditMaxBytes, field: "GUST_AUDIT_MAX_BYTES", class: classGust, def: "104857600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
+	{key: GustAuditMaxFiles, field: "GUST_AUDIT_MAX_FILES", class: classGust, def: "9", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
 	{key: GustDaemonLogFiles, field: "GUST_DAEMON_LOG_FILES", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustSupervisorWorkerUsers, field: "GUST_SUPERVISOR_WORKER_USERS", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
 	{key: GustSupervisorLogMaxBytes, field: "GUST_SUPERVISOR_LOG_MAX_BYTES", class: classGust, def: "104857600", checks: []check{{is: "IsInteger"}, {is: "IsPositiveNumber"}, {is: "NotNull"}}},
@@ -1502,36 +1514,36 @@ var keyTable = [...]keySpec{
 var keyIndex = [...]uint16{
 	319, 316, 317, 315, 318, 314, 313, 209, 208, 211, 210, 207, 434, 404, 296, 297, 298, 406, 349, 462,
 	419, 420, 392, 403, 397, 395, 394, 396, 402, 393, 399, 398, 400, 401, 137, 185, 184, 183, 180, 181,
-	405, 136, 179, 182, 293, 585, 584, 583, 525, 566, 568, 564, 567, 565, 563, 580, 532, 533, 570, 536,
-	534, 535, 569, 537, 541, 540, 538, 539, 524, 543, 546, 557, 554, 542, 556, 552, 544, 553, 545, 555,
-	551, 595, 593, 594, 596, 590, 597, 592, 591, 517, 518, 519, 520, 514, 579, 530, 582, 531, 529, 581,
-	601, 604, 607, 599, 617, 598, 606, 609, 600, 614, 610, 616, 613, 602, 603, 608, 605, 615, 611, 612,
-	521, 527, 528, 562, 526, 559, 558, 561, 560, 574, 573, 578, 586, 589, 588, 576, 572, 571, 577, 575,
-	587, 522, 523, 511, 516, 513, 515, 512, 549, 547, 550, 548, 435, 433, 622, 371, 370, 372, 354, 356,
-	355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271,
-	272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509, 510, 421, 332, 218,
-	277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158,
-	157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300,
-	133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320,
-	312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496,
-	497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284,
-	215, 237, 623, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256,
-	249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139,
-	140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483,
-	484, 485, 486, 147, 164, 187, 432, 205, 276, 618, 619, 487, 285, 488, 223, 222, 489, 286, 195, 193,
-	288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422,
-	229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235,
-	233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280,
-	282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5,
-	118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21,
-	14, 1, 13, 32, 30, 73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111, 53, 54, 52, 2,
-	3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 500, 88,
-	48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115,
-	116, 112, 40, 35, 56, 33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85,
-	95, 96, 503, 504, 505, 0, 620, 506, 507, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92,
-	190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382,
-	388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427,
-	429, 428, 621,
+	405, 136, 179, 182, 293, 526, 525, 527, 528, 589, 588, 587, 529, 570, 572, 568, 571, 569, 567, 584,
+	536, 537, 574, 540, 538, 539, 573, 541, 545, 544, 542, 543, 524, 547, 550, 561, 558, 546, 560, 556,
+	548, 557, 549, 559, 555, 599, 597, 598, 600, 594, 601, 596, 595, 517, 518, 519, 520, 514, 583, 534,
+	586, 535, 533, 585, 605, 608, 611, 603, 621, 602, 610, 613, 604, 618, 614, 620, 617, 606, 607, 612,
+	609, 619, 615, 616, 521, 531, 532, 566, 530, 563, 562, 565, 564, 578, 577, 582, 590, 593, 592, 580,
+	576, 575, 581, 579, 591, 522, 523, 511, 516, 513, 515, 512, 553, 551, 554, 552, 435, 433, 626, 371,
+	370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359, 365, 364, 366, 367, 358,
+	357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267, 337, 324, 270, 508, 509,
+	510, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269, 331, 326, 166, 146, 142,
+	145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154, 162, 149, 141, 338, 342,
+	333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445, 444, 443, 442, 436, 440,
+	438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474, 475, 448, 431, 430, 219,
+	291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266, 135, 186, 214, 213, 321,
+	323, 322, 97, 284, 215, 237, 627, 310, 239, 241, 242, 240, 248, 305, 261, 247, 246, 244, 243, 251,
+	259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452, 206, 451, 454, 457, 453,
+	455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466, 465, 265, 447, 450, 311,
+	480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 622, 623, 487, 285, 488, 223, 222,
+	489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201, 200, 194, 221, 196, 335,
+	409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236, 262, 407, 408, 490, 491,
+	178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171, 170, 231, 283, 263, 279,
+	191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83, 90, 8, 123, 125, 126,
+	124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75, 76, 77, 66, 71, 72,
+	23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 498, 499, 89, 84, 67, 10, 111,
+	53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28, 27, 204, 128, 16, 17,
+	98, 106, 500, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37, 46, 58, 102, 55, 63,
+	127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 501, 502, 65, 99, 100, 103, 19, 4,
+	87, 82, 86, 85, 95, 96, 503, 504, 505, 0, 624, 506, 507, 9, 31, 15, 68, 69, 70, 36,
+	59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376, 377, 378, 343, 461, 389,
+	383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494, 301, 226, 225, 227, 292,
+	6, 189, 60, 427, 429, 428, 625,
 }
 
 // idleGroups are the keys that have no effect in gust.
@@ -1571,9 +1583,8 @@ var idleGroups = []idleGroup{
 		NimbusCredentialRenewersClasses,
 		NimbusCredentialRenewersFreqSecs,
 	}},
-	{reason: "supervisors do not authorize their callers", keys: []string{
+	{reason: "supervisors take the users of Nimbus from nimbus.daemon.users", keys: []string{
 		NimbusDaemonUser,
-		NimbusDaemonUsers,
 	}},
 	{reason: "Nimbus detects failures by gust.nimbus.detection.timeout.secs, and waits for each supervisor separately after a fail-over", keys: []string{
 		NimbusSupervisorTimeoutSecs,
@@ -1614,11 +1625,6 @@ var idleGroups = []idleGroup{
 	}},
 	{reason: "a supervisor does not divide its machine into NUMA zones", keys: []string{
 		SupervisorNumaMeta,
-	}},
-	{reason: "gust does not authenticate or authorize DRPC clients", keys: []string{
-		DrpcAuthorizerAcl,
-		DrpcAuthorizerAclFilename,
-		DrpcAuthorizerAclStrict,
 	}},
 	{reason: "every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for", keys: []string{
 		StormBlobstoreReplicationFactor,
@@ -1661,10 +1667,6 @@ var idleGroups = []idleGroup{
 		StormOciResourcesLocalDir,
 		StormOciResourcesLocalizer,
 	}},
-	{reason: "no client can act as another user", keys: []string{
-		NimbusImpersonationAcl,
-		NimbusImpersonationAuthorizer,
-	}},
 	{reason: "Nimbus does not move workers to an idle supervisor by itself; use gust move or storm rebalance", keys: []string{
 		NimbusEvenRebalanceIdleSupervisorEnabled,
 		NimbusEvenRebalanceIdleSupervisorMinStableRounds,
@@ -1687,20 +1689,24 @@ var rules = []rule{
 	{key: DrpcInvocationsThriftTransport, by: DaemonDRPC, action: actionEnforce, reason: "the port is open to all clients; gust supports this transport, so remove the key from that list", fallback: StormThriftTransport, containing: []string{".KerberosSaslTransportPlugin", ".DigestSaslTransportPlugin", ".TlsTransportPlugin"}},
 	{key: DrpcInvocationsThriftTransport, by: DaemonDRPC, action: actionWarn, reason: "the PLAIN transport proves nothing, and any client can claim to be any user", fallback: StormThriftTransport, containing: []string{".PlainSaslTransportPlugin"}},
 	{key: SupervisorThriftClientUseTls, by: DaemonSupervisor, action: actionEnforce, reason: "supervisor.thrift.port is not encrypted; gust supports TLS there, so remove the key from that list"},
-	{key: NimbusAuthorizer, by: DaemonNimbus, action: actionProtect, reason: "Nimbus serves every Thrift client; only the UI and the logviewer apply an authorizer", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
-	{key: SupervisorAuthorizer, by: DaemonSupervisor, action: actionProtect, reason: "a supervisor serves every Thrift client", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
+	{key: NimbusAuthorizer, by: DaemonNimbus, action: actionProtect, reason: "gust has only Storm's own authorizers", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer", "org.apache.storm.security.auth.authorizer.DenyAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer"}},
+	{key: NimbusAuthorizer, by: DaemonNimbus, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", containing: []string{".DenyAuthorizer", ".SimpleWhitelistAuthorizer", "SimpleACLAuthorizer", ".ImpersonationAuthorizer"}},
+	{key: SupervisorAuthorizer, by: DaemonSupervisor, action: actionProtect, reason: "gust has only Storm's own authorizers", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer", "org.apache.storm.security.auth.authorizer.DenyAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer"}},
+	{key: SupervisorAuthorizer, by: DaemonSupervisor, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", containing: []string{".DenyAuthorizer", ".SimpleWhitelistAuthorizer", "SimpleACLAuthorizer", ".ImpersonationAuthorizer"}},
+	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionProtect, reason: "gust has only Storm's own authorizers", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer", "org.apache.storm.security.auth.authorizer.DenyAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer"}},
+	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", containing: []string{".DenyAuthorizer", ".SimpleWhitelistAuthorizer", "SimpleACLAuthorizer", ".ImpersonationAuthorizer"}},
+	{key: NimbusImpersonationAuthorizer, by: DaemonNimbus, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", containing: []string{".DenyAuthorizer", ".SimpleWhitelistAuthorizer", "SimpleACLAuthorizer", ".ImpersonationAuthorizer"}},
 	{key: StormZookeeperSslEnable, by: DaemonNimbus | DaemonSupervisor | DaemonZookeeper | DaemonGateway | DaemonUI | DaemonClient, action: actionEnforce, reason: "connections to ZooKeeper are not encrypted; gust supports TLS there, so remove the key from that list"},
 	{key: NimbusChildopts, by: DaemonNimbus, action: actionEnforce, reason: "the daemon uses neither SASL nor TLS with ZooKeeper; gust supports these options, so remove the key from that list", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
 	{key: SupervisorChildopts, by: DaemonSupervisor, action: actionEnforce, reason: "the daemon uses neither SASL nor TLS with ZooKeeper; gust supports these options, so remove the key from that list", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
 	{key: StormResourceIsolationPluginEnable, by: DaemonSupervisor, action: actionProtect, reason: "gust limits workers with cgroups only, and does not run them in containers", except: []string{"org.apache.storm.container.cgroup.CgroupManager", "org.apache.storm.container.DefaultResourceIsolationManager"}, with: []setting{{StormResourceIsolationPlugin, "*"}}},
-	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionProtect, reason: "the DRPC server lets every client call and serve every function", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
 	{key: DrpcHttpCredsPlugin, by: DaemonDRPC, action: actionProtect, reason: "only drpc.http.filter determines who a caller is", except: []string{"org.apache.storm.security.auth.DefaultHttpCredentialsPlugin"}},
 	{key: UiHttpCredsPlugin, by: DaemonUI | DaemonLogviewer, action: actionProtect, reason: "only ui.filter determines who a caller is", except: []string{"org.apache.storm.security.auth.DefaultHttpCredentialsPlugin"}},
 	{key: StormMetaSerializationDelegate, by: DaemonNimbus | DaemonSupervisor, action: actionProtect, reason: "gust keeps the cluster state as Thrift in gzip, in Zstd or uncompressed, and Java workers with this delegate cannot read it", except: []string{"org.apache.storm.serialization.GzipThriftSerializationDelegate", "org.apache.storm.serialization.GzipBridgeThriftSerializationDelegate", "org.apache.storm.serialization.ZstdBridgeThriftSerializationDelegate", "org.apache.storm.serialization.ZstdThriftSerializationDelegate", "org.apache.storm.serialization.ThriftSerializationDelegate"}},
 	{key: NimbusBlobstoreClass, by: DaemonNimbus, action: actionRefuse, reason: "Nimbus keeps blobs on its local disk", except: []string{"org.apache.storm.blobstore.LocalFsBlobStore"}},
 	{key: SupervisorBlobstoreClass, by: DaemonSupervisor, action: actionRefuse, reason: "supervisors download blobs from Nimbus", except: []string{"org.apache.storm.blobstore.NimbusBlobStore"}},
 	{key: StormClusterStateStore, by: DaemonNimbus | DaemonSupervisor, action: actionRefuse, reason: "gust keeps the cluster state and heartbeats in ZooKeeper", except: []string{"org.apache.storm.cluster.ZKStateStorageFactory"}},
-	{key: StormPrincipalTolocal, by: DaemonNimbus | DaemonUI | DaemonLogviewer, action: actionRefuse, reason: "gust cannot run a Java class to map principals to users", except: []string{"org.apache.storm.security.auth.DefaultPrincipalToLocal", "org.apache.storm.security.auth.KerberosPrincipalToLocal", "org.apache.storm.security.auth.X509CertPrincipalToLocal"}},
+	{key: StormPrincipalTolocal, by: DaemonNimbus | DaemonUI | DaemonLogviewer, action: actionRefuse, reason: "gust cannot run a Java class to map principals to users", except: []string{"org.apache.storm.security.auth.DefaultPrincipalToLocal", "org.apache.storm.security.auth.KerberosPrincipalToLocal", "org.apache.storm.security.auth.X509CertPrincipalToLocal", "org.apache.storm.security.auth.X509CertOrKerberosPrincipalToLocal"}},
 	{key: StormGroupMappingService, by: DaemonUI | DaemonLogviewer, action: actionRefuse, reason: "gust cannot run a Java class to find a user's groups", except: []string{"org.apache.storm.security.auth.ShellBasedGroupsMapping", "org.apache.storm.security.auth.FixedGroupsMapping"}},
 }
 

@@ -200,16 +200,16 @@ func TestLoadWarnings(t *testing.T) {
 func TestLoadKeysWithoutEffect(t *testing.T) {
 	t.Parallel()
 	_, src, err := Load(Options{Overrides: Conf{
-		DrpcAuthorizerAclStrict: true, StormSupervisorMemoryLimitToleranceMarginMb: int64(128), NimbusDaemonUsers: []any{"ann"}, NimbusChildopts: "-Xmx1024m",
+		StormBlobstoreReplicationFactor: int64(7), StormSupervisorMemoryLimitToleranceMarginMb: int64(128), NimbusDaemonUser: "ann", NimbusChildopts: "-Xmx1024m",
 		NimbusAdmins: []any{}, StormNimbusZookeeperAclsCheck: false, NimbusGroups: nil, UiChildopts: "-Xmx1m", NimbusThriftThreads: int64(1),
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []string{
-		"set, and without effect in gust: nimbus.daemon.users (supervisors do not authorize their callers)",
+		"set, and without effect in gust: nimbus.daemon.user (supervisors take the users of Nimbus from nimbus.daemon.users)",
 		"set, and without effect in gust: ui.childopts (gust's daemons are not JVMs, and read only the -D options that configure logins)",
-		"set, and without effect in gust: drpc.authorizer.acl.strict (gust does not authenticate or authorize DRPC clients)",
+		"set, and without effect in gust: storm.blobstore.replication.factor (every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for)",
 	}
 	if d := cmp.Diff(want, src.Warnings); d != "" {
 		t.Error(d)

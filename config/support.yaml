@@ -54,16 +54,30 @@ rules:
     by: [supervisor]
     action: enforce
     reason: supervisor.thrift.port is not encrypted; gust supports TLS there, so remove the key from that list
-  - key: nimbus.authorizer
+  - &unknown-authorizer
+    key: nimbus.authorizer
     by: [nimbus]
     action: protect
-    except: [org.apache.storm.security.auth.authorizer.NoopAuthorizer]
-    reason: Nimbus serves every Thrift client; only the UI and the logviewer apply an authorizer
-  - key: supervisor.authorizer
-    by: [supervisor]
-    action: protect
-    except: [org.apache.storm.security.auth.authorizer.NoopAuthorizer]
-    reason: a supervisor serves every Thrift client
+    except:
+      - org.apache.storm.security.auth.authorizer.NoopAuthorizer
+      - org.apache.storm.security.auth.authorizer.DenyAuthorizer
+      - org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer
+      - org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer
+      - org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer
+      - org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer
+      - org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer
+    reason: gust has only Storm's own authorizers
+  - &unenforced-authorizer
+    key: nimbus.authorizer
+    by: [nimbus]
+    action: enforce
+    containing: [.DenyAuthorizer, .SimpleWhitelistAuthorizer, SimpleACLAuthorizer, .ImpersonationAuthorizer]
+    reason: the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list
+  - {<<: *unknown-authorizer, key: supervisor.authorizer, by: [supervisor]}
+  - {<<: *unenforced-authorizer, key: supervisor.authorizer, by: [supervisor]}
+  - {<<: *unknown-authorizer, key: drpc.authorizer, by: [drpc]}
+  - {<<: *unenforced-authorizer, key: drpc.authorizer, by: [drpc]}
+  - {<<: *unenforced-authorizer, key: nimbus.impersonation.authorizer, by: [nimbus]}
   - key: storm.zookeeper.ssl.enable
     by: [nimbus, supervisor, zookeeper, gateway, ui, client]
     action: enforce
@@ -85,11 +99,6 @@ rules:
       storm.resource.isolation.plugin: "*"
     except: [org.apache.storm.container.cgroup.CgroupManager, org.apache.storm.container.DefaultResourceIsolationManager]
     reason: gust limits workers with cgroups only, and does not run them in containers
-  - key: drpc.authorizer
-    by: [drpc]
-    action: protect
-    except: [org.apache.storm.security.auth.authorizer.NoopAuthorizer]
-    reason: the DRPC server lets every client call and serve every function
   - key: drpc.http.creds.plugin
     by: [drpc]
     action: protect
@@ -132,6 +141,7 @@ rules:
       - org.apache.storm.security.auth.DefaultPrincipalToLocal
       - org.apache.storm.security.auth.KerberosPrincipalToLocal
       - org.apache.storm.security.auth.X509CertPrincipalToLocal
+      - org.apache.storm.security.auth.X509CertOrKerberosPrincipalToLocal
     reason: gust cannot run a Java class to map principals to users
   - key: storm.group.mapping.service
     by: [ui, logviewer]
@@ -147,6 +157,10 @@ honoured:
   - blacklist.scheduler.tolerance.time.secs
   - blobstore.dir
   - dev.zookeeper.path
+  - drpc.authorizer
+  - drpc.authorizer.acl
+  - drpc.authorizer.acl.filename
+  - drpc.authorizer.acl.strict
   - drpc.disable.http.binding
   - drpc.http.filter
   - drpc.http.filter.params
@@ -194,9 +208,12 @@ honoured:
   - nimbus.authorizer
   - nimbus.cleanup.inbox.freq.secs
   - nimbus.code.sync.freq.secs
+  - nimbus.daemon.users
   - nimbus.executors.perTopology
   - nimbus.file.copy.expiration.secs
   - nimbus.groups
+  - nimbus.impersonation.acl
+  - nimbus.impersonation.authorizer
   - nimbus.inbox.jar.expiration.secs
   - nimbus.monitor.freq.secs
   - nimbus.queue.size
@@ -323,6 +340,7 @@ honoured:
   - storm.zookeeper.superACL
   - storm.zookeeper.topology.auth.payload
   - storm.zookeeper.topology.auth.scheme
+  - supervisor.authorizer
   - supervisor.blobstore.download.max_retries
   - supervisor.blobstore.download.thread.count
   - supervisor.cpu.capacity
@@ -612,10 +630,9 @@ without_effect:
       - nimbus.autocredential.plugins.classes
       - nimbus.credential.renewers.classes
       - nimbus.credential.renewers.freq.secs
-  - reason: supervisors do not authorize their callers
+  - reason: supervisors take the users of Nimbus from nimbus.daemon.users
     keys:
       - nimbus.daemon.user
-      - nimbus.daemon.users
   - reason: Nimbus detects failures by gust.nimbus.detection.timeout.secs, and waits for each supervisor separately after a fail-over
     keys:
       - nimbus.supervisor.timeout.secs
@@ -656,11 +673,6 @@ without_effect:
   - reason: a supervisor does not divide its machine into NUMA zones
     keys:
       - supervisor.numa.meta
-  - reason: gust does not authenticate or authorize DRPC clients
-    keys:
-      - drpc.authorizer.acl
-      - drpc.authorizer.acl.filename
-      - drpc.authorizer.acl.strict
   - reason: every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for
     keys:
       - storm.blobstore.replication.factor
@@ -702,10 +714,6 @@ without_effect:
       - storm.oci.nscd.dir
       - storm.oci.resources.local.dir
       - storm.oci.resources.localizer
-  - reason: no client can act as another user
-    keys:
-      - nimbus.impersonation.acl
-      - nimbus.impersonation.authorizer
   - reason: Nimbus does not move workers to an idle supervisor by itself; use gust move or storm rebalance
     keys:
       - nimbus.even.rebalance.idle.supervisor.enabled

@@ -50,8 +50,7 @@ func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 		{NimbusThriftTransport, "com.example.Mine", DaemonNimbus},
 		{SupervisorThriftTransport, "com.example.Mine", DaemonSupervisor},
 		{StormThriftTransport, "com.example.Mine", DaemonNimbus | DaemonSupervisor},
-		{NimbusAuthorizer, authPackage + "authorizer.SimpleACLAuthorizer", DaemonNimbus},
-		{SupervisorAuthorizer, authPackage + "authorizer.DenyAuthorizer", DaemonSupervisor},
+		{NimbusAuthorizer, "com.example.Mine", DaemonNimbus},
 		{SupervisorAuthorizer, "com.example.Mine", DaemonSupervisor},
 		{UiHttpCredsPlugin, "com.example.Mine", DaemonUI | DaemonLogviewer},
 		{StormMetaSerializationDelegate, "org.apache.storm.serialization.GzipSerializationDelegate", DaemonNimbus | DaemonSupervisor},
@@ -153,8 +152,7 @@ func TestNoSwitchOfAProtectionIsIdle(t *testing.T) {
 	protects := regexp.MustCompile(`(transport|authorizer|authentication|auth\.scheme|(ssl|tls)\.enable|use\.tls|filter)$`)
 	for _, group := range idleGroups {
 		for _, key := range group.keys {
-			// gust has no impersonation that could be left unprotected.
-			if protects.MatchString(key) && key != NimbusImpersonationAuthorizer {
+			if protects.MatchString(key) {
 				t.Errorf("%s must be honoured or refused", key)
 			}
 		}

@@ -45,6 +45,10 @@ func TestWhoMayRead(t *testing.T) {
 	t.Parallel()
 	b := guarded(t)
 	slot, daemon := "root op auditor reader bob mate", "root op"
+	unchecked, mux := b.routes(), http.NewServeMux()
+	for pattern, h := range unchecked {
+		mux.Handle(pattern, h)
+	}
 	for _, c := range []struct{ path, shows, readers, refusal string }{
 		{"/api/v1/log?file=bob/2/worker.log", "hidden", slot, "403"},
 		{"/api/v1/log?file=bob/2/worker.yaml", "hidden", slot, "403"},
@@ -57,6 +61,7 @@ func TestWhoMayRead(t *testing.T) {
 		{searchPath + "?file=bob/2/worker.log&search=h", "idden", slot, "403"},
 		{"/api/v1/deepSearch/bob?search-string=h", "idden", slot, "200 []"},
 		{"/api/v1/listLogs", "bob/2", slot, "200"},
+		{"/api/v1/searchLogs", "bob/2", slot, "200"},
 		{"/api/v1/files", "bob/2", slot, "200"},
 		{"/api/v1/dumps", "bob/2", slot, "200"},
 		{"/", "bob/2", slot, "200"},
@@ -67,6 +72,8 @@ func TestWhoMayRead(t *testing.T) {
 		{"/api/v1/page?file=nimbus.log&is-daemon=yes", "hidden", daemon, "403"},
 		{"/api/v1/files?is-daemon=yes", "nimbus.log", daemon, "403"},
 	} {
+		_, pattern := mux.Handler(b.request(t.Context(), c.path))
+		delete(unchecked, pattern)
 		for name := range strings.FieldsSeq(slot + " ann") {
 			got, may := b.get(c.path, user, name), strings.Contains(c.readers, name)
 			if strings.Contains(got, c.shows) != may || !may && !strings.HasPrefix(got, c.refusal) {
@@ -76,6 +83,9 @@ func TestWhoMayRead(t *testing.T) {
 		if got := b.get(c.path); !strings.HasPrefix(got, "401") {
 			t.Errorf("%s for nobody: %s", c.path, got)
 		}
+	}
+	for pattern := range unchecked {
+		t.Errorf("the table does not say who may use %s", pattern)
 	}
 	if _, err := ConfigFrom(config.Conf{config.NimbusAuthorizer: "a.SimpleACLAuthorizer"}, ""); err == nil {
 		t.Error("an authorizer without a login is taken")

@@ -20,9 +20,9 @@ import (
 // handler writes an answer, or has written nothing and returns an error.
 type handler func(http.ResponseWriter, *http.Request) error
 
-func (s *Server) handler() http.Handler {
-	mux := http.NewServeMux()
-	for pattern, h := range map[string]http.Handler{
+// routes returns the handlers by their paths. Each reaches files only through access.go, which checks the caller.
+func (s *Server) routes() map[string]http.Handler {
+	return map[string]http.Handler{
 		// Storm's.
 		"/api/v1/log":                        s.inHTML(s.logPage(false)),
 		"/api/v1/daemonlog":                  s.inHTML(s.logPage(true)),
@@ -44,7 +44,12 @@ func (s *Server) handler() http.Handler {
 				s.failJSON(w, err, false, "")
 			}
 		}),
-	} {
+	}
+}
+
+func (s *Server) handler() http.Handler {
+	mux := http.NewServeMux()
+	for pattern, h := range s.routes() {
 		mux.Handle("GET "+pattern, h)
 	}
 	return s.cfg.secret.Guard(s.cfg.HTTP.Login, s.cfg.host, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

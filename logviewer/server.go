@@ -46,7 +46,7 @@ func ConfigFrom(conf config.Conf, stormHome string) (cfg Config, err error) {
 	if cfg.secret, err = httpd.ReadSecret(conf); err != nil {
 		return Config{}, err
 	}
-	if authorizer, err := httpd.ReadAuthorizer(conf); cfg.HTTP.Login == nil && (authorizer != nil || err != nil) {
+	if authorizer, err := httpd.ReadAuthorizer(conf, nil); cfg.HTTP.Login == nil && (authorizer != nil || err != nil) {
 		return Config{}, fmt.Errorf("conf key %s needs %s or %s to identify callers", config.NimbusAuthorizer, config.UiFilter, config.LogviewerFilter)
 	}
 	cfg.host, err = config.Hostname(conf)

@@ -52,7 +52,7 @@ func ConfigFrom(conf config.Conf, portKey string) Config {
 		HTTP: httpd.OnPort(portKey, int(conf.Int(portKey, -1))),
 		site: conf.String(config.GustSiteName, ""), bearerFile: conf.String(config.GustMetricsBearerFile, ""),
 	}
-	switch authorizer, err := httpd.ReadAuthorizer(conf); {
+	switch authorizer, err := httpd.ReadAuthorizer(conf, nil); {
 	case conf.Bool(config.GustMetricsOpen, false):
 	case conf.String(config.UiFilter, "") != "":
 		cfg.guarded = config.UiFilter

@@ -117,7 +117,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 	limits.Window = conf.Int(config.BlacklistSchedulerToleranceTimeSecs, limits.Window)
 	limits.Resume = conf.Int(config.BlacklistSchedulerResumeTimeSecs, limits.Resume)
 	limits.BadSlots = conf.Bool(config.BlacklistSchedulerAssumeSupervisorBadBasedOnBadSlot, limits.BadSlots)
-	return Config{
+	cfg := Config{
 		Conf:            conf,
 		Host:            host,
 		LocalDir:        dir,
@@ -147,7 +147,11 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		SessionTimeout:  secs(config.NimbusFileCopyExpirationSecs, sessionTimeout),
 		BlobDelay:       time.Duration(conf.Int(config.NimbusTopologyBlobstoreDeletionDelayMs, 300_000)) * time.Millisecond,
 		HistoryKeep:     time.Duration(conf.Int(config.LogviewerCleanupAgeMins, 10080)) * time.Minute,
-	}, nil
+	}
+	if _, err := cfg.gate(nil, nil, nil); err != nil {
+		return Config{}, fmt.Errorf("nimbus: %w", err)
+	}
+	return cfg, nil
 }
 
 // processUser returns the name of the user that runs this process. Supervisors use a topology's owner as a directory name, so the

@@ -6,6 +6,8 @@ package nimbus
 
 import (
 	"archive/zip"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -23,17 +25,30 @@ import (
 // inbox is the directory of uploaded JARs.
 type inbox struct{ dir string }
 
-// create creates an empty file that no client can have prepared in advance.
-func (i inbox) create() (*os.File, error) {
+// create creates an empty file that no client can have prepared in advance. Its name ends with a mark of the user, who may be "".
+func (i inbox) create(user string) (*os.File, error) {
 	if err := os.MkdirAll(i.dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make inbox: %w", err)
 	}
-	name := filepath.Join(i.dir, "stormjar-"+uuid.NewString()+".jar")
+	name := filepath.Join(i.dir, "stormjar-"+uuid.NewString()+markOf(user)+".jar")
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("make a file in the inbox: %w", err)
 	}
 	return file, nil
+}
+
+func markOf(user string) string {
+	if user == "" {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(user))
+	return "-" + hex.EncodeToString(sum[:16])
+}
+
+// uploadedBy reports whether a file in the inbox was created for a user. Any file is one of the user "".
+func uploadedBy(path, user string) bool {
+	return user == "" || strings.HasSuffix(path, markOf(user)+".jar")
 }
 
 // jar resolves the location that a client gives in a submit. It accepts only a regular file that is in the inbox after all links and

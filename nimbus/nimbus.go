@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/blobstore"
@@ -30,6 +31,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/eventlog"
 	"github.com/gust-stream/gust/nimbus/internal/failure"
+	"github.com/gust-stream/gust/nimbus/internal/guard"
 	"github.com/gust-stream/gust/nimbus/internal/health"
 	"github.com/gust-stream/gust/nimbus/internal/migration"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -57,6 +59,8 @@ type Deps struct {
 	// Files limits the open files of this process. If it is nil, only the number of transfers is limited.
 	Files *openfiles.Pool
 	Log   *zap.Logger
+	// Audit receives the decisions about callers. It may be nil.
+	Audit *audit.Log
 	// Now is the clock, or nil for time.Now. Ages use its monotonic reading.
 	Now func() time.Time
 }
@@ -88,6 +92,9 @@ type Nimbus struct {
 	blobsync    *blobsync.Replicator
 	cleaner     *cleanup.Cleaner
 	plugins     *plugins.Runner
+	guard       *guard.Guard
+	// unguarded is the reason why the conf's access rules cannot be enforced, or nil.
+	unguarded error
 
 	server  *rpc.Server
 	tls     *rpc.Server // nil if no TLS port is configured
@@ -132,6 +139,7 @@ func New(cfg Config, deps Deps) *Nimbus {
 	}
 	n.createParts()
 	n.connectParts()
+	n.createGuard(deps.Audit)
 	share := func() *openfiles.Share {
 		if deps.Files == nil {
 			return nil
@@ -148,10 +156,11 @@ func New(cfg Config, deps Deps) *Nimbus {
 	server.Timed = true
 	server.Encoded = n.encoded()
 	server.Assembled = map[string]rpc.AssembledFunc{"getSupervisorAssignments": n.encodedAssignments}
+	n.guard.Protect(&server, n.guard.Rules)
 	n.server = rpc.New(server, explainUnreachable(n.processor()), n.log.Named("thrift"))
 	if cfg.TLS != nil {
 		secure := *cfg.TLS
-		secure.Timed = true
+		secure.Timed, secure.Guard, secure.Refused = true, server.Guard, server.Refused
 		secure.Files, secure.Encoded, secure.Assembled = share(), server.Encoded, server.Assembled
 		n.tls = rpc.New(secure, explainUnreachable(n.processor()), n.log.Named("thrift-tls"))
 	}
@@ -170,6 +179,9 @@ func (n *Nimbus) Standby() bool {
 // Listen binds the Thrift port and returns its address. Calls are answered once Run has started. Listen may be called again. With
 // Config.TLSOnly, it is the same as ListenTLS.
 func (n *Nimbus) Listen() (net.Addr, error) {
+	if n.unguarded != nil {
+		return nil, fmt.Errorf("nimbus: %w", n.unguarded)
+	}
 	if n.cfg.tlsOnly() {
 		return n.ListenTLS()
 	}

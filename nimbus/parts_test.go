@@ -155,7 +155,7 @@ func TestInboxIsCleaned(t *testing.T) {
 	if n, err := box.Clean(time.Hour, time.Now()); n != 0 || err != nil {
 		t.Errorf("cleaning no inbox says %d, %v", n, err)
 	}
-	file, err := box.create()
+	file, err := box.create("")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@
 package nimbus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,8 +15,10 @@ import (
 	"github.com/google/uuid"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/guard"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -32,32 +35,32 @@ func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.Se
 	if err := n.findBlob(ctx, key, false); err != nil && !apierr.IsKeyNotFound(err) { // The key may be in use on another Nimbus.
 		return "", err
 	}
-	acl, err := normalizeACL(meta)
-	if err != nil {
+	acl, err := access.NormalizeBlobMeta(meta, n.guard.User(ctx), access.BlobAll)
+	if err := n.guard.Record(ctx, key, cmp.Or(err, n.guard.CheckKey(ctx, key, access.BlobAll))); err != nil {
 		return "", err
 	}
 	upload, err := n.blobs.Create(ctx, key, acl)
 	if err != nil {
 		return "", apierr.FromBlobStore(key, err)
 	}
-	return n.openUpload(key, upload, true), nil
+	return n.openUpload(ctx, key, upload, true), nil
 }
 
 // BeginUpdateBlob starts an upload that replaces an existing blob, and returns its session.
 func (n *Nimbus) BeginUpdateBlob(ctx context.Context, key string) (string, error) {
-	if err := n.mayBlob(ctx, key, accessWrite); err != nil {
+	if err := n.mayBlob(ctx, key, access.BlobWrite); err != nil {
 		return "", err
 	}
 	upload, err := n.blobs.Update(key)
 	if err != nil {
 		return "", apierr.FromBlobStore(key, err)
 	}
-	return n.openUpload(key, upload, false), nil
+	return n.openUpload(ctx, key, upload, false), nil
 }
 
-func (n *Nimbus) openUpload(key string, upload *blobstore.Upload, fresh bool) (session string) {
+func (n *Nimbus) openUpload(ctx context.Context, key string, upload *blobstore.Upload, fresh bool) (session string) {
 	session = uuid.NewString()
-	n.blobUploads.open(session, &blobUpload{key: key, fresh: fresh, upload: upload}, n.now())
+	n.blobUploads.open(n.guard.Session(ctx, session), &blobUpload{key: key, fresh: fresh, upload: upload}, n.now())
 	return session
 }
 
@@ -69,8 +72,8 @@ type blobUpload struct {
 }
 
 // UploadBlobChunk adds bytes to a blob.
-func (n *Nimbus) UploadBlobChunk(_ context.Context, session string, chunk []byte) error {
-	return n.blobUploads.use(session, n.now(), func(u **blobUpload) error {
+func (n *Nimbus) UploadBlobChunk(ctx context.Context, session string, chunk []byte) error {
+	return n.blobUploads.use(n.guard.Session(ctx, session), n.now(), func(u **blobUpload) error {
 		_, err := (*u).upload.Write(chunk)
 		return err
 	})
@@ -79,7 +82,7 @@ func (n *Nimbus) UploadBlobChunk(_ context.Context, session string, chunk []byte
 // FinishBlobUpload durably stores an uploaded blob. It also registers and replicates it, so that a crash before the client's
 // createStateInZookeeper cannot lose an acknowledged blob.
 func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
-	u, err := n.blobUploads.end(session)
+	u, err := n.blobUploads.end(n.guard.Session(ctx, session))
 	if err != nil {
 		return err
 	}
@@ -89,6 +92,9 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 	}
 	commit := u.upload.Commit
 	if !u.fresh {
+		if err := n.checkBlob(ctx, u.key, access.BlobWrite); isDenied(err) { // The key may have passed to another user meanwhile.
+			return n.guard.Record(ctx, u.key, err)
+		}
 		commit = func() error { return n.blobsync.CommitUpdate(ctx, u.key, u.upload) }
 	}
 	if err := n.catalog.Publish(ctx, u.key, commit); err != nil {
@@ -103,8 +109,8 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 }
 
 // CancelBlobUpload cancels an upload.
-func (n *Nimbus) CancelBlobUpload(_ context.Context, session string) error {
-	u, err := n.blobUploads.end(session)
+func (n *Nimbus) CancelBlobUpload(ctx context.Context, session string) error {
+	u, err := n.blobUploads.end(n.guard.Session(ctx, session))
 	if err != nil {
 		return err
 	}
@@ -122,7 +128,7 @@ func (n *Nimbus) CreateStateInZookeeper(_ context.Context, key string) error {
 
 // GetBlobMeta returns the access list and the version of a blob.
 func (n *Nimbus) GetBlobMeta(ctx context.Context, key string) (*storm.ReadableBlobMeta, error) {
-	if err := n.findBlob(ctx, key, true); err != nil {
+	if err := n.mayBlob(ctx, key, guard.AnyRight); err != nil {
 		return nil, err
 	}
 	meta, err := n.blobs.Meta(ctx, key)
@@ -138,10 +144,10 @@ func (n *Nimbus) GetBlobMeta(ctx context.Context, key string) (*storm.ReadableBl
 
 // SetBlobMeta replaces the access list of a blob.
 func (n *Nimbus) SetBlobMeta(ctx context.Context, key string, meta *storm.SettableBlobMeta) error {
-	if err := n.mayBlob(ctx, key, accessAdmin); err != nil {
+	if err := n.mayBlob(ctx, key, access.BlobAdmin); err != nil {
 		return err
 	}
-	acl, err := normalizeACL(meta)
+	acl, err := access.NormalizeBlobMeta(meta, n.guard.User(ctx), access.BlobAdmin)
 	if err != nil {
 		return err
 	}
@@ -156,7 +162,7 @@ func (n *Nimbus) SetBlobMeta(ctx context.Context, key string, meta *storm.Settab
 
 // BeginBlobDownload opens a blob, and returns a session and the size, against which supervisors check the download.
 func (n *Nimbus) BeginBlobDownload(ctx context.Context, key string) (*storm.BeginDownloadResult_, error) {
-	if err := n.mayBlob(ctx, key, accessRead); err != nil {
+	if err := n.mayBlob(ctx, key, access.BlobRead); err != nil {
 		return nil, err
 	}
 	blob, err := n.blobs.Open(key)
@@ -164,14 +170,14 @@ func (n *Nimbus) BeginBlobDownload(ctx context.Context, key string) (*storm.Begi
 		return nil, apierr.FromBlobStore(key, err)
 	}
 	session := uuid.NewString()
-	n.blobDownloads.open(session, blob, n.now())
+	n.blobDownloads.open(n.guard.Session(ctx, session), blob, n.now())
 	return &storm.BeginDownloadResult_{Version: blob.Version, Session: session, DataSize: &blob.Size}, nil
 }
 
 // DownloadBlobChunk returns the next bytes of a blob. An empty result means that the download is complete, and ends the session.
-func (n *Nimbus) DownloadBlobChunk(_ context.Context, session string) ([]byte, error) {
+func (n *Nimbus) DownloadBlobChunk(ctx context.Context, session string) ([]byte, error) {
 	chunk := make([]byte, downloadChunk)
-	err := n.blobDownloads.use(session, n.now(), func(blob **blobstore.Blob) error {
+	err := n.blobDownloads.use(n.guard.Session(ctx, session), n.now(), func(blob **blobstore.Blob) error {
 		got, err := io.ReadFull(*blob, chunk)
 		chunk = chunk[:got]
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
@@ -183,7 +189,7 @@ func (n *Nimbus) DownloadBlobChunk(_ context.Context, session string) ([]byte, e
 		return nil, fmt.Errorf("download a blob: %w", err)
 	}
 	if len(chunk) == 0 {
-		if blob, err := n.blobDownloads.end(session); err == nil {
+		if blob, err := n.blobDownloads.end(n.guard.Session(ctx, session)); err == nil {
 			_ = blob.Close() // only read
 		}
 	}
@@ -192,7 +198,7 @@ func (n *Nimbus) DownloadBlobChunk(_ context.Context, session string) ([]byte, e
 
 // DeleteBlob removes a blob, unless a running topology needs it.
 func (n *Nimbus) DeleteBlob(ctx context.Context, key string) error {
-	if err := n.mayBlob(ctx, key, accessWrite); err != nil && !apierr.IsKeyNotFound(err) { // A lost blob may still be listed.
+	if err := n.mayBlob(ctx, key, access.BlobWrite); err != nil && !apierr.IsKeyNotFound(err) { // A lost blob may still be listed.
 		return err
 	}
 	if id, ok := model.TopologyOfKey(key); ok && n.model.NeedsBlobs(id) {
@@ -213,15 +219,15 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 		}
 		var keys []string
 		for _, key := range n.blobs.Keys() {
-			if n.mayBlob(ctx, key, accessRead) == nil {
+			if n.checkBlob(ctx, key, access.BlobRead) == nil && n.findBlob(ctx, key, true) == nil {
 				keys = append(keys, key)
 			}
 		}
 		session = uuid.NewString()
-		n.blobLists.open(session, keys, n.now())
+		n.blobLists.open(n.guard.Session(ctx, session), keys, n.now())
 	}
 	var page []string
-	err := n.blobLists.use(session, n.now(), func(rest *[]string) error {
+	err := n.blobLists.use(n.guard.Session(ctx, session), n.now(), func(rest *[]string) error {
 		page = (*rest)[:min(listedKeys, len(*rest))]
 		*rest = (*rest)[len(page):]
 		return nil
@@ -230,7 +236,7 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 		return nil, fmt.Errorf("list blobs: %w", err)
 	}
 	if len(page) == 0 {
-		_, _ = n.blobLists.end(session) // it may have expired already
+		_, _ = n.blobLists.end(n.guard.Session(ctx, session)) // it may have expired already
 		page = []string{}
 	}
 	return &storm.ListBlobsResult_{Keys: page, Session: session}, nil
@@ -238,7 +244,7 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 
 // GetBlobReplication returns the number of running Nimbuses that hold the latest version of a blob.
 func (n *Nimbus) GetBlobReplication(ctx context.Context, key string) (int32, error) {
-	if err := n.mayBlob(ctx, key, accessRead); err != nil {
+	if err := n.mayBlob(ctx, key, access.BlobRead); err != nil {
 		return 0, err
 	}
 	count, err := n.blobsync.Count(ctx, []string{key})
@@ -247,16 +253,19 @@ func (n *Nimbus) GetBlobReplication(ctx context.Context, key string) (int32, err
 
 // UpdateBlobReplication always fails, as it does with Storm's local blob store.
 func (n *Nimbus) UpdateBlobReplication(ctx context.Context, key string, _ int32) (int32, error) {
-	if err := n.mayBlob(ctx, key, accessAdmin); err != nil {
+	if err := n.mayBlob(ctx, key, access.BlobAdmin); err != nil {
 		return 0, err
 	}
 	return 0, apierr.Refuse("change the replication of blob %q: every Nimbus holds one replica", key)
 }
 
 // IsRemoteBlobExists reports whether there is a blob of this key.
-func (n *Nimbus) IsRemoteBlobExists(_ context.Context, key string) (bool, error) {
+func (n *Nimbus) IsRemoteBlobExists(ctx context.Context, key string) (bool, error) {
 	if err := n.election.CheckLoaded(); err != nil {
 		return false, err
+	}
+	if err := n.checkBlob(ctx, key, guard.AnyRight); isDenied(err) {
+		return false, n.guard.Record(ctx, key, err)
 	}
 	return n.blobs.Has(key) || n.blobsync.Lacks(key), nil
 }

@@ -20,7 +20,7 @@ func (n *Nimbus) UploadNewCredentials(ctx context.Context, name string, creds *s
 	if err := n.election.CheckLoaded(); err != nil {
 		return err
 	}
-	t := n.model.BySiteName(name)
+	t := admitted(ctx, n.model.BySiteName(name))
 	if t == nil {
 		return apierr.UnknownName(name)
 	}

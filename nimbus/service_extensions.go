@@ -8,6 +8,8 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/views"
+	"github.com/gust-stream/gust/nimbus/internal/guard"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -19,22 +21,25 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	p := storm.NewNimbusProcessor(n)
 	move.Serve(p, n.migration.Move)
 	scaleout.Call().Serve(p, n.scaleout.Request)
-	span.ShareCall().Serve(p, n.multisite.PackPart)
+	span.ShareCall().Serve(p, n.packPart)
 	span.DeliveryCall().Serve(p, n.multisite.DeliverPart)
 	span.StepCall().Serve(p, n.multisite.Step)
-	span.SlideCall().Serve(p, n.multisite.Slide)
+	span.SlideCall().Serve(p, pinnedSlide(n))
 	span.WorkCall().Serve(p, n.multisite.Work)
 	n.blobsync.Serve(p)
 	n.serveMonitor(p)
+	views.Events().Serve(p, n.guard.Events)
+	views.States().Serve(p, n.guard.States)
+	views.Sites().Serve(p, n.guard.Sites)
 	return p
 }
 
 func (n *Nimbus) serveMonitor(p thrift.TProcessor) {
-	monitor.GetOverview.Serve(p, n.health.Overview)
-	monitor.GetFlow.Serve(p, n.health.Flow)
-	monitor.GetHistory.Serve(p, n.health.History)
-	monitor.GetMarks.Serve(p, n.health.Marks)
-	monitor.GetUsage.Serve(p, n.health.Usage)
+	monitor.GetOverview.Serve(p, guard.Narrowed(n.guard, n.health.Overview, guard.Overview))
+	monitor.GetFlow.Serve(p, pinned(n, n.health.Flow))
+	monitor.GetHistory.Serve(p, pinned(n, n.health.History))
+	monitor.GetMarks.Serve(p, guard.Narrowed(n.guard, n.health.Marks, guard.Marks))
+	monitor.GetUsage.Serve(p, guard.Narrowed(n.guard, n.health.Usage, guard.Usages))
 	monitor.ServeUsageReports(p, n.health.ReportUsage)
 	monitor.ServeDeaths(p, n.detector.ReportDeaths)
 	monitor.ServeShortages(p, n.health.ReportShortage)

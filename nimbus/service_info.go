@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/internal/usergroups"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -36,8 +37,8 @@ func (n *Nimbus) GetTopologySummaries(context.Context) ([]*storm.TopologySummary
 }
 
 // GetTopologySummary returns one topology.
-func (n *Nimbus) GetTopologySummary(_ context.Context, id string) (*storm.TopologySummary, error) {
-	t, err := n.existing(id)
+func (n *Nimbus) GetTopologySummary(ctx context.Context, id string) (*storm.TopologySummary, error) {
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		if n.election.CheckLoaded() == nil {
 			err = apierr.UnknownName(id) // Storm uses the text for an unknown name here.
@@ -48,8 +49,8 @@ func (n *Nimbus) GetTopologySummary(_ context.Context, id string) (*storm.Topolo
 }
 
 // GetTopologySummaryByName returns one topology.
-func (n *Nimbus) GetTopologySummaryByName(_ context.Context, name string) (*storm.TopologySummary, error) {
-	t, err := n.existingName(name)
+func (n *Nimbus) GetTopologySummaryByName(ctx context.Context, name string) (*storm.TopologySummary, error) {
+	t, err := n.existingName(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -57,11 +58,11 @@ func (n *Nimbus) GetTopologySummaryByName(_ context.Context, name string) (*stor
 }
 
 // existingName finds a topology by name for a call that only reads.
-func (n *Nimbus) existingName(name string) (*model.Topology, error) {
+func (n *Nimbus) existingName(ctx context.Context, name string) (*model.Topology, error) {
 	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	if t := n.model.BySiteName(name); t != nil {
+	if t := admitted(ctx, n.model.BySiteName(name)); t != nil {
 		return t, nil
 	}
 	return nil, apierr.UnknownName(name)
@@ -74,8 +75,8 @@ func (n *Nimbus) GetNimbusConf(context.Context) (string, error) {
 }
 
 // GetTopologyConf returns the saved conf of a topology as JSON, without its secrets.
-func (n *Nimbus) GetTopologyConf(_ context.Context, id string) (string, error) {
-	t, err := n.existing(id)
+func (n *Nimbus) GetTopologyConf(ctx context.Context, id string) (string, error) {
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return "", err
 	}
@@ -84,8 +85,8 @@ func (n *Nimbus) GetTopologyConf(_ context.Context, id string) (string, error) {
 }
 
 // GetUserTopology returns a topology as it is stored, without the spout of its border.
-func (n *Nimbus) GetUserTopology(_ context.Context, id string) (*storm.StormTopology, error) {
-	t, err := n.existing(id)
+func (n *Nimbus) GetUserTopology(ctx context.Context, id string) (*storm.StormTopology, error) {
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -99,8 +100,8 @@ func (n *Nimbus) GetUserTopology(_ context.Context, id string) (*storm.StormTopo
 }
 
 // GetTopology returns a topology with the system's components.
-func (n *Nimbus) GetTopology(_ context.Context, id string) (*storm.StormTopology, error) {
-	t, err := n.existing(id)
+func (n *Nimbus) GetTopology(ctx context.Context, id string) (*storm.StormTopology, error) {
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -111,12 +112,21 @@ func (n *Nimbus) GetTopology(_ context.Context, id string) (*storm.StormTopology
 }
 
 // GetTopologyHistory returns the ids of the running and the killed topologies whose logs a user may read. An empty name stands for
-// Storm's null, which gets all of them.
+// Storm's null, which gets all of them. With an authorizer, only administrators may ask for another user than themselves.
 func (n *Nimbus) GetTopologyHistory(ctx context.Context, user string) (*storm.TopologyHistoryInfo, error) {
 	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	own := sync.OnceValue(func() []string { return usergroups.New(n.cfg.Conf).Of(ctx, user) }) // This may start a process.
+	mapping := n.guard.Groups()
+	if mapping == nil {
+		mapping = usergroups.New(n.cfg.Conf)
+	}
+	if !n.guard.Allows(ctx, access.Administer, nil) {
+		if user = n.guard.User(ctx); user == "" {
+			return &storm.TopologyHistoryInfo{TopoIds: []string{}}, nil
+		}
+	}
+	own := sync.OnceValue(func() []string { return mapping.Of(ctx, user) }) // This may start a process.
 	among := func(users, groups []string) bool {
 		return slices.Contains(users, user) || slices.ContainsFunc(groups, func(group string) bool { return slices.Contains(own(), group) })
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
@@ -30,7 +31,7 @@ func (n *Nimbus) KillTopology(ctx context.Context, name string) error {
 
 // KillTopologyWithOpts stops a topology's spouts now and removes it after the wait.
 func (n *Nimbus) KillTopologyWithOpts(ctx context.Context, name string, options *storm.KillOptions) error {
-	t, err := n.named(name)
+	t, err := n.named(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func (n *Nimbus) Deactivate(ctx context.Context, name string) error {
 }
 
 func (n *Nimbus) turn(ctx context.Context, name string, event lifecycle.Event) error {
-	t, err := n.named(name)
+	t, err := n.named(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (n *Nimbus) turn(ctx context.Context, name string, event lifecycle.Event) e
 
 // Rebalance reschedules a topology after the wait, with the worker and executor counts, conf and resources that the options give.
 func (n *Nimbus) Rebalance(ctx context.Context, name string, options *storm.RebalanceOptions) error {
-	t, err := n.named(name)
+	t, err := n.named(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -91,7 +92,9 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 	if options != nil {
 		checked = *options
 	}
-	checked.Principal = nil // the caller is not authenticated
+	if checked.Principal = nil; n.guard.User(ctx) != "" { // Storm's Nimbus rewrites the blobs as this principal.
+		checked.Principal = new(access.CallerOf(ctx).Principal)
+	}
 	if err := adaptToDataflow(t, &checked); err != nil {
 		return nil, err
 	}
@@ -171,6 +174,9 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 		return "", apierr.Invalid("A rebalance cannot change %s, because Go workers and gateways keep their connections; submit the topology again", key)
 	}
 	if err := n.checkWhole(merged, t.Code.User, n.blobs.Has); err != nil {
+		return "", err
+	}
+	if err := n.checkNamedBlobs(ctx, overrides, storm.NewStormTopology()); err != nil {
 		return "", err
 	}
 	if _, _, err := n.plugins.Validate(ctx, t.Name(), merged, t.Code.User); err != nil {
@@ -254,7 +260,7 @@ func (n *Nimbus) applyOverrides(ctx context.Context, id string, options *storm.R
 
 // Debug switches the sampling of tuples into the event log, for one component or for the whole topology.
 func (n *Nimbus) Debug(ctx context.Context, name, component string, enable bool, percentage float64) error {
-	t, err := n.named(name)
+	t, err := n.named(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -296,11 +302,11 @@ func withDebug(old map[string]*storm.DebugOptions, key string, enable bool, perc
 }
 
 // named finds a topology by name for a call that changes it, which only the leader may do.
-func (n *Nimbus) named(name string) (*model.Topology, error) {
+func (n *Nimbus) named(ctx context.Context, name string) (*model.Topology, error) {
 	if err := n.election.AssertLeader(); err != nil {
 		return nil, err
 	}
-	if t := n.model.BySiteName(name); t != nil {
+	if t := admitted(ctx, n.model.BySiteName(name)); t != nil {
 		return t, nil
 	}
 	return nil, apierr.UnknownName(name)

@@ -17,7 +17,7 @@ import (
 
 // SetLogConfig sets or removes the given log levels of a topology's workers, and keeps the others.
 func (n *Nimbus) SetLogConfig(ctx context.Context, id string, change *storm.LogConfig) error {
-	t, err := n.existing(id)
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func mergeLogConfig(old, change *storm.LogConfig, now time.Time) (*storm.LogConf
 
 // GetLogConfig returns the log levels of a topology's workers.
 func (n *Nimbus) GetLogConfig(ctx context.Context, id string) (*storm.LogConfig, error) {
-	t, err := n.existing(id)
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (n *Nimbus) GetLogConfig(ctx context.Context, id string) (*storm.LogConfig,
 
 // SetWorkerProfiler asks the supervisor of a worker for a profiling action.
 func (n *Nimbus) SetWorkerProfiler(ctx context.Context, id string, request *storm.ProfileRequest) error {
-	t, err := n.existing(id)
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (n *Nimbus) SetWorkerProfiler(ctx context.Context, id string, request *stor
 
 // GetComponentPendingProfileActions returns the newest pending request of one kind for each worker of a component.
 func (n *Nimbus) GetComponentPendingProfileActions(ctx context.Context, id, component string, action storm.ProfileAction) ([]*storm.ProfileRequest, error) {
-	t, err := n.existing(id)
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -149,11 +149,11 @@ func hostPorts(t *model.Topology, component string) map[model.Slot]bool {
 }
 
 // existing finds a topology by id. It fails if the model is not loaded.
-func (n *Nimbus) existing(id string) (*model.Topology, error) {
+func (n *Nimbus) existing(ctx context.Context, id string) (*model.Topology, error) {
 	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	if t := n.model.ByID(id); t != nil {
+	if t := admitted(ctx, n.model.ByID(id)); t != nil {
 		return t, nil
 	}
 	return nil, apierr.UnknownID(id)

@@ -20,7 +20,7 @@ import (
 
 // GetTopologyPageInfo returns what the UI shows of a topology.
 func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys bool) (*storm.TopologyPageInfo, error) {
-	t, err := n.existing(id)
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func resourcesOf(t *model.Topology, component string) map[string]float64 {
 
 // GetComponentPageInfo returns what the UI shows of a component.
 func (n *Nimbus) GetComponentPageInfo(ctx context.Context, id, component, window string, sys bool) (*storm.ComponentPageInfo, error) {
-	t, err := n.existing(id)
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +147,7 @@ func (n *Nimbus) GetSupervisorPageInfo(ctx context.Context, id, host string, sys
 	}
 	infos, read := n.model.SupervisorsWithTime()
 	topologies := n.model.All()
-	used := model.UsedPorts(topologies)
+	used, seen := model.UsedPorts(topologies), n.guard.Seen(ctx)
 	page := &storm.SupervisorPageInfo{SupervisorSummaries: []*storm.SupervisorSummary{}, WorkerSummaries: []*storm.WorkerSummary{}}
 	for sup, info := range infos {
 		if sup != id && (id != "" || info.Hostname != host) {
@@ -163,6 +163,11 @@ func (n *Nimbus) GetSupervisorPageInfo(ctx context.Context, id, host string, sys
 				return nil, err
 			}
 			here := slices.DeleteFunc(workerSummaries(t, now, sys), func(w *storm.WorkerSummary) bool { return w.GetSupervisorID() != sup })
+			for _, w := range here {
+				if !seen(t.ID) {
+					w.ComponentToNumTasks = nil
+				}
+			}
 			page.WorkerSummaries = append(page.WorkerSummaries, here...)
 		}
 	}

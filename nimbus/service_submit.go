@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -65,6 +66,9 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if s.Jar, err = n.inbox.jar(jar); err != nil {
 		return err
 	}
+	if !uploadedBy(s.Jar, n.guard.User(ctx)) {
+		return n.guard.Record(ctx, name, apierr.Denied(fmt.Sprintf("The JAR was not uploaded by %s", access.CallerOf(ctx))))
+	}
 	if err := n.decideEngines(s); err != nil {
 		return err
 	}
@@ -94,6 +98,9 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if submitted, topo, err = n.validated(ctx, name, submitted, topo); err != nil {
 		return nil, err
 	}
+	if err := n.checkNamedBlobs(ctx, submitted, topo); err != nil {
+		return nil, err
+	}
 	stem := name
 	if _, own := submitted[config.GustTopologySites]; span.Wanted(submitted) || !own && span.Wanted(n.cfg.Conf) {
 		if topo, err = topology.WithBorder(topo); err != nil {
@@ -103,7 +110,7 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	}
 	sub := submission{id: n.newID(stem), name: name}
 	if sub.owner, sub.principal, err = n.submitter(ctx); err != nil {
-		return nil, err
+		return nil, n.guard.Record(ctx, name, err)
 	}
 	defaults, err := releaseConf(&n.cfg, topo)
 	if err != nil {
@@ -214,7 +221,11 @@ func (n *Nimbus) writeTopology(ctx context.Context, s *model.Submission) error {
 	if err != nil {
 		return err
 	}
-	meta, err := normalizeACL(nil)
+	owner := ""
+	if n.guard.User(ctx) != "" { // For a site part, the caller is the gateway and not the owner.
+		owner = s.State.Base.GetOwner()
+	}
+	meta, err := access.NormalizeBlobMeta(nil, owner, access.BlobAll)
 	if err != nil {
 		return err
 	}

@@ -43,11 +43,11 @@ func (n *Nimbus) SendSupervisorWorkerHeartbeats(_ context.Context, beats *storm.
 }
 
 // SendSupervisorWorkerHeartbeat records the heartbeat of a worker that cannot reach its supervisor.
-func (n *Nimbus) SendSupervisorWorkerHeartbeat(_ context.Context, hb *storm.SupervisorWorkerHeartbeat) error {
+func (n *Nimbus) SendSupervisorWorkerHeartbeat(ctx context.Context, hb *storm.SupervisorWorkerHeartbeat) error {
 	if !n.Ready() || hb == nil {
 		return nil
 	}
-	if !n.model.Has(hb.StormID) {
+	if admitted(ctx, n.model.ByID(hb.StormID)) == nil {
 		return apierr.UnknownID(hb.StormID)
 	}
 	n.detector.WorkerHeartbeat(hb)

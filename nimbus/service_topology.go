@@ -18,7 +18,7 @@ func (n *Nimbus) GetTopologyInfo(ctx context.Context, id string) (*storm.Topolog
 
 // GetTopologyInfoWithOpts returns executors and, as asked for, errors of a topology.
 func (n *Nimbus) GetTopologyInfoWithOpts(ctx context.Context, id string, options *storm.GetInfoOptions) (*storm.TopologyInfo, error) {
-	t, err := n.existing(id)
+	t, err := n.existing(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (n *Nimbus) GetTopologyInfoByName(ctx context.Context, name string) (*storm
 
 // GetTopologyInfoByNameWithOpts is GetTopologyInfoWithOpts for a name.
 func (n *Nimbus) GetTopologyInfoByNameWithOpts(ctx context.Context, name string, options *storm.GetInfoOptions) (*storm.TopologyInfo, error) {
-	t, err := n.existingName(name)
+	t, err := n.existingName(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -13,21 +13,21 @@ import (
 )
 
 // BeginFileUpload creates a file in the inbox and returns its path, which also identifies the transfer.
-func (n *Nimbus) BeginFileUpload(_ context.Context) (string, error) {
+func (n *Nimbus) BeginFileUpload(ctx context.Context) (string, error) {
 	if err := n.election.AssertLeader(); err != nil {
 		return "", err
 	}
-	file, err := n.inbox.create()
+	file, err := n.inbox.create(n.guard.User(ctx))
 	if err != nil {
 		return "", err
 	}
-	n.uploads.open(file.Name(), file, n.now())
+	n.uploads.open(n.guard.Session(ctx, file.Name()), file, n.now())
 	return file.Name(), nil
 }
 
 // UploadChunk adds bytes to a file in the inbox.
-func (n *Nimbus) UploadChunk(_ context.Context, location string, chunk []byte) error {
-	return n.uploads.use(location, n.now(), func(file **os.File) error {
+func (n *Nimbus) UploadChunk(ctx context.Context, location string, chunk []byte) error {
+	return n.uploads.use(n.guard.Session(ctx, location), n.now(), func(file **os.File) error {
 		if _, err := (*file).Write(chunk); err != nil {
 			return fmt.Errorf("write uploaded jar: %w", err)
 		}
@@ -36,8 +36,8 @@ func (n *Nimbus) UploadChunk(_ context.Context, location string, chunk []byte) e
 }
 
 // FinishFileUpload closes a file in the inbox. It need not survive a crash: the submit that follows makes the durable copy.
-func (n *Nimbus) FinishFileUpload(_ context.Context, location string) error {
-	file, err := n.uploads.end(location)
+func (n *Nimbus) FinishFileUpload(ctx context.Context, location string) error {
+	file, err := n.uploads.end(n.guard.Session(ctx, location))
 	if err != nil {
 		return err
 	}

@@ -134,7 +134,7 @@ func (s siteIntake) Offer(part span.Share) (session string, size int64, err erro
 	if err != nil {
 		return "", 0, err
 	}
-	written, err := n.inbox.create()
+	written, err := n.inbox.create("")
 	if err != nil {
 		return "", 0, err
 	}

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The owner of a topology is the user named in the submitter's certificate, or else the user that runs Nimbus. The conf cannot set it.
+// The owner of a topology is its authenticated submitter, or else the user that runs Nimbus. The conf cannot set it.
 
 package nimbus
 
@@ -11,21 +11,23 @@ import (
 	"regexp"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
-// These name Storm's plug-in that extracts the user from a certificate, and its conf key, which Storm's defaults do not list.
+// These name Storm's plug-ins that extract the user from a certificate, and their conf key, which Storm's defaults do not list.
 const (
 	certificatePlugin = "org.apache.storm.security.auth.X509CertPrincipalToLocal"
+	eitherPlugin      = "org.apache.storm.security.auth.X509CertOrKerberosPrincipalToLocal"
 	certificateKey    = "x509.cert.principal.to.local.regex"
 )
 
 // certificateUser returns the pattern that extracts the user from a certificate's common name, or nil if certificates do not name
 // users.
 func certificateUser(conf config.Conf) (*regexp.Regexp, error) {
-	if conf.String(config.StormPrincipalTolocal, "") != certificatePlugin {
+	if class := conf.String(config.StormPrincipalTolocal, ""); class != certificatePlugin && class != eitherPlugin {
 		return nil, nil
 	}
 	pattern, err := regexp.Compile(conf.String(certificateKey, ""))
@@ -38,10 +40,16 @@ func certificateUser(conf config.Conf) (*regexp.Regexp, error) {
 	return pattern, nil
 }
 
-// submitter returns the user who makes a call, and the principal of the client's certificate.
+// submitter returns the owner and the principal of a new topology. Like Storm 2.8, a secured Nimbus stores the user's name as both. One
+// that is open to anonymous callers takes only certificates for an owner, and only if storm.principal.tolocal says how.
 func (n *Nimbus) submitter(ctx context.Context) (owner, principal string, err error) {
 	owner = n.cfg.User
-	if state := rpc.Peer(ctx).TLS; n.cfg.CertificateUser != nil && state != nil && len(state.VerifiedChains) > 0 {
+	if user := n.guard.User(ctx); user != "" {
+		if err := localstate.CheckName("owner", user); err != nil {
+			return "", "", apierr.Denied(fmt.Sprintf("%q cannot own a topology (%v); set %s", user, err, config.StormPrincipalTolocal))
+		}
+		owner, principal = user, user
+	} else if state := rpc.Peer(ctx).TLS; n.cfg.CertificateUser != nil && state != nil && len(state.VerifiedChains) > 0 {
 		subject := state.VerifiedChains[0][0].Subject
 		owner, principal = "", subject.String()
 		if groups := n.cfg.CertificateUser.FindStringSubmatch(subject.CommonName); groups != nil {
@@ -53,14 +61,14 @@ func (n *Nimbus) submitter(ctx context.Context) (owner, principal string, err er
 	}
 	if owner == "root" && n.cfg.Conf.Bool(config.SupervisorRunWorkerAsUser, false) {
 		return "", "", apierr.Denied("The topology would belong to root, and with " + config.SupervisorRunWorkerAsUser +
-			" no worker runs as root: submit it over TLS with a user's certificate")
+			" no worker runs as root: submit it with another user's login or certificate")
 	}
 	return owner, principal, nil
 }
 
 // forTopologies returns the part of Nimbus's conf that provides the defaults of each topology's conf, which workers can read.
 func forTopologies(nimbus config.Conf) config.Conf {
-	if nimbus.Bool(config.SupervisorRunWorkerAsUser, false) || nimbus.String(config.StormPrincipalTolocal, "") == certificatePlugin {
+	if access.Enforced(nimbus, config.NimbusAuthorizer) != "" || nimbus.Bool(config.SupervisorRunWorkerAsUser, false) || nimbus.String(config.StormPrincipalTolocal, "") == certificatePlugin {
 		return config.ForWorkers(nimbus)
 	}
 	return nimbus

@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
@@ -111,7 +112,9 @@ type Deps struct {
 	Files *openfiles.Share
 	// StateFiles is the share of file descriptors for clients of keyed state.
 	StateFiles *openfiles.Share
-	Log        *zap.Logger
+	// Audit receives the decisions about callers. It may be nil.
+	Audit *audit.Log
+	Log   *zap.Logger
 }
 
 // New makes a supervisor. It reads its credentials, but opens no port and starts nothing.
@@ -131,6 +134,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 		blobs: localizer.New(localizer.Config{
 			Layout:     cfg.Layout,
 			Users:      cfg.Users,
+			MayRead:    n.ownerMayRead(cfg.Conf),
 			Threads:    int(cfg.Conf.Int(config.SupervisorBlobstoreDownloadThreadCount, 0)),
 			CheckEvery: time.Duration(cfg.Conf.Int(config.SupervisorLocalizerUpdateBlobIntervalSecs, 0)) * time.Second,
 			CleanEvery: time.Duration(cfg.Conf.Int(config.SupervisorLocalizerCleanupIntervalMs, 0)) * time.Millisecond,
@@ -153,6 +157,9 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	endingCall().Serve(processor, s.answerEnding)
 	push.Guard(processor, &service{s}, s.askNow)
 	settings.server.Files = deps.Files
+	if err := s.protect(&settings.server, deps); err != nil {
+		return nil, fmt.Errorf("configure supervisor: %w", err)
+	}
 	s.server = rpc.New(settings.server, processor, logger.Named("thrift"))
 	return s, nil
 }

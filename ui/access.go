@@ -5,6 +5,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -53,17 +54,20 @@ func (s *Server) admit(ctx context.Context, route route, r *http.Request) error 
 // may says whether the caller has a right; id is the topology that it is about, or "". One that has ended is left to administrators.
 func (s *Server) may(ctx context.Context, right httpd.Right, id string) (bool, error) {
 	caller := httpd.CallerOf(ctx)
-	if ok := s.cfg.Authorizer.Permits(caller, right, nil); ok || id == "" {
+	if ok := s.cfg.Authorizer.Permits(ctx, caller, right, nil); ok || id == "" {
 		return ok, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout) // that of a stream is long
 	defer cancel()
 	text, err := s.nimbus().GetTopologyConf(ctx, id)
+	if _, denied := errors.AsType[*storm.AuthorizationException](err); denied {
+		return false, nil
+	}
 	if err != nil {
 		return false, err
 	}
 	conf, err := s.confs.read(text)
-	return err == nil && s.cfg.Authorizer.Permits(caller, right, conf.values), err
+	return err == nil && s.cfg.Authorizer.Permits(ctx, caller, right, conf.values), err
 }
 
 // seen gives a function that says whether the caller may see a topology, for one request that lists many. In doubt he may not.
@@ -82,6 +86,18 @@ func (s *Server) seen(ctx context.Context) func(id string) bool {
 		}
 		return ok
 	}
+}
+
+// principal returns the name under which Nimbus knows the caller, or "" without a login. That is the principal, as with Storm's UI, unless
+// storm.principal.tolocal would map it to another user than the login has.
+func (c Config) principal(ctx context.Context) string {
+	caller := httpd.CallerOf(ctx)
+	if caller.Principal != caller.Name && c.mapper != nil {
+		if user, err := c.mapper.ToLocal(ctx, caller.Principal); err != nil || user != caller.Name {
+			return caller.Name
+		}
+	}
+	return cmp.Or(caller.Principal, caller.Name)
 }
 
 // ofBrowser tells a browser, which any page can send here, from a script. Origin is missing in a GET, and Sec-Fetch-Site over plain HTTP,

@@ -70,6 +70,9 @@ func TestRights(t *testing.T) {
 	weakest := []string{"stranger", "colleague", "reader", "member", "admin"}
 	first := map[httpd.Right]int{httpd.SeeCluster: 1, httpd.SeeTopology: 2, httpd.ChangeTopology: 3, httpd.Administer: 4}
 	for pattern, route := range b.routes() {
+		if first[route.right] == 0 && !route.anyUser {
+			t.Errorf("%s has no rule", pattern)
+		}
 		if !strings.Contains(pattern, "/api/v1/") {
 			continue
 		}

@@ -2,7 +2,7 @@
 
 // This file streams server-sent events that tell a page what to fetch again.
 //
-// Nothing is queued for anybody: each stream compares the marks that it saw last with the newest, which all streams share. So a reader that
+// Nothing is queued for anybody: each stream compares the marks that it saw last with the newest, which a user's streams share. So a reader that
 // falls behind gets fewer events, and without a stream nothing runs.
 
 package ui
@@ -33,13 +33,13 @@ const (
 
 // poller has what the streams share.
 type poller struct {
-	streams chan struct{} // has a mark for each
-	turn    chan struct{} // has a mark while last is used
-	last    poll
+	streams chan struct{}   // has a mark for each
+	turn    chan struct{}   // has a mark while last is used
+	last    map[string]poll // by the user for whom Nimbus was asked
 }
 
 func newPoller() poller {
-	return poller{streams: make(chan struct{}, mostStreams), turn: make(chan struct{}, 1)}
+	return poller{streams: make(chan struct{}, mostStreams), turn: make(chan struct{}, 1), last: map[string]poll{}}
 }
 
 // poll is what Nimbus answered at a time. It is never changed.
@@ -58,7 +58,7 @@ func (p poll) unknown() bool {
 	return status == http.StatusNotImplemented
 }
 
-// poll asks Nimbus unless another stream just has. It is not ok once ctx has ended.
+// poll asks Nimbus unless another stream of the same user just has. It is not ok once ctx has ended.
 func (s *Server) poll(ctx context.Context) (p poll, ok bool) {
 	select {
 	case s.poller.turn <- struct{}{}:
@@ -66,16 +66,18 @@ func (s *Server) poll(ctx context.Context) (p poll, ok bool) {
 	case <-ctx.Done():
 		return p, false
 	}
-	if time.Since(s.poller.last.time) >= pollEvery {
+	user := s.pool.user(ctx)
+	maps.DeleteFunc(s.poller.last, func(_ string, old poll) bool { return time.Since(old.time) >= pollEvery })
+	if _, fresh := s.poller.last[user]; !fresh {
 		limited, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout)
 		defer cancel()
 		if p.Marks, p.err = monitor.GetMarks.Ask(limited, s.nimbus(), monitor.Query{}); ctx.Err() != nil {
 			return p, false
 		}
 		p.time = time.Now()
-		s.poller.last = p
+		s.poller.last[user] = p
 	}
-	return s.poller.last, true
+	return s.poller.last[user], true
 }
 
 func (s *Server) live(w http.ResponseWriter, r *http.Request) {

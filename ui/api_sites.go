@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/views"
 )
 
 // sites is the gateway's last report, without the topologies that the caller may not see.
@@ -21,12 +22,7 @@ func (s *Server) sites(ctx context.Context, _ *http.Request) (any, error) {
 	if err == nil && report.Site == "" {
 		return nil, refuse(http.StatusNotFound, "no gateway has run in this cluster")
 	}
-	seen := s.seen(ctx)
-	report.Flows = slices.DeleteFunc(report.Flows, func(f span.Flow) bool { return !seen(f.Topology) })
-	report.Parts = slices.DeleteFunc(report.Parts, func(p span.Part) bool { return !seen(p.Topology) })
-	if a := report.Advice; a != nil && a.Slide != nil && !seen(a.Slide.Topology) {
-		a.Slide, a.Why = nil, ""
-	}
+	views.Narrow(&report, s.seen(ctx))
 	return report, err
 }
 

@@ -174,11 +174,11 @@ func (s *Server) topologyWorkers(ctx context.Context, r *http.Request) (any, err
 // lag asks the brokers of a topology's Kafka spouts, once for all who want it at that moment. They get half the time of an answer.
 func (s *Server) lag(ctx context.Context, r *http.Request) (any, error) {
 	id := r.PathValue("id")
+	t, err := s.nimbus().GetUserTopology(ctx, id) // Nimbus decides for each user, and only the brokers' answer is shared.
+	if err != nil || s.cfg.conf.Bool(config.UiDisableSpoutLagMonitoring, true) {
+		return object{}, err
+	}
 	return s.shared(ctx, "lag of "+id, func() (any, error) {
-		t, err := s.nimbus().GetUserTopology(ctx, id)
-		if err != nil || s.cfg.conf.Bool(config.UiDisableSpoutLagMonitoring, true) {
-			return object{}, err
-		}
 		asking, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout/2)
 		defer cancel()
 		return s.kafka.Lags(asking, t), ctx.Err()

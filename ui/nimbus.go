@@ -7,159 +7,35 @@ package ui
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/thrift/leader"
-	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 const (
-	mostCalls = 8
 	// seedPatience is how long a seed has to name the leader.
 	seedPatience = 3 * time.Second
-	// connectionAge is how long a connection is used.
-	connectionAge = time.Minute
-	// leadershipAge is how long a connection is used before its Nimbus is asked again whether it leads. A Nimbus goes on answering
-	// when another one has become the leader.
-	leadershipAge = time.Second
 	// kindAge is how long it is believed what kind of Nimbus there is.
 	kindAge = 10 * time.Second
-
-	clusterFlight = "getClusterInfo"
 )
 
 // nimbus gives a client of the leader for one goroutine. It holds nothing, so it need not be closed.
 func (s *Server) nimbus() *storm.NimbusClient { return storm.NewNimbusClient(s.pool) }
 
-// pool is a thrift.TClient that many may call at once.
-type pool struct {
-	cfg   leader.Config
-	calls chan struct{} // has a mark for each call
-	idle  chan connection
-}
-
-type connection struct {
-	*leader.Nimbus
-	made, confirmed time.Time
-}
-
-func newPool(cfg leader.Config) *pool {
-	cfg.RPC.MaxFrame = max(cfg.RPC.MaxFrame, rpc.LargeFrame)
-	return &pool{cfg: cfg, calls: make(chan struct{}, mostCalls), idle: make(chan connection, mostCalls)}
-}
-
-// Call asks on a connection that is there, and again on a new one if that was dead. What changes something must not be sent twice, and
-// only to who leads now, so it always gets a new one.
-func (p *pool) Call(ctx context.Context, method string, args, result thrift.TStruct) (meta thrift.ResponseMeta, err error) {
-	select {
-	case p.calls <- struct{}{}:
-		defer func() { <-p.calls }()
-	case <-ctx.Done():
-		return meta, fmt.Errorf("no answer from Nimbus to %d earlier calls: %w", mostCalls, ctx.Err())
-	}
-	done := false
-	if strings.HasPrefix(method, "get") {
-		if c, ok := p.take(); ok && p.confirm(ctx, &c) {
-			done, err = p.call(ctx, c, method, args, result)
-		}
-	}
-	if !done && (err == nil || ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded)) {
-		var c connection
-		if c, err = p.dial(ctx); err == nil {
-			done, err = p.call(ctx, c, method, args, result)
-		}
-	}
-	if !done {
-		err = fmt.Errorf("no answer from Nimbus: %w", err)
-	}
-	return meta, err
-}
-
-func (p *pool) take() (connection, bool) {
-	for {
-		select {
-		case c := <-p.idle:
-			if time.Since(c.made) < connectionAge {
-				return c, true
-			}
-			_ = c.Close() // it is given up anyway
-		default:
-			return connection{}, false
-		}
-	}
-}
-
-// confirm reports whether the Nimbus of a connection still leads. If not, it closes that connection and all idle ones.
-func (p *pool) confirm(ctx context.Context, c *connection) bool {
-	if time.Since(c.confirmed) < leadershipAge {
-		return true
-	}
-	stop := c.CloseWhenReplaced(ctx, p.findLeader)
-	leads := c.Leads(ctx)
-	stop()
-	c.confirmed = time.Now()
-	if !leads {
-		_ = c.Close() // it is given up anyway
-		p.drop()
-	}
-	return leads
-}
-
-// call says whether Nimbus has answered, be it with an error.
-func (p *pool) call(ctx context.Context, c connection, method string, args, result thrift.TStruct) (answered bool, err error) {
-	stop := c.CloseWhenReplaced(ctx, p.findLeader)
-	_, err = c.Client_().Call(ctx, method, args, result)
-	stop()
-	if _, refused := errors.AsType[thrift.TApplicationException](err); err != nil && !refused {
-		_ = c.Close() // it is broken
-		if !errors.Is(err, context.Canceled) {
-			p.drop() // the others lead to the same Nimbus
-		}
-		return false, err
-	}
-	select {
-	case p.idle <- c:
-	default:
-		_ = c.Close() // there are enough
-	}
-	return true, err
-}
-
-func (p *pool) findLeader(ctx context.Context) (*leader.Nimbus, error) {
-	ctx, cancel := context.WithTimeout(ctx, seedPatience*time.Duration(max(len(p.cfg.Seeds), 1)))
-	defer cancel()
-	return leader.Dial(ctx, p.cfg)
-}
-
-func (p *pool) dial(ctx context.Context) (connection, error) {
-	nimbus, err := p.findLeader(ctx)
-	if err != nil {
-		return connection{}, errors.Join(err, ctx.Err())
-	}
-	return connection{nimbus, time.Now(), time.Now()}, nil
-}
-
-// drop closes the connections that are not in use.
-func (p *pool) drop() {
-	for c, ok := p.take(); ok; c, ok = p.take() {
-		_ = c.Close() // it is given up anyway
-	}
-}
-
-// clusterInfo makes one call for all who want it at that moment; so none of them may change it.
+// clusterInfo makes one call for all requests of a user that want it at that moment; so none of them may change it.
 func (s *Server) clusterInfo(ctx context.Context) (*storm.ClusterSummary, error) {
-	value, err := s.shared(ctx, clusterFlight, func() (any, error) { return s.nimbus().GetClusterInfo(ctx) })
+	value, err := s.shared(ctx, s.clusterFlight(ctx), func() (any, error) { return s.nimbus().GetClusterInfo(ctx) })
 	info, _ := value.(*storm.ClusterSummary)
 	return info, err
 }
+
+// clusterFlight is the key of the caller's call for the summary of the cluster.
+func (s *Server) clusterFlight(ctx context.Context) string { return "cluster for " + s.pool.user(ctx) }
 
 // shared gives what ask gives, or what another request's gives that is under way with the same key.
 func (s *Server) shared(ctx context.Context, key string, ask func() (any, error)) (any, error) {

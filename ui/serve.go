@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/ui/web"
 )
@@ -94,6 +95,9 @@ func (s *Server) serve(route route) http.Handler {
 func (s *Server) ask(ctx context.Context, route route, r *http.Request) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout)
 	defer cancel()
+	if route.right == httpd.ChangeTopology {
+		httpd.Changes(ctx)
+	}
 	if err := s.admit(ctx, route, r); err != nil {
 		return nil, err
 	}
@@ -109,7 +113,7 @@ func (s *Server) ask(ctx context.Context, route route, r *http.Request) (any, er
 	}
 	value, err := route.answer(ctx, r)
 	if route.right == httpd.ChangeTopology {
-		s.flights.Forget(clusterFlight) // who asks next sees the effect
+		s.flights.Forget(s.clusterFlight(ctx)) // who asks next sees the effect
 		s.log.Info("action", zap.String("user", httpd.CallerOf(ctx).Name), zap.String("peer", r.RemoteAddr), zap.String("path", r.URL.EscapedPath()), zap.Error(err))
 	}
 	return value, err
@@ -148,7 +152,10 @@ func faultOf(err error, id string) (status int, message string) {
 		return http.StatusBadRequest, "InvalidTopologyException: " + e.Msg
 	}
 	if e, ok := errors.AsType[*storm.AuthorizationException](err); ok {
-		return http.StatusUnauthorized, "AuthorizationException: " + e.Msg
+		return http.StatusForbidden, "AuthorizationException: " + e.Msg
+	}
+	if extension.CodeOf(err) == extension.Denied {
+		return http.StatusForbidden, err.Error()
 	}
 	if e, ok := errors.AsType[thrift.TApplicationException](err); ok {
 		if e.TypeId() == thrift.UNKNOWN_METHOD {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"strings"
 
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -33,6 +35,7 @@ type Config struct {
 	conf      config.Conf // for the keys that answers repeat
 	logviewer logLinks
 	logSecret httpd.Secret
+	mapper    access.Mapper // nil if users are principals, or gust does not have the class
 	// logLogin logs in to logviewers that ask for Kerberos, if there is no logSecret.
 	logLogin *httpd.Negotiator
 }
@@ -43,10 +46,13 @@ func ConfigFrom(conf config.Conf) (cfg Config, err error) {
 	if cfg.HTTP, err = httpd.ForUI(conf); err != nil {
 		return Config{}, err
 	}
-	if cfg.Authorizer, err = httpd.ReadAuthorizer(conf); err != nil {
+	if cfg.Authorizer, err = httpd.ReadAuthorizer(conf, nil); err != nil {
 		return Config{}, err
 	}
 	cfg.logLogin = httpd.UINegotiator(conf)
+	if mapper, err := access.NewMapper(conf, nil); err == nil && !strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".DefaultPrincipalToLocal") {
+		cfg.mapper = mapper
+	}
 	if cfg.logSecret, err = httpd.ReadSecret(conf); err != nil {
 		return Config{}, err
 	}
@@ -90,7 +96,7 @@ type Server struct {
 // New makes a Server; it starts nothing.
 func New(cfg Config, deps Deps) *Server {
 	s := &Server{
-		cfg: cfg, deps: deps, log: deps.Log, pool: newPool(deps.Nimbus), secret: []byte(rand.Text()), poller: newPoller(),
+		cfg: cfg, deps: deps, log: deps.Log, pool: newPool(deps.Nimbus, cfg.principal), secret: []byte(rand.Text()), poller: newPoller(),
 		cluster: deps.Cluster, connected: make(chan struct{}), reading: make(chan struct{}, mostReading), kafka: kafka.New(cfg.conf),
 		searches: make(chan struct{}, mostSearches),
 	}

@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/internal/run"
@@ -65,6 +66,9 @@ and its workers. After a kill -9 the workers keep running, and the next start ad
 			site := devSite{conf: conf, sources: sources, bind: d.bind, log: log, confDir: sources.ConfDir}
 			if sites > 0 {
 				return runDevSites(cmd.Context(), cmd.OutOrStdout(), site, sites)
+			}
+			if err := site.openAudit(); err != nil {
+				return err
 			}
 			site.openDRPC(cmd.Context())
 			if err := cmp.Or(site.openLogviewer(cmd.Context()), site.openUI(cmd.Context()), site.openMonitor(cmd.Context())); err != nil {
@@ -122,6 +126,8 @@ type devSite struct {
 
 	drpc *devDRPC // nil is none
 
+	audit *audit.Log // of all parts; nil is none
+
 	monitor monitored // the zero value is no metrics
 }
 
@@ -137,6 +143,7 @@ func (s *devSite) logOf(daemon string) *zap.Logger {
 // supervisor goes first, so that its workers end while Nimbus and the cluster state still answer them; the cluster state
 // goes last, since all stand on it.
 func runDev(ctx context.Context, site devSite, ready func(context.Context) error) error {
+	defer closeAudit(site.audit, site.log)
 	stack := run.New(ctx)
 	starting, cancel := stack.Guard(ctx)
 	n, err := startDev(starting, site, stack)
@@ -190,7 +197,7 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		state.Close()
 		return nil
 	})
-	n, err := buildNimbus(site.conf, site.sources, site.bind, nimbus.Deps{Cluster: state, Files: files, Log: site.logOf("nimbus")})
+	n, err := buildNimbus(site.conf, site.sources, site.bind, nimbus.Deps{Cluster: state, Files: files, Audit: site.audit, Log: site.logOf("nimbus")})
 	if err != nil {
 		return nil, err
 	}
@@ -215,7 +222,7 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 		watched.Gateway(g, local)
 	}
 	s, err := buildSupervisor(site.conf, site.sources, site.bind, supervisor.Deps{
-		Cluster: state, Files: files.Share(), StateFiles: files.Share(), Log: site.logOf("supervisor"),
+		Cluster: state, Files: files.Share(), StateFiles: files.Share(), Audit: site.audit, Log: site.logOf("supervisor"),
 	}, true)
 	if err != nil {
 		return nil, err
@@ -224,12 +231,12 @@ func startDev(ctx context.Context, site devSite, stack *run.Stack) (*nimbus.Nimb
 	watched.Supervisor(s, state, local)
 	if site.ui != nil {
 		site.ui.Cluster, site.ui.Files, site.ui.Log = state, files.ShareUpTo(httpd.MostConns), site.logOf("ui").Named("ui")
-		site.uiConfig.HTTP.Load = watched.UI(site.ui.Nimbus)
+		site.uiConfig.HTTP.Load, site.uiConfig.HTTP.Audit = watched.UI(site.ui.Nimbus), site.audit
 		stack.Start("ui", ui.New(site.uiConfig, *site.ui).Run)
 	}
 	if site.logviewer != nil {
 		site.logviewer.Files, site.logviewer.Log = files.ShareUpTo(httpd.MostConns), site.logOf("logviewer").Named("logviewer")
-		site.logviewerConfig.HTTP.Load = watched.Logviewer(config.LogDir(site.conf, site.sources.StormHome))
+		site.logviewerConfig.HTTP.Load, site.logviewerConfig.HTTP.Audit = watched.Logviewer(config.LogDir(site.conf, site.sources.StormHome)), site.audit
 		stack.Start("logviewer", logviewer.New(site.logviewerConfig, *site.logviewer).Run)
 	}
 	site.startDRPC(stack, files, watched)

@@ -42,7 +42,7 @@ func (s *devSite) openDRPC(ctx context.Context) {
 	warnings, refused := config.CheckDaemon(conf, config.DaemonDRPC)
 	cfg, err := drpc.ConfigFrom(conf)
 	var listeners drpc.Listeners
-	if err = errors.Join(refused, err); err == nil {
+	if err = errors.Join(refused, err, cfg.Protect(conf, s.sources.ConfDir, s.audit, s.log)); err == nil {
 		listeners, err = cfg.Listen(ctx, s.bind, func(key string) bool { return !ownServers && !s.chosenByUser(key) })
 	}
 	if err != nil {

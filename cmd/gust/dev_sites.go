@@ -34,6 +34,9 @@ func runDevSites(ctx context.Context, out io.Writer, first devSite, n int) error
 			return err
 		}
 		all[i] = first.asSite(dir, names, i)
+		if err := all[i].openAudit(); err != nil {
+			return fmt.Errorf("site %s: %w", name, err)
+		}
 		all[i].openDRPC(ctx)
 		if err := errors.Join(validate(all[i].conf, &config.Sources{}, config.AllDaemons), all[i].openLogviewer(ctx), all[i].openUI(ctx), all[i].openMonitor(ctx)); err != nil {
 			return fmt.Errorf("site %s: %w", name, err)

@@ -39,6 +39,9 @@ Anyone who can reach the Thrift ports can call any function, and read and answer
 				if err != nil {
 					return err
 				}
+				if err := cfg.Protect(p.conf, p.sources.ConfDir, p.audit, p.log); err != nil {
+					return err
+				}
 				listeners, err := cfg.Listen(ctx, d.bind, nil)
 				if err != nil {
 					return err

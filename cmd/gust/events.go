@@ -7,6 +7,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -40,15 +41,18 @@ With --json the output is an array. With --follow --json it is one object per li
 			if err != nil {
 				return err
 			}
+			p := eventPrinter{out: cmd.OutOrStdout(), json: s.json}
+			if cmd.Flags().Changed("since") {
+				p.from = time.Now().Add(-since).UnixMilli()
+			}
+			if err := p.fromNimbus(cmd.Context(), conf, follow); !errors.Is(err, errReadZooKeeper) {
+				return err
+			}
 			state, err := connectClusterOnce(cmd.Context(), conf)
 			if err != nil {
 				return err
 			}
 			defer state.Close()
-			p := eventPrinter{out: cmd.OutOrStdout(), json: s.json}
-			if cmd.Flags().Changed("since") {
-				p.from = time.Now().Add(-since).UnixMilli()
-			}
 			if follow {
 				return p.follow(cmd.Context(), state)
 			}

@@ -53,6 +53,7 @@ func openLogviewer(ctx context.Context, p process, bind string) (*logviewer.Serv
 	if err != nil {
 		return nil, err
 	}
+	cfg.HTTP.Audit = p.audit
 	cfg.HTTP.Load = p.monitor.Logviewer(config.LogDir(p.conf, p.sources.StormHome))
 	return logviewer.New(cfg, logviewer.Deps{Listeners: listeners, Files: p.files.Share(), Log: p.log.Named("logviewer")}), nil
 }

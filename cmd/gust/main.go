@@ -56,7 +56,7 @@ func execute(args []string) int {
 	case errors.As(err, &exit):
 		return max(exit.ExitCode(), 1)
 	}
-	fmt.Fprintf(os.Stderr, "%s: %v\n", root.Name(), err)
+	fmt.Fprintf(os.Stderr, "%s: %s\n", root.Name(), readable(err))
 	if _, wrong := errors.AsType[usageError](err); wrong {
 		return 2
 	}

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/internal/keystore"
 	"github.com/gust-stream/gust/internal/openfiles"
@@ -95,6 +96,7 @@ type process struct {
 	log     *zap.Logger
 	files   *openfiles.Pool
 	monitor *monitor.Server
+	audit   *audit.Log
 }
 
 // local is storm.local.dir.
@@ -110,13 +112,18 @@ func (d *daemonSettings) run(ctx context.Context, key string, daemon func(contex
 	if err != nil {
 		return err
 	}
+	trail, err := d.openAudit(conf, sources, log)
+	if err != nil {
+		return err
+	}
+	defer closeAudit(trail, log)
 	m, err := openMonitor(ctx, conf, sources, key, d.bind, log)
 	if err != nil {
 		return explainPort(err, conf)
 	}
 	stack := run.New(ctx)
 	m.start(stack, files)
-	err = daemon(ctx, process{conf: conf, sources: sources, log: log, files: files, monitor: m.Server})
+	err = daemon(ctx, process{conf: conf, sources: sources, log: log, files: files, monitor: m.Server, audit: trail})
 	return errors.Join(explainPort(err, conf), stack.Stop())
 }
 

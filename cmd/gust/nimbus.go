@@ -37,7 +37,7 @@ leader and replicate their blobs.`,
 					return told(ctx, err)
 				}
 				defer state.Close()
-				n, err := buildNimbus(p.conf, p.sources, d.bind, nimbus.Deps{Cluster: state, Files: p.files, Log: p.log})
+				n, err := buildNimbus(p.conf, p.sources, d.bind, nimbus.Deps{Cluster: state, Files: p.files, Audit: p.audit, Log: p.log})
 				if err != nil {
 					return err
 				}

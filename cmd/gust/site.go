@@ -12,12 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/cli/multisite"
 	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/views"
 	"github.com/gust-stream/gust/stateapi/peer"
 )
 
@@ -134,12 +136,15 @@ one, and otherwise empty.`,
 }
 
 func siteReport(ctx context.Context, conf config.Conf) (sitestore.Report, error) {
-	state, err := connectClusterOnce(ctx, conf)
-	if err != nil {
-		return sitestore.Report{}, err
+	report, err := viewOfNimbus(ctx, conf, views.Sites())
+	if errors.Is(err, errReadZooKeeper) {
+		var state *cluster.State
+		if state, err = connectClusterOnce(ctx, conf); err != nil {
+			return sitestore.Report{}, err
+		}
+		defer state.Close()
+		report, err = sitestore.New(state).Report(ctx)
 	}
-	defer state.Close()
-	report, err := sitestore.New(state).Report(ctx)
 	if err == nil && report.Site == "" {
 		err = errors.New("no gateway has run in this cluster; see gust gateway --help, or try gust dev --sites 3")
 	}

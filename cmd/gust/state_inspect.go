@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/internal/views"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/wire"
@@ -57,6 +59,13 @@ server.`,
 
 // reports reads what the supervisors have reported about their states.
 func (s *stateSettings) reports(ctx context.Context) (lines []stateview.Line, err error) {
+	conf, _, err := s.load()
+	if err != nil {
+		return nil, err
+	}
+	if lines, err = viewOfNimbus(ctx, conf, views.States()); !errors.Is(err, errReadZooKeeper) {
+		return lines, err
+	}
 	err = s.withCluster(ctx, func(state *cluster.State) error {
 		lines, err = stateview.Read(ctx, state)
 		return err

@@ -41,7 +41,9 @@ and the next supervisor with the same storm.local.dir adopts them.`,
 					return told(ctx, err)
 				}
 				defer state.Close()
-				s, err := buildSupervisor(p.conf, p.sources, d.bind, supervisor.Deps{Cluster: state, Files: p.files.Share(), StateFiles: p.files.Share(), Log: p.log}, false)
+				s, err := buildSupervisor(p.conf, p.sources, d.bind, supervisor.Deps{
+					Cluster: state, Files: p.files.Share(), StateFiles: p.files.Share(), Audit: p.audit, Log: p.log,
+				}, false)
 				if err != nil {
 					return err
 				}

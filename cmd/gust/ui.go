@@ -41,7 +41,7 @@ with ui.filter.`,
 				if deps.Listeners, err = cfg.HTTP.Listen(ctx, cmp.Or(d.bind, p.conf.String(config.UiHost, ""))); err != nil {
 					return err
 				}
-				deps.Files, cfg.HTTP.Load = p.files.Share(), p.monitor.UI(deps.Nimbus)
+				deps.Files, cfg.HTTP.Load, cfg.HTTP.Audit = p.files.Share(), p.monitor.UI(deps.Nimbus), p.audit
 				deps.Connect = func(ctx context.Context) (*cluster.State, error) {
 					return connectClusterAs(ctx, p.conf, config.UiChildopts, p.log)
 				}

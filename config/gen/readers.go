@@ -24,8 +24,8 @@ func readers() map[string]string {
 		"worker": "Go worker", "multilang": "Go worker", "messaging": "Go worker", "program": "Go worker",
 		"internal/workerauth": "Go worker", "stateapi/peer": "supervisor",
 		"internal/drpc": "drpc", "monitor": "daemons", "internal/usergroups": "ui",
-		"internal/auth": "all",
-		"config":        "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
+		"internal/auth": "all", "internal/access": "daemons", "internal/audit": "daemons",
+		"config": "all", "cluster": "commands", "internal/cli": "commands", "logviewer": "logviewer", "federation/stream": "gateway",
 	}
 }
 

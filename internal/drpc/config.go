@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -40,6 +41,8 @@ type Config struct {
 	MaxBytes int64
 	// Hold is the longest time that a fetch waits for a request. See spout.patience.
 	Hold time.Duration
+
+	gate *access.Gate // set by Protect
 }
 
 const (

@@ -39,6 +39,8 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Allow", strings.Join(allowed, ", "))
 		httpd.Fail(w, http.StatusMethodNotAllowed, "use GET, or POST /drpc/FUNCTION with the arguments as the body")
 		return
+	case !s.permitHTTP(w, r, parts[0]):
+		return
 	}
 	var args string
 	var a answer

@@ -64,7 +64,7 @@ func New(cfg Config, deps Deps) *Server {
 
 // Run serves until ctx ends. It then answers all waiting callers with SERVER_SHUTDOWN, and closes the listeners.
 func (s *Server) Run(ctx context.Context) error {
-	l, svc := s.deps.Listeners, service{s.broker}
+	l, svc := s.deps.Listeners, service{s.broker, s.cfg.gate}
 	defer l.Close()
 	s.deps.Log.Info("DRPC is served", zap.Stringer("ports", l), zap.Duration("fetch_hold", s.cfg.Hold))
 	// The ports outlive ctx, so that callers get their answers before their connections close.

@@ -43,8 +43,10 @@ func configOf(tb testing.TB, conf config.Conf) Config {
 	tb.Helper()
 	defaults, err := config.Builtin()
 	must(tb, err)
-	cfg, err := ConfigFrom(config.Merge(defaults, conf))
+	conf = config.Merge(defaults, conf)
+	cfg, err := ConfigFrom(conf)
 	must(tb, err)
+	must(tb, cfg.Protect(conf, "", nil, nil))
 	return cfg
 }
 

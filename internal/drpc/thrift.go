@@ -7,15 +7,22 @@ package drpc
 import (
 	"context"
 
+	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // service needs an rpc.Server with sessions.
-type service struct{ broker *broker }
+type service struct {
+	broker *broker
+	gate   *access.Gate
+}
 
 // Execute runs a request for a caller.
 func (s service) Execute(ctx context.Context, function, args string) (string, error) {
+	if err := permit(ctx, s.gate, "execute", function); err != nil {
+		return "", err
+	}
 	session := rpc.SessionOf(ctx)
 	session.ReleaseFrame()
 	a := s.broker.execute(ctx, function, args, session.HungUp)
@@ -30,6 +37,9 @@ func (s service) Execute(ctx context.Context, function, args string) (string, er
 
 // FetchRequest returns the next request of a function, or one with an empty id.
 func (s service) FetchRequest(ctx context.Context, function string) (*storm.DRPCRequest, error) {
+	if err := permit(ctx, s.gate, "fetchRequest", function); err != nil {
+		return nil, err
+	}
 	session := rpc.SessionOf(ctx)
 	poller, known := session.Value.(*spout)
 	if !known {
@@ -44,9 +54,8 @@ func (s service) FetchRequest(ctx context.Context, function string) (*storm.DRPC
 }
 
 // Result_ ends a request with its result.
-func (s service) Result_(_ context.Context, id, result string) error { //nolint:revive // the name is generated
-	s.broker.respond(id, answer{outcome: Succeeded, result: result})
-	return nil
+func (s service) Result_(ctx context.Context, id, result string) error { //nolint:revive // the name is generated
+	return s.respond(ctx, "result", id, answer{outcome: Succeeded, result: result})
 }
 
 // FailRequest ends a request with Storm's default exception.
@@ -55,11 +64,9 @@ func (s service) FailRequest(ctx context.Context, id string) error {
 }
 
 // FailRequestV2 ends a request with the topology's own exception.
-func (s service) FailRequestV2(_ context.Context, id string, fault *storm.DRPCExecutionException) error {
+func (s service) FailRequestV2(ctx context.Context, id string, fault *storm.DRPCExecutionException) error {
 	if fault == nil {
-		s.broker.respond(id, requestFailed())
-	} else {
-		s.broker.respond(id, failure(Failed, fault))
+		return s.respond(ctx, "failRequest", id, requestFailed())
 	}
-	return nil
+	return s.respond(ctx, "failRequest", id, failure(Failed, fault))
 }

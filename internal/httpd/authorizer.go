@@ -1,66 +1,74 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file decides what a caller may do, as nimbus.authorizer says.
+// This file asks nimbus.authorizer about the callers of an HTTP server.
 
 package httpd
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access"
 )
 
-// Right is what a request needs. Storm's operations fall into these.
-type Right int
+// Right is what a request needs. It is the operation that the authorizer is asked about. Nobody has the empty Right.
+type Right string
 
-// The rights. The zero Right is the one that fewest have.
+// The rights.
 const (
-	Administer     Right = iota // nimbus.admins and nimbus.admins.groups, who have all others too
-	SeeCluster                  // nimbus.users and nimbus.groups; everybody where both are empty
-	SeeTopology                 // topology.readonly.users and .groups, and who may change it
-	ChangeTopology              // topology.users, topology.groups and the submitter
+	Administer     Right = access.Administer     // nimbus.admins and nimbus.admins.groups, who have all others too
+	SeeCluster     Right = access.SeeCluster     // nimbus.users and nimbus.groups; everybody where both are empty
+	SeeTopology    Right = access.SeeTopology    // topology.readonly.users and .groups, and who may change it
+	ChangeTopology Right = access.ChangeTopology // topology.users, topology.groups and the submitter
 )
 
 // Authorizer knows who has which Right. A nil Authorizer gives all to all.
 type Authorizer struct {
-	conf config.Conf
-	kind string // the class without its package
+	conf  config.Conf
+	class access.Authorizer
 }
 
-// ReadAuthorizer reads nimbus.authorizer; it gives nil for none and for Storm's NoopAuthorizer.
-func ReadAuthorizer(conf config.Conf) (*Authorizer, error) {
+// ReadAuthorizer reads nimbus.authorizer; it gives nil for none and for Storm's NoopAuthorizer. It ignores gust.unenforced.keys, which
+// concerns only Nimbus's own port. plugins may be nil.
+func ReadAuthorizer(conf config.Conf, plugins access.Plugins) (*Authorizer, error) {
 	class := conf.String(config.NimbusAuthorizer, "")
 	switch kind := class[strings.LastIndexByte(class, '.')+1:]; kind {
 	case "", "NoopAuthorizer":
 		return nil, nil //nolint:nilnil // a nil Authorizer works
 	case "SimpleACLAuthorizer", "SimpleWhitelistAuthorizer", "DenyAuthorizer":
-		return &Authorizer{conf: conf, kind: kind}, nil
+		class = access.AuthorizerPackage + kind
+	default:
+		if plugins == nil || strings.HasPrefix(class, access.AuthorizerPackage) {
+			return nil, fmt.Errorf("conf key %s: %s does not say what users may do; SimpleACLAuthorizer does", config.NimbusAuthorizer, class)
+		}
 	}
-	return nil, fmt.Errorf("conf key %s: %s does not say what users may do; SimpleACLAuthorizer does", config.NimbusAuthorizer, class)
+	a, err := access.NewAuthorizer(conf, config.NimbusAuthorizer, class, access.Environment{Groups: loginGroups{}, Plugins: plugins})
+	return &Authorizer{conf: conf, class: a}, err
 }
 
+// loginGroups returns the groups that the login has found, which include those that a proxy has named.
+type loginGroups struct{}
+
+func (loginGroups) Of(ctx context.Context, _ string) []string { return CallerOf(ctx).Groups }
+
 // Permits says whether a caller has a right. topology is the conf of the one that it is about, or nil.
-func (a *Authorizer) Permits(c Caller, right Right, topology config.Conf) bool {
+func (a *Authorizer) Permits(ctx context.Context, c Caller, right Right, topology config.Conf) bool {
 	if a == nil {
 		return true
 	}
-	conf := a.conf
-	switch {
-	case c.Name == "" || a.kind == "DenyAuthorizer":
+	if c.Name == "" || right == "" {
 		return false
-	case a.kind == "SimpleWhitelistAuthorizer":
-		return c.Among(conf.Strings(config.StormAuthSimpleWhiteListUsers), nil)
-	case c.Among(conf.Strings(config.NimbusAdmins), conf.Strings(config.NimbusAdminsGroups)):
-		return true
-	case right == Administer || c.Among(conf.Strings(config.NimbusSupervisorUsers), nil):
-		return false
-	case right == SeeCluster:
-		users, groups := conf.Strings(config.NimbusUsers), conf.Strings(config.NimbusGroups)
-		return len(users)+len(groups) == 0 || c.Among(users, groups) // Storm 2 lets all in where only groups are named
 	}
-	// Without a principal the owner is merely the user that Nimbus runs as.
-	submitted := topology.String(config.TopologySubmitterPrincipal, "") != "" && topology.String(config.TopologySubmitterUser, "") == c.Name
-	return submitted || c.Among(topology.Strings(config.TopologyUsers), topology.Strings(config.TopologyGroups)) ||
-		right == SeeTopology && c.Among(topology.Strings(config.TopologyReadonlyUsers), topology.Strings(config.TopologyReadonlyGroups))
+	ctx = context.WithValue(ctx, callerKey{}, c)
+	if topology != nil {
+		topology = access.TopologyConf(a.conf, topology)
+	}
+	ok, err := a.class.Permit(ctx, access.Caller{User: c.Name, Principal: c.Principal}, string(right), topology)
+	if !ok && c.Principal != c.Name && strings.HasSuffix(a.conf.String(config.NimbusAuthorizer, ""), ".SimpleWhitelistAuthorizer") {
+		// A login of gust's own, such as a password file, has no principals, so its lists may have users.
+		ok, err = a.class.Permit(ctx, access.Caller{User: c.Name, Principal: c.Name}, string(right), topology)
+	}
+	return ok && err == nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/keystore"
 )
 
@@ -34,6 +35,8 @@ type Config struct {
 	Login *Login
 	// Load, where set, is told of requests and connections.
 	Load *Load
+	// Audit, where set, records requests and failed handshakes.
+	Audit *audit.Log
 
 	keys keys
 }

@@ -88,6 +88,7 @@ func (l *Login) Guard(next http.Handler) http.Handler {
 
 // as gives the request with its caller and all his groups.
 func (l *Login) as(caller Caller, r *http.Request) *http.Request {
+	identified(r.Context(), caller)
 	caller.Groups = append(caller.Groups, l.groups.Of(r.Context(), caller.Name)...)
 	return r.WithContext(context.WithValue(r.Context(), callerKey{}, caller))
 }
@@ -103,7 +104,7 @@ func readLogin(conf config.Conf, k keys) (l *Login, err error) {
 		return l, err
 	case proxyFilter:
 		known = []string{"groups.header", "proxies", "user.header"}
-		l.identify, err = byProxy(params, k.proxies, strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".KerberosPrincipalToLocal"))
+		l.identify, err = byProxy(params, k.proxies, strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), "KerberosPrincipalToLocal"))
 	case passwordFilter:
 		known, l.challenge = []string{"file"}, `Basic realm="gust", charset="UTF-8"`
 		l.identify, err = byPassword(params.String("file", ""))

@@ -176,11 +176,11 @@ func TestAuthorizers(t *testing.T) {
 		{"SimpleACL", nil, config.Conf{config.TopologySubmitterUser: "ann"}, "-y--"},
 		{"SimpleACL", nil, config.Conf{config.TopologySubmitterUser: "ann", config.TopologySubmitterPrincipal: "CN=user.ann"}, "-yyy"},
 	} {
-		a, err := ReadAuthorizer(config.Merge(c.conf, config.Conf{config.NimbusAuthorizer: security + "authorizer." + c.class + "Authorizer"}))
+		a, err := ReadAuthorizer(config.Merge(c.conf, config.Conf{config.NimbusAuthorizer: security + "authorizer." + c.class + "Authorizer"}), nil)
 		must(t, err)
-		for right := Administer; right <= ChangeTopology; right++ {
-			if got := a.Permits(ann, right, c.topology); got != (c.want[right] == 'y') {
-				t.Errorf("%+v: right %d is %v", c, right, got)
+		for i, right := range []Right{Administer, SeeCluster, SeeTopology, ChangeTopology} {
+			if got := a.Permits(t.Context(), ann, right, c.topology); got != (c.want[i] == 'y') {
+				t.Errorf("%+v: right %s is %v", c, right, got)
 			}
 		}
 	}

@@ -86,7 +86,7 @@ func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, f
 		ends: map[net.Conn]context.CancelFunc{}, waiting: map[net.Conn]bool{},
 	}
 	server := &http.Server{
-		Handler: l.named(handler), ConnContext: open.begin, ConnState: open.changed, MaxHeaderBytes: c.HeaderBytes,
+		Handler: c.audited(l.named(handler)), ConnContext: open.begin, ConnState: open.changed, MaxHeaderBytes: c.HeaderBytes,
 		ReadTimeout: c.Timeout, WriteTimeout: 2 * c.Timeout, IdleTimeout: idleTimeout,
 		BaseContext: func(net.Listener) context.Context { return serving },
 	}
@@ -97,6 +97,9 @@ func (c *Config) Serve(ctx context.Context, l Listeners, handler http.Handler, f
 		}
 	}
 	server.ErrorLog, _ = zap.NewStdLogAt(log, zap.InfoLevel) // it fails for unknown levels only
+	if c.Audit != nil {
+		server.ErrorLog.SetOutput(handshakeLog{server.ErrorLog.Writer(), c.Audit})
+	}
 	defer context.AfterFunc(serving, l.Close)()
 	if l.Plain != nil {
 		group.Go(func() error { return server.Serve(l.Plain) })

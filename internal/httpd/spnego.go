@@ -77,7 +77,7 @@ func readSPNEGO(conf config.Conf, k keys) (s *spnego, warnings []string, err err
 		return nil, nil, fmt.Errorf("%s needs kerberos.principal and kerberos.keytab", k.params)
 	}
 	s = &spnego{
-		firstPart: strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".KerberosPrincipalToLocal"),
+		firstPart: strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), "KerberosPrincipalToLocal"),
 		admins:    conf.Strings(config.NimbusAdmins), adminGroups: conf.Strings(config.NimbusAdminsGroups),
 	}
 	if principal, err = serverPrincipal(conf, principal); err != nil {

@@ -184,6 +184,11 @@ func (l *Localizer) fetchOnce(ctx context.Context, b *blob) (*staged, error) {
 		return nil, context.Cause(ctx)
 	}
 	defer func() { <-l.downloads }()
+	if user, ok := b.place.(*userPlace); ok && l.cfg.MayRead != nil {
+		if err := l.cfg.MayRead(ctx, user.owner, b.key); err != nil {
+			return nil, err
+		}
+	}
 	remote, err := l.nimbus.Download(ctx, b.key)
 	if err != nil {
 		return nil, err

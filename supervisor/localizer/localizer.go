@@ -50,6 +50,8 @@ type Config struct {
 	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
 	// this process's user.
 	Users account.Users
+	// MayRead, if set, is asked before each download of a blob that a topology names, and refuses it with an error.
+	MayRead func(ctx context.Context, owner, key string) error
 	// Threads bounds downloads at a time: supervisor.blobstore.download.thread.count, 5.
 	Threads int
 	// Tries is how often a failed download is tried before Localize gives up: 3, the first RetryWait (100 ms) apart and each

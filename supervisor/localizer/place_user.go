@@ -24,6 +24,7 @@ const currentSuffix = ".current"
 
 type userPlace struct {
 	dir      string // files or archives of the owner
+	owner    string
 	key      string
 	unpack   bool
 	tmp      string
@@ -36,7 +37,7 @@ func newUserPlace(layout localstate.Layout, owner, key string, unpack bool) *use
 	if unpack {
 		dir = layout.UserArchives(owner)
 	}
-	return &userPlace{dir: dir, key: key, unpack: unpack, tmp: layout.Tmp()}
+	return &userPlace{dir: dir, owner: owner, key: key, unpack: unpack, tmp: layout.Tmp()}
 }
 
 func (p *userPlace) id() string { return filepath.Join(p.dir, p.key) }

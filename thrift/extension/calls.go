@@ -32,6 +32,16 @@ const (
 	GetUsage Call = "getGustUsage1"
 )
 
+// Commands make these calls for users who may not read ZooKeeper (package internal/views).
+const (
+	// GetEvents returns the cluster's events.
+	GetEvents Call = "getGustEvents1"
+	// GetStates returns the locations and sizes of keyed states.
+	GetStates Call = "getGustStates1"
+	// GetSites returns the last report of the site's gateway.
+	GetSites Call = "getGustSites1"
+)
+
 // Supervisors make these calls.
 const (
 	// ReportDeaths reports the workers that died in a slot (monitor.Deaths.Tell).

@@ -51,6 +51,9 @@ func Dial(ctx context.Context, cfg Config) (*Nimbus, error) {
 		find = askOnlySeed
 	}
 	nimbus, err := find(ctx, cfg)
+	if refusal, ok := errors.AsType[*storm.AuthorizationException](err); ok {
+		return nil, refusedError{refusal}
+	}
 	if errors.Is(err, rpc.ErrLogin) {
 		return nil, loginError(err.Error())
 	}
@@ -60,6 +63,13 @@ func Dial(ctx context.Context, cfg Config) (*Nimbus, error) {
 	}
 	return nimbus, nil
 }
+
+// refusedError says that a Nimbus does not allow the caller to ask for the leader.
+type refusedError struct{ refusal *storm.AuthorizationException }
+
+func (e refusedError) Error() string { return e.refusal.Msg }
+
+func (e refusedError) Unwrap() error { return e.refusal }
 
 // loginError is the text of a search that found no leader and in which a login failed.
 type loginError string

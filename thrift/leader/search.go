@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/thrift/rpc"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 const (
@@ -55,6 +56,8 @@ type searcher struct {
 	waiting int
 	answers chan answer
 	asking  sync.WaitGroup
+	// refusal is the last AuthorizationException with which a Nimbus has answered, or nil.
+	refusal *storm.AuthorizationException
 }
 
 func search(ctx context.Context, cfg Config) (*Nimbus, error) {
@@ -121,6 +124,9 @@ func (s *searcher) record(ctx context.Context, a answer) {
 	if a.err != nil {
 		c.fault, c.slow = a.err.Error(), time.Since(c.asked) > 2*askAgain
 		c.denied = errors.Is(a.err, rpc.ErrLogin)
+		if refusal, ok := errors.AsType[*storm.AuthorizationException](a.err); ok {
+			s.refusal = refusal
+		}
 		return
 	}
 	c.fault = a.addr + " names " + a.named + " as the leader"
@@ -138,6 +144,9 @@ func (s *searcher) repeat(ctx context.Context) {
 
 // faults says for each address why it was of no use.
 func (s *searcher) faults() error {
+	if s.refusal != nil {
+		return s.refusal
+	}
 	var faults []string
 	denied := false
 	for _, addr := range slices.Sorted(maps.Keys(s.known)) {

@@ -52,7 +52,7 @@ func newFlowParts(t *testing.T, store migration.Store) *flowParts {
 	p.migrator, p.progress = migration.New(migration.Config{}), model.MigrationProgress{Mirrored: true, HandedOver: true}
 	p.migrator.Deps = migration.Deps{
 		Model: m, Store: p, Detector: p, Replication: p, Scheduling: p, Events: new(parttest.Events), Leader: parttest.Leader{},
-		Log: zap.NewNop(), Now: time.Now, Find: func(string) (*model.Topology, error) { return flow, nil },
+		Log: zap.NewNop(), Now: time.Now, Find: func(context.Context, string) (*model.Topology, error) { return flow, nil },
 	}
 	return p
 }

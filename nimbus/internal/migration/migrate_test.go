@@ -81,7 +81,7 @@ func TestTheAssignmentChangesOnlyOnceTheStatesAreMirrored(t *testing.T) {
 			p := &parts{migrator: migrator, progress: c.progress}
 			migrator.Deps = migration.Deps{
 				Model: m, Store: state, Detector: p, Replication: p, Scheduling: p, Events: &events, Leader: parttest.Leader{},
-				Log: zap.NewNop(), Now: time.Now, Find: func(string) (*model.Topology, error) { return wc, nil },
+				Log: zap.NewNop(), Now: time.Now, Find: func(context.Context, string) (*model.Topology, error) { return wc, nil },
 			}
 			_, err := migrator.Move(t.Context(), move.Request{Topology: "wc", Task: 1})
 			if (err != nil) != (c.progress.Fault != "") || err != nil && !strings.Contains(err.Error(), c.progress.Fault) {

@@ -23,7 +23,7 @@ import (
 // Move migrates the executors that an operator has named, one after another, or for a dataflow one worker's after another's. It skips
 // those that are already on the target.
 func (mg *Migrator) Move(ctx context.Context, r move.Request) ([]move.Moved, error) {
-	t, err := mg.Find(r.Topology)
+	t, err := mg.Find(ctx, r.Topology)
 	if err != nil {
 		return nil, err
 	}

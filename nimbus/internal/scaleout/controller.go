@@ -27,7 +27,7 @@ type Deps struct {
 	Now         func() time.Time
 
 	// Find returns the topology with the name that an operator gave. It fails if this Nimbus is not the leader.
-	Find func(name string) (*model.Topology, error)
+	Find func(ctx context.Context, name string) (*model.Topology, error)
 }
 
 // Store is the part of the cluster state that this package uses.

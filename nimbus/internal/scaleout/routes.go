@@ -34,7 +34,7 @@ const (
 
 // Request starts or stops the use of helper instances for a bolt's tasks in this site, at an operator's request.
 func (sc *Controller) Request(ctx context.Context, r policy.Request) ([]policy.Change, error) {
-	t, err := sc.Find(r.Topology)
+	t, err := sc.Find(ctx, r.Topology)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Who may read and change a blob.
+
+package guard
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// AnyRight stands for the rights that reading a blob's metadata needs, which is any one of them.
+const AnyRight int32 = 0
+
+// isDaemon reports whether the caller has the rights as an administrator, or as a supervisor's user, who may read every blob.
+func (g *Guard) isDaemon(ctx context.Context, rights int32) bool {
+	return rights&^access.BlobRead == 0 && g.IsSupervisor(ctx) || g.IsAdmin(ctx)
+}
+
+// CheckKey refuses a topology's own blobs to callers who may not change that topology. Storm leaves this to access lists, which are off
+// by default, although these blobs hold the topology's code and the secrets of its conf.
+func (g *Guard) CheckKey(ctx context.Context, key string, rights int32) error {
+	if !g.Authorizes() {
+		return nil
+	}
+	id, ok := model.TopologyOfKey(key)
+	if !ok || g.isDaemon(ctx, rights) || rights&^access.BlobRead == 0 && g.Allows(ctx, access.Download, nil) {
+		return nil
+	}
+	if t := g.Model.ByID(id); t != nil && g.Allows(ctx, access.ChangeTopology, g.confOf(t)) {
+		return nil
+	}
+	return apierr.Denied(fmt.Sprintf("%s does not have access to %s, which belongs to topology %s", access.CallerOf(ctx), key, id))
+}
+
+// CheckACL refuses a caller to whom a blob's access list does not give the rights. meta is called only if the list is needed.
+func (g *Guard) CheckACL(ctx context.Context, key string, rights int32, meta func() (*storm.SettableBlobMeta, error)) error {
+	if !g.EnforceACL || g.isDaemon(ctx, rights) {
+		return nil
+	}
+	stored, err := meta()
+	if err != nil {
+		return apierr.FromBlobStore(key, err)
+	}
+	switch has := access.BlobRights(stored.Acl, g.User(ctx)); {
+	case rights == AnyRight && has == 0:
+		return apierr.Denied(fmt.Sprintf("%s does not have access to %s", access.CallerOf(ctx), key))
+	case rights&^has != 0:
+		return apierr.Denied(fmt.Sprintf("%s does not have %s access to %s", access.CallerOf(ctx), access.RightsText(rights&^has), key))
+	}
+	return nil
+}
+
+// Session returns the key under which the caller's transfer with this id is kept, so that other users cannot continue it.
+func (g *Guard) Session(ctx context.Context, id string) string {
+	if !g.Secured() {
+		return id
+	}
+	return fmt.Sprintf("%s of user %+q", id, g.User(ctx))
+}

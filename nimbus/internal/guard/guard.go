@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Guard, and how it finds the topology that a call is about.
+
+package guard
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+)
+
+// Guard decides about the callers of one Nimbus. With a nil Gate it allows everything but what the access lists of blobs forbid.
+type Guard struct {
+	*access.Gate
+	// Conf is Nimbus's conf.
+	Conf  config.Conf
+	Model *model.Model
+	Store *cluster.State
+	// EnforceACL is storm.blobstore.acl.validation.enabled.
+	EnforceACL bool
+}
+
+// finder is a Rule's Target.
+type finder = func(ctx context.Context, args []byte) (access.Target, error)
+
+// confOf returns the conf that lists a topology's users. If its blobs cannot be read, only the owner is known.
+func (g *Guard) confOf(t *model.Topology) config.Conf {
+	conf := t.Code.Conf
+	if !t.Readable() && t.Base.GetPrincipal() != "" {
+		conf = config.Conf{config.TopologyName: t.Name(), config.TopologyUsers: []any{t.Base.GetOwner()}}
+	}
+	return access.TopologyConf(g.Conf, conf)
+}
+
+func (g *Guard) target(t *model.Topology) access.Target {
+	if t == nil {
+		return access.Target{Unknown: true}
+	}
+	return access.Target{Name: t.Name(), ID: t.ID, Conf: g.confOf(t)}
+}
+
+func (g *Guard) byName(ctx context.Context, args []byte) (access.Target, error) {
+	name, err := access.FirstString(ctx, args)
+	return g.target(g.Model.BySiteName(name)), err
+}
+
+func (g *Guard) byID(ctx context.Context, args []byte) (access.Target, error) {
+	id, err := access.FirstString(ctx, args)
+	return g.target(g.Model.ByID(id)), err
+}
+
+func (g *Guard) byHeartbeat(ctx context.Context, args []byte) (access.Target, error) {
+	id, err := access.HeartbeatID(ctx, args)
+	target := g.target(g.Model.ByID(id))
+	target.ID, target.Name = id, cmp.Or(target.Name, id)
+	return target, err
+}
+
+// nameOnly is for the calls in which Storm gives its authorizer only the name.
+func nameOnly(ctx context.Context, args []byte) (access.Target, error) {
+	name, _ := access.FirstString(ctx, args) // the authorizer is asked even if the arguments are malformed
+	return access.Target{Name: name, Conf: config.Conf{config.TopologyName: name}}, nil
+}
+
+// request has the fields with which gust's own calls name a topology.
+type request struct {
+	Topology string `json:"topology"`
+	ID       string `json:"id"`
+	Name     string `json:"name"`
+}
+
+// byRequest returns a finder for one of gust's own calls. find must look the topology up as the call's handler does.
+func (g *Guard) byRequest(find func(request) *model.Topology) finder {
+	return func(ctx context.Context, args []byte) (access.Target, error) {
+		text, err := access.FirstString(ctx, args)
+		var r request
+		if err := cmp.Or(err, json.NewDecoder(strings.NewReader(text)).Decode(&r)); err != nil {
+			return access.Target{}, err
+		}
+		return g.target(find(r)), nil
+	}
+}
+
+// Seen returns a function that reports whether the caller may see a topology, for one call that lists many. A topology that has ended is
+// left to administrators.
+func (g *Guard) Seen(ctx context.Context) func(id string) bool {
+	known := map[string]bool{}
+	return func(id string) bool {
+		ok, asked := known[id]
+		if !asked {
+			var conf config.Conf
+			if t := g.Model.ByID(id); t != nil {
+				conf = g.confOf(t)
+			}
+			ok = g.Allows(ctx, access.SeeTopology, conf)
+			known[id] = ok
+		}
+		return ok
+	}
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The rule of each of Nimbus's calls. docs/operate/authorization.md has the same table for users.
+
+package guard
+
+import (
+	"cmp"
+
+	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/thrift/extension"
+)
+
+// Rules returns the rules by method. A method that is missing here is refused to everybody.
+func (g *Guard) Rules() map[string]access.Rule {
+	rules := g.stormRules()
+	for call, rule := range g.ownRules() {
+		rule.Exception = access.Extension
+		rules[string(call)] = rule
+	}
+	return rules
+}
+
+// stormRules has the operations that Storm's Nimbus checks. Storm asks no authorizer about the calls that have none here.
+func (g *Guard) stormRules() map[string]access.Rule {
+	return map[string]access.Rule{
+		"beginFileUpload":           {Operation: "fileUpload", Exception: 1},
+		"uploadChunk":               {Operation: "fileUpload", Exception: 1},
+		"finishFileUpload":          {Operation: "fileUpload", Exception: 1},
+		"submitTopology":            {Operation: "submitTopology", Exception: 3, Target: nameOnly, Changes: true},
+		"submitTopologyWithOpts":    {Operation: "submitTopology", Exception: 3, Target: nameOnly, Changes: true},
+		"isTopologyNameAllowed":     {Operation: "isTopologyNameAllowed", Exception: 1, Target: nameOnly},
+		"getLeader":                 {Operation: "getLeader", Exception: 1},
+		"getNimbusConf":             {Operation: "getNimbusConf", Exception: 1},
+		"getClusterInfo":            {Operation: "getClusterInfo", Exception: 1},
+		"getOwnerResourceSummaries": {Operation: "getOwnerResourceSummaries", Exception: 1},
+		"getSupervisorPageInfo":     {Operation: "getSupervisorPageInfo", Exception: 2},
+		"getTopologySummaries":      {Operation: "getTopologySummaries", Exception: 1},
+		"getTopologySummary":        {Operation: "getTopologySummary", Exception: 2, Target: nameOnly},
+		"getTopologySummaryByName":  {Operation: "getTopologySummaryByName", Exception: 2, Target: nameOnly},
+		"getTopologyHistory":        {Exception: 1},
+
+		"getTopologyConf":                   {Operation: "getTopologyConf", Exception: 2, Target: g.byID},
+		"getTopology":                       {Operation: "getTopology", Exception: 2, Target: g.byID},
+		"getUserTopology":                   {Operation: "getUserTopology", Exception: 2, Target: g.byID},
+		"getTopologyInfo":                   {Operation: "getTopologyInfo", Exception: 2, Target: g.byID},
+		"getTopologyInfoWithOpts":           {Operation: "getTopologyInfo", Exception: 2, Target: g.byID},
+		"getTopologyInfoByName":             {Operation: "getTopologyInfo", Exception: 2, Target: g.byName},
+		"getTopologyInfoByNameWithOpts":     {Operation: "getTopologyInfo", Exception: 2, Target: g.byName},
+		"getTopologyPageInfo":               {Operation: "getTopologyPageInfo", Exception: 2, Target: g.byID},
+		"getComponentPageInfo":              {Operation: "getComponentPageInfo", Exception: 2, Target: g.byID},
+		"getComponentPendingProfileActions": {Operation: "getComponentPendingProfileActions", Target: g.byID},
+		"getLogConfig":                      {Operation: "getLogConfig", Target: g.byID},
+
+		"killTopology":         {Operation: "killTopology", Exception: 2, Target: g.byName, Changes: true},
+		"killTopologyWithOpts": {Operation: "killTopology", Exception: 2, Target: g.byName, Changes: true},
+		"activate":             {Operation: "activate", Exception: 2, Target: g.byName, Changes: true},
+		"deactivate":           {Operation: "deactivate", Exception: 2, Target: g.byName, Changes: true},
+		"rebalance":            {Operation: "rebalance", Exception: 3, Target: g.byName, Changes: true},
+		"debug":                {Operation: "debug", Exception: 2, Target: g.byName, Changes: true},
+		"uploadNewCredentials": {Operation: "uploadNewCredentials", Exception: 3, Target: g.byName, Changes: true},
+		"setLogConfig":         {Operation: "setLogConfig", Target: g.byID, Changes: true},
+		"setWorkerProfiler":    {Operation: "setWorkerProfiler", Target: g.byID, Changes: true},
+
+		"sendSupervisorWorkerHeartbeat":  {Operation: "sendSupervisorWorkerHeartbeat", Exception: 1, Target: g.byHeartbeat, Tokens: access.OwnTopology},
+		"sendSupervisorWorkerHeartbeats": {Operation: "sendSupervisorWorkerHeartbeats", Exception: 1, Tokens: access.NoTokens},
+		"getSupervisorAssignments":       {Operation: "getSupervisorAssignments", Exception: 1, Tokens: access.NoTokens},
+		"processWorkerMetrics":           {Operation: "processWorkerMetrics"},
+		"downloadChunk":                  {Operation: access.Download, Exception: 1},
+
+		"beginCreateBlob":        {Exception: 1, Changes: true},
+		"beginUpdateBlob":        {Exception: 1, Changes: true},
+		"setBlobMeta":            {Exception: 1, Changes: true},
+		"deleteBlob":             {Exception: 1, Changes: true},
+		"updateBlobReplication":  {Exception: 1, Changes: true},
+		"uploadBlobChunk":        {Exception: 1},
+		"finishBlobUpload":       {Exception: 1},
+		"cancelBlobUpload":       {Exception: 1},
+		"beginBlobDownload":      {Exception: 1},
+		"downloadBlobChunk":      {Exception: 1},
+		"getBlobMeta":            {Exception: 1},
+		"getBlobReplication":     {Exception: 1},
+		"isRemoteBlobExists":     {Exception: 1},
+		"listBlobs":              {},
+		"createStateInZookeeper": {},
+	}
+}
+
+// ownRules asks about the closest of Storm's operations, so that an authorizer that was written for Storm decides gust's calls too.
+func (g *Guard) ownRules() map[extension.Call]access.Rule {
+	named := g.byRequest(func(r request) *model.Topology { return g.Model.BySiteName(r.Topology) })
+	slid := g.byRequest(func(r request) *model.Topology {
+		return cmp.Or(g.Model.ByID(r.Topology), g.Model.BySiteName(r.Topology))
+	})
+	queried := g.byRequest(func(r request) *model.Topology {
+		if r.ID != "" {
+			return g.Model.ByID(r.ID)
+		}
+		return cmp.Or(g.Model.BySiteName(r.Name), g.Model.ByID(r.Name))
+	})
+	const report = "sendSupervisorWorkerHeartbeats"
+	return map[extension.Call]access.Rule{
+		extension.Move:     {Name: "move", Operation: access.ChangeTopology, Target: named, Changes: true},
+		extension.ScaleOut: {Name: "copy", Operation: access.ChangeTopology, Target: named, Changes: true},
+		extension.Slide:    {Name: "slide", Operation: access.ChangeTopology, Target: slid, Changes: true},
+
+		extension.GetFlow:     {Name: "getFlow", Operation: access.SeeTopology, Target: queried},
+		extension.GetHistory:  {Name: "getHistory", Operation: access.SeeTopology, Target: queried},
+		extension.GetOverview: {Name: "getOverview", Operation: access.SeeCluster},
+		extension.GetMarks:    {Name: "getMarks", Operation: access.SeeCluster},
+		extension.GetUsage:    {Name: "getUsage", Operation: access.SeeCluster},
+		extension.GetEvents:   {Name: "getEvents", Operation: access.SeeCluster},
+		extension.GetStates:   {Name: "getStates", Operation: access.SeeCluster},
+		extension.GetSites:    {Name: "getSites", Operation: access.SeeCluster},
+
+		extension.ReportDeaths:   {Name: "reportDeaths", Operation: report, Tokens: access.NoTokens},
+		extension.ReportShortage: {Name: "reportShortage", Operation: report, Tokens: access.NoTokens},
+		extension.ReportUsage:    {Name: "reportUsage", Operation: report, Tokens: access.NoTokens},
+		extension.BlobReplica:    {Name: "getBlobReplica", Operation: access.Download, Tokens: access.NoTokens},
+
+		extension.Step:            {Name: "step", Operation: access.Administer, Tokens: access.NoTokens, Changes: true},
+		extension.DeliverSitePart: {Name: "deliverSitePart", Operation: access.Administer, Tokens: access.NoTokens, Changes: true},
+		extension.PackSitePart:    {Name: "packSitePart", Operation: access.Administer, Tokens: access.NoTokens},
+		extension.Work:            {Name: "work", Operation: access.Administer, Tokens: access.NoTokens},
+	}
+}
