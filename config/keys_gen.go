@@ -1578,11 +1578,6 @@ var idleGroups = []idleGroup{
 		NimbusAssignmentsServiceThreads,
 		NimbusLocalAssignmentsBackendClass,
 	}},
-	{reason: "Nimbus neither obtains nor renews credentials; use storm upload-credentials", keys: []string{
-		NimbusAutocredentialPluginsClasses,
-		NimbusCredentialRenewersClasses,
-		NimbusCredentialRenewersFreqSecs,
-	}},
 	{reason: "supervisors take the users of Nimbus from nimbus.daemon.users", keys: []string{
 		NimbusDaemonUser,
 	}},
@@ -1689,13 +1684,10 @@ var rules = []rule{
 	{key: DrpcInvocationsThriftTransport, by: DaemonDRPC, action: actionEnforce, reason: "the port is open to all clients; gust supports this transport, so remove the key from that list", fallback: StormThriftTransport, containing: []string{".KerberosSaslTransportPlugin", ".DigestSaslTransportPlugin", ".TlsTransportPlugin"}},
 	{key: DrpcInvocationsThriftTransport, by: DaemonDRPC, action: actionWarn, reason: "the PLAIN transport proves nothing, and any client can claim to be any user", fallback: StormThriftTransport, containing: []string{".PlainSaslTransportPlugin"}},
 	{key: SupervisorThriftClientUseTls, by: DaemonSupervisor, action: actionEnforce, reason: "supervisor.thrift.port is not encrypted; gust supports TLS there, so remove the key from that list"},
-	{key: NimbusAuthorizer, by: DaemonNimbus, action: actionProtect, reason: "gust has only Storm's own authorizers", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer", "org.apache.storm.security.auth.authorizer.DenyAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer"}},
-	{key: NimbusAuthorizer, by: DaemonNimbus, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", containing: []string{".DenyAuthorizer", ".SimpleWhitelistAuthorizer", "SimpleACLAuthorizer", ".ImpersonationAuthorizer"}},
-	{key: SupervisorAuthorizer, by: DaemonSupervisor, action: actionProtect, reason: "gust has only Storm's own authorizers", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer", "org.apache.storm.security.auth.authorizer.DenyAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer"}},
-	{key: SupervisorAuthorizer, by: DaemonSupervisor, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", containing: []string{".DenyAuthorizer", ".SimpleWhitelistAuthorizer", "SimpleACLAuthorizer", ".ImpersonationAuthorizer"}},
-	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionProtect, reason: "gust has only Storm's own authorizers", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer", "org.apache.storm.security.auth.authorizer.DenyAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer", "org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer", "org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer"}},
-	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", containing: []string{".DenyAuthorizer", ".SimpleWhitelistAuthorizer", "SimpleACLAuthorizer", ".ImpersonationAuthorizer"}},
-	{key: NimbusImpersonationAuthorizer, by: DaemonNimbus, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", containing: []string{".DenyAuthorizer", ".SimpleWhitelistAuthorizer", "SimpleACLAuthorizer", ".ImpersonationAuthorizer"}},
+	{key: NimbusAuthorizer, by: DaemonNimbus, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
+	{key: SupervisorAuthorizer, by: DaemonSupervisor, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
+	{key: DrpcAuthorizer, by: DaemonDRPC, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
+	{key: NimbusImpersonationAuthorizer, by: DaemonNimbus, action: actionEnforce, reason: "the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list", except: []string{"org.apache.storm.security.auth.authorizer.NoopAuthorizer"}},
 	{key: StormZookeeperSslEnable, by: DaemonNimbus | DaemonSupervisor | DaemonZookeeper | DaemonGateway | DaemonUI | DaemonClient, action: actionEnforce, reason: "connections to ZooKeeper are not encrypted; gust supports TLS there, so remove the key from that list"},
 	{key: NimbusChildopts, by: DaemonNimbus, action: actionEnforce, reason: "the daemon uses neither SASL nor TLS with ZooKeeper; gust supports these options, so remove the key from that list", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
 	{key: SupervisorChildopts, by: DaemonSupervisor, action: actionEnforce, reason: "the daemon uses neither SASL nor TLS with ZooKeeper; gust supports these options, so remove the key from that list", containing: []string{"-Djava.security.auth.login.config=", "-Dzookeeper.client.secure=true"}},
@@ -1706,8 +1698,6 @@ var rules = []rule{
 	{key: NimbusBlobstoreClass, by: DaemonNimbus, action: actionRefuse, reason: "Nimbus keeps blobs on its local disk", except: []string{"org.apache.storm.blobstore.LocalFsBlobStore"}},
 	{key: SupervisorBlobstoreClass, by: DaemonSupervisor, action: actionRefuse, reason: "supervisors download blobs from Nimbus", except: []string{"org.apache.storm.blobstore.NimbusBlobStore"}},
 	{key: StormClusterStateStore, by: DaemonNimbus | DaemonSupervisor, action: actionRefuse, reason: "gust keeps the cluster state and heartbeats in ZooKeeper", except: []string{"org.apache.storm.cluster.ZKStateStorageFactory"}},
-	{key: StormPrincipalTolocal, by: DaemonNimbus | DaemonUI | DaemonLogviewer, action: actionRefuse, reason: "gust cannot run a Java class to map principals to users", except: []string{"org.apache.storm.security.auth.DefaultPrincipalToLocal", "org.apache.storm.security.auth.KerberosPrincipalToLocal", "org.apache.storm.security.auth.X509CertPrincipalToLocal", "org.apache.storm.security.auth.X509CertOrKerberosPrincipalToLocal"}},
-	{key: StormGroupMappingService, by: DaemonUI | DaemonLogviewer, action: actionRefuse, reason: "gust cannot run a Java class to find a user's groups", except: []string{"org.apache.storm.security.auth.ShellBasedGroupsMapping", "org.apache.storm.security.auth.FixedGroupsMapping"}},
 }
 
 // knownClasses lists, for each type that a value must name an implementation of, the classes of Storm that are one.

@@ -54,28 +54,13 @@ rules:
     by: [supervisor]
     action: enforce
     reason: supervisor.thrift.port is not encrypted; gust supports TLS there, so remove the key from that list
-  - &unknown-authorizer
-    key: nimbus.authorizer
-    by: [nimbus]
-    action: protect
-    except:
-      - org.apache.storm.security.auth.authorizer.NoopAuthorizer
-      - org.apache.storm.security.auth.authorizer.DenyAuthorizer
-      - org.apache.storm.security.auth.authorizer.SimpleWhitelistAuthorizer
-      - org.apache.storm.security.auth.authorizer.SimpleACLAuthorizer
-      - org.apache.storm.security.auth.authorizer.SupervisorSimpleACLAuthorizer
-      - org.apache.storm.security.auth.authorizer.DRPCSimpleACLAuthorizer
-      - org.apache.storm.security.auth.authorizer.ImpersonationAuthorizer
-    reason: gust has only Storm's own authorizers
   - &unenforced-authorizer
     key: nimbus.authorizer
     by: [nimbus]
     action: enforce
-    containing: [.DenyAuthorizer, .SimpleWhitelistAuthorizer, SimpleACLAuthorizer, .ImpersonationAuthorizer]
+    except: [org.apache.storm.security.auth.authorizer.NoopAuthorizer]
     reason: the authorizer is not asked about Thrift calls; gust can enforce it, so remove the key from that list
-  - {<<: *unknown-authorizer, key: supervisor.authorizer, by: [supervisor]}
   - {<<: *unenforced-authorizer, key: supervisor.authorizer, by: [supervisor]}
-  - {<<: *unknown-authorizer, key: drpc.authorizer, by: [drpc]}
   - {<<: *unenforced-authorizer, key: drpc.authorizer, by: [drpc]}
   - {<<: *unenforced-authorizer, key: nimbus.impersonation.authorizer, by: [nimbus]}
   - key: storm.zookeeper.ssl.enable
@@ -134,20 +119,6 @@ rules:
     action: refuse
     except: [org.apache.storm.cluster.ZKStateStorageFactory]
     reason: gust keeps the cluster state and heartbeats in ZooKeeper
-  - key: storm.principal.tolocal
-    by: [nimbus, ui, logviewer]
-    action: refuse
-    except:
-      - org.apache.storm.security.auth.DefaultPrincipalToLocal
-      - org.apache.storm.security.auth.KerberosPrincipalToLocal
-      - org.apache.storm.security.auth.X509CertPrincipalToLocal
-      - org.apache.storm.security.auth.X509CertOrKerberosPrincipalToLocal
-    reason: gust cannot run a Java class to map principals to users
-  - key: storm.group.mapping.service
-    by: [ui, logviewer]
-    action: refuse
-    except: [org.apache.storm.security.auth.ShellBasedGroupsMapping, org.apache.storm.security.auth.FixedGroupsMapping]
-    reason: gust cannot run a Java class to find a user's groups
 
 # Keys that a daemon, a command or the Go worker reads and obeys.
 honoured:
@@ -206,8 +177,11 @@ honoured:
   - nimbus.admins
   - nimbus.admins.groups
   - nimbus.authorizer
+  - nimbus.autocredential.plugins.classes
   - nimbus.cleanup.inbox.freq.secs
   - nimbus.code.sync.freq.secs
+  - nimbus.credential.renewers.classes
+  - nimbus.credential.renewers.freq.secs
   - nimbus.daemon.users
   - nimbus.executors.perTopology
   - nimbus.file.copy.expiration.secs
@@ -625,11 +599,6 @@ without_effect:
       - nimbus.assignments.service.thread.queue.size
       - nimbus.assignments.service.threads
       - nimbus.local.assignments.backend.class
-  - reason: Nimbus neither obtains nor renews credentials; use storm upload-credentials
-    keys:
-      - nimbus.autocredential.plugins.classes
-      - nimbus.credential.renewers.classes
-      - nimbus.credential.renewers.freq.secs
   - reason: supervisors take the users of Nimbus from nimbus.daemon.users
     keys:
       - nimbus.daemon.user

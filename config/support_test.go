@@ -50,8 +50,6 @@ func TestProtectionsAreRefusedByTheDaemonConcerned(t *testing.T) {
 		{NimbusThriftTransport, "com.example.Mine", DaemonNimbus},
 		{SupervisorThriftTransport, "com.example.Mine", DaemonSupervisor},
 		{StormThriftTransport, "com.example.Mine", DaemonNimbus | DaemonSupervisor},
-		{NimbusAuthorizer, "com.example.Mine", DaemonNimbus},
-		{SupervisorAuthorizer, "com.example.Mine", DaemonSupervisor},
 		{UiHttpCredsPlugin, "com.example.Mine", DaemonUI | DaemonLogviewer},
 		{StormMetaSerializationDelegate, "org.apache.storm.serialization.GzipSerializationDelegate", DaemonNimbus | DaemonSupervisor},
 	} {
@@ -97,6 +95,7 @@ func TestOtherValuesStopOnlyTheDaemonConcerned(t *testing.T) {
 		by   Daemon
 	}{
 		{NimbusBlobstoreClass, Conf{NimbusBlobstoreClass: "com.example.Mine", GustUnenforcedKeys: NimbusBlobstoreClass}, DaemonNimbus},
+		{"", Conf{NimbusAuthorizer: "a.Mine", SupervisorAuthorizer: "a.Mine", StormPrincipalTolocal: "a.Mine", StormGroupMappingService: "a.Mine"}, 0},
 		{"", Conf{StormScheduler: "com.example.Mine", NimbusTopologyValidator: "com.example.Mine"}, 0},
 		{NimbusBlobstoreClass, Conf{NimbusBlobstoreClass: "org.apache.storm.hdfs.blobstore.HdfsBlobStore"}, DaemonNimbus},
 		{StormThriftTransport, Conf{StormThriftTransport: "com.example.Mine", NimbusThriftTransport: authPackage + "SimpleTransportPlugin"}, DaemonSupervisor},

@@ -30,7 +30,8 @@ func guarded(tb testing.TB) *bed {
 	tb.Helper()
 	b := start(tb, config.Conf{
 		config.UiFilterParams: map[string]any{"proxies": "127.0.0.1"},
-		config.UiFilter:       "gust.ProxyHeader", config.GustLogviewerSecret: secret, config.StormGroupMappingService: "a.FixedGroupsMapping",
+		config.UiFilter:       "gust.ProxyHeader", config.GustLogviewerSecret: secret,
+		config.StormGroupMappingService: "org.apache.storm.security.auth.FixedGroupsMapping",
 		config.StormGroupMappingServiceParams: map[string]any{"storm.fixed.group.mapping": map[string]any{
 			"op": []any{"admins"}, "reader": []any{"readers"}, "mate": []any{"team"},
 		}},

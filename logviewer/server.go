@@ -74,6 +74,10 @@ func New(cfg Config, deps Deps) *Server {
 
 // Run answers until ctx ends, and cleans where logviewer.cleanup.interval.secs is set. Requests that are under way then are cut off.
 func (s *Server) Run(ctx context.Context) error {
+	return s.cfg.HTTP.Plugins.Around(ctx, s.deps.Log, s.run, s.deps.Listeners.Close)
+}
+
+func (s *Server) run(ctx context.Context) error {
 	conf, log := s.cfg.conf, s.deps.Log
 	log.Info("logs are served", zap.String("address", s.deps.Listeners.URL()))
 	if s.cfg.HTTP.Login == nil && len(conf.Strings(config.LogsUsers))+len(conf.Strings(config.LogsGroups)) > 0 {

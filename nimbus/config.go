@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/pluginhost"
+	"github.com/gust-stream/gust/internal/workertoken"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/rates"
@@ -85,6 +86,9 @@ type Config struct {
 	// plugins are the Java classes that the conf names and gust does not have.
 	plugins []pluginhost.Plugin
 	clients clients
+	// tokens verifies worker tokens, or is nil. tokenLifetime is 0 if Nimbus issues none.
+	tokens        *workertoken.Verifier
+	tokenLifetime time.Duration
 }
 
 // sessionTimeout is the default of nimbus.file.copy.expiration.secs.
@@ -100,7 +104,8 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 	site, err4 := sites.ConfigFrom(conf)
 	ports, err5 := gatewayPorts(conf)
 	named, err6 := certificateUser(conf)
-	if err := errors.Join(err, err2, err3, err4, err5, err6, config.Unsupported(conf, config.DaemonNimbus), checkSchedulerConf(conf)); err != nil {
+	tokenLifetime, err7 := workertoken.Lifetime(conf)
+	if err := errors.Join(err, err2, err3, err4, err5, err6, err7, config.Unsupported(conf, config.DaemonNimbus), checkSchedulerConf(conf)); err != nil {
 		return Config{}, fmt.Errorf("nimbus: %w", err)
 	}
 	dir, err := filepath.Abs(config.LocalDir(conf, stormHome))
@@ -125,6 +130,8 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		TLS:             servers.tls,
 		TLSOnly:         servers.only,
 		clients:         servers.clients,
+		tokens:          servers.tokens,
+		tokenLifetime:   tokenLifetime,
 		Version:         stormVersion,
 		Server:          servers.plain,
 		CertificateUser: named,
@@ -148,7 +155,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		BlobDelay:       time.Duration(conf.Int(config.NimbusTopologyBlobstoreDeletionDelayMs, 300_000)) * time.Millisecond,
 		HistoryKeep:     time.Duration(conf.Int(config.LogviewerCleanupAgeMins, 10080)) * time.Minute,
 	}
-	if _, err := cfg.gate(nil, nil, nil); err != nil {
+	if _, err := cfg.gate(cfg.accessPlugins(), nil, nil); err != nil {
 		return Config{}, fmt.Errorf("nimbus: %w", err)
 	}
 	return cfg, nil

@@ -34,12 +34,16 @@ func TestConfigFrom(t *testing.T) {
 // A plug-in that is meant to refuse requests must not be ignored silently.
 func TestUnknownPluginsAreRefused(t *testing.T) {
 	t.Parallel()
-	conf := config.Conf{
-		"nimbus.authorizer": "a.Authorizer", "storm.thrift.transport": "a.Transport",
+	cfg, err := ConfigFrom(config.Conf{"nimbus.authorizer": "a.Authorizer"}, t.TempDir(), "2.8.3", "")
+	if err != nil {
+		t.Fatal(err)
 	}
-	_, err := ConfigFrom(conf, t.TempDir(), "2.8.3", "")
-	if err == nil {
-		t.Fatal("all of them were taken")
+	if err := cfg.CheckPlugins(t.Context()); err == nil || !strings.Contains(err.Error(), "nimbus.authorizer names the Java class a.Authorizer") {
+		t.Errorf("an authorizer that is not installed yields %v", err)
+	}
+	conf := config.Conf{"storm.thrift.transport": "a.Transport"}
+	if _, err = ConfigFrom(conf, t.TempDir(), "2.8.3", ""); err == nil {
+		t.Fatal("the transport is accepted")
 	}
 	for key := range conf {
 		if !strings.Contains(err.Error(), key) || !strings.Contains(err.Error(), conf.String(key, "?")) {

@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/access/hosted"
 	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
@@ -24,20 +25,26 @@ import (
 )
 
 // gate returns the Gate of a Nimbus with these settings. All arguments may be nil.
-func (c *Config) gate(hosted access.Plugins, trail *audit.Log, log *zap.Logger) (*access.Gate, error) {
+func (c *Config) gate(classes access.Plugins, trail *audit.Log, log *zap.Logger) (*access.Gate, error) {
 	bySASL := c.Server.Mechanisms != nil
 	overTLS := c.TLS != nil && (c.TLS.Mechanisms != nil || c.Conf.Bool(config.NimbusThriftTlsClientAuthRequired, true))
 	onlyTLS := overTLS && c.Conf.Bool(config.NimbusThriftTlsServerOnly, false)
 	return access.New(c.Conf, access.Options{
-		Key: config.NimbusAuthorizer, Authenticates: bySASL || overTLS, Anonymous: !bySASL && !onlyTLS, ConfDir: c.ConfDir, Plugins: hosted,
+		Key: config.NimbusAuthorizer, Authenticates: bySASL || overTLS, Anonymous: !bySASL && !onlyTLS, ConfDir: c.ConfDir, Plugins: classes,
 		Audit: trail, Log: log,
 	})
+}
+
+// accessPlugins returns the host for the Java classes that a Gate needs.
+func (c *Config) accessPlugins() *hosted.Plugins {
+	return hosted.New(c.Conf).Locate(config.Sources{StormHome: c.StormHome, StormVersion: c.Version, ConfDir: c.ConfDir})
 }
 
 // createGuard keeps an error for Listen, so that a Nimbus whose rules cannot be enforced opens no port.
 func (n *Nimbus) createGuard(trail *audit.Log) {
 	n.guard = &guard.Guard{Conf: n.cfg.Conf, Model: n.model, Store: n.cluster, EnforceACL: n.cfg.EnforceACL}
-	n.guard.Gate, n.unguarded = n.cfg.gate(nil, trail, n.log)
+	n.accessPlugins = n.cfg.accessPlugins()
+	n.guard.Gate, n.unguarded = n.cfg.gate(n.accessPlugins, trail, n.log)
 }
 
 // admitted returns a topology that a handler has looked up, or nil if the caller was authorized for another one.

@@ -42,6 +42,7 @@ func (n *Nimbus) takeOver(ctx context.Context, entry string) error {
 	n.log.Info("leading", zap.Int("topologies", len(topologies)), zap.Int("supervisors", len(n.model.Supervisors())),
 		zap.Duration("took", n.now().Sub(began)))
 	n.scheduling.Schedule()
+	n.credentials.Wake()
 	return nil
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access/hosted"
 	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/openfiles"
@@ -28,6 +29,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
+	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/eventlog"
 	"github.com/gust-stream/gust/nimbus/internal/failure"
@@ -92,7 +94,10 @@ type Nimbus struct {
 	blobsync    *blobsync.Replicator
 	cleaner     *cleanup.Cleaner
 	plugins     *plugins.Runner
+	credentials *credentials.Keeper
 	guard       *guard.Guard
+	// accessPlugins runs the Java classes of the guard, if it has any.
+	accessPlugins *hosted.Plugins
 	// unguarded is the reason why the conf's access rules cannot be enforced, or nil.
 	unguarded error
 
@@ -137,6 +142,7 @@ func New(cfg Config, deps Deps) *Nimbus {
 		history: newHistory(filepath.Join(cfg.LocalDir, "nimbus", "history"), log),
 		started: now(),
 	}
+	cfg.tokens.Use(state)
 	n.createParts()
 	n.connectParts()
 	n.createGuard(deps.Audit)
@@ -217,7 +223,9 @@ func (n *Nimbus) closePorts() error {
 
 // Run serves until ctx ends or the cluster state is closed. It may be called once. It waits while another Nimbus uses the same local
 // directory or blob store.
-func (n *Nimbus) Run(ctx context.Context) error { return n.runLocked(ctx) }
+func (n *Nimbus) Run(ctx context.Context) error {
+	return n.accessPlugins.Around(ctx, n.log, n.runLocked, func() { _ = n.closePorts() }) // The other error is the better one.
+}
 
 // run opens the ports and the local files, and then runs the servers and the parts. The caller holds the locks on the directories.
 func (n *Nimbus) run(ctx context.Context) error {

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/autocreds"
 	"github.com/gust-stream/gust/internal/pluginhost"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
@@ -21,12 +22,19 @@ import (
 func (c *Config) pluginHost() pluginhost.Config {
 	return pluginhost.Config{
 		Conf: c.Conf, Plugins: c.plugins, Home: c.StormHome, StormVersion: c.Version, ConfDir: c.ConfDir, Dir: filepath.Join(c.LocalDir, "nimbus"),
-		Optional: plugins.Optional(c.plugins),
+		Optional: plugins.Optional(c.plugins), Options: autocreds.KerberosOptions(c.Conf),
 	}
 }
 
 // CheckPlugins reports why the Java plug-ins that the conf names could not be loaded on this machine. It does not run them.
 func (c *Config) CheckPlugins(ctx context.Context) error {
+	classes := c.accessPlugins()
+	if _, err := c.gate(classes, nil, nil); err != nil {
+		return err
+	}
+	if err := classes.Check(ctx); err != nil {
+		return err
+	}
 	host := c.pluginHost()
 	err := host.Check(ctx)
 	if err != nil && host.Optional {

@@ -6,10 +6,9 @@ package nimbus
 
 import (
 	"context"
-	"fmt"
-	"maps"
 
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -24,29 +23,17 @@ func (n *Nimbus) UploadNewCredentials(ctx context.Context, name string, creds *s
 	if t == nil {
 		return apierr.UnknownName(name)
 	}
-	if owner := creds.GetTopoOwner(); owner != "" && owner != t.Base.GetOwner() {
-		return apierr.Denied(fmt.Sprintf("credentials are for owner %s, but topology %s belongs to %s", owner, name, t.Base.GetOwner()))
+	if creds == nil {
+		creds = storm.NewCredentials()
+	}
+	if err := credentials.CheckOwner(t, creds, n.guard.User(ctx)); err != nil {
+		return n.guard.Record(ctx, name, err)
 	}
 	if err := multisite.CheckShipping(t, creds); err != nil {
 		return err
 	}
-	if err := n.addCredentials(ctx, t.ID, creds.GetCreds()); err != nil {
+	if err := n.credentials.Add(ctx, t.ID, creds.GetCreds()); err != nil {
 		return err
 	}
 	return n.multisite.Revise(ctx, func(other *model.Topology) bool { return other.ID == t.ID })
-}
-
-func (n *Nimbus) addCredentials(ctx context.Context, id string, creds map[string]string) error {
-	return n.model.Change(id, func(*model.Topology) error {
-		old, err := n.cluster.Credentials(ctx, id)
-		if err != nil {
-			return err
-		}
-		next := &storm.Credentials{Creds: map[string]string{}}
-		if old != nil {
-			maps.Copy(next.Creds, old.Creds)
-		}
-		maps.Copy(next.Creds, creds)
-		return n.cluster.SetCredentials(ctx, id, next)
-	})
 }

@@ -72,6 +72,9 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if err := n.decideEngines(s); err != nil {
 		return err
 	}
+	if err := n.credentials.Obtain(ctx, s); err != nil {
+		return err
+	}
 	free, err := n.reserve(ctx, name)
 	if err != nil {
 		return err
@@ -283,8 +286,9 @@ func (n *Nimbus) storeState(ctx context.Context, s *model.Submission, blobsRegis
 			batch.AddBlob(key, n.self, 1)
 		}
 	}
-	if s.Creds != nil {
-		batch.SetCredentials(ctx, s.ID, s.Creds)
+	if err := n.credentials.Stage(ctx, batch, s); err != nil {
+		n.catalog.Discard(s.ID)
+		return err
 	}
 	if s.State.MultiSite != nil {
 		sitestore.SetSpan(batch, &s.State.MultiSite.Span)

@@ -41,7 +41,7 @@ func (s siteIntake) Store(ctx context.Context, sub *model.Submission) error {
 }
 
 func (s siteIntake) AddCredentials(ctx context.Context, id string, creds map[string]string) error {
-	return s.n.addCredentials(ctx, id, creds)
+	return s.n.credentials.Add(ctx, id, creds)
 }
 
 func (s siteIntake) CheckRebalance(ctx context.Context, t *model.Topology, options *storm.RebalanceOptions) (*storm.RebalanceOptions, error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/workertoken"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -24,6 +25,8 @@ type thriftPorts struct {
 	// only is set if the TLS port is the only one.
 	only    bool
 	clients clients
+	// tokens is nil if neither port accepts worker tokens.
+	tokens *workertoken.Verifier
 }
 
 // clients are nil where the other side's port is not secured. Their faults do not stop Nimbus, because supervisors also poll for their
@@ -40,11 +43,12 @@ func readThriftPorts(conf config.Conf, listen string) (thriftPorts, error) {
 			Workers:  int(conf.Int(config.NimbusThriftThreads, rpc.DefaultWorkers)),
 			QueueLen: int(conf.Int(config.NimbusQueueSize, rpc.DefaultQueueLen)),
 		},
+		tokens:  workertoken.VerifierFor(conf, workertoken.Nimbus),
 		only:    conf.Bool(config.NimbusThriftTlsServerOnly, false),
 		clients: clients{supervisors: auth.LazyClient(conf, auth.Supervisor), nimbuses: auth.LazyClient(conf, auth.Nimbus)},
 	}
 	if !p.only {
-		if err := auth.Serve(conf, auth.Nimbus, nil, &p.plain); err != nil {
+		if err := auth.Serve(conf, auth.Nimbus, p.tokens.OrNil(), &p.plain); err != nil {
 			return p, err
 		}
 	}
@@ -63,7 +67,7 @@ func readThriftPorts(conf config.Conf, listen string) (thriftPorts, error) {
 		Workers:     int(conf.Int(config.NimbusThriftTlsThreads, rpc.DefaultWorkers)),
 		QueueLen:    p.plain.QueueLen,
 	}
-	return p, auth.Serve(conf, auth.NimbusTLS, nil, p.tls)
+	return p, auth.Serve(conf, auth.NimbusTLS, p.tokens.OrNil(), p.tls)
 }
 
 // tlsOnly reports whether the non-TLS port stays closed.

@@ -14,6 +14,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
+	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/election"
 	"github.com/gust-stream/gust/nimbus/internal/eventlog"
 	"github.com/gust-stream/gust/nimbus/internal/failure"
@@ -51,6 +52,10 @@ func (n *Nimbus) createParts() {
 	})
 	n.scaleout = scaleout.New()
 	n.plugins = plugins.New(cfg.pluginHost(), n.log)
+	n.credentials = credentials.New(credentials.Config{
+		TokenLifetime: cfg.tokenLifetime, Format: cluster.FormatOf(cfg.Conf),
+		RenewEvery: time.Duration(max(cfg.Conf.Int(config.NimbusCredentialRenewersFreqSecs, 600), 1)) * time.Second,
+	})
 	n.statistics = statistics.New(statistics.Config{Conf: cfg.Conf})
 	n.health = health.New(health.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, HistoryEvery: cfg.HistoryEvery, Site: cfg.Site,
@@ -107,6 +112,9 @@ func (n *Nimbus) connectParts() {
 		Model: n.model, Store: n.cluster, Events: n.events, Leader: n.election, Replication: n.replication, Log: n.log, Now: n.now,
 		Find: n.named,
 	}
+	n.credentials.Deps = credentials.Deps{
+		Model: n.model, Store: n.cluster, Leader: n.election, Plugins: n.plugins, MultiSite: n.multisite, Log: n.log, Now: n.now,
+	}
 	n.statistics.Deps = statistics.Deps{Model: n.model, Store: n.cluster, Sites: sites, Log: n.log}
 	n.health.Deps = health.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,
@@ -151,6 +159,9 @@ func (n *Nimbus) jobs() []job {
 	}
 	if n.tls != nil {
 		jobs = append(jobs, n.tls)
+	}
+	if n.credentials.Needed() {
+		jobs = append(jobs, n.credentials)
 	}
 	return jobs
 }

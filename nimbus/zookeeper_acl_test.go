@@ -46,8 +46,14 @@ func TestWorkersReadOnlyTheirOwnZnodes(t *testing.T) {
 	if _, err := worker.Storm(ctx, other); !errors.Is(err, zk.ErrNoAuth) {
 		t.Errorf("a worker reads another topology: %v", err)
 	}
-	// The test's own session has no login, and created the directories before Nimbus started.
-	if err := site.State.SetStorm(ctx, "planted-1-1", &storm.StormBase{}); !errors.Is(err, zk.ErrNoAuth) {
+	stranger, err := cluster.Connect(ctx, cluster.Config{
+		Servers: []string{site.ZooKeeper()}, Root: "/storm", ConnectTimeout: nimbustest.Limit, Guest: true,
+	}, zap.NewNop())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer stranger.Close()
+	if err := stranger.SetStorm(ctx, "planted-1-1", &storm.StormBase{}); !errors.Is(err, zk.ErrNoAuth) {
 		t.Errorf("a stranger adds a topology: %v", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/access/hosted"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -51,8 +52,9 @@ func (c *topologyConfs) of(id string) config.Conf {
 // protect makes the Thrift server apply the rules.
 func (s *Supervisor) protect(server *rpc.Config, deps Deps) error {
 	login := server.Mechanisms != nil || server.TLS != nil
+	s.accessPlugins = hosted.New(s.cfg.Conf).Locate(config.Sources{StormHome: s.cfg.StormHome, StormVersion: s.cfg.StormVersion, ConfDir: s.cfg.ConfDir})
 	gate, err := access.New(s.cfg.Conf, access.Options{
-		Key: config.SupervisorAuthorizer, Authenticates: login, Anonymous: !login, Audit: deps.Audit, Log: s.log,
+		Key: config.SupervisorAuthorizer, Authenticates: login, Anonymous: !login, Plugins: s.accessPlugins, Audit: deps.Audit, Log: s.log,
 	})
 	gate.Protect(server, s.rules)
 	return err

@@ -20,11 +20,13 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
+	"github.com/gust-stream/gust/internal/access/hosted"
 	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/internal/push"
+	"github.com/gust-stream/gust/internal/workertoken"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -88,6 +90,8 @@ type Supervisor struct {
 	poll    chan struct{}    // signals that assignments should be polled now
 	ready   chan struct{}    // closed when Run serves
 	heard   atomic.Bool      // Nimbus took the last report of heartbeats
+
+	accessPlugins *hosted.Plugins // runs the Java classes that decide about callers, if there are any
 
 	// Set by prepare, before any goroutine runs.
 	id           string
@@ -157,6 +161,9 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	endingCall().Serve(processor, s.answerEnding)
 	push.Guard(processor, &service{s}, s.askNow)
 	settings.server.Files = deps.Files
+	if keys, ok := deps.Cluster.(workertoken.Keys); ok { // The real cluster state has this method. Without it, tokens are refused.
+		settings.tokens.Use(keys)
+	}
 	if err := s.protect(&settings.server, deps); err != nil {
 		return nil, fmt.Errorf("configure supervisor: %w", err)
 	}
@@ -187,7 +194,7 @@ func (s *Supervisor) Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("start supervisor: %w", err)
 	}
-	err = s.run(ctx)
+	err = s.accessPlugins.Around(ctx, s.log, s.run, func() { _ = s.server.Close() }) // The other error is the better one.
 	return errors.Join(err, held.Release())
 }
 

@@ -54,8 +54,10 @@ func (s *Server) admit(ctx context.Context, route route, r *http.Request) error 
 // may says whether the caller has a right; id is the topology that it is about, or "". One that has ended is left to administrators.
 func (s *Server) may(ctx context.Context, right httpd.Right, id string) (bool, error) {
 	caller := httpd.CallerOf(ctx)
-	if ok := s.cfg.Authorizer.Permits(ctx, caller, right, nil); ok || id == "" {
-		return ok, nil
+	if id == "" || !s.cfg.Authorizer.NeedsTopology() {
+		if ok := s.cfg.Authorizer.Permits(ctx, caller, right, nil); ok || id == "" {
+			return ok, nil
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout) // that of a stream is long
 	defer cancel()

@@ -35,7 +35,7 @@ type Config struct {
 	conf      config.Conf // for the keys that answers repeat
 	logviewer logLinks
 	logSecret httpd.Secret
-	mapper    access.Mapper // nil if users are principals, or gust does not have the class
+	mapper    access.Mapper // nil if users are principals, or there is no login
 	// logLogin logs in to logviewers that ask for Kerberos, if there is no logSecret.
 	logLogin *httpd.Negotiator
 }
@@ -46,12 +46,14 @@ func ConfigFrom(conf config.Conf) (cfg Config, err error) {
 	if cfg.HTTP, err = httpd.ForUI(conf); err != nil {
 		return Config{}, err
 	}
-	if cfg.Authorizer, err = httpd.ReadAuthorizer(conf, nil); err != nil {
+	if cfg.Authorizer, err = httpd.ReadAuthorizer(conf, cfg.HTTP.Plugins); err != nil {
 		return Config{}, err
 	}
 	cfg.logLogin = httpd.UINegotiator(conf)
-	if mapper, err := access.NewMapper(conf, nil); err == nil && !strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".DefaultPrincipalToLocal") {
-		cfg.mapper = mapper
+	if cfg.HTTP.Login != nil && !strings.HasSuffix(conf.String(config.StormPrincipalTolocal, ""), ".DefaultPrincipalToLocal") {
+		if mapper, err := access.NewMapper(conf, cfg.HTTP.Plugins); err == nil {
+			cfg.mapper = mapper
+		}
 	}
 	if cfg.logSecret, err = httpd.ReadSecret(conf); err != nil {
 		return Config{}, err
@@ -108,6 +110,10 @@ func New(cfg Config, deps Deps) *Server {
 
 // Run answers until ctx ends. Requests that are under way then are cut off.
 func (s *Server) Run(ctx context.Context) error {
+	return s.cfg.HTTP.Plugins.Around(ctx, s.log, s.run, s.deps.Listeners.Close)
+}
+
+func (s *Server) run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	if s.deps.Cluster == nil {
 		group.Go(func() (err error) {

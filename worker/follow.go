@@ -103,9 +103,20 @@ func (w *Worker) followCredentials(ctx context.Context) error {
 	return ended(w.cluster.WatchCredentials(ctx, w.args.TopologyID, func(c *storm.Credentials) {
 		if c != nil && !maps.Equal(c.Creds, current) {
 			current = c.Creds
+			w.takeTokens(ctx, c)
 			w.engine.SetCredentials(maps.Clone(current))
 		}
 	}))
+}
+
+// takeTokens makes later logins use the worker tokens among the credentials, which may be nil.
+func (w *Worker) takeTokens(ctx context.Context, c *storm.Credentials) {
+	if c == nil {
+		return
+	}
+	if err := w.upstream.tokens.Set(ctx, c.Creds); err != nil {
+		w.log.Warn("worker token is not readable", zap.Error(err))
+	}
 }
 
 // ended makes the end of a watch no error: it ends with the worker.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/workertoken"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -32,6 +33,8 @@ type upstream struct {
 	addr string
 	// conf is the machine's. It says where Nimbus is and how the ports are secured.
 	conf config.Conf
+	// tokens follows the topology's credentials. Each new connection logs in with the latest token.
+	tokens workertoken.Holder
 
 	mu sync.Mutex
 	// supervisor and nimbus are set by secure.
@@ -65,8 +68,8 @@ func (u *upstream) secure(visible config.Conf) {
 	limits := rpc.ClientConfig{ConnectTimeout: callTimeout, CallTimeout: callTimeout}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.supervisor = auth.WorkerClient(conf, auth.Supervisor).Config(limits)
-	u.nimbus = auth.WorkerClient(conf, auth.Nimbus).Leader(leader.Config{
+	u.supervisor = auth.WorkerClient(conf, auth.Supervisor).WithToken(u.tokens.Login(workertoken.Supervisor)).Config(limits)
+	u.nimbus = auth.WorkerClient(conf, auth.Nimbus).WithToken(u.tokens.Login(workertoken.Nimbus)).Leader(leader.Config{
 		Seeds: conf.Strings(config.NimbusSeeds), Port: int(conf.Int(config.NimbusThriftPort, 6627)), RPC: limits,
 	})
 }

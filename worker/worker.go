@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/worker/transfer"
@@ -96,7 +97,7 @@ func (w *Worker) Run(ctx context.Context) error {
 // start reads and asks for all that the engine is made from, as much of it at once as can be.
 func (w *Worker) start(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
-	connected := make(chan struct{})
+	connected, hasTokens := make(chan struct{}), make(chan struct{})
 	group.Go(func() (err error) {
 		w.cluster, err = w.connect(ctx)
 		close(connected)
@@ -108,6 +109,9 @@ func (w *Worker) start(ctx context.Context) error {
 	})
 	var assignment *storm.Assignment
 	group.Go(func() (err error) {
+		if auth.AcceptsTokens(w.local.Conf, auth.Supervisor) {
+			<-hasTokens
+		}
 		if assignment, err = w.upstream.assignment(ctx, w.args.TopologyID); assignment != nil {
 			return nil
 		}
@@ -121,6 +125,7 @@ func (w *Worker) start(ctx context.Context) error {
 	var creds *storm.Credentials
 	var base *storm.StormBase
 	group.Go(func() (err error) {
+		defer close(hasTokens)
 		<-connected
 		if w.cluster == nil {
 			return nil
@@ -128,6 +133,7 @@ func (w *Worker) start(ctx context.Context) error {
 		if creds, err = w.cluster.Credentials(ctx, w.args.TopologyID); err != nil {
 			return err
 		}
+		w.takeTokens(ctx, creds)
 		base, err = w.cluster.Storm(ctx, w.args.TopologyID)
 		return err
 	})

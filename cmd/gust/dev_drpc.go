@@ -43,6 +43,7 @@ func (s *devSite) openDRPC(ctx context.Context) {
 	cfg, err := drpc.ConfigFrom(conf)
 	var listeners drpc.Listeners
 	if err = errors.Join(refused, err, cfg.Protect(conf, s.sources.ConfDir, s.audit, s.log)); err == nil {
+		cfg.HTTP.Plugins.Locate(s.sources)
 		listeners, err = cfg.Listen(ctx, s.bind, func(key string) bool { return !ownServers && !s.chosenByUser(key) })
 	}
 	if err != nil {

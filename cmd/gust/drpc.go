@@ -28,7 +28,8 @@ func newDRPC() *cobra.Command {
 		Short: "Run a DRPC server, through which clients call topologies",
 		Long: `Accepts calls over Thrift on drpc.port and over HTTP on drpc.http.port or drpc.https.port, and passes
 them to the topologies that poll drpc.invocations.port. List its host in drpc.servers, in the conf of
-Nimbus and of the clients. It needs neither Nimbus nor ZooKeeper, and also serves Apache Storm's clusters.
+Nimbus and of the clients. It also serves Apache Storm's clusters, and needs ZooKeeper only to verify
+worker tokens.
 
 Anyone who can reach the Thrift ports can call any function, and read and answer others' requests.`,
 		Example: "  gust drpc --config /etc/storm/storm.yaml\n  curl localhost:3774/drpc/words/cat",
@@ -42,6 +43,7 @@ Anyone who can reach the Thrift ports can call any function, and read and answer
 				if err := cfg.Protect(p.conf, p.sources.ConfDir, p.audit, p.log); err != nil {
 					return err
 				}
+				cfg.HTTP.Plugins.Locate(p.sources)
 				listeners, err := cfg.Listen(ctx, d.bind, nil)
 				if err != nil {
 					return err

@@ -49,6 +49,7 @@ func openLogviewer(ctx context.Context, p process, bind string) (*logviewer.Serv
 	if err != nil {
 		return nil, err
 	}
+	cfg.HTTP.Plugins.Locate(p.sources)
 	listeners, err := cfg.HTTP.Listen(ctx, bind)
 	if err != nil {
 		return nil, err
@@ -68,6 +69,7 @@ func (s *devSite) openLogviewer(ctx context.Context) error {
 		s.log.Warn("no logviewer", zap.Error(err))
 		return nil
 	}
+	cfg.HTTP.Plugins.Locate(s.sources)
 	listeners, err := s.listenHTTP(ctx, &cfg.HTTP, config.LogviewerPort)
 	if err != nil {
 		return err

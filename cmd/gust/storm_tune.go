@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the storm commands that change a running topology: rebalance, set_log_level, upload-credentials.
+// This file holds the storm commands that change a running topology: rebalance and set_log_level.
 
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +16,6 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/stormcli"
-	"github.com/gust-stream/gust/internal/yamlfile"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -172,85 +169,4 @@ func logLevels(set, remove []string) (*storm.LogConfig, error) {
 		levels[name] = &storm.LogLevel{Action: storm.LogLevelAction_REMOVE}
 	}
 	return &storm.LogConfig{NamedLoggerLevel: levels}, nil
-}
-
-func newUploadCredentials() *cobra.Command {
-	var s settings
-	var file, user string
-	var needSome bool
-	cmd := &cobra.Command{
-		Use:     "upload-credentials TOPOLOGY [KEY VALUE ...]",
-		Aliases: []string{"upload_credentials"},
-		Short:   "Give a running topology new credentials",
-		Example: "  storm upload-credentials words --file credentials.properties",
-		Args:    usage(cobra.MinimumNArgs(1)),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			credentials, err := readCredentials(file, args[1:])
-			if err != nil {
-				return err
-			}
-			if needSome && len(credentials) == 0 {
-				return errors.New("there are no credentials to upload")
-			}
-			upload := &storm.Credentials{Creds: credentials}
-			if user != "" {
-				upload.TopoOwner = &user
-			}
-			err = s.ask(cmd.Context(), func(n *leader.Nimbus) error {
-				if plugins := credentialPlugins(cmd.Context(), n, args[0]); len(plugins) > 0 {
-					fmt.Fprintf(cmd.ErrOrStderr(), "warning: the plug-ins of %s are not run, so their credentials are not among those uploaded: %v; "+
-						"the storm script of an Apache Storm release runs them\n", config.TopologyAutoCredentials, plugins)
-				}
-				return n.UploadNewCredentials(cmd.Context(), args[0], upload)
-			})
-			if err != nil {
-				return err
-			}
-			return s.tell(cmd, "Uploaded new credentials to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
-		},
-	}
-	s.register(cmd)
-	s.registerJSON(cmd)
-	cmd.Flags().StringVarP(&file, "file", "f", "", "file of credentials: Java properties, or a JSON object")
-	cmd.Flags().StringVarP(&user, "user", "u", "", "user that the topology must belong to")
-	cmd.Flags().BoolVarP(&needSome, "exception-when-empty", "e", false, "fail when there is nothing to upload")
-	return cmd
-}
-
-// credentialPlugins returns the Java classes that produce credentials for a topology. It returns none if Nimbus does not show the conf;
-// the upload reports a topology that does not exist.
-func credentialPlugins(ctx context.Context, n *leader.Nimbus, name string) []string {
-	id, err := topologyID(ctx, n, name)
-	if err != nil {
-		return nil
-	}
-	text, err := n.GetTopologyConf(ctx, id)
-	if err != nil {
-		return nil
-	}
-	conf, err := config.ParseJSON([]byte(text))
-	if err != nil {
-		return nil
-	}
-	return conf.Strings(config.TopologyAutoCredentials)
-}
-
-func readCredentials(file string, pairs []string) (map[string]string, error) {
-	credentials := map[string]string{}
-	if file != "" {
-		data, err := os.ReadFile(file)
-		if err != nil {
-			return nil, fmt.Errorf("read credentials: %w", err)
-		}
-		if credentials, err = stormcli.Credentials(yamlfile.Text(data)); err != nil {
-			return nil, fmt.Errorf("read credentials from %s: %w", file, err)
-		}
-	}
-	if len(pairs)%2 != 0 {
-		return nil, usagef("credentials on the command line come as pairs of key and value; %q has no value", pairs[len(pairs)-1])
-	}
-	for i := 0; i < len(pairs); i += 2 {
-		credentials[pairs[i]] = pairs[i+1]
-	}
-	return credentials, nil
 }

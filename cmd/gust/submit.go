@@ -92,6 +92,11 @@ func (s *settings) submit(cmd *cobra.Command, d *submit.Topology, inactive bool)
 	if s.json {
 		options.Progress = io.Discard
 	}
+	if whole := config.Merge(conf, d.Conf); len(whole.Strings(config.TopologyAutoCredentials)) > 0 {
+		if options.Credentials, err = s.collectCredentials(ctx, whole); err != nil {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", err)
+		}
+	}
 	done, err := submit.Send(ctx, nimbus, d, options)
 	if err != nil {
 		return err

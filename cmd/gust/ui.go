@@ -38,6 +38,7 @@ with ui.filter.`,
 				if err != nil {
 					return err
 				}
+				cfg.HTTP.Plugins.Locate(p.sources)
 				if deps.Listeners, err = cfg.HTTP.Listen(ctx, cmp.Or(d.bind, p.conf.String(config.UiHost, ""))); err != nil {
 					return err
 				}
@@ -68,6 +69,7 @@ func (s *devSite) openUI(ctx context.Context) error {
 		s.log.Warn("no REST API", zap.Error(err))
 		return nil
 	}
+	cfg.HTTP.Plugins.Locate(s.sources)
 	deps.Listeners, err = s.listenHTTP(ctx, &cfg.HTTP, config.UiPort)
 	s.ui, s.uiConfig = &deps, cfg
 	return err

@@ -74,9 +74,9 @@ func (s snapshot) noteConf(f *Finding, conf config.Conf) {
 	for _, warning := range config.TopologyWarnings(own) {
 		f.note(Differs, warning, "")
 	}
-	if len(conf.Strings(config.TopologyAutoCredentials)) > 0 {
-		f.note(Differs, "it uses "+config.TopologyAutoCredentials+", and gust's Nimbus neither obtains nor renews credentials",
-			"Renew them regularly with \"storm upload-credentials\".")
+	if len(conf.Strings(config.TopologyAutoCredentials)) > 0 && len(s.conf.Strings(config.NimbusCredentialRenewersClasses)) == 0 {
+		f.note(Differs, "it uses "+config.TopologyAutoCredentials+", and this conf names no renewer for those credentials",
+			"Set "+config.NimbusCredentialRenewersClasses+" on Nimbus, or renew them regularly with \"storm upload-credentials\".")
 	}
 }
 

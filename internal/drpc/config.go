@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/workertoken"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -41,6 +42,8 @@ type Config struct {
 	MaxBytes int64
 	// Hold is the longest time that a fetch waits for a request. See spout.patience.
 	Hold time.Duration
+
+	tokens *workertoken.Verifier // nil if workers cannot log in with tokens
 
 	gate *access.Gate // set by Protect
 }
@@ -73,10 +76,11 @@ func ConfigFrom(conf config.Conf) (Config, error) {
 	if cfg.Hold > maxHold {
 		err = errors.Join(err, fmt.Errorf("conf key %s: it must be at most %d", config.GustDrpcFetchHoldMs, maxHold.Milliseconds()))
 	}
+	cfg.tokens = workertoken.VerifierFor(conf, workertoken.DRPC)
 	if cfg.Port >= 0 {
-		err = errors.Join(err, auth.Serve(conf, auth.DRPC, nil, &cfg.Calls))
+		err = errors.Join(err, auth.Serve(conf, auth.DRPC, cfg.tokens.OrNil(), &cfg.Calls))
 	}
-	err = errors.Join(err, auth.Serve(conf, auth.DRPCInvocations, nil, &cfg.Invocations))
+	err = errors.Join(err, auth.Serve(conf, auth.DRPCInvocations, cfg.tokens.OrNil(), &cfg.Invocations))
 	// A spout may poll several servers in turn, and would neglect the others while this one holds its fetch.
 	if len(conf.Strings(config.DrpcServers)) != 1 {
 		cfg.Hold = 0

@@ -10,7 +10,7 @@
 // because a function may have side effects. Nothing is stored: if the server dies, its callers lose their connections, and the
 // next server ignores late results, because its request ids start above the old ones.
 //
-// Servers share nothing and need neither Nimbus nor ZooKeeper. A spout tells the topology which server a request came from.
+// Servers share nothing, and need ZooKeeper only to verify worker tokens. A spout tells the topology which server a request came from.
 //
 // The server has no periodic task. The goroutine of each waiting caller watches that request's time limits.
 package drpc

@@ -15,6 +15,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/access/hosted"
 	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/httpd"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -24,8 +25,11 @@ import (
 // confDir may be "", and trail may be nil.
 func (c *Config) Protect(conf config.Conf, confDir string, trail *audit.Log, log *zap.Logger) (err error) {
 	login := c.Calls.Mechanisms != nil || c.Calls.TLS != nil || c.Invocations.Mechanisms != nil || c.Invocations.TLS != nil
+	if c.HTTP.Plugins == nil { // The HTTP settings are faulty, and ConfigFrom has said so.
+		c.HTTP.Plugins = hosted.New(conf)
+	}
 	c.gate, err = access.New(conf, access.Options{
-		Key: config.DrpcAuthorizer, Authenticates: login, Anonymous: !login, ConfDir: confDir, Audit: trail, Log: log,
+		Key: config.DrpcAuthorizer, Authenticates: login, Anonymous: !login, ConfDir: confDir, Plugins: c.HTTP.Plugins, Audit: trail, Log: log,
 	})
 	c.gate.Protect(&c.Calls, rules)
 	c.gate.Protect(&c.Invocations, rules)

@@ -64,6 +64,10 @@ func New(cfg Config, deps Deps) *Server {
 
 // Run serves until ctx ends. It then answers all waiting callers with SERVER_SHUTDOWN, and closes the listeners.
 func (s *Server) Run(ctx context.Context) error {
+	return s.cfg.HTTP.Plugins.Around(ctx, s.deps.Log, s.run, s.deps.Listeners.Close)
+}
+
+func (s *Server) run(ctx context.Context) error {
 	l, svc := s.deps.Listeners, service{s.broker, s.cfg.gate}
 	defer l.Close()
 	s.deps.Log.Info("DRPC is served", zap.Stringer("ports", l), zap.Duration("fetch_hold", s.cfg.Hold))
@@ -74,6 +78,12 @@ func (s *Server) Run(ctx context.Context) error {
 	group.Go(func() error {
 		return s.serveThrift(serving, l.Invocations, s.cfg.Invocations, storm.NewDistributedRPCInvocationsProcessor(svc))
 	})
+	if s.cfg.tokens != nil {
+		group.Go(func() error {
+			s.cfg.tokens.Run(serving, s.deps.Log.Named("cluster"))
+			return nil
+		})
+	}
 	if l.Calls != nil {
 		group.Go(func() error {
 			return s.serveThrift(serving, l.Calls, s.cfg.Calls, storm.NewDistributedRPCProcessor(svc))

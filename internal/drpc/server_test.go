@@ -270,7 +270,7 @@ func TestUnsupportedProtectionsAreRefused(t *testing.T) {
 	defaults, err := config.Builtin()
 	must(t, err)
 	for _, key := range []string{
-		config.DrpcAuthorizer, config.DrpcThriftTransport, config.DrpcInvocationsThriftTransport, config.StormThriftTransport,
+		config.DrpcThriftTransport, config.DrpcInvocationsThriftTransport, config.StormThriftTransport,
 		config.DrpcHttpCredsPlugin, config.DrpcHttpFilter,
 	} {
 		conf := config.Merge(defaults, config.Conf{key: "com.example.Own"})

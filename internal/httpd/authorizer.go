@@ -7,6 +7,7 @@ package httpd
 import (
 	"context"
 	"fmt"
+	"net"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
@@ -34,18 +35,35 @@ type Authorizer struct {
 // concerns only Nimbus's own port. plugins may be nil.
 func ReadAuthorizer(conf config.Conf, plugins access.Plugins) (*Authorizer, error) {
 	class := conf.String(config.NimbusAuthorizer, "")
+	if plugins != nil && class != "" && !strings.HasPrefix(conf.Class(config.NimbusAuthorizer), access.AuthorizerPackage) {
+		return &Authorizer{conf: conf, class: plugins.Authorizer(config.NimbusAuthorizer, class)}, nil
+	}
 	switch kind := class[strings.LastIndexByte(class, '.')+1:]; kind {
 	case "", "NoopAuthorizer":
 		return nil, nil //nolint:nilnil // a nil Authorizer works
 	case "SimpleACLAuthorizer", "SimpleWhitelistAuthorizer", "DenyAuthorizer":
 		class = access.AuthorizerPackage + kind
 	default:
-		if plugins == nil || strings.HasPrefix(class, access.AuthorizerPackage) {
-			return nil, fmt.Errorf("conf key %s: %s does not say what users may do; SimpleACLAuthorizer does", config.NimbusAuthorizer, class)
-		}
+		return nil, fmt.Errorf("conf key %s: %s does not say what users may do; SimpleACLAuthorizer does", config.NimbusAuthorizer, class)
 	}
 	a, err := access.NewAuthorizer(conf, config.NimbusAuthorizer, class, access.Environment{Groups: loginGroups{}, Plugins: plugins})
 	return &Authorizer{conf: conf, class: a}, err
+}
+
+// NeedsTopology reports whether a right that is granted without a topology's conf may still be denied for a topology. That is possible
+// with any class but Storm's own.
+func (a *Authorizer) NeedsTopology() bool {
+	return a != nil && !strings.HasPrefix(a.conf.Class(config.NimbusAuthorizer), access.AuthorizerPackage)
+}
+
+// peerHost returns the address that a request comes from, or "" if it is not known.
+func peerHost(ctx context.Context) string {
+	t, ok := ctx.Value(connKey{}).(tracked)
+	if !ok {
+		return ""
+	}
+	host, _, _ := net.SplitHostPort(t.conn.RemoteAddr().String()) // it is a TCP address
+	return host
 }
 
 // loginGroups returns the groups that the login has found, which include those that a proxy has named.
@@ -65,7 +83,7 @@ func (a *Authorizer) Permits(ctx context.Context, c Caller, right Right, topolog
 	if topology != nil {
 		topology = access.TopologyConf(a.conf, topology)
 	}
-	ok, err := a.class.Permit(ctx, access.Caller{User: c.Name, Principal: c.Principal}, string(right), topology)
+	ok, err := a.class.Permit(ctx, access.Caller{User: c.Name, Principal: c.Principal, Host: peerHost(ctx)}, string(right), topology)
 	if !ok && c.Principal != c.Name && strings.HasSuffix(a.conf.String(config.NimbusAuthorizer, ""), ".SimpleWhitelistAuthorizer") {
 		// A login of gust's own, such as a password file, has no principals, so its lists may have users.
 		ok, err = a.class.Permit(ctx, access.Caller{User: c.Name, Principal: c.Name}, string(right), topology)

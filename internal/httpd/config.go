@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access/hosted"
 	"github.com/gust-stream/gust/internal/audit"
 	"github.com/gust-stream/gust/internal/keystore"
 )
@@ -35,6 +36,8 @@ type Config struct {
 	Login *Login
 	// Load, where set, is told of requests and connections.
 	Load *Load
+	// Plugins lists the Java classes that the login needs. The daemon adds its authorizer, and runs them around its server.
+	Plugins *hosted.Plugins
 	// Audit, where set, records requests and failed handshakes.
 	Audit *audit.Log
 
@@ -88,7 +91,7 @@ func ForLogviewer(conf config.Conf) (Config, error) {
 
 func read(conf config.Conf, k keys) (cfg Config, err error) {
 	cfg = Config{
-		Port: int(conf.Int(k.port, 0)), TLSPort: int(conf.Int(k.tlsPort, 0)), keys: k,
+		Port: int(conf.Int(k.port, 0)), TLSPort: int(conf.Int(k.tlsPort, 0)), keys: k, Plugins: hosted.New(conf),
 		HeaderBytes: int(conf.Int(config.UiHeaderBufferBytes, 4096)), Timeout: DefaultTimeout,
 	}
 	if cfg.TLSPort > 0 {
@@ -100,7 +103,7 @@ func read(conf config.Conf, k keys) (cfg Config, err error) {
 		}
 	}
 	if conf.String(k.filter, "") != "" {
-		if cfg.Login, err = readLogin(conf, k); err != nil {
+		if cfg.Login, err = readLogin(conf, k, cfg.Plugins); err != nil {
 			return Config{}, fmt.Errorf("conf key %s: %w", k.filter, err)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/usergroups"
+	"github.com/gust-stream/gust/internal/access"
 )
 
 // The filters that there are, in the place of Java's classes.
@@ -55,17 +55,26 @@ func CallerOf(ctx context.Context) Caller {
 type Login struct {
 	identify  func(*http.Request) (Caller, error)
 	challenge string // for WWW-Authenticate
-	groups    *usergroups.Mapping
-	spnego    *spnego  // where set, it takes the place of identify
-	warnings  []string // about parameters without effect
+	groups    access.Groups
+	mapper    access.Mapper // nil unless storm.principal.tolocal names a class that gust lacks
+	spnego    *spnego       // where set, it takes the place of identify
+	warnings  []string      // about parameters without effect
 }
 
 // who identifies a caller, and may add headers to the response.
-func (l *Login) who(w http.ResponseWriter, r *http.Request) (Caller, error) {
+func (l *Login) who(w http.ResponseWriter, r *http.Request) (caller Caller, err error) {
 	if l.spnego != nil {
-		return l.spnego.identify(w, r)
+		caller, err = l.spnego.identify(w, r)
+	} else {
+		caller, err = l.identify(r)
 	}
-	return l.identify(r)
+	if err != nil || l.mapper == nil {
+		return caller, err
+	}
+	if caller.Name, err = l.mapper.ToLocal(r.Context(), cmp.Or(caller.Principal, caller.Name)); err != nil || caller.Name == "" {
+		return Caller{}, errors.Join(fmt.Errorf("%s maps the principal %q to no user", config.StormPrincipalTolocal, caller.Principal), err)
+	}
+	return caller, nil
 }
 
 // Guard lets only those on who say who they are; others get 401. A nil Login lets all on.
@@ -93,8 +102,14 @@ func (l *Login) as(caller Caller, r *http.Request) *http.Request {
 	return r.WithContext(context.WithValue(r.Context(), callerKey{}, caller))
 }
 
-func readLogin(conf config.Conf, k keys) (l *Login, err error) {
-	l = &Login{groups: usergroups.New(conf)}
+func readLogin(conf config.Conf, k keys, plugins access.Plugins) (l *Login, err error) {
+	l = &Login{}
+	if l.groups, err = access.NewGroups(conf, plugins); err != nil {
+		return nil, err
+	}
+	if class := conf.Class(config.StormPrincipalTolocal); class != "" && !slices.Contains(config.KnownClasses(config.StormPrincipalTolocal), class) {
+		l.mapper = plugins.Mapper(class)
+	}
 	params := config.Conf(conf.Map(k.params))
 	var known []string
 	switch filter := conf.String(k.filter, ""); filter {

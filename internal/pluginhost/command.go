@@ -43,8 +43,10 @@ type Config struct {
 	Home, StormVersion string
 	// ConfDir is added to the class path, where plug-ins look for their YAML files. It may be "".
 	ConfDir string
-	// Dir is a directory that belongs to the daemon alone. The host's JAR is written there.
+	// Dir is a directory that belongs to the daemon alone. The host's JAR is written there. With "", a temporary directory is used.
 	Dir string
+	// Options are options of the JVM, which those of gust.plugins.childopts override.
+	Options []string
 	// Optional lets the daemon run while the plug-ins cannot be loaded. A failed first start is then treated like a crash.
 	Optional bool
 }
@@ -82,6 +84,7 @@ func (c *Config) commandLine(ctx context.Context) ([]string, error) {
 		java, "-XX:+ExitOnOutOfMemoryError", "-Dorg.apache.logging.log4j.level=INFO", "-Dstorm.home=" + c.Home,
 		"-Dstorm.log.dir=" + config.LogDir(c.Conf, c.Home),
 	}
+	line = append(line, c.Options...)
 	if text, ok := c.Conf[config.GustPluginsChildopts].(string); ok {
 		line = append(line, strings.Fields(text)...)
 	} else {

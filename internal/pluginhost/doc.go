@@ -30,7 +30,7 @@
 // # Adding a kind of plug-in
 //
 // Implement the Java interface Service, add it to Host.create, and list a [Plugin] with that service in [Config]. A plug-in that changes
-// its arguments returns them in the reply, as the validator does and a credential renewer would. One that reads Storm's ReqContext,
+// its arguments returns them in the reply, as the validator and the credential renewers do. One that reads Storm's ReqContext,
 // such as an authorizer, needs the caller in the body, and its service sets the context on its own thread. A caller that protects
 // something must treat every error as a denial.
 package pluginhost

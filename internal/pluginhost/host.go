@@ -9,8 +9,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -44,6 +46,10 @@ type Host struct {
 	// turns has a channel for each service, which holds a value while a call is in flight.
 	turns   map[string]chan struct{}
 	started chan struct{}
+	// hasRun is true once a JVM has been ready for calls.
+	hasRun atomic.Bool
+	// temporary is true if each start needs a directory of its own, which is then in cfg.Dir.
+	temporary bool
 
 	// mu guards the remaining fields.
 	mu sync.Mutex
@@ -59,9 +65,10 @@ type Host struct {
 // when it runs again.
 func New(cfg Config, log *zap.Logger, report func(error)) *Host {
 	h := &Host{
-		cfg: cfg, log: log, report: report, command: cfg.commandLine, turns: map[string]chan struct{}{}, started: make(chan struct{}),
+		cfg: cfg, log: log, report: report, turns: map[string]chan struct{}{}, started: make(chan struct{}), temporary: cfg.Dir == "",
 		changed: make(chan struct{}),
 	}
+	h.command = h.cfg.commandLine
 	for _, plugin := range cfg.Plugins {
 		h.turns[plugin.Service] = make(chan struct{}, 1)
 	}
@@ -70,6 +77,9 @@ func New(cfg Config, log *zap.Logger, report func(error)) *Host {
 
 // Started is closed once the first JVM has loaded and prepared all plug-ins, or has failed to and they are optional.
 func (h *Host) Started() <-chan struct{} { return h.started }
+
+// HasRun reports whether the plug-ins have ever been loaded.
+func (h *Host) HasRun() bool { return h.hasRun.Load() }
 
 // Run keeps a JVM running until ctx ends. It returns an error only if the first start of required plug-ins fails, which usually means that the conf is wrong.
 func (h *Host) Run(ctx context.Context) error {
@@ -120,6 +130,12 @@ func (h *Host) start(ctx context.Context) (p *process, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if h.temporary {
+		if h.cfg.Dir, err = os.MkdirTemp("", "gust-plugins-"); err != nil {
+			return nil, fmt.Errorf("create a directory for the JAR of the plug-in host: %w", err)
+		}
+		defer os.RemoveAll(h.cfg.Dir) //nolint:errcheck // A JVM that has started keeps its JAR open, so nothing needs to stay.
+	}
 	line, err := h.command(ctx)
 	if err != nil {
 		return nil, err
@@ -133,6 +149,7 @@ func (h *Host) start(ctx context.Context) (p *process, err error) {
 	body := map[string]any{"conf": json.RawMessage(conf), "plugins": h.cfg.Plugins}
 	err = jvm.call(call{Service: "host", Method: "start", Body: body}, nil, timeout, fmt.Errorf("the plug-ins were not ready after %v", timeout))
 	if err == nil {
+		h.hasRun.Store(true)
 		h.log.Info("plug-in host started", zap.Int("pid", jvm.cmd.Process.Pid))
 		return jvm, nil
 	}

@@ -39,6 +39,8 @@ type Result struct {
 type Options struct {
 	// Inactive submits the topology with its spouts deactivated.
 	Inactive bool
+	// Credentials are stored with the topology, if there are any.
+	Credentials map[string]string
 	// Warnings receives the names of files that are left out of the JAR. Progress receives the progress of a large upload,
 	// and Result.Warning. Neither may be nil.
 	Warnings, Progress io.Writer
@@ -79,8 +81,11 @@ func Send(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (R
 	if o.Inactive {
 		status = storm.TopologyInitialStatus_INACTIVE
 	}
-	err = nimbus.SubmitTopologyWithOpts(ctx, d.Name, location, string(text), d.Storm, &storm.SubmitOptions{InitialStatus: status})
-	if err != nil {
+	options := &storm.SubmitOptions{InitialStatus: status}
+	if len(o.Credentials) > 0 {
+		options.Creds = &storm.Credentials{Creds: o.Credentials}
+	}
+	if err := nimbus.SubmitTopologyWithOpts(ctx, d.Name, location, string(text), d.Storm, options); err != nil {
 		return Result{}, explainRefusal(d, err)
 	}
 	summary, err := nimbus.GetTopologySummaryByName(ctx, d.Name)

@@ -65,6 +65,10 @@ func describe(service string) (what string, critical bool) {
 		return "the topology validator has failed, so a submit was refused", false
 	case notifierService:
 		return "the action notifier has missed an action", false
+	case credentialService:
+		return "a credential plug-in has failed, so a submit was refused", false
+	case renewerService:
+		return "a credential renewer has failed, so credentials may expire", false
 	case metricsService:
 		return "a cluster metrics consumer has missed data points", false
 	default:

@@ -17,11 +17,13 @@ import (
 
 // The services of the plug-in host that Nimbus uses.
 const (
-	schedulerService = "scheduler"
-	validatorService = "validator"
-	notifierService  = "notifier"
-	metricsService   = "metrics"
-	rackService      = "racks"
+	schedulerService  = "scheduler"
+	validatorService  = "validator"
+	notifierService   = "notifier"
+	metricsService    = "metrics"
+	rackService       = "racks"
+	credentialService = "credentials"
+	renewerService    = "renewer"
 )
 
 // Named returns the plug-ins that Nimbus has to run for a conf.
@@ -38,6 +40,13 @@ func Named(conf config.Conf) ([]pluginhost.Plugin, error) {
 	add(notifierService, config.NimbusTopologyActionNotifierPluginClass)
 	add(rackService, config.StormNetworkTopographyPlugin,
 		"org.apache.storm.networktopography.DefaultRackDNSToSwitchMapping", "org.apache.storm.testing.AlternateRackDNSToSwitchMapping")
+	addAll := func(service, key string) {
+		for _, class := range conf.Strings(key) {
+			list = append(list, pluginhost.Plugin{Service: service, Key: key, Class: class})
+		}
+	}
+	addAll(credentialService, config.NimbusAutocredentialPluginsClasses)
+	addAll(renewerService, config.NimbusCredentialRenewersClasses)
 	const key = config.StormClusterMetricsConsumerRegister
 	consumers, _ := conf[key].([]any)
 	for i, entry := range consumers {

@@ -54,7 +54,7 @@ type Runner struct {
 	// host is nil if no plug-in is configured.
 	host   *pluginhost.Host
 	faults faults
-	// validating counts the submits that wait for the validator.
+	// validating counts the submits that wait for the validator or for credentials.
 	validating atomic.Int32
 	// actions is the notifier's queue, or nil if there is no notifier.
 	actions chan action

@@ -136,7 +136,21 @@ public final class Host {
                 return new MetricsService(plugins);
             case "racks":
                 return new RackService(plugins.get(0));
+            case "principal mapping":
+                return new PrincipalService(plugins.get(0), conf);
+            case "group mapping":
+                return new GroupService(plugins.get(0), conf);
+            case "renewer":
+                return new RenewerService(plugins, conf);
+            case "credentials":
+                return new NimbusCredentialService(plugins, conf);
+            case "auto-credentials":
+                return new AutoCredentialService(plugins, conf);
             default:
+                // A daemon may have several authorizers. Each is a service of its own, whose name ends with its conf key.
+                if (name.startsWith("authorizer of ")) {
+                    return new AuthorizerService(plugins.get(0), conf);
+                }
                 throw new Refusal("the plug-in host has no service " + name);
         }
     }
