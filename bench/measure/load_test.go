@@ -15,7 +15,7 @@ import (
 
 // TestLoadsRunOnGo is about the sides: nothing of gust's may need a JVM, or the rows would compare Java with Java.
 func TestLoadsRunOnGo(t *testing.T) {
-	t.Parallel()
+	t.Chdir(t.TempDir()) // A load with TLS writes its key stores below the cluster's directory, which is relative here.
 	defaults, err := config.Builtin()
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +25,6 @@ func TestLoadsRunOnGo(t *testing.T) {
 			continue
 		}
 		t.Run(l.name, func(t *testing.T) {
-			t.Parallel()
 			code := l.topology(rig.Gust, &rig.Bundle{Python: "python3"})
 			text, err := l.confOf(&Run{}, rig.Gust, &rig.Cluster{}, l.name)
 			if err != nil {
