@@ -108,6 +108,8 @@ func (c *client) dispatch(f *wire.Frame, fields *wire.Fields) error {
 		return c.server.store.Rollback(c.ctx, session)
 	case wire.Get:
 		return c.get(fields, session)
+	case wire.GetMany:
+		return c.getMany(fields, session)
 	case wire.Iterate:
 		return c.iterate(fields, session)
 	case wire.Drop:

@@ -29,6 +29,7 @@ const (
 	Get
 	Iterate
 	Drop
+	GetMany
 )
 
 // The answers.

@@ -2,6 +2,7 @@
 """How keys and values become bytes. An encoder has a name, which the state keeps and checks at every open, and four methods."""
 
 import json
+from json.encoder import encode_basestring
 
 
 class Bytes:
@@ -35,16 +36,16 @@ class JSON:
         self._encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), sort_keys=True, allow_nan=False).encode
 
     def key(self, key):
-        return self._encode(key).encode()
+        return (encode_basestring(key) if type(key) is str else self._encode(key)).encode()
 
     def value(self, value):
-        return self._encode(value).encode()
+        return b"%d" % value if type(value) is int else self._encode(value).encode()
 
     def load_key(self, data):
         return self._tuples(json.loads(data))
 
     def load_value(self, data):
-        return json.loads(data)
+        return int(data) if type(data) is bytes and data.isdigit() else json.loads(data)
 
     @classmethod
     def _tuples(cls, key):

@@ -4,17 +4,20 @@
 import os
 import struct
 import time
+from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Any
 
 from . import arena, wire
 from .encoding import JSON
-from .errors import AwayError, StateError, TooLargeError
+from .errors import AwayError, ProtocolError, StateError, TooLargeError
 from .session import Session
 from .xxh64 import xxh64
 
 MAX_KEY = 32 << 10
 MAX_VALUE = 64 << 20
 _PAGE = 1 << 20  # bytes of entries that an iteration asks for at a time
+_MAX_KEYS = 4096  # of one request
 _NONE = object()
 
 
@@ -43,6 +46,7 @@ class State:
         self._dirty = {}
         self._prepared = None  # the changes under _txid
         self._txid = None
+        self._asks_many = True  # until the server turns out not to know that request
         self._committed = []  # (commit number, changes) that the table may not show yet, oldest first
         self._session = Session(socket, definition, wait, arena.suits() if in_place is None else in_place)
         try:
@@ -71,6 +75,33 @@ class State:
         """The value of key, or default."""
         found = self._get(self._encoding.key(key))
         return default if found is None else self._encoding.load_value(found)
+
+    def get_many(self, keys: Iterable[Any], default: Any = None) -> list[Any]:
+        """The values of keys, in their order. They are read in one request, which for more than about 16 keys is quicker than get.
+
+        While there are uncommitted changes, the keys are read singly.
+        """
+        encoded = list(map(self._encoding.key, keys))
+        found = []
+        if self._asks_many and not self._dirty and not self._prepared and max(map(len, encoded), default=0) <= MAX_KEY:
+            try:
+                while len(found) < len(encoded):
+                    found += self._ask_many(encoded[len(found) : len(found) + _MAX_KEYS])
+            except ProtocolError:
+                self._asks_many = False
+        found += map(self._get, encoded[len(found) :])
+        load = self._encoding.load_value
+        return [default if value is None else load(value) for value in found]
+
+    def _ask_many(self, keys: list[bytes]) -> list[Any]:
+        """The committed values of the first keys, at least of one."""
+        lengths = struct.pack("<%dH" % len(keys), *map(len, keys))
+        fields = self._session.call(wire.GET_MANY, wire.sized(lengths) + wire.sized(b"".join(keys)))
+        found, offsets, values = fields.bytes(), fields.bytes(), fields.bytes()
+        if not 0 < len(found) <= len(keys) or len(offsets) != 4 * len(found):
+            raise ProtocolError("the state server answers for %d of %d keys" % (len(found), len(keys)))
+        ends = struct.unpack("<%dI" % len(found), offsets)
+        return [values[start:end] if there else None for there, start, end in zip(found, (0, *ends), ends)]
 
     def put(self, key, value):
         """Sets key to value. Both are encoded here and now: a later change of a list that was put needs a put of its own."""

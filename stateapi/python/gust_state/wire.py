@@ -6,7 +6,7 @@ import struct
 
 from .errors import BY_CODE, ProtocolError, StateError, TooLargeError
 
-HELLO, OPEN, PREPARE, COMMIT, WRITE, ROLLBACK, GET, ITERATE, DROP = range(1, 10)
+HELLO, OPEN, PREPARE, COMMIT, WRITE, ROLLBACK, GET, ITERATE, DROP, GET_MANY = range(1, 11)
 ANSWER = 128
 ERROR = 255
 MAGIC = 0x54535547
@@ -15,6 +15,7 @@ MAX_FRAME = 256 << 20
 PUT, DELETE = 1, 2
 
 _HEADER = struct.Struct("<IBI")
+_SHORT_PUT = struct.Struct("BBB").pack
 
 
 def uvarint(n):
@@ -88,6 +89,8 @@ def batch(changes):
     for key, value in changes.items():
         if value is None:
             parts += (b"\x02", uvarint(len(key)), key)
+        elif len(key) < 0x80 and len(value) < 0x80:
+            parts += (_SHORT_PUT(PUT, len(key), len(value)), key, value)
         else:
             parts += (b"\x01", uvarint(len(key)), uvarint(len(value)), key, value)
     return b"".join(parts)
