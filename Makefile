@@ -98,8 +98,8 @@ demo: ## run a word count and watch it (Ctrl-C ends it); installs only Java and 
 	@scripts/storm-home $(STORM_VERSION) $(STORM_HOME_DIR)
 	@scripts/demo
 
-dist: ## build archives, .deb and .rpm into dist/ (TARGETS=linux/amd64 for one system)
-	@scripts/setup --demo
+dist: ## build archives, .deb, .rpm and the Python wheel into dist/ (TARGETS=linux/amd64 for one system)
+	@scripts/setup --dist
 	@scripts/dist $(TARGETS)
 
 test-dist: setup ## the same for this machine only, into build/dist, for the tests of the manual

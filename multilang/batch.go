@@ -71,7 +71,7 @@ func (b *Batch) Apply() error {
 		return nil
 	}
 	if b.up {
-		side.up = true
+		side.up, side.framed = true, side.child.decode.framed
 		b.from.start()
 	}
 	for i := range b.messages {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/multilang/codec"
 	"github.com/gust-stream/gust/multilang/component"
+	"github.com/gust-stream/gust/multilang/internal/frame"
 	"github.com/gust-stream/gust/tuple"
 )
 
@@ -29,6 +30,8 @@ type Bolt struct {
 
 	delivered int64 // tuples of all time
 	probe     probe // see checkKeeping
+
+	frames frame.Builder // the open frame in out
 
 	out    chunk  // messages on their way to the outbox
 	ids    []byte // lists of task ids, the same
@@ -78,6 +81,9 @@ func (b *Bolt) Room() int {
 	c := b.child
 	room := c.cfg.Settings.MaxPending - int(c.out.unsent.Load())
 	if room <= 0 {
+		if b.framed { // a child that collects a batch says nothing that would lead to another look
+			b.Flush()
+		}
 		c.wanting.Store(true)
 		room = c.cfg.Settings.MaxPending - int(c.out.unsent.Load())
 	}
@@ -87,9 +93,9 @@ func (b *Bolt) Room() int {
 // Deliver gives the child a tuple, which goes out with the next Flush at the latest. One that cannot be written is failed here.
 func (b *Bolt) Deliver(t *tuple.Tuple) {
 	r, place := b.hold(t)
-	text, err := b.write(b.out.text, r, t)
-	if err == nil && len(text)-len(b.out.text) > b.child.cfg.Settings.MaxMessage {
-		err = fmt.Errorf("%d bytes, more than %s allows", len(text)-len(b.out.text), keyMessageBytes)
+	text, size, err := b.encode(r, t)
+	if err == nil && size > b.child.cfg.Settings.MaxMessage {
+		err = fmt.Errorf("%d bytes, more than %s allows", size, keyMessageBytes)
 	}
 	if err != nil {
 		b.release(place)
@@ -99,14 +105,14 @@ func (b *Bolt) Deliver(t *tuple.Tuple) {
 		return
 	}
 	b.out.text = text
+	b.frames.Count += 2 // the id and the values
 	b.out.tuples++
 	b.delivered++
 	b.child.out.unsent.Add(1)
 	b.silent++
 	if b.silent >= b.child.life.stride.Load() {
 		b.silent = 0
-		b.child.life.beatSent(b.child.now())
-		b.out.text = heartbeat(b.out.text, b.child.out.format)
+		b.addHeartbeat()
 	}
 	if len(b.out.text) >= chunkSize {
 		b.Flush()
@@ -119,6 +125,7 @@ func (b *Bolt) Flush() {
 		return
 	}
 	b.child.cfg.Usage.hold(b.held)
+	b.frames.End(b.out.text)
 	b.out = chunk{text: b.child.out.put(b.out)}
 }
 
@@ -155,9 +162,14 @@ func (b *Bolt) Up() bool { return b.up && !b.broken }
 
 // Sync lets what was delivered go out to a child that is up, and a heartbeat behind it.
 func (b *Bolt) Sync() {
-	b.child.life.beatSent(b.child.now())
-	b.out.text = heartbeat(b.out.text, b.child.out.format)
+	b.addHeartbeat()
 	b.out = chunk{text: b.child.out.put(b.out)}
+}
+
+func (b *Bolt) addHeartbeat() {
+	b.child.life.beatSent(b.child.now())
+	b.frames.End(b.out.text)
+	b.out.text = heartbeat(b.out.text, b.child.out.format)
 }
 
 // Synced says that the child has answered all heartbeats: it has worked through what came before Sync, and what it said to that is applied.
@@ -230,7 +242,12 @@ func (b *Bolt) setSource(s *tuple.Source) error {
 	head, ok := b.heads[s]
 	if !ok {
 		var err error
-		if head, err = writeHead(b.child.out.format, s); err != nil {
+		if b.framed {
+			head, err = frameHead(s)
+		} else {
+			head, err = writeHead(b.child.out.format, s)
+		}
+		if err != nil {
 			return err
 		}
 		b.heads[s] = head

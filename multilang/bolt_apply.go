@@ -14,7 +14,11 @@ import (
 	"github.com/gust-stream/gust/tuple"
 )
 
-func (b *Bolt) start() {}
+// start forgets the heads of tuples that were delivered before the child had chosen its encoding.
+func (b *Bolt) start() {
+	clear(b.heads)
+	b.source = nil
+}
 
 func (b *Bolt) apply(m *message) error {
 	b.silent = 0

@@ -91,6 +91,7 @@ type executorSide struct {
 	child  *child
 	runner component.Runner
 	up     bool // the handshake is done
+	framed bool // the child has accepted binary batches
 	broken bool // the child is given up: what still comes of it is left out
 }
 
@@ -174,7 +175,7 @@ func (c *child) live(ctx context.Context, failed *ChildError) error {
 	mark := fmt.Sprintf("%d-%d-%d", os.Getpid(), c.cfg.Task, c.birth.UnixNano())
 	defer c.startLogHandler(environ, "log-"+mark)()
 	var reading, others sync.WaitGroup
-	environ = environment(environ, c.cfg.Env, mark)
+	environ = offerBatches(environment(environ, c.cfg.Env, mark))
 	p, err := startHeld(c.cfg.Command, environ, c.cfg.Dir, mark, &others)
 	if err != nil {
 		others.Wait()

@@ -72,6 +72,7 @@ type decoder struct {
 	walker  codec.Walker
 	streams []*component.Stream
 	bolt    bool
+	framed  bool  // the child has accepted binary batches; it is set before the first batch is handed over
 	stormPy bool  // the child may use it
 	free    []any // where values of tuples are cut from
 	values  []any // scratch

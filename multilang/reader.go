@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// batchSize bounds the messages of a batch.
+	// batchSize bounds the messages of a batch, apart from those of its last frame.
 	batchSize = 256
 	// maxHeavy bounds the bytes of a child's messages that wait in the channel; the last of them may go beyond.
 	maxHeavy = 1 << 20
@@ -47,7 +47,8 @@ func (l listener) Read(p []byte) (int, error) {
 
 // read takes in messages until the stream ends or one cannot be understood.
 func (c *child) read(ctx context.Context, stdout io.Reader, exited <-chan struct{}) {
-	r := codec.NewReader(listener{stdout, c}, c.cfg.Settings.Format, c.cfg.Settings.MaxMessage)
+	stdout = listener{stdout, c}
+	r := codec.NewReader(stdout, c.cfg.Settings.Format, c.cfg.Settings.MaxMessage)
 	greeted := false
 	rest := time.NewTimer(0)
 	defer rest.Stop()
@@ -66,7 +67,12 @@ func (c *child) read(ctx context.Context, stdout io.Reader, exited <-chan struct
 		b := c.batch()
 		for {
 			b.bytes += len(raw)
-			if err = c.take(raw, r.Rest(), b, &greeted); err != nil || len(b.messages) == batchSize || !r.Ready() {
+			err = c.take(raw, r.Rest(), b, &greeted)
+			if b.up && c.decode.framed {
+				r = c.frameReader(r, stdout)
+				break
+			}
+			if err != nil || len(b.messages) >= batchSize || !r.Ready() {
 				break
 			}
 			if raw, err = r.Next(); err != nil {
@@ -162,9 +168,12 @@ func (c *child) take(raw, rest []byte, b *Batch, greeted *bool) error {
 	if !*greeted {
 		*greeted = true
 		b.up = true
-		if c.greet(raw) {
+		if c.greetFramed(raw) || c.greet(raw) {
 			return nil
 		}
+	}
+	if c.decode.framed {
+		return c.decode.decodeFrame(raw, b)
 	}
 	m := b.next()
 	err := c.decode.decode(raw, m)

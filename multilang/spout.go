@@ -5,6 +5,7 @@ package multilang
 // This file drives a spout that is a child process.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,9 +54,17 @@ func (s *Spout) Ready() bool { return s.up && !s.broken && !s.busy && len(s.queu
 func (s *Spout) Emitted() int { return s.emitted }
 
 // Next asks for tuples, if Ready.
-func (s *Spout) Next() {
-	if s.Ready() {
-		s.emitted = 0
+func (s *Spout) Next() { s.NextUpTo(1) }
+
+// NextUpTo is Next, and lets a child that has accepted batches continue until it has emitted room tuples. A room of 0 means any number.
+func (s *Spout) NextUpTo(room int) {
+	if !s.Ready() {
+		return
+	}
+	s.emitted = 0
+	if s.framed {
+		s.give(command{"next", min(cmp.Or(room, maxNext), maxNext)})
+	} else {
 		s.give(command{"next", ""})
 	}
 }
@@ -78,17 +87,24 @@ func (s *Spout) give(c command) {
 	s.proceed()
 }
 
-// proceed sends the next command, if the child has answered the last one.
+// proceed sends the next command, or a frame of them, if the child has answered the last one.
 func (s *Spout) proceed() {
 	if !s.up || s.broken || s.busy || len(s.queue) == 0 {
 		return
 	}
-	c := s.queue[0]
-	s.queue[0] = command{}
-	if s.queue = s.queue[1:]; len(s.queue) == 0 {
+	var text []byte
+	var err error
+	sent := 1
+	if s.framed {
+		sent = min(len(s.queue), maxNext)
+		text, err = appendCommands(s.text[:0], s.queue[:sent])
+	} else {
+		text, err = appendCommand(s.text[:0], s.child.out.format, s.queue[0])
+	}
+	clear(s.queue[:sent])
+	if s.queue = s.queue[sent:]; len(s.queue) == 0 {
 		s.queue = s.queue[:0:0]
 	}
-	text, err := appendCommand(s.text[:0], s.child.out.format, c)
 	if err != nil { // an id comes from the child, so that it can be written
 		s.broken = true
 		s.child.fault(fmt.Errorf("write the id of a tuple: %w", err))

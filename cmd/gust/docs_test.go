@@ -42,11 +42,11 @@ func TestPythonBoltPage(t *testing.T) {
 	if lines := bytes.Count(shown[0][2], []byte("\n")) + bytes.Count(shown[1][2], []byte("\n")); lines >= 40 {
 		t.Errorf("a bolt and its test take %d lines", lines)
 	}
-	library, err := os.ReadFile(filepath.Join(root, "build", "multilang", "storm.py"))
-	if err != nil {
-		t.Fatalf("%v; make multilang-children makes it", err)
+	for _, name := range []string{"gust", "gust_state"} {
+		if err := os.CopyFS(filepath.Join(dir, "resources", name), os.DirFS(filepath.Join(root, "python", name))); err != nil {
+			t.Fatal(err)
+		}
 	}
-	write("resources/storm.py", library)
 
 	unit := exec.CommandContext(t.Context(), "python3", "-m", "unittest", "test_split")
 	unit.Dir = filepath.Join(dir, "resources")

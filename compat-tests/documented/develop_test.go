@@ -12,6 +12,8 @@ func TestPythonPage(t *testing.T) {
 	h, p := newLab(t, "laptop").bootDeveloper("laptop"), readPage(t, "docs/develop/python.md")
 	h.installPackage()
 	h.writeShownFiles(p.name, ".")
+	p.leaveOut("pip install", "the host has no package index, and python/tests/test_install.py installs from a git URL")
+	h.run(p.take("zipfile"))
 	h.run(p.take("mvn"))
 	h.run("sudo rm /usr/bin/java") // the page says that the rest needs none
 	expect(t, h.run(p.take("unittest")), `Ran 1 test`)

@@ -172,7 +172,7 @@ func (l *lab) boot(name string, mounts ...string) *host {
 		env: []string{"PATH=/usr/local/bin:/usr/bin:/bin:/usr/local/go/bin", "HOME=/home/ada", "USER=ada", "LANG=C.UTF-8"},
 	}
 	u.write("app.jar", read(t, l.jar))
-	for _, pattern := range []string{"SHA256SUMS", "gust_*_" + runtime.GOARCH + ".deb", "gust-*.rpm", "gust-storm_*_" + runtime.GOARCH + ".tar.gz"} {
+	for _, pattern := range []string{"SHA256SUMS", "gust_*_" + runtime.GOARCH + ".deb", "gust-*.rpm", "gust-storm_*_" + runtime.GOARCH + ".tar.gz", "*.whl"} {
 		file := filepath.Base(l.distFile(pattern))
 		check(t, os.Symlink("/mnt/dist/"+file, u.path(file)))
 	}

@@ -6,7 +6,9 @@ package documented
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/gust-stream/gust/internal/testbed"
@@ -25,7 +27,11 @@ func (u *user) writeShownFiles(page, dir string) {
 func (u *user) writeTutorial() {
 	u.t.Helper()
 	u.writeShownFiles("docs/develop/python.md", ".")
-	u.write("resources/storm.py", checkout(u.t, "build/multilang/storm.py"))
+	files, err := filepath.Glob("../../python/gust*/*.py")
+	check(u.t, err)
+	for _, file := range files {
+		u.write("resources/"+strings.TrimPrefix(file, "../../python/"), read(u.t, file))
+	}
 }
 
 func TestRunAsAnOrdinaryUser(t *testing.T) {

@@ -87,11 +87,13 @@ func plan(ctx context.Context, all bool, binaries string) ([]job, error) {
 		{name: "lint", argv: []string{"scripts/lint"}},
 		{name: "Go API of the last release", argv: []string{"scripts/apidiff"}},
 		{name: "web page: format, types, built files", argv: []string{"npm", "-s", "--prefix", "ui/web", "run", "check"}},
+		{name: "Python package", argv: []string{"scripts/python-test"}},
 		browser,
 	}
 	var tags []string
 	if all {
 		tags = []string{"-tags=live"}
+		jobs = append(jobs, job{name: "Python package, live", argv: []string{"scripts/python-test", "-m", "live"}})
 	}
 	var fuzzing []job
 	for _, module := range []string{"compat-tests", "bench", "."} {

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The life of a component's process, from the handshake to its exit status."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import sys
+import threading
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from ._channel import encode, marshal_is_known
+from ._context import Context
+from ._output import Redirection, install_logging
+from ._task import Task, describe
+
+if TYPE_CHECKING:
+    from ._components import Component
+
+
+def run(create: Callable[[], Component]) -> int:
+    """Runs a component until the worker stops it or it cannot continue, and returns the exit status."""
+    if os.isatty(0):
+        print("This program is a component of a topology, and a worker must start it. Try: gust run TOPOLOGY.yaml", file=sys.stderr)
+        return 2
+    go_worker = "GUST_MULTILANG_CHILD" in os.environ
+    batches = os.environ.pop("GUST_MULTILANG_BATCHES", "") == "1" and marshal_is_known()
+    output = Redirection(go_worker)
+    pipes = output.pipes
+    pipes.any_metric = go_worker
+    try:
+        conf, context = pipes.handshake(batches)
+    except (EOFError, ValueError) as error:
+        print(f"no multilang handshake: {str(error) or 'standard input is empty'}", file=sys.stderr)
+        return 2
+    try:
+        component = create()
+        install_logging(pipes)
+        task = component._attach(pipes, conf, Context(context))
+        task.start()
+        try:
+            _exit_on_sigterm(component)
+            _serve(task, output)
+        finally:
+            task.stop()
+    except Exception as error:
+        pipes.items.append(encode({"command": "error", "msg": describe(error)}))
+        return 1
+    finally:
+        with contextlib.suppress(OSError):  # the worker may have closed the pipe
+            output.poll(force=True)
+            pipes.flush()
+        pipes.close()
+    return 0
+
+
+def _serve(task: Task, output: Redirection) -> None:
+    pipes = output.pipes
+    while pipes.usable:
+        output.poll()
+        pipes.flush()
+        try:
+            messages = pipes.read(task.timeout())
+        except EOFError:
+            return
+        if messages:
+            task.handle(messages)
+        else:
+            task.idle()
+
+
+def _exit_on_sigterm(component: Component) -> None:
+    """Lets close() run when the worker stops the process. Without one, the signal's default action is quicker."""
+    if component._has_close() and threading.current_thread() is threading.main_thread():
+        if signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
+            signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))

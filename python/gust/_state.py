@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Keyed state as a mapping. It collects changes so that they can be undone, and leaves storage to the client in gust_state."""
+
+from __future__ import annotations
+
+from collections.abc import ItemsView, Iterable, Iterator, MutableMapping, ValuesView
+from operator import itemgetter
+from typing import Any, Protocol
+
+import gust_state
+from gust_state.state import MAX_KEY, MAX_VALUE
+
+_MAX_PREFETCHED_VALUE = 16 << 10  # bytes; hundreds of larger values would take too much memory
+
+
+class Encoding(Protocol):
+    """Converts keys and values to bytes and back. A state records the name, and cannot be opened with another."""
+
+    name: str
+
+    def key(self, key: Any, /) -> bytes: ...
+    def value(self, value: Any, /) -> bytes: ...
+    def load_key(self, data: bytes, /) -> Any: ...
+    def load_value(self, data: bytes, /) -> Any: ...
+
+
+class Encoded:
+    """The client's encoding for keys and values that State has already encoded."""
+
+    key = value = load_key = load_value = itemgetter(slice(None))  # the quickest function that returns bytes unchanged
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+
+
+class Client(Protocol):
+    """The part of gust_state.State that this package uses."""
+
+    def get(self, key: bytes) -> bytes | None: ...
+    def get_many(self, keys: list[bytes]) -> list[bytes | None]: ...
+    def put(self, key: bytes, value: bytes) -> None: ...
+    def delete(self, key: bytes) -> None: ...
+    def items(self) -> Iterable[tuple[bytes, bytes]]: ...
+    def commit(self) -> None: ...
+    def close(self) -> None: ...
+
+
+class State(MutableMapping[Any, Any]):
+    """The keyed state of a task, which works like a dict.
+
+    Values are encoded when they are assigned and decoded when they are read. After modifying a list or dict that you have read,
+    assign it again. len() and iteration read the whole state. Use it only from the thread that calls the bolt.
+    """
+
+    def __init__(self, client: Client, encoding: Encoding) -> None:
+        self._client = client
+        self._encoding = encoding
+        self._encode_key = encoding.key
+        self._encode = encoding.value
+        self._decode = encoding.load_value
+        # In both, None means that the key is absent. _known has the changes and what was prefetched since the last commit.
+        self._changes: list[tuple[bytes, bytes | None]] = []
+        self._known: dict[bytes, bytes | None] = {}
+        # While this is a list, it collects the keys that had to be read singly, and whether each would be worth prefetching.
+        self._misses: list[tuple[Any, bool]] | None = None
+
+    def get(self, key: Any, default: Any = None) -> Any:
+        data = self._read(key, self._encode_key(key))
+        return default if data is None else self._decode(data)
+
+    def add(self, key: Any, amount: Any = 1) -> Any:
+        """Adds to the value of a key and returns the result. A missing key is set to the amount."""
+        encoded = self._encode_key(key)
+        data = self._known.get(encoded) or self._read(key, encoded)
+        total = amount if data is None else self._decode(data) + amount
+        self._write(encoded, self._encode(total))
+        return total
+
+    def __getitem__(self, key: Any) -> Any:
+        data = self._read(key, self._encode_key(key))
+        if data is None:
+            raise KeyError(key)
+        return self._decode(data)
+
+    def __setitem__(self, key: Any, value: Any) -> None:
+        self._write(self._encode_key(key), self._encode(value))
+
+    def __delitem__(self, key: Any) -> None:
+        encoded = self._encode_key(key)
+        if self._read(key, encoded) is None:
+            raise KeyError(key)
+        self._write(encoded, None)
+
+    def __contains__(self, key: object) -> bool:
+        return self._read(key, self._encode_key(key)) is not None
+
+    def __iter__(self) -> Iterator[Any]:
+        return (self._encoding.load_key(key) for key, _ in self._scan())
+
+    def __len__(self) -> int:
+        return sum(1 for _ in self._scan())
+
+    def __bool__(self) -> bool:
+        return any(True for _ in self._scan())
+
+    def items(self) -> ItemsView[Any, Any]:
+        return _Items(self)
+
+    def values(self) -> ValuesView[Any]:
+        return _Values(self)
+
+    def clear(self) -> None:
+        for key, _ in self._scan():
+            self._write(key, None)
+
+    def _read(self, key: Any, encoded: bytes) -> bytes | None:
+        if encoded in self._known:
+            return self._known[encoded]
+        data = self._client.get(encoded)
+        if self._misses is not None:
+            self._misses.append((key, data is None or len(data) <= _MAX_PREFETCHED_VALUE))
+        return data
+
+    def _write(self, key: bytes, data: bytes | None) -> None:
+        if len(key) > MAX_KEY or (data is not None and len(data) > MAX_VALUE):
+            sizes = f"a key of {len(key)} bytes with a value of {len(data or b'')} bytes"
+            raise gust_state.TooLargeError(f"cannot store {sizes}; the limits are {MAX_KEY} and {MAX_VALUE}")
+        self._known[key] = data
+        self._changes.append((key, data))
+
+    def _scan(self) -> Iterator[tuple[bytes, bytes]]:
+        """Yields the entries as they were at the start. The caller may change the state meanwhile."""
+        changed = dict(self._changes)
+        for key, data in self._client.items():
+            if key not in changed:
+                yield key, data
+        for key, changed_data in changed.items():
+            if changed_data is not None:
+                yield key, changed_data
+
+    def _prefetch(self, keys: list[Any]) -> None:
+        try:
+            encoded = set(map(self._encode_key, keys))
+        except Exception:
+            return  # the tuple with the bad key gets the error when it is processed
+        unknown = list(encoded.difference(self._known))
+        self._known.update(zip(unknown, self._client.get_many(unknown)))
+
+    def _undo(self, mark: int) -> None:
+        """Drops all but the first mark changes."""
+        if len(self._changes) > mark:
+            for key, _ in self._changes[mark:]:
+                self._known.pop(key, None)
+            del self._changes[mark:]
+            self._known.update(self._changes)
+
+    def _commit(self) -> None:
+        if self._changes:
+            put = self._client.put
+            for key, data in dict(self._changes).items():
+                if data is None:
+                    self._client.delete(key)
+                else:
+                    put(key, data)
+            self._client.commit()
+            self._changes.clear()
+        self._known.clear()
+
+
+class _Items(ItemsView[Any, Any]):
+    """Iterates with one scan, where ItemsView would look up each key again."""
+
+    _mapping: State
+
+    def __iter__(self) -> Iterator[tuple[Any, Any]]:
+        encoding = self._mapping._encoding
+        return ((encoding.load_key(key), encoding.load_value(data)) for key, data in self._mapping._scan())
+
+
+class _Values(ValuesView[Any]):
+    _mapping: State
+
+    def __iter__(self) -> Iterator[Any]:
+        return (self._mapping._decode(data) for _, data in self._mapping._scan())

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The task of a stateful bolt.
+
+The invariant is that an ack leaves the process only after every change made before it has been committed. A commit has three steps:
+
+1. The queued emits are sent, so that a crash of this process cannot keep the changes of a tuple and lose its emits.
+2. The state server makes the changes durable.
+3. The held acks are sent.
+
+A crash before step 2 has ended loses only changes of tuples that were not acked, and those are replayed. A crash between steps 2 and 3
+replays tuples whose changes were kept, so they take effect twice. If the commit raises an error, its outcome may be unknown. The
+process then fails the held tuples and exits, and its successor starts from what the server has.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from time import monotonic
+from typing import TYPE_CHECKING, Any
+
+import gust_state
+
+from ._bolt_task import BoltTask
+from ._channel import Channel, encode
+from ._state import Client, Encoded, State
+from ._tuple import Tuple
+
+if TYPE_CHECKING:
+    from ._components import StatefulBolt
+
+# A bolt that has had no input for this long commits early, since the spouts may be waiting for its acks.
+_IDLE_SECONDS = 0.002
+# The keys of this many tuples are read in one request. For fewer, reading each key from shared memory is quicker.
+_MIN_PREFETCH = 16
+_MAX_PREFETCH = 512
+
+
+class StatefulTask(BoltTask):
+    """Holds acks back until the state has been committed."""
+
+    component: StatefulBolt
+
+    def __init__(self, component: StatefulBolt, channel: Channel) -> None:
+        super().__init__(component, channel)
+        self.acks = []
+        self.open_client: Callable[[dict[str, Any], dict[str, Any], Encoded], Client] = gust_state.for_bolt
+        self._since: float | None = None  # when the uncommitted work began
+        self._key_positions: list[int] = []  # the values of a tuple that the bolt was last seen to use as keys
+
+    def start(self) -> None:
+        bolt = self.component
+        self._client = self.open_client(bolt.conf, bolt.context.raw, Encoded(bolt.encoding.name))
+        self._state = bolt.state = State(self._client, bolt.encoding)
+        self.changes = self._state._changes
+        super().start()
+        self._commit()
+
+    def stop(self) -> None:
+        self.items.extend([encode({"command": "fail", "id": held}) for held in self.acks])
+        self.acks.clear()
+        try:
+            super().stop()
+        finally:
+            self._client.close()
+
+    def execute(self, tuples: list[Tuple]) -> None:
+        for start in range(0, len(tuples), _MAX_PREFETCH):
+            if self._since is None:
+                self._since = monotonic()
+            part = tuples[start : start + _MAX_PREFETCH]
+            if len(part) >= _MIN_PREFETCH:
+                self._learn_keys(part.pop(0))
+                for position in self._key_positions:
+                    self._state._prefetch([tup.values[position] for tup in part if position < len(tup.values)])
+            super().execute(part)
+            # A commit drops what was prefetched, so this is the best time for one.
+            if monotonic() - self._since >= self.component.commit_seconds / 2:
+                self.idle()
+
+    def _learn_keys(self, tup: Tuple) -> None:
+        """Processes a tuple, and notes which of its values the bolt has read as keys. A wrong guess costs only time."""
+        values = tup.values.copy()
+        misses: list[tuple[Any, bool]] = []
+        self._state._misses = misses
+        super().execute([tup])
+        self._state._misses = None
+        if misses:
+            self._key_positions = [position for position, value in enumerate(values) if (value, True) in misses]
+
+    def between_tuples(self) -> None:
+        if self._since is not None and monotonic() - self._since >= self.component.commit_seconds:
+            self._commit()
+            self._since = monotonic()
+        super().between_tuples()
+
+    def tick(self) -> None:
+        self.mark = len(self.changes)
+        try:
+            self.component.tick()
+        except Exception as error:
+            self.caught(error)
+            self._state._undo(self.mark)
+        self.idle()
+
+    def timeout(self) -> float | None:
+        return None if self._since is None else _IDLE_SECONDS
+
+    def idle(self) -> None:
+        self._commit()
+        self._since = None
+
+    def _commit(self) -> None:
+        self.channel.flush()
+        self._state._commit()
+        self.items.extend(self.acks)
+        self.acks.clear()
+        self.channel.flush()
+
+    def caught(self, error: Exception) -> None:
+        if isinstance(error, gust_state.StateError) and not isinstance(error, gust_state.TooLargeError):
+            raise error  # the state is unusable, and the next tuple would fare no better
+        super().caught(error)
+
+    def ack(self, tup: Tuple) -> None:
+        super().ack(tup)
+        self.mark = len(self.changes)  # the ack may depend on the changes so far, so they must not be undone
+
+    def fail(self, tup: Tuple) -> None:
+        if tup is self.current and tup._ids:
+            self._state._undo(self.mark)
+        super().fail(tup)

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Kills and fences a stateful bolt on a real state server."""
+
+import os
+import random
+import subprocess
+import tempfile
+
+import gust_state
+import pytest
+
+pytestmark = pytest.mark.live
+
+COUNT = """
+    import gust
+
+    class It(gust.StatefulBolt):
+        def process(self, tup):
+            self.state.add(tup["word"])
+"""
+
+
+class Server:
+    def __init__(self, directory, memory):
+        self.command = [os.environ["GUST_BINARY"], "state", "serve", "--dir", directory, "--memory-dir", memory]
+        self.socket = os.path.join(directory, "state.sock")
+        self.start()
+
+    def start(self, *flags):
+        self.process = subprocess.Popen([*self.command, *flags], stdout=subprocess.PIPE, text=True)
+        assert self.process.stdout.readline().startswith("gust state ready")
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+    def open(self):
+        return gust_state.open_state("test", "", "it", 0, 1, socket=self.socket)
+
+    def entries(self):
+        with self.open() as state:
+            return dict(state.items())
+
+
+@pytest.fixture
+def server():
+    with tempfile.TemporaryDirectory() as directory, tempfile.TemporaryDirectory(dir="/dev/shm") as memory:
+        server = Server(directory, memory)
+        yield server
+        server.kill()
+
+
+def acks(messages):
+    return [message["id"] for message in messages if message["command"] == "ack"]
+
+
+def test_what_was_acked_survives_kills_of_the_bolt_and_the_server(start, server):
+    chance = random.Random(1)
+    for attempt in range(12):
+        child = start(COUNT, GUST_STATE_SOCKET=server.socket)
+        words = [f"{attempt}-{n}" for n in range(600)]
+        child.send(*words[:300])
+        messages = child.until("ack")
+        child.send(*words[300:])
+        for _ in range(chance.choice([0, 1, 299, 300, 500])):
+            messages += child.until("ack")
+        child.process.kill()
+        if attempt % 3 == 0:
+            server.kill()
+            server.start("--new-arena")  # which reads everything from disk
+        entries = server.entries()
+        assert all(entries.get(word) == 1 for word in acks(messages + child.rest()))
+
+
+def test_no_ack_comes_while_the_server_is_away(start, server):
+    child = start(COUNT, GUST_STATE_SOCKET=server.socket)
+    child.send("first")
+    child.until("ack")
+    server.kill()
+    child.send("second")
+    while "waiting for the state server" not in (message := child.read()).get("msg", ""):
+        assert message["command"] != "ack"
+    server.start()
+    assert acks(child.until("ack")) == ["second"]
+    assert server.entries() == {"first": 1, "second": 1}
+
+
+def test_a_fenced_bolt_acks_nothing_and_exits(start, server):
+    old = start(COUNT, GUST_STATE_SOCKET=server.socket)
+    old.send("cow")
+    old.until("ack")
+    new = start(COUNT, GUST_STATE_SOCKET=server.socket)
+    new.send("cow")
+    new.until("ack")
+    old.send("cow")
+    messages = old.rest()
+    assert acks(messages) == [] and "FencedError" in messages[-1]["msg"]
+    assert old.process.wait() == 1
+    assert server.entries() == {"cow": 2}
+
+
+def test_get_many_agrees_with_get(server):
+    with server.open() as state:
+        for n in range(0, 10_000, 2):
+            state.put(n, "x" * (3 << 20) if n in (10, 20, 30) else n)
+        state.commit()
+        keys = [*range(10_000), ""]
+        assert state.get_many(keys, "none") == [state.get(key, "none") for key in keys]
+        assert state._asks_many
+        assert state.get_many(["k" * 70_000, 2]) == [None, 2]
+        state.put(1, "new")
+        state.delete(2)
+        assert state.get_many([1, 2, 4]) == ["new", None, 4]
+
+
+def test_get_many_on_a_server_that_does_not_know_the_request(server, monkeypatch):
+    monkeypatch.setattr(gust_state.wire, "GET_MANY", 63)
+    with server.open() as state:
+        state.put("a", 1)
+        state.commit()
+        assert state.get_many(["a", "b"]) == [1, None]
+        assert not state._asks_many
+        state.put("a", 2)
+        state.commit()
+    assert server.entries() == {"a": 2}

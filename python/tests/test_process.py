@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Components as processes, on plain multilang. The tests of package multilang run them on binary batches."""
+
+import signal
+
+NOISY = """
+    import ctypes, logging, multiprocessing, os, subprocess, sys
+    import gust
+    print("at import", flush=True)
+
+    class It(gust.Bolt):
+        def process(self, tup):
+            print("from print")
+            ctypes.PyDLL(None).write(1, b"from C\\n", 7)
+            subprocess.run("cat; echo from a program", shell=True)
+            forked = multiprocessing.get_context("fork").Process(target=logging.error, args=["from a fork"])
+            forked.start()
+            forked.join()
+            ctypes.PyDLL(None).write(1, b"x" * 2_000_000, 2_000_000)
+            logging.getLogger("library").warning("from logging")
+            self.log.debug("below the level")
+            self.metric("unregistered")
+            self.emit(tup["word"])
+"""
+
+
+def test_stray_output_goes_to_the_log(start):
+    child = start(NOISY)
+    child.send("cow")
+    messages = child.until("ack")
+    child.process.stdin.close()
+    messages += child.rest()
+    assert child.process.wait() == 0
+    logs = [(message["level"], message["msg"]) for message in messages if message["command"] == "log"]
+    for text in "at import", "from print", "from C", "from a program":
+        assert (2, f"stdout: {text}") in logs
+    assert (3, "library: from logging") in logs
+    text = repr(logs)
+    assert "more bytes were left out" in text and "dropping the metric unregistered" in text
+    assert "below the level" not in text and "from a fork" not in text
+    assert [message for message in messages if message["command"] != "log"] == [
+        {"command": "emit", "stream": "default", "tuple": ["cow"], "anchors": ["cow"], "need_task_ids": False},
+        {"command": "ack", "id": "cow"},
+    ]
+
+
+def test_a_batch_ends_by_time_and_sigterm_calls_close(start):
+    source = """
+        import gust
+        print("buffered")
+
+        class It(gust.BatchBolt):
+            batch_seconds = 0.01
+
+            def process_batch(self, tuples):
+                self.emit("one", "too many") if tuples[0][0] == "bad" else self.emit(len(tuples))
+
+            def close(self):
+                self.log.info("closed")
+
+        It().run()
+    """
+    child = start(source, ["it.py"])
+    child.send("a", "b")
+    emit = child.until("emit")[-1]
+    assert (emit["tuple"], emit["anchors"]) == ([2], ["a", "b"])
+    child.send("bad")
+    assert "one argument for each field of ['word'], but got 2" in child.until("error")[-1]["msg"]
+    child.beat()
+    assert {"command": "fail", "id": "bad"} in child.until("sync")
+    child.process.send_signal(signal.SIGTERM)
+    assert {"command": "log", "level": 2, "msg": "it: closed"} in child.rest()
+
+
+def test_an_error_in_the_module_is_reported(start):
+    child = start("import no_such_module")
+    assert "No module named 'no_such_module'" in child.until("error")[-1]["msg"]
+    assert child.process.wait() == 1
