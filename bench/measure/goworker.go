@@ -67,6 +67,7 @@ func goWorkerRows() []report.Row {
 			Gust: "acked-two-tls gust", Unit: report.PerSecond, Factor: 0.8, Target: "at least 0.8 of plain",
 		},
 	}
+	rows = append(rows, pythonPackageRows()...)
 	for _, at := range []struct{ id, workers string }{{"latency-one", "one worker"}, {"latency-two", "two workers"}} {
 		for _, p := range []string{"p50", "p99"} {
 			rows = append(rows, report.Row{
@@ -99,8 +100,8 @@ func loads() []load {
 	const bound = 1000
 	all := []load{
 		{
-			name: "python-json", rows: []string{"python-json", "python-json-alone", "python-json-recorded", "python-msgpack"}, script: "split.py",
-			spouts: 1, splits: 1, sinks: 1, workers: 1, conf: python, pending: bound, counted: spoutID,
+			name: "python-json", rows: []string{"python-json", "python-json-alone", "python-json-recorded", "python-msgpack", "python-package"},
+			script: "split.py", spouts: 1, splits: 1, sinks: 1, workers: 1, conf: python, pending: bound, counted: spoutID,
 		},
 		{
 			name: "python-msgpack", rows: []string{"python-msgpack", "python-msgpack-alone", "python-msgpack-recorded"}, script: "split_msgpack.py", only: "gust",
@@ -146,7 +147,7 @@ func loads() []load {
 			all = append(all, l)
 		}
 	}
-	return all
+	return append(all, pythonPackageLoads()...)
 }
 
 // flatBound bounds the tuples of spouts that emit as much as they can.
@@ -228,6 +229,13 @@ func (s *side) loads(ctx context.Context, b *rig.Bundle, rep int) error {
 // load runs one topology: submit, warm up, measure, kill.
 func (s *side) load(ctx context.Context, b *rig.Bundle, l load, rep int) (err error) {
 	name := fmt.Sprintf("%s-%d", l.name, rep)
+	if l.redis {
+		var stop func()
+		if l, stop, err = s.withRedis(ctx, l); err != nil {
+			return err
+		}
+		defer stop()
+	}
 	conf, err := l.confOf(s.Run, s.Kind, s.Cluster, name)
 	if err != nil {
 		return err
@@ -244,7 +252,12 @@ func (s *side) load(ctx context.Context, b *rig.Bundle, l load, rep int) (err er
 	if err := s.nimbus.SubmitTopologyWithOpts(ctx, name, location, conf, l.topology(s.Kind, b), options); err != nil {
 		return fmt.Errorf("submit: %w", err)
 	}
-	defer func() { err = errors.Join(err, kill(context.WithoutCancel(ctx), s.Cluster, s.nimbus, name)) }()
+	defer func() {
+		err = errors.Join(err, kill(context.WithoutCancel(ctx), s.Cluster, s.nimbus, name))
+		if l.state {
+			err = errors.Join(err, s.RemoveState(context.WithoutCancel(ctx), name))
+		}
+	}()
 	w := &work{side: s, load: l, rep: rep, name: name}
 	if err := w.awaitStart(ctx); err != nil {
 		return err
@@ -283,6 +296,9 @@ func (w *work) awaitStart(ctx context.Context) error {
 			if !slices.Contains(w.pids, l.PID) {
 				w.pids = append(w.pids, l.PID)
 			}
+		}
+		if len(sinks) == 0 {
+			return len(spouts[0].Marks) > 0, nil
 		}
 		return w.load.counted == "" || len(sinks[0].Marks) > 0, nil
 	}); err != nil {

@@ -28,7 +28,7 @@ const (
 	sinkID  = "sink"  // acks
 )
 
-// load is a topology: spouts, Python bolts unless there are none, sinks, one acker.
+// load is a topology: spouts, Python bolts and sinks if there are any, and one acker.
 type load struct {
 	name   string
 	rows   []string // that it is for
@@ -45,6 +45,8 @@ type load struct {
 	only string
 	// tls encrypts the connections between the workers.
 	tls bool
+	// redis and state say that the Python bolts need a Redis server, or leave keyed state behind.
+	redis, state bool
 	// as is the load that this one is another try of, with another bound; "" if it is none.
 	as string
 }
@@ -62,7 +64,9 @@ func (l load) topology(kind rig.Kind, b *rig.Bundle) *storm.StormTopology {
 		t.Bolts[splitID] = &storm.Bolt{BoltObject: child, Common: shuffled(from, common(l.splits, "word"))}
 		from = splitID
 	}
-	t.Bolts[sinkID] = &storm.Bolt{BoltObject: l.own(kind, "TallyBolt"), Common: shuffled(from, common(l.sinks))}
+	if l.sinks > 0 {
+		t.Bolts[sinkID] = &storm.Bolt{BoltObject: l.own(kind, "TallyBolt"), Common: shuffled(from, common(l.sinks))}
+	}
 	return t
 }
 

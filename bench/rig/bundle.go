@@ -50,7 +50,7 @@ func (s *Site) NewBundle(ctx context.Context) (*Bundle, error) {
 	return b, writeJar(b.Go, func(z *zip.Writer) error {
 		faults := []error{
 			addFiles(z, b.Resources), addFile(z, filepath.Join(children, "storm.py"), 0o644), addFile(z, program, 0o755),
-			addText(z, component.Binary+".sh", component.Launcher),
+			addText(z, component.Binary+".sh", component.Launcher), s.addPythonPackage(z),
 		}
 		return errors.Join(faults...)
 	})

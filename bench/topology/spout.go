@@ -5,6 +5,8 @@
 package main
 
 import (
+	"math/rand/v2"
+	"strconv"
 	"time"
 
 	"github.com/gust-stream/gust/multilang/component"
@@ -18,6 +20,7 @@ type rateSpout struct {
 	tally    *tally
 	began    time.Time
 	sentence any
+	words    int64 // if not 0, each tuple is a random one of so many words
 	acked    bool
 	gap      time.Duration // 0: flat out, below 0: silent
 	due      time.Duration // since began
@@ -32,6 +35,7 @@ func (s *rateSpout) Open(ctx *component.Context, _ *component.SpoutOutput) (err 
 	}
 	s.acked = ctx.Conf["bench.acked"] != false
 	s.sentence = ctx.Conf["bench.sentence"]
+	s.words, _ = ctx.Conf["bench.words"].(int64)
 	s.began = time.Now()
 	s.tally, err = newTally(ctx, s.gap > 0)
 	return err
@@ -54,7 +58,9 @@ func (s *rateSpout) Next(out *component.SpoutOutput) error {
 		s.next++
 	}
 	value := s.sentence
-	if value == nil {
+	if s.words > 0 {
+		value = strconv.FormatInt(10_000_000+rand.Int64N(s.words), 10) //nolint:gosec // a load, not a secret
+	} else if value == nil {
 		value = id
 	}
 	if s.acked {

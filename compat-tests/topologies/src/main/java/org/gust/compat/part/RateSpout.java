@@ -16,7 +16,7 @@ import org.apache.storm.tuple.Values;
  *
  * <p>By the topology's conf: {@code bench.rate} is how many a second, 0 as many as go, below 0 none; {@code bench.acked}
  * whether they have ids; {@code bench.sentence} what they say, a number if it is missing. The ledger is a {@link Tally}.
- * With {@code bench.words}, which Go does not have, each says one of so many words.
+ * With {@code bench.words}, each says one of so many words.
  */
 public final class RateSpout extends BaseRichSpout {
     private static final long SECOND = 1_000_000_000L;

@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Counts words in keyed state, with the package gust."""
+
+import counting
+import gust
+
+
+class Count(gust.StatefulBolt):
+    def setup(self) -> None:
+        self.state.update(dict.fromkeys(counting.all_words(self.conf), 0))
+
+    def process(self, tup: gust.Tuple) -> None:
+        self.state.add(tup.values[0])
+
+
+Count().run()
