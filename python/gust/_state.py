@@ -55,6 +55,7 @@ class State(MutableMapping[Any, Any]):
     def __init__(self, client: Client, encoding: Encoding) -> None:
         self._client = client
         self._encoding = encoding
+        self._json = type(encoding) is gust_state.JSON
         self._encode_key = encoding.key
         self._encode = encoding.value
         self._decode = encoding.load_value
@@ -71,7 +72,13 @@ class State(MutableMapping[Any, Any]):
     def add(self, key: Any, amount: Any = 1) -> Any:
         """Adds to the value of a key and returns the result. A missing key is set to the amount."""
         encoded = self._encode_key(key)
-        data = self._known.get(encoded) or self._read(key, encoded)
+        data = self._known.get(encoded)
+        if data and self._json and type(amount) is int and data.isdigit():  # counting, without the cost of four calls
+            count = int(data) + amount
+            self._known[encoded] = data = b"%d" % count
+            self._changes.append((encoded, data))
+            return count
+        data = self._read(key, encoded)
         total = amount if data is None else self._decode(data) + amount
         self._write(encoded, self._encode(total))
         return total

@@ -36,6 +36,14 @@ def test_state_is_a_mapping():
     assert runner.state == {"kept": [1]}
 
 
+def test_add_uses_the_bolts_encoding():
+    bolt = Script(lambda bolt, tup: bolt.state.add(b"k", b"1"))
+    bolt.encoding = gust_state.Bytes()
+    runner = BoltRunner(bolt)
+    runner.send_many([[], [], []])
+    assert runner.state == {b"k": b"111"}
+
+
 @pytest.mark.parametrize("how", ["raise", "fail"])
 def test_the_changes_of_a_failed_tuple_are_undone(how):
     def steps(bolt, tup):
