@@ -81,9 +81,7 @@ func (b *Bolt) Room() int {
 	c := b.child
 	room := c.cfg.Settings.MaxPending - int(c.out.unsent.Load())
 	if room <= 0 {
-		if b.framed { // a child that collects a batch says nothing that would lead to another look
-			b.Flush()
-		}
+		b.Flush() // only the writer announces room, and it is not involved if the pipe takes these tuples at once
 		c.wanting.Store(true)
 		room = c.cfg.Settings.MaxPending - int(c.out.unsent.Load())
 	}

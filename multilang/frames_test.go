@@ -103,6 +103,20 @@ func TestPackageFillsABatch(t *testing.T) {
 	}
 }
 
+// A child that collects tuples says nothing, so a Room of 0 must mean that the writer has them and will announce room.
+func TestNoRoomLeavesNothingUnflushed(t *testing.T) {
+	t.Parallel()
+	b, cfg := packageBed(t, "Batches", Settings{MaxPending: 10}, map[string]string{batchesVariable: "0"})
+	b.asBolt(cfg)
+	b.until("the handshake", b.bolt.Up)
+	for i := 0; i < 50 && b.bolt.Room() > 0; i++ {
+		b.bolt.Deliver(b.tuple(i))
+	}
+	if b.bolt.Room() == 0 && b.bolt.out.tuples > 0 {
+		t.Errorf("no room, with %d tuples that the writer does not have", b.bolt.out.tuples)
+	}
+}
+
 func TestPackageSpout(t *testing.T) {
 	t.Parallel()
 	b, cfg := packageBed(t, "Numbers", Settings{}, map[string]string{})
