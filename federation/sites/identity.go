@@ -6,11 +6,9 @@ package sites
 
 import (
 	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -18,6 +16,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/certs"
 )
 
 // protocol is negotiated in the TLS handshake (ALPN). It identifies the version of all messages between sites.
@@ -34,46 +33,32 @@ func NewIdentity(dir, name string) error {
 	if err := CheckName(name); err != nil {
 		return err
 	}
-	public, private, err := ed25519.GenerateKey(nil)
+	_, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return fmt.Errorf("make a key: %w", err)
 	}
-	template := &x509.Certificate{
+	pair, err := certs.Sign(x509.Certificate{
 		Subject:     pkix.Name{CommonName: name},
 		DNSNames:    []string{name},
-		NotBefore:   time.Now().AddDate(0, 0, -1),
 		NotAfter:    time.Now().AddDate(10, 0, 0),
-		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-	}
-	certificate, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
+	}, private, nil)
 	if err != nil {
-		return fmt.Errorf("make a certificate: %w", err)
+		return err
 	}
-	key, err := x509.MarshalPKCS8PrivateKey(private)
+	key, err := pair.KeyPEM()
 	if err != nil {
-		return fmt.Errorf("encode the key: %w", err)
+		return err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	certificateFile, keyFile := Files(dir, name)
-	if err := writePEM(keyFile, "PRIVATE KEY", key, 0o600); err != nil {
+	if err := certs.WriteNew(keyFile, key, 0o600); err != nil {
 		return err
 	}
-	if err := writePEM(certificateFile, "CERTIFICATE", certificate, 0o644); err != nil {
+	if err := certs.WriteNew(certificateFile, pair.CertificatePEM(), 0o644); err != nil {
 		return errors.Join(err, os.Remove(keyFile))
-	}
-	return nil
-}
-
-func writePEM(path, kind string, content []byte, mode os.FileMode) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return err
-	}
-	if err := errors.Join(pem.Encode(file, &pem.Block{Type: kind, Bytes: content}), file.Sync(), file.Close()); err != nil {
-		return errors.Join(err, os.Remove(path))
 	}
 	return nil
 }

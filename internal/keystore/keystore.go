@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 
@@ -66,32 +67,48 @@ func (f File) Key() (tls.Certificate, error) {
 
 // Trusted returns the certificates in the store that are there to be trusted. Those that belong to a private key are not.
 func (f File) Trusted() (*x509.CertPool, error) {
+	certificates, err := f.TrustedCertificates()
+	if err != nil {
+		return nil, err
+	}
+	pool := x509.NewCertPool()
+	for _, c := range certificates {
+		pool.AddCert(c)
+	}
+	return pool, nil
+}
+
+// TrustedCertificates is like Trusted, but returns a list.
+func (f File) TrustedCertificates() (certificates []*x509.Certificate, err error) {
 	data, err := regular.ReadFile(f.Path)
 	if err != nil {
 		return nil, fmt.Errorf("read trust store: %w", err)
 	}
-	pool := x509.NewCertPool()
-	found := false
 	switch {
 	case bytes.HasPrefix(data, []byte(jksMagic)):
-		found, err = jksTrusted(data, f.Password, pool)
+		certificates, err = jksTrusted(data, f.Password)
 	case bytes.Contains(data, []byte(pemMagic)):
-		found = pool.AppendCertsFromPEM(data)
+		certificates = pemTrusted(data)
 	default:
-		var certificates []*x509.Certificate
 		certificates, err = pkcs12.DecodeTrustStore(data, f.Password)
-		for _, c := range certificates {
-			pool.AddCert(c)
-			found = true
-		}
 	}
-	if err == nil && !found {
+	if err == nil && len(certificates) == 0 {
 		err = ErrNoCertificates
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read trust store %s: %w", f.Path, err)
 	}
-	return pool, nil
+	return certificates, nil
+}
+
+// pemTrusted skips what it cannot parse, as x509.CertPool does, because a system's bundle may hold such certificates.
+func pemTrusted(data []byte) (certificates []*x509.Certificate) {
+	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil && block.Type == "CERTIFICATE" && len(block.Headers) == 0 {
+			certificates = append(certificates, c)
+		}
+	}
+	return certificates
 }
 
 func pkcs12Key(data []byte, password string) (tls.Certificate, error) {
@@ -137,10 +154,10 @@ func jksKey(data []byte, password string) (tls.Certificate, error) {
 	return tls.Certificate{}, ErrNoKey
 }
 
-func jksTrusted(data []byte, password string, pool *x509.CertPool) (found bool, err error) {
+func jksTrusted(data []byte, password string) (certificates []*x509.Certificate, err error) {
 	store, err := openJKS(data, password)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	for _, alias := range store.Aliases() {
 		if !store.IsTrustedCertificateEntry(alias) {
@@ -148,14 +165,13 @@ func jksTrusted(data []byte, password string, pool *x509.CertPool) (found bool, 
 		}
 		entry, err := store.GetTrustedCertificateEntry(alias)
 		if err != nil {
-			return false, fmt.Errorf("certificate %s: %w", alias, err)
+			return nil, fmt.Errorf("certificate %s: %w", alias, err)
 		}
 		c, err := x509.ParseCertificate(entry.Certificate.Content)
 		if err != nil {
-			return false, fmt.Errorf("certificate %s: %w", alias, err)
+			return nil, fmt.Errorf("certificate %s: %w", alias, err)
 		}
-		pool.AddCert(c)
-		found = true
+		certificates = append(certificates, c)
 	}
-	return found, nil
+	return certificates, nil
 }

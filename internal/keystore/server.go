@@ -38,6 +38,9 @@ func readServer(key, trust File) (*tls.Config, error) {
 		if cfg.ClientCAs, err = trust.Trusted(); err != nil {
 			return nil, err
 		}
+		if cfg.VerifyConnection, err = trust.revocationCheck(); err != nil {
+			return nil, err
+		}
 		cfg.ClientAuth = tls.RequireAndVerifyClientCert
 	}
 	return cfg, nil
