@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/doctor"
 	"github.com/gust-stream/gust/internal/footprint"
 )
 
@@ -71,6 +72,7 @@ func (d *daemonSettings) start() (config.Conf, config.Sources, *zap.Logger, erro
 	}
 	log = withFile(log, d.name, conf, sources)
 	warn(log, sources)
+	warnOfOpenPorts(log, doctor.OpenPorts(conf, d.daemons(), d.bind))
 	return conf, sources, log, nil
 }
 

@@ -143,6 +143,7 @@ func (s *devSite) logOf(daemon string) *zap.Logger {
 // supervisor goes first, so that its workers end while Nimbus and the cluster state still answer them; the cluster state
 // goes last, since all stand on it.
 func runDev(ctx context.Context, site devSite, ready func(context.Context) error) error {
+	warnOfOpenPorts(site.log, site.openPorts())
 	defer closeAudit(site.audit, site.log)
 	stack := run.New(ctx)
 	starting, cancel := stack.Guard(ctx)

@@ -46,6 +46,7 @@ func Examine(ctx context.Context, in Input) Report {
 		checkPorts(in, found.includes(in.Conf)),
 		checkNetwork(ctx, in),
 		checkTridentRoot(in),
+		checkSecurity(ctx, in),
 		ofCluster,
 	))
 }

@@ -21,6 +21,7 @@ const (
 	Differs   Verdict = "differs" // gust runs, but not as Storm does or not as well as it could
 	Blocks    Verdict = "blocks"  // a daemon or topology does not start until something is changed
 	Unchecked Verdict = "unchecked"
+	Warning   Verdict = "warning" // gust does what Storm does, and that is not safe
 )
 
 // Area says what kind of thing a finding is about.
@@ -30,6 +31,7 @@ type Area string
 const (
 	Keys       Area = "key"
 	Local      Area = "local"
+	Security   Area = "security"
 	Cluster    Area = "cluster"
 	Machines   Area = "machine"
 	Topologies Area = "topology"
@@ -46,7 +48,7 @@ type Finding struct {
 
 // note adds a remark to a finding, which keeps the worse verdict.
 func (f *Finding) note(verdict Verdict, detail, action string) {
-	order := []Verdict{Works, Unchecked, Differs, Blocks}
+	order := []Verdict{Works, Unchecked, Warning, Differs, Blocks}
 	if slices.Index(order, verdict) > slices.Index(order, f.Verdict) {
 		f.Verdict = verdict
 	}
@@ -85,7 +87,14 @@ func (r Report) Print(out io.Writer) error {
 	for _, section := range []struct {
 		area  Area
 		title string
-	}{{Keys, "Configuration"}, {Local, "This machine"}, {Cluster, "Cluster"}, {Machines, "Machines of the cluster"}, {Topologies, "Topologies"}} {
+	}{
+		{Keys, "Configuration"},
+		{Local, "This machine"},
+		{Security, "Security"},
+		{Cluster, "Cluster"},
+		{Machines, "Machines of the cluster"},
+		{Topologies, "Topologies"},
+	} {
 		title := section.title + "\n"
 		for _, f := range r.Findings {
 			if f.Area != section.area {
@@ -107,8 +116,12 @@ func (r Report) Print(out io.Writer) error {
 			page.WriteString("\n")
 		}
 	}
-	fmt.Fprintf(&page, "Result: %s (works %d, differs %d, blocks %d, unchecked %d)\n",
-		r.Verdict, r.Counts[Works], r.Counts[Differs], r.Counts[Blocks], r.Counts[Unchecked])
+	var warnings string
+	if n := r.Counts[Warning]; n > 0 {
+		warnings = fmt.Sprintf(", warning %d", n)
+	}
+	fmt.Fprintf(&page, "Result: %s (works %d, differs %d, blocks %d, unchecked %d%s)\n",
+		r.Verdict, r.Counts[Works], r.Counts[Differs], r.Counts[Blocks], r.Counts[Unchecked], warnings)
 	_, err := io.WriteString(out, page.String())
 	return err
 }
