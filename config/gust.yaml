@@ -23,6 +23,10 @@ keys:
   - key: gust.worker.java.home.map
     checks: [{is: IsMapEntryType, keyType: java.lang.String, valueType: java.lang.String}]
     doc: The Java home for the workers of each Storm release, by version, where it is not JAVA_HOME. An entry counts for all releases with its first two numbers. See docs/start/storm-home.md.
+  - key: gust.worker.local.stores
+    checks: [{is: IsBoolean}, {is: NotNull}]
+    default: false
+    doc: Whether Nimbus leaves its own key stores and trust stores out of a topology's conf, so that workers use those in their machine's storm.yaml. See docs/operate/encryption.md.
   - key: gust.worker.cds.enabled
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true

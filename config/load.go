@@ -35,6 +35,7 @@ type Sources struct {
 	Defaults     string            // path of the JAR the defaults were read from, or "built-in"
 	Files        []string          // files read, in order
 	Of           map[string]string // for each key: "defaults", a file's path, or "override"
+	Shadowed     Conf              // the values of storm.yaml that storm-cluster-auth.yaml replaces
 	Warnings     []string          // keys that nothing knows, and what else is odd; each once, for the caller to log
 }
 
@@ -92,6 +93,9 @@ func Load(o Options) (Conf, Sources, error) {
 
 func overlay(base, over Conf, name string, src *Sources) Conf {
 	for k := range over {
+		if from := src.Of[k]; filepath.Base(name) == authYAML && from != "" && from != "defaults" {
+			src.Shadowed = Merge(src.Shadowed, Conf{k: base[k]})
+		}
 		src.Of[k] = name
 	}
 	return Merge(base, over)

@@ -57,6 +57,13 @@ func ForWorkers(conf Conf) Conf {
 			out[key] = conf[key]
 		}
 	}
+	// Workers also get the password of a store that they are given for ZooKeeper anyway.
+	for _, store := range []string{"keystore", "truststore"} {
+		nimbus, zookeeper := "nimbus.thrift.tls.client."+store, "storm.zookeeper.ssl."+store
+		if password := conf.String(nimbus+".password", ""); password != "" && password == conf.String(zookeeper+".password", "") {
+			out[nimbus+".password"] = password
+		}
+	}
 	return out
 }
 

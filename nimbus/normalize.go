@@ -5,7 +5,9 @@
 package nimbus
 
 import (
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
@@ -50,7 +52,7 @@ func withSite(nimbus, own config.Conf, sub submission) config.Conf {
 	if !nimbus.Bool(config.StormTopologyClasspathBeginningEnabled, false) {
 		delete(own, config.TopologyClasspathBeginning)
 	}
-	saved := config.Merge(forTopologies(nimbus), own)
+	saved := config.Merge(withoutStores(forTopologies(nimbus)), own)
 	delete(saved, config.StormLocalHostname)
 	delete(saved, config.StormZookeeperAuthPayload)
 	return saved
@@ -88,4 +90,17 @@ func union(a, b []string) []string {
 	all := slices.Concat([]string{}, a, b)
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// withoutStores removes the paths and passwords of key stores and trust stores from Nimbus's conf if each machine has its own, because
+// the stored conf overrides a worker's storm.yaml.
+func withoutStores(nimbus config.Conf) config.Conf {
+	if !nimbus.Bool(config.GustWorkerLocalStores, false) {
+		return nimbus
+	}
+	conf := maps.Clone(nimbus)
+	maps.DeleteFunc(conf, func(key string, _ any) bool {
+		return !strings.HasPrefix(key, "topology.") && (strings.Contains(key, ".keystore.p") || strings.Contains(key, ".truststore.p"))
+	})
+	return conf
 }

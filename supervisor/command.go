@@ -7,13 +7,18 @@ package supervisor
 import (
 	"runtime"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/supervisor/container"
 )
 
 func (s *Supervisor) command(c container.Command) container.Command {
 	c.SupervisorID, c.SupervisorPort = s.id, s.serverPort
+	conf := s.cfg.Conf
+	if len(s.cfg.WorkerStores) > 0 {
+		conf = config.Merge(conf, s.cfg.WorkerStores)
+	}
 	c.Host = container.Host{
-		Conf:          s.cfg.Conf,
+		Conf:          conf,
 		Private:       s.cfg.Private,
 		JavaHome:      s.cfg.JavaHome,
 		StormHome:     s.cfg.StormHome,

@@ -48,6 +48,8 @@ type Config struct {
 	Overrides config.Conf
 	// Private are the keys of Conf that no component gets: those of storm-cluster-auth.yaml, and secrets from the command line.
 	Private []string
+	// WorkerStores take the place of the same keys of Conf for Go workers.
+	WorkerStores config.Conf
 	// NoJava says that Java workers cannot start here. Nimbus is told, and does not prefer them to Go workers.
 	NoJava bool
 	// Intervals replace some of Storm's default intervals for workers. The values are seconds, by conf key.
@@ -156,10 +158,11 @@ func FromConf(conf config.Conf, src config.Sources) (Config, error) {
 			Timeout:       time.Duration(conf.Int(config.StormHealthCheckTimeoutMs, 5000)) * time.Millisecond,
 			FailOnTimeout: conf.Bool(config.StormHealthCheckFailOnTimeouts, true),
 		},
-		Enabled:   conf.Bool(config.SupervisorEnable, true),
-		Overrides: config.Conf{},
-		Private:   privateKeys(src),
-		Intervals: map[string]int{},
+		Enabled:      conf.Bool(config.SupervisorEnable, true),
+		Overrides:    config.Conf{},
+		Private:      privateKeys(src),
+		WorkerStores: workerStores(src),
+		Intervals:    map[string]int{},
 	}
 	copies, copiesErr := copiesConfig(conf)
 	cfg.State, cfg.Copies, faults = stateConfig(conf, cfg.Layout), copies, append(faults, copiesErr)

@@ -6,8 +6,10 @@ package supervisor
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/config"
 )
@@ -41,11 +43,20 @@ func absoluteOrEmpty(path string) (string, error) {
 // privateKeys returns the keys of the supervisor's conf that a Java worker does not read, in order.
 func privateKeys(src config.Sources) []string {
 	var keys []string
+	own := workerStores(src)
 	for key, from := range src.Of {
-		if from == "override" && config.IsSecret(key) || filepath.Base(from) == authYAML {
+		if from == "override" && config.IsSecret(key) || filepath.Base(from) == authYAML && !own.Has(key) {
 			keys = append(keys, key)
 		}
 	}
 	slices.Sort(keys)
 	return keys
+}
+
+// workerStores returns the settings for TLS to Nimbus that storm.yaml has for workers, where storm-cluster-auth.yaml has others for the
+// daemons. A Java worker reads only the first file, and a Go worker must use the same stores.
+func workerStores(src config.Sources) config.Conf {
+	stores := maps.Clone(src.Shadowed)
+	maps.DeleteFunc(stores, func(key string, _ any) bool { return !strings.HasPrefix(key, "nimbus.thrift.tls.client.") })
+	return stores
 }

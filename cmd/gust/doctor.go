@@ -44,7 +44,8 @@ key, topology and machine, it reports whether that works with gust, behaves diff
 migration, and what to do about it. It changes nothing.
 
 It also checks this machine's Storm home, Java, ports, directories, limits and shared memory, so run
-it as the daemons' user. Like the daemons, it first runs storm-env.sh.
+it as the daemons' user. Like the daemons, it first runs storm-env.sh. It warns of ports without
+authentication and of secrets that others can read, and checks certificates, JAAS files and keytabs.
 
 The exit status is 0 if nothing blocks, 1 if something does, and 2 for wrong usage. With --strict,
 it is 3 if something differs.`,
@@ -88,7 +89,7 @@ it is 3 if something differs.`,
 	flags := cmd.Flags()
 	flags.StringSliceVar(&d.roles, "daemons", []string{"nimbus", "supervisor", "ui", "logviewer"}, "the daemons that are to run on this machine; also zookeeper, gateway and drpc")
 	flags.DurationVar(&d.timeout, "timeout", 10*time.Second, "how long to wait for each connection and answer")
-	flags.BoolVar(&d.offline, "offline", false, "do not contact Nimbus or ZooKeeper")
+	flags.BoolVar(&d.offline, "offline", false, "do not contact Nimbus, ZooKeeper or the KDC")
 	flags.BoolVar(&d.strict, "strict", false, "exit with status 3 if something differs")
 	return cmd
 }

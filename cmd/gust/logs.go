@@ -82,8 +82,12 @@ func (l *logsLine) run(cmd *cobra.Command, name string) error {
 		return err
 	}
 	negotiator := httpd.UserNegotiator(conf, stormcli.JVMOptions(os.Getenv("STORM_JAR_JVM_OPTS")))
-	client := &http.Client{Timeout: 30 * time.Second, Transport: negotiator.Transport(http.DefaultTransport, httpd.Caller{})}
-	defer http.DefaultClient.CloseIdleConnections()
+	transport, err := webTransport(conf)
+	if err != nil {
+		return err
+	}
+	defer transport.CloseIdleConnections()
+	client := &http.Client{Timeout: 30 * time.Second, Transport: negotiator.Transport(transport, httpd.Caller{})}
 	reader := logtail.Topology{
 		Workers: func(ctx context.Context) ([]logtail.Worker, error) { return l.workers(ctx, name) },
 		Open: func(w logtail.Worker) *logtail.Tail {

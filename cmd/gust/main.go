@@ -116,6 +116,7 @@ commands of Storm's own client.`,
 	addTitled(root, "Watch a cluster", newTop(), newTopology(), newLogs(), newEvents())
 	addTitled(root, "Move work and manage keyed state", newMove(), newCopy(), newState())
 	addTitled(root, "Connect sites", newSite(), newSlide(), newStream())
+	addTitled(root, "Secure a cluster", newSecure())
 	addTitled(root, "Run daemons", newNimbus(), newSupervisor(), newZookeeper(), newUI(), newLogviewer(), newDRPC(), newGateway(), newWorker())
 	root.AddCommand(newVersion())
 	return root
