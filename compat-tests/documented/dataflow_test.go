@@ -106,7 +106,7 @@ func (w *workspace) get(port int, path string) string {
 	check(w.t, err)
 	answer, err := http.DefaultClient.Do(request)
 	check(w.t, err)
-	defer answer.Body.Close()
+	defer func() { _ = answer.Body.Close() }()
 	text, err := io.ReadAll(answer.Body)
 	check(w.t, err)
 	return string(text)
