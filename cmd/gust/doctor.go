@@ -16,6 +16,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/internal/access/hosted"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/doctor"
 	"github.com/gust-stream/gust/internal/drpc"
 	"github.com/gust-stream/gust/internal/stormhome"
@@ -24,6 +27,7 @@ import (
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/supervisor"
 	"github.com/gust-stream/gust/thrift/leader"
+	"github.com/gust-stream/gust/ui"
 )
 
 // doctorFlags are the flags of "gust doctor".
@@ -138,6 +142,13 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 	return report, ctx.Err() // an interrupted examination must not pass for a good one
 }
 
+// checkSupervisorPlugins reports why a supervisor could not load its Java classes for access control.
+func checkSupervisorPlugins(ctx context.Context, conf config.Conf, sources config.Sources) error {
+	classes, login := hosted.New(conf).Locate(sources), auth.Authenticates(conf, auth.Supervisor)
+	_, _ = access.New(conf, access.Options{Key: config.SupervisorAuthorizer, Authenticates: login, Anonymous: !login, Plugins: classes}) // It only has to list them.
+	return classes.Check(ctx)
+}
+
 // prepareDaemon reads a daemon's settings from a conf as its start does, and opens nothing.
 func prepareDaemon(ctx context.Context, daemon config.Daemon, conf config.Conf, sources config.Sources) (err error) {
 	switch daemon { //nolint:exhaustive // the others have no settings that can be wrong together
@@ -150,14 +161,23 @@ func prepareDaemon(ctx context.Context, daemon config.Daemon, conf config.Conf, 
 	case config.DaemonSupervisor:
 		var cfg supervisor.Config
 		if cfg, err = supervisor.FromConf(conf, sources); err == nil {
-			err = cfg.CheckCredentials()
+			err = errors.Join(cfg.CheckCredentials(), checkSupervisorPlugins(ctx, conf, sources))
 		}
 	case config.DaemonUI:
-		_, _, err = prepareUI(conf, zap.NewNop())
+		var cfg ui.Config
+		if cfg, _, err = prepareUI(conf, zap.NewNop()); err == nil {
+			err = cfg.HTTP.Plugins.Locate(sources).Check(ctx)
+		}
 	case config.DaemonLogviewer:
-		_, err = logviewer.ConfigFrom(conf, sources.StormHome)
+		var cfg logviewer.Config
+		if cfg, err = logviewer.ConfigFrom(conf, sources.StormHome); err == nil {
+			err = cfg.HTTP.Plugins.Locate(sources).Check(ctx)
+		}
 	case config.DaemonDRPC:
-		_, err = drpc.ConfigFrom(conf)
+		var cfg drpc.Config
+		if cfg, err = drpc.ConfigFrom(conf); err == nil {
+			err = errors.Join(cfg.Protect(conf, sources.ConfDir, nil, nil), cfg.HTTP.Plugins.Locate(sources).Check(ctx))
+		}
 	case config.DaemonGateway:
 		_, err = prepareGateway(conf, sources, "", zap.NewNop())
 	}
