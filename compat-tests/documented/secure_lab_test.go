@@ -171,7 +171,7 @@ func (m *machine) listening(t *testing.T) (ports []string) {
 // knock connects to a port over TLS without a certificate. It returns the server's certificate, and the error that ends the connection.
 func (m *machine) knock(t *testing.T, port string) (server *x509.Certificate, err error) {
 	conn := m.dial(t, port)
-	defer conn.Close() //nolint:errcheck // the server has already closed it
+	defer conn.Close()           //nolint:errcheck // the server has already closed it
 	if port == replicationPort { // Both ends first send a greeting that says whether they use TLS. Its own will do as an answer.
 		const greeting = 44
 		_, err := io.CopyN(conn, io.LimitReader(conn, greeting), greeting)
