@@ -42,6 +42,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
+	"github.com/gust-stream/gust/nimbus/internal/states"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
@@ -85,6 +86,7 @@ type Nimbus struct {
 	detector    *failure.Detector
 	scheduling  *scheduling.Loop
 	replication *replication.Controller
+	stateCalls  *states.Service
 	migration   *migration.Migrator
 	multisite   *multisite.Coordinator
 	scaleout    *scaleout.Controller

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/statecall"
 	"github.com/gust-stream/gust/internal/views"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -27,6 +28,7 @@ func (n *Nimbus) processor() *storm.NimbusProcessor {
 	span.SlideCall().Serve(p, pinnedSlide(n))
 	span.WorkCall().Serve(p, n.multisite.Work)
 	n.blobsync.Serve(p)
+	statecall.Serve(p, n.stateCalls.Clients())
 	n.serveMonitor(p)
 	views.Events().Serve(p, n.guard.Events)
 	views.States().Serve(p, n.guard.States)

@@ -11,6 +11,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
+	"github.com/gust-stream/gust/internal/statecall"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
@@ -26,6 +27,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/replication"
 	"github.com/gust-stream/gust/nimbus/internal/scaleout"
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
+	"github.com/gust-stream/gust/nimbus/internal/states"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
 )
 
@@ -46,6 +48,7 @@ func (n *Nimbus) createParts() {
 	n.replication = replication.New(replication.Config{
 		Conf: cfg.Conf, Detection: cfg.Detection, ListenAddr: cfg.Server.Addr, SiteName: cfg.Site.Name, TaskTimeout: cfg.TaskTimeout,
 	})
+	n.stateCalls = states.New(states.Config{Site: cfg.Site.Name, Supervisors: cfg.clients.supervisors})
 	n.migration = migration.New(migration.Config{Conf: cfg.Conf, StragglersEvery: cfg.StragglersEvery})
 	n.multisite = multisite.New(multisite.Config{
 		Conf: cfg.Conf, GatewayPorts: cfg.GatewayPorts, Host: cfg.Host, Site: cfg.Site,
@@ -98,6 +101,12 @@ func (n *Nimbus) connectParts() {
 	n.replication.Deps = replication.Deps{
 		Model: n.model, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration, Scheduling: n.scheduling,
 		Sites: sites, States: n.states, Log: n.log, Now: n.now,
+	}
+	n.stateCalls.Deps = states.Deps{
+		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: checkName, Submitter: n.submitter,
+		Authorize: func(ctx context.Context, operation string, scope statecall.Scope, running *model.Topology) error {
+			return n.guard.CheckStates(ctx, operation, scope, running)
+		},
 	}
 	n.migration.Deps = migration.Deps{
 		Model: n.model, Store: n.cluster, Detector: n.detector, Events: n.events, Leader: n.election, Replication: n.replication,

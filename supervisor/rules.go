@@ -83,6 +83,8 @@ func (s *Supervisor) rules() map[string]access.Rule {
 		"sendSupervisorWorkerHeartbeat": {Operation: "sendSupervisorWorkerHeartbeat", Exception: 1, Target: heartbeat, Tokens: access.OwnTopology},
 
 		string(extension.SupervisorLives): {Name: "supervisorLives", Operation: push, Tokens: access.NoTokens},
+		string(extension.ReadState):       {Name: "readState", Operation: push, Exception: access.Extension, Tokens: access.NoTokens},
+		string(extension.ChangeState):     {Name: "changeState", Operation: push, Exception: access.Extension, Tokens: access.NoTokens},
 		string(extension.WorkersEnding):   {Name: "workersEnding", Operation: push, Exception: access.Extension, Daemons: true, Tokens: access.NoTokens},
 	}
 }

@@ -42,6 +42,9 @@ func (t *task) resume(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	if err := t.activate(ctx, c); err != nil {
+		return err
+	}
 	r, err := t.peers.Store.Resume(ctx, t.def.Name)
 	if err != nil {
 		return err

@@ -132,6 +132,9 @@ func (p *Peers) loadLocalStates(ctx context.Context) error {
 	for _, n := range p.Store.Namespaces() {
 		p.task(n.Definition)
 	}
+	for _, staged := range p.Store.Staged() { // an earlier process may have ended before it acted on their records
+		p.task(staged.Definition)
+	}
 	return nil
 }
 

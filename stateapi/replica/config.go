@@ -46,6 +46,8 @@ type Config struct {
 	// Heir is the target of a migration, if there is one.
 	Heir    Heir    `json:"heir,omitzero"`
 	History History `json:"history,omitzero"`
+	// Load names the load that has staged the state with which this history began, if it did not begin empty.
+	Load string `json:"load,omitempty"`
 }
 
 // Site is the input from which Nimbus places one task's replicas.

@@ -50,6 +50,7 @@ type namespace struct {
 	needsRebuild bool             // the applier must rebuild the table from disk
 	writing      int              // records being journaled that saved does not reflect yet; a snapshot waits for 0
 	feeds        map[string]*Feed // running migrations, by the name of their reader
+	cuts         []*Cut           // the cuts that are being read
 }
 
 // saved is a namespace's metadata. It is stored as the namespace's line in the manifest, so its field names are
@@ -102,6 +103,9 @@ func (s *saved) applyRecord(r record, batch []byte) (c committed, ok bool) {
 		if r.Def != nil {
 			s.Def = intern(*r.Def)
 		}
+		if r.Mark != nil {
+			s.Mark = r.Mark
+		}
 		return c, false
 	case KindPrepare:
 		s.Prepared, s.TxID, s.Batch = true, r.TxID, batch
@@ -132,6 +136,7 @@ func (n *namespace) applyQueue(s *Store) error {
 	for len(n.queue) > 0 {
 		c := n.queue[0]
 		if c.position > n.table.Position() { // otherwise the table already has it
+			n.preserve(c)
 			if err := c.into(n.table); err != nil {
 				n.fail(s, err)
 				return err

@@ -38,6 +38,7 @@ type record struct {
 	TxID    int64                `json:",omitempty"`
 	Time    time.Time            `json:",omitzero"`  // kindOpen
 	Note    []byte               `json:",omitempty"` // returned by Copies.Begin
+	Mark    []byte               `json:",omitempty"` // kindOpen, if it renames a staged state
 }
 
 // encode returns the parts of the journal record: the header's length as a u32, the header, and the batch.

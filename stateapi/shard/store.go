@@ -345,13 +345,14 @@ func (s *Store) all() []*namespace {
 	return slices.Collect(maps.Values(s.names))
 }
 
-// Namespaces describes all namespaces, sorted by name.
+// Namespaces describes all namespaces but the staged ones, sorted by name.
 func (s *Store) Namespaces() []Info {
 	all := s.all()
 	infos := make([]Info, len(all))
 	for i, n := range all {
 		infos[i] = n.info()
 	}
+	infos = slices.DeleteFunc(infos, func(i Info) bool { return isStaged(i.Name) })
 	slices.SortFunc(infos, func(a, b Info) int { return compareNames(a.Name, b.Name) })
 	return infos
 }

@@ -42,6 +42,15 @@ const (
 	GetSites Call = "getGustSites1"
 )
 
+// These calls carry the operations on keyed states, from a client to Nimbus and from there to a supervisor (package statecall). They have
+// binary data, so they are made with [Call.Exchange].
+const (
+	// ReadState is for operations that change nothing, or nothing visible.
+	ReadState Call = "gustReadState1"
+	// ChangeState is for operations of which the audit log has each call.
+	ChangeState Call = "gustChangeState1"
+)
+
 // Supervisors make these calls.
 const (
 	// ReportDeaths reports the workers that died in a slot (monitor.Deaths.Tell).

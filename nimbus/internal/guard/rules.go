@@ -114,6 +114,10 @@ func (g *Guard) ownRules() map[extension.Call]access.Rule {
 		extension.GetStates:   {Name: "getStates", Operation: access.SeeCluster},
 		extension.GetSites:    {Name: "getSites", Operation: access.SeeCluster},
 
+		// CheckStates decides these.
+		extension.ReadState:   {Name: "readState", Tokens: access.NoTokens},
+		extension.ChangeState: {Name: "changeState", Tokens: access.NoTokens, Changes: true},
+
 		extension.ReportDeaths:   {Name: "reportDeaths", Operation: report, Tokens: access.NoTokens},
 		extension.ReportShortage: {Name: "reportShortage", Operation: report, Tokens: access.NoTokens},
 		extension.ReportUsage:    {Name: "reportUsage", Operation: report, Tokens: access.NoTokens},

@@ -88,6 +88,9 @@ type States interface {
 	Inventories(ctx context.Context) (map[string]statestore.Inventory, error)
 	Inventory(ctx context.Context, supervisorID string) (statestore.Inventory, error)
 	Records(ctx context.Context) (records []statestore.Record, after uint64, err error)
+	Loads(ctx context.Context) ([]statestore.Load, error)
+	RemoveLoad(ctx context.Context, id string) error
+	SetLoad(ctx context.Context, load statestore.Load) error
 	Removals(ctx context.Context) (map[stateapi.Name]statestore.Removal, error)
 	RemoveClaim(ctx context.Context, name stateapi.Name, from replica.Peer) error
 	Reports(ctx context.Context) (reports []statestore.Report, err error)
@@ -110,6 +113,8 @@ type Controller struct {
 	snapshot atomic.Pointer[snapshot]
 	// unregistered is when an unregistered supervisor last sent a heartbeat, in Unix nanoseconds. The survey waits for such supervisors.
 	unregistered atomic.Int64
+	// loads tells whether a committed load may be waiting for its records.
+	loads loadWatch
 }
 
 // New returns a Controller that has read no records. It starts nothing.

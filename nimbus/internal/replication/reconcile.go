@@ -87,6 +87,7 @@ func (rc *Controller) reconcileLoop(ctx context.Context) error {
 
 // newTerm returns the empty record set with which a new leader starts.
 func (rc *Controller) newTerm() *recordSet {
+	rc.loads.doubts.Add(1) // another leader may have committed one
 	s := newRecordSet()
 	s.here, s.left = rc.cfg.SiteName, rc.newerSite
 	s.fetch = func(d stateapi.Definition) string { return rc.replicaSite(d, s.elsewhere) }
@@ -175,6 +176,9 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 		rc.Wake()
 	}
 	s.sides = &sides{find: rc.Model.ByName, infos: supervisors, migration: s.migration}
+	if err := rc.applyLoads(ctx, s); err != nil {
+		return err
+	}
 	steps := s.decide(reports, rc.wantedFor)
 	if err := rc.States.Apply(ctx, steps); err != nil {
 		return err

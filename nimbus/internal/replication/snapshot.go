@@ -45,6 +45,8 @@ type snapshot struct {
 	hosts map[string]statestore.Host
 	// tasks is the result of recordSet.taskCounts.
 	tasks map[stateapi.Name][]int32
+	// surveyed is set if no running supervisor has yet to report its states.
+	surveyed bool
 }
 
 // snapshot summarizes the records.
@@ -65,6 +67,7 @@ func (s *recordSet) snapshot() *snapshot {
 		p.degraded[topologyOf(name)] = append(p.degraded[topologyOf(name)], problems.State{Component: name.Component, Unconfirmed: tasks})
 	}
 	p.hosts = s.peers
+	p.surveyed = !s.survey.pending && !s.survey.unheard
 	if s.here != "" {
 		p.holdings = s.holdings(s.here)
 	}

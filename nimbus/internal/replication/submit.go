@@ -84,6 +84,9 @@ const (
 // not be shared yet.
 func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error {
 	delete(c.Conf, config.GustStateDrop) // Neither a submitter nor another site may set this key.
+	if err := rc.checkLoads(ctx, c.Conf.String(config.TopologyName, "")); err != nil {
+		return err
+	}
 	reports, err := rc.States.Inventories(ctx)
 	if err != nil {
 		return err

@@ -78,6 +78,7 @@ type Host struct {
 	cfg     Config
 	cluster Cluster
 	log     *zap.Logger
+	calls   calls
 
 	// mu guards the fields below. No I/O happens while it is held.
 	mu sync.Mutex
@@ -193,7 +194,15 @@ func (h *Host) serve(ctx context.Context, node string, key []byte) error {
 	h.setMachine(m)
 	defer h.setMachine(nil)
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return m.Run(ctx) })
+	running, stopMachine := context.WithCancel(context.WithoutCancel(ctx))
+	stopCalls := h.acceptCalls(ctx, key)
+	group.Go(func() error { // requests use the store's memory, so they end first
+		defer stopMachine()
+		<-ctx.Done()
+		stopCalls()
+		return nil
+	})
+	group.Go(func() error { return m.Run(running) })
 	group.Go(func() error {
 		select {
 		case <-m.Ready():

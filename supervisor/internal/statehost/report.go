@@ -52,6 +52,7 @@ func (h *Host) reportStates(ctx context.Context, node string, store *shard.Store
 			}
 		}
 		h.warnOfFreshStates(ctx, node)
+		h.expireTransfers(ctx, store)
 		if clock.Wait(ctx, reportInterval) != nil {
 			return
 		}

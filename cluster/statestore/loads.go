@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file holds the loads that are committed, but whose replica-set records have not all been written yet.
+
+package statestore
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/internal/znode"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/replica"
+)
+
+const (
+	loadsDir = rootDir + "/loads" // a child for each such load
+	// recordReaders limits how many records RecordsOf reads at once.
+	recordReaders = 16
+)
+
+// Load is Nimbus's decision to replace states of a topology by staged ones. internal/statecall/load.go describes the protocol.
+type Load struct {
+	ID       string      `json:"id"`
+	Topology string      `json:"topology"`
+	States   []LoadState `json:"states"`
+	// Remove lists the existing states that have no successor in States.
+	Remove []stateapi.Name `json:"remove,omitempty"`
+	// Force is set if existing histories are to be discarded.
+	Force bool `json:"force,omitempty"`
+}
+
+// LoadState is a staged state with the supervisor that has it.
+type LoadState struct {
+	Def     stateapi.Definition `json:"def"`
+	Primary replica.Peer        `json:"primary"`
+}
+
+// SetLoad commits a load.
+func (s *Store) SetLoad(ctx context.Context, load Load) error {
+	node, err := znode.Child(loadsDir, load.ID)
+	if err != nil {
+		return err
+	}
+	return znode.SetJSON(ctx, s.nodes, node, load)
+}
+
+// Loads returns the committed loads. It syncs first, so it also sees what was just written through another server of an ensemble.
+func (s *Store) Loads(ctx context.Context) (loads []Load, err error) {
+	if err := s.sync(ctx, loadsDir); err != nil {
+		return nil, err
+	}
+	err = znode.EachJSON(ctx, s.nodes, loadsDir, func(_ string, load Load, _ int32) { loads = append(loads, load) })
+	return loads, err
+}
+
+// RemoveLoad removes a load whose records have been written.
+func (s *Store) RemoveLoad(ctx context.Context, id string) error {
+	return s.nodes.RemoveChild(ctx, loadsDir, id)
+}
+
+// RecordsOf returns the replica-set records of one topology. Unlike Records, it fails if one of them cannot be decoded.
+func (s *Store) RecordsOf(ctx context.Context, topology, owner string) (records []replica.Word, err error) {
+	names, err := s.nodes.Children(ctx, recordsDir)
+	if err != nil {
+		return nil, err
+	}
+	prefix := strings.TrimSuffix(stateapi.Name{Topology: topology, Owner: owner}.Key(), "&0")
+	var mu sync.Mutex
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(recordReaders)
+	for _, name := range names {
+		if !strings.HasPrefix(name, prefix) {
+			continue
+		}
+		group.Go(func() error {
+			record, _, err := znode.ReadJSON[replica.Word](ctx, s.nodes, recordsDir+"/"+name)
+			if err == nil && record.Exists() {
+				mu.Lock()
+				defer mu.Unlock()
+				records = append(records, record)
+			}
+			return err
+		})
+	}
+	err = group.Wait()
+	return records, err
+}
+
+// Key returns the secret with which supervisors authenticate each other and Nimbus, or nil if there is none.
+func (s *Store) Key(ctx context.Context) ([]byte, error) { return s.nodes.Get(ctx, keyNode) }
+
+func (s *Store) sync(ctx context.Context, node string) error {
+	err := s.nodes.Read(ctx, func() error {
+		_, err := s.nodes.ZK().Sync(s.nodes.Root() + node)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("read %s: %w", node, err)
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Passing requests to supervisors.
+
+package states
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/thrift/rpc"
+)
+
+const (
+	// keyAge is how long the replication key is used before it is read again.
+	keyAge = 5 * time.Second
+	// relayTimeout limits a relayed request, which may include writing a large state to disk.
+	relayTimeout = time.Hour
+	// ownTimeout limits a request that Nimbus makes of several supervisors.
+	ownTimeout = 20 * time.Second
+)
+
+// Call sends a request to a supervisor on Nimbus's own behalf. It implements statecall.Caller.
+func (s *Service) Call(ctx context.Context, r *statecall.Request) (*statecall.Answer, error) {
+	r.Internal = true
+	return s.relay(ctx, r)
+}
+
+// relay signs an authorized request and sends it to its supervisor.
+func (s *Service) relay(ctx context.Context, r *statecall.Request) (*statecall.Answer, error) {
+	addr, info := s.Model.SupervisorAddr(r.Node)
+	if info == nil {
+		return nil, statecall.Errorf(extension.Unavailable, "supervisor %.100s is not running", r.Node)
+	}
+	key, err := s.signingKey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.Sign(key)
+	answer, err := s.client(addr).Call(ctx, r)
+	if err != nil {
+		return nil, statecall.Errorf(cmp.Or(extension.CodeOf(err), extension.Unavailable), "the supervisor on %s: %w", info.Hostname, err)
+	}
+	return answer, nil
+}
+
+func (s *Service) signingKey(ctx context.Context) ([]byte, error) {
+	s.mu.Lock()
+	key, read := s.key, s.keyRead
+	s.mu.Unlock()
+	if key != nil && time.Since(read) < keyAge {
+		return key, nil
+	}
+	key, err := s.Store.Key(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read the replication key: %w", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.key, s.keyRead = key, time.Now()
+	return key, nil
+}
+
+func (s *Service) client(addr string) *statecall.Client {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.clients[addr] == nil {
+		cfg := s.cfg.Supervisors.Config(rpc.ClientConfig{CallTimeout: relayTimeout})
+		s.clients[addr] = statecall.NewClient(func(ctx context.Context) (statecall.Conn, error) { return rpc.Dial(ctx, addr, cfg) })
+	}
+	return s.clients[addr]
+}
+
+// onEach calls do for all nodes at once, and joins the errors.
+func onEach(ctx context.Context, nodes []string, do func(ctx context.Context, i int, node string) error) error {
+	ctx, cancel := context.WithTimeout(ctx, ownTimeout)
+	defer cancel()
+	errs := make([]error, len(nodes))
+	var all sync.WaitGroup
+	for i, node := range nodes {
+		all.Go(func() { errs[i] = do(ctx, i, node) })
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// tellEach asks all nodes for an operation on the cut or load with an id.
+func (s *Service) tellEach(ctx context.Context, op statecall.Op[string, struct{}], scope statecall.Scope, nodes []string, id string) error {
+	return onEach(ctx, nodes, func(ctx context.Context, _ int, node string) error {
+		_, err := op.Ask(ctx, s, scope, node, id)
+		return err
+	})
+}

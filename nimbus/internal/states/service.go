@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Service, which authorizes requests and dispatches them.
+
+package states
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/extension"
+	"github.com/gust-stream/gust/thrift/rpc"
+)
+
+const (
+	// maxCalls limits the requests in progress, which do not count against nimbus.thrift.threads.
+	maxCalls = 256
+	// maxName limits the length of a topology's name and of an owner.
+	maxName = 1024
+)
+
+// Config holds the settings of a Service.
+type Config struct {
+	Site string
+	// Supervisors says how Nimbus connects to supervisors.
+	Supervisors *auth.Client
+}
+
+// Deps holds the collaborators of a Service. They must be set before any method is called.
+type Deps struct {
+	Model       *model.Model
+	Store       *statestore.Store
+	Leader      Leader
+	Replication Replication
+	// Submitter returns the owner that a topology of the caller would have.
+	Submitter func(ctx context.Context) (owner, principal string, err error)
+	// Authorize returns an error unless the caller may use the states of a scope. running is their topology, or nil.
+	Authorize func(ctx context.Context, operation string, scope statecall.Scope, running *model.Topology) error
+	// CheckName returns an error unless a topology can have this name.
+	CheckName func(name string) error
+}
+
+// Leader is what this package needs from package election.
+type Leader interface {
+	AssertLeader() error
+}
+
+// Replication is what this package needs from package replication.
+type Replication interface {
+	AwaitSurvey(ctx context.Context) error
+	CommitLoad(ctx context.Context, load statestore.Load) error
+}
+
+// Service answers and relays requests about keyed states. It is safe for concurrent use.
+type Service struct {
+	Deps
+	cfg Config
+
+	mux      statecall.Mux
+	register sync.Once // fills mux at the first request
+
+	mu      sync.Mutex // guards the fields below
+	calls   int
+	clients map[string]*statecall.Client // by the supervisor's address
+	key     []byte
+	keyRead time.Time
+	busy    map[statecall.Scope]chan struct{} // closed when the scope is unlocked
+	loads   map[statecall.Scope]load
+}
+
+// New returns a Service. It starts nothing.
+func New(cfg Config) *Service {
+	return &Service{
+		cfg: cfg, clients: map[string]*statecall.Client{}, busy: map[statecall.Scope]chan struct{}{}, loads: map[statecall.Scope]load{},
+	}
+}
+
+// operations registers what Nimbus answers itself.
+func (s *Service) operations(m *statecall.Mux) {
+	statecall.List().Handle(m, s.list)
+	statecall.BeginCut().Handle(m, s.beginCut)
+	statecall.StartLoad().Handle(m, s.beginLoad)
+	statecall.CommitLoad().Handle(m, s.commitLoad)
+	statecall.AbortLoad().Handle(m, s.abortLoad)
+	statecall.StatusOfLoad().Handle(m, s.loadStatus)
+}
+
+// Clients returns the handler of clients' requests.
+func (s *Service) Clients() statecall.Caller { return clients{s} }
+
+type clients struct{ s *Service }
+
+func (c clients) Call(ctx context.Context, r *statecall.Request) (answer *statecall.Answer, err error) {
+	s := c.s
+	if err := s.Leader.AssertLeader(); err != nil {
+		return nil, extension.WithCode(extension.Unavailable, err)
+	}
+	if r.Scope, err = s.admit(ctx, r.Op, r.Scope); err != nil {
+		return nil, err
+	}
+	defer s.count(-1)
+	if s.count(1) > maxCalls {
+		return nil, statecall.Errorf(extension.Unavailable, "more than %d requests about keyed state are in progress; try again", maxCalls)
+	}
+	r.Internal = false
+	s.register.Do(func() { s.operations(&s.mux) })
+	rpc.Aside(ctx, func() {
+		if r.Node == "" {
+			answer, err = s.mux.Call(ctx, r)
+		} else {
+			answer, err = s.relay(ctx, r)
+		}
+	})
+	return answer, err
+}
+
+func (s *Service) count(change int) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.calls += change
+	return s.calls
+}
+
+// admit completes a scope with its owner, and checks that the caller may use it.
+func (s *Service) admit(ctx context.Context, operation string, scope statecall.Scope) (_ statecall.Scope, err error) {
+	if len(scope.Topology) > maxName || len(scope.Owner) > maxName || len(operation) > maxName {
+		return scope, statecall.Errorf(extension.Invalid, "a name is longer than %d bytes", maxName)
+	}
+	if err := s.CheckName(scope.Topology); err != nil {
+		return scope, err
+	}
+	t := s.Model.ByName(scope.Topology)
+	switch {
+	case scope.Owner == "" && t != nil:
+		scope.Owner = t.StateOwner()
+	case scope.Owner == "":
+		if scope.Owner, _, err = s.Submitter(ctx); err != nil {
+			return scope, err
+		}
+	case t != nil && t.StateOwner() != scope.Owner:
+		t = nil
+	}
+	return scope, s.Authorize(ctx, operation, scope, t)
+}
+
+// lock serializes the cuts and the steps of loads that concern one scope.
+func (s *Service) lock(ctx context.Context, scope statecall.Scope) (unlock func(), err error) {
+	for {
+		s.mu.Lock()
+		other := s.busy[scope]
+		if other == nil {
+			done := make(chan struct{})
+			s.busy[scope] = done
+			s.mu.Unlock()
+			return func() {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				delete(s.busy, scope)
+				close(done)
+			}, nil
+		}
+		s.mu.Unlock()
+		select {
+		case <-other:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// records returns the replica-set records of a scope, sorted by component and task.
+func (s *Service) records(ctx context.Context, scope statecall.Scope) ([]replica.Word, error) {
+	records, err := s.Store.RecordsOf(ctx, scope.Topology, scope.Owner)
+	slices.SortFunc(records, func(a, b replica.Word) int {
+		return cmp.Or(strings.Compare(a.Def.Component, b.Def.Component), cmp.Compare(a.Def.Task, b.Def.Task))
+	})
+	return records, err
+}
+
+func (s *Service) list(ctx context.Context, scope statecall.Scope, _ struct{}) (statecall.Listing, error) {
+	records, err := s.records(ctx, scope)
+	t := s.Model.ByName(scope.Topology)
+	l := statecall.Listing{Scope: scope, Site: s.cfg.Site, Running: t != nil && t.StateOwner() == scope.Owner, States: []statecall.State{}}
+	for _, w := range records {
+		c := w.Config
+		_, info := s.Model.SupervisorAddr(string(c.Owner))
+		state := statecall.State{
+			Definition: w.Def, Node: string(c.Owner), Ready: info != nil && c.Opened && !c.Doubted && w.Fetch == "", Left: w.Left, Load: c.Load,
+			Replicated: c.Opened && len(slices.Concat(slices.Concat(c.Learners, c.Joining)...)) == 0,
+		}
+		if len(c.Copies) > 0 {
+			state.Replicas = len(slices.MinFunc(c.Copies, func(a, b []replica.Peer) int { return len(a) - len(b) }))
+		}
+		l.States = append(l.States, state)
+	}
+	return l, err
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file stages the states of a load, and deletes those of loads that will never be committed. internal/statecall/load.go describes the
+// protocol.
+
+package statehost
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/znode"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/shard"
+	"github.com/gust-stream/gust/thrift/extension"
+)
+
+const (
+	// stagedIdle is how long a staged state outlives the last sign of life of its client.
+	stagedIdle = 10 * time.Minute
+	// maxWriters limits the unfinished states of one load on one machine.
+	maxWriters = 64
+	// maxLoadID limits the length of a load's id.
+	maxLoadID = 64
+)
+
+// loadWriter fills one state from a stream of records.
+type loadWriter struct {
+	mu       sync.Mutex      // guards the fields below
+	state    *shard.Adopting // nil after the end
+	offset   int64
+	stream   []byte // the start of an incomplete record
+	prepared []byte
+}
+
+func (h *Host) writeLoad(ctx context.Context, scope statecall.Scope, q statecall.WriteRequest, body []byte) (none struct{}, _ []byte, _ error) {
+	q.Def.Name = scope.Name(q.Def.Component, q.Def.Task)
+	if q.ID == "" || len(q.ID) > maxLoadID || strings.Contains(q.ID, "/") {
+		return none, nil, statecall.Errorf(extension.Invalid, "%.100q is not the id of a load", q.ID)
+	}
+	t, err := h.calls.add(transferID{scope, q.ID}, &transfer{})
+	if err != nil {
+		return none, nil, err
+	}
+	w, err := h.writer(t, q)
+	if err != nil {
+		return none, nil, err
+	}
+	if err = w.write(ctx, q, body); err != nil || q.Close != nil {
+		w.cancel()
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		delete(t.writers, statecall.TaskOf(q.Def.Name))
+	}
+	return none, nil, err
+}
+
+// writer returns the writer of a request's state, and creates it for the first request.
+func (h *Host) writer(t *transfer, q statecall.WriteRequest) (*loadWriter, error) {
+	task := statecall.TaskOf(q.Def.Name)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch {
+	case t.writers[task] != nil:
+		return t.writers[task], nil
+	case q.Offset != 0 || t.closed:
+		return nil, errLoadEnded
+	case len(t.writers) >= maxWriters:
+		return nil, statecall.Errorf(extension.Invalid, "at most %d states can be sent to it at once", maxWriters)
+	}
+	store, err := h.readyStore()
+	if err := errors.Join(err, statecall.CheckDefinition(q.Def)); err != nil {
+		return nil, err
+	}
+	state, err := store.BeginAdoption(shard.StagedAs(q.ID, q.Def))
+	if err != nil {
+		return nil, err
+	}
+	if t.writers == nil {
+		t.writers = map[statecall.Task]*loadWriter{}
+	}
+	t.writers[task] = &loadWriter{state: state}
+	return t.writers[task], nil
+}
+
+var errLoadEnded = errors.New("it has restarted or has not heard from this command for too long, or another import has begun")
+
+func (w *loadWriter) write(ctx context.Context, q statecall.WriteRequest, body []byte) (err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.state == nil || q.Offset != w.offset {
+		return errLoadEnded
+	}
+	w.offset += int64(len(body))
+	if w.stream, err = statecall.SplitRecords(append(w.stream, body...), w.apply); err != nil || q.Close == nil {
+		return err
+	}
+	if len(w.stream) > 0 || (q.Close.Prepared != nil) != (w.prepared != nil) {
+		return fmt.Errorf("a record or a transaction id is missing: %w", stateapi.ErrCorrupt)
+	}
+	f := shard.Finish{Pending: w.prepared}
+	if txid := q.Close.Committed; txid != nil {
+		f.HasCommitted, f.CommittedTx = true, *txid
+	}
+	if txid := q.Close.Prepared; txid != nil {
+		f.Prepared, f.TxID = true, *txid
+	}
+	return w.state.Stage(ctx, f)
+}
+
+func (w *loadWriter) apply(r statecall.Record) error {
+	switch r.Kind {
+	case statecall.Image:
+		return w.state.InstallIn(r.Data, r.Prefix, r.Depth)
+	case statecall.Batch:
+		return w.state.Apply(r.Data)
+	default:
+		w.prepared = bytes.Clone(r.Data)
+		return nil
+	}
+}
+
+// cancel frees the state unless it has been staged.
+func (w *loadWriter) cancel() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.state != nil {
+		w.state.Cancel()
+		w.state, w.stream = nil, nil
+	}
+}
+
+func (h *Host) listStaged(_ context.Context, scope statecall.Scope, id string) (defs []stateapi.Definition, _ error) {
+	store, err := h.readyStore()
+	if err != nil {
+		return nil, err
+	}
+	for _, one := range store.Staged() {
+		if one.Load == id && scope.Has(one.Name) {
+			store.KeepStaged(one)
+			defs = append(defs, one.Definition)
+		}
+	}
+	return defs, nil
+}
+
+func (h *Host) dropStaged(ctx context.Context, scope statecall.Scope, _ struct{}) (none struct{}, _ error) {
+	store, err := h.readyStore()
+	if err != nil {
+		return none, err
+	}
+	h.calls.drop(func(id transferID, t *transfer) bool { return id.scope == scope && t.readers == nil })
+	return none, h.dropUncommitted(ctx, store, func(one shard.Staged) bool { return scope.Has(one.Name) })
+}
+
+// expireTransfers ends the cuts and loads whose clients have gone.
+func (h *Host) expireTransfers(ctx context.Context, store *shard.Store) {
+	h.calls.drop(func(_ transferID, t *transfer) bool { return time.Since(t.used) > transferIdle })
+	err := h.dropUncommitted(ctx, store, func(one shard.Staged) bool { return time.Since(one.Used) > stagedIdle })
+	if err != nil && ctx.Err() == nil {
+		h.log.Warn("cannot delete the states of an abandoned import", zap.Error(err))
+	}
+}
+
+// dropUncommitted deletes the chosen staged states unless their load is committed. It reads the loads before the records, because Nimbus
+// removes a load after it has written them.
+func (h *Host) dropUncommitted(ctx context.Context, store *shard.Store, chosen func(shard.Staged) bool) error {
+	staged := slices.DeleteFunc(store.Staged(), func(one shard.Staged) bool { return !chosen(one) })
+	if len(staged) == 0 {
+		return nil
+	}
+	for _, one := range staged {
+		store.KeepStaged(one) // If it stays, the next check can wait.
+	}
+	session, ok := h.cluster.(znode.Session)
+	if !ok {
+		return errors.New("this cluster state cannot list committed loads")
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	loads, err := statestore.New(session).Loads(ctx)
+	if err != nil {
+		return err
+	}
+	for _, one := range staged {
+		record, err := h.cluster.StateWord(ctx, one.Name)
+		if err != nil {
+			return err
+		}
+		if record.Config.Load == one.Load || slices.ContainsFunc(loads, func(l statestore.Load) bool { return l.ID == one.Load }) {
+			continue
+		}
+		if err := store.Evict(ctx, shard.StagedAs(one.Load, one.Definition).Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}

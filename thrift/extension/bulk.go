@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file implements calls that carry binary data, which JSON would make larger and much slower.
+
+package extension
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+
+	"github.com/apache/thrift/lib/go/thrift"
+
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// MaxBody limits the body of a request or an answer. Such a message fits the buffers that package rpc keeps between calls.
+const MaxBody = 240 << 10
+
+// The field ids. The heads and the refusal have those of the other calls.
+const (
+	answerField  = 0
+	requestField = 1
+	refusalField = 1
+	bodyField    = 2
+)
+
+// Payload is a request or an answer with binary data.
+type Payload struct{ Head, Body []byte }
+
+// Exchange makes a call with binary data, and appends the answer's body to dst. If the server refuses it, the error is an [*Error].
+func (c Call) Exchange(ctx context.Context, server thrift.TClient, request Payload, dst []byte) (Payload, error) {
+	if len(request.Body) > MaxBody {
+		return Payload{}, fmt.Errorf("call %s: the body has %d bytes, and %d are allowed", c, len(request.Body), MaxBody)
+	}
+	answer := bulk{headField: answerField, Payload: Payload{Body: dst}}
+	if _, err := server.Call(ctx, string(c), &bulk{headField: requestField, Payload: request}, &answer); err != nil {
+		return Payload{}, err // it names the method and the server
+	}
+	if answer.refusal.E != nil {
+		return Payload{}, &Error{Code: answer.refusal.code, Message: answer.refusal.E.Msg}
+	}
+	return answer.Payload, nil
+}
+
+// ServeBulk registers do as the handler of a call with binary data. The request's body is valid only during the call. do may append
+// the answer's body to dst.
+func (c Call) ServeBulk(p thrift.TProcessor, do func(ctx context.Context, request Payload, dst []byte) (Payload, error)) {
+	p.AddToProcessorMap(string(c), &bulkHandler{call: c, do: do})
+}
+
+type bulkHandler struct {
+	call    Call
+	do      func(context.Context, Payload, []byte) (Payload, error)
+	buffers sync.Pool // of *bulkBuffers
+}
+
+type bulkBuffers struct{ request, answer [MaxBody]byte }
+
+// Process implements thrift.TProcessorFunction.
+func (h *bulkHandler) Process(ctx context.Context, seq int32, in, out thrift.TProtocol) (bool, thrift.TException) {
+	buffers, ok := h.buffers.Get().(*bulkBuffers)
+	if !ok {
+		buffers = new(bulkBuffers)
+	}
+	defer h.buffers.Put(buffers)
+	request := bulk{headField: requestField, Payload: Payload{Body: buffers.request[:0]}}
+	if err := errors.Join(request.Read(ctx, in), in.ReadMessageEnd(ctx)); err != nil {
+		return false, thrift.WrapTException(err)
+	}
+	answer, err := h.do(ctx, request.Payload, buffers.answer[:0])
+	var result thrift.TStruct = &bulk{headField: answerField, Payload: answer}
+	if err != nil {
+		refusal := &reply{code: classify(err)}
+		refusal.E = &storm.NotAliveException{Msg: messageOf(err)}
+		result = refusal
+	}
+	err = errors.Join(out.WriteMessageBegin(ctx, string(h.call), thrift.REPLY, seq), result.Write(ctx, out), out.WriteMessageEnd(ctx), out.Flush(ctx))
+	return err == nil, thrift.WrapTException(err)
+}
+
+// bulk is the argument struct or the result struct of a call with binary data.
+type bulk struct {
+	Payload
+	headField int16
+	refusal   reply
+}
+
+// Write implements thrift.TStruct.
+func (b *bulk) Write(ctx context.Context, out thrift.TProtocol) error {
+	return errors.Join(
+		out.WriteStructBegin(ctx, "bulk"),
+		out.WriteFieldBegin(ctx, "head", thrift.STRING, b.headField), out.WriteBinary(ctx, b.Head), out.WriteFieldEnd(ctx),
+		out.WriteFieldBegin(ctx, "body", thrift.STRING, bodyField), out.WriteBinary(ctx, b.Body), out.WriteFieldEnd(ctx),
+		out.WriteFieldStop(ctx), out.WriteStructEnd(ctx),
+	)
+}
+
+// Read implements thrift.TStruct.
+func (b *bulk) Read(ctx context.Context, in thrift.TProtocol) error {
+	if _, err := in.ReadStructBegin(ctx); err != nil {
+		return err
+	}
+	for {
+		_, kind, id, err := in.ReadFieldBegin(ctx)
+		switch {
+		case err != nil:
+		case kind == thrift.STOP:
+			return in.ReadStructEnd(ctx)
+		case kind == thrift.STRING && id == b.headField:
+			b.Head, err = in.ReadBinary(ctx)
+		case kind == thrift.STRING && id == bodyField:
+			err = b.readBody(ctx, in)
+		case b.headField == answerField && (id == refusalField || id == codeField):
+			err = b.refusal.readField(ctx, in, kind, id)
+		default:
+			err = in.Skip(ctx, kind)
+		}
+		if err == nil {
+			err = in.ReadFieldEnd(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// readBody appends a string of the binary protocol to the body. ReadBinary would allocate it several times over.
+func (b *bulk) readBody(ctx context.Context, in thrift.TProtocol) error {
+	size, err := in.ReadI32(ctx)
+	if err != nil {
+		return err
+	}
+	if size < 0 || size > MaxBody {
+		return fmt.Errorf("a body of %d bytes, where %d are allowed", size, MaxBody)
+	}
+	start := len(b.Body)
+	b.Body = slices.Grow(b.Body, int(size))[:start+int(size)]
+	_, err = io.ReadFull(in.Transport(), b.Body[start:])
+	return err
+}
