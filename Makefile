@@ -19,7 +19,7 @@ export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc flink topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc s3 flink topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -66,6 +66,9 @@ kafka: setup ## lay out a Kafka broker and Storm's spout for it from Maven, for 
 
 kdc: setup ## install MIT Kerberos, for the live tests and the benchmarks of secure clusters
 	@scripts/setup --kdc
+
+s3: ## install an S3-compatible server with micromamba, for the live tests of exports
+	@scripts/seaweedfs build/seaweedfs
 
 flink: setup ## lay out Apache Flink from Maven, for the benchmarks of dataflows
 	@[ -f build/flink/core/flink-clients-$(FLINK_VERSION).jar ] || scripts/maven-jars build/flink/core org.slf4j:slf4j-simple:1.7.36 \
@@ -122,7 +125,7 @@ test: ## what CI runs: the checks and all tests but the slow ones
 	@scripts/test $(ARGS)
 
 test-all: ## every check, test and fuzz target; skips what has passed on this source (ARGS=-resume: on any)
-	@$(MAKE) -s -j2 test-go-parts test-other-parts MORE_PARTS="storm-older storm-redis storm-hdfs zookeeper kafka kdc jres debian-root"
+	@$(MAKE) -s -j2 test-go-parts test-other-parts MORE_PARTS="storm-older storm-redis storm-hdfs zookeeper kafka kdc s3 jres debian-root"
 	@$(MAKE) -s test-dist
 	@scripts/test -all $(ARGS)
 
@@ -138,7 +141,7 @@ gen: setup ## regenerate thrift/storm.thrift, its Go code and the tables
 gen-check: gen ## prove that the generated code is current
 	@git diff --exit-code -- thrift config docs/reference/config.md docs/start/compatibility.md internal/jars
 
-compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
+compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc s3 topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
 	@scripts/compat all
 
 compat-record: storm-home storm-stock topologies ## record stock Storm's answers

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has what the commands share that reach keyed state through Nimbus.
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/apache/thrift/lib/go/thrift"
+	"golang.org/x/term"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/statebackup"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+const (
+	// stateCallTimeout limits one call, which may include writing a large state to a supervisor's disk.
+	stateCallTimeout = time.Hour
+	// Progress is redrawn often on a terminal, and appended seldom to a log.
+	terminalProgress = 250 * time.Millisecond
+	loggedProgress   = 5 * time.Second
+)
+
+// stateClient returns a client that connects to the leading Nimbus when it is first used.
+func stateClient(conf config.Conf) (*statecall.Client, error) {
+	way, err := wayToNimbus(conf, stateCallTimeout)
+	if err != nil {
+		return nil, err
+	}
+	return statecall.NewClient(func(ctx context.Context) (statecall.Conn, error) {
+		nimbus, err := dialLeader(ctx, way)
+		if err != nil {
+			return nil, err
+		}
+		return nimbusConn{nimbus.Client_(), nimbus}, nil
+	}), nil
+}
+
+type nimbusConn struct {
+	thrift.TClient
+	nimbus *leader.Nimbus
+}
+
+func (c nimbusConn) Close() error { return c.nimbus.Close() }
+
+// transferReport shows the progress and the warnings of a transfer on standard error.
+type transferReport struct {
+	statebackup.Progress
+
+	mu    sync.Mutex // guards the fields below
+	out   io.Writer
+	drawn int // the length of the progress line that is on the terminal
+}
+
+// reportTransfer shows progress until stop is called. verb is what the command is doing.
+func reportTransfer(ctx context.Context, out io.Writer, verb string) (r *transferReport, stop func()) {
+	r = &transferReport{out: out}
+	file, ok := out.(*os.File)
+	terminal, every := ok && term.IsTerminal(int(file.Fd())), loggedProgress
+	if terminal {
+		every = terminalProgress
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		for clock.Wait(ctx, every) == nil {
+			done, total := r.Done.Load(), r.Total.Load()
+			total = max(total, done, 1)
+			r.print(fmt.Sprintf("%s: %s of %s (%d %%)", verb, termtext.Bytes(uint64(done)), termtext.Bytes(uint64(total)), 100*done/total), terminal)
+		}
+	})
+	return r, sync.OnceFunc(func() {
+		cancel()
+		running.Wait()
+		r.print("", true)
+	})
+}
+
+// print replaces the progress line by text. If temporary is set, the next call replaces that too.
+func (r *transferReport) print(text string, temporary bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.drawn > 0 {
+		fmt.Fprint(r.out, "\r"+strings.Repeat(" ", r.drawn)+"\r")
+	}
+	if r.drawn = len(text); !temporary {
+		text, r.drawn = text+"\n", 0
+	}
+	fmt.Fprint(r.out, text)
+}
+
+func (r *transferReport) warn(text string) { r.print(termtext.Linef("warning: %s", text), false) }
