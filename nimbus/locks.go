@@ -18,7 +18,11 @@ import (
 
 // runLocked calls run once no other Nimbus uses the local directory or the blob store.
 func (n *Nimbus) runLocked(ctx context.Context) error {
-	return n.holding(ctx, filepath.Join(n.cfg.LocalDir, "nimbus"), config.StormLocalDir, func() error {
+	dir := filepath.Join(n.cfg.LocalDir, "nimbus")
+	if n.guard.Secured() || n.cfg.Conf.Bool(config.SupervisorRunWorkerAsUser, false) {
+		closeToOthers(n.log, dir, n.blobs.Dir())
+	}
+	return n.holding(ctx, dir, config.StormLocalDir, func() error {
 		if n.cfg.Conf.String(config.BlobstoreDir, "") == "" {
 			return n.run(ctx)
 		}
