@@ -1593,8 +1593,7 @@ var idleGroups = []idleGroup{
 		SupervisorQueueSize,
 		SupervisorThriftSocketTimeoutMs,
 	}},
-	{reason: "a supervisor starts workers without a launcher or a log writer process", keys: []string{
-		SupervisorWorkerLauncher,
+	{reason: "a supervisor starts workers without a log writer process", keys: []string{
 		SupervisorWorkerVersionLogwriterMap,
 		TopologyWorkerLogwriterChildopts,
 	}},

@@ -346,6 +346,7 @@ honoured:
   - supervisor.thrift.transport
   - supervisor.worker.default.version
   - supervisor.worker.heartbeats.max.timeout.secs
+  - supervisor.worker.launcher
   - supervisor.worker.shutdown.sleep.secs
   - supervisor.worker.start.timeout.secs
   - supervisor.worker.timeout.secs
@@ -611,9 +612,8 @@ without_effect:
       - supervisor.monitor.frequency.secs
       - supervisor.queue.size
       - supervisor.thrift.socket.timeout.ms
-  - reason: a supervisor starts workers without a launcher or a log writer process
+  - reason: a supervisor starts workers without a log writer process
     keys:
-      - supervisor.worker.launcher
       - supervisor.worker.version.logwriter.map
       - topology.worker.logwriter.childopts
   - reason: gust's web UI does not divide its tables into pages

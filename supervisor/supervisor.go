@@ -184,8 +184,12 @@ func (s *Supervisor) Addr() (net.Addr, error) { return s.server.Listen() }
 // left. Otherwise workers are left running, unless Config.KillWorkersOnStop is set. While another supervisor works in the
 // same local directory, it waits.
 func (s *Supervisor) Run(ctx context.Context) error {
-	if err := s.cfg.shareFolders(); err != nil {
-		return fmt.Errorf("start supervisor with %s: %w", config.SupervisorRunWorkerAsUser, err)
+	err := s.takeOver()
+	if err == nil {
+		err = s.cfg.shareFolders()
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("start supervisor with %s: %w", config.SupervisorRunWorkerAsUser, err), s.server.Close())
 	}
 	held, err := lock.Take(ctx, s.cfg.Layout.Supervisor(), func(busy *lock.BusyError) {
 		s.log.Warn("another supervisor uses the same "+config.StormLocalDir+"; waiting for it to exit",

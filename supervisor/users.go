@@ -49,13 +49,17 @@ func (c Config) shareFolders() error {
 		return nil
 	}
 	syscall.Umask(0o022) // users must be able to read what is unpacked for them, and never to change it
+	trust, err := c.trust()
+	if err != nil {
+		return err
+	}
 	l := c.Layout
 	dirs := []string{l.Local, l.Artifacts}
 	if c.State.Dir != "" && c.State.Memory != "" {
 		dirs = append(dirs, c.State.Memory) // a user who created it first could impersonate the state server
 	}
 	for _, dir := range dirs {
-		if err := account.RootFolder(dir); err != nil {
+		if err := trust.RootFolder(dir); err != nil {
 			return err
 		}
 	}
@@ -67,7 +71,7 @@ func (c Config) shareFolders() error {
 		{0o711, []string{l.Supervisor(), l.Topologies(), l.Users(), l.ClassData(), l.Workers()}},
 	} {
 		for _, dir := range kind.dirs {
-			if err := account.RootFolder(dir); err != nil {
+			if err := trust.RootFolder(dir); err != nil {
 				return err
 			}
 			if err := os.Chmod(dir, kind.mode); err != nil {

@@ -5,7 +5,6 @@ package account
 // This file finds users, and says what their processes are started with.
 
 import (
-	"errors"
 	"fmt"
 	"os/user"
 	"slices"
@@ -23,13 +22,12 @@ type Account struct {
 
 // Lookup finds a user who may run workers: not root, and not in root's group, which may read what root keeps.
 func Lookup(name string) (*Account, error) {
-	u, err := user.Lookup(name)
+	u, groups, err := find(name, user.Lookup)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a user of this machine: %w", name, err)
 	}
-	groups, err := u.GroupIds()
-	first, err2 := user.LookupId(u.Uid)
-	if err := errors.Join(err, err2); err != nil {
+	first, err := entryOf(u.Uid, user.LookupId)
+	if err != nil {
 		return nil, fmt.Errorf("look up user %s: %w", name, err)
 	}
 	var ids []int

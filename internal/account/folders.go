@@ -16,19 +16,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// RootFolder makes a folder unless it is there, and refuses one that anybody but root could write into or exchange.
-func RootFolder(dir string) error {
+// RootFolder makes a folder unless it is there, and refuses one that an untrusted account could write into or exchange.
+func (t Trust) RootFolder(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	return onlyRoots(dir, false)
+	return t.onlyRoots(dir, false)
 }
 
 // onlyRoots looks at each step of a path. One that is only passed through may be like /tmp, where nobody can touch what is not his.
-func onlyRoots(path string, passed bool) error {
+func (t Trust) onlyRoots(path string, passed bool) error {
 	parent := filepath.Dir(path)
 	if parent != path {
-		if err := onlyRoots(parent, true); err != nil {
+		if err := t.onlyRoots(parent, true); err != nil {
 			return err
 		}
 	}
@@ -36,8 +36,8 @@ func onlyRoots(path string, passed bool) error {
 	switch err := unix.Lstat(path, &s); {
 	case err != nil:
 		return fmt.Errorf("inspect %s: %w", path, err)
-	case s.Uid != 0:
-		return fmt.Errorf("%s belongs to user %d, not to root", path, s.Uid)
+	case !t.includesID(s.Uid):
+		return fmt.Errorf("%s belongs to user %d, not to root or to a user who may run Storm's worker-launcher", path, s.Uid)
 	case s.Mode&unix.S_IFMT == unix.S_IFLNK:
 		target, err := os.Readlink(path)
 		from, err2 := filepath.EvalSymlinks(parent)
@@ -47,8 +47,8 @@ func onlyRoots(path string, passed bool) error {
 		if filepath.IsAbs(target) {
 			from = "/"
 		}
-		return onlyRoots(filepath.Join(from, target), passed)
-	case s.Mode&0o022 != 0 && (!passed || s.Mode&unix.S_ISVTX == 0):
+		return t.onlyRoots(filepath.Join(from, target), passed)
+	case t.othersWrite(&s) && (!passed || s.Mode&unix.S_ISVTX == 0):
 		return fmt.Errorf("others than root may write into %s", path)
 	}
 	return nil

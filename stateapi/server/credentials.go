@@ -8,12 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os/user"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -54,12 +53,12 @@ func (s *Server) mayOpen(p peer, owner string) error {
 	if s.trusted(p) {
 		return nil
 	}
-	who, err := user.LookupId(strconv.Itoa(p.uid))
+	who, err := account.NameOf(p.uid)
 	if err != nil {
 		return fmt.Errorf("%s wants a state of %q: %w: %w", p, owner, stateapi.ErrDenied, err)
 	}
-	if who.Username != stateapi.UserOf(owner) {
-		return fmt.Errorf("%s (%s) wants a state of %q: %w", p, who.Username, owner, stateapi.ErrDenied)
+	if who != stateapi.UserOf(owner) {
+		return fmt.Errorf("%s (%s) wants a state of %q: %w", p, who, owner, stateapi.ErrDenied)
 	}
 	return nil
 }
