@@ -27,7 +27,7 @@ type Group struct {
 func Groups() []Group {
 	return []Group{
 		control(), workers(), failover(), leaders(), calls(), passes(), resourcePass(), goWorkers(), stateTable(), stateBolts(), recovery(), outage(), moves(), rebalances(), betweenSites(),
-		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(), dataflows(),
+		withLogSearch(monitoring()), firstRun(), scale(), drpcCalls(), dataflows(), kerberosLogins(),
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/server"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -56,6 +57,10 @@ type Shape struct {
 	Center string
 	// Standby prepares a second Nimbus, which StartStandby starts.
 	Standby bool
+	// Env is added to the daemons' environment.
+	Env []string
+	// Login is how clients log in to Nimbus, or nil.
+	Login *auth.Client
 }
 
 // Cluster is a Storm of this machine.
@@ -182,7 +187,7 @@ func (c *Cluster) startPart(ctx context.Context, p part) error {
 		"XDG_CACHE_HOME=" + filepath.Join(c.dir, "cache"), // where AwaitArchive finds what this cluster has made
 	}
 	proc, err := testbed.Start(testbed.Command{
-		Name: p.name, Log: filepath.Join(c.folder(p.node), p.name+".out"), Dir: c.folder(p.node), Env: env, Argv: argv,
+		Name: p.name, Log: filepath.Join(c.folder(p.node), p.name+".out"), Dir: c.folder(p.node), Env: append(env, c.shape.Env...), Argv: argv,
 	})
 	if err != nil {
 		return err
@@ -233,10 +238,16 @@ func (c *Cluster) awaitSupervisors(ctx context.Context) error {
 
 // Client connects to Nimbus.
 func (c *Cluster) Client(ctx context.Context) (*leader.Nimbus, error) {
-	return leader.Dial(ctx, leader.Config{
-		Seeds: []string{"localhost"}, Port: c.nimbus,
-		RPC: rpc.ClientConfig{ConnectTimeout: 10 * time.Second, CallTimeout: 2 * time.Minute, MaxFrame: 64 << 20},
-	})
+	return leader.Dial(ctx, leader.Config{Seeds: []string{"localhost"}, Port: c.nimbus, RPC: c.clientConfig()})
+}
+
+// Dial connects to Nimbus without asking for the leader.
+func (c *Cluster) Dial(ctx context.Context) (*rpc.Client, error) {
+	return rpc.Dial(ctx, fmt.Sprint("localhost:", c.nimbus), c.clientConfig())
+}
+
+func (c *Cluster) clientConfig() rpc.ClientConfig {
+	return c.shape.Login.Config(rpc.ClientConfig{ConnectTimeout: 10 * time.Second, CallTimeout: 2 * time.Minute, MaxFrame: 64 << 20})
 }
 
 // State connects to the cluster state.
