@@ -62,7 +62,7 @@ func leftToSecondTier(j job) bool {
 // drivesStockCluster reports whether a package of the second tier plays long scripts on Storm's own daemons. Those are as many busy JVMs as
 // the machine can bear, and miss their deadlines beside another cluster.
 func drivesStockCluster(dir string) bool {
-	return slices.Contains([]string{"compat-tests", "compat-tests/client", "compat-tests/documented", "compat-tests/nimbuses"}, dir)
+	return slices.Contains([]string{"compat-tests", "compat-tests/client", "compat-tests/documented", "compat-tests/nimbuses", "compat-tests/secure"}, dir)
 }
 
 // job is the unit that is run, timed, recorded and skipped.
