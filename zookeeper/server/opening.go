@@ -24,14 +24,20 @@ func (c *conn) readOpening() (bool, error) {
 	if err != nil || frame == nil {
 		return false, err
 	}
-	r := request{c: c, kind: kindHello, frame: frame}
+	return c.awaitAdmission(frame)
+}
+
+// awaitAdmission delivers the connect request and the logins that follow it. It is a function of its own because a silent connection
+// waits in readOpening, and these variables would double the stack that it holds.
+func (c *conn) awaitAdmission(hello []byte) (admitted bool, err error) {
+	r := request{c: c, kind: kindHello, frame: hello}
 	if !c.s.cfg.Logins.required() {
 		return c.deliver(r), nil
 	}
 	verdict := make(chan bool, 1)
 	for r.admitted = verdict; c.deliver(r); {
 		select {
-		case admitted := <-verdict:
+		case admitted = <-verdict:
 			if admitted {
 				return true, nil
 			}
