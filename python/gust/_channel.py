@@ -162,12 +162,14 @@ class Pipes(Channel):
         return bytes([_BATCH]) + len(body).to_bytes(4, "big") + body
 
     def _write(self, data: bytes) -> None:
-        rest = memoryview(data)
+        # A signal handler can raise between a call and the assignment of its result. extend() stores the count without running
+        # Python code in between, so a complete write is never taken for an incomplete one.
+        counts: list[int] = []
         try:
-            while rest:
-                rest = rest[os.write(self._sink, rest) :]
+            while (written := sum(counts)) < len(data):
+                counts.extend(map(os.write, (self._sink,), (memoryview(data)[written:],)))
         except BaseException:
-            self.usable = False
+            self.usable = self.usable and sum(counts) == len(data)
             raise
 
     def abandon(self) -> None:
