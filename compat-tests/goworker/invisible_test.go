@@ -60,6 +60,7 @@ func TestAComponentSeesTheSameOnBothEngines(t *testing.T) {
 		delete(seen.Conf, "gust.topology.worker.engine")
 		delete(seen.Environment, "GUST_WORKER_ID")
 		delete(seen.Environment, "GUST_MULTILANG_CHILD")
+		delete(seen.Environment, "GUST_MULTILANG_BATCHES")
 	}
 	if diff := cmp.Diff(onJava, onGo); diff != "" {
 		t.Errorf("(-Java +Go):\n%s", diff)

@@ -114,10 +114,7 @@ func TestTheTutorialsJobIsExactAfterEverything(t *testing.T) {
 		_, err := j.try([]string{"BROKERS=" + broker.Plain}, "submit", program, "-c", "topology.workers=3")
 		j.Must(err)
 	}
-	counts := func() []count {
-		time.Sleep(200 * time.Millisecond) // reading is costly
-		return read[count](j, broker, "counts")
-	}
+	counts := func() []count { return read[count](j, broker, "counts") }
 	for _, step := range []struct {
 		what string
 		do   func()
@@ -132,7 +129,7 @@ func TestTheTutorialsJobIsExactAfterEverything(t *testing.T) {
 		step.do()
 		for range 3 { // The first results may have been on their way.
 			before := len(counts())
-			j.Await("results after "+step.what, func() bool { return len(counts()) > before })
+			j.AwaitEvery(200*time.Millisecond, "results after "+step.what, func() bool { return len(counts()) > before })
 		}
 		t.Logf("there are new results after %s", step.what)
 	}
@@ -146,7 +143,7 @@ func TestTheTutorialsJobIsExactAfterEverything(t *testing.T) {
 		}
 	}
 	var got []count
-	j.Await("the last results", func() bool {
+	j.AwaitEvery(200*time.Millisecond, "the last results", func() bool {
 		got = counts()
 		return len(got) >= len(want)
 	})

@@ -50,7 +50,7 @@ func newJob(t *testing.T, name string, machines int, conf ...string) *job {
 func (j *job) submit(settings map[string]string, args ...string) {
 	j.t.Helper()
 	j.start = time.Now()
-	all := map[string]string{dirSetting: j.dir, startSetting: fmt.Sprint(j.start.UnixMilli())}
+	all := map[string]string{dirSetting: j.dir, startSetting: strconv.FormatInt(j.start.UnixMilli(), 10)}
 	maps.Copy(all, settings)
 	j.Must(j.Submit(j.name, all, args...))
 }
@@ -102,7 +102,7 @@ func (j *job) tasks(component string) (tasks []task) {
 	slices.SortFunc(executors, func(a, b *storm.ExecutorSummary) int { return int(a.ExecutorInfo.TaskStart - b.ExecutorInfo.TaskStart) })
 	for _, e := range executors {
 		if component == "" || e.ComponentID == component {
-			tasks = append(tasks, task{fmt.Sprint(e.ExecutorInfo.TaskStart), e.Host, fmt.Sprint(e.Host, ":", e.Port)})
+			tasks = append(tasks, task{strconv.Itoa(int(e.ExecutorInfo.TaskStart)), e.Host, fmt.Sprint(e.Host, ":", e.Port)})
 		}
 	}
 	return tasks
@@ -180,8 +180,7 @@ func (j *job) journal(replica int) (all []written) {
 func (j *job) progress(replica int) {
 	j.t.Helper()
 	after := time.Since(j.start).Milliseconds() + 500
-	j.Await(fmt.Sprint("new results of replica ", replica+1), func() bool {
-		time.Sleep(50 * time.Millisecond) // reading is costly
+	j.AwaitEvery(50*time.Millisecond, fmt.Sprint("new results of replica ", replica+1), func() bool {
 		return slices.ContainsFunc(j.journal(replica), func(w written) bool { return w.end > after })
 	})
 }
@@ -224,8 +223,7 @@ func windowAt(t time.Time, size time.Duration) dataflow.Window {
 func (j *job) expectExact(replica int, want map[string]int64) {
 	j.t.Helper()
 	j.Must(os.WriteFile(filepath.Join(j.dir, finishFile), nil, 0o600))
-	j.Await(fmt.Sprint("all results of replica ", replica+1), func() bool {
-		time.Sleep(200 * time.Millisecond) // reading is costly
+	j.AwaitEvery(200*time.Millisecond, fmt.Sprint("all results of replica ", replica+1), func() bool {
 		seen := map[string]bool{}
 		for _, w := range j.journal(replica) {
 			if seen[w.id] = true; w.value != want[w.id] {

@@ -117,9 +117,15 @@ func (c *Cluster) Must(err error) {
 // Await waits until a condition holds.
 func (c *Cluster) Await(what string, holds func() bool) {
 	c.t.Helper()
+	c.AwaitEvery(10*time.Millisecond, what, holds)
+}
+
+// AwaitEvery is Await for a condition that is too costly to check often.
+func (c *Cluster) AwaitEvery(period time.Duration, what string, holds func() bool) {
+	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
 	defer cancel()
-	c.Must(testbed.Await(ctx, what, 10*time.Millisecond, func() (bool, error) { return holds(), nil }))
+	c.Must(testbed.Await(ctx, what, period, func() (bool, error) { return holds(), nil }))
 }
 
 // Submit submits the test binary to the cluster, with settings for Setting and further arguments for "gust submit".
