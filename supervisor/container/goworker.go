@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/localstate"
 )
@@ -26,7 +27,7 @@ func (c Command) buildGo() *Invocation {
 
 // writeGoWorker writes the settings that are not on the command line. The worker's directory must be there.
 func (c Command) writeGoWorker(layout localstate.Layout) error {
-	conf := config.Merge(c.Host.Conf, nil)
+	conf := c.withoutDaemonSecrets()
 	private := slices.Clone(c.Host.Private)
 	if c.Host.Hostname != "" {
 		if !conf.Has(config.StormLocalHostname) {
@@ -40,6 +41,20 @@ func (c Command) writeGoWorker(layout localstate.Layout) error {
 	return localstate.GoWorker{
 		Conf: conf, Private: private, LocalDir: layout.Local, Artifacts: layout.Artifacts, MemoryMB: c.memory().heap, Bind: c.Host.Bind,
 	}.Write(layout.GoWorker(c.WorkerID))
+}
+
+// withoutDaemonSecrets returns a copy of the supervisor's conf without the secrets that a Java worker does not get either. The daemons'
+// ZooKeeper login stays for a topology that has none, and for a program, whose worker may be of a release that knows no other.
+func (c Command) withoutDaemonSecrets() config.Conf {
+	conf, public, own := config.Merge(c.Host.Conf, nil), config.ForWorkers(c.Host.Conf), c.Topology.Conf
+	needsLogin := cluster.TopologyLogin(own) == "" || own.String(config.StormZookeeperSuperACL, "") == "" ||
+		own.String(config.GustTopologyGoBinary, "") != ""
+	for _, key := range c.Host.Private {
+		if _, open := public[key]; !open && (key != config.StormZookeeperAuthPayload || !needsLogin) {
+			delete(conf, key)
+		}
+	}
+	return conf
 }
 
 // isGoWorker reports whether these are the arguments of the Go worker of that id.

@@ -65,6 +65,34 @@ func TestGoWorkerIsStartedAsJava(t *testing.T) {
 	}
 }
 
+func TestGoWorkerGetsNoSecretsOfTheDaemons(t *testing.T) {
+	t.Parallel()
+	const login = config.StormZookeeperAuthPayload
+	host := Host{
+		Conf:    config.Conf{login: "gust:sesame", config.GustLogviewerSecret: "s", config.StormZookeeperAuthScheme: "digest", "db.password": "x"},
+		Private: []string{login, config.GustLogviewerSecret, config.StormZookeeperAuthScheme},
+	}
+	own := config.Conf{
+		config.StormZookeeperTopologyAuthScheme: "digest", config.StormZookeeperTopologyAuthPayload: "a:b", config.StormZookeeperSuperACL: "sasl:storm",
+	}
+	for name, c := range map[string]struct {
+		topology config.Conf
+		hasLogin bool
+	}{
+		"own login": {own, false}, "no login": {nil, true}, "program": {config.Merge(own, config.Conf{config.GustTopologyGoBinary: "app"}), true},
+	} {
+		cmd := Command{Host: host}
+		cmd.Topology.Conf = c.topology
+		want := config.Conf{config.StormZookeeperAuthScheme: "digest", "db.password": "x"}
+		if c.hasLogin {
+			want[login] = "gust:sesame"
+		}
+		if diff := cmp.Diff(want, cmd.withoutDaemonSecrets()); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
 func TestGoWorkerIsAdopted(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, "exit 9")
