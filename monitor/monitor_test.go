@@ -224,8 +224,10 @@ func TestWhoMayRead(t *testing.T) {
 		if status != c.want || strings.Contains(text, "gust_build_info") != (c.want == 200) {
 			t.Errorf("%+v: %d %.200s", c, status, text)
 		}
-		if status, text := ask(t, c.conf, "/health/ready", "", nil); status != http.StatusOK {
-			t.Errorf("%+v: %s", c, text)
+		for path, want := range map[string]int{"/health/ready": 200, "/health/live": 200, "/": 404, "/metrics/": 404, "/debug/pprof/": 404} {
+			if status, text := ask(t, c.conf, path, "", nil); status != want {
+				t.Errorf("%+v: %s answers %d %s", c, path, status, text)
+			}
 		}
 	}
 }

@@ -35,6 +35,15 @@ func (n *Nimbus) checkBlob(ctx context.Context, key string, rights int32) error 
 	return n.guard.CheckACL(ctx, key, rights, func() (*storm.SettableBlobMeta, error) { return n.blobs.Meta(ctx, key) })
 }
 
+// userMayDelete reports whether a blob's access list lets a user delete it.
+func (n *Nimbus) userMayDelete(ctx context.Context, user, key string) bool {
+	if !n.cfg.EnforceACL {
+		return true
+	}
+	meta, err := n.blobs.Meta(ctx, key)
+	return err == nil && access.BlobRights(meta.Acl, user)&access.BlobWrite != 0
+}
+
 // findBlob checks that this Nimbus has a blob. The leader first fetches one that it lacks. Neither serves a version that another Nimbus
 // has replaced. A standby serves only reads, and never says that a blob does not exist, because it may be behind.
 func (n *Nimbus) findBlob(ctx context.Context, key string, reading bool) error {

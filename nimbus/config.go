@@ -155,7 +155,7 @@ func ConfigFrom(conf config.Conf, stormHome, stormVersion, listen string) (Confi
 		BlobDelay:       time.Duration(conf.Int(config.NimbusTopologyBlobstoreDeletionDelayMs, 300_000)) * time.Millisecond,
 		HistoryKeep:     time.Duration(conf.Int(config.LogviewerCleanupAgeMins, 10080)) * time.Minute,
 	}
-	if _, err := cfg.gate(cfg.accessPlugins(), nil, nil); err != nil {
+	if _, err := cfg.gate(cfg.accessPlugins(), nil, nil, nil); err != nil {
 		return Config{}, fmt.Errorf("nimbus: %w", err)
 	}
 	return cfg, nil

@@ -25,13 +25,13 @@ import (
 )
 
 // gate returns the Gate of a Nimbus with these settings. All arguments may be nil.
-func (c *Config) gate(classes access.Plugins, trail *audit.Log, log *zap.Logger) (*access.Gate, error) {
+func (c *Config) gate(classes access.Plugins, actsAsOwner func(id string) bool, trail *audit.Log, log *zap.Logger) (*access.Gate, error) {
 	bySASL := c.Server.Mechanisms != nil
 	overTLS := c.TLS != nil && (c.TLS.Mechanisms != nil || c.Conf.Bool(config.NimbusThriftTlsClientAuthRequired, true))
 	onlyTLS := overTLS && c.Conf.Bool(config.NimbusThriftTlsServerOnly, false)
 	return access.New(c.Conf, access.Options{
 		Key: config.NimbusAuthorizer, Authenticates: bySASL || overTLS, Anonymous: !bySASL && !onlyTLS, ConfDir: c.ConfDir, Plugins: classes,
-		Audit: trail, Log: log,
+		ActsAsOwner: actsAsOwner, Audit: trail, Log: log,
 	})
 }
 
@@ -44,7 +44,7 @@ func (c *Config) accessPlugins() *hosted.Plugins {
 func (n *Nimbus) createGuard(trail *audit.Log) {
 	n.guard = &guard.Guard{Conf: n.cfg.Conf, Model: n.model, Store: n.cluster, EnforceACL: n.cfg.EnforceACL}
 	n.accessPlugins = n.cfg.accessPlugins()
-	n.guard.Gate, n.unguarded = n.cfg.gate(n.accessPlugins, trail, n.log)
+	n.guard.Gate, n.unguarded = n.cfg.gate(n.accessPlugins, n.guard.ActsAsOwner, trail, n.log)
 }
 
 // admitted returns a topology that a handler has looked up, or nil if the caller was authorized for another one.

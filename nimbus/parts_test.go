@@ -53,6 +53,19 @@ func TestSessions(t *testing.T) {
 	}
 }
 
+func TestManyTransfersEndOnlyTheirUsersOwn(t *testing.T) {
+	t.Parallel()
+	start := time.Now()
+	var dropped []string
+	s := newSessions(time.Minute, 3, nil, func(v string) { dropped = append(dropped, v) })
+	for i, user := range []string{"ann", "bob", "bob", "bob", "bob", "carl"} {
+		s.open(strconv.Itoa(i)+" of user "+user, user+strconv.Itoa(i), start.Add(time.Duration(i)))
+	}
+	if diff := cmp.Diff([]string{"bob1", "bob2", "bob3"}, dropped); diff != "" {
+		t.Errorf("dropped (-want +have):\n%s", diff)
+	}
+}
+
 // TestSessionsShareFiles uses tables that allow many transfers in a process that may open only a few files.
 func TestSessionsShareFiles(t *testing.T) {
 	t.Parallel()

@@ -29,7 +29,7 @@ func (c *Config) pluginHost() pluginhost.Config {
 // CheckPlugins reports why the Java plug-ins that the conf names could not be loaded on this machine. It does not run them.
 func (c *Config) CheckPlugins(ctx context.Context) error {
 	classes := c.accessPlugins()
-	if _, err := c.gate(classes, nil, nil); err != nil {
+	if _, err := c.gate(classes, nil, nil, nil); err != nil {
 		return err
 	}
 	if err := classes.Check(ctx); err != nil {

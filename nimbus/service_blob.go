@@ -36,7 +36,7 @@ func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.Se
 		return "", err
 	}
 	acl, err := access.NormalizeBlobMeta(meta, n.guard.User(ctx), access.BlobAll)
-	if err := n.guard.Record(ctx, key, cmp.Or(err, n.guard.CheckKey(ctx, key, access.BlobAll))); err != nil {
+	if err := n.guard.Record(ctx, key, cmp.Or(err, n.guard.CheckKey(ctx, key, access.BlobAll), n.guard.CheckContent(ctx, key))); err != nil {
 		return "", err
 	}
 	upload, err := n.blobs.Create(ctx, key, acl)
@@ -50,6 +50,9 @@ func (n *Nimbus) BeginCreateBlob(ctx context.Context, key string, meta *storm.Se
 func (n *Nimbus) BeginUpdateBlob(ctx context.Context, key string) (string, error) {
 	if err := n.mayBlob(ctx, key, access.BlobWrite); err != nil {
 		return "", err
+	}
+	if err := n.guard.CheckContent(ctx, key); err != nil {
+		return "", n.guard.Record(ctx, key, err)
 	}
 	upload, err := n.blobs.Update(key)
 	if err != nil {
@@ -89,6 +92,9 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 	defer u.upload.Abort()
 	if err := n.election.AssertLeader(); err != nil {
 		return err
+	}
+	if err := n.guard.CheckContent(ctx, u.key); err != nil { // A topology may have begun to use the blob meanwhile.
+		return n.guard.Record(ctx, u.key, err)
 	}
 	commit := u.upload.Commit
 	if !u.fresh {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/guard"
 )
 
 // errNoSession is returned for a transfer that does not exist or has expired.
@@ -45,14 +46,14 @@ func newSessions[T any](ttl time.Duration, limit int, files *openfiles.Share, dr
 	return &sessions[T]{ttl: ttl, limit: limit, files: files, drop: drop, byKey: map[string]*session[T]{}}
 }
 
-// open adds a transfer. If the table is full or no file descriptor is left, it drops the least recently used transfer, so that a
-// client that abandons transfers cannot block others until they expire.
+// open adds a transfer. If the table is full or no file descriptor is left, it drops one, so that a client that abandons
+// transfers cannot block others until they expire.
 func (s *sessions[T]) open(key string, value T, now time.Time) {
 	var oldest *session[T]
 	s.mu.Lock()
 	counted := len(s.byKey) < s.limit && s.files.Take()
 	if !counted && len(s.byKey) > 0 {
-		oldest = s.takeOldest()
+		oldest = s.takeOldest(guard.SessionUser(key))
 		counted, oldest.counted = oldest.counted, false
 	}
 	s.byKey[key] = &session[T]{value: value, used: now, counted: counted}
@@ -62,12 +63,17 @@ func (s *sessions[T]) open(key string, value T, now time.Time) {
 	}
 }
 
-// takeOldest removes and returns the least recently used transfer. The caller holds mu.
-func (s *sessions[T]) takeOldest() *session[T] {
-	var oldest string
+// takeOldest removes and returns the least recently used transfer of the user who has the most, counting the one that the newcomer is
+// about to open. The caller holds mu.
+func (s *sessions[T]) takeOldest(newcomer string) *session[T] {
+	counts := map[string]int{newcomer: 1}
+	for key := range s.byKey {
+		counts[guard.SessionUser(key)]++
+	}
+	oldest, most := "", 0
 	for key, t := range s.byKey {
-		if before := s.byKey[oldest]; before == nil || t.used.Before(before.used) {
-			oldest = key
+		if count := counts[guard.SessionUser(key)]; count > most || count == most && t.used.Before(s.byKey[oldest].used) {
+			oldest, most = key, count
 		}
 	}
 	t := s.byKey[oldest]

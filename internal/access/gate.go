@@ -28,6 +28,8 @@ type Options struct {
 	Authenticates, Anonymous bool
 	// ConfDir is the directory of storm.yaml, or "".
 	ConfDir string
+	// ActsAsOwner reports whether the workers of a topology have its owner's rights now. If it is nil, all workers have.
+	ActsAsOwner func(topologyID string) bool
 	// Plugins, Audit and Log may be nil.
 	Plugins Plugins
 	Audit   *audit.Log
@@ -46,6 +48,8 @@ type Gate struct {
 	roles   *roles
 	audit   *audit.Log
 	log     *zap.Logger
+
+	actsAsOwner func(topologyID string) bool // may be nil
 }
 
 // Enforced returns the class of the authorizer under a key. It returns "" for NoopAuthorizer, and for a key in gust.unenforced.keys.
@@ -63,7 +67,7 @@ func New(conf config.Conf, o Options) (*Gate, error) {
 	if class == "" && !o.Authenticates && o.Audit == nil {
 		return nil, nil //nolint:nilnil // a nil Gate works
 	}
-	g := &Gate{secured: class != "" || !o.Anonymous, impersonates: o.Key == config.NimbusAuthorizer, audit: o.Audit}
+	g := &Gate{secured: class != "" || !o.Anonymous, impersonates: o.Key == config.NimbusAuthorizer, audit: o.Audit, actsAsOwner: o.ActsAsOwner}
 	g.log = cmp.Or(o.Log, zap.NewNop()).WithOptions(zap.WrapCore(func(core zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(core, 10*time.Second, 1, 0) // Callers decide how often an authorizer fails.
 	}))

@@ -22,9 +22,11 @@ const maxName = 1024
 type Tokens int
 
 const (
-	// AsOwner gives a worker the rights of its topology's owner, as in Storm.
+	// AsOwner gives a worker the rights of its topology's owner, as in Storm, unless Options.ActsAsOwner withholds them.
 	AsOwner Tokens = iota
-	// OwnTopology also requires that the call is about the worker's topology.
+	// AnyWorker gives them to every worker.
+	AnyWorker
+	// OwnTopology gives them to every worker for a call about its own topology.
 	OwnTopology
 	// NoTokens refuses workers.
 	NoTokens
@@ -105,13 +107,27 @@ func (g *Gate) decide(ctx context.Context, c *call, hasRule bool, args []byte) (
 	case who.RealPrincipal != "" && g.impersonation != nil && !g.permits(ctx, g.impersonation, who, cmp.Or(rule.Operation, rule.Name), target.Conf):
 		return target, denied(fmt.Sprintf("principal %s is not authorized to impersonate principal %s from host %s; see %s",
 			who.RealPrincipal, who.Principal, who.Host, config.NimbusImpersonationAcl))
-	case !hasRule, who.Topology != "" && (rule.Tokens == NoTokens || rule.Tokens == OwnTopology && target.ID != who.Topology):
+	case !hasRule, who.Topology != "" && !g.admitsWorker(rule.Tokens, who.Topology, target):
 	case rule.Operation == "" && (rule.Delegated || who.User != "" || g.Allows(ctx, "getLeader", nil)):
 		return target, nil
 	case rule.Operation != "" && (target.Unknown || rule.Daemons && g.IsSupervisor(ctx) || g.Allows(ctx, rule.Operation, target.Conf)):
 		return target, nil
 	}
 	return target, g.notAuthorized(ctx, rule, target)
+}
+
+// admitsWorker reports whether a worker of a topology may make a call with the rights of its owner.
+func (g *Gate) admitsWorker(tokens Tokens, topology string, target Target) bool {
+	switch tokens {
+	case AsOwner:
+		return g.actsAsOwner == nil || g.actsAsOwner(topology)
+	case AnyWorker:
+		return true
+	case OwnTopology:
+		return target.ID == topology
+	default:
+		return false
+	}
 }
 
 // notAuthorized begins with the text of Storm's refusal.

@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
@@ -144,9 +145,10 @@ func (cl *Cleaner) topologiesWithData(ctx context.Context) (map[string]bool, err
 // remove removes all data of an ended topology.
 func (cl *Cleaner) remove(ctx context.Context, id string) error {
 	state := cl.Store
+	// A topology can close these znodes to the daemons. That must not preserve its credentials and blobs.
+	reports := errors.Join(state.RemoveWorkerBeats(ctx, id), state.RemoveErrors(ctx, id))
 	for _, drop := range []func(context.Context, string) error{
-		state.RemoveWorkerBeats, state.RemoveErrors, state.RemoveCredentials, state.RemoveLogConfig, state.RemoveProfileRequests,
-		state.RemoveAssignment,
+		state.RemoveCredentials, state.RemoveLogConfig, state.RemoveProfileRequests, state.RemoveAssignment,
 	} {
 		if err := drop(ctx, id); err != nil {
 			return fmt.Errorf("clean up after topology %s: %w", id, err)
@@ -158,11 +160,14 @@ func (cl *Cleaner) remove(ctx context.Context, id string) error {
 			return fmt.Errorf("clean up after topology %s: %w", id, err)
 		}
 	}
+	if reports != nil {
+		return fmt.Errorf("clean up after topology %s: %w", id, reports)
+	}
 	return nil
 }
 
 // dropDependencies removes the blobs that were uploaded for this topology alone. The submitter controls the list, so it skips keys
-// without the dependency prefix and keys that another topology uses.
+// without the dependency prefix, keys that another topology uses, and blobs that the topology's owner may not delete.
 func (cl *Cleaner) dropDependencies(ctx context.Context, id string) {
 	if slices.ContainsFunc(cl.Model.All(), func(t *model.Topology) bool { return !t.Readable() }) {
 		return // That topology's dependencies are unknown, and may be the same.
@@ -171,8 +176,9 @@ func (cl *Cleaner) dropDependencies(ctx context.Context, id string) {
 	if err != nil {
 		return // Only the code lists the dependencies, so they are kept.
 	}
+	owner := ended.Conf.String(config.TopologySubmitterUser, "")
 	for _, key := range ended.User.DependencyJars {
-		if !strings.HasPrefix(key, dependencyPrefix) || cl.Catalog.UserOf(key) != "" {
+		if !strings.HasPrefix(key, dependencyPrefix) || cl.Catalog.UserOf(key) != "" || !cl.MayDelete(ctx, owner, key) {
 			continue
 		}
 		if err := cl.Catalog.Remove(ctx, key); err != nil && !apierr.IsKeyNotFound(err) {

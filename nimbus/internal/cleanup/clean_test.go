@@ -71,3 +71,16 @@ func TestOnlyEndedTopologiesAreRemovedAndOnlyAfterTheDelay(t *testing.T) {
 		}
 	}
 }
+
+type closedErrors struct{ noTopologies }
+
+func (closedErrors) RemoveErrors(context.Context, string) error { return errors.ErrUnsupported }
+
+func TestClosedZnodesPreserveNoBlobs(t *testing.T) {
+	t.Parallel()
+	blobs, cl := &jars{keys: []string{model.JarKey("ended")}}, New(Config{})
+	cl.Deps = Deps{Model: model.New(""), Store: closedErrors{}, Blobs: blobs, Catalog: blobs, Log: zap.NewNop(), Now: time.Now}
+	if err := cl.removeLeftovers(t.Context()); !errors.Is(err, errors.ErrUnsupported) || len(blobs.keys) > 0 {
+		t.Errorf("the cleaner leaves %v and returns %v", blobs.keys, err)
+	}
+}

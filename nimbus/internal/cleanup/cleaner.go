@@ -40,6 +40,8 @@ type Deps struct {
 
 	// ExpireTransfers ends the uploads, downloads and listings that their clients have abandoned.
 	ExpireTransfers func()
+	// MayDelete reports whether a blob's access list lets a user delete it.
+	MayDelete func(ctx context.Context, user, key string) bool
 }
 
 // Store is the part of the cluster state that this package uses.

@@ -7,6 +7,8 @@ package guard
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
@@ -38,6 +40,24 @@ func (g *Guard) CheckKey(ctx context.Context, key string, rights int32) error {
 	return apierr.Denied(fmt.Sprintf("%s does not have access to %s, which belongs to topology %s", access.CallerOf(ctx), key, id))
 }
 
+// CheckContent refuses a caller who has the right to write a blob, but on whose content others rely. The daemons take a topology's owner
+// and the blobs that it may read from its conf and code, so only a submit or a rebalance may write those. Storm's client reuses an
+// artifact that another user has uploaded, so an update of it would change that user's running code.
+func (g *Guard) CheckContent(ctx context.Context, key string) error {
+	if !g.Authorizes() || g.IsAdmin(ctx) {
+		return nil
+	}
+	if id, ok := model.TopologyOfKey(key); ok && (key == model.ConfKey(id) || key == model.CodeKey(id)) {
+		return apierr.Denied(fmt.Sprintf("%s may not write %s; rebalance topology %s, or submit it again", access.CallerOf(ctx), key, id))
+	}
+	for _, t := range g.Model.All() {
+		if t.Readable() && slices.Contains(t.Code.User.DependencyArtifacts, key) && !g.Allows(ctx, access.ChangeTopology, g.confOf(t)) {
+			return apierr.Denied(fmt.Sprintf("%s may not write %s, which is an artifact of topology %s", access.CallerOf(ctx), key, t.ID))
+		}
+	}
+	return nil
+}
+
 // CheckACL refuses a caller to whom a blob's access list does not give the rights. meta is called only if the list is needed.
 func (g *Guard) CheckACL(ctx context.Context, key string, rights int32, meta func() (*storm.SettableBlobMeta, error)) error {
 	if !g.EnforceACL || g.isDaemon(ctx, rights) {
@@ -61,5 +81,14 @@ func (g *Guard) Session(ctx context.Context, id string) string {
 	if !g.Secured() {
 		return id
 	}
-	return fmt.Sprintf("%s of user %+q", id, g.User(ctx))
+	return fmt.Sprintf("%s%s%+q", id, userMark, g.User(ctx))
+}
+
+// userMark separates the id and the user in the key of a transfer.
+const userMark = " of user "
+
+// SessionUser returns a text that is equal for all keys that [Guard.Session] has made for one user.
+func SessionUser(key string) string {
+	_, user, _ := strings.Cut(key, userMark)
+	return user
 }

@@ -39,6 +39,14 @@ func (g *Guard) confOf(t *model.Topology) config.Conf {
 	return access.TopologyConf(g.Conf, conf)
 }
 
+// ActsAsOwner reports whether the workers of a topology have its owner's rights. A connection outlives its token, so the topology must
+// still exist. The owner of a topology without a principal is the user that Nimbus runs as, who is usually an administrator. The code of
+// another site may do only what its peer entry grants.
+func (g *Guard) ActsAsOwner(id string) bool {
+	t := g.Model.ByID(id)
+	return t != nil && t.Base.GetPrincipal() != "" && (t.MultiSite == nil || t.AtHome())
+}
+
 func (g *Guard) target(t *model.Topology) access.Target {
 	if t == nil {
 		return access.Target{Unknown: true}

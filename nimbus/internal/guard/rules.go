@@ -31,7 +31,7 @@ func (g *Guard) stormRules() map[string]access.Rule {
 		"submitTopology":            {Operation: "submitTopology", Exception: 3, Target: nameOnly, Changes: true},
 		"submitTopologyWithOpts":    {Operation: "submitTopology", Exception: 3, Target: nameOnly, Changes: true},
 		"isTopologyNameAllowed":     {Operation: "isTopologyNameAllowed", Exception: 1, Target: nameOnly},
-		"getLeader":                 {Operation: "getLeader", Exception: 1},
+		"getLeader":                 {Operation: "getLeader", Exception: 1, Tokens: access.AnyWorker},
 		"getNimbusConf":             {Operation: "getNimbusConf", Exception: 1},
 		"getClusterInfo":            {Operation: "getClusterInfo", Exception: 1},
 		"getOwnerResourceSummaries": {Operation: "getOwnerResourceSummaries", Exception: 1},
