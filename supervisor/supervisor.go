@@ -26,6 +26,7 @@ import (
 	"github.com/gust-stream/gust/internal/lock"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/internal/push"
+	"github.com/gust-stream/gust/internal/statecall"
 	"github.com/gust-stream/gust/internal/workertoken"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi"
@@ -159,6 +160,7 @@ func New(cfg Config, deps Deps) (*Supervisor, error) {
 	processor := storm.NewSupervisorProcessor(&service{s})
 	witness.Serve(processor, s.lives)
 	endingCall().Serve(processor, s.answerEnding)
+	statecall.Serve(processor, s.states)
 	push.Guard(processor, &service{s}, s.askNow)
 	settings.server.Files = deps.Files
 	if keys, ok := deps.Cluster.(workertoken.Keys); ok { // The real cluster state has this method. Without it, tokens are refused.

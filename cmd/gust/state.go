@@ -22,7 +22,7 @@ import (
 func newState() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "state",
-		Short: "Inspect and repair keyed state",
+		Short: "Inspect, back up and repair keyed state",
 		Long: `A task's keyed state is stored on the machine that runs the task, which is its primary, and has
 replicas on other machines.
 
@@ -32,7 +32,7 @@ restore and rm act on this machine's state server, so run them as the supervisor
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newStateList(), newStateShow(), newStateVerify(), newStateRestore(), newStateRemove(), newStateConflicts(), newStateResolve(),
-		newStateServe())
+		newStateExport(), newStateImport(), newStateExports(), newStateServe())
 	return cmd
 }
 

@@ -88,7 +88,9 @@ func FuzzFormat(f *testing.F) {
 	f.Add(bytes.Repeat([]byte("0123456789"), 60), []byte{3, 2, 'a', 'b', 0x80, 1, 1, 'c'})
 	f.Add([]byte(`{"parts":{"../x":{"size":1}},"states":[{}]}`), []byte{0xff})
 	f.Fuzz(func(t *testing.T, a, b []byte) {
-		parseName(string(a))
+		if id, _, ok := parseName(string(a)); ok && !bytes.HasPrefix(a, []byte(id)) {
+			t.Errorf("the file %q belongs to the export %q", a, id)
+		}
 		wrapped := []byte(`{"format":"` + formatName + `","version":1,"checksum":"` + checksum(a) + `","export":` + string(a) + `}`)
 		for _, text := range [][]byte{a, wrapped} {
 			if m, err := decodeManifest(text); err == nil {

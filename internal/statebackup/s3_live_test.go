@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -34,7 +35,7 @@ func TestOnS3(t *testing.T) {
 	puts.SetLimit(8)
 	const count = 1010 // more than a page of a listing
 	for i := range count {
-		puts.Go(func() error { return store.Put(ctx, fmt.Sprint(i), []byte("four")) })
+		puts.Go(func() error { return store.Put(ctx, strconv.Itoa(i), []byte("four")) })
 	}
 	noError(t, puts.Wait())
 	if files := listing(t, store); len(files) != count || files["7"] != 4 {

@@ -105,7 +105,8 @@ func (h *Host) readCut(ctx context.Context, scope statecall.Scope, q statecall.R
 
 // fill appends records to the unsent bytes until they fill a body or the state ends.
 func (r *cutReader) fill(ctx context.Context) error {
-	stream := append(r.buffer[:0], r.unsent...)
+	r.buffer = append(r.buffer[:0], r.unsent...)
+	stream := r.buffer
 	for len(stream) < statecall.MaxBody && !r.ended {
 		p, err := r.cut.Next(ctx, r.image[:0])
 		if err != nil {

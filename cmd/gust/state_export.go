@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust state export".
+
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/statebackup"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/thrift/extension"
+)
+
+// locationHelp explains the argument LOCATION.
+const locationHelp = `LOCATION is a directory on this machine, or s3://BUCKET/PREFIX. Credentials for S3 come from
+AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials, and are not sent to the
+cluster.`
+
+// maxTransferRate limits --mb-per-sec, so that it fits an int in bytes.
+const maxTransferRate = 1 << 20
+
+// locationFlags are the flags of the commands that use a location with exports.
+type locationFlags struct {
+	endpoint string
+	rate     int
+}
+
+func (f *locationFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of an S3-compatible server (default $AWS_ENDPOINT_URL, else that of the AWS profile, else Amazon S3)")
+	cmd.Flags().IntVar(&f.rate, "mb-per-sec", 0, "limit on the rate of the transfer, in MB a second (default no limit)")
+}
+
+func (f *locationFlags) open(location string) (statebackup.Store, error) {
+	if f.rate < 0 || f.rate > maxTransferRate {
+		return nil, usagef("--mb-per-sec must be between 0 and %d", maxTransferRate)
+	}
+	return statebackup.Open(location, f.endpoint, os.Getenv)
+}
+
+func (f *locationFlags) transfer(r *transferReport) statebackup.Options {
+	return statebackup.Options{BytesPerSecond: f.rate << 20, Progress: &r.Progress, Warn: r.warn}
+}
+
+// stateExport is one invocation of "gust state export".
+type stateExport struct {
+	settings
+	locationFlags
+	scope    statecall.Scope
+	location string
+	full     bool
+	keep     int
+	every    time.Duration
+}
+
+func newStateExport() *cobra.Command {
+	var e stateExport
+	cmd := &cobra.Command{
+		Use:   "export TOPOLOGY LOCATION",
+		Short: "Copy a topology's keyed state to a directory or to S3",
+		Long: `Writes a consistent copy of all keyed states of a topology, which may be running or killed. If the
+topology has checkpoints, all tasks are exported at the same one. If LOCATION has an earlier export
+of the topology, only the changes are written.
+
+` + locationHelp + `
+
+With --every, the command keeps running and exports at that interval. It reports a failed export
+and continues.`,
+		Example: "  gust state export words /backups/words\n  gust state export words s3://backups/words --every 1h --keep 48\n" +
+			"  gust state export words s3://backups/words --endpoint https://s3.example.org:9000 --json",
+		Args: usage(cobra.ExactArgs(2)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch flags := cmd.Flags(); {
+			case flags.Changed("keep") && e.keep < 1:
+				return usagef("--keep must be at least 1")
+			case flags.Changed("every") && e.every < time.Second:
+				return usagef("--every must be at least 1s")
+			}
+			e.scope.Topology, e.location = args[0], args[1]
+			if _, err := e.open(e.location); err != nil {
+				return err
+			}
+			conf, _, err := e.load()
+			if err != nil {
+				return err
+			}
+			if e.every == 0 {
+				return e.once(cmd.Context(), cmd, conf)
+			}
+			return e.repeat(cmd, conf)
+		},
+	}
+	e.settings.register(cmd)
+	e.registerJSON(cmd)
+	e.locationFlags.register(cmd)
+	cmd.Flags().StringVar(&e.scope.Owner, "owner", "", "owner of the states (default that of the running topology, else you)")
+	cmd.Flags().BoolVar(&e.full, "full", false, "write all data, and use none of earlier exports")
+	cmd.Flags().IntVar(&e.keep, "keep", 0, "number of this topology's exports to keep in LOCATION (default all)")
+	cmd.Flags().DurationVar(&e.every, "every", 0, "export repeatedly at this interval, such as 15m")
+	return cmd
+}
+
+// repeat exports until the command is stopped. It gives up only if Nimbus refuses the first request for good.
+func (e *stateExport) repeat(cmd *cobra.Command, conf config.Conf) error {
+	ctx := cmd.Context()
+	for first := true; ctx.Err() == nil; first = false {
+		began := time.Now()
+		err := e.once(ctx, cmd, conf)
+		if code := extension.CodeOf(err); first && (code == extension.Denied || code == extension.Invalid) {
+			return err
+		}
+		if err != nil && ctx.Err() == nil {
+			fmt.Fprintln(cmd.ErrOrStderr(), termtext.Linef("%s the export has failed: %v", began.Format(time.DateTime), err))
+			if e.json {
+				if err := json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"time": began.UTC(), "error": err.Error()}); err != nil {
+					return err
+				}
+			}
+		}
+		_ = clock.Wait(ctx, e.every-time.Since(began)%e.every) // the loop checks ctx
+	}
+	return nil
+}
+
+// once makes one export. It reads the credentials again, because temporary ones may have been renewed.
+func (e *stateExport) once(ctx context.Context, cmd *cobra.Command, conf config.Conf) error {
+	store, err := e.open(e.location)
+	if err != nil {
+		return err
+	}
+	client, err := stateClient(conf)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	began := time.Now()
+	report, stop := reportTransfer(ctx, cmd.ErrOrStderr(), "exporting")
+	result, err := statebackup.Export(ctx, client, e.scope, store, statebackup.ExportOptions{Options: e.transfer(report), Full: e.full, Keep: e.keep})
+	stop()
+	if result.ID == "" {
+		return err
+	}
+	return errors.Join(err, e.print(cmd.OutOrStdout(), result, time.Since(began)))
+}
+
+func (e *stateExport) print(out io.Writer, result statebackup.Exported, took time.Duration) error {
+	timed := struct {
+		statebackup.Exported
+		Seconds float64 `json:"seconds"`
+	}{result, took.Seconds()}
+	switch {
+	case e.json && e.every > 0: // one line for each export
+		return json.NewEncoder(out).Encode(timed)
+	case e.json:
+		return termtext.PrintJSON(out, timed)
+	}
+	line := termtext.Linef("exported %s as %s in %.1f s, and wrote %s", describeExport(result.Summary), result.ID, took.Seconds(),
+		termtext.Bytes(uint64(result.Added)))
+	if len(result.Pruned) > 0 {
+		line += "; deleted " + termtext.Plural(len(result.Pruned), "older export")
+	}
+	return termtext.PrintLines(out, []string{line})
+}
+
+// describeExport says what an export holds.
+func describeExport(s statebackup.Summary) string {
+	text := fmt.Sprintf("%s of %s (%s)", termtext.Plural(s.States, "state"), s.Topology, termtext.Bytes(uint64(s.Bytes)))
+	if s.Checkpoint != nil {
+		text += fmt.Sprintf(" at checkpoint %d", *s.Checkpoint)
+	}
+	return text
+}
