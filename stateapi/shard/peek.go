@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reads entries for people. It needs no session, and locks a namespace for one segment or one key at a time.
+
+package shard
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/segment"
+)
+
+// Sample is a key with the beginning of its committed value. Length is that of the whole value.
+type Sample struct {
+	Key, Value []byte
+	Length     int
+}
+
+// PageLimits bound one call of Browse.
+type PageLimits struct {
+	// A page ends with the entry that reaches Entries, or Bytes of keys and values.
+	Entries, Bytes int
+	// Value is the length to which values are cut.
+	Value int
+}
+
+// Peek returns at most limit bytes of a key's committed value.
+func (s *Store) Peek(ctx context.Context, name stateapi.Name, key []byte, limit int) (_ Sample, found bool, _ error) {
+	n, err := s.lockNamed(ctx, name)
+	if err != nil {
+		return Sample{}, false, err
+	}
+	defer n.mu.Unlock()
+	sample, found, err := n.peek(key, limit)
+	return sample, found, n.repairIfDamaged(s, err)
+}
+
+// Browse returns committed entries in the order of their keys' hashes, from the hash cursor on. next is the cursor of the following page,
+// or 0 at the end. A key that exists during all calls is returned exactly once, however the table changes between them.
+func (s *Store) Browse(ctx context.Context, name stateapi.Name, cursor uint64, limits PageLimits) (page []Sample, next uint64, _ error) {
+	for {
+		n, err := s.lockNamed(ctx, name)
+		if err != nil {
+			return nil, 0, err
+		}
+		page, cursor, err = n.browseSegment(page, cursor, &limits)
+		err = n.repairIfDamaged(s, err)
+		n.mu.Unlock()
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return nil, 0, err
+		}
+		if cursor == 0 || limits.reached() {
+			return page, cursor, nil
+		}
+	}
+}
+
+func (l *PageLimits) reached() bool { return l.Entries <= 0 || l.Bytes <= 0 }
+
+// browseSegment appends entries of the segment for cursor, and subtracts them from left. The caller holds mu.
+func (n *namespace) browseSegment(page []Sample, cursor uint64, left *PageLimits) (_ []Sample, next uint64, _ error) {
+	type hashed struct {
+		hash uint64
+		key  []byte
+	}
+	var keys []hashed
+	next, err := n.table.KeysIn(cursor, func(key []byte) {
+		if h := segment.Hash(key); h >= cursor {
+			keys = append(keys, hashed{h, bytes.Clone(key)})
+		}
+	})
+	if err != nil {
+		return nil, 0, err
+	}
+	slices.SortFunc(keys, func(a, b hashed) int { return cmp.Compare(a.hash, b.hash) })
+	for i, k := range keys {
+		limit := left.Value
+		if i > 0 && left.reached() {
+			if k.hash != keys[i-1].hash {
+				return page, k.hash, nil
+			}
+			limit = 0 // A cursor cannot separate keys with one hash, so they exceed the limits, but without their values.
+		}
+		sample, found, err := n.peek(k.key, limit)
+		if err != nil {
+			return nil, 0, err
+		}
+		if found {
+			page = append(page, sample)
+			left.Entries--
+			left.Bytes -= len(sample.Key) + len(sample.Value)
+		}
+	}
+	return page, next, nil
+}
+
+// peek reads one entry. The caller holds mu.
+func (n *namespace) peek(key []byte, limit int) (_ Sample, found bool, _ error) {
+	value, length, found, err := n.table.Peek(key, limit)
+	return Sample{Key: key, Value: value, Length: length}, found, err
+}
+
+// lockNamed returns a namespace with mu held and all commits in its table.
+func (s *Store) lockNamed(ctx context.Context, name stateapi.Name) (*namespace, error) {
+	n := s.find(name)
+	if n == nil {
+		return nil, fmt.Errorf("%s is not on this machine: %w", describe(name), stateapi.ErrNotReady)
+	}
+	return n, n.lockCurrent(ctx)
+}
