@@ -104,6 +104,10 @@ func (n *Nimbus) connectParts() {
 	}
 	n.stateCalls.Deps = states.Deps{
 		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: checkName, Submitter: n.submitter,
+		Cluster: n.cluster,
+		Allows: func(ctx context.Context, scope statecall.Scope, running *model.Topology) bool {
+			return n.guard.AllowsStates(ctx, scope, running)
+		},
 		Authorize: func(ctx context.Context, operation string, scope statecall.Scope, running *model.Topology) error {
 			return n.guard.CheckStates(ctx, operation, scope, running)
 		},

@@ -28,7 +28,7 @@ func (s *Server) admit(ctx context.Context, route route, r *http.Request) error 
 		return nil
 	}
 	caller := httpd.CallerOf(ctx)
-	if route.right == httpd.ChangeTopology {
+	if route.isAction() {
 		if !s.cfg.conf.Bool(config.UiActionsEnabled, true) {
 			return refuse(http.StatusForbidden, "actions are turned off by %s", config.UiActionsEnabled)
 		}

@@ -26,6 +26,8 @@ type route struct {
 	// right is what the caller needs. With SeeTopology and ChangeTopology the pattern has {id}, which is a plain id by then (but see since).
 	// ChangeTopology makes the route an action: it is logged, and a browser has to show the CSRF token.
 	right httpd.Right
+	// reads marks a route that needs ChangeTopology only because of what it reveals. It is no action.
+	reads bool
 	// anyUser asks for no right, only for the login.
 	anyUser bool
 	// storm marks a route of Storm's: it answers 500 for every fault but those of access, and may be asked by JSONP.
@@ -34,6 +36,8 @@ type route struct {
 	// write that. Such a route may use s.cluster, and finds its {id} by s.topology.
 	since string
 }
+
+func (r route) isAction() bool { return r.right == httpd.ChangeTopology && !r.reads }
 
 // routes are all that there are, by the patterns of http.ServeMux.
 func (s *Server) routes() map[string]route {
@@ -51,6 +55,7 @@ func (s *Server) routes() map[string]route {
 	}
 	maps.Copy(routes, s.monitorRoutes())
 	maps.Copy(routes, s.logRoutes())
+	maps.Copy(routes, s.entryRoutes())
 	for right, answers := range s.stormRoutes() {
 		for pattern, answer := range answers {
 			routes[pattern] = route{answer: answer, right: right, storm: true}

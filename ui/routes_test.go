@@ -123,6 +123,9 @@ func TestRoutes(t *testing.T) {
 	for pattern := range b.logRoutes() { // and a logviewer: logs_test.go
 		delete(unasked, pattern)
 	}
+	for pattern := range b.entryRoutes() { // and supervisors: TestStatesFromAClientMachine in cmd/gust
+		delete(unasked, pattern)
+	}
 	datadriven.RunTest(t, "testdata/routes.txt", func(_ *testing.T, d *datadriven.TestData) string {
 		_, pattern := b.handler().Handler(httptest.NewRequestWithContext(ctx, d.Cmd, d.Input, http.NoBody))
 		delete(unasked, pattern)

@@ -95,7 +95,7 @@ func (s *Server) serve(route route) http.Handler {
 func (s *Server) ask(ctx context.Context, route route, r *http.Request) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.HTTP.Timeout)
 	defer cancel()
-	if route.right == httpd.ChangeTopology {
+	if route.isAction() {
 		httpd.Changes(ctx)
 	}
 	if err := s.admit(ctx, route, r); err != nil {
@@ -112,7 +112,7 @@ func (s *Server) ask(ctx context.Context, route route, r *http.Request) (any, er
 		return nil, nil //nolint:nilnil // the handler answers
 	}
 	value, err := route.answer(ctx, r)
-	if route.right == httpd.ChangeTopology {
+	if route.isAction() {
 		s.flights.Forget(s.clusterFlight(ctx)) // who asks next sees the effect
 		s.log.Info("action", zap.String("user", httpd.CallerOf(ctx).Name), zap.String("peer", r.RemoteAddr), zap.String("path", r.URL.EscapedPath()), zap.Error(err))
 	}

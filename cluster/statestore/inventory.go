@@ -8,10 +8,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/znode"
+	"github.com/gust-stream/gust/stateapi"
 )
 
 // inventoriesDir has a child for each supervisor that holds keyed state. The child outlasts the supervisor's session.
@@ -41,6 +43,21 @@ type StateComponent struct {
 	Committed int64 `json:"committed,omitempty"`
 	// Label describes the type of a dataflow's state. It is empty for other states, and until a checkpoint has been committed.
 	Label string `json:"label,omitempty"`
+}
+
+// Name returns the name of the state of one of the component's tasks.
+func (c StateComponent) Name(task int32) stateapi.Name {
+	return stateapi.Name{Topology: c.Topology, Owner: c.Owner, Component: c.Component, Task: task}
+}
+
+// Without returns the summary without some tasks. It estimates the sizes of the others, because only their sum is known.
+func (c StateComponent) Without(unwanted func(stateapi.Name) bool) StateComponent {
+	before := uint64(len(c.Here))
+	c.Here = slices.DeleteFunc(slices.Clone(c.Here), func(task int32) bool { return unwanted(c.Name(task)) })
+	if after := uint64(len(c.Here)); after < before {
+		c.Entries, c.Bytes = c.Entries*after/before, c.Bytes*after/before
+	}
+	return c
 }
 
 // SetInventory writes a supervisor's inventory, which stays when the supervisor stops.

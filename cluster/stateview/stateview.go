@@ -27,6 +27,8 @@ type Line struct {
 	Copies *Copies `json:"copies,omitempty"`
 	// Conflict reports that a task of the component has data that its record does not account for.
 	Conflict bool `json:"conflict,omitempty"`
+	// Down reports that the supervisor is not registered. Such a line has only the states that have not been recovered elsewhere.
+	Down bool `json:"down,omitempty"`
 }
 
 // Read lists the states of a site by topology, owner and component. The sizes are up to a minute old.
@@ -44,6 +46,9 @@ func Read(ctx context.Context, state *cluster.State) ([]Line, error) {
 	}
 	records, _, err := store.Records(ctx)
 	if err != nil {
+		return nil, err
+	}
+	if lines, err = withoutObsolete(ctx, state, lines, records); err != nil {
 		return nil, err
 	}
 	lines = addReplicas(lines, records)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "gust state": the keyed state of one machine.
+// This file is "gust state", and its subcommand "serve".
 
 package main
 
@@ -26,13 +26,14 @@ func newState() *cobra.Command {
 		Long: `A task's keyed state is stored on the machine that runs the task, which is its primary, and has
 replicas on other machines.
 
-The commands ls, conflicts, resolve and "rm --lost" cover the whole site. The commands show, verify,
-restore and rm act on this machine's state server, so run them as the supervisor's user or as root.`,
+All commands but serve work from any machine that reaches Nimbus, under the topology's access rules.
+On a supervisor's machine, as its user or as root, show, verify, restore and rm cover only that
+machine unless you pass --all-machines.`,
 		Args: usage(cobra.NoArgs),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newStateList(), newStateShow(), newStateVerify(), newStateRestore(), newStateRemove(), newStateConflicts(), newStateResolve(),
-		newStateExport(), newStateImport(), newStateExports(), newStateServe())
+	cmd.AddCommand(newStateList(), newStateGet(), newStateScan(), newStateShow(), newStateVerify(), newStateRestore(), newStateRemove(),
+		newStateConflicts(), newStateResolve(), newStateExport(), newStateImport(), newStateExports(), newStateServe())
 	return cmd
 }
 

@@ -5,16 +5,19 @@
 package main
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/staterepair"
 	"github.com/gust-stream/gust/cluster/stateview"
 	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/stateops"
 	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/thrift/leader"
 )
 
 func newStateConflicts() *cobra.Command {
@@ -25,7 +28,9 @@ func newStateConflicts() *cobra.Command {
 		Short: "List the tasks whose keyed state has more than one history",
 		Long: `A task's state can get a second history if the cluster state is wiped or restored while a supervisor
 that holds its data is unreachable. gust keeps both histories. This command lists which supervisors
-of the site hold each one. Use "gust state resolve" to choose between them.`,
+of the site hold each one. Use "gust state resolve" to choose between them.
+
+With access rules, you see only the states that you may change.`,
 		Example: "  gust state conflicts\n  gust state conflicts words --json",
 		Args:    usage(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -34,29 +39,28 @@ of the site hold each one. Use "gust state resolve" to choose between them.`,
 					return err
 				}
 			}
-			return s.conflicts(cmd.Context(), filter, func(_ *cluster.State, all []stateview.Conflict) error {
-				if s.json {
-					return termtext.PrintJSON(cmd.OutOrStdout(), all)
-				}
-				return statectl.PrintConflicts(cmd.OutOrStdout(), all)
+			ctx := cmd.Context()
+			var all []stateview.Conflict
+			err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
+				all, err = stateops.Conflicts().Ask(ctx, statecall.Over(n.Client_()), filter.scope(), "", filter.selection(""))
+				return err
+			}, func(state *cluster.State) (err error) {
+				all, err = stateview.Conflicts(ctx, state, filter.Matches)
+				return err
 			})
+			switch {
+			case err != nil:
+				return err
+			case s.json:
+				return termtext.PrintJSON(cmd.OutOrStdout(), all)
+			}
+			return statectl.PrintConflicts(cmd.OutOrStdout(), all)
 		},
 	}
 	s.settings.register(cmd)
 	s.registerJSON(cmd)
 	filter.register(cmd)
 	return cmd
-}
-
-// conflicts reads those of the states that a filter picks.
-func (s *stateSettings) conflicts(ctx context.Context, filter stateFilter, do func(*cluster.State, []stateview.Conflict) error) error {
-	return s.withCluster(ctx, func(state *cluster.State) error {
-		all, err := stateview.Conflicts(ctx, state, filter.Matches)
-		if err != nil {
-			return err
-		}
-		return do(state, all)
-	})
 }
 
 func newStateResolve() *cobra.Command {
@@ -81,20 +85,23 @@ with the chosen history.`,
 			if err := filter.name(cmd.Context(), &s.settings, args[0]); err != nil {
 				return err
 			}
-			return s.conflicts(cmd.Context(), filter, func(state *cluster.State, all []stateview.Conflict) error {
-				if len(all) == 0 {
-					return fmt.Errorf("no such keyed state of topology %s has a conflict", filter.Topology)
-				}
-				if err := statectl.Resolve(cmd.Context(), state, all, keep); err != nil {
-					return err
-				}
-				if s.json {
-					return termtext.PrintJSON(cmd.OutOrStdout(), map[string]int{"resolved": len(all)})
-				}
-				_, err := fmt.Fprintf(cmd.OutOrStdout(), "resolved the conflicts of %s with --keep %s; supervisors now delete the histories that were not kept\n",
-					termtext.Plural(len(all), "state"), keep)
+			ctx, count := cmd.Context(), 0
+			err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
+				request := stateops.ResolveRequest{Selection: filter.selection(""), Keep: keep}
+				count, err = stateops.Resolve().Ask(ctx, statecall.Over(n.Client_()), filter.scope(), "", request)
+				return err
+			}, func(state *cluster.State) (err error) {
+				count, err = staterepair.Resolve(ctx, state, filter.Matches, keep)
 				return err
 			})
+			switch {
+			case err != nil:
+				return err
+			case count == 0:
+				return fmt.Errorf("no such keyed state of topology %s has a conflict", filter.Topology)
+			}
+			return s.tell(cmd, fmt.Sprintf("resolved the conflicts of %s with --keep %s; supervisors now delete the histories that were not kept",
+				termtext.Plural(count, "state"), keep), map[string]int{"resolved": count})
 		},
 	}
 	s.settings.register(cmd)

@@ -65,19 +65,30 @@ func (s *Server) connected() map[uint64]struct{} {
 }
 
 func (c *client) list() {
-	open := c.server.connected()
-	all := c.server.store.Namespaces()
-	c.out.U32(uint32(len(all)))
+	infos := c.server.states()
+	c.out.U32(uint32(len(infos)))
+	for i := range infos {
+		infos[i].Append(&c.out)
+	}
+}
+
+// States describes the machine's states, sorted by name.
+func (m *Machine) States() []wire.Info { return m.server.states() }
+
+func (s *Server) states() []wire.Info {
+	open := s.connected()
+	all := s.store.Namespaces()
+	infos := make([]wire.Info, len(all))
 	for i := range all {
 		n := &all[i]
 		_, connected := open[n.Session]
-		info := wire.Info{
+		infos[i] = wire.Info{
 			Definition: n.Definition, Session: n.Session, Commit: n.Commit, Applied: n.Applied, Prepared: n.Prepared, TxID: n.TxID,
 			Entries: n.Entries, Bytes: n.Bytes, Opened: n.Opened.UnixMilli(), Connected: connected,
 		}
 		if n.Damage != nil {
-			info.Damage = n.Damage.Error()
+			infos[i].Damage = n.Damage.Error()
 		}
-		info.Append(&c.out)
 	}
+	return infos
 }

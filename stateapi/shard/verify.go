@@ -20,14 +20,29 @@ import (
 // If the tables are intact, it repairs damage on disk by taking a snapshot. A damaged table is reloaded from
 // disk.
 func (s *Store) Verify(ctx context.Context) error {
+	return s.verify(ctx, s.all(), s.verifyDisk)
+}
+
+// VerifySome is like Verify for the namespaces that picks accepts. It checks their tables and images, but not the journal and the
+// manifest, which all namespaces share.
+func (s *Store) VerifySome(ctx context.Context, picks func(stateapi.Name) bool) error {
+	some := slices.DeleteFunc(s.all(), func(n *namespace) bool { return !picks(n.info().Name) })
+	return s.verify(ctx, some, func(ctx context.Context) error {
+		s.snapshots.Lock()
+		defer s.snapshots.Unlock()
+		return s.verifyImages(ctx, some)
+	})
+}
+
+func (s *Store) verify(ctx context.Context, namespaces []*namespace, verifyDisk func(context.Context) error) error {
 	var damage error
-	for _, n := range s.all() {
+	for _, n := range namespaces {
 		if ctx.Err() != nil {
 			return errors.Join(damage, ctx.Err())
 		}
 		damage = errors.Join(damage, n.verify(s))
 	}
-	onDisk := s.verifyDisk(ctx)
+	onDisk := verifyDisk(ctx)
 	if damage == nil && onDisk != nil && ctx.Err() == nil {
 		return errors.Join(onDisk, s.Snapshot(ctx))
 	}
@@ -72,9 +87,17 @@ func (s *Store) verifyDisk(ctx context.Context) error {
 			return errors.Join(damage, ctx.Err())
 		}
 	}
-	for _, n := range all {
+	return errors.Join(damage, s.verifyImages(ctx, all))
+}
+
+// verifyImages checks the images of namespaces in the newest snapshot. The caller holds s.snapshots.
+func (s *Store) verifyImages(ctx context.Context, namespaces []*namespace) (damage error) {
+	for _, n := range namespaces {
 		n.mu.Lock()
 		images := n.saved.Images
+		if n.gone { // A snapshot may have deleted its files since the caller listed it.
+			images = nil
+		}
 		n.mu.Unlock()
 		for i := range images {
 			err := s.eachImage(ctx, images[i:i+1], func(bytes []byte) error {

@@ -26,7 +26,7 @@ type Client struct {
 func With(ctx context.Context, path string, do func(*Client) error) error {
 	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", path)
 	if err != nil {
-		return fmt.Errorf("no state server at %s: is its supervisor up, and are you its user or root? (--socket names another; for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf): %w", path, err)
+		return fmt.Errorf("no state server at %s: is its supervisor up, and are you its user or root? (--all-machines asks Nimbus instead, and --socket names another server; for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf): %w", path, err)
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // this interrupts a request in progress
 	defer stop()

@@ -15,6 +15,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/gust-stream/gust/cluster/stateview"
+	"github.com/gust-stream/gust/internal/stateops"
 	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -40,6 +41,8 @@ type Task struct {
 	Damage    string `json:"damage,omitempty"`
 
 	Copies *stateview.Copies `json:"copies,omitempty"` // set only if the cluster state was read
+	Node   string            `json:"node,omitempty"`   // Node and Host are set only if Nimbus was asked
+	Host   string            `json:"host,omitempty"`
 }
 
 func taskOf(i *wire.Info) Task {
@@ -51,6 +54,16 @@ func taskOf(i *wire.Info) Task {
 		t.Prepared = &i.TxID
 	}
 	return t
+}
+
+// printf is fmt.Fprintf for arguments that users have chosen, which must not control the terminal.
+func printf(out io.Writer, format string, args ...any) (int, error) {
+	for i := range args {
+		if text, ok := args[i].(string); ok {
+			args[i] = termtext.Harmless(text)
+		}
+	}
+	return fmt.Fprintf(out, format, args...)
 }
 
 // PrintSummary prints what the supervisors have reported, with one line for each component and supervisor.
@@ -70,8 +83,12 @@ func PrintSummary(out io.Writer, lines []stateview.Line, asJSON bool) error {
 		if l.Conflict {
 			replicas += "; see gust state conflicts"
 		}
-		_, e := fmt.Fprintf(table, "%s\t%s\t%s\t%d of %d\t%d\t%s\t%s\t%s\t%s\t%s\n", l.Topology, l.Owner, l.Component, len(l.Here), l.Tasks, l.Entries,
-			termtext.Bytes(l.Bytes), opened, replicas, cmp.Or(l.Host, "-"), cmp.Or(l.Node, "-"))
+		host := cmp.Or(l.Host, "-")
+		if l.Down {
+			host += " (down)"
+		}
+		_, e := printf(table, "%s\t%s\t%s\t%d of %d\t%d\t%s\t%s\t%s\t%s\t%s\n", l.Topology, l.Owner, l.Component, len(l.Here), l.Tasks, l.Entries,
+			termtext.Bytes(l.Bytes), opened, replicas, host, cmp.Or(l.Node, "-"))
 		err = errors.Join(err, e)
 	}
 	return errors.Join(err, table.Flush())
@@ -100,33 +117,48 @@ func PrintTasks(out io.Writer, infos []wire.Info, asJSON bool) error {
 		if n.Damage != "" {
 			status = "damaged: " + n.Damage
 		}
-		_, e := fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%d\t%s\t%s\n", n.Topology, n.Owner, n.Component, n.Task, n.Entries, termtext.Bytes(n.Bytes),
+		_, e := printf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%d\t%s\t%s\n", n.Topology, n.Owner, n.Component, n.Task, n.Entries, termtext.Bytes(n.Bytes),
 			n.Commit, termtext.Time(n.Opened), status)
 		err = errors.Join(err, e)
 	}
 	return errors.Join(err, table.Flush())
 }
 
-// Show prints the details of states, and the replicas of those that have a replica-set record.
-func Show(out io.Writer, infos []wire.Info, records map[stateapi.Name]*replica.Word, asJSON bool) error {
-	tasks := make([]Task, 0, len(infos))
+// Details adds the replicas to the states that have a replica-set record.
+func Details(infos []wire.Info, records map[stateapi.Name]*replica.Word) []stateops.Detail {
+	details := make([]stateops.Detail, len(infos))
 	for i := range infos {
-		t := taskOf(&infos[i])
+		details[i].Info = infos[i]
 		if w := records[infos[i].Name]; w != nil {
-			t.Copies = stateview.CopiesOf(w)
+			details[i].Copies = stateview.CopiesOf(w)
 		}
-		tasks = append(tasks, t)
 	}
+	return details
+}
+
+// Show prints the details of states.
+func Show(out io.Writer, details []stateops.Detail, asJSON bool) error {
 	if asJSON {
+		tasks := make([]Task, len(details))
+		for i := range details {
+			d := &details[i]
+			tasks[i] = taskOf(&d.Info)
+			tasks[i].Copies, tasks[i].Node, tasks[i].Host = d.Copies, d.Node, d.Host
+		}
 		return termtext.PrintJSON(out, tasks)
 	}
 	var err error
-	for i := range infos {
-		err = errors.Join(err, showState(out, &infos[i]))
-		if c := tasks[i].Copies; c != nil {
+	for i := range details {
+		d := &details[i]
+		err = errors.Join(err, showState(out, &d.Info))
+		if d.Node != "" {
+			_, e := printf(out, "  on %s, supervisor %s\n", d.Host, d.Node)
+			err = errors.Join(err, e)
+		}
+		if c := d.Copies; c != nil {
 			_, e := fmt.Fprintf(out, "  replicas: %s\n", describeReplicas(c))
 			for _, node := range slices.Sorted(maps.Keys(c.Nodes)) {
-				_, more := fmt.Fprintf(out, "    %d of %d shards on %s\n", c.Nodes[node], infos[i].Shards, node)
+				_, more := fmt.Fprintf(out, "    %d of %d shards on %s\n", c.Nodes[node], d.Shards, node)
 				e = errors.Join(e, more)
 			}
 			err = errors.Join(err, e)
@@ -136,7 +168,7 @@ func Show(out io.Writer, infos []wire.Info, records map[stateapi.Name]*replica.W
 }
 
 func showState(out io.Writer, n *wire.Info) error {
-	_, err := fmt.Fprintf(out, "task %d of %s, topology %s of %s\n  tasks %d, shards %d, encoder %s\n  entries %d, memory %s\n"+
+	_, err := printf(out, "task %d of %s, topology %s of %s\n  tasks %d, shards %d, encoder %s\n  entries %d, memory %s\n"+
 		"  commit %d, in the table up to %d, session %x, opened %s\n", n.Task, n.Component, n.Topology, n.Owner, n.Tasks, n.Shards, n.Encoder, n.Entries,
 		termtext.Bytes(n.Bytes), n.Commit, n.Applied, n.Session, termtext.Time(n.Opened))
 	if n.Prepared {
@@ -144,7 +176,7 @@ func showState(out io.Writer, n *wire.Info) error {
 		err = errors.Join(err, e)
 	}
 	if n.Damage != "" {
-		_, e := fmt.Fprintf(out, "  damaged: %s\n", n.Damage)
+		_, e := printf(out, "  damaged: %s\n", n.Damage)
 		err = errors.Join(err, e)
 	}
 	return err
@@ -167,7 +199,7 @@ func PrintConflicts(out io.Writer, all []stateview.Conflict) error {
 			if h.Opened > 0 {
 				entries, opened = strconv.FormatUint(h.Entries, 10), termtext.Time(h.Opened)
 			}
-			_, e := fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
+			_, e := printf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
 				c.Topology, c.Owner, c.Component, c.Task, which, h.History, h.Role, entries, opened, h.Host, h.Node)
 			err = errors.Join(err, e)
 		}

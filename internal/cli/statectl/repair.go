@@ -5,13 +5,11 @@
 package statectl
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
 
-	"github.com/gust-stream/gust/internal/termtext"
+	"github.com/gust-stream/gust/internal/stateops"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
 
@@ -25,12 +23,11 @@ func (c *Client) Verify(out io.Writer, asJSON bool) (damaged bool, err error) {
 	if err := f.End(); err != nil {
 		return false, err
 	}
-	if asJSON {
-		err = termtext.PrintJSON(out, map[string]any{"damaged": damage != "", "damage": damage})
-	} else {
-		_, err = fmt.Fprintln(out, cmp.Or(damage, "all states are intact"))
+	var outcome stateops.Outcome
+	if damage != "" {
+		outcome.Damage = []string{damage}
 	}
-	return damage != "", err
+	return damage != "", PrintVerified(out, outcome, asJSON)
 }
 
 // Remove deletes the matching states. Without force, it deletes nothing if a task has one of them open.
@@ -51,11 +48,7 @@ func (c *Client) Remove(out io.Writer, filter Filter, force, asJSON bool) error 
 			return fmt.Errorf("remove state of task %d of %s (%d of %d were removed): %w", name.Task, name.Component, i, len(infos), err)
 		}
 	}
-	if asJSON {
-		return termtext.PrintJSON(out, map[string]int{"removed": len(infos)})
-	}
-	_, err = fmt.Fprintf(out, "removed %s\n", termtext.Plural(len(infos), "state"))
-	return err
+	return PrintRemoved(out, stateops.Outcome{Done: len(infos)}, asJSON)
 }
 
 // Restore rebuilds the matching states from disk or from their replicas. It continues after a state that cannot be restored.
@@ -67,19 +60,13 @@ func (c *Client) Restore(out io.Writer, filter Filter, asJSON bool) error {
 	if len(infos) == 0 {
 		return fmt.Errorf("no such state of topology %s on this machine", filter.Topology)
 	}
-	restored := 0
-	var faults error
+	var outcome stateops.Outcome
 	for i := range infos {
 		if _, err := c.Ask(wire.Restore, func(b *wire.Builder) { wire.AppendName(b, infos[i].Name) }); err != nil {
-			faults = errors.Join(faults, err)
+			outcome.Damage = append(outcome.Damage, err.Error())
 			continue
 		}
-		restored++
+		outcome.Done++
 	}
-	if asJSON {
-		err = termtext.PrintJSON(out, map[string]int{"restored": restored, "damaged": len(infos) - restored})
-	} else {
-		_, err = fmt.Fprintf(out, "restored %s\n", termtext.Plural(restored, "state"))
-	}
-	return errors.Join(err, faults)
+	return PrintRestored(out, outcome, asJSON)
 }

@@ -12,9 +12,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/stateops"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/extension"
@@ -39,12 +41,15 @@ type Config struct {
 type Deps struct {
 	Model       *model.Model
 	Store       *statestore.Store
+	Cluster     *cluster.State
 	Leader      Leader
 	Replication Replication
 	// Submitter returns the owner that a topology of the caller would have.
 	Submitter func(ctx context.Context) (owner, principal string, err error)
 	// Authorize returns an error unless the caller may use the states of a scope. running is their topology, or nil.
 	Authorize func(ctx context.Context, operation string, scope statecall.Scope, running *model.Topology) error
+	// Allows is like Authorize, but writes nothing to the audit log. Only administrators may use the empty scope.
+	Allows func(ctx context.Context, scope statecall.Scope, running *model.Topology) bool
 	// CheckName returns an error unless a topology can have this name.
 	CheckName func(name string) error
 }
@@ -86,6 +91,7 @@ func New(cfg Config) *Service {
 
 // operations registers what Nimbus answers itself.
 func (s *Service) operations(m *statecall.Mux) {
+	s.siteOperations(m)
 	statecall.List().Handle(m, s.list)
 	statecall.BeginCut().Handle(m, s.beginCut)
 	statecall.StartLoad().Handle(m, s.beginLoad)
@@ -104,8 +110,10 @@ func (c clients) Call(ctx context.Context, r *statecall.Request) (answer *statec
 	if err := s.Leader.AssertLeader(); err != nil {
 		return nil, extension.WithCode(extension.Unavailable, err)
 	}
-	if r.Scope, err = s.admit(ctx, r.Op, r.Scope); err != nil {
-		return nil, err
+	if !stateops.Selects(r) { // Those operations authorize each scope that they find; see selection.go.
+		if r.Scope, err = s.admit(ctx, r.Op, r.Scope); err != nil {
+			return nil, err
+		}
 	}
 	defer s.count(-1)
 	if s.count(1) > maxCalls {

@@ -26,6 +26,7 @@ const (
 
 // operations registers what a supervisor answers.
 func (h *Host) operations(m *statecall.Mux) {
+	h.inspectOperations(m)
 	statecall.Keep().Handle(m, h.keep)
 	statecall.End().Handle(m, h.end)
 	statecall.Hold().Handle(m, h.hold)

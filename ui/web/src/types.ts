@@ -266,6 +266,7 @@ export interface SiteEvent {
 }
 
 export interface StateLine extends Numbers<"tasks" | "entries" | "bytes" | "opened"> {
+  down?: boolean;
   node: string;
   host: string;
   topology: string;

@@ -165,6 +165,27 @@ test("every other page shows its facts", async () => {
   }
 });
 
+test("a key of a state is looked up, and its entries are paged, as text", async () => {
+  const lookUp = async (key) => {
+    await card("Keys and values").getByLabel("Key", { exact: true }).fill(key);
+    await click("Look up", page, "button");
+  };
+  const scanned = () => cluster.get(`topology/${ids.views}/state/scan?limit=60`);
+  const { entries } = await until("60 keys are committed", async () => (await scanned()).entries?.length === 60 && scanned());
+  await open(`topology?id=${ids.views}&tab=state`);
+  await lookUp(entries[0].key_text);
+  await see(JSON.stringify(hostile), card("Entries"));
+  assert.equal(await card("Entries").locator("tbody tr").count(), 1);
+  await lookUp("no such key");
+  await see("No task has this key.");
+  await lookUp("");
+  const first = await card("Entries").locator("tbody td").first().textContent();
+  await click("Next entries", page, "button");
+  await until("the next page is shown", async () => (await card("Entries").locator("tbody td").first().textContent()) !== first);
+  await shoot("state-entries");
+  assert.deepEqual(await page.evaluate(() => [window.pwned, document.querySelector("img")]), [undefined, null]);
+});
+
 test("each worker's measured CPU and memory are shown, where Nimbus has them", async () => {
   const row = () =>
     card("Worker resources")

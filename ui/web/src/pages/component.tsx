@@ -10,6 +10,7 @@ import { useNameOf } from "../names";
 import { Debug, profilerOf, slotName, WorkerActions, type Slot } from "../parts/actions";
 import { Card, Facts, Head, Loaded, Note, Pill, Tiles } from "../parts/basics";
 import { Charts } from "../parts/heavy";
+import { Entries } from "../parts/entries";
 import { States } from "../parts/lists";
 import { Problems } from "../parts/problems";
 import { Splits, Stages } from "../parts/stages";
@@ -120,6 +121,7 @@ export function Component({ query: { topology_id: topology = "", id = "", filter
             <Errors topology={topology} rows={c.componentErrors} />
             <Profiling topology={topology} c={c} />
             {states.length > 0 && <States rows={states} running={() => topology} />}
+            {states.length > 0 && <Entries key={`${topology} ${id}`} topology={topology} components={[id]} />}
             {c.requestedCpu != null && (
               <Card title="Requested for each executor">
                 <Facts

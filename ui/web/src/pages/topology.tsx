@@ -10,6 +10,7 @@ import { LogLevels, TopologyActions } from "../parts/actions";
 import { Card, Choice, Facts, Head, Loaded, Pill, Status, Tiles } from "../parts/basics";
 import { Charts, Dataflow } from "../parts/heavy";
 import { Lags } from "../parts/lags";
+import { Entries } from "../parts/entries";
 import { Configuration, Events, States, useResources, Workers } from "../parts/lists";
 import { Problems } from "../parts/problems";
 import { Checkpoints, DataflowTiles, Phases, Splits, Stages } from "../parts/stages";
@@ -221,7 +222,12 @@ function StateTab({ t }: { t: TopologyPage }) {
   return (
     <>
       <Loaded answer={useApi<{ states: StateLine[] | null }>(api`topology/${t.id}/state`)}>
-        {({ states }) => <States rows={states ?? []} running={() => t.id} />}
+        {({ states }) => (
+          <>
+            <States rows={states ?? []} running={() => t.id} />
+            {!!states?.length && <Entries key={t.id} topology={t.id} components={[...new Set(states.map((s) => s.component))]} />}
+          </>
+        )}
       </Loaded>
       <Parts rows={own(sites?.parts)} empty="This topology runs only in this site." />
       {own(sites?.flows).length > 0 && <Borders rows={own(sites?.flows)} />}

@@ -299,7 +299,7 @@ export function States({ rows, running }: { rows: StateLine[]; running: (name: s
         text("Component", (s) => s.component, { show: component }),
         linked(
           "Host",
-          (s) => s.host,
+          (s) => (s.down ? `${s.host} (down)` : s.host),
           (s) => link("supervisor", { id: s.node }),
         ),
         number("Tasks on host", (s) => s.here?.length ?? 0, f.count, { show: (s) => `${s.here?.length ?? 0} of ${s.tasks}` }),

@@ -100,7 +100,7 @@ func (k *keeper) Execute(t *component.Tuple, _ *component.Output) error {
 	n, err := component.Int(t, "n")
 	if err == nil {
 		k.Hold(t)
-		err = k.Put([]byte{byte(n)}, []byte("seen"))
+		err = k.Put([]byte{byte(n)}, []byte(hostile))
 	}
 	return err
 }

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust state get" and "gust state scan".
+
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/internal/statetext"
+	"github.com/gust-stream/gust/internal/termtext"
+)
+
+const entriesHelp = `
+
+Keys and values in Kryo, JSON or text are printed as JSON, and anything else as hex. The command
+shows committed data. It works from any machine that reaches Nimbus, also after the topology was
+killed. You need the right to change the topology, or must own the states if it is not running.`
+
+// entrySettings are the flags of get and scan.
+type entrySettings struct {
+	stateSettings
+	filter       stateFilter
+	keys, values string
+}
+
+func (s *entrySettings) register(cmd *cobra.Command) {
+	s.settings.register(cmd)
+	s.registerJSON(cmd)
+	s.filter.register(cmd)
+	cmd.Flags().StringVar(&s.keys, "key-format", "auto", "how keys are stored: "+statetext.FormatNames)
+	cmd.Flags().StringVar(&s.values, "value-format", "auto", "how values are stored: "+statetext.FormatNames)
+}
+
+// read calls do with a reader for the selected states of a topology.
+func (s *entrySettings) read(cmd *cobra.Command, topology string, do func(stateops.Reader) error) error {
+	keys, badKeys := statetext.ParseFormat(s.keys)
+	values, badValues := statetext.ParseFormat(s.values)
+	if err := errors.Join(badKeys, badValues); err != nil {
+		return usageError{err}
+	}
+	if err := s.filter.name(cmd.Context(), &s.settings, topology); err != nil {
+		return err
+	}
+	return s.viaNimbus(func(nimbus statecall.Caller) error {
+		return do(stateops.Reader{Nimbus: nimbus, Scope: s.filter.scope(), Selection: s.filter.selection(""), Keys: keys, Values: values})
+	})
+}
+
+func newStateGet() *cobra.Command {
+	var s entrySettings
+	cmd := &cobra.Command{
+		Use:   "get TOPOLOGY KEY",
+		Short: "Print the value of a key in a topology's keyed state",
+		Long: `Looks for KEY in all tasks, and prints each entry that has it. The exit status is 1 if none does.
+
+Write KEY as plain text, or as "gust state scan" prints it: as JSON, or as 0x and hex digits. You need
+not know its type, because 7 finds the string, the Integer and the Long. Put -- before a key that
+begins with a minus sign. A value is cut after 192 KiB.` + entriesHelp,
+		Example: "  gust state get words moon\n  gust state get words moon --component count --json\n" +
+			"  gust state get orders '[\"eu\",7]'\n  gust state get clicks 0x00ff --value-format int64-be",
+		Args: usage(cobra.ExactArgs(2)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return s.read(cmd, args[0], func(r stateops.Reader) error {
+				page, err := r.Get(cmd.Context(), args[1])
+				if err != nil {
+					return err
+				}
+				warnOfUnread(cmd, page.Unread)
+				if s.json {
+					err = termtext.PrintJSON(cmd.OutOrStdout(), page)
+				} else {
+					err = statectl.PrintEntries(cmd.OutOrStdout(), page.Entries, true)
+				}
+				if err == nil && len(page.Entries) == 0 {
+					err = fmt.Errorf("no selected task of topology %s has the key %.200q", page.Topology, args[1])
+				}
+				return err
+			})
+		},
+	}
+	s.register(cmd)
+	return cmd
+}
+
+func newStateScan() *cobra.Command {
+	var s entrySettings
+	var scan statectl.Scan
+	cmd := &cobra.Command{
+		Use:   "scan TOPOLOGY",
+		Short: "List the keys and values of a topology's keyed state",
+		Long: `Prints entries task by task, in the order of their keys' hashes. If more follow, it prints a cursor
+to pass to --after. A value is cut after 16 KiB; "gust state get" shows more of it.
+
+The topology keeps running and committing, so a scan is not a snapshot. A key that exists during the
+whole scan is printed exactly once.` + entriesHelp,
+		Example: "  gust state scan words\n  gust state scan words --component count --task 3 --limit 20\n" +
+			"  gust state scan words --limit 0 --json > words.json",
+		Args: usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if scan.Limit < 0 {
+				return usagef("--limit must not be below 0")
+			}
+			scan.JSON = s.json
+			return s.read(cmd, args[0], func(r stateops.Reader) error {
+				return scan.Print(cmd.Context(), r, cmd.OutOrStdout(), cmd.ErrOrStderr())
+			})
+		},
+	}
+	s.register(cmd)
+	cmd.Flags().IntVar(&scan.Limit, "limit", 100, "number of entries to print; 0 prints all")
+	cmd.Flags().StringVar(&scan.After, "after", "", "continue at the cursor that an earlier scan has printed")
+	return cmd
+}

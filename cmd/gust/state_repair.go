@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust state verify", "restore" and "rm".
+
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/cluster/staterepair"
+	"github.com/gust-stream/gust/internal/cli/statectl"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/thrift/leader"
+)
+
+// repairSettings are the flags of the commands that work on one machine or on all.
+type repairSettings struct {
+	stateSettings
+	filter   stateFilter
+	machines machineFlags
+}
+
+func (s *repairSettings) register(cmd *cobra.Command) {
+	s.stateSettings.register(cmd)
+	s.filter.register(cmd)
+	s.machines.register(cmd)
+}
+
+// run reads the topology's name from args, if there is one, and calls either here or everywhere.
+func (s *repairSettings) run(cmd *cobra.Command, args []string, here func(*statectl.Client) error, everywhere func(statecall.Caller) error) error {
+	if len(args) > 0 {
+		if err := s.filter.name(cmd.Context(), &s.settings, args[0]); err != nil {
+			return err
+		}
+	}
+	local, err := s.local(cmd.Context(), s.machines)
+	if err != nil {
+		return err
+	}
+	if !local {
+		return s.viaNimbus(everywhere)
+	}
+	return s.with(cmd.Context(), func(c *statectl.Client) error {
+		defer s.sayOneMachine(cmd)
+		return here(c)
+	})
+}
+
+func (s *repairSettings) askNimbus(ctx context.Context, nimbus statecall.Caller, op statecall.Op[stateops.Selection, stateops.Outcome]) (stateops.Outcome, error) {
+	return op.Ask(ctx, nimbus, s.filter.scope(), "", s.filter.selection(s.machines.host))
+}
+
+func newStateVerify() *cobra.Command {
+	var s repairSettings
+	cmd := &cobra.Command{
+		Use:   "verify [TOPOLOGY]",
+		Short: "Check states, in memory and on disk",
+		Long: `Checks the checksums and structure of tables and snapshots. It prints any damage, and then exits with
+status 1. Without a topology, it checks all states that you may change, and for an administrator also
+the files that a machine's states share. A topology or a filter always makes it ask Nimbus.
+
+If a state is damaged only in memory or only on disk, it is repaired from the other. Run the command
+again to confirm the repair.` + machinesHelp,
+		Example: "  gust state verify\n  gust state verify words\n  gust state verify --host node7\n  gust state verify --dir /tmp/state --json",
+		Args:    usage(cobra.MaximumNArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 || s.filter.Filter != (statectl.Filter{Task: -1}) {
+				if s.dir != "" || s.socket != "" {
+					return usagef("with --dir or --socket, gust state verify checks all states and takes no topology or filter")
+				}
+				s.machines.all = s.machines.all || s.machines.host == ""
+			}
+			damaged := false
+			err := s.run(cmd, args, func(c *statectl.Client) (err error) {
+				damaged, err = c.Verify(cmd.OutOrStdout(), s.json)
+				return err
+			}, func(nimbus statecall.Caller) error {
+				outcome, err := s.askNimbus(cmd.Context(), nimbus, stateops.Verify())
+				if err != nil {
+					return err
+				}
+				damaged = len(outcome.Damage) > 0
+				return statectl.PrintVerified(cmd.OutOrStdout(), outcome, s.json)
+			})
+			if err == nil && damaged {
+				err = exitError(1)
+			}
+			return err
+		},
+	}
+	s.register(cmd)
+	return cmd
+}
+
+func newStateRestore() *cobra.Command {
+	var s repairSettings
+	cmd := &cobra.Command{
+		Use:   "restore TOPOLOGY",
+		Short: "Rebuild a topology's states from disk or from their replicas",
+		Long: `Rebuilds the in-memory tables of a topology's states from their snapshots and the journal. Data that
+is damaged on disk is fetched from replicas on other machines. No committed data is lost, and tasks
+that have a state open wait until it is rebuilt.
+
+If a state is damaged everywhere, the command names it and exits with status 1. You can then delete
+it with "gust state rm", and its task starts with empty state.` + machinesHelp,
+		Example: "  gust state restore words\n  gust state restore words --component count --task 3",
+		Args:    usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return s.run(cmd, args, func(c *statectl.Client) error {
+				return c.Restore(cmd.OutOrStdout(), s.filter.Filter, s.json)
+			}, func(nimbus statecall.Caller) error {
+				outcome, err := s.askNimbus(cmd.Context(), nimbus, stateops.Restore())
+				if err != nil {
+					return err
+				}
+				return statectl.PrintRestored(cmd.OutOrStdout(), outcome, s.json)
+			})
+		},
+	}
+	s.register(cmd)
+	return cmd
+}
+
+func newStateRemove() *cobra.Command {
+	var s repairSettings
+	var force, lost bool
+	cmd := &cobra.Command{
+		Use:   "rm TOPOLOGY",
+		Short: "Permanently delete a topology's states",
+		Long: `Deletes the states of a topology, component or task, with their replicas. If a task has one of them
+open, or its supervisor is down, nothing is deleted without --force. A task whose state is deleted
+fails and restarts with empty state.
+
+With --lost, the command instead abandons, in the whole site, the states whose supervisors are
+unreachable. The tasks that were waiting for them start with empty state.` + machinesHelp,
+		Example: "  gust state rm words --all-machines\n  gust state rm words --component count --owner ann\n  gust state rm words --lost",
+		Args:    usage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if lost {
+				return s.removeLost(cmd, args[0], force)
+			}
+			return s.run(cmd, args, func(c *statectl.Client) error {
+				return c.Remove(cmd.OutOrStdout(), s.filter.Filter, force, s.json)
+			}, func(nimbus statecall.Caller) error {
+				request := stateops.RemoveRequest{Selection: s.filter.selection(s.machines.host), Force: force}
+				outcome, err := stateops.Remove().Ask(cmd.Context(), nimbus, s.filter.scope(), "", request)
+				if err != nil {
+					return err
+				}
+				return statectl.PrintRemoved(cmd.OutOrStdout(), outcome, s.json)
+			})
+		},
+	}
+	s.register(cmd)
+	cmd.Flags().BoolVar(&force, "force", false, "also delete states that are open or whose supervisor is down; with --lost, also abandon stuck recoveries")
+	cmd.Flags().BoolVar(&lost, "lost", false, "abandon the states whose supervisors are unreachable, in the whole site")
+	return cmd
+}
+
+func (s *repairSettings) removeLost(cmd *cobra.Command, topology string, force bool) error {
+	if s.machines.host != "" {
+		return usagef("--lost covers the whole site, and cannot be combined with --host")
+	}
+	ctx, count := cmd.Context(), 0
+	if err := s.filter.name(ctx, &s.settings, topology); err != nil {
+		return err
+	}
+	err := s.viaNimbusOrZooKeeper(ctx, func(n *leader.Nimbus) (err error) {
+		request := stateops.RemoveRequest{Selection: s.filter.selection(""), Force: force}
+		count, err = stateops.RemoveLost().Ask(ctx, statecall.Over(n.Client_()), s.filter.scope(), "", request)
+		return err
+	}, func(state *cluster.State) (err error) {
+		count, err = staterepair.RemoveLost(ctx, state, s.filter.Matches, force)
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case count == 0:
+		return fmt.Errorf("no task of topology %s is waiting for a lost state", s.filter.Topology)
+	}
+	return s.tell(cmd, fmt.Sprintf("gave up the states of %d tasks, which now start with empty state", count), map[string]int{"given_up": count})
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Finding and authorizing the states that a request of package stateops selects.
+
+package states
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/stateops"
+	"github.com/gust-stream/gust/nimbus/internal/model"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/thrift/extension"
+)
+
+func (s *Service) siteOperations(m *statecall.Mux) {
+	stateops.Get().Handle(m, s.getEntries)
+	stateops.Scan().Handle(m, s.scanEntries)
+	stateops.Show().Handle(m, s.show)
+	stateops.Verify().Handle(m, s.verify)
+	stateops.Restore().Handle(m, s.restore)
+	stateops.Remove().Handle(m, s.remove)
+	stateops.RemoveLost().Handle(m, s.removeLost)
+	stateops.Conflicts().Handle(m, s.conflicts)
+	stateops.Resolve().Handle(m, s.resolve)
+}
+
+func scopeOf(n stateapi.Name) statecall.Scope {
+	return statecall.Scope{Topology: n.Topology, Owner: n.Owner}
+}
+
+// matches reports whether a scope is among those that a request asks for, in which an empty name stands for any.
+func matches(asked, scope statecall.Scope) bool {
+	return cmp.Or(asked.Topology, scope.Topology) == scope.Topology && cmp.Or(asked.Owner, scope.Owner) == scope.Owner
+}
+
+// running returns the topology that uses the states of a scope, or nil.
+func (s *Service) running(scope statecall.Scope) *model.Topology {
+	if t := s.Model.ByName(scope.Topology); t != nil && t.StateOwner() == scope.Owner {
+		return t
+	}
+	return nil
+}
+
+// usable returns the scopes that match a request, that the caller may use, and of which the site has a record, a report or a claim.
+func (s *Service) usable(ctx context.Context, asked statecall.Scope) ([]statecall.Scope, error) {
+	records, _, err := s.Store.Records(ctx)
+	if err != nil {
+		return nil, err
+	}
+	inventories, err := s.Store.Inventories(ctx)
+	if err != nil {
+		return nil, err
+	}
+	claims, err := s.Store.Claims(ctx)
+	if err != nil {
+		return nil, err
+	}
+	known := map[statecall.Scope]bool{}
+	for i := range records {
+		known[scopeOf(records[i].Def.Name)] = true
+	}
+	for _, inventory := range inventories {
+		for _, c := range inventory.Components {
+			known[statecall.Scope{Topology: c.Topology, Owner: c.Owner}] = true
+		}
+	}
+	for name := range claims {
+		known[scopeOf(name)] = true
+	}
+	maps.DeleteFunc(known, func(scope statecall.Scope, _ bool) bool {
+		return !matches(asked, scope) || !s.Allows(ctx, scope, s.running(scope))
+	})
+	return slices.SortedFunc(maps.Keys(known), func(a, b statecall.Scope) int {
+		return cmp.Or(strings.Compare(a.Topology, b.Topology), strings.Compare(a.Owner, b.Owner))
+	}), nil
+}
+
+// choose returns the one scope that a request for a topology means, and records the decision in the audit log. If several owners have
+// states under that name, the request must name one, so that an administrator cannot delete another user's states by accident. The
+// errors do not tell whether states exist that the caller may not use.
+func (s *Service) choose(ctx context.Context, operation string, asked statecall.Scope) (statecall.Scope, error) {
+	if asked.Topology == "" {
+		return asked, statecall.Errorf(extension.Invalid, "the request names no topology")
+	}
+	if asked.Owner != "" {
+		return s.admit(ctx, operation, asked)
+	}
+	scopes, err := s.usable(ctx, asked)
+	switch {
+	case err != nil:
+		return asked, err
+	case len(scopes) == 0:
+		if _, err := s.admit(ctx, operation, asked); err != nil {
+			return asked, err
+		}
+		return asked, errNoState(asked)
+	case len(scopes) > 1:
+		owners := make([]string, len(scopes))
+		for i, scope := range scopes {
+			owners[i] = scope.Owner
+		}
+		return asked, statecall.Errorf(extension.Invalid, "topology %s has keyed states of the owners %q; choose one with --owner", asked.Topology, owners)
+	}
+	return scopes[0], s.Authorize(ctx, operation, scopes[0], s.running(scopes[0]))
+}
+
+func errNoState(scope statecall.Scope) error {
+	return statecall.Errorf(extension.NotFound, "no such state of topology %.200s; gust state ls lists the states that you may see", scope.Topology)
+}
+
+// refuseHost is for the operations that do not concern single machines.
+func refuseHost(q stateops.Selection) error {
+	if q.Host != "" {
+		return statecall.Errorf(extension.Invalid, "this operation cannot be limited to one host")
+	}
+	return nil
+}
