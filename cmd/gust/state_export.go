@@ -121,7 +121,7 @@ func (e *stateExport) repeat(cmd *cobra.Command, conf config.Conf) error {
 			return err
 		}
 		if err != nil && ctx.Err() == nil {
-			fmt.Fprintln(cmd.ErrOrStderr(), termtext.Linef("%s the export has failed: %v", began.Format(time.DateTime), err))
+			fmt.Fprintln(cmd.ErrOrStderr(), termtext.Linef("%s %v", began.Format(time.DateTime), err))
 			if e.json {
 				if err := json.NewEncoder(cmd.OutOrStdout()).Encode(map[string]any{"time": began.UTC(), "error": err.Error()}); err != nil {
 					return err
@@ -149,7 +149,7 @@ func (e *stateExport) once(ctx context.Context, cmd *cobra.Command, conf config.
 	result, err := statebackup.Export(ctx, client, e.scope, store, statebackup.ExportOptions{Options: e.transfer(report), Full: e.full, Keep: e.keep})
 	stop()
 	if result.ID == "" {
-		return err
+		return fmt.Errorf("nothing was exported: %w", err)
 	}
 	return errors.Join(err, e.print(cmd.OutOrStdout(), result, time.Since(began)))
 }

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -144,4 +145,22 @@ func TestAStagedStateIsHiddenUntilItIsActivated(t *testing.T) {
 	if info, resumed := r.Inspect(def.Name); info.Entries != 500 || string(resumed.Mark) != "mark" || len(r.Staged()) > 0 {
 		t.Errorf("after the activation, the state is %+v with the mark %q", info, resumed.Mark)
 	}
+}
+
+func TestADroppedStagedStateLeavesTheDisk(t *testing.T) {
+	c, ctx := folders(t), t.Context()
+	r := start(t, c)
+	defer r.end(t)
+	a, err := r.BeginAdoption(StagedAs("id", definition("count")))
+	noError(t, err)
+	noError(t, errors.Join(a.Apply(filling(500, 2)), a.Stage(ctx, Finish{})))
+	pattern := filepath.Join(c.Dir, "images-*")
+	if files, _ := filepath.Glob(pattern); len(files) != 1 {
+		t.Fatalf("the staged state has the image files %v", files)
+	}
+	noError(t, r.DropStaged(ctx, r.Staged()))
+	noError(t, testbed.Await(ctx, "the deletion of the images", time.Millisecond, func() (bool, error) {
+		files, err := filepath.Glob(pattern)
+		return len(files) == 0, err
+	}))
 }

@@ -101,6 +101,22 @@ func (s *Store) KeepStaged(one Staged) {
 	}
 }
 
+// DropStaged deletes staged states. Their images stay on disk until the next snapshot, which an idle store may never take, so it asks for
+// one. Otherwise a load that has failed for lack of room would leave the disk full.
+func (s *Store) DropStaged(ctx context.Context, all []Staged) (err error) {
+	if len(all) == 0 {
+		return nil
+	}
+	for _, one := range all {
+		err = errors.Join(err, s.Evict(ctx, StagedAs(one.Load, one.Definition).Name))
+	}
+	select {
+	case s.snapshotDue <- struct{}{}:
+	default: // one is due already
+	}
+	return err
+}
+
 // Activate gives a staged state its real name, in place of any state of that name. It does nothing if the load has staged no such state
 // here. mark returns the replication mark for the state's transaction ids.
 //

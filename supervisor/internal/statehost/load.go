@@ -192,17 +192,15 @@ func (h *Host) dropUncommitted(ctx context.Context, store *shard.Store, chosen f
 	if err != nil {
 		return err
 	}
+	var uncommitted []shard.Staged
 	for _, one := range staged {
 		record, err := h.cluster.StateWord(ctx, one.Name)
 		if err != nil {
 			return err
 		}
-		if record.Config.Load == one.Load || slices.ContainsFunc(loads, func(l statestore.Load) bool { return l.ID == one.Load }) {
-			continue
-		}
-		if err := store.Evict(ctx, shard.StagedAs(one.Load, one.Definition).Name); err != nil {
-			return err
+		if record.Config.Load != one.Load && !slices.ContainsFunc(loads, func(l statestore.Load) bool { return l.ID == one.Load }) {
+			uncommitted = append(uncommitted, one)
 		}
 	}
-	return nil
+	return store.DropStaged(ctx, uncommitted)
 }
