@@ -238,6 +238,19 @@ func (t *Table) giveRun(reference []byte) {
 	t.countLong(-1)
 }
 
+// borrow returns the original form of a stored value. It points into the arena, or into scratch if the value had to be inflated.
+func (t *Table) borrow(scratch *[]byte, v segment.Value) (_ []byte, err error) {
+	switch {
+	case v.Flags == 0:
+		return v.Bytes, nil
+	case v.Flags == segment.Outside && len(v.Bytes) == len(run{}):
+		r := run(v.Bytes)
+		return t.arena.Bytes(r.offset(), r.length()), nil
+	}
+	*scratch, err = t.plain((*scratch)[:0], v)
+	return *scratch, err
+}
+
 // plain appends the original form of a stored value to dst.
 func (t *Table) plain(dst []byte, v segment.Value) ([]byte, error) {
 	b := v.Bytes

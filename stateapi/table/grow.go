@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file resizes, splits and merges segments. Each operation builds the new segments beside the old ones and
+// This file enlarges and splits segments. Each operation builds the new segments beside the old ones and
 // then updates the directory, so neither a reader nor a crash can meet a half-built segment.
 
 package table
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/gust-stream/gust/stateapi"
@@ -45,7 +44,10 @@ func finish(seg []byte) { segment.Sequence(seg).Add(1) }
 // reused.
 func (t *Table) retireSequence(seg []byte) { t.arena.PastSequence(segment.Sequence(seg).Load()) }
 
-func (t *Table) giveSegment(e uint64, seg []byte) { t.give(offsetOf(e), uint64(len(seg))) }
+func (t *Table) giveSegment(e uint64, seg []byte) {
+	delete(t.stillSparse, e)
+	t.give(offsetOf(e), uint64(len(seg)))
+}
 
 // firstSegment creates a segment for a hash range that has none.
 func (t *Table) firstSegment(hash uint64, key []byte, v segment.Value) error {
@@ -211,129 +213,4 @@ func (t *Table) buildHalves(halves *[2]half, depth uint8, from []byte) (ok bool,
 		return false, fmt.Errorf("split segment: %w", err)
 	}
 	return ok, nil
-}
-
-// Two segments are merged only if the result stays within these limits, so that it does not soon split again.
-const (
-	mergedEntries = segment.MaxEntries / 2
-	mergedLength  = segment.SlotSize / 2
-)
-
-// shrink merges or shrinks the segments around hash after a delete. If there is no memory for the smaller
-// segments, it keeps the current ones.
-func (t *Table) shrink(hash uint64) error {
-	err := t.shrinkNow(hash)
-	if errors.Is(err, stateapi.ErrNoRoom) {
-		return nil
-	}
-	return err
-}
-
-func (t *Table) shrinkNow(hash uint64) error {
-	merged := false
-	for {
-		ok, err := t.merge(hash)
-		if err != nil && !errors.Is(err, stateapi.ErrNoRoom) {
-			return err
-		}
-		if !ok {
-			break
-		}
-		merged = true
-	}
-	e := t.entry(hash)
-	if e != 0 {
-		seg := t.segment(e)
-		switch {
-		case segment.Entries(seg) == 0:
-			t.drop(e, seg)
-			merged = true
-		case !merged && segment.Sparse(seg):
-			s, err := segment.Measure(seg)
-			if err != nil {
-				return fmt.Errorf("measure segment: %w", err)
-			}
-			if shape := segment.Choose(s); int(shape.Length) < len(seg) {
-				if _, err := t.rebuild(e, seg, shape); err != nil {
-					return err
-				}
-			}
-		}
-	}
-	if merged {
-		return t.halve()
-	}
-	return nil
-}
-
-// drop removes a segment from the directory and frees it.
-func (t *Table) drop(e uint64, seg []byte) {
-	t.retireSequence(seg)
-	t.set(segment.Prefix(seg), segment.Depth(seg), 0)
-	t.giveSegment(e, seg)
-}
-
-// merge combines the segment for hash with its sibling if both are small.
-func (t *Table) merge(hash uint64) (bool, error) {
-	e, prefix, depth := t.rangeOf(hash)
-	if e == 0 || depth == 0 {
-		return false, nil
-	}
-	seg := t.segment(e)
-	other := t.entry(prefix ^ 1<<(64-depth))
-	if other != 0 && depthOf(other) != depth || other == 0 && !t.same(prefix^1<<(64-depth), depth, 0) {
-		return false, nil
-	}
-	from, entries := [][]byte{seg}, segment.Entries(seg)
-	if other != 0 {
-		from = append(from, t.segment(other))
-		entries += segment.Entries(from[1])
-	}
-	if entries > mergedEntries || entries == 0 && other == 0 {
-		return false, nil
-	}
-	var s segment.Stats
-	for _, one := range from {
-		part, err := segment.Measure(one)
-		if err != nil {
-			return false, fmt.Errorf("measure segment: %w", err)
-		}
-		s.AddAll(part)
-	}
-	return t.mergeInto(segment.Choose(s), prefixOf(prefix, depth-1), depth-1, []uint64{e, other}, from)
-}
-
-// mergeInto moves the entries of segments into a new one.
-func (t *Table) mergeInto(shape segment.Shape, prefix uint64, depth uint8, entries []uint64, from [][]byte) (bool, error) {
-	for ; shape.Length <= mergedLength; shape = shape.Larger() {
-		offset, to, err := t.fresh(shape, prefix, depth)
-		if err != nil {
-			return false, err
-		}
-		ok, position := true, uint64(0)
-		for _, seg := range from {
-			if ok && err == nil {
-				ok, err = segment.Rebuild([][]byte{to}, seg)
-			}
-			position = max(position, segment.Position(seg))
-		}
-		if !ok || err != nil {
-			t.give(offset, uint64(len(to)))
-			if err != nil {
-				return false, fmt.Errorf("merge segments: %w", err)
-			}
-			continue
-		}
-		segment.SetPosition(to, position)
-		finish(to)
-		for _, seg := range from {
-			t.retireSequence(seg)
-		}
-		t.set(prefix, depth, entryOf(depth, offset))
-		for i, seg := range from {
-			t.giveSegment(entries[i], seg)
-		}
-		return true, nil
-	}
-	return false, nil
 }

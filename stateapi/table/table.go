@@ -41,6 +41,8 @@ type Table struct {
 	options  Options
 	inflater *inflater
 	hints    hints
+	// stillSparse has the directory entries of the segments that shrink could not make compact.
+	stillSparse map[uint64]bool
 }
 
 // descriptor is a namespace's descriptor in shared memory.
@@ -196,6 +198,26 @@ func (t *Table) Get(dst, key []byte) (value []byte, found bool, err error) {
 	}
 	dst, err = t.plain(dst, v)
 	return dst, err == nil, err
+}
+
+// View calls read with the value of key, if it exists. Unlike Get, it does not copy a long value. The value is valid only during the call.
+func (t *Table) View(key []byte, read func(value []byte)) (err error) {
+	defer arena.Catch(debug.SetPanicOnFault(true), &err)
+	hash := segment.Hash(key)
+	e := t.entry(hash)
+	if e == 0 {
+		return nil
+	}
+	v, found := segment.Find(t.segment(e), hash, key)
+	if !found {
+		return nil
+	}
+	var scratch []byte
+	value, err := t.borrow(&scratch, v)
+	if err == nil {
+		read(value)
+	}
+	return err
 }
 
 // Put sets a key, without changing any journal position.

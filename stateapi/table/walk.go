@@ -53,10 +53,9 @@ func (t *Table) EachIn(hash uint64, yield func(key, value []byte) bool) (next ui
 	err = segment.Each(t.segment(e), func(key []byte, v segment.Value) bool {
 		value := v.Bytes
 		if v.Flags != 0 {
-			if scratch, inside = t.plain(scratch[:0], v); inside != nil {
+			if value, inside = t.borrow(&scratch, v); inside != nil {
 				return false
 			}
-			value = scratch
 		}
 		return yield(key, value)
 	})
