@@ -83,6 +83,7 @@ func addStates(out *scrape, states []shard.Info) {
 		labels := []string{s.Topology, names.of(s.Topology, s.Component)}
 		out.add("gust_state_tasks", 1, labels...)
 		out.add("gust_state_entries", float64(s.Entries), labels...)
+		out.add("gust_state_expired_entries_total", float64(s.Expired), labels...)
 		out.add("gust_state_bytes", float64(s.Bytes), labels...)
 		out.add("gust_state_commit_sequence", float64(s.Commit), labels...)
 		out.add("gust_state_damaged_tasks", one(s.Damage != nil), labels...)

@@ -127,7 +127,7 @@ func TestSeriesBeyondTheBoundAreCounted(t *testing.T) {
 	if n := strings.Count(text, "\ngust_state_tasks{"); n != mostSeries {
 		t.Errorf("%d series", n)
 	}
-	for _, want := range []string{"gust_metrics_dropped_series 5500\n", `gust_state_tasks{component="__other",topology="wide"} 5901`} {
+	for _, want := range []string{"gust_metrics_dropped_series 6600\n", `gust_state_tasks{component="__other",topology="wide"} 5901`} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %s", want)
 		}

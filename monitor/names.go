@@ -15,10 +15,7 @@ type family struct {
 }
 
 func families() []family {
-	const (
-		component = "topology component"
-		border    = "topology peer"
-	)
+	const component = "topology component"
 	return append([]family{
 		{"gust_build_info", "daemon version", "1 for each daemon of the process."},
 		{"gust_check_ok", "daemon check", "1 while a check of /health/ready passes, else 0."},
@@ -75,11 +72,17 @@ func families() []family {
 		{"gust_supervisor_worker_relaunches_total", "", "Times that a worker died, hung, did not come up or was restarted on request."},
 		{"gust_state_tasks", component, "Keyed states for which this supervisor is the primary."},
 		{"gust_state_entries", component, "Keys in the keyed states of this primary."},
+		{"gust_state_expired_entries_total", component, "Entries that this primary has deleted because their time to live had passed."},
 		{"gust_state_bytes", component, "Memory used by the tables of this primary's keyed states."},
 		{"gust_state_commit_sequence", component, "Sum of the last commit numbers of this primary's keyed states. It is constant while nothing is committed."},
 		{"gust_state_commit_duration_seconds", "", "Histogram of the time that this primary takes to answer a commit of keyed state, including its waits for the disk and for replicas."},
 		{"gust_state_damaged_tasks", component, "Keyed states that are unavailable until they are repaired or space is freed."},
+	}, slices.Concat(gatewayFamilies(), dataflowFamilies(), drpcFamilies())...)
+}
 
+func gatewayFamilies() []family {
+	const border = "topology peer"
+	return []family{
 		{"gust_gateway_active", "", "1 while this gateway acts for its site, and 0 while it is a standby or waits to be elected."},
 		{"gust_peer_up", "peer", "1 while another site answers heartbeats, else 0."},
 		{"gust_peer_round_trip_seconds", "peer", "Round-trip time of the last heartbeat, including time queued behind other traffic on the link."},
@@ -94,5 +97,5 @@ func families() []family {
 		{"gust_border_shed_tuples_total", border + " stream", "Tuples acked and discarded, as gust.shed allows; stream is component/stream."},
 		{"gust_border_waiting_bytes", border, "Lag: bytes in the buffer that the other site has not processed."},
 		{"gust_border_blocked", border, "1 while a full buffer applies back-pressure to workers, else 0."},
-	}, slices.Concat(dataflowFamilies(), drpcFamilies())...)
+	}
 }

@@ -38,6 +38,7 @@ func stateTable() Group {
 		size("state-strings-go", strings, "state-strings ", "go", "Go map", 32, "at most 32 B"),
 		size("state-words", words+", as bytes", "state-words ", "java", "Java HashMap", 14, "at most 14 B"),
 		size("state-words-kryo", words+", in Kryo's coding, as a Java bolt gives them", "state-words-kryo ", "", "", 17, "at most 17 B"),
+		size("state-numbers-expiring", "8-byte keys and values with a time to live, likewise", "state-numbers-expiring ", "", "", 27, "at most 27 B"),
 		{
 			ID: "state-in-memory", Title: "1 million keys of 8 to 24 characters, Long values in Kryo's coding: the table beside InMemoryKeyValueState after a commit",
 			Stock: "state-in-memory stock", Gust: "state-in-memory gust", Unit: report.PerEntry, Factor: 0.25, Target: "at most 1/4",
@@ -47,7 +48,7 @@ func stateTable() Group {
 			Stock: "state-deleted peak", Gust: "state-deleted left", Beside: "peak", Unit: report.Bytes, Factor: 0.2, Target: "at most 20 %",
 		},
 	}
-	rows[5].Stock = ""
+	rows[5].Stock, rows[6].Stock = "", ""
 	for _, kind := range []struct {
 		id, title  string
 		slow, fast float64
@@ -118,7 +119,11 @@ func measureStateTable(ctx context.Context, r *Run) error {
 // stateSizes takes the worst bytes of an entry at each sixteenth of growth. That is a matter of counting, so once is enough.
 func stateSizes(ctx context.Context, r *Run, p *rig.StatePrograms) error {
 	for _, of := range []struct{ load, goMap, java string }{
-		{"numbers", "go-numbers", "numbers"}, {"strings", "go-strings", "strings"}, {"words", "", "words"}, {"words-kryo", "", ""},
+		{"numbers", "go-numbers", "numbers"},
+		{"strings", "go-strings", "strings"},
+		{"words", "", "words"},
+		{"words-kryo", "", ""},
+		{"numbers-expiring", "", ""},
 	} {
 		row := "state-" + of.load
 		if !r.wantsAny(row, row+"-go") {

@@ -7,6 +7,8 @@ package main
 import (
 	"encoding/binary"
 	"fmt"
+
+	"github.com/gust-stream/gust/internal/expiry"
 )
 
 // load makes entry i, in space that the caller gives.
@@ -21,6 +23,8 @@ func newLoad(name string) (load, error) {
 	switch name {
 	case "numbers":
 		return load{number, plain}, nil
+	case "numbers-expiring":
+		return load{number, func(to []byte, i uint64) []byte { return expiry.Append(plain(to, i), 3_600_000) }}, nil
 	case "strings":
 		return load{func(to []byte, i uint64) []byte { return letters(to, i, 16) }, plain}, nil
 	case "words":

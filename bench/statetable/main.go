@@ -27,7 +27,7 @@ func main() {
 
 func run() (err error) {
 	implementation := flag.String("in", "gust", "gust, go-numbers or go-strings")
-	name := flag.String("load", "numbers", "numbers, strings, words, words-kryo or texts-kryo")
+	name := flag.String("load", "numbers", "numbers, numbers-expiring, strings, words, words-kryo or texts-kryo")
 	what := flag.String("what", "speed", "sizes, deletes, speed, pauses, commits, copied-commits or restart")
 	dir := flag.String("dir", ".", "commits and restart: a folder on the disk for the journal")
 	binary := flag.String("gust", "gust", "restart: the program whose state server is started again")

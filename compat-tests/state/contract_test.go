@@ -19,6 +19,7 @@ import (
 func TestContract(t *testing.T) {
 	d := startDriver(t)
 	t.Run("in place", func(t *testing.T) { statetest.Run(t, newServed(t, d, false)) })
+	t.Run("expiry", func(t *testing.T) { expiry(t, d) })
 	t.Run("in place, the table late", func(t *testing.T) { statetest.Run(t, newBed(t, d, false)) })
 	t.Run("through the server", func(t *testing.T) { statetest.Run(t, newServed(t, d, true)) })
 }
@@ -130,7 +131,7 @@ func known(err error) error {
 	}
 	kinds := map[string]error{
 		"FENCED": stateapi.ErrFenced, "UNKNOWN_PREPARE": stateapi.ErrUnknownPrepare, "OTHER_ENCODER": stateapi.ErrEncoder,
-		"OTHER_TASK_COUNT": stateapi.ErrTasks, "TOO_LARGE": stateapi.ErrTooLarge, "NO_ROOM": stateapi.ErrNoRoom,
+		"OTHER_TASK_COUNT": stateapi.ErrTasks, "TOO_LARGE": stateapi.ErrTooLarge, "NO_ROOM": stateapi.ErrNoRoom, "DENIED": stateapi.ErrDenied,
 	}
 	if kind := kinds[f.reason]; kind != nil {
 		return fmt.Errorf("%w: %w", kind, err)

@@ -34,6 +34,8 @@ const (
 	doCommitNow
 	doRollback
 	doMemory // bytes of heap in use
+	doClock  // sets the clock of states with a time to live
+	doTTL    // the time to live that a state gets from a conf
 
 	doReader     = 20
 	doReaderGet  = 21

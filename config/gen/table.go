@@ -213,6 +213,8 @@ func (k key) typeName() string {
 		return slices.ContainsFunc(k.Checks, func(c check) bool { return slices.Contains(names, c.Is) })
 	}
 	switch {
+	case len(k.Checks) == 1 && k.Checks[0].Type == "java.lang.Object":
+		return "any"
 	case has("IsBoolean"):
 		return "boolean"
 	case has("IsInteger", "IsLong", "IsPowerOf2"):

@@ -102,7 +102,7 @@ func (c *Courier) fill(ctx context.Context, def stateapi.Definition, p statePlac
 		return err
 	}
 	openCtx, cancel := context.WithTimeout(ctx, callTimeout)
-	opened, err := c.store.Open(openCtx, def, 0) // this fences a worker of an earlier placement epoch
+	opened, err := c.store.OpenAs(openCtx, def, 0, shard.AnyValues) // this fences a worker of an earlier placement epoch
 	cancel()
 	if err != nil {
 		return err

@@ -169,7 +169,7 @@ func (d *Depot) finishCheckpoint(ctx context.Context, states []stateapi.Definiti
 		if !base.Prepared || !slices.ContainsFunc(bases, committedIt) {
 			continue
 		}
-		opened, err := d.store.Open(ctx, states[i], 0)
+		opened, err := d.store.OpenAs(ctx, states[i], 0, shard.AnyValues)
 		if err == nil {
 			_, err = d.store.Commit(ctx, opened.Session, base.TxID)
 		}

@@ -8,6 +8,7 @@ from operator import itemgetter
 from typing import Any, Protocol
 
 import gust_state
+from gust_state.expiry import DEADLINE_SIZE
 from gust_state.state import MAX_KEY, MAX_VALUE
 
 _MAX_PREFETCHED_VALUE = 16 << 10  # bytes; hundreds of larger values would take too much memory
@@ -52,9 +53,10 @@ class State(MutableMapping[Any, Any]):
     assign it again. len() and iteration read the whole state. Use it only from the thread that calls the bolt.
     """
 
-    def __init__(self, client: Client, encoding: Encoding) -> None:
+    def __init__(self, client: Client, encoding: Encoding, expires: bool = False) -> None:
         self._client = client
         self._encoding = encoding
+        self._max_value = MAX_VALUE - DEADLINE_SIZE if expires else MAX_VALUE
         self._json = type(encoding) is gust_state.JSON
         self._encode_key = encoding.key
         self._encode = encoding.value
@@ -129,9 +131,9 @@ class State(MutableMapping[Any, Any]):
         return data
 
     def _write(self, key: bytes, data: bytes | None) -> None:
-        if len(key) > MAX_KEY or (data is not None and len(data) > MAX_VALUE):
+        if len(key) > MAX_KEY or (data is not None and len(data) > self._max_value):
             sizes = f"a key of {len(key)} bytes with a value of {len(data or b'')} bytes"
-            raise gust_state.TooLargeError(f"cannot store {sizes}; the limits are {MAX_KEY} and {MAX_VALUE}")
+            raise gust_state.TooLargeError(f"cannot store {sizes}; the limits are {MAX_KEY} and {self._max_value}")
         self._known[key] = data
         self._changes.append((key, data))
 

@@ -19,6 +19,7 @@ from time import monotonic
 from typing import TYPE_CHECKING, Any
 
 import gust_state
+import gust_state.expiry
 
 from ._bolt_task import BoltTask
 from ._channel import Channel, encode
@@ -50,7 +51,8 @@ class StatefulTask(BoltTask):
     def start(self) -> None:
         bolt = self.component
         self._client = self.open_client(bolt.conf, bolt.context.raw, Encoded(bolt.encoding.name))
-        self._state = bolt.state = State(self._client, bolt.encoding)
+        expires = bool(gust_state.expiry.configured(bolt.conf, bolt.context.component))
+        self._state = bolt.state = State(self._client, bolt.encoding, expires)
         self.changes = self._state._changes
         super().start()
         self._commit()

@@ -21,12 +21,12 @@ CONTEXT = {
 
 
 class Child:
-    def __init__(self, directory, source, command, env):
+    def __init__(self, directory, source, command, conf, env):
         (directory / "it.py").write_text(textwrap.dedent(source))
         env = {**os.environ, "PYTHONPATH": str(PACKAGE), **env}
         env.pop("PYTHONUNBUFFERED", None)
         self.process = subprocess.Popen([sys.executable, *command], cwd=directory, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.write({"conf": {"topology.name": "test"}, "pidDir": str(directory), "context": CONTEXT})
+        self.write({"conf": {"topology.name": "test", **conf}, "pidDir": str(directory), "context": CONTEXT})
         assert self.read() == {"pid": self.process.pid}
         assert (directory / str(self.process.pid)).exists()
 
@@ -68,8 +68,8 @@ def start(tmp_path):
     """Starts the class It of a source text."""
     children = []
 
-    def start(source, command=("-m", "gust", "it:It"), **env):
-        children.append(Child(tmp_path, source, command, env))
+    def start(source, command=("-m", "gust", "it:It"), conf=None, **env):
+        children.append(Child(tmp_path, source, command, conf or {}, env))
         return children[-1]
 
     yield start

@@ -5,6 +5,7 @@ import os
 import random
 import subprocess
 import tempfile
+import time
 
 import gust_state
 import pytest
@@ -97,6 +98,38 @@ def test_a_fenced_bolt_acks_nothing_and_exits(start, server):
     assert acks(messages) == [] and "FencedError" in messages[-1]["msg"]
     assert old.process.wait() == 1
     assert server.entries() == {"cow": 2}
+
+
+def test_entries_expire(start, server):
+    source = """
+        import gust
+
+        class It(gust.StatefulBolt):
+            def process(self, tup):
+                if tup["word"] == "look":
+                    self.log.warning("found %s", [self.state.get("cow"), len(self.state)])
+                else:
+                    self.state[tup["word"]] = "x" * ((64 << 20) - 2) if tup["word"] == "long" else 1
+    """
+
+    def look(child):
+        child.send("look")
+        return " ".join(message.get("msg", "") for message in child.until("ack"))
+
+    def run(seconds):
+        return start(source, conf={"gust.state.ttl.secs": {"it": seconds}}, GUST_STATE_SOCKET=server.socket)
+
+    child = run(3600)
+    child.send("long", "cow")
+    assert [(m["command"], m["id"]) for m in child.until("ack") if "id" in m] == [("fail", "long"), ("ack", "cow")]
+    assert "found [1, 1]" in look(child)
+    child = run(1)
+    child.send("cow")
+    child.until("ack")
+    deadline = time.monotonic() + 60
+    while "found [None, 0]" not in look(child):
+        assert time.monotonic() < deadline
+    assert server.entries() == {}
 
 
 def test_get_many_agrees_with_get(server):

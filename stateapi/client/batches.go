@@ -45,6 +45,9 @@ type BatchState struct {
 // OpenBatches opens a state, which fences any other client that has it open, and waits until the table shows everything that was
 // committed. Cancelling ctx ends that wait, and has no effect afterwards.
 func OpenBatches(ctx context.Context, cfg Config, d stateapi.Definition) (*BatchState, error) {
+	if cfg.TTL != 0 {
+		return nil, errors.New("a state that takes batches cannot have a time to live")
+	}
 	cfg.Wait, cfg.Log = cmp.Or(cfg.Wait, DefaultWait), cmp.Or(cfg.Log, zap.NewNop())
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, cancel)()

@@ -216,7 +216,7 @@ func isUnavailable(err error) bool {
 		errors.As(err, &network)
 }
 
-func (c *conn) open(d *stateapi.Definition, resume uint64) (opened, error) {
+func (c *conn) open(d *stateapi.Definition, resume uint64, clock *stateClock) (opened, error) {
 	c.begin(askOpen)
 	c.text(d.Topology)
 	c.text(d.Owner)
@@ -226,6 +226,10 @@ func (c *conn) open(d *stateapi.Definition, resume uint64) (opened, error) {
 	c.u32(uint32(d.Shards))
 	c.text(d.Encoder)
 	c.u64(resume)
+	if clock != nil {
+		c.out = append(c.out, clock.format)
+		clock.appendReading(c)
+	}
 	a, err := c.roundTrip()
 	if err != nil {
 		return opened{}, err

@@ -19,6 +19,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"go.uber.org/zap/zaptest"
 
@@ -34,6 +35,7 @@ func TestContract(t *testing.T) {
 		t.Fatalf("build gust: %v\n%s", err, out)
 	}
 	t.Run("only written", func(t *testing.T) { onlyWritten(t, newBed(t, program)) }) // alone, for it looks at the heap
+	t.Run("expiring", func(t *testing.T) { expiring(t, newBed(t, program)) })
 	for _, way := range []struct {
 		name   string
 		remote bool
@@ -43,6 +45,7 @@ func TestContract(t *testing.T) {
 			b := newBed(t, program)
 			b.remote = way.remote
 			statetest.Run(t, b)
+			statetest.RunExpiry(t, b)
 		})
 	}
 }
@@ -173,6 +176,13 @@ func (b *bed) Restart(how statetest.Restart) error {
 		return fmt.Errorf("restart %d", how)
 	}
 	return nil
+}
+
+// OpenExpiring opens a state with a time to live.
+func (b *bed) OpenExpiring(d stateapi.Definition, ttl, maxGap time.Duration, clock *statetest.Clock) (stateapi.State, error) {
+	return client.Open(b.t.Context(), client.Config{
+		Socket: filepath.Join(b.dir, "state.sock"), Remote: b.remote, Log: zaptest.NewLogger(b.t), TTL: ttl, MaxGap: maxGap, Clock: clock,
+	}, d)
 }
 
 // Open opens a state.

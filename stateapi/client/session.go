@@ -38,6 +38,7 @@ type session struct {
 	// lost is the error of all requests after that.
 	lost error
 
+	clock  *stateClock // nil without a time to live
 	id     uint64
 	conn   *conn  // nil while not connected
 	table  *table // nil if reads go through the server
@@ -150,7 +151,7 @@ func (s *session) connect(ctx context.Context, deadline time.Time) error {
 		return err
 	}
 	stop := c.interruptOn(ctx)
-	o, err := c.open(&s.definition, s.id)
+	o, err := c.open(&s.definition, s.id, s.clock)
 	stop()
 	if err == nil && s.strict && s.id != 0 && o.Session != s.id {
 		s.lost = errSessionLost

@@ -34,6 +34,14 @@ type Config struct {
 	// Remote sends all reads to the server instead of mapping its shared memory.
 	Remote bool
 	Log    *zap.Logger
+	// TTL is how long an entry lives after its last put, in whole seconds. With 0, entries never expire, and opening a state that has a
+	// time to live removes it.
+	TTL time.Duration
+	// MaxGap is how long a state with a time to live may have been unused, according to the machine's clock. Open refuses a longer
+	// gap, because the clock may be wrong. 0 means one week.
+	MaxGap time.Duration
+	// Clock replaces the machine's clock for the time to live, if it is set.
+	Clock Clock
 }
 
 // SocketVariable is the environment variable with the socket of the machine's state server.
@@ -74,12 +82,12 @@ func Open(ctx context.Context, cfg Config, d stateapi.Definition) (*State, error
 	if cfg.Log == nil {
 		cfg.Log = zap.NewNop()
 	}
-	s := &State{session: newSession(cfg, d), dirty: newChanges()}
-	if err := s.session.open(ctx); err != nil {
-		return nil, errors.Join(err, s.session.close())
+	session, err := openSession(ctx, cfg, d)
+	if err != nil {
+		return nil, errors.Join(err, session.close())
 	}
+	s := &State{session: session, dirty: newChanges()}
 	if o := &s.session.opened; o.Prepared {
-		var err error
 		if s.prepared, err = fromBatch(o.Batch); err != nil {
 			return nil, errors.Join(fmt.Errorf("%s: prepared batch: %w", s.session, err), s.session.close())
 		}
@@ -90,6 +98,14 @@ func Open(ctx context.Context, cfg Config, d stateapi.Definition) (*State, error
 
 // Get appends the value of key to dst.
 func (s *State) Get(dst, key []byte) ([]byte, bool, error) {
+	if s.session.clock != nil {
+		return s.getExpiring(dst, key)
+	}
+	return s.get(dst, key)
+}
+
+// get appends the value of key as it is stored.
+func (s *State) get(dst, key []byte) ([]byte, bool, error) {
 	if e, ok := s.dirty.get(key); ok {
 		return e.append(dst)
 	}
@@ -147,6 +163,9 @@ func (s *State) Put(key, value []byte) error {
 	if err := s.fits("key", len(key), maxKey); err != nil {
 		return err
 	}
+	if s.session.clock != nil {
+		return s.putExpiring(key, value)
+	}
 	if err := s.fits("value", len(value), maxValue); err != nil {
 		return err
 	}
@@ -172,6 +191,9 @@ func (s *State) fits(what string, n, limit int) error {
 // All yields every key with its value. The slices are valid until the next step, and the state must not be
 // changed during the iteration.
 func (s *State) All(err *error) iter.Seq2[[]byte, []byte] {
+	if s.session.clock != nil {
+		return func(yield func([]byte, []byte) bool) { *err = s.eachExpiring(yield) }
+	}
 	return func(yield func([]byte, []byte) bool) { *err = s.each(yield) }
 }
 

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
+	"github.com/gust-stream/gust/internal/expiry"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -29,7 +30,7 @@ type Task struct {
 }
 
 // ForTask opens the state of a bolt that is being prepared, whether the bolt is linked into a worker or runs as
-// its child process. Keys and values are raw bytes.
+// its child process. Keys and values are raw bytes, and expire as gust.state.ttl.secs says.
 //
 // A tuple must be acked only after its change is committed, or a crash between the two would lose the change. A
 // bolt therefore passes each tuple to Hold instead of acking it, and calls CommitAndAck on each tick. A tuple
@@ -45,7 +46,11 @@ func ForTask(ctx *component.Context, out *component.Output) (*Task, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := Open(context.Background(), Config{Socket: socket, Wait: waitOf(ctx.Conf), Log: loggerOf(out)}, d)
+	cfg := Config{Socket: socket, Wait: waitOf(ctx.Conf), Log: loggerOf(out)}
+	if cfg.TTL, cfg.MaxGap, err = expiry.Settings(ctx.Conf, ctx.Component); err != nil {
+		return nil, fmt.Errorf("state of task %d of %s: %w", ctx.Task, ctx.Component, err)
+	}
+	s, err := Open(context.Background(), cfg, d)
 	if err != nil {
 		return nil, err
 	}

@@ -36,6 +36,7 @@ type client struct {
 	in      *wire.Reader
 	out     wire.Builder
 	greeted bool
+	expires bool   // a state with a time to live was opened on this connection
 	value   []byte // buffer reused by get
 	taken   int64  // bytes that the current request has taken from the budget
 

@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/expiry"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/wire"
 )
@@ -112,9 +113,14 @@ func (c *client) dispatch(f *wire.Frame, fields *wire.Fields) error {
 		return c.getMany(fields, session)
 	case wire.Iterate:
 		return c.iterate(fields, session)
+	case wire.SetTTL, wire.Advance:
+		return c.expiry(f.Type, fields, session)
 	case wire.Drop:
 		if err := fields.End(); err != nil {
 			return err
+		}
+		if c.expires {
+			return fmt.Errorf("a drop would remove the record of the state's time to live: %w", stateapi.ErrDenied)
 		}
 		return c.server.store.Drop(c.ctx, session)
 	default:
@@ -124,6 +130,7 @@ func (c *client) dispatch(f *wire.Frame, fields *wire.Fields) error {
 
 func (c *client) open(fields *wire.Fields) error {
 	ask := wire.ReadOpenRequest(fields)
+	format, now := readFormat(fields)
 	if err := fields.End(); err != nil {
 		return err
 	}
@@ -136,7 +143,7 @@ func (c *client) open(fields *wire.Fields) error {
 	if len(c.sessions) >= maxSessions {
 		return fmt.Errorf("%d sessions on one connection: %w", len(c.sessions), stateapi.ErrTooLarge)
 	}
-	o, err := c.server.store.Open(c.ctx, ask.Definition, ask.Resume)
+	o, err := c.openAs(&ask, format, now)
 	if err != nil {
 		return err
 	}
@@ -161,6 +168,9 @@ func (c *client) batch(fields *wire.Fields) ([]byte, error) {
 		return nil, err
 	}
 	err := stateapi.Operations(encoded, func(_ byte, key, value []byte) error {
+		if string(key) == expiry.Key {
+			return fmt.Errorf("the key %q is reserved: %w", key, stateapi.ErrDenied)
+		}
 		if len(key) > maxKey || len(value) > maxValue {
 			return fmt.Errorf("key of %d bytes, value of %d bytes, at most %d and %d: %w",
 				len(key), len(value), maxKey, maxValue, stateapi.ErrTooLarge)

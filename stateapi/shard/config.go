@@ -58,6 +58,7 @@ type Info struct {
 	TxID        int64 // of what is prepared
 	Entries     uint64
 	Bytes       uint64 // size in the arena
+	Expired     uint64 // entries that this process has deleted because their time to live had passed
 	Opened      time.Time
 	Damage      error // if set, the namespace refuses requests until it is repaired or memory is free
 }

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.uber.org/zap"
@@ -37,6 +38,8 @@ type namespace struct {
 	changeLock ctxMutex // held for the whole of a change, including its replication; taken before mu
 	opener     uint64   // sequence number of the Open call that began the session; guarded by changeLock
 
+	expired atomic.Uint64 // entries that this process has deleted because they expired
+
 	mu           sync.Mutex // guards the fields below and the table's content
 	saved        saved
 	table        *table.Table  // nil while the table is not built, or if it cannot be
@@ -49,6 +52,7 @@ type namespace struct {
 	gone         bool
 	needsRebuild bool             // the applier must rebuild the table from disk
 	writing      int              // records being journaled that saved does not reflect yet; a snapshot waits for 0
+	stopSweeping func()           // ends the deletion of expired entries; nil if it has never begun
 	feeds        map[string]*Feed // running migrations, by the name of their reader
 	cuts         []*Cut           // the cuts that are being read
 }
@@ -314,7 +318,7 @@ func (n *namespace) info() Info {
 	s := n.saved
 	i := Info{
 		Definition: s.Def, NamespaceID: s.ID, Session: s.Session, Commit: s.Commit, Prepared: s.Prepared, TxID: s.TxID,
-		Opened: s.Used, Damage: n.fault,
+		Opened: s.Used, Damage: n.fault, Expired: n.expired.Load(),
 	}
 	if n.table != nil {
 		i.Applied = n.table.Applied()

@@ -10,7 +10,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/gust-stream/gust/internal/expiry"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
 )
@@ -101,8 +103,28 @@ func (n *namespace) browseSegment(page []Sample, cursor uint64, left *PageLimits
 
 // peek reads one entry. The caller holds mu.
 func (n *namespace) peek(key []byte, limit int) (_ Sample, found bool, _ error) {
+	if stored, expires, err := n.table.Get(nil, []byte(expiry.Key)); err != nil {
+		return Sample{}, false, err
+	} else if expires {
+		return n.peekExpiring(stored, key, limit)
+	}
 	value, length, found, err := n.table.Peek(key, limit)
 	return Sample{Key: key, Value: value, Length: length}, found, err
+}
+
+// peekExpiring is peek for a state with a time to live. It leaves out deadlines and expired entries. The caller holds mu.
+func (n *namespace) peekExpiring(record, key []byte, limit int) (sample Sample, found bool, _ error) {
+	r, err := expiry.Parse(record)
+	if err != nil {
+		return Sample{}, false, err
+	}
+	err = n.table.View(key, func(stored []byte) {
+		var value []byte
+		if value, _, found = r.Show(segment.Hash(key), key, stored, time.Now()); found {
+			sample = Sample{Key: key, Value: bytes.Clone(value[:min(len(value), limit)]), Length: len(value)}
+		}
+	})
+	return sample, found, err
 }
 
 // lockNamed returns a namespace with mu held and all commits in its table.

@@ -31,6 +31,12 @@ import (
 // it leaves a session that no client knows; the client opens again and fences that one too. Sessions are local
 // to this machine and are not replicated.
 func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) (Opened, error) {
+	return s.OpenAs(ctx, d, resume, PlainValues)
+}
+
+// OpenAs is Open for a client that reads values in one format. In step 2, it also refuses a namespace whose values have another.
+// Open is for values without deadlines.
+func (s *Store) OpenAs(ctx context.Context, d stateapi.Definition, resume uint64, format Format) (Opened, error) {
 	select {
 	case <-s.ready:
 	default:
@@ -72,6 +78,9 @@ func (s *Store) Open(ctx context.Context, d stateapi.Definition, resume uint64) 
 		// newer session. A client that is still there retries.
 		if call < n.opener {
 			return Opened{}, fmt.Errorf("%s was opened by a later request: %w", describe(d.Name), stateapi.ErrNotReady)
+		}
+		if err := n.checkFormat(ctx, s, format); err != nil {
+			return Opened{}, err
 		}
 		n.opener = call
 		r := record{Kind: kindOpen, ID: n.id, Def: &d, Session: newID(), Time: time.Now()}

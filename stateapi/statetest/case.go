@@ -40,10 +40,16 @@ type Step struct {
 	Task      int32  `json:"task"`
 	Tasks     int32  `json:"tasks"`
 	Encoder   string `json:"encoder"`
+
+	TTL     int64 `json:"ttl"`
+	MaxGap  int64 `json:"maxGap"`
+	Seconds int64 `json:"seconds"`
 }
 
 // Cases are all cases, by number.
-func Cases() ([]Case, error) {
+func Cases() ([]Case, error) { return parse(script) }
+
+func parse(script []byte) ([]Case, error) {
 	var file struct {
 		Version int    `json:"version"`
 		Cases   []Case `json:"cases"`

@@ -30,4 +30,11 @@
 //
 // Keys and values are given as a UTF-8 string, as {"hex": digits}, or as {"repeat": string, "length": bytes}, which repeats the
 // string up to that length.
+//
+// testdata/expiry.json has the cases for a time to live, which [RunExpiry] runs. Each case has a [Clock], which its clients use in place of
+// the machine's. There is also the error "denied", and these steps:
+//
+//	open       ttl and maxGap, in seconds, are the client's settings
+//	pass       seconds pass
+//	adjust     the time of day is set forward by seconds, or back, while no time passes
 package statetest

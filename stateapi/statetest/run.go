@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -79,7 +80,7 @@ func Play(t *testing.T, bed Bed, c Case) {
 func kinds() map[string]error {
 	return map[string]error{
 		"": nil, "fenced": stateapi.ErrFenced, "unknownPrepare": stateapi.ErrUnknownPrepare, "encoder": stateapi.ErrEncoder,
-		"tasks": stateapi.ErrTasks, "tooLarge": stateapi.ErrTooLarge,
+		"tasks": stateapi.ErrTasks, "tooLarge": stateapi.ErrTooLarge, "denied": stateapi.ErrDenied,
 	}
 }
 
@@ -95,12 +96,19 @@ type player struct {
 	topology string
 	open     map[string]stateapi.State
 	buf      []byte
+	clock    Clock
 }
 
 func (p *player) step(s Step) error {
 	switch s.Do {
 	case "open":
 		return p.opening(s)
+	case "pass":
+		p.clock.Pass(time.Duration(s.Seconds) * time.Second)
+		return nil
+	case "adjust":
+		p.clock.Adjust(time.Duration(s.Seconds) * time.Second)
+		return nil
 	case "kill":
 		return p.bed.Restart(Kill)
 	case "stop":
@@ -161,7 +169,7 @@ func (p *player) opening(s Step) error {
 	if s.Encoder != "" {
 		d.Encoder = s.Encoder
 	}
-	state, err := p.bed.Open(d)
+	state, err := p.openWith(d, s)
 	if err == nil {
 		p.open[s.By] = state
 	}

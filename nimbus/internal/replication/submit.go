@@ -96,6 +96,9 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 	for _, component := range c.Tasks {
 		tasks[component]++
 	}
+	if err := checkTTL(c.Conf, tasks); err != nil {
+		return err
+	}
 	var known []statestore.StateComponent
 	for _, report := range reports {
 		known = append(known, slices.DeleteFunc(report.Components, func(line statestore.StateComponent) bool { return !rc.Retained(line) })...)

@@ -17,7 +17,8 @@ _LONGEST_PAUSE = 0.5
 class Session:
     """One opening of a state. opened() fields: commit, and the batch that was prepared with its txid, or None."""
 
-    def __init__(self, path, definition, wait, in_place):
+    def __init__(self, path, definition, wait, in_place, expiry=None):
+        self.expiry = expiry  # the state's clock, if it has a time to live
         self._path = path
         self._definition = definition
         self._wait = wait
@@ -95,6 +96,7 @@ class Session:
                         struct.pack("<III", d.task, d.tasks, d.shards),
                         wire.text(d.encoder),
                         struct.pack("<Q", self._id),
+                        self.expiry.announce() if self.expiry else b"",
                     )
                 ),
                 left,

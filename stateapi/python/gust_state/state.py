@@ -8,10 +8,9 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from . import arena, wire
+from . import arena, expiry, wire
 from .encoding import JSON
 from .errors import AwayError, ProtocolError, StateError, TooLargeError
-from .session import Session
 from .xxh64 import xxh64
 
 MAX_KEY = 32 << 10
@@ -41,14 +40,15 @@ class State:
     the process ends is lost, but for what is prepared: the next opening has that.
     """
 
-    def __init__(self, socket, definition, encoding, wait=20.0, in_place=None):
+    def __init__(self, socket, definition, encoding, wait=20.0, in_place=None, ttl=None, max_gap=None, clock=None):
         self._encoding = encoding
         self._dirty = {}
         self._prepared = None  # the changes under _txid
         self._txid = None
         self._asks_many = True  # until the server turns out not to know that request
         self._committed = []  # (commit number, changes) that the table may not show yet, oldest first
-        self._session = Session(socket, definition, wait, arena.suits() if in_place is None else in_place)
+        self._session = expiry.open_session(socket, definition, wait, arena.suits() if in_place is None else in_place, ttl, max_gap, clock)
+        self._expiry = self._session.expiry
         try:
             self._settle(wait)
         except BaseException:
@@ -74,6 +74,8 @@ class State:
     def get(self, key, default=None):
         """The value of key, or default."""
         found = self._get(self._encoding.key(key))
+        if self._expiry:
+            found = self._expiry.unexpired(found, self._session)
         return default if found is None else self._encoding.load_value(found)
 
     def get_many(self, keys: Iterable[Any], default: Any = None) -> list[Any]:
@@ -90,6 +92,8 @@ class State:
             except ProtocolError:
                 self._asks_many = False
         found += map(self._get, encoded[len(found) :])
+        if self._expiry:
+            found = [self._expiry.unexpired(value, self._session) for value in found]
         load = self._encoding.load_value
         return [default if value is None else load(value) for value in found]
 
@@ -106,6 +110,8 @@ class State:
     def put(self, key, value):
         """Sets key to value. Both are encoded here and now: a later change of a list that was put needs a put of its own."""
         key, value = self._encoding.key(key), self._encoding.value(value)
+        if self._expiry:
+            value += self._expiry.deadline()
         if len(key) > MAX_KEY or len(value) > MAX_VALUE:
             raise TooLargeError(
                 "%s: key of %d and value of %d bytes; at most %d and %d" % (self._session, len(key), len(value), MAX_KEY, MAX_VALUE)
@@ -121,6 +127,8 @@ class State:
     def items(self):
         """Every key with its value, in no useful order. No changes while it runs."""
         for key, value in self._items():
+            if self._expiry and (value := self._expiry.unexpired(value, self._session)) is None:
+                continue
             yield self._encoding.load_key(key), self._encoding.load_value(value)
 
     def prepare(self, txid):
@@ -219,13 +227,16 @@ class State:
                 yield key, value
 
 
-def open_state(topology, owner, component, task, tasks, encoding=None, socket=None, shards=32, wait=20.0, in_place=None):
-    """Opens the state of a task: which of the component's it is, from 0 on. socket is the server's, else that of GUST_STATE_SOCKET; calls wait for an absent server for wait seconds."""
+def open_state(topology, owner, component, task, tasks, encoding=None, socket=None, shards=32, wait=20.0, in_place=None, ttl=None, max_gap=None, clock=None):
+    """Opens the state of a task: which of the component's it is, from 0 on. socket is the server's, else that of GUST_STATE_SOCKET; calls wait for an absent server for wait seconds.
+
+    ttl and max_gap are the settings gust.state.ttl.secs and gust.state.ttl.max.gap.secs. clock replaces the module time for them, in tests.
+    """
     socket = socket or os.environ.get("GUST_STATE_SOCKET")
     if not socket:
         raise StateError("GUST_STATE_SOCKET is not set: this process is no child of a gust worker, or its supervisor keeps no state")
     encoding = encoding or JSON()
-    return State(socket, Definition(topology, owner, component, task, tasks, encoding.name, shards), encoding, wait, in_place)
+    return State(socket, Definition(topology, owner, component, task, tasks, encoding.name, shards), encoding, wait, in_place, ttl, max_gap, clock)
 
 
 def _patience(conf):
@@ -240,6 +251,8 @@ def for_bolt(storm_conf, context, encoding=None, **options):
     component = context.get("componentid") or components[str(context["taskid"])]
     tasks = sorted(int(task) for task, of in components.items() if of == component)
     options.setdefault("wait", _patience(storm_conf))
+    options.setdefault("ttl", expiry.configured(storm_conf, component))
+    options.setdefault("max_gap", storm_conf.get(expiry.MAX_GAP))
     options.setdefault("shards", int(storm_conf.get("gust.state.shards") or 32))
     return open_state(
         storm_conf["topology.name"],

@@ -15,7 +15,9 @@ import gust_state
 from gust_state import Bytes
 
 CASES = json.loads((Path(__file__).parents[2] / "statetest/testdata/cases.json").read_text(encoding="utf-8"))["cases"]
+CASES += json.loads((Path(__file__).parents[2] / "statetest/testdata/expiry.json").read_text(encoding="utf-8"))["cases"]
 ERRORS = {
+    "denied": gust_state.DeniedError,
     "fenced": gust_state.FencedError,
     "unknownPrepare": gust_state.UnknownPrepareError,
     "encoder": gust_state.EncoderError,
@@ -64,6 +66,13 @@ class Player:
     def __init__(self, test, server, in_place):
         self.test, self.server, self.in_place = test, server, in_place
         self.open = {}
+        self.elapsed = self.adjusted = 0
+
+    def time(self):
+        return 1_900_000_000 + self.elapsed + self.adjusted
+
+    def monotonic(self):
+        return self.elapsed
 
     def play(self, case):
         topology = "case-%d-%s" % (case["number"], uuid.uuid4())
@@ -83,6 +92,10 @@ class Player:
         do, by = step["do"], step.get("by", "a")
         if do in ("kill", "stop", "retire"):
             self.server.restart(do)
+        elif do == "pass":
+            self.elapsed += step["seconds"]
+        elif do == "adjust":
+            self.adjusted += step["seconds"]
         elif do == "open":
             self.open[by] = self.opening(step, topology)
         elif do == "close":
@@ -98,7 +111,8 @@ class Player:
         if "topology" in step:
             topology += "-" + step["topology"]
         where = (topology, step.get("owner", "alice"), step.get("component", "count"), step.get("task", 4), step.get("tasks", 4))
-        state = gust_state.open_state(*where, encoding=encoding, socket=self.server.socket, in_place=self.in_place)
+        expiry = {"ttl": step.get("ttl"), "max_gap": step.get("maxGap"), "clock": self}
+        state = gust_state.open_state(*where, encoding=encoding, socket=self.server.socket, in_place=self.in_place, **expiry)
         self.test.assertEqual(self.in_place, state._session.reader is not None)
         return state
 
@@ -154,6 +168,26 @@ class ContractTest(unittest.TestCase):
                     state.put(b"k" * (32 << 10), b"v")
                     state.commit()
                     self.assertEqual(b"v", state.get(b"k" * (32 << 10)))
+            finally:
+                server.end(signal.SIGTERM)
+
+    def test_time_to_live_from_the_conf(self):
+        conf = {"topology.name": "conf", "gust.state.ttl.secs": {"short": 3600}}
+        tasks = {"1": "short", "2": "lasting"}
+        with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryDirectory(dir="/dev/shm") as memory:
+            server = Server(folder, memory)
+            try:
+                for task, want in ((1, [None, 2]), (2, [1, 2])):
+                    clock, context = Player(self, server, True), {"taskid": task, "task->component": tasks}
+                    with gust_state.for_bolt(conf, context, socket=server.socket, clock=clock) as state:
+                        for key, value in (("old", 1), ("new", 2)):
+                            state.put(key, value)
+                            state.commit()
+                            clock.elapsed += 2000
+                        self.assertEqual(want, state.get_many(["old", "new"]))
+                for bad in ("1h", -1, 0.5, True, 1e12):
+                    with self.assertRaisesRegex(ValueError, "gust.state.ttl.secs must be"):
+                        gust_state.for_bolt({**conf, "gust.state.ttl.secs": bad}, context, socket=server.socket)
             finally:
                 server.end(signal.SIGTERM)
 

@@ -21,6 +21,8 @@ public final class Driver {
     private final DataOutputStream out;
     private final Map<Integer, Object> open = new HashMap<>();
     private int last;
+    private long wall; // the clock of states with a time to live, in milliseconds
+    private long elapsed;
 
     private Driver(DataInputStream in, DataOutputStream out) {
         this.in = in;
@@ -78,7 +80,21 @@ public final class Driver {
             Definition definition = new Definition(fields[1], fields[2], fields[3], Integer.parseInt(fields[4]), Integer.parseInt(fields[5]),
                     Integer.parseInt(fields[6]), fields[7]);
             long patience = KeyValueStateProvider.patience(Map.of("topology.message.timeout.secs", number));
-            return handle(new TaskState(fields[0], definition, patience, fields[8].equals("remote")));
+            Expiry.Settings expiry = Expiry.Settings.of(0, 0);
+            if (fields.length > 9) {
+                expiry = new Expiry.Settings(Integer.parseInt(fields[9]), Integer.parseInt(fields[10]), () -> wall, () -> elapsed);
+            }
+            return handle(new TaskState(fields[0], definition, patience, fields[8].equals("remote"), expiry));
+        }
+        if (what == 12) {
+            wall = number;
+            elapsed = Long.parseLong(new String(key, StandardCharsets.UTF_8));
+            return NOTHING;
+        }
+        if (what == 13) {
+            String[] names = new String(key, StandardCharsets.UTF_8).split("\n");
+            Object ttl = number == 0 ? Map.of("count", 60L) : (Object) number;
+            return Integer.toString(Expiry.Settings.of(Map.of(Expiry.TTL, ttl), names[0], names[1]).ttl()).getBytes(StandardCharsets.UTF_8);
         }
         TaskState state = (TaskState) open.get(handle);
         switch (what) {

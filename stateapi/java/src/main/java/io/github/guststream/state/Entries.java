@@ -45,8 +45,8 @@ final class Entries implements Iterator<TaskState.Entry> {
         while (true) {
             for (; left > 0; left--) {
                 byte[] key = page.bytes();
-                byte[] value = page.bytes();
-                if (over.find(XxHash64.hash(key), key) == Changes.ABSENT) {
+                byte[] value = state.visible(page.bytes());
+                if (value != null && over.find(XxHash64.hash(key), key) == Changes.ABSENT) {
                     left--;
                     return new TaskState.Entry(key, value);
                 }
@@ -64,7 +64,7 @@ final class Entries implements Iterator<TaskState.Entry> {
         while (change != Changes.ABSENT) {
             int at = change;
             change = over.next(at);
-            byte[] value = over.value(at);
+            byte[] value = state.visible(over.value(at));
             if (value != null) {
                 return new TaskState.Entry(over.key(at), value);
             }

@@ -31,7 +31,9 @@ public final class KeyValueStateProvider implements StateProvider {
 
     static <K, V> TableState<K, V> open(String socket, String namespace, Map<String, Object> conf, TopologyContext context) {
         Encoding<K, V> encoding = Encoding.of(conf, context);
-        return new TableState<>(new TaskState(socket, definition(namespace, conf, context, encoding.name()), patience(conf), false), encoding, REJOIN);
+        Definition definition = definition(namespace, conf, context, encoding.name());
+        Expiry.Settings expiry = Expiry.Settings.of(conf, definition.component(), context.getThisComponentId());
+        return new TableState<>(new TaskState(socket, definition, patience(conf), false, expiry), encoding, REJOIN);
     }
 
     /** How long calls wait for an absent server, in nanoseconds: two thirds of the time after which Storm replays the tuple. */

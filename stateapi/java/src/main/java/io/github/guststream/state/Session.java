@@ -7,6 +7,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.NoSuchFileException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +21,7 @@ final class Session implements AutoCloseable {
     private final String socket;
     private final Definition definition;
     private final long wait;
+    private final Expiry expiry; // null without a time to live
     private long id;
     private Connection connection;
     private Arena arena;
@@ -36,7 +38,8 @@ final class Session implements AutoCloseable {
         T ask(Connection connection, long deadline) throws IOException;
     }
 
-    Session(String socket, Definition definition, long wait, boolean remote) {
+    Session(String socket, Definition definition, long wait, boolean remote, Expiry expiry) {
+        this.expiry = expiry;
         this.socket = socket;
         this.definition = definition;
         this.wait = wait;
@@ -62,6 +65,10 @@ final class Session implements AutoCloseable {
             }
             pause(TimeUnit.MILLISECONDS.toNanos(1));
         }
+    }
+
+    Expiry expiry() {
+        return expiry;
     }
 
     Reader reader() {
@@ -112,6 +119,11 @@ final class Session implements AutoCloseable {
     /** Asks for the entries of whole segments: next cursor, count, keys and values. */
     Body iterate(long cursor, int bytes) {
         return until((connection, deadline) -> connection.call(Connection.ITERATE, begin().int64(cursor).int32(bytes), deadline));
+    }
+
+    /** Sends a request, whose fields follow the session's id, and returns its answer. */
+    Body call(int type, UnaryOperator<Body> fields) {
+        return until((connection, deadline) -> connection.call(type, fields.apply(begin()), deadline));
     }
 
     private Body begin() {
@@ -183,8 +195,9 @@ final class Session implements AutoCloseable {
     private void connect(long deadline) throws IOException {
         Connection opening = new Connection(socket, deadline);
         try {
-            Body answer = opening.call(Connection.OPEN, new Body().text(definition.topology()).text(definition.owner()).text(definition.component())
-                    .int32(definition.task()).int32(definition.tasks()).int32(definition.shards()).text(definition.encoder()).int64(id), deadline);
+            Body open = new Body().text(definition.topology()).text(definition.owner()).text(definition.component())
+                    .int32(definition.task()).int32(definition.tasks()).int32(definition.shards()).text(definition.encoder()).int64(id);
+            Body answer = opening.call(Connection.OPEN, expiry == null ? open : expiry.announce(open), deadline);
             long session = answer.int64();
             String path = answer.text();
             long arenaId = answer.int64();

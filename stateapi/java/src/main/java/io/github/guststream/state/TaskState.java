@@ -25,9 +25,9 @@ final class TaskState implements AutoCloseable {
     /** Changes that the table may not show yet. */
     private record Committed(long number, Changes changes) {}
 
-    TaskState(String socket, Definition definition, long wait, boolean remote) {
+    TaskState(String socket, Definition definition, long wait, boolean remote, Expiry.Settings settings) {
         this.definition = definition;
-        session = new Session(socket, definition, wait, remote);
+        session = Expiry.open(socket, definition, wait, remote, settings);
         Session.Prepared handed = session.takePrepared();
         if (handed != null) {
             try {
@@ -42,6 +42,20 @@ final class TaskState implements AutoCloseable {
 
     /** The value of a key, null if there is none. */
     synchronized byte[] get(byte[] key) {
+        return visible(stored(key));
+    }
+
+    /** Returns a stored value as the bolt sees it, or null if there is none or it has expired. */
+    byte[] visible(byte[] stored) {
+        if (stored == null || session.expiry() == null) {
+            return stored;
+        }
+        synchronized (this) {
+            return session.expiry().unexpired(stored, session);
+        }
+    }
+
+    private byte[] stored(byte[] key) {
         long hash = XxHash64.hash(key);
         int change = dirty.find(hash, key);
         if (change != Changes.ABSENT) {
@@ -80,8 +94,9 @@ final class TaskState implements AutoCloseable {
 
     synchronized void put(byte[] key, byte[] value) {
         fits("key", key.length, LONGEST_KEY);
-        fits("value", value.length, LONGEST_VALUE);
-        dirty.put(XxHash64.hash(key), key, value);
+        Expiry expiry = session.expiry();
+        fits("value", value.length, expiry == null ? LONGEST_VALUE : LONGEST_VALUE - Expiry.SIZE);
+        dirty.put(XxHash64.hash(key), key, expiry == null ? value : expiry.withDeadline(value));
     }
 
     synchronized void delete(byte[] key) {
