@@ -307,6 +307,13 @@ keys:
   - key: gust.topology.go.binary
     checks: [{is: IsString}]
     doc: Program in the JAR's resources directory, with Go components linked in, that runs as the topology's Go worker; unset means gust itself.
+  - key: gust.python.dependencies
+    checks: [{is: IsString}]
+    doc: A topology's requirements.txt or pyproject.toml, relative to its file, whose packages are installed for its components. In a JAR it is a requirements file below resources. See docs/develop/projects.md.
+  - key: gust.python.interpreter
+    checks: [{is: IsString}, {is: NotNull}]
+    default: python3
+    doc: The Python, by name or path, from which the environment for gust.python.dependencies is built. A topology may set it.
   - key: gust.multilang.serializer
     checks: [{is: IsString, acceptedValues: [json, msgpack]}]
     doc: Message format of the child processes of Go workers, json or msgpack. If unset, it is json, and a custom class in topology.multilang.serializer keeps the component on Java. A serializer named in streamparse's command takes precedence.

@@ -38,7 +38,7 @@ overrides:
   deb:
     depends: [passwd]
     recommends: [openjdk-17-jre-headless | java17-runtime-headless]
-    suggests: [python3]
+    suggests: [python3, python3-venv]
   rpm:
     depends: [/usr/sbin/useradd]
     recommends: [(java-17-headless or java-21-headless or java-25-headless)]

@@ -62,7 +62,7 @@ func (p *port) localize(attempt int, a *storm.LocalAssignment) {
 		if rebalanced { // Localize alone would take the old conf if another port still holds it.
 			p.checkBlobs(ctx)
 		}
-		topology, err := p.blobs.Localize(ctx, p.request(a))
+		topology, err := p.fetch(ctx, a)
 		p.post(func() slot.Event { return p.localized(attempt, a, topology, err) })
 	})
 }
@@ -127,7 +127,7 @@ func (p *port) updateBlobs(attempt int, a *storm.LocalAssignment) {
 				p.log.Warn("blob was not updated", zap.String("key", c.Key), zap.String("topology_id", c.TopologyID), zap.Error(err))
 			}
 		}
-		topology, err := p.blobs.Localize(ctx, p.request(a))
+		topology, err := p.fetch(ctx, a)
 		p.post(func() slot.Event { return p.localized(attempt, a, topology, err) })
 	})
 }
@@ -223,6 +223,9 @@ func (p *port) freshCommand(topology *localizer.Topology, a *storm.LocalAssignme
 	}
 	program, err := p.cfg.program(topology, a)
 	if err != nil {
+		return container.Command{}, err
+	}
+	if topology, err = p.cfg.withPython(topology); err != nil {
 		return container.Command{}, err
 	}
 	return p.command(container.Command{

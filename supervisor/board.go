@@ -24,6 +24,13 @@ type board struct {
 	beats   map[int]*storm.LSWorkerHeartbeat
 	current map[int]*storm.LocalAssignment
 	dead    map[int]dead
+	// preparing has the topology whose dependencies each port is installing. The jobs of one port and topology never overlap.
+	preparing map[preparation]bool
+}
+
+type preparation struct {
+	port       int
+	topologyID string
 }
 
 // dead lists the worker deaths of one topology on one port.
@@ -34,7 +41,7 @@ type dead struct {
 }
 
 func newBoard() *board {
-	return &board{beats: map[int]*storm.LSWorkerHeartbeat{}, current: map[int]*storm.LocalAssignment{}, dead: map[int]dead{}}
+	return &board{beats: map[int]*storm.LSWorkerHeartbeat{}, current: map[int]*storm.LocalAssignment{}, dead: map[int]dead{}, preparing: map[preparation]bool{}}
 }
 
 func (b *board) setBeat(port int, beat *storm.LSWorkerHeartbeat) {
@@ -73,13 +80,25 @@ func (b *board) setDeaths(port int, of *storm.LocalAssignment, deaths []slot.Dea
 	b.dead[port] = dead{of.TopologyID, deaths, obstacle}
 }
 
-// deaths returns a report for each port with recent deaths or a failed download. The argument now is on the slots'
-// clock.
+// markPreparing records that a port is installing a topology's dependencies, until done is called.
+func (b *board) markPreparing(port int, topologyID string) (done func()) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.preparing[preparation{port, topologyID}] = true
+	return func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		delete(b.preparing, preparation{port, topologyID})
+	}
+}
+
+// deaths returns a report for each port with recent deaths, a failed download or a running installation. The argument now is on
+// the slots' clock.
 func (b *board) deaths(supervisor string, now time.Duration) (list []monitor.Deaths) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for port, d := range b.dead {
-		told := monitor.Deaths{Topology: d.topologyID, Supervisor: supervisor, Port: int64(port), Obstacle: fmt.Sprintf("%.*s", monitor.LongestWhy, d.obstacle)}
+		told := monitor.Deaths{Topology: d.topologyID, Supervisor: supervisor, Port: int64(port), Obstacle: fmt.Sprintf("%.*s", monitor.LongestObstacle, d.obstacle)}
 		for _, death := range d.deaths {
 			if ago := now - death.At; ago < monitor.DeathsKept {
 				told.Ago, told.Why = append(told.Ago, ago), death.Why
@@ -89,6 +108,13 @@ func (b *board) deaths(supervisor string, now time.Duration) (list []monitor.Dea
 			told.Why = fmt.Sprintf("%.*s", monitor.LongestWhy, told.Why)
 			list = append(list, told)
 		}
+	}
+	for p := range b.preparing {
+		i := slices.IndexFunc(list, func(d monitor.Deaths) bool { return d.Port == int64(p.port) && d.Topology == p.topologyID })
+		if i < 0 {
+			i, list = len(list), append(list, monitor.Deaths{Topology: p.topologyID, Supervisor: supervisor, Port: int64(p.port)})
+		}
+		list[i].Preparing = true
 	}
 	return list
 }

@@ -59,6 +59,7 @@ type port struct {
 	last     map[string]chan struct{} // closed when the last job on a topology's files has ended
 	profiles map[string]*profile
 	struck   time.Time // when a profile request was last removed
+	swept    time.Time // when unused Python environments were last looked for
 	unsaved  bool      // the last Save did not reach the disk
 	saved    *storm.LocalAssignment
 	// since is the start time of the newest assignment, and launchedSince that of the last launch.
@@ -206,6 +207,7 @@ func (p *port) tick() {
 		p.save(p.saved)
 	}
 	p.enforceLimits()
+	p.sweepPython()
 	for _, w := range p.alive {
 		beat, err := w.process.Heartbeat()
 		if err != nil {

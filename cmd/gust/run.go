@@ -93,6 +93,9 @@ func (r *runLine) run(cmd *cobra.Command) error {
 	for _, warning := range d.Warnings {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
 	}
+	if err := activatePython(cmd, d); err != nil {
+		return err
+	}
 	dir := d.Dir
 	if dir == "" {
 		dir = "."

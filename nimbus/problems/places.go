@@ -132,7 +132,7 @@ func (l check) worker(t *Topology, w *Worker) {
 		p.Why, p.Advice = "its supervisor is lost", "bring the supervisor back, or add one with a free slot"
 	case w.Obstacle != "":
 		p.Kind, p.Since, p.What, p.Why = "cannot-start", w.Placed.UnixMilli(), name+" cannot start", w.Obstacle
-		p.Advice = "the supervisor keeps trying to fetch the topology's files; remove the cause, or kill the topology"
+		p.Advice = "the supervisor keeps trying to fetch the topology's files and to install its dependencies; remove the cause, or kill the topology"
 	case len(w.Restarts) >= monitor.CrashLoop:
 	case w.Started && w.Dead:
 		p.Why = "no heartbeat for " + w.Silence.Round(time.Second).String()

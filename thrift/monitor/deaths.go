@@ -19,6 +19,8 @@ const (
 	DeathsKept = 10 * time.Minute
 	// LongestWhy limits the length of the reason, in characters.
 	LongestWhy = 300
+	// LongestObstacle is the same for an obstacle, which may quote pip.
+	LongestObstacle = 1000
 	// OutOfMemory is how the reason begins if a worker was killed for the memory that it used. The rest names the worker, so the
 	// reasons of two deaths differ.
 	OutOfMemory = "it ran out of memory: "
@@ -33,8 +35,10 @@ type Deaths struct {
 	// of the last death.
 	Ago []time.Duration `json:"ago"`
 	Why string          `json:"why"`
-	// Obstacle says why no worker can be launched at all: the topology's files cannot be fetched.
+	// Obstacle says why no worker can be launched at all: the topology's files cannot be fetched, or its dependencies not installed.
 	Obstacle string `json:"obstacle,omitempty"`
+	// Preparing is true while the supervisor installs the dependencies, so that the worker cannot have started yet.
+	Preparing bool `json:"preparing,omitempty"`
 }
 
 func deathsCall() extension.Method[Deaths, struct{}] {

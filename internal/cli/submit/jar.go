@@ -54,6 +54,9 @@ func (d *Topology) packAll(p *packer) error {
 			return err
 		}
 	}
+	if err := d.packPython(p); err != nil {
+		return err
+	}
 	if d.Dir == "" {
 		if p.Files == 0 { // Storm's supervisor wants a file with an entry
 			_, err := p.zip.Create("resources/")

@@ -56,6 +56,9 @@ func Send(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (R
 	if err := checkDataflow(ctx, nimbus, d); err != nil {
 		return Result{}, err
 	}
+	if err := checkPython(ctx, nimbus, d); err != nil {
+		return Result{}, err
+	}
 	jar, err := os.CreateTemp("", "gust-submit-*.jar")
 	if err != nil {
 		return Result{}, fmt.Errorf("pack the resources: %w", err)

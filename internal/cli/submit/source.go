@@ -23,6 +23,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/pyenv"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/flux"
 )
@@ -56,6 +57,8 @@ type Topology struct {
 	Warnings []string
 	// Dir is the directory of resources, or empty if there is none.
 	Dir string
+	// Python holds the dependencies that supervisors install, or is nil.
+	Python *pyenv.Bundle
 	// files maps the names of further resources to their contents. binary is the path of the Go program, if there is one.
 	files  map[string]string
 	binary string
@@ -91,6 +94,9 @@ func (s *Source) Read(ctx context.Context, conf config.Conf) (*Topology, error) 
 		return nil, err
 	}
 	d.Conf = config.Merge(d.Conf, conf)
+	if err := s.readPython(d); err != nil {
+		return nil, err
+	}
 	d.Warnings = append(d.Warnings, config.TopologyWarnings(d.Conf)...)
 	if s.Name != "" {
 		d.Name = s.Name

@@ -28,10 +28,13 @@ func (fd *Detector) ReportDeaths(report monitor.Deaths) {
 	if !fd.Leader.Ready() || t == nil || !t.HasSlot(slot) {
 		return
 	}
+	if report.Preparing {
+		fd.renewGrace(t, slot)
+	}
 	d := model.WorkerDeaths{
 		Received: fd.Now(),
 		Why:      fmt.Sprintf("%.*s", monitor.LongestWhy, report.Why),
-		Obstacle: fmt.Sprintf("%.*s", monitor.LongestWhy, report.Obstacle),
+		Obstacle: fmt.Sprintf("%.*s", monitor.LongestObstacle, report.Obstacle),
 	}
 	for _, ago := range report.Ago {
 		if ago >= 0 && ago < monitor.DeathsKept {

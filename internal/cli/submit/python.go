@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reads the Python dependencies of a topology and packs them.
+
+package submit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/pelletier/go-toml/v2"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/pyenv"
+	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// pythonDir is the directory below resources/ that the dependencies are packed into.
+const pythonDir = ".gust-python"
+
+// readPython reads the file that gust.python.dependencies names, relative to the topology's file, and points the key at the packed copy.
+// Without the key nothing is installed, because a topology that has always had such a file may run on machines that reach no index.
+func (s *Source) readPython(d *Topology) error {
+	dir := filepath.Dir(s.File)
+	value, set := d.Conf[config.GustPythonDependencies]
+	file, isText := value.(string)
+	switch {
+	case !set && IsYAML(s.File):
+		d.hintAtPython(dir)
+		return nil
+	case value != nil && !isText:
+		return fmt.Errorf("%s is %v, but it must be the name of a file", config.GustPythonDependencies, value)
+	case file == "":
+		return nil
+	case !filepath.IsAbs(file):
+		file = filepath.Join(dir, file)
+	}
+	bundle, err := readDependencies(file)
+	if err != nil {
+		return fmt.Errorf("%s: %w", config.GustPythonDependencies, err)
+	}
+	delete(d.Conf, config.GustPythonDependencies)
+	if !bundle.Empty() {
+		d.Python, d.Conf[config.GustPythonDependencies] = bundle, path.Join(pythonDir, pyenv.Main)
+	}
+	return nil
+}
+
+// hintAtPython warns of dependencies beside the topology's file that its conf does not name.
+func (d *Topology) hintAtPython(dir string) {
+	for _, name := range []string{"requirements.txt", "pyproject.toml"} {
+		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
+			continue
+		}
+		if bundle, err := readDependencies(filepath.Join(dir, name)); err != nil || !bundle.Empty() {
+			d.Warnings = append(d.Warnings, fmt.Sprintf(`the packages in %s are not installed; to install them, add "%s: %[1]s" to the topology's config, `+
+				`or set that key to "" to turn this warning off`, name, config.GustPythonDependencies))
+			return
+		}
+	}
+}
+
+func readDependencies(file string) (*pyenv.Bundle, error) {
+	if !pyenv.IsTOML(file) {
+		return pyenv.Read(file)
+	}
+	text, err := pyenv.ReadText(file)
+	if err != nil {
+		return nil, err
+	}
+	var parsed struct {
+		Project *struct{ Dependencies, Dynamic []string }
+		Tool    struct {
+			Poetry struct{ Dependencies, Source any }
+			PDM    struct{ Source any }
+			UV     struct{ Sources, Index any }
+		}
+	}
+	if err := toml.Unmarshal([]byte(text), &parsed); err != nil {
+		if fault, ok := errors.AsType[*toml.DecodeError](err); ok {
+			line, _ := fault.Position()
+			return nil, fmt.Errorf("%s, line %d: %w", file, line, err)
+		}
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	project := parsed.Project
+	if project == nil || slices.Contains(project.Dynamic, "dependencies") || project.Dependencies == nil && parsed.Tool.Poetry.Dependencies != nil {
+		return nil, fmt.Errorf("%s does not list its dependencies under [project]; export them to a requirements file and name that", file)
+	}
+	// pip does not read these tables, and would install a private package's namesake from the public index.
+	if tool := parsed.Tool; tool.Poetry.Source != nil || tool.PDM.Source != nil || tool.UV.Sources != nil || tool.UV.Index != nil {
+		return nil, fmt.Errorf("%s names sources of packages under [tool], which pip does not read; export them to a requirements file and name that", file)
+	}
+	return pyenv.Parse(file, strings.Join(project.Dependencies, "\n"))
+}
+
+func (d *Topology) packPython(p *packer) error {
+	if d.Python == nil {
+		return nil
+	}
+	for _, name := range d.Python.Names() {
+		if err := p.file(path.Join(pythonDir, name), 0o644, func() (io.ReadCloser, error) { return d.Python.Open(name) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkPython refuses dependencies that the cluster would ignore.
+func checkPython(ctx context.Context, nimbus storm.Nimbus, d *Topology) error {
+	if d.Python == nil {
+		return nil
+	}
+	text, err := nimbus.GetNimbusConf(ctx)
+	if err != nil {
+		return stormcli.Explain(err)
+	}
+	conf, err := config.ParseJSON([]byte(text))
+	if err != nil {
+		return fmt.Errorf("read the conf of Nimbus: %w", err)
+	}
+	if !conf.Has(config.GustPythonInterpreter) { // it has a default wherever dependencies are installed
+		return fmt.Errorf("this cluster runs Apache Storm or an older gust, and cannot install Python dependencies; "+
+			`install them with "pip install --target resources" and remove %s`, config.GustPythonDependencies)
+	}
+	return nil
+}

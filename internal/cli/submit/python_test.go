@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package submit
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/pyenv"
+)
+
+func TestPythonDependencies(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ file, text, key, packed, says string }{
+		{file: "resources/requirements.txt", text: "a"},
+		{file: "requirements.txt", text: "a", says: "gust.python.dependencies: requirements.txt"},
+		{file: "requirements.txt", text: "a", key: `""`},
+		{file: "requirements.txt", text: "# none", key: "requirements.txt"},
+		{file: "requirements.txt", text: "a", key: "requirements.txt", packed: "a\n"},
+		{file: "requirements.txt", text: "a", key: "gone.txt", says: "no such file"},
+		{file: "requirements.txt", text: "a", key: "true", says: "name of a file"},
+		{file: "pyproject.toml", text: "\ufeff[project]\r\ndependencies = [\r\n 'b>1', # why\r\n \"a\",\r\n]", key: "pyproject.toml", packed: "a\nb>1\n"},
+		{file: "PYPROJECT.TOML", text: "[project]\ndependencies = ['a']", key: "PYPROJECT.TOML", packed: "a\n"},
+		{file: "pyproject.toml", text: "[project]\ndynamic = ['dependencies']", key: "pyproject.toml", says: "export them"},
+		{file: "pyproject.toml", text: "[tool.poetry.dependencies]\na = '1'", key: "pyproject.toml", says: "export them"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.uv.sources]\na = {path = 'x'}", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[[tool.pdm.source]]\nname = 'x'", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = 3", key: "pyproject.toml", says: "line 2"},
+	} {
+		dir, yaml := t.TempDir(), "name: t\nspouts: [{id: s, command: python3 s.py, fields: [x]}]\n"
+		if c.key != "" {
+			yaml += "config: {gust.python.dependencies: " + c.key + "}\n"
+		}
+		source := Source{File: filepath.Join(dir, "t.yaml")}
+		if err := errors.Join(os.Mkdir(dir+"/resources", 0o700), os.WriteFile(source.File, []byte(yaml), 0o600),
+			os.WriteFile(filepath.Join(dir, c.file), []byte(c.text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		var said string
+		var packed strings.Builder
+		if d, err := source.Read(t.Context(), nil); err != nil {
+			said = err.Error()
+		} else if said = strings.Join(d.Warnings, "\n"); d.Conf.String(config.GustPythonDependencies, "") != "" {
+			_, _ = io.Copy(&packed, must(d.Python.Open(pyenv.Main))) // from memory
+		}
+		if packed.String() != c.packed || !strings.Contains(said, c.says) || c.says == "" && said != "" {
+			t.Errorf("%+v: packs %q and says %q", c, &packed, said)
+		}
+	}
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
