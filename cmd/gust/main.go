@@ -109,7 +109,7 @@ commands of Storm's own client.`,
 		return usage(cobra.NoArgs)(cmd, args)
 	}
 	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	addTitled(root, "Get started", newDemo(), newDev(), newStormHome(), newDoctor(), newCopyTransactional())
+	addTitled(root, "Get started", newDemo(), newProject(), newDev(), newStormHome(), newDoctor(), newCopyTransactional())
 	submit := newSubmit()
 	submit.PreRun = warnOfUserConf
 	addTitled(root, "Run topologies", submit, newRun(), newExplain(), storm)

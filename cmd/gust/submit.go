@@ -28,7 +28,8 @@ func newSubmit() *cobra.Command {
 		Short: "Submit a topology from a YAML file or a Go program, without Java",
 		Long: `Submits a topology to Nimbus. FILE is either a YAML file that describes shell components, in Flux's
 format or in gust's shorter one, or a program that was built with gust's Go SDK. The resources
-directory, which holds the scripts that the components run, is uploaded with it.
+directory, which holds the scripts that the components run, is uploaded with it. So are the
+Python dependencies that gust.python.dependencies names, which the supervisors install.
 
 Values given with -c go into the topology's configuration. They also apply to this command, so they
 can say where Nimbus is.`,
@@ -103,6 +104,9 @@ func (s *settings) submit(cmd *cobra.Command, d *submit.Topology, inactive bool)
 	}
 	if s.json {
 		return termtext.PrintJSON(cmd.OutOrStdout(), done)
+	}
+	if d.Python != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "The workers start once the Python dependencies are installed. If pip fails, \"gust topology %s\" shows its error.\n", done.Name)
 	}
 	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Submitted topology: %s (%s, %d files, %d bytes)\n", done.Name, done.ID, done.Files, done.Bytes)
 	return err

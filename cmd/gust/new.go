@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file is "gust new": it starts a project.
+
+package main
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/gust-stream/gust/internal/cli/scaffold"
+	"github.com/gust-stream/gust/internal/termtext"
+)
+
+func newProject() *cobra.Command {
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "new python|go NAME",
+		Short: "Create a project in Python or Go, with a stateful word count and its test",
+		Long: `Creates the directory NAME with a topology of that name, a test and a README. The project contains a
+copy of gust's Python package or Go SDK, so neither has to be installed. Nothing is overwritten.`,
+		Example:   "  gust new python words\n  gust new go words",
+		Args:      usage(cobra.ExactArgs(2)),
+		ValidArgs: []string{"python", "go"},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			project, err := scaffold.New(args[0], args[1])
+			if err != nil {
+				return usageError{err}
+			}
+			if err := project.Write("."); err != nil {
+				return fmt.Errorf("create the project: %w", err)
+			}
+			if asJSON {
+				return termtext.PrintJSON(cmd.OutOrStdout(), map[string]any{"directory": args[1], "steps": project.Steps})
+			}
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Created %s. To test it and run it:\n\n  cd %[1]s\n  %s\n\nIts README.md says how to submit it to a cluster.\n",
+				args[1], strings.Join(project.Steps, "\n  "))
+			return err
+		},
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
+}
