@@ -404,6 +404,12 @@ keys:
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: true
     doc: Whether a Java worker with keyed state that replaces another immediately times out the checkpoint and the tuples that were lost with the old worker, so that they are replayed sooner. A topology may set it.
+  - key: gust.state.ttl.secs
+    checks: [{is: IsType, type: java.lang.Object}] # a number or a map, which Nimbus checks at a submit
+    doc: "The time to live of the entries in a bolt's keyed state, from their last put. It is a number, or a map from components to numbers. Set it for a topology or a component. Without it, or with 0, entries never expire. See docs/develop/keyed-state.md."
+  - key: gust.state.ttl.max.gap.secs
+    checks: [{is: IsInteger}]
+    doc: "How long a keyed state with a time to live may have been unused, according to the clock of the machine that opens it. After a longer gap the task refuses to start, because a wrong clock would expire its entries. Without it, the limit is one week. Set it for a topology or a component."
   - key: gust.state.on.change
     checks: [{is: IsString}]
     default: refuse
