@@ -24,7 +24,8 @@ const (
 	takeoverTime = 10 * time.Second
 )
 
-// awaitNimbus is like dialNimbusFor. If the conf names several Nimbuses and none leads, it waits for as long as a fail-over can take.
+// awaitNimbus is like dialNimbusFor. If none leads, and the conf names several Nimbuses or the only one is running, it waits for as long
+// as a fail-over can take.
 func awaitNimbus(ctx context.Context, conf config.Conf, timeout time.Duration) (*leader.Nimbus, error) {
 	limit := time.Duration(conf.Int(config.StormZookeeperSessionTimeout, 20_000))*time.Millisecond + takeoverTime
 	way, err := wayToNimbus(conf, timeout)
@@ -33,7 +34,8 @@ func awaitNimbus(ctx context.Context, conf config.Conf, timeout time.Duration) (
 	}
 	for began, said := time.Now(), false; ; {
 		nimbus, err := dialLeader(ctx, way)
-		if !errors.Is(err, leader.ErrNone) || errors.Is(err, rpc.ErrLogin) || len(conf.Strings(config.NimbusSeeds)) < 2 || time.Since(began) > limit {
+		mayCome := len(conf.Strings(config.NimbusSeeds)) > 1 || errors.Is(err, leader.ErrElecting)
+		if !errors.Is(err, leader.ErrNone) || errors.Is(err, rpc.ErrLogin) || !mayCome || time.Since(began) > limit {
 			return nimbus, err
 		}
 		if !said && time.Since(began) > time.Second {

@@ -11,12 +11,17 @@ import (
 	"net"
 	"strconv"
 
+	"github.com/apache/thrift/lib/go/thrift"
+
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // ErrNone is in the error when no seed knows a leader.
 var ErrNone = errors.New("no leading nimbus")
+
+// ErrElecting is in the error, beside ErrNone, when the only seed answers but names no leader, as it does while it starts.
+var ErrElecting = errors.New("the Nimbus runs, but no leader has been elected yet")
 
 // Config names the seeds.
 type Config struct {
@@ -57,6 +62,9 @@ func Dial(ctx context.Context, cfg Config) (*Nimbus, error) {
 	if errors.Is(err, rpc.ErrLogin) {
 		return nil, loginError(err.Error())
 	}
+	if errors.Is(err, ErrElecting) {
+		return nil, fmt.Errorf("%w among nimbus.seeds %v: %w", ErrNone, cfg.Seeds, err)
+	}
 	if err != nil {
 		// The cause is only text, because callers take a deadline in the chain for their own.
 		return nil, fmt.Errorf("%w among nimbus.seeds %v: %s", ErrNone, cfg.Seeds, err.Error())
@@ -88,6 +96,9 @@ func seedAddr(seed string, port int) string {
 // askOnlySeed returns a connection to the leader that the only seed names.
 func askOnlySeed(ctx context.Context, cfg Config) (*Nimbus, error) {
 	nimbus, named, err := ask(ctx, seedAddr(cfg.Seeds[0], cfg.Port), cfg.RPC)
+	if none, ok := errors.AsType[thrift.TApplicationException](err); ok && none.TypeId() == thrift.MISSING_RESULT {
+		return nil, ErrElecting
+	}
 	if nimbus != nil || err != nil {
 		return nimbus, err
 	}

@@ -36,6 +36,9 @@ func (s *standIn) GetLeader(ctx context.Context) (*storm.NimbusSummary, error) {
 	if s.frozen.Load() {
 		<-ctx.Done()
 	}
+	if s.names.Load() == nil {
+		return nil, nil
+	}
 	at := s.names.Load().addr
 	return &storm.NimbusSummary{Host: at.IP.String(), Port: int32(at.Port)}, ctx.Err()
 }
@@ -116,6 +119,18 @@ func TestTheErrorNamesEverySeed(t *testing.T) {
 	_, err := Dial(t.Context(), patient(first.addr.String(), down))
 	if !errors.Is(err, ErrNone) || !strings.Contains(err.Error(), "dial tcp "+down) || !strings.Contains(err.Error(), "names "+second.addr.String()) {
 		t.Errorf("two Nimbuses that name each other, and one that is down: %v", err)
+	}
+}
+
+func TestANimbusThatStartsDiffersFromOneThatIsDown(t *testing.T) {
+	t.Parallel()
+	starting := start(t, nil)
+	starting.names.Store(nil)
+	if _, err := Dial(t.Context(), patient(starting.addr.String())); !errors.Is(err, ErrNone) || !errors.Is(err, ErrElecting) {
+		t.Errorf("a Nimbus that starts: %v", err)
+	}
+	if _, err := Dial(t.Context(), patient(testbed.Addr(t))); !errors.Is(err, ErrNone) || errors.Is(err, ErrElecting) {
+		t.Errorf("a Nimbus that is down: %v", err)
 	}
 }
 
