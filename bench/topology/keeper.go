@@ -16,18 +16,20 @@ import (
 const (
 	// entryBytes is a key and its value together.
 	entryBytes = 1024
-	// commitEvery is how many changes make a commit.
+	// commitEvery is how many tuples make a commit.
 	commitEvery = 20
-	// fillEvery is the same while the state is filled.
+	// fillEvery is how many entries make a commit while the state is filled.
 	fillEvery = 1000
 )
 
-// keeperBolt changes one entry of its state for each tuple, and acks after the commit. Its first life fills the state to bench.state.bytes.
+// keeperBolt changes bench.state.changes entries of its state for each tuple, by default one, and acks after the commit. Its first life
+// fills the state to bench.state.bytes.
 type keeperBolt struct {
 	*client.Task
 
 	tally   *tally
 	entries uint64
+	changes int64
 	value   []byte
 }
 
@@ -36,6 +38,7 @@ func keyOf(entry uint64) []byte { return binary.BigEndian.AppendUint64(nil, entr
 func (b *keeperBolt) Prepare(ctx *component.Context, out *component.Output) (err error) {
 	size, _ := ctx.Conf["bench.state.bytes"].(int64)
 	b.entries = uint64(max(size/entryBytes, 1))
+	b.changes, _ = ctx.Conf["bench.state.changes"].(int64)
 	if b.Task, err = client.ForTask(ctx, out); err != nil {
 		return err
 	}
@@ -64,7 +67,8 @@ func (b *keeperBolt) fill() error {
 	return b.CommitNow()
 }
 
-func (b *keeperBolt) Execute(t *component.Tuple, _ *component.Output) error {
+// change changes a random entry.
+func (b *keeperBolt) change() error {
 	key := keyOf(rand.Uint64N(b.entries))
 	value, there, err := b.Get(b.value[:0], key)
 	if err != nil {
@@ -74,8 +78,14 @@ func (b *keeperBolt) Execute(t *component.Tuple, _ *component.Output) error {
 	}
 	value[0]++
 	b.value = value
-	if err := b.Put(key, value); err != nil {
-		return err
+	return b.Put(key, value)
+}
+
+func (b *keeperBolt) Execute(t *component.Tuple, _ *component.Output) error {
+	for range max(b.changes, 1) {
+		if err := b.change(); err != nil {
+			return err
+		}
 	}
 	b.tally.one()
 	if b.Hold(t); b.Held() < commitEvery {

@@ -39,6 +39,23 @@ func TestChunksEndWithImages(t *testing.T) {
 	})
 }
 
+func TestUrgentChunkStopsWaiting(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		p := chunkWriter{
+			ctx: t.Context(), peers: New(Config{CopyBytes: 1 << 10}, zap.NewNop()), send: func([]byte) error { return nil },
+			urgent: func() bool { return time.Since(began) >= 2*time.Second },
+		}
+		if err := errors.Join(p.image(make([]byte, 4<<20)), p.flush()); err != nil {
+			t.Fatal(err)
+		}
+		if took := time.Since(began).Round(time.Second); took != 2*time.Second {
+			t.Errorf("a transfer that became urgent after 2 s took %v of a fake clock", took)
+		}
+	})
+}
+
 func TestReplicasKeepToTheirBandwidth(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 
 // The requests of a migration target, which uses a connection of its own.
 const (
-	kindFollow = "follow" // answered with all images, the changes since the mark, and a last frame with Base
+	kindFollow = "follow" // answered with all images, commits between them, the changes since the mark, and a last frame with Base
 	kindTail   = "tail"   // answered with the changes since the last answer, and a last frame with the mark
 )
 
@@ -29,9 +29,14 @@ const tailWait = time.Second
 // migrationHead holds the fields of a frame's head that only migrations use.
 type migrationHead struct {
 	Since uint64 `json:"since,omitempty"` // in kindFollow, identifies the attempt
+	// Interleave, in kindFollow, asks for the commits between the images. The first release neither sets nor heeds it.
+	Interleave bool `json:"interleave,omitempty"`
 
 	Shard int  `json:"shard,omitempty"` // the body is a chunk of an image of this shard
 	Whole bool `json:"whole,omitempty"` // the chunk is the last of its image
+
+	Batch bool `json:"batch,omitempty"` // the body has committed operations on keys whose images have been sent
+	Clear bool `json:"clear,omitempty"` // all keys sent so far have been removed
 
 	Change *shard.Change `json:"change,omitempty"` // the body is this change's batch
 	Base   *shard.Finish `json:"base,omitempty"`   // the body is the prepared batch
@@ -105,11 +110,20 @@ func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func
 		return err
 	}
 	f.feed = feed
-	for i := range int(t.def.Shards) {
-		err := p.Store.ExportShard(ctx, t.def.Name, i, func(image []byte) error { return p.feedImage(ctx, i, image, send) })
-		if err != nil {
-			return err
+	image := func(shard int, image []byte) error { return f.sendImage(ctx, shard, image, send) }
+	if h.Migration.Interleave {
+		base, unmarked, err = p.Store.Transfer(ctx, feed, base, shard.Receiver{
+			Image: image,
+			Batch: func(batch []byte) error { return send(head{Migration: migrationHead{Batch: true}}, batch) },
+			Clear: func() error { return send(head{Migration: migrationHead{Clear: true}}, nil) },
+		})
+	} else {
+		for i := 0; i < int(t.def.Shards) && err == nil; i++ {
+			err = p.Store.ExportShard(ctx, t.def.Name, i, func(bytes []byte) error { return image(i, bytes) })
 		}
+	}
+	if err != nil {
+		return err
 	}
 	if err := feedChanges(unmarked, send); err != nil {
 		return err
@@ -119,12 +133,14 @@ func (f *migrationSource) begin(ctx context.Context, p *Peers, h head, send func
 	return send(head{Migration: migrationHead{Base: &base}, Last: true}, pending)
 }
 
-// feedImage sends an image in chunks, within the bandwidth limit for new replicas.
-func (p *Peers) feedImage(ctx context.Context, shard int, image []byte, send func(head, []byte) error) error {
+// sendImage sends an image in chunks. It keeps to the bandwidth limit for new replicas unless so many changes wait behind it
+// that the Feed could overflow.
+func (f *migrationSource) sendImage(ctx context.Context, index int, image []byte, send func(head, []byte) error) error {
 	left := len(image)
-	out := chunkWriter{ctx: ctx, peers: p, send: func(piece []byte) error {
+	urgent := func() bool { return f.feed.Queued() > shard.MostFed/4 }
+	out := chunkWriter{ctx: ctx, peers: f.task.peers, urgent: urgent, send: func(piece []byte) error {
 		left -= len(piece)
-		return send(head{Migration: migrationHead{Shard: shard, Whole: left == 0}}, piece)
+		return send(head{Migration: migrationHead{Shard: index, Whole: left == 0}}, piece)
 	}}
 	for piece := range slices.Chunk(image, chunk) {
 		if err := out.piece(piece); err != nil {

@@ -84,6 +84,7 @@ func TestOwnersWithNonsense(t *testing.T) {
 	for name, frames := range map[string][]head{
 		"no such shard":       {{Migration: migrationHead{Shard: 8}}},
 		"noise as an image":   {{Migration: migrationHead{Whole: true}}},
+		"noise as a commit":   {{Migration: migrationHead{Batch: true}}},
 		"half an image":       {{}, base},
 		"no base":             {end},
 		"noise as prepared":   {{Migration: migrationHead{Base: &shard.Finish{Prepared: true}}, Last: true}, end},
@@ -105,6 +106,51 @@ func TestOwnersWithNonsense(t *testing.T) {
 	}
 	stop()
 	if err := errors.Join(group.Wait(), listener.Close()); err != nil {
+		t.Error(err)
+	}
+}
+
+// A target of the first release does not ask for interleaved commits, and would take them for chunks of an image.
+func TestOnlyTargetsThatAskGetInterleavedCommits(t *testing.T) {
+	t.Parallel()
+	ctx, stop := context.WithCancel(t.Context())
+	var group errgroup.Group
+	store := shard.New(shard.Config{Dir: t.TempDir(), ArenaDir: t.TempDir(), Capacity: 1 << 30}, zap.NewNop())
+	group.Go(func() error { return store.Run(ctx) })
+	<-store.Ready()
+	p := New(Config{Self: "owner", Store: store}, zap.NewNop())
+	local := p.task(task1())
+	local.primary = replica.NewOwner(nil, 0, replica.Record{})
+	local.config = replica.Config{Epoch: 5, Owner: "owner", Heir: replica.Heir{Peer: "heir", Since: 5, Stage: replica.Copying}}
+	var batch stateapi.Batch
+	batch.Put([]byte("key"), []byte("value"))
+	o, err := store.Open(ctx, task1(), 0)
+	if err == nil {
+		_, err = store.Write(ctx, o.Session, batch.Bytes())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, asks := range []bool{false, true} {
+		var source migrationSource
+		var between, after bool
+		send := func(h head, _ []byte) (err error) {
+			between, after = between || h.Migration.Batch, after || h.Migration.Change != nil
+			if h.Migration.Whole {
+				_, err = store.Write(ctx, o.Session, batch.Bytes())
+			}
+			return err
+		}
+		err := source.begin(ctx, p, head{Task: task1(), Migration: migrationHead{Since: 5, Interleave: asks}}, send)
+		if err == nil && source.feed.Queued() > 0 {
+			err = source.tail(ctx, send)
+		}
+		if source.close(); err != nil || between != asks || after == asks {
+			t.Errorf("asked: %v, commit between the images: %v, after them: %v, %v", asks, between, after, err)
+		}
+	}
+	stop()
+	if err := group.Wait(); err != nil {
 		t.Error(err)
 	}
 }

@@ -5,9 +5,10 @@
 //
 //  1. The target checks in a freshly read record that the attempt is still at its start, and deletes whatever its store has under the
 //     state's name.
-//  2. It fetches a snapshot with kindFollow, and writes it to its disk.
-//  3. It fetches and journals the new changes with kindTail, again and again. The source never waits for it. Once it has nearly caught up,
-//     it reports Following.
+//  2. It fetches a snapshot into memory with kindFollow. The source sends the commits that are made meanwhile between the images, so they
+//     do not accumulate (shard.Store.Transfer).
+//  3. It fetches and journals the new changes with kindTail, again and again, and meanwhile writes the snapshot to its disk. The source
+//     never waits for it. Once the snapshot is durable and the target has nearly caught up, it reports Following.
 //  4. When the task is assigned to the target, the source yields: it refuses new changes, and marks its next answer as the last.
 //  5. The target reports Complete, and Nimbus makes it the primary. It then opens the state as after a restart (open.go).
 //
@@ -86,15 +87,31 @@ func (t *task) follow(ctx context.Context, c replica.Config) error {
 		return fmt.Errorf("copy from the source: %w", err)
 	}
 	p.log.Info("state is mirrored for a move", zap.Any("state", t.def.Name), zap.Duration("took", time.Since(began)))
-	for reported := false; ; {
+	saved := make(chan error, 1)
+	watching.Go(func() { saved <- mirror.Save(ctx) })
+	return t.followTails(ctx, l, mirror, saved, c.Heir.Since)
+}
+
+// followTails applies the source's changes until it yields. saved delivers the outcome of writing the snapshot, before which the target
+// must report no progress.
+func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, saved <-chan error, since uint64) error {
+	p := t.peers
+	for durable, reported := false, false; ; {
 		a, err := takeTail(ctx, l, mirror)
-		switch {
-		case err != nil:
+		if err != nil {
 			return fmt.Errorf("follow the source: %w", err)
+		}
+		if !durable && (a.Yielded || len(saved) > 0) {
+			if err := <-saved; err != nil {
+				return fmt.Errorf("write the state to disk: %w", err)
+			}
+			durable = true
+		}
+		switch {
 		case a.Yielded:
 			return nil
-		case !reported && (len(a.changes) <= shortTail || a.bytes <= shortTailBytes):
-			h := replica.Heir{Since: c.Heir.Since, Stage: replica.Following}
+		case durable && !reported && (len(a.changes) <= shortTail || a.bytes <= shortTailBytes):
+			h := replica.Heir{Since: since, Stage: replica.Following}
 			reported = p.Control.Report(ctx, replica.Report{Def: t.def, From: p.Self, Heir: h}) == nil
 		}
 	}
@@ -121,7 +138,7 @@ func (t *task) mayFollow(ctx context.Context, h replica.Heir) error {
 	return t.peers.Store.Evict(ctx, t.def.Name)
 }
 
-// mirror fetches the source's snapshot into memory, and writes it to disk.
+// mirror fetches the source's snapshot into memory.
 func (t *task) mirror(ctx context.Context, l *link, since uint64) (*shard.Mirror, error) {
 	store, err := t.peers.Store.BeginAdoption(t.def)
 	if err != nil {
@@ -129,9 +146,14 @@ func (t *task) mirror(ctx context.Context, l *link, since uint64) (*shard.Mirror
 	}
 	defer store.Cancel()
 	var image []byte
-	request := head{Kind: kindFollow, Task: t.def, Migration: migrationHead{Since: since}}
+	request := head{Kind: kindFollow, Task: t.def, Migration: migrationHead{Since: since, Interleave: true}}
 	a, err := askSource(ctx, l, request, func(f migrationHead, piece []byte) error {
-		if f.Shard < 0 || f.Shard >= int(t.def.Shards) || len(image) > maxImageBytes {
+		switch {
+		case f.Batch:
+			return store.Apply(piece)
+		case f.Clear:
+			return clearAll(store, t.def)
+		case f.Shard < 0 || f.Shard >= int(t.def.Shards) || len(image) > maxImageBytes:
 			return fmt.Errorf("the source sent an invalid image (shard %d, %d bytes so far): %w", f.Shard, len(image), stateapi.ErrCorrupt)
 		}
 		image = append(image, piece...)
@@ -151,7 +173,16 @@ func (t *task) mirror(ctx context.Context, l *link, since uint64) (*shard.Mirror
 	if a.Base.Prepared {
 		a.Base.Pending = a.body
 	}
-	return store.Mirror(ctx, *a.Base, a.changes)
+	return store.Follow(ctx, *a.Base, a.changes)
+}
+
+func clearAll(store *shard.Adopting, def stateapi.Definition) error {
+	for i := range int(def.Shards) {
+		if err := store.Clear(i); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // takeTail fetches the source's next changes, and applies them to the mirror.
@@ -171,8 +202,8 @@ type sourceAnswer struct {
 	bytes   int // the total cost of changes
 }
 
-// askSource sends a request to the source and reads the whole answer. It passes chunks of images to piece, which must not retain them. If
-// piece is nil, the answer must have none.
+// askSource sends a request to the source and reads the whole answer. It passes chunks of images and interleaved commits to piece, which
+// must not retain them. If piece is nil, the answer must have none.
 func askSource(ctx context.Context, l *link, request head, piece func(migrationHead, []byte) error) (a sourceAnswer, err error) {
 	x, err := l.begin(ctx, request)
 	if err != nil {

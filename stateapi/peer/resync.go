@@ -59,6 +59,13 @@ func (in *install) add(r replica.Record, previous uint64, part []byte, shard int
 	}
 }
 
+// isCrowded reports whether so many changes are queued that a snapshot at the limited bandwidth may never get through.
+func (t *task) isCrowded(in *install) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return in.bytes > maxQueuedBytes/2
+}
+
 // stored returns the position of a snapshot that begins now. It includes the change in progress once that is journaled. The caller holds
 // mu.
 func (t *task) stored(shard int) replica.Position {
@@ -129,7 +136,7 @@ func (t *task) install(at replicaID) {
 func (t *task) transfer(ctx context.Context, primary *replica.Owner, at replicaID, position replica.Position, in *install) error {
 	r := t.peers.remote(at.peer)
 	_, bulk := r.links()
-	err := t.sendImages(ctx, primary, bulk, at, position, in.pending)
+	err := t.sendImages(ctx, primary, bulk, at, position, in)
 	if err == nil {
 		err = t.catchUp(ctx, primary, bulk, at, in)
 	}
@@ -257,14 +264,16 @@ func expect(ctx context.Context, l *link, h head, body ...[]byte) error {
 // sendImages replaces a host's replica with a full snapshot. The host switches to it only on the last frame, which is withheld until the
 // snapshot is released.
 func (t *task) sendImages(
-	ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, position replica.Position, pending []byte,
+	ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, position replica.Position, in *install,
 ) error {
+	pending := in.pending
 	last := head{Kind: kindInstall, Task: t.def, Last: true, Items: []item{{Shard: at.shard, Position: position, Size: len(pending)}}}
 	var x *exchange
 	t.mu.Lock()
 	awaited := slices.Contains(forShard(t.config.Copies, at.shard), at.peer)
 	t.mu.Unlock()
-	out := &chunkWriter{ctx: ctx, peers: t.peers, urgent: awaited, send: func(piece []byte) (err error) {
+	urgent := func() bool { return awaited || t.isCrowded(in) } // throttling a replica that commits wait for would only slow the streams
+	out := &chunkWriter{ctx: ctx, peers: t.peers, urgent: urgent, send: func(piece []byte) (err error) {
 		if x == nil {
 			x, err = bulk.begin(ctx, head{Kind: kindInstall}, piece)
 			return err
@@ -305,44 +314,4 @@ func (t *task) sendImages(
 		err = errNotTaken
 	}
 	return err
-}
-
-// chunkWriter cuts images into frames, and observes the bandwidth limit.
-type chunkWriter struct {
-	ctx   context.Context //nolint:containedctx // a chunkWriter serves a single transfer
-	peers *Peers
-	send  func(piece []byte) error
-	buf   []byte
-
-	urgent bool // commits are waiting for this replica, so throttling it would only slow the streams
-}
-
-// image adds an image, preceded by its length as a u64.
-func (p *chunkWriter) image(image []byte) error {
-	p.buf = appendImage(p.buf, image)
-	left := p.buf
-	for ; len(left) >= chunk; left = left[chunk:] {
-		if err := p.piece(left[:chunk]); err != nil {
-			return err
-		}
-	}
-	p.buf = p.buf[:copy(p.buf, left)]
-	return nil
-}
-
-func (p *chunkWriter) flush() error {
-	if len(p.buf) == 0 {
-		return nil
-	}
-	return p.piece(p.buf)
-}
-
-func (p *chunkWriter) piece(b []byte) error {
-	if p.urgent {
-		return p.send(b)
-	}
-	if err := p.peers.pace(p.ctx, len(b)); err != nil {
-		return err
-	}
-	return p.send(b)
 }

@@ -55,12 +55,17 @@ func (s *Store) Feed(name stateapi.Name, who string) (*Feed, Finish, []Change, e
 		n.feeds = map[string]*Feed{}
 	}
 	n.feeds[who] = feed
+	base, unmarked := n.metadata()
+	return feed, base, unmarked, nil
+}
+
+// metadata returns what a Mirror needs besides the keys and values. The caller holds mu.
+func (n *namespace) metadata() (_ Finish, unmarked []Change) {
 	v := &n.saved
-	f := Finish{
+	return Finish{
 		Commit: v.Commit, Prepared: v.Prepared, TxID: v.TxID, Pending: v.Batch,
 		CommittedTx: v.LastTx, HasCommitted: v.HasLast, Mark: v.Mark,
-	}
-	return feed, f, slices.Clone(v.Changes), nil
+	}, slices.Clone(v.Changes)
 }
 
 // add queues a record if it is a client's change. The caller holds the namespace's mu.
@@ -96,15 +101,31 @@ func (f *Feed) Take(ctx context.Context, last bool) (Tail, error) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	changes, err := f.empty()
+	if err != nil {
+		return Tail{}, err
+	}
+	return Tail{Changes: changes, Mark: n.saved.Mark, Unmarked: len(n.saved.Changes)}, nil
+}
+
+// empty removes the queued changes and returns them. The caller holds the namespace's mu.
+func (f *Feed) empty() ([]Change, error) {
 	switch {
 	case f.bytes > MostFed:
-		return Tail{}, fmt.Errorf("the state changes faster than it is copied: more than %d MB of changes are queued", MostFed>>20)
-	case n.gone || n.feeds[f.who] != f:
-		return Tail{}, errors.New("the state was removed, or this transfer was cancelled or replaced")
+		return nil, fmt.Errorf("the state changes faster than it is copied: more than %d MB of changes are queued", MostFed>>20)
+	case f.n.gone || f.n.feeds[f.who] != f:
+		return nil, errors.New("the state was removed, or this transfer was cancelled or replaced")
 	}
-	t := Tail{Changes: f.queue, Mark: n.saved.Mark, Unmarked: len(n.saved.Changes)}
+	changes := f.queue
 	f.queue, f.bytes = nil, 0
-	return t, nil
+	return changes, nil
+}
+
+// Queued returns the size of the queued changes, as measured by Change.Cost.
+func (f *Feed) Queued() int {
+	f.n.mu.Lock()
+	defer f.n.mu.Unlock()
+	return f.bytes
 }
 
 // Close stops collecting changes.
@@ -119,39 +140,71 @@ func (f *Feed) Close() {
 // Mirror is the migration target's copy of a namespace, which follows a Feed on the primary. Copies must not
 // let a session begin while it does.
 //
-// The order is: the primary starts the Feed, the target installs the images that are exported after that, takes
-// a snapshot, and then applies each Tail. The Feed starts first so that no change falls between the images and
-// the first Tail. An image may already contain some of those changes, which is harmless because replaying puts
-// and deletes in order gives the same result. The snapshot precedes the Tails because the images are not
-// journaled.
+// The order is: the primary starts the Feed, the target installs the images that are exported after that, and
+// then applies each Tail. The Feed starts first so that no change falls between the images and the first Tail.
+// An image may already contain some of those changes, which is harmless because replaying puts and deletes in
+// order gives the same result. The images are not journaled, so the mirror is durable only after a snapshot,
+// during which Tails may be applied.
 //
-// A crash of the target before the snapshot leaves no mirror on disk. After it, a restart finds an ordinary
-// namespace with a prefix of the changes. The primary's data is unaffected in both cases.
+// A crash of the target before the snapshot leaves no mirror on disk, since a restart ignores the journaled
+// changes of an unknown namespace. After it, a restart finds an ordinary namespace with a prefix of the changes.
+// The primary's data is unaffected in both cases.
 type Mirror struct {
 	store *Store
 	n     *namespace
+	table *table.Table // the table that the images were installed in
 }
 
-// Mirror finishes an adoption with the values that Store.Feed returned, and blocks until the namespace is on
-// disk.
+// Mirror is Follow, but also blocks until the namespace is on disk.
 func (a *Adopting) Mirror(ctx context.Context, f Finish, unmarked []Change) (*Mirror, error) {
+	m, err := a.Follow(ctx, f, unmarked)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.Save(ctx); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// Follow finishes an adoption with the values that Store.Feed or Store.Transfer returned. The namespace is not
+// durable until Mirror.Save has succeeded.
+func (a *Adopting) Follow(ctx context.Context, f Finish, unmarked []Change) (*Mirror, error) {
 	if f.Prepared {
 		if err := table.Check(f.Pending); err != nil {
 			return nil, err
 		}
 	}
+	m := &Mirror{store: a.store, n: a.n, table: a.n.table}
 	a.n.saved.Changes = unmarked
 	a.n.saved.Session = newID() // no client has it, but snapshots skip a namespace without session or mark
 	if err := a.Finish(ctx, f); err != nil {
 		return nil, err
 	}
-	if err := a.store.Snapshot(ctx); err != nil {
-		return nil, err
-	}
-	return &Mirror{store: a.store, n: a.n}, nil
+	return m, nil
 }
 
-// Apply blocks until a Tail is durable and in the table. After an error the namespace must be evicted.
+// Save blocks until the installed images are on disk. It may run concurrently with Apply.
+func (m *Mirror) Save(ctx context.Context) error {
+	n := m.n
+	for saved := false; !saved; { // a snapshot leaves out the keys of a namespace that is short of memory or damaged
+		if err := m.store.Snapshot(ctx); err != nil {
+			return err
+		}
+		if err := n.lockCurrent(ctx); err != nil {
+			return err
+		}
+		reloaded := n.table != m.table
+		saved = len(n.saved.Images) > 0 || n.table.Stats().Entries == 0
+		n.mu.Unlock()
+		if reloaded {
+			return fmt.Errorf("%s was damaged in memory before it was on disk: %w", n, stateapi.ErrCorrupt)
+		}
+	}
+	return nil
+}
+
+// Apply blocks until a Tail is journaled and in the table. After an error the namespace must be evicted.
 func (m *Mirror) Apply(ctx context.Context, t Tail) error {
 	n := m.n
 	if err := n.lockChanges(ctx); err != nil {

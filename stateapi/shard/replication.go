@@ -113,6 +113,14 @@ func (s *Store) ExportShard(ctx context.Context, name stateapi.Name, shard int, 
 	if n == nil {
 		return nil
 	}
+	return s.exportShard(ctx, n, shard, yield, func(uint64) error { return nil })
+}
+
+// exportShard is ExportShard. Before it reads the next segment, and at its end, it calls passed with the highest
+// hash that it has exported.
+func (s *Store) exportShard(
+	ctx context.Context, n *namespace, shard int, yield func(image []byte) error, passed func(hash uint64) error,
+) error {
 	shards := int(n.info().Shards)
 	prefix, last := shardRange(shard, shards)
 	var image table.Image
@@ -131,6 +139,9 @@ func (s *Store) ExportShard(ctx context.Context, name stateapi.Name, shard int, 
 			err = s.pickShard(image.Bytes, shard, shards, yield)
 		default:
 			err = yield(image.Bytes)
+		}
+		if err == nil {
+			err = passed(min(image.Next-1, last)) // Next is 0 after the last segment
 		}
 		if err != nil {
 			return err
