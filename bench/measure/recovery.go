@@ -51,7 +51,8 @@ func recovery() Group {
 		})
 	}
 	rows = append(rows, report.Row{
-		ID: "recovery-free", Title: title + ", from 8 peers without a limit", Gust: "recovery free", Unit: report.Seconds, Factor: 1, Target: "at most 1 s",
+		ID: "recovery-free", Title: title + ", from 8 peers without a limit", Gust: "recovery free", Unit: report.Seconds,
+		Factor: 0.7, Target: "at most 0.7 s",
 	}, report.Row{
 		ID: "recovery-tls", Title: title + ", from 1 peer that sends 200 Mbit/s with TLS, beside plain", Stock: "recovery 1", Beside: "plain",
 		Gust: "recovery tls", Unit: report.Seconds, Factor: 1.05, Target: "within 5 % of plain",

@@ -12,29 +12,38 @@ import (
 
 	"go.uber.org/zap"
 	"pgregory.net/rapid"
+
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/segment"
 )
 
-// TestChunksEndWithImages cuts images of all sizes into chunks. Joined again they are the same, and only an image that is larger than a
+// TestChunksEndWithImages cuts images of all sizes into chunks. The chunks cover all bytes, and only an image that is larger than a
 // chunk is split.
 func TestChunksEndWithImages(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var all []byte
 		ends := []int{0}
-		for _, n := range rapid.SliceOfN(rapid.IntRange(0, 5*chunk), 0, 6).Draw(t, "sizes") {
+		for _, n := range rapid.SliceOfN(rapid.IntRange(segment.HeaderSize, 5*chunk), 0, 6).Draw(t, "sizes") {
 			all = appendImage(all, bytes.Repeat([]byte{0xff}, n))
 			ends = append(ends, len(all))
 		}
-		var joined []byte
-		size, err := eachChunk(bytes.NewReader(all), func(piece []byte) error {
-			joined = append(joined, piece...)
-			if len(piece) < chunk && !slices.Contains(ends, len(joined)) {
-				t.Errorf("a piece of %d bytes ends at %d, images at %v", len(piece), len(joined), ends)
+		at := 0
+		err := eachChunk(bytes.NewReader(all), int64(len(all)), func(length int64) error {
+			at += int(length)
+			if length <= 0 || length > maxChunk || length < maxChunk && !slices.Contains(ends, at) {
+				t.Errorf("a piece of %d bytes ends at %d, images at %v", length, at, ends)
 			}
 			return nil
 		})
-		if err != nil || size != int64(len(all)) || !bytes.Equal(joined, all) {
-			t.Fatalf("%d of %d bytes, %v", size, len(all), err)
+		if err != nil || at != len(all) {
+			t.Fatalf("%d of %d bytes, %v", at, len(all), err)
+		}
+		if len(all) == 0 {
+			return
+		}
+		if err := eachChunk(bytes.NewReader(all), int64(len(all)-1), func(int64) error { return nil }); !errors.Is(err, stateapi.ErrCorrupt) {
+			t.Errorf("a truncated image: %v", err)
 		}
 	})
 }

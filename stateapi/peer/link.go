@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"sync"
 	"time"
@@ -28,7 +29,7 @@ type link struct {
 	tls     *TLS
 	addr    func(context.Context) (string, error)
 	hello   head
-	buffers chan []byte // the buffers of chunks that have been consumed
+	buffers *sync.Pool // of *[maxChunk]byte, for the bodies of chunks; may be nil
 
 	writing sync.Mutex // held while a frame is written, and while the connection is made
 
@@ -66,7 +67,7 @@ func (l *link) begin(ctx context.Context, h head, body ...[]byte) (*exchange, er
 		return nil, errUnreachable
 	}
 	l.last++
-	x := &exchange{link: l, id: l.last, frames: make(chan frame, 4), done: make(chan struct{})}
+	x := &exchange{link: l, id: l.last, frames: make(chan frame, 1), done: make(chan struct{})}
 	l.waiting[x.id] = x
 	l.mu.Unlock()
 	h.ID = x.id
@@ -101,11 +102,10 @@ func (x *exchange) next(ctx context.Context) (head, []byte, error) {
 	}
 }
 
-// used returns the buffer of a frame's body for reuse.
+// used returns the buffer of a chunk for reuse.
 func (x *exchange) used(body []byte) {
-	select {
-	case x.link.buffers <- body:
-	default:
+	if x.link.buffers != nil && cap(body) == maxChunk {
+		x.link.buffers.Put((*[maxChunk]byte)(body[:maxChunk]))
 	}
 }
 
@@ -194,12 +194,7 @@ func (l *link) write(h head, body ...[]byte) error {
 func (l *link) read(c net.Conn) {
 	in := bufio.NewReaderSize(c, 64<<10)
 	for {
-		var spare []byte
-		select {
-		case spare = <-l.buffers:
-		default:
-		}
-		h, body, err := ReadFrame[head](in, spare)
+		h, body, err := l.readFrame(in)
 		if err != nil {
 			break
 		}
@@ -225,6 +220,24 @@ func (l *link) read(c net.Conn) {
 		delete(l.waiting, id)
 		close(x.frames)
 	}
+}
+
+// readFrame reads a frame. All chunks share a few buffers of one size, because clearing and mapping a new one costs more than filling it.
+func (l *link) readFrame(in io.Reader) (h head, body []byte, err error) {
+	h, size, err := readHead[head](in)
+	if err != nil {
+		return h, nil, err
+	}
+	if l.buffers == nil || size == 0 || size > maxChunk || !h.isChunk() {
+		body, err = readExactly(in, size, nil)
+		return h, body, err
+	}
+	buffer, ok := l.buffers.Get().(*[maxChunk]byte)
+	if !ok {
+		buffer = new([maxChunk]byte)
+	}
+	_, err = io.ReadFull(in, buffer[:size])
+	return h, buffer[:size], err
 }
 
 // close ends the connection, which fails the requests in progress.

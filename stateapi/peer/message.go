@@ -23,6 +23,8 @@ const (
 	maxBody = 300 << 20
 	// chunk is how many bytes of images go into one frame.
 	chunk = 256 << 10
+	// maxChunk is how many may go into a frame of a recovery, which holds whole images if it can.
+	maxChunk = 2 * chunk
 )
 
 // The kinds of requests.
@@ -105,21 +107,14 @@ const (
 // WriteFrame writes one frame: the lengths of the head and of the body as u32, the head as JSON, and the body. The head may have up to 1
 // MiB, and the body up to 300 MiB.
 func WriteFrame(w io.Writer, h any, body ...[]byte) error {
-	encoded, err := json.Marshal(h)
-	if err != nil {
-		return fmt.Errorf("encode a message: %w", err)
-	}
 	size := 0
 	for _, b := range body {
 		size += len(b)
 	}
-	if len(encoded) > maxHead || size > maxBody {
-		return fmt.Errorf("message of %d and %d bytes: %w", len(encoded), size, stateapi.ErrTooLarge)
+	if err := writeHead(w, h, size); err != nil {
+		return err
 	}
-	var lengths [8]byte
-	binary.LittleEndian.PutUint32(lengths[:], uint32(len(encoded)))
-	binary.LittleEndian.PutUint32(lengths[4:], uint32(size))
-	for _, b := range append([][]byte{lengths[:], encoded}, body...) {
+	for _, b := range body {
 		if _, err := w.Write(b); err != nil {
 			return err
 		}
@@ -127,27 +122,55 @@ func WriteFrame(w io.Writer, h any, body ...[]byte) error {
 	return nil
 }
 
+// writeHead writes the part of a frame that precedes a body of the given size.
+func writeHead(w io.Writer, h any, size int) error {
+	encoded, err := json.Marshal(h)
+	if err != nil {
+		return fmt.Errorf("encode a message: %w", err)
+	}
+	if len(encoded) > maxHead || size > maxBody {
+		return fmt.Errorf("message of %d and %d bytes: %w", len(encoded), size, stateapi.ErrTooLarge)
+	}
+	var lengths [8]byte
+	binary.LittleEndian.PutUint32(lengths[:], uint32(len(encoded)))
+	binary.LittleEndian.PutUint32(lengths[4:], uint32(size))
+	if _, err := w.Write(lengths[:]); err != nil {
+		return err
+	}
+	_, err = w.Write(encoded)
+	return err
+}
+
 // ReadFrame reads one frame. It reads the body into spare if that is a suitable size. Its memory use grows with the bytes that have
 // arrived, not with the announced length.
-func ReadFrame[Head any](r io.Reader, spare []byte) (none Head, _ []byte, _ error) {
+func ReadFrame[Head any](r io.Reader, spare []byte) (Head, []byte, error) {
+	h, size, err := readHead[Head](r)
+	if err != nil {
+		return h, nil, err
+	}
+	body, err := readExactly(r, size, spare)
+	return h, body, err
+}
+
+// readHead reads a frame up to its body, and returns the body's size.
+func readHead[Head any](r io.Reader) (none Head, _ int, _ error) {
 	var lengths [8]byte
 	if _, err := io.ReadFull(r, lengths[:]); err != nil {
-		return none, nil, err
+		return none, 0, err
 	}
 	headSize, size := binary.LittleEndian.Uint32(lengths[:]), binary.LittleEndian.Uint32(lengths[4:])
 	if headSize > maxHead || size > maxBody {
-		return none, nil, fmt.Errorf("a message of %d and %d bytes is announced: %w", headSize, size, stateapi.ErrTooLarge)
+		return none, 0, fmt.Errorf("a message of %d and %d bytes is announced: %w", headSize, size, stateapi.ErrTooLarge)
 	}
 	encoded, err := readExactly(r, int(headSize), nil)
 	if err != nil {
-		return none, nil, err
+		return none, 0, err
 	}
 	var h Head
 	if err := json.Unmarshal(encoded, &h); err != nil {
-		return none, nil, fmt.Errorf("head of a message: %w: %w", stateapi.ErrCorrupt, err)
+		return none, 0, fmt.Errorf("head of a message: %w: %w", stateapi.ErrCorrupt, err)
 	}
-	body, err := readExactly(r, int(size), spare)
-	return h, body, err
+	return h, int(size), nil
 }
 
 // readExactly reads n bytes. It allocates a small buffer at once, and a large one as the bytes arrive.
@@ -189,6 +212,14 @@ func (h head) hasParts() bool {
 
 // hasFile reports whether the frames before the request's last one carry the bytes of a file.
 func (h head) hasFile() bool { return h.Kind == kindInstall || h.Kind == kindStage }
+
+// isChunk reports whether the frame is part of an answer, and its receiver copies the body into a table and does not keep it.
+func (h head) isChunk() bool {
+	if len(h.Items) == 0 {
+		return !h.Last && h.Migration.Change == nil
+	}
+	return h.Items[0].What == whatImages || h.Items[0].What == whatPart
+}
 
 // beginsEpoch reports whether the request can be the first that a replica host gets from a primary in an epoch. Such a request carries the
 // replica-set record.

@@ -78,7 +78,7 @@ func (t *task) follow(ctx context.Context, c replica.Config) error {
 		key:     p.Key,
 		tls:     p.TLS,
 		addr:    func(ctx context.Context) (string, error) { return p.Control.Addr(ctx, c.Owner) },
-		buffers: make(chan []byte, 4),
+		buffers: &p.buffers,
 		hello:   head{Kind: kindHello, From: p.Self + replica.Peer("/"+t.def.Key()), Generation: began.UnixNano()},
 	}
 	defer l.close()

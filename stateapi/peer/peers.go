@@ -70,6 +70,8 @@ type Peers struct {
 	rounds chan struct{} // a semaphore with one entry for each round in progress
 	host   *Keeper       // stores the records that this machine acts on; see Keeper.FeedFrom
 
+	buffers sync.Pool // the buffers into which links read chunks
+
 	auditing  sync.Mutex    // held while tasks are compared with their records
 	auditWake chan struct{} // signals runAudits that there is work
 
@@ -261,7 +263,9 @@ func (p *Peers) remote(peer replica.Peer) *remote {
 	defer p.mu.Unlock()
 	r := p.remotes[peer]
 	if r == nil {
-		r = &remote{peer: peer, self: p.Self, key: p.Key, tls: p.TLS, addr: p.Control.Addr, installs: make(chan struct{}, installsAtOnce)}
+		r = &remote{
+			peer: peer, self: p.Self, key: p.Key, tls: p.TLS, addr: p.Control.Addr, buffers: &p.buffers, installs: make(chan struct{}, installsAtOnce),
+		}
 		p.remotes[peer] = r
 	}
 	return r

@@ -182,15 +182,15 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 				if err := in.frame(it, body); err != nil {
 					return err
 				}
-				if it.What == whatImages {
-					x.used(body)
-				}
 				continue
 			}
 			if it.Verdict != replica.Taken {
 				return errNewer
 			}
 			copies[it.Shard] = it.Copy
+		}
+		if len(answer.Items) == 1 && answer.isChunk() {
+			x.used(body)
 		}
 		if answer.Last {
 			break

@@ -33,6 +33,7 @@ type remote struct {
 	tls  *TLS
 	addr func(context.Context, replica.Peer) (string, error)
 
+	buffers  *sync.Pool    // shared by the bulk connections to all peers
 	installs chan struct{} // a semaphore with one entry for each full snapshot being sent
 
 	mu      sync.Mutex // guards all below
@@ -50,7 +51,7 @@ func (r *remote) links() (control, bulk *link) {
 		hello := head{Kind: kindHello, From: r.self, Generation: r.newest}
 		addr := func(ctx context.Context) (string, error) { return r.addr(ctx, r.peer) }
 		r.control = &link{key: r.key, tls: r.tls, addr: addr, hello: hello}
-		r.bulk = &link{key: r.key, tls: r.tls, addr: addr, hello: hello, buffers: make(chan []byte, 4)}
+		r.bulk = &link{key: r.key, tls: r.tls, addr: addr, hello: hello, buffers: r.buffers}
 	}
 	return r.control, r.bulk
 }

@@ -13,11 +13,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
+	"github.com/gust-stream/gust/stateapi/segment"
 )
 
 // fetch seals replicas for a new primary, and sends them.
@@ -81,16 +83,7 @@ func (v *serverConn) send(ctx context.Context, id uint64, shard int, s hostedSha
 		return v.write(head{ID: id, Items: []item{{Shard: shard, What: what}}}, body)
 	}
 	if s.Base != "" {
-		f, err := os.Open(filepath.Join(v.host.dir, s.Base))
-		if err != nil {
-			return err
-		}
-		defer func() { _ = f.Close() }() // only read from
-		size, err := eachChunk(io.LimitReader(f, s.BaseBytes), func(piece []byte) error { return frame(whatImages, piece) })
-		if err == nil && size < s.BaseBytes {
-			err = fmt.Errorf("%s has %d bytes instead of %d: %w", s.Base, size, s.BaseBytes, stateapi.ErrCorrupt)
-		}
-		if err != nil {
+		if err := v.sendBase(ctx, head{ID: id, Items: []item{{Shard: shard, What: whatImages}}}, s); err != nil {
 			return err
 		}
 	}
@@ -117,43 +110,74 @@ func (v *serverConn) send(ctx context.Context, id uint64, shard int, s hostedSha
 	return nil
 }
 
-// eachChunk cuts the images that writeImage wrote into chunks. A chunk ends where an image ends, so that the receiver need not join them
-// again. Only an image that is larger than a chunk is split.
-func eachChunk(r io.Reader, do func(piece []byte) error) (size int64, err error) {
-	buf := make([]byte, 0, 2*chunk)
-	var rest uint64 // the remaining bytes of an image that began in an earlier chunk
-	for {
-		n, err := io.ReadFull(r, buf[len(buf):cap(buf)])
-		buf = buf[:len(buf)+n]
-		last := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
-		if err != nil && !last {
-			return size, err
-		}
-		end := rest // where the complete images in buf end
-		for end+8 <= uint64(len(buf)) {
-			next := end + 8 + binary.LittleEndian.Uint64(buf[end:])
-			if next < end+8 {
-				return size, fmt.Errorf("the length of an image: %w", stateapi.ErrCorrupt)
-			}
-			if next > uint64(len(buf)) && end > 0 {
-				break
-			}
-			end = next
-		}
-		rest = 0
-		if end > uint64(len(buf)) || last {
-			rest = max(end, uint64(len(buf))) - uint64(len(buf))
-			end = uint64(len(buf))
-		}
-		if end > 0 {
-			if err := do(buf[:end]); err != nil {
-				return size, err
-			}
-			size += int64(end)
-		}
-		if last {
-			return size, nil
-		}
-		buf = buf[:copy(buf, buf[end:])]
+// sendBase sends a replica's base file in frames with the head h.
+func (v *serverConn) sendBase(ctx context.Context, h head, s hostedShard) error {
+	f, err := os.Open(filepath.Join(v.host.dir, s.Base))
+	if err != nil {
+		return err
 	}
+	defer func() { _ = f.Close() }() // only read from
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	if info.Size() < s.BaseBytes {
+		return fmt.Errorf("%s has %d bytes instead of %d: %w", s.Base, info.Size(), s.BaseBytes, stateapi.ErrCorrupt)
+	}
+	return eachChunk(f, s.BaseBytes, func(size int64) error {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		return v.writeFrom(h, f, size)
+	})
+}
+
+// writeFrom sends a frame whose body is the next bytes of a file. Without TLS, the kernel sends them from its page cache (sendfile), and
+// this process never copies them. An error closes the connection, because half a frame may have been sent.
+func (v *serverConn) writeFrom(h head, f *os.File, size int64) error {
+	v.writing.Lock()
+	defer v.writing.Unlock()
+	err := v.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
+	if err == nil {
+		err = errors.Join(writeHead(v.out, h, int(size)), v.out.Flush())
+	}
+	if err == nil {
+		_, err = io.CopyN(v.out, f, size)
+	}
+	if err = errors.Join(err, v.out.Flush()); err != nil {
+		_ = v.conn.Close()
+	}
+	return err
+}
+
+// eachChunk cuts size bytes of images that writeImage wrote into chunks, and passes on their lengths. It reads only the images' lengths. A
+// chunk ends where an image ends, so that the receiver need not join them again. Only an image that is larger than a chunk is split.
+func eachChunk(r io.ReaderAt, size int64, do func(length int64) error) error {
+	var length [8]byte
+	var sent, end int64 // end is where the images end whose lengths have been read
+	for end < size {
+		if _, err := r.ReadAt(length[:], end); err != nil {
+			return fmt.Errorf("the length of an image: %w", err)
+		}
+		n := binary.LittleEndian.Uint64(length[:])
+		if n < segment.HeaderSize || n > uint64(max(size-end-8, 0)) {
+			return fmt.Errorf("an image of %d bytes at offset %d of %d: %w", n, end, size, stateapi.ErrCorrupt)
+		}
+		next := end + 8 + int64(n)
+		for next-sent > maxChunk {
+			cut := sent + maxChunk
+			if sent < end {
+				cut = end
+			}
+			if err := do(cut - sent); err != nil {
+				return err
+			}
+			sent = cut
+		}
+		end = next
+	}
+	if sent == end {
+		return nil
+	}
+	return do(end - sent)
 }
