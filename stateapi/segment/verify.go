@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/crc32"
+	"math/bits"
 	"slices"
 )
 
@@ -50,19 +51,33 @@ type verifier struct {
 	// wrapped counts the entries that overflowed the last block.
 	steps   []int32
 	wrapped int32
+	outside bool // a value is stored outside the segment
 }
 
 // Verify checks everything in a segment except the checksum. Each key must belong to the segment, be reachable
 // by a search and occur once, and the header's counts must be right, so that Put and Delete can safely use the
 // segment. Its running time is bounded by the segment's size, whatever the content.
 func Verify(seg []byte) error {
+	_, err := VerifyOutside(seg)
+	return err
+}
+
+// VerifyOutside is Verify, and also reports whether any value is stored outside the segment.
+func VerifyOutside(seg []byte) (bool, error) {
+	v := verifier{seg: seg}
+	err := v.verify()
+	return v.outside, err
+}
+
+func (v *verifier) verify() error {
+	seg := v.seg
 	if err := checkHeader(seg); err != nil {
 		return err
 	}
 	if depth, prefix := Depth(seg), Prefix(seg); prefix<<depth != 0 {
 		return fmt.Errorf("prefix %x with more than %d bits: %w", prefix, depth, ErrCorrupt)
 	}
-	v := verifier{seg: seg, blocks: get32(seg, atBlocks), entries: make([]found, 0, min(Entries(seg), MaxEntries))}
+	v.blocks, v.entries = get32(seg, atBlocks), make([]found, 0, min(Entries(seg), MaxEntries))
 	v.steps = make([]int32, v.blocks)
 	if err := v.kind(); err != nil {
 		return err
@@ -121,6 +136,9 @@ func (v *verifier) spills(at int) error {
 
 // checkUnique returns an error if a key occurs twice.
 func (v *verifier) checkUnique() error {
+	if v.hashesDiffer() {
+		return nil
+	}
 	slices.SortFunc(v.entries, func(a, b found) int {
 		return cmp.Or(cmp.Compare(a.hash, b.hash), bytes.Compare(a.key, b.key))
 	})
@@ -130,6 +148,25 @@ func (v *verifier) checkUnique() error {
 		}
 	}
 	return nil
+}
+
+// hashesDiffer shows, much faster than sorting, that no hash occurs twice. It may return false although they all differ, if the keys were
+// chosen to collide.
+func (v *verifier) hashesDiffer() bool {
+	const maxProbes = 32
+	set := make([]uint16, 4<<bits.Len(uint(len(v.entries)))) // 1 + an index into entries, or 0
+	mask := uint64(len(set) - 1)
+	for i, e := range v.entries {
+		at := e.hash & mask
+		for probes := 0; set[at] != 0; probes++ {
+			if v.entries[set[at]-1].hash == e.hash || probes == maxProbes {
+				return false
+			}
+			at = (at + 1) & mask
+		}
+		set[at] = uint16(i + 1)
+	}
+	return true
 }
 
 func (v *verifier) fixed() error {
@@ -183,7 +220,7 @@ func (v *verifier) packed() error {
 
 func (v *verifier) records() error {
 	live, deleted, end := 0, uint32(0), get32(v.seg, atUsed)
-	var pieces [][2]int
+	pieces := make([]uint64, 0, cap(v.entries)) // the offset of each record in the high half, and its size in the low one
 	for i := range v.blocks {
 		w := word(v.seg, i)
 		if w <= wordDeleted {
@@ -202,12 +239,13 @@ func (v *verifier) records() error {
 		if err := v.visit(i, hash, r.key); err != nil {
 			return err
 		}
-		pieces = append(pieces, [2]int{int(wordOffset(w)), r.size})
+		pieces = append(pieces, uint64(wordOffset(w))<<32|uint64(r.size))
+		v.outside = v.outside || r.flags&Outside != 0
 	}
-	slices.SortFunc(pieces, func(a, b [2]int) int { return cmp.Compare(a[0], b[0]) })
+	slices.Sort(pieces)
 	for i := 1; i < len(pieces); i++ {
-		if pieces[i-1][0]+pieces[i-1][1] > pieces[i][0] {
-			return fmt.Errorf("records at %d and %d overlap: %w", pieces[i-1][0], pieces[i][0], ErrCorrupt)
+		if before, at := pieces[i-1]>>32, pieces[i]>>32; before+uint64(uint32(pieces[i-1])) > at {
+			return fmt.Errorf("records at %d and %d overlap: %w", before, at, ErrCorrupt)
 		}
 	}
 	dead := int(get32(v.seg, atDead))

@@ -49,10 +49,14 @@ func (s *Store) BeginAdoption(def stateapi.Definition) (*Adopting, error) {
 
 // Install adds the keys of an image that belong to the given shard.
 func (a *Adopting) Install(shard int, image []byte) error {
+	valid, err := table.Validate(image) // outside the lock, because images arrive from many hosts at once
+	if err != nil {
+		return err
+	}
 	first, _ := shardRange(shard, a.n.table.Shards())
 	a.n.mu.Lock()
 	defer a.n.mu.Unlock()
-	return a.n.table.InstallIn(image, first, uint8(bits.TrailingZeros(uint(a.n.table.Shards()))))
+	return a.n.table.InstallValid(valid, first, uint8(bits.TrailingZeros(uint(a.n.table.Shards()))))
 }
 
 // Apply applies a batch to the namespace's table.

@@ -81,7 +81,7 @@ func contents(t *testing.T, s *Store, def stateapi.Definition) (Opened, map[stri
 func TestTransferWhileChanging(t *testing.T) {
 	t.Parallel()
 	for i, c := range []struct {
-		shards uint32
+		shards int32
 		keys   int
 		drops  bool
 	}{{1, 3000, false}, {4, 3000, false}, {32, 100, false}, {32, 3000, true}} {

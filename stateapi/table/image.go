@@ -80,14 +80,15 @@ func checkImage(image []byte, before bool) (s Segment, runs []run, err error) {
 		return s, nil, fmt.Errorf("image: %w: %w", err, stateapi.ErrCorrupt)
 	}
 	seg := image[:segment.Length(image)]
+	outside := false
 	if !before {
-		if err := segment.Verify(seg); err != nil {
+		if outside, err = segment.VerifyOutside(seg); err != nil {
 			return s, nil, fmt.Errorf("image: %w: %w", err, stateapi.ErrCorrupt)
 		}
 	}
 	s = Segment{Prefix: segment.Prefix(seg), Depth: segment.Depth(seg), Position: segment.Position(seg)}
 	s.Next = after(s.Prefix, s.Depth)
-	if before && len(image) == len(seg) {
+	if !outside && len(image) == len(seg) {
 		return s, nil, nil
 	}
 	at := uint64(len(seg))
@@ -128,12 +129,36 @@ func (t *Table) InstallIn(image []byte, prefix uint64, depth uint8) error {
 	return t.install(image, prefix, depth, false)
 }
 
-func (t *Table) install(image []byte, prefix uint64, depth uint8, before bool) (err error) {
-	defer arena.Catch(debug.SetPanicOnFault(true), &err)
-	s, runs, err := checkImage(image, before)
+func (t *Table) install(image []byte, prefix uint64, depth uint8, before bool) error {
+	v, err := validate(image, before)
 	if err != nil {
 		return err
 	}
+	return t.InstallValid(v, prefix, depth)
+}
+
+// ValidImage is an image that has passed Validate.
+type ValidImage struct {
+	image   []byte
+	segment Segment
+	runs    []run
+}
+
+// Validate is the part of InstallIn that needs no table, so that many images can be validated in parallel. The
+// image must not change until it is installed.
+func Validate(image []byte) (ValidImage, error) { return validate(image, false) }
+
+func validate(image []byte, before bool) (v ValidImage, err error) {
+	defer arena.Catch(debug.SetPanicOnFault(true), &err)
+	v.image = image
+	v.segment, v.runs, err = checkImage(image, before)
+	return v, err
+}
+
+// InstallValid is InstallIn for an image that has been validated.
+func (t *Table) InstallValid(v ValidImage, prefix uint64, depth uint8) (err error) {
+	defer arena.Catch(debug.SetPanicOnFault(true), &err)
+	image, s, runs := v.image, v.segment, v.runs
 	if s.Depth >= depth && !within(s.Prefix, prefix, depth) {
 		return nil
 	}
