@@ -16,9 +16,9 @@ func TestDemoWithoutArguments(t *testing.T) {
 	must(t, os.WriteFile(u.path("gust/storm/conf/storm.yaml"), []byte("storm.scheduler: com.example.Own\n"), 0o644))
 	demo := u.start("gust", "demo")
 	u.await(demo, "The first tuple was acked")
-	u.await(demo, "all words")
+	u.await(demo, "\nwind ") // The first table may count only the first sentence.
 	demo.Stop()
-	if said := demo.Output(); !strings.Contains(said, "The demo has ended") || !strings.Contains(said, "\nwind ") {
+	if said := demo.Output(); !strings.Contains(said, "The demo has ended") || !strings.Contains(said, "all words") {
 		t.Errorf("the demo said:\n%s", said)
 	}
 	if left := u.files(); len(left) > 0 {
