@@ -33,6 +33,10 @@ type CutState struct {
 	Node    string `json:"node"`
 	Entries uint64 `json:"entries"`
 	Bytes   uint64 `json:"bytes"`
+	// Session and Commit change when the state is opened or changed. Connected is set while a client has it open.
+	Session   uint64 `json:"session"`
+	Commit    uint64 `json:"commit"`
+	Connected bool   `json:"connected,omitempty"`
 }
 
 // CutInfo describes a cut.

@@ -148,7 +148,7 @@ func (n *namespace) beginCut(s *Store, room *atomic.Int64) (*Cut, error) {
 	}
 	v, stats := &n.saved, n.table.Stats()
 	c := &Cut{
-		Info:   Info{Definition: v.Def, Commit: v.Commit, Entries: stats.Entries, Bytes: stats.Bytes},
+		Info:   Info{Definition: v.Def, Session: v.Session, Commit: v.Commit, Entries: stats.Entries, Bytes: stats.Bytes},
 		Finish: Finish{Commit: v.Commit, Prepared: v.Prepared, TxID: v.TxID, Pending: v.Batch, CommittedTx: v.LastTx, HasCommitted: v.HasLast},
 		store:  s, n: n, table: n.table, room: room,
 	}

@@ -112,7 +112,7 @@ func (n *namespace) checkOpen(d stateapi.Definition, resume uint64) error {
 		return n.faultError()
 	case was.Tasks != d.Tasks:
 		return fmt.Errorf("%s: it has %d tasks now and had %d: %w", name, d.Tasks, was.Tasks, stateapi.ErrTasks)
-	case was.Encoder != d.Encoder:
+	case !was.Accepts(d.Encoder):
 		return fmt.Errorf("%s: the encoder is %q and was %q: %w", name, d.Encoder, was.Encoder, stateapi.ErrEncoder)
 	case resume != 0 && n.saved.Session != 0 && n.saved.Session != resume:
 		return fmt.Errorf("%s: %w", name, stateapi.ErrFenced)

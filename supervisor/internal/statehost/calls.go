@@ -35,6 +35,7 @@ func (h *Host) operations(m *statecall.Mux) {
 	statecall.WriteLoad().HandleBody(m, h.writeLoad)
 	statecall.ListStaged().Handle(m, h.listStaged)
 	statecall.DropStaged().Handle(m, h.dropStaged)
+	statecall.ExpiryRecord().Handle(m, h.expiryRecord)
 }
 
 // calls is the state of a Host's operations.

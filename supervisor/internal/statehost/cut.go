@@ -40,6 +40,10 @@ func (h *Host) hold(ctx context.Context, scope statecall.Scope, q statecall.Hold
 	for i, task := range q.Tasks {
 		names[i] = scope.Name(task.Component, task.Index)
 	}
+	var connected map[uint64]struct{}
+	if m := h.Machine(); m != nil {
+		connected = m.Connected() // This precedes the cut, so a client that is not listed has made all its changes.
+	}
 	var delay time.Duration
 	if q.Delay {
 		delay = statecall.HoldTime
@@ -52,7 +56,8 @@ func (h *Host) hold(ctx context.Context, scope statecall.Scope, q statecall.Hold
 	states := make([]statecall.CutState, len(cuts))
 	for i, c := range cuts {
 		t.readers[q.Tasks[i]] = &cutReader{cut: c}
-		states[i] = statecall.CutState{Definition: c.Info.Definition, Entries: c.Info.Entries, Bytes: c.Info.Bytes}
+		states[i] = statecall.CutState{Definition: c.Info.Definition, Entries: c.Info.Entries, Bytes: c.Info.Bytes, Session: c.Info.Session, Commit: c.Info.Commit}
+		_, states[i].Connected = connected[c.Info.Session]
 		if c.Finish.HasCommitted {
 			states[i].Committed = &c.Finish.CommittedTx
 		}
