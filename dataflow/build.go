@@ -66,7 +66,9 @@ func (df *Dataflow) build() (*graph.Graph, error) {
 // layOut adds the stage that begins with first to g, and the edges that leave it.
 func (df *Dataflow) layOut(g *graph.Graph, heads []*node, first *node) {
 	spec := first.stage
-	stage := graph.Stage{Name: first.name, Kind: spec.kind, Tasks: spec.tasks, StateType: spec.stateType, Guarantee: spec.guarantee, Timed: first.timed}
+	stage := graph.Stage{
+		Name: first.name, Kind: spec.kind, Tasks: spec.tasks, StateType: spec.stateType, Guarantee: spec.guarantee, Timed: first.timed, Rescale: spec.rescale,
+	}
 	if stage.Tasks == 0 {
 		stage.Tasks = df.KeyGroups
 	}

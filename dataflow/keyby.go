@@ -71,7 +71,7 @@ func readKeyed[K comparable, T any](b *keyedBuilder[K], s KeyedStream[K, T], in 
 // finishKeyed adds the operator, and returns its main output.
 func finishKeyed[K comparable, O any](b *keyedBuilder[K], stateType string, create func(t *task, out graph.Consumer[O]) keyed.Operator) Stream[O] {
 	var out Stream[O]
-	b.spec.stateType = stateType
+	b.spec.stateType, b.spec.rescale = stateType, b.stage.Rescaler
 	b.spec.newHead = func(t *task) head { return create(t, emitter(t, out)) }
 	n := addKeyed(b.spec)
 	n.fail(b.stage.Err())

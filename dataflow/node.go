@@ -99,6 +99,8 @@ type stageSpec struct {
 	inputs []input
 	// newHead creates the operator for one task. It opens nothing.
 	newHead func(t *task) head
+	// rescale is that of graph.Stage.
+	rescale func(from, to int) graph.Rescaler
 }
 
 // exchange describes how records of type T reach an operator that has state.

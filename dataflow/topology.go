@@ -22,8 +22,8 @@ import (
 // same dataflow there. The key topology.environment in [Dataflow.Conf] sets variables for the workers.
 //
 // A job that is killed and then submitted again under the same name continues from its last checkpoint, even with a new build. Operators
-// find their state by name. The submit is refused if one is missing and not listed in [Dataflow.Removed], or if its number of tasks or
-// the type of its state has changed.
+// find their state by name. The submit is refused if one is missing and not listed in [Dataflow.Removed], if the type of its state has
+// changed, or if its number of tasks has changed without "gust state rescale".
 func (df *Dataflow) Topology() *component.Topology {
 	t := df.job().Topology(df.name, df.Workers)
 	for key, value := range df.Conf {

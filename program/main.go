@@ -13,6 +13,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/gust-stream/gust/internal/regroup"
 	"github.com/gust-stream/gust/multilang/component"
 )
 
@@ -58,6 +59,9 @@ type mode struct {
 func run(t *component.Topology, args []string, out, errs io.Writer) error {
 	if len(args) > 0 && args[0] == "worker" {
 		return work(t, args[1:])
+	}
+	if len(args) == 1 && args[0] == regroup.Flag {
+		return rescaleStage(t)
 	}
 	var m mode
 	flags := flag.NewFlagSet(t.Name(), flag.ContinueOnError)

@@ -55,6 +55,8 @@ type Stage struct {
 	Timed bool
 	// New creates the operator of one task. It opens nothing.
 	New func(Context) Operator
+	// Rescale divides the state that a keyed stage has written with one number of tasks among another. It is nil for sources and sinks.
+	Rescale func(from, to int) Rescaler
 }
 
 // Routing says how an edge's records find their task.

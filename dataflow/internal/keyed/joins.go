@@ -31,6 +31,7 @@ func WindowJoin[K comparable, L, R, O any](
 	s *Stage[K], leftKey func(L) K, rightKey func(R) K, shape Shape, join func(progress.Range, L, R) O,
 ) (Input[L], Input[R], Plan[O]) {
 	left, right, both := newLane[L](s, recordBatch), newLane[R](s, recordBatch), newLane[sides[L, R]](s, partialBatch)
+	storesWindows(both, shape)
 	addLeft := func(accs []sides[L, R], at []slot, values []L, _ []int64) {
 		for i, s := range at {
 			accs[s.index()].left = append(accs[s.index()].left, values[i])

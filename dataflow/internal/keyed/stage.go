@@ -68,6 +68,8 @@ type Stage[K comparable] struct {
 	blame  func(record, recovered any) error
 	limits limits
 	err    error
+	// rescaleWindows is nil unless the state consists of panes.
+	rescaleWindows func(from, to int) graph.Rescaler
 }
 
 // NewStage describes the operator with the given name. blame describes a panic in a user's function; its record may be nil.

@@ -67,6 +67,7 @@ func Aggregate[K comparable, T, A, O any](
 	s *Stage[K], key func(T) K, shape Shape, kind string, fold Fold[T, A], result func(key K, window progress.Range, acc *A) O,
 ) (Input[T], Plan[O]) {
 	lanes := newFoldLanes(s, fold)
+	storesWindows(lanes.partials, shape)
 	return lanes.input(key, fold, &shape), Plan[O]{
 		StateType: fmt.Sprintf("windows/1; %v; key %s; %s %s", shape, s.keys.Signature, kind, lanes.partials.values.Signature),
 		New: func(c graph.Context, out graph.Consumer[O]) Operator {
