@@ -33,7 +33,7 @@ machine unless you pass --all-machines.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newStateList(), newStateGet(), newStateScan(), newStateShow(), newStateVerify(), newStateRestore(), newStateRemove(),
-		newStateConflicts(), newStateResolve(), newStateExport(), newStateImport(), newStateExports(), newStateServe())
+		newStateConflicts(), newStateResolve(), newStateExport(), newStateImport(), newStateExports(), newStateRescale(), newStateServe())
 	return cmd
 }
 

@@ -52,6 +52,7 @@ Either all states are imported or none. The command returns when they have their
 	cmd.Flags().StringVar(&i.id, "export", "", "id of the export (default the newest)")
 	cmd.Flags().BoolVar(&i.force, "force", false, "replace all keyed states that the topology has")
 	cmd.Flags().BoolVar(&i.noWait, "no-wait", false, "return before the states have their replicas")
+	addRedisImport(cmd, &i)
 	return cmd
 }
 

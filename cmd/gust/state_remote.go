@@ -65,6 +65,11 @@ type transferReport struct {
 
 // reportTransfer shows progress until stop is called. verb is what the command is doing.
 func reportTransfer(ctx context.Context, out io.Writer, verb string) (r *transferReport, stop func()) {
+	return reportProgress(ctx, out, verb, termtext.Bytes)
+}
+
+// reportProgress is reportTransfer for any unit.
+func reportProgress(ctx context.Context, out io.Writer, verb string, unit func(uint64) string) (r *transferReport, stop func()) {
 	r = &transferReport{out: out}
 	file, ok := out.(*os.File)
 	terminal, every := ok && term.IsTerminal(int(file.Fd())), loggedProgress
@@ -77,7 +82,7 @@ func reportTransfer(ctx context.Context, out io.Writer, verb string) (r *transfe
 		for clock.Wait(ctx, every) == nil {
 			done, total := r.Done.Load(), r.Total.Load()
 			total = max(total, done, 1)
-			r.print(fmt.Sprintf("%s: %s of %s (%d %%)", verb, termtext.Bytes(uint64(done)), termtext.Bytes(uint64(total)), 100*done/total), terminal)
+			r.print(fmt.Sprintf("%s: %s of %s (%d %%)", verb, unit(uint64(done)), unit(uint64(total)), 100*done/total), terminal)
 		}
 	})
 	return r, sync.OnceFunc(func() {

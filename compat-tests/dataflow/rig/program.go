@@ -33,7 +33,7 @@ func Setting(name string) string { return os.Getenv(settingPrefix + name) }
 
 // Serve acts as the dataflow's program and exits, if this process was started as one. Otherwise it returns.
 func Serve(build func() *dataflow.Dataflow) {
-	if len(os.Args) < 2 || !slices.Contains([]string{"worker", "--describe", "--component"}, os.Args[1]) {
+	if len(os.Args) < 2 || !slices.Contains([]string{"worker", "--describe", "--component", "--rescale-stage"}, os.Args[1]) {
 		return
 	}
 	df, environment := build(), map[string]any{}

@@ -100,8 +100,10 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		return err
 	}
 	var known []statestore.StateComponent
-	for _, report := range reports {
-		known = append(known, slices.DeleteFunc(report.Components, func(line statestore.StateComponent) bool { return !rc.Retained(line) })...)
+	for node, report := range reports {
+		known = append(known, slices.DeleteFunc(report.Components, func(line statestore.StateComponent) bool {
+			return !rc.Retained(line) || rc.superseded(node, line)
+		})...)
 	}
 	for component := range tasks { // Inventories omit replicas, and arrive late after the cluster state was lost.
 		for _, count := range rc.currentSnapshot().tasks[stateapi.Name{Topology: name, Owner: owner, Component: component}] {
@@ -119,8 +121,9 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 			continue
 		}
 		if c.Conf.String(config.GustStateOnChange, refuseChange) != dropChanged {
-			return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; set %s to %s, or remove them with gust state rm, to start with empty state",
-				line.Component, line.Tasks, now, config.GustStateOnChange, dropChanged)
+			return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; to keep the state, first run: gust state rescale %s %s=%d; "+
+				"to start with empty state, set %s to %s, or remove it with gust state rm",
+				line.Component, line.Tasks, now, name, component, now, config.GustStateOnChange, dropChanged)
 		}
 		drop = append(drop, component)
 	}
@@ -152,6 +155,13 @@ func (rc *Controller) CheckFormerOwners(ctx context.Context, name, home, user st
 		}
 	}
 	return nil
+}
+
+// superseded reports whether a line comes from a supervisor that is down, and the component's records all have another number of tasks.
+// The state has then been rescaled or replaced since that supervisor's last report.
+func (rc *Controller) superseded(node string, line statestore.StateComponent) bool {
+	counts := rc.currentSnapshot().tasks[stateapi.Name{Topology: line.Topology, Owner: line.Owner, Component: line.Component}]
+	return len(counts) > 0 && !slices.Contains(counts, line.Tasks) && rc.Model.Supervisors()[node] == nil
 }
 
 // Retained reports whether a component in a supervisor's inventory is still within gust.state.retain.secs.

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file has a dataflow's program divide the states of its stages. Package regroup describes the protocol.
+
+package rescale
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/internal/cli/submit"
+	"github.com/gust-stream/gust/internal/regroup"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/topology"
+)
+
+// planDataflow plans a change for every stage, because each task records the numbers of tasks of all stages.
+func (r *run) planDataflow(ctx context.Context) (changes []*change, _ error) {
+	program, err := submit.Describe(ctx, r.Program)
+	if err != nil {
+		return nil, err
+	}
+	stages, shared := topology.StagesOf(program.Storm), false
+	if stages == nil {
+		return nil, fmt.Errorf("%s is not a dataflow; name the bolts to rescale, as in count=8", r.Program)
+	}
+	for _, component := range componentsOf(r.old.states) {
+		name, _, _ := strings.Cut(component, "@") // the second replica
+		var tasks int32
+		if i := slices.IndexFunc(stages, func(s topology.Stage) bool { return s.Name == name }); i >= 0 {
+			tasks, shared = stages[i].Tasks, true
+		}
+		c, err := newChange(r.old.states, component, tasks)
+		if err != nil {
+			return nil, err
+		}
+		if c.def.Encoder != stateapi.DataflowEncoder {
+			return nil, c.refuse(errors.New("its state is not that of a dataflow"))
+		}
+		c.fill = func(ctx context.Context, to *newStates) (uint64, error) { return r.runProgram(ctx, c, name, to) }
+		changes = append(changes, c)
+	}
+	if !shared {
+		return nil, fmt.Errorf("%s has none of the operators that have state: %s", r.Program, strings.Join(componentsOf(r.old.states), ", "))
+	}
+	return changes, nil
+}
+
+// runProgram passes the old entries of a stage through the program.
+func (r *run) runProgram(ctx context.Context, c *change, stage string, to *newStates) (entries uint64, _ error) {
+	path, err := filepath.Abs(r.Program)
+	if err != nil {
+		return 0, err
+	}
+	answers, theirs, err := os.Pipe()
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = answers.Close() }() // it is only read
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, path, regroup.Flag)
+	cmd.ExtraFiles, cmd.Stderr, cmd.WaitDelay = []*os.File{theirs}, &stderr, time.Second
+	requests, err := cmd.StdinPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err := errors.Join(err, theirs.Close()); err != nil {
+		return 0, fmt.Errorf("start %s: %w", r.Program, err)
+	}
+	defer context.AfterFunc(ctx, func() { _ = answers.Close() })()
+	var group errgroup.Group
+	stopOn := func(err error) error {
+		if err != nil && !programEnded(err) {
+			cancel(err)
+		}
+		return err
+	}
+	group.Go(func() (err error) {
+		entries, err = r.sendStage(ctx, c, stage, regroup.NewWriter(requests))
+		return stopOn(err)
+	})
+	group.Go(func() error { return stopOn(receiveStage(ctx, bufio.NewReader(answers), int(c.To), to)) })
+	err = group.Wait()
+	exit := cmd.Wait()
+	if cause := context.Cause(ctx); cause != nil {
+		return 0, cause
+	}
+	if !programEnded(err) {
+		return entries, err
+	}
+	if strings.Contains(stderr.String(), "not defined: "+regroup.Flag[1:]) {
+		return 0, fmt.Errorf("%s was built with a release of gust that cannot rescale; build it again", r.Program)
+	}
+	return 0, fmt.Errorf("%s: %.2000s (%v)", r.Program, strings.TrimSpace(stderr.String()), exit) //nolint:errorlint // its exit status is not ours
+}
+
+// endedError marks the failure of a pipe to the program, whose own message then gives the reason.
+type endedError struct{ error }
+
+func programEnded(err error) bool {
+	_, ok := errors.AsType[endedError](err)
+	return ok
+}
+
+func ofPipe(err error) error {
+	if errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return endedError{err}
+	}
+	return err
+}
+
+// sendStage writes all frames to the program, and returns the number of old entries.
+func (r *run) sendStage(ctx context.Context, c *change, stage string, w *regroup.Writer) (uint64, error) {
+	request, err := json.Marshal(regroup.Request{Version: regroup.Version, Stage: stage, From: int(c.From), To: int(c.To)})
+	if err != nil {
+		return 0, err
+	}
+	if err := w.Write(regroup.Frame{Kind: regroup.Begin, Body: request}); err != nil {
+		return 0, ofPipe(err)
+	}
+	var entries atomic.Uint64
+	for _, kind := range []regroup.Kind{regroup.Survey, regroup.Route} {
+		err := r.old.each(ctx, c, func(_ context.Context, task int, read reading) error {
+			var batch stateapi.Batch
+			flush := func() error {
+				defer batch.Reset()
+				if kind == regroup.Route {
+					entries.Add(uint64(batch.Len())) //nolint:gosec // a count
+					r.advance(batch.Len())
+				}
+				return ofPipe(w.Write(regroup.Frame{Kind: kind, Task: task, Body: batch.Bytes()}))
+			}
+			_, err := read(func(key, value []byte) error {
+				if batch.Put(key, value); len(batch.Bytes()) < regroup.BatchBytes {
+					return nil
+				}
+				return flush()
+			})
+			if err != nil {
+				return err
+			}
+			return flush()
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
+	return entries.Load(), ofPipe(w.Write(regroup.Frame{Kind: regroup.End}))
+}
+
+func receiveStage(ctx context.Context, answers io.Reader, tasks int, to *newStates) error {
+	for {
+		f, err := regroup.Read(answers, tasks)
+		if err != nil || f.Kind == regroup.End {
+			return ofPipe(err)
+		}
+		if to.has(f.Task) {
+			if err := to.send(ctx, f.Task, f.Body); err != nil {
+				return err
+			}
+		}
+	}
+}

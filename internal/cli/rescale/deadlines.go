@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file keeps the remaining time of entries that have a time to live. Each task counts it on a clock of its own.
+
+package rescale
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/gust-stream/gust/internal/expiry"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// clocks has the record of each old task, and the one that all new tasks get.
+type clocks struct {
+	old  []expiry.Record
+	next expiry.Record
+}
+
+func (o *oldStates) readClocks(ctx context.Context, c *change) (k clocks, err error) {
+	k.old = make([]expiry.Record, c.From)
+	for task := range k.old {
+		s := &o.states[c.first+task]
+		value, err := statecall.ExpiryRecord().Ask(ctx, o.caller, o.scope, s.Node, statecall.TaskOf(s.Name))
+		if err == nil && value != nil {
+			k.old[task], err = expiry.Parse(value)
+		}
+		if err != nil {
+			return k, fmt.Errorf("task %d: %w", task, err)
+		}
+	}
+	k.next, err = expiry.Merge(k.old)
+	return k, err
+}
+
+// start gives the new states their record.
+func (k clocks) start(ctx context.Context, to *newStates) (err error) {
+	if k.next.Phase == expiry.Off {
+		return nil
+	}
+	var batch stateapi.Batch
+	batch.Put([]byte(expiry.Key), k.next.Bytes())
+	for i := 0; i < len(to.batches) && err == nil; i++ {
+		err = to.send(ctx, to.first+i, batch.Bytes())
+	}
+	return err
+}
+
+// carry wraps the reading of an old task, so that it has no reserved keys and no expired entries, and its deadlines are on the new clock.
+func (k clocks) carry(task int, read reading) reading {
+	var buffer []byte
+	convert := func(stored []byte) (value []byte, keep bool) {
+		if k.next.Phase == expiry.Off { // A prepared batch may still delete a reserved key.
+			return stored, true
+		}
+		buffer, keep = k.old[task].Carry(buffer[:0], stored, k.next)
+		return buffer, keep
+	}
+	return func(yield func(key, value []byte) error) ([]byte, error) {
+		prepared, err := read(func(key, stored []byte) error {
+			if value, keep := convert(stored); keep && !expiry.Reserved(key) {
+				return yield(key, value)
+			}
+			return nil
+		})
+		if err != nil || prepared == nil {
+			return nil, err
+		}
+		var batch stateapi.Batch
+		err = stateapi.Operations(prepared, func(op byte, key, stored []byte) error {
+			switch value, keep := convert(stored); {
+			case expiry.Reserved(key):
+			case op != stateapi.OpDelete && keep:
+				batch.Put(key, value)
+			default:
+				batch.Delete(key)
+			}
+			return nil
+		})
+		return batch.Bytes(), err
+	}
+}

@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file reads the old states, as often as needed, and notices if they change.
+
+package rescale
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/table"
+)
+
+const (
+	// workersTimeout is how long the workers of a killed topology may take to end, and workersPause is the interval of looking.
+	workersTimeout = 2 * time.Minute
+	workersPause   = 200 * time.Millisecond
+	// readers is the number of states that are read at once.
+	readers = 8
+)
+
+var (
+	errChanged = errors.New("the state has been used meanwhile; run the command again")
+	// errEnough ends the reading of one state early.
+	errEnough = errors.New("enough entries were read")
+)
+
+// oldStates are the states of a topology as they were when its last worker had ended.
+type oldStates struct {
+	caller statecall.Caller
+	scope  statecall.Scope
+	states []statecall.CutState
+	// late has, for a state that missed the commit of a checkpoint which others have committed, the changes of that checkpoint. A nil value
+	// is a deletion.
+	late []map[string][]byte
+}
+
+func openOldStates(ctx context.Context, c statecall.Caller, scope statecall.Scope) (*oldStates, error) {
+	for deadline := time.Now().Add(workersTimeout); ; {
+		listing, err := statecall.List().Ask(ctx, c, scope, "", struct{}{})
+		if err != nil {
+			return nil, err
+		}
+		if listing.Running {
+			return nil, fmt.Errorf("topology %s is running; kill it, and wait until storm list no longer shows it", scope.Topology)
+		}
+		cut, err := statecall.OpenCut(ctx, c, scope)
+		if err != nil {
+			return nil, err
+		}
+		i := slices.IndexFunc(cut.States, func(s statecall.CutState) bool { return s.Connected })
+		if i < 0 {
+			defer cut.Close(ctx)
+			o := &oldStates{caller: c, scope: cut.Scope, states: cut.States, late: make([]map[string][]byte, len(cut.States))}
+			return o, o.readLate(ctx, cut)
+		}
+		cut.Close(ctx)
+		if time.Now().After(deadline) {
+			return nil, fmt.Errorf("a worker still has the state of %s open after %v", statecall.TaskOf(cut.States[i].Name), workersTimeout)
+		}
+		if err := clock.Wait(ctx, workersPause); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// readLate fills late. The changes come at the end of a state's records, but must be known before its entries are passed on.
+func (o *oldStates) readLate(ctx context.Context, cut *statecall.Cut) error {
+	for i := range o.states {
+		if !cut.Completes(i) {
+			continue
+		}
+		o.late[i] = map[string][]byte{}
+		err := cut.Read(ctx, i, func(r statecall.Record) error {
+			if r.Kind != statecall.Batch {
+				return nil
+			}
+			return stateapi.Operations(r.Data, func(op byte, key, value []byte) error {
+				if o.late[i][string(key)] = nil; op != stateapi.OpDelete {
+					o.late[i][string(key)] = append([]byte{}, value...)
+				}
+				return nil
+			})
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// open begins another cut, which must show the same states.
+func (o *oldStates) open(ctx context.Context) (*statecall.Cut, error) {
+	cut, err := statecall.OpenCut(ctx, o.caller, o.scope)
+	if err != nil {
+		return nil, err
+	}
+	if !slices.EqualFunc(o.states, cut.States, func(a, b statecall.CutState) bool {
+		return a.Definition == b.Definition && a.Session == b.Session && a.Commit == b.Commit && !b.Connected
+	}) {
+		cut.Close(ctx)
+		return nil, errChanged
+	}
+	return cut, nil
+}
+
+// confirm returns an error if a state has changed.
+func (o *oldStates) confirm(ctx context.Context) error {
+	cut, err := o.open(ctx)
+	if err == nil {
+		cut.Close(ctx)
+	}
+	return err
+}
+
+// reading reads the state of one task. It yields each committed entry once, and returns the prepared batch, if any.
+type reading func(yield func(key, value []byte) error) (prepared []byte, err error)
+
+// each calls visit for all old tasks of a change, for several at once.
+func (o *oldStates) each(ctx context.Context, c *change, visit func(ctx context.Context, task int, read reading) error) error {
+	cut, err := o.open(ctx)
+	if err != nil {
+		return err
+	}
+	defer cut.Close(ctx)
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.SetLimit(readers)
+	for task := range int(c.From) {
+		group.Go(func() error {
+			return visit(groupCtx, task, func(yield func(key, value []byte) error) ([]byte, error) {
+				return o.read(groupCtx, cut, c.first+task, yield)
+			})
+		})
+	}
+	return group.Wait()
+}
+
+func (o *oldStates) read(ctx context.Context, cut *statecall.Cut, i int, yield func(key, value []byte) error) (prepared []byte, err error) {
+	late, current := o.late[i], yield
+	if late != nil {
+		current = func(key, value []byte) error {
+			if _, replaced := late[string(key)]; replaced {
+				return nil
+			}
+			return yield(key, value)
+		}
+	}
+	err = cut.Read(ctx, i, func(r statecall.Record) error {
+		switch {
+		case r.Kind == statecall.Image:
+			return table.EachOfImage(r.Data, r.Prefix, r.Depth, current)
+		case r.Kind == statecall.Prepared:
+			prepared = bytes.Clone(r.Data)
+		case late == nil:
+			return errChanged
+		}
+		return nil
+	})
+	for key, value := range late {
+		if err == nil && value != nil {
+			err = yield([]byte(key), value)
+		}
+	}
+	return prepared, err
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file checks that a key is where the fields grouping sends it, and finds its new task.
+
+package rescale
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/gust-stream/gust/worker/grouping"
+)
+
+// placer places the keys of one format. It is not safe for concurrent use.
+type placer struct {
+	format   keyFormat
+	decode   func(key []byte) (any, error)
+	from, to int32
+	single   [1]any
+}
+
+func newPlacer(f keyFormat, encoder string, from, to int32) *placer {
+	return &placer{format: f, decode: f.newDecoder(encoder), from: from, to: to}
+}
+
+// place returns the new task of a key that was found on an old one.
+func (p *placer) place(task int, key []byte) (int, error) {
+	value, err := p.decode(key)
+	if err != nil {
+		return 0, fmt.Errorf("the key %s of task %d cannot be read as %s: %w", show(key), task, p.format.name, err)
+	}
+	values, several := value.([]any)
+	if !several || !p.format.fields {
+		p.single[0] = value
+		values = p.single[:]
+	}
+	// The index among from*to tasks determines both indexes, so the key is hashed once. Neither number exceeds MaxTasks.
+	index := grouping.Index(values, p.from*p.to)
+	if own := int(index % p.from); own != task {
+		return 0, fmt.Errorf("the key %s is on task %d of %d, but a fields grouping by that value sends it to task %d; "+
+			"a state can be rescaled only if its keys are the values that the bolt's input is grouped by", show(value), task, p.from, own)
+	}
+	return int(index % p.to), nil
+}
+
+// sampleKeys is the number of keys of each task from which their format is inferred.
+const sampleKeys = 1000
+
+// sample has some keys of each old task.
+type sample [][][]byte
+
+// add keeps a key, and reports whether the task needs more. Different tasks may call it at once.
+func (s sample) add(task int, key []byte) bool {
+	s[task] = append(s[task], bytes.Clone(key))
+	return len(s[task]) < sampleKeys
+}
+
+// fit returns the new task of each key.
+func (s sample) fit(p *placer) (tasks []int, err error) {
+	for task, keys := range s {
+		for _, key := range keys {
+			next, err := p.place(task, key)
+			if err != nil {
+				return nil, err
+			}
+			tasks = append(tasks, next)
+		}
+	}
+	return tasks, nil
+}
+
+// choose returns the format that explains where the sample's keys are. It fails if there is none, or if several do and would move some
+// key to different tasks.
+func (s sample) choose(candidates []*placer) (keyFormat, error) {
+	var names []string
+	var chosen keyFormat
+	var refusal error
+	outcomes := map[string]bool{}
+	for _, p := range candidates {
+		switch tasks, err := s.fit(p); {
+		case err == nil:
+			if names, outcomes[fmt.Sprint(tasks)] = append(names, p.format.name), true; len(names) == 1 {
+				chosen = p.format
+			}
+		case refusal == nil:
+			refusal = err
+		}
+	}
+	switch {
+	case len(names) == 0:
+		return chosen, refusal
+	case len(outcomes) > 1:
+		return chosen, fmt.Errorf("its keys do not show how they stand for the grouped value; name their format with --keys, as one of %s",
+			strings.Join(names, ", "))
+	}
+	return chosen, nil
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file decides which states change, and what the new ones have in common.
+
+package rescale
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// change is the work for the states of one component.
+type change struct {
+	Component
+	// def and progress are those of all new states, apart from the task's index.
+	def      stateapi.Definition
+	progress statecall.Progress
+	// first is the index of the state of task 0 in the cut. Those of the other tasks follow it.
+	first    int
+	estimate uint64
+	// fill sends the entries of some new tasks, and returns the number of entries that it has read.
+	fill func(ctx context.Context, to *newStates) (entries uint64, err error)
+}
+
+func (c *change) refuse(err error) error {
+	return fmt.Errorf("cannot rescale %s, and nothing was changed: %w", c.Component.Component, err)
+}
+
+// componentsOf returns the components that have states, in the order of the cut.
+func componentsOf(states []statecall.CutState) (components []string) {
+	for _, s := range states {
+		components = append(components, s.Component)
+	}
+	return slices.Compact(components)
+}
+
+// newChange plans to give a component that has states another number of tasks. With to == 0, the number stays.
+func newChange(states []statecall.CutState, component string, to int32) (*change, error) {
+	first := slices.IndexFunc(states, func(s statecall.CutState) bool { return s.Component == component })
+	def := states[first].Definition
+	if to == 0 {
+		to = def.Tasks
+	}
+	c := &change{Component: Component{Component: component, From: def.Tasks, To: to}, def: def, first: first}
+	if to < 1 || max(to, def.Tasks) > MaxTasks {
+		return nil, c.refuse(fmt.Errorf("the number of tasks must be from 1 to %d", MaxTasks))
+	}
+	for task := range def.Tasks {
+		i := first + int(task)
+		if i >= len(states) || states[i].Component != component || states[i].Task != task || states[i].Tasks != def.Tasks {
+			return nil, c.refuse(fmt.Errorf("task %d of %d has no state in this site; let all tasks run here once", task, def.Tasks))
+		}
+		if err := c.include(&states[i]); err != nil {
+			return nil, c.refuse(err)
+		}
+	}
+	c.def.Tasks = to
+	return c, nil
+}
+
+// include accounts for an old state. If any has prepared a checkpoint, all new states get a prepared batch for it, even an empty one,
+// because the checkpoint spout may tell every task to commit it.
+func (c *change) include(s *statecall.CutState) error {
+	switch {
+	case c.def.Imported() && c.def.Accepts(s.Encoder):
+		c.def.Encoder = s.Encoder
+	case !s.Accepts(c.def.Encoder):
+		return fmt.Errorf("its tasks have different encoders, %q and %q", c.def.Encoder, s.Encoder)
+	}
+	if s.Prepared != nil {
+		if other := c.progress.Prepared; other != nil && *other != *s.Prepared {
+			return fmt.Errorf("its tasks have prepared different transactions, %d and %d; let them commit or roll back first", *other, *s.Prepared)
+		}
+		c.progress.Prepared = s.Prepared
+	}
+	if s.Committed != nil && (c.progress.Committed == nil || *s.Committed > *c.progress.Committed) {
+		c.progress.Committed = s.Committed
+	}
+	c.estimate += s.Entries
+	return nil
+}
+
+// checkBolts returns an error unless all named components are bolts with state.
+func checkBolts(states []statecall.CutState, named []string) error {
+	var known []string
+	for _, s := range states {
+		if s.Encoder == stateapi.DataflowEncoder {
+			return errors.New("this topology is a dataflow; set KeyGroups in its program, and name the new build with --program")
+		}
+		if base, _, _ := strings.Cut(s.Component, "/"); !strings.HasPrefix(base, "$") && !slices.Contains(known, base) {
+			known = append(known, base)
+		}
+	}
+	for _, component := range named {
+		if !slices.Contains(known, component) {
+			return fmt.Errorf("no bolt %q has keyed state; those that have are: %s", component, strings.Join(known, ", "))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file takes the steps of a rescale.
+
+package rescale
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/gust-stream/gust/internal/statecall"
+)
+
+// MaxTasks is the highest number of tasks that a topology can have.
+const MaxTasks = 32767
+
+// Options say what to rescale. Either Tasks or Program is set.
+type Options struct {
+	Scope statecall.Scope
+	// Tasks has the new number of tasks of each bolt.
+	Tasks map[string]int32
+	// Keys is one of KeyFormats. If it is empty, the format is inferred from the keys.
+	Keys string
+	// TrustKeys permits rescaling the state of a single task, whose keys cannot be checked.
+	TrustKeys bool
+	// Program is the new build of a dataflow.
+	Program string
+	// Progress, if not nil, is told how many entries have been moved, and roughly how many there are. It may be called concurrently.
+	Progress func(done, total uint64)
+}
+
+// Result describes a rescale. Components is empty if all states had the wanted numbers of tasks already.
+type Result struct {
+	Topology   string      `json:"topology"`
+	Owner      string      `json:"owner"`
+	Components []Component `json:"components"`
+}
+
+// Component describes the states of one component that were rescaled.
+type Component struct {
+	Component string `json:"component"`
+	From      int32  `json:"from"`
+	To        int32  `json:"to"`
+	// Entries counts the committed entries of the old states.
+	Entries uint64 `json:"entries"`
+	// Keys is the format of a bolt's keys.
+	Keys string `json:"keys,omitempty"`
+}
+
+// run is one rescale.
+type run struct {
+	Options
+	old  *oldStates
+	load *statecall.Load
+
+	done  atomic.Uint64
+	total uint64
+}
+
+// Run rescales a topology's states, and returns when the topology can be submitted with the new numbers of tasks.
+func Run(ctx context.Context, c statecall.Caller, o Options) (Result, error) {
+	old, err := openOldStates(ctx, c, o.Scope)
+	if err != nil {
+		return Result{}, err
+	}
+	r := &run{Options: o, old: old}
+	result := Result{Topology: old.scope.Topology, Owner: old.scope.Owner, Components: []Component{}}
+	plan := r.planBolts
+	if o.Program != "" {
+		plan = r.planDataflow
+	}
+	changes, err := plan(ctx)
+	if err != nil || !slices.ContainsFunc(changes, func(c *change) bool { return c.From != c.To }) {
+		return result, err
+	}
+	options := statecall.LoadOptions{Force: true}
+	for _, c := range changes {
+		options.Components = append(options.Components, c.Component.Component)
+		r.total += c.estimate * uint64(waves(c.To)) //nolint:gosec // positive
+	}
+	if r.load, err = statecall.BeginLoad(ctx, c, old.scope, options); err != nil {
+		return result, err
+	}
+	defer r.load.Close(ctx)
+	for _, c := range changes {
+		if err := r.stage(ctx, c); err != nil {
+			return result, c.refuse(err)
+		}
+		if c.From != c.To {
+			result.Components = append(result.Components, c.Component)
+		}
+	}
+	if err := old.confirm(ctx); err != nil {
+		return result, fmt.Errorf("nothing was changed: %w", err)
+	}
+	if err := r.load.Commit(ctx); err != nil {
+		return result, err
+	}
+	if err := r.load.Await(ctx, false); err != nil {
+		return result, fmt.Errorf("the state is rescaled, but may not be ready for a submit yet: %w", err)
+	}
+	return result, nil
+}
+
+// advance counts entries that have been read for the new states.
+func (r *run) advance(entries int) {
+	if done := r.done.Add(uint64(entries)); r.Progress != nil { //nolint:gosec // a count
+		r.Progress(done, max(done, r.total))
+	}
+}
