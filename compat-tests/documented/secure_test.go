@@ -29,7 +29,6 @@ storm.log.dir: $HOME/logs
 supervisor.slots.ports: [6700, 6701]
 topology.state.provider: io.github.guststream.state.KeyValueStateProvider
 gust.state.peers.port: 6630
-storm.nimbus.retry.times: 0
 gust.worker.cds.enabled: false
 worker.childopts: -Xmx192m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 topology.spout.wait.park.microsec: 10000
@@ -56,8 +55,9 @@ func TestSecurityPage(t *testing.T) {
 	t.Run("Ports", c.ports)
 	t.Run("Users", c.users)
 	t.Run("Renew", c.renew)
-	t.Run("Heartbeats", func(sub *testing.T) { c.heartbeats(sub, t) })
+	t.Run("Restart", func(sub *testing.T) { c.restart(sub, t) })
 	t.Run("DRPC", c.drpc)
+	t.Run("Outage", func(sub *testing.T) { c.outage(sub, t) })
 	t.Run("Revoke", c.revoke)
 }
 
@@ -76,7 +76,7 @@ func TestSecurityPageWithWorkersAsTheirOwners(t *testing.T) {
 		}
 	}
 	c.users(t)
-	c.heartbeats(t, t)
+	c.restart(t, t)
 }
 
 // newSecureCluster sets the cluster up and starts it. With asOwners, the supervisors run as root.
@@ -238,19 +238,6 @@ func (c *secureCluster) renew(t *testing.T) {
 	if err != nil || len(before) == 0 {
 		t.Errorf("%v: of %d ports, these have no new one: %v", err, len(before), old)
 	}
-	c.awaitAcks(t)
-}
-
-// heartbeats stops a supervisor, so that its workers report to Nimbus, and starts another for the rest of the outer test.
-func (c *secureCluster) heartbeats(t, outer *testing.T) {
-	const logs = "cat logs/workers-artifacts/words-*/*/worker.log"
-	h := c.hosts[1]
-	c.daemons[h.name+" supervisor"].Stop()
-	h.await(t, logs, `(?s)(heartbeat to local supervisor.*){3}`)
-	if log := h.run(t, logs); strings.Contains(log, "heartbeat to master") {
-		t.Errorf("a Java worker cannot report to Nimbus:\n%s", log[max(0, len(log)-6000):])
-	}
-	h.start(outer, "supervisor")
 	c.awaitAcks(t)
 }
 

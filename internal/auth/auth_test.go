@@ -230,6 +230,32 @@ func TestSASLInsideTLS(t *testing.T) {
 	required.says(certificate, "requires a SASL login")
 }
 
+func TestWorkersReachTheirSupervisorOverTLS(t *testing.T) {
+	t.Parallel()
+	ca := certtest.New(t)
+	conf := config.Conf{
+		config.SupervisorThriftTransport: tokenClass, config.GustTlsKeystorePath: ca.Issue(t, "daemon", time.Hour, "localhost"), config.GustTlsTruststorePath: ca.Trust,
+		config.NimbusThriftTlsClientKeystorePath: ca.Issue(t, "a worker", time.Hour), config.NimbusThriftTlsClientTruststorePath: ca.Trust,
+	}
+	for _, conf := range []config.Conf{conf, config.Merge(conf, config.Conf{config.GustSupervisorThriftTls: true})} {
+		supervisor, worker := serve(t, conf, auth.Supervisor), auth.WorkerClient(conf, auth.Supervisor)
+		supervisor.says(auth.LazyClient(conf, auth.Supervisor), "certificate|CN=daemon||")
+		supervisor.says(worker.WithToken(token), "token|ann||words-1")
+		supervisor.says(worker, "certificate|CN=a worker||")
+		// Not even a worker on the same machine gets in without TLS.
+		supervisor.says(auth.WorkerClient(config.Conf{config.SupervisorThriftTransport: digestClass}, auth.Supervisor).WithToken(token), "requires TLS")
+		supervisor.reports("requires TLS")
+	}
+}
+
+func TestChildoptsMayBeAList(t *testing.T) {
+	t.Parallel()
+	path := file(t, "[libdefaults]")
+	if got := auth.Krb5Conf(config.Conf{config.NimbusChildopts: []any{"-Xmx1g", "-Djava.security.krb5.conf=" + path}}); got != path {
+		t.Errorf("got %q, want %q", got, path)
+	}
+}
+
 func TestMachineIdentity(t *testing.T) {
 	t.Parallel()
 	ca := certtest.New(t)

@@ -83,7 +83,7 @@ func LazyClient(conf config.Conf, port Port) *Client {
 // WorkerClient is like LazyClient for a worker, which never uses the machine's key or a keytab. Under Kerberos it needs WithToken.
 func WorkerClient(conf config.Conf, port Port) *Client {
 	conf = conf.Clone()
-	// A worker is on its supervisor's machine, where gust's own TLS lets it log in without a certificate.
+	// A worker is on its supervisor's machine, where gust.supervisor.thrift.tls lets it log in with SASL and without a certificate.
 	for _, key := range []string{config.GustTlsKeystorePath, config.GustTlsTruststorePath, config.GustSupervisorThriftTls, config.StormDoAsUser} {
 		delete(conf, key)
 	}

@@ -24,7 +24,7 @@ const (
 func jvmOptions(conf config.Conf) []string {
 	options := []string{os.Getenv("STORM_JAR_JVM_OPTS")}
 	for _, daemon := range []string{"nimbus", "supervisor", "drpc", "ui", "logviewer"} {
-		options = append(options, conf.String(daemon+".childopts", ""))
+		options = append(options, strings.Join(conf.Strings(daemon+".childopts"), " "))
 	}
 	return options
 }

@@ -115,11 +115,11 @@ func transportOf(conf config.Conf, port Port) (transport, error) {
 			return t, fmt.Errorf("conf keys %s and %s: set only one of them", t.tlsKey, machineKey)
 		}
 	case machineKey != "" && conf.Bool(machineKey, false):
-		if t.tlsKey, t.machine = machineKey, true; port == Supervisor && !t.plugin.isSASL() {
+		if t.tlsKey, t.machine = machineKey, true; port == Supervisor && !t.plugin.isSASL() && t.plugin != tokenTLS {
 			return t, fmt.Errorf("conf key %s: workers hold no certificate of the machine, so they need a login; set %s to %s",
-				machineKey, config.SupervisorThriftTransport, stormPackage+"digest.DigestSaslTransportPlugin")
+				machineKey, config.SupervisorThriftTransport, tokenTLSClass)
 		}
-	case t.plugin == tokenTLS && (port == DRPC || port == DRPCInvocations):
+	case t.plugin == tokenTLS && port != Nimbus:
 		t.tlsKey, t.machine = key, true
 	case t.plugin.isTLS():
 		return t, fmt.Errorf("conf key %s: %s works only on a port that uses TLS; %s", key, class, howToUseTLS(port, machineKey))

@@ -49,12 +49,12 @@ func (t transport) serverStores() stores {
 }
 
 // clientStores returns the machine's stores for the daemons' calls to gust's TLS on supervisors. DRPC has no keys for clients, so its
-// callers use those that they have for Nimbus.
-func (t transport) clientStores() stores {
+// callers use those that they have for Nimbus. So do workers, which lack the machine's key, if their supervisor has tokenTLS.
+func (t transport) clientStores(conf config.Conf) stores {
 	switch {
-	case t.port == Supervisor && t.machine:
+	case t.port == Supervisor && t.machine && (t.plugin != tokenTLS || conf.String(config.GustTlsKeystorePath, "") != ""):
 		return machineStores()
-	case t.port == Supervisor:
+	case t.port == Supervisor && !t.machine:
 		return stores{
 			key:    storeKeys{config.SupervisorThriftTlsClientKeystorePath, config.SupervisorThriftTlsClientKeystorePassword},
 			trust:  storeKeys{config.SupervisorThriftTlsClientTruststorePath, config.SupervisorThriftTlsClientTruststorePassword},
@@ -126,7 +126,7 @@ func (t transport) serverTLS(conf config.Conf) (_ *tls.Config, validity func() e
 
 // prepareTLS fills in the client's TLS settings. It reads no files.
 func (c *Client) prepareTLS(conf config.Conf) error {
-	s := c.clientStores()
+	s := c.clientStores(conf)
 	key, trust := s.files(conf)
 	switch {
 	case trust.Path == "":

@@ -35,7 +35,7 @@ func jaasFiles(in Input) (paths, options []string) {
 		paths = append(paths, in.Conf.String(config.GustZookeeperJaasPath, ""))
 	}
 	for _, name := range DaemonNames() {
-		if own := in.Conf.String(name+".childopts", ""); in.runs(DaemonNamed(name)) {
+		if own := strings.Join(in.Conf.Strings(name+".childopts"), " "); in.runs(DaemonNamed(name)) {
 			paths, options = append(paths, jaas.Property([]string{own}, config.JavaSecurityAuthLoginConfig)), append(options, own)
 		}
 	}

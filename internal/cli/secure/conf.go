@@ -21,7 +21,7 @@ const (
 	storesPlaceholder = "@STORES@"
 
 	stormAuth = "org.apache.storm.security.auth."
-	// tlsPlugin gives Java clients TLS on DRPC's ports, and Java workers a token login over TLS. It is in gust-state.jar.
+	// tlsPlugin gives Java clients TLS on the ports of DRPC and the supervisors, and Java workers a token login over TLS. It is in gust-state.jar.
 	tlsPlugin = "io.github.guststream.security.TlsTransportPlugin"
 )
 
@@ -111,8 +111,7 @@ func (c *Cluster) hostConf(host *member) config.Conf {
 		config.NimbusThriftTlsTransport:               tlsPlugin,
 		config.TopologyWorkerNimbusThriftClientUseTls: true,
 		config.DrpcInvocationsThriftTransport:         tlsPlugin,
-		// Without a JAAS file the digest plug-in accepts only worker tokens.
-		config.SupervisorThriftTransport: stormAuth + "digest.DigestSaslTransportPlugin",
+		config.SupervisorThriftTransport:              tlsPlugin,
 
 		config.StormZookeeperServers:                 c.record.Roles.Zookeeper,
 		config.StormZookeeperSslEnable:               true,
@@ -141,7 +140,6 @@ func (c *Cluster) daemonConf(host *member) config.Conf {
 		config.StormZookeeperAuthPayload: daemonUser + ":" + c.record.Secrets.Zookeeper,
 		config.GustLogviewerSecret:       c.record.Secrets.Logviewer,
 		config.GustMetricsBearerFile:     storesPlaceholder + "/" + metricsToken,
-		config.GustSupervisorThriftTls:   true,
 		config.GustStateTls:              true,
 		config.GustMetricsTls:            true,
 		config.GustGatewayStreamsTls:     true,

@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
@@ -31,6 +33,11 @@ import org.apache.storm.thrift.transport.TTransportException;
 public final class TlsTransportPlugin implements ITransportPlugin {
     private static final String STORES = "nimbus.thrift.tls.client.";
     private static final int HANDSHAKE_MILLIS = 30_000;
+    private static final int KEPT_SESSIONS = 16;
+
+    // The last context, and the stores that it was made of. Both are guarded by the class.
+    private static SSLContext lastContext;
+    private static List<Object> lastStores;
 
     private ThriftConnectionType tokenType;
     private Map<String, Object> conf;
@@ -80,8 +87,26 @@ public final class TlsTransportPlugin implements ITransportPlugin {
         return new TSocket(socket);
     }
 
-    /** Reads the stores for each connection, so that a renewed certificate is used without a restart. */
+    /**
+     * Reads the stores again if they have changed, so that a renewed certificate is used without a restart. Reading them is slow, and a
+     * worker connects to its supervisor every second.
+     */
     private SSLContext context() throws IOException {
+        List<Object> stores = new ArrayList<>();
+        for (String kind : List.of("keystore", "truststore")) {
+            File file = new File(setting(kind + ".path"));
+            stores.add(List.of(file, file.lastModified(), file.length(), setting(kind + ".password")));
+        }
+        synchronized (TlsTransportPlugin.class) {
+            if (!stores.equals(lastStores)) {
+                lastContext = newContext();
+                lastStores = stores;
+            }
+            return lastContext;
+        }
+    }
+
+    private SSLContext newContext() throws IOException {
         try {
             KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             keys.init(store("keystore"), setting("keystore.password").toCharArray());
@@ -89,6 +114,7 @@ public final class TlsTransportPlugin implements ITransportPlugin {
             trust.init(store("truststore"));
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
+            context.getClientSessionContext().setSessionCacheSize(KEPT_SESSIONS);
             return context;
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException("read the stores in " + STORES + "*", e);
