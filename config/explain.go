@@ -65,6 +65,9 @@ func ExplainKey(conf Conf, key string, daemons Daemon) Explanation {
 	if worst.Effect != EffectHonoured || nothing(conf[key]) || isBuiltinDefault(key, conf[key]) {
 		return worst
 	}
+	if slices.Contains(daemonChildopts(), key) {
+		return explainChildopts(conf, key)
+	}
 	for _, group := range idleGroups {
 		if slices.Contains(group.keys, key) {
 			return Explanation{Effect: EffectNone, Reason: group.reason}

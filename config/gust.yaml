@@ -446,6 +446,7 @@ docs:
   blobstore.dir: Directory of the blob store; relative to the Storm home; unset means the local dir.
   drpc.http.port: HTTP port of the DRPC server; -1 turns it off.
   drpc.invocations.port: Port on which topologies fetch DRPC requests.
+  drpc.childopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
   drpc.port: Port on which DRPC clients call.
   drpc.max_buffer_size: Size in bytes of the largest DRPC message, which limits arguments and results.
   drpc.queue.size: Together with drpc.worker.threads, the number of requests of one function that may wait to be fetched.
@@ -454,10 +455,12 @@ docs:
   drpc.servers: Hosts of the DRPC servers.
   isolation.scheduler.machines: Topology name to the number of machines that it has for itself.
   java.library.path: Where workers look for native libraries.
+  logviewer.childopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
   logviewer.port: Port of the log viewer.
   nimbus.admins: Users who may do everything.
   nimbus.authorizer: Who may call what on Nimbus, by Storm's class name.
   nimbus.blobstore.class: Blob store of Nimbus, by Storm's class name.
+  nimbus.childopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
   nimbus.cleanup.inbox.freq.secs: Seconds between two rounds of deleting old uploads.
   nimbus.code.sync.freq.secs: Seconds between two checks of a standby Nimbus that it holds all blobs.
   nimbus.executors.perTopology: Maximum number of executors of a topology.
@@ -503,6 +506,7 @@ docs:
   storm.zookeeper.topology.auth.scheme: Scheme of the workers' ZooKeeper credentials.
   supervisor.blobstore.download.max_retries: How often a download is tried again.
   supervisor.blobstore.download.thread.count: How many blobs are downloaded at the same time.
+  supervisor.childopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
   supervisor.cpu.capacity: CPU that the workers of this machine may use together; 100 is one core.
   supervisor.enable: Whether the supervisor starts workers.
   supervisor.heartbeat.frequency.secs: Seconds between two reports of a supervisor to the cluster state.
@@ -552,6 +556,7 @@ docs:
   topology.readonly.users: "Who may only see this topology in the UI."
   topology.users: "Who may see and change this topology in the UI, where that has an authorizer."
   ui.actions.enabled: "Whether the UI may kill, rebalance and otherwise change topologies."
+  ui.childopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
   ui.disable.http.binding: "Whether ui.port stays closed where there is a ui.https.port."
   ui.disable.spout.lag.monitoring: "If false, the route lag asks the brokers that Kafka spouts name, see docs/reference/rest.md."
   ui.filter: "How the UI authenticates callers: Hadoop's AuthenticationFilter (Kerberos), gust.PasswordFile, gust.ProxyHeader or gust.ClientCertificate. See docs/reference/rest.md."

@@ -9,6 +9,9 @@ import (
 	"strings"
 )
 
+// idleWarning begins the warning about keys without effect.
+const idleWarning = "set, and without effect in gust: "
+
 // idleGroup is an entry of without_effect in support.yaml.
 type idleGroup struct {
 	reason string // "" if there is nothing to add
@@ -29,7 +32,7 @@ func warnIdle(set, defaults Conf) []string {
 		if len(names) == 0 {
 			continue
 		}
-		warning := "set, and without effect in gust: " + strings.Join(names, ", ")
+		warning := idleWarning + strings.Join(names, ", ")
 		if group.reason != "" {
 			warning += " (" + group.reason + ")"
 		}

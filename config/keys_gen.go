@@ -30,11 +30,12 @@ const (
 	DrpcAuthorizerAcl         = "drpc.authorizer.acl"
 	DrpcAuthorizerAclFilename = "drpc.authorizer.acl.filename"
 	DrpcAuthorizerAclStrict   = "drpc.authorizer.acl.strict"
-	DrpcChildopts             = "drpc.childopts"
-	DrpcDisableHttpBinding    = "drpc.disable.http.binding"
-	DrpcHttpCredsPlugin       = "drpc.http.creds.plugin"
-	DrpcHttpFilter            = "drpc.http.filter"
-	DrpcHttpFilterParams      = "drpc.http.filter.params"
+	// DrpcChildopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
+	DrpcChildopts          = "drpc.childopts"
+	DrpcDisableHttpBinding = "drpc.disable.http.binding"
+	DrpcHttpCredsPlugin    = "drpc.http.creds.plugin"
+	DrpcHttpFilter         = "drpc.http.filter"
+	DrpcHttpFilterParams   = "drpc.http.filter.params"
 	// DrpcHttpPort: HTTP port of the DRPC server; -1 turns it off.
 	DrpcHttpPort                = "drpc.http.port"
 	DrpcHttpsEnableSslReload    = "drpc.https.enable.ssl.reload"
@@ -301,11 +302,12 @@ const (
 	// IsolationSchedulerMachines: Topology name to the number of machines that it has for itself.
 	IsolationSchedulerMachines = "isolation.scheduler.machines"
 	// JavaLibraryPath: Where workers look for native libraries.
-	JavaLibraryPath                  = "java.library.path"
-	JavaSecurityAuthLoginConfig      = "java.security.auth.login.config"
-	LogsGroups                       = "logs.groups"
-	LogsUsers                        = "logs.users"
-	LogviewerAppenderName            = "logviewer.appender.name"
+	JavaLibraryPath             = "java.library.path"
+	JavaSecurityAuthLoginConfig = "java.security.auth.login.config"
+	LogsGroups                  = "logs.groups"
+	LogsUsers                   = "logs.users"
+	LogviewerAppenderName       = "logviewer.appender.name"
+	// LogviewerChildopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
 	LogviewerChildopts               = "logviewer.childopts"
 	LogviewerCleanupAgeMins          = "logviewer.cleanup.age.mins"
 	LogviewerCleanupIntervalSecs     = "logviewer.cleanup.interval.secs"
@@ -339,7 +341,8 @@ const (
 	// NimbusBlobstoreClass: Blob store of Nimbus, by Storm's class name.
 	NimbusBlobstoreClass          = "nimbus.blobstore.class"
 	NimbusBlobstoreExpirationSecs = "nimbus.blobstore.expiration.secs"
-	NimbusChildopts               = "nimbus.childopts"
+	// NimbusChildopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
+	NimbusChildopts = "nimbus.childopts"
 	// NimbusCleanupInboxFreqSecs: Seconds between two rounds of deleting old uploads.
 	NimbusCleanupInboxFreqSecs = "nimbus.cleanup.inbox.freq.secs"
 	// NimbusCodeSyncFreqSecs: Seconds between two checks of a standby Nimbus that it holds all blobs.
@@ -613,7 +616,8 @@ const (
 	SupervisorBlobstoreDownloadMaxRetries = "supervisor.blobstore.download.max_retries"
 	// SupervisorBlobstoreDownloadThreadCount: How many blobs are downloaded at the same time.
 	SupervisorBlobstoreDownloadThreadCount = "supervisor.blobstore.download.thread.count"
-	SupervisorChildopts                    = "supervisor.childopts"
+	// SupervisorChildopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
+	SupervisorChildopts = "supervisor.childopts"
 	// SupervisorCpuCapacity: CPU that the workers of this machine may use together; 100 is one core.
 	SupervisorCpuCapacity = "supervisor.cpu.capacity"
 	// SupervisorEnable: Whether the supervisor starts workers.
@@ -836,7 +840,8 @@ const (
 	// UiActionsEnabled: Whether the UI may kill, rebalance and otherwise change topologies.
 	UiActionsEnabled    = "ui.actions.enabled"
 	UiCentralLoggingUrl = "ui.central.logging.url"
-	UiChildopts         = "ui.childopts"
+	// UiChildopts: JVM options of Storm's daemon. gust applies only the -D options for logins and for ZooKeeper's TLS.
+	UiChildopts = "ui.childopts"
 	// UiDisableHttpBinding: Whether ui.port stays closed where there is a ui.https.port.
 	UiDisableHttpBinding = "ui.disable.http.binding"
 	// UiDisableSpoutLagMonitoring: If false, the route lag asks the brokers that Kafka spouts name, see docs/reference/rest.md.
@@ -1624,13 +1629,8 @@ var idleGroups = []idleGroup{
 		TopologyWorkerReceiverThreadCount,
 		UiUsers,
 	}},
-	{reason: "gust's daemons are not JVMs, and read only the -D options that configure logins", keys: []string{
-		DrpcChildopts,
+	{reason: "the DRPC server has no pool of threads", keys: []string{
 		DrpcInvocationsThreads,
-		LogviewerChildopts,
-		NimbusChildopts,
-		SupervisorChildopts,
-		UiChildopts,
 	}},
 	{reason: "a supervisor does not divide its machine into NUMA zones", keys: []string{
 		SupervisorNumaMeta,

@@ -88,6 +88,7 @@ func Load(o Options) (Conf, Sources, error) {
 	}
 	src.Warnings = append(src.Warnings, UnknownKeys(set)...)
 	src.Warnings = append(src.Warnings, warnIdle(set, defaults)...)
+	src.Warnings = append(src.Warnings, warnChildopts(set, defaults)...)
 	return conf, src, nil
 }
 

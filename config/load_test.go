@@ -208,8 +208,8 @@ func TestLoadKeysWithoutEffect(t *testing.T) {
 	}
 	want := []string{
 		"set, and without effect in gust: nimbus.daemon.user (supervisors take the users of Nimbus from nimbus.daemon.users)",
-		"set, and without effect in gust: ui.childopts (gust's daemons are not JVMs, and read only the -D options that configure logins)",
 		"set, and without effect in gust: storm.blobstore.replication.factor (every Nimbus keeps a replica of each blob, as with Storm's local blob store; topology.min.replication.count sets how many a write waits for)",
+		"set, and without effect in gust: ui.childopts (gust's daemons are not JVMs, and read only the -D options that configure logins)",
 	}
 	if d := cmp.Diff(want, src.Warnings); d != "" {
 		t.Error(d)

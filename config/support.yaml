@@ -132,6 +132,7 @@ honoured:
   - drpc.authorizer.acl
   - drpc.authorizer.acl.filename
   - drpc.authorizer.acl.strict
+  - drpc.childopts
   - drpc.disable.http.binding
   - drpc.http.filter
   - drpc.http.filter.params
@@ -158,6 +159,7 @@ honoured:
   - java.security.auth.login.config
   - logs.groups
   - logs.users
+  - logviewer.childopts
   - logviewer.cleanup.age.mins
   - logviewer.cleanup.interval.secs
   - logviewer.disable.http.binding
@@ -178,6 +180,7 @@ honoured:
   - nimbus.admins.groups
   - nimbus.authorizer
   - nimbus.autocredential.plugins.classes
+  - nimbus.childopts
   - nimbus.cleanup.inbox.freq.secs
   - nimbus.code.sync.freq.secs
   - nimbus.credential.renewers.classes
@@ -317,6 +320,7 @@ honoured:
   - supervisor.authorizer
   - supervisor.blobstore.download.max_retries
   - supervisor.blobstore.download.thread.count
+  - supervisor.childopts
   - supervisor.cpu.capacity
   - supervisor.enable
   - supervisor.heartbeat.frequency.secs
@@ -436,6 +440,7 @@ honoured:
   - topology.workers
   - ui.actions.enabled
   - ui.central.logging.url
+  - ui.childopts
   - ui.disable.http.binding
   - ui.disable.spout.lag.monitoring
   - ui.filter
@@ -631,14 +636,9 @@ without_effect:
       - topology.state.synchronization.timeout.secs
       - topology.worker.receiver.thread.count
       - ui.users
-  - reason: gust's daemons are not JVMs, and read only the -D options that configure logins
+  - reason: the DRPC server has no pool of threads
     keys:
-      - drpc.childopts
       - drpc.invocations.threads
-      - logviewer.childopts
-      - nimbus.childopts
-      - supervisor.childopts
-      - ui.childopts
   - reason: a supervisor does not divide its machine into NUMA zones
     keys:
       - supervisor.numa.meta
