@@ -6,7 +6,9 @@ package audit
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -80,10 +82,21 @@ func create(dir, daemon string, conf config.Conf) (*logfile.File, error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil { //nolint:gosec // workers of other users have their logs below it
 		return nil, err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	makeDir := makeShared
+	if conf.String(config.GustAuditDir, "") != "" { // Its parent need not belong to the daemons.
+		makeDir = func(dir string) error { return os.MkdirAll(dir, 0o700) }
+	}
+	if err := makeDir(dir); err != nil {
 		return nil, err
 	}
-	return logfile.Open(filepath.Join(dir, daemon+".log"), 0o600, conf.Int(config.GustAuditMaxBytes, 100<<20), int(conf.Int(config.GustAuditMaxFiles, 9)))
+	open := func() (*logfile.File, error) {
+		return logfile.Open(filepath.Join(dir, daemon+".log"), 0o600, conf.Int(config.GustAuditMaxBytes, 100<<20), int(conf.Int(config.GustAuditMaxFiles, 9)))
+	}
+	file, err := open()
+	if errors.Is(err, fs.ErrNotExist) { // A daemon that starts at the same time has replaced the directory while it was empty.
+		return open()
+	}
+	return file, err
 }
 
 // secured reports whether some daemon that runs with this conf would authenticate or authorize its callers.
