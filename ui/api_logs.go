@@ -95,6 +95,7 @@ func supervisorHosts(info *storm.ClusterSummary) (hosts []string) {
 // askLogviewer gives an answer that is a success. Nothing of r goes along but its caller, its query and a Range.
 func (s *Server) askLogviewer(ctx context.Context, r *http.Request, host, route string, query url.Values) (*http.Response, error) {
 	query.Del("callback")
+	query.Del(httpd.DoAsUser) // The caller is already that user.
 	out, err := http.NewRequestWithContext(ctx, http.MethodGet, s.cfg.logviewer.link(host, route+"?"+query.Encode()), http.NoBody)
 	if err != nil {
 		return nil, refuse(http.StatusBadGateway, "%q is not a valid host name", host)

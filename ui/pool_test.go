@@ -34,7 +34,8 @@ func TestUsersArePassedOn(t *testing.T) {
 	must(t, err)
 	t.Cleanup(func() { must(t, trail.Close()) })
 	// This UI has no authorizer, and its own user has no rights, so every decision is Nimbus's.
-	b := serveSite(t, site, config.Conf{config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: ""}, func(cfg *Config, deps *Deps) {
+	own := config.Conf{config.UiFilter: "gust.ProxyHeader", config.NimbusAuthorizer: "", config.NimbusAdmins: []any{"portal"}}
+	b := serveSite(t, site, own, func(cfg *Config, deps *Deps) {
 		cfg.HTTP.Audit, deps.Nimbus.RPC = trail, digesttest.Login(t, "ui")
 	})
 	for range 2 { // The second round finds the connections of the first.
@@ -49,10 +50,15 @@ func TestUsersArePassedOn(t *testing.T) {
 	b.expect(http.StatusForbidden, "bob", "POST topology/"+id+"/deactivate", as, "bob")
 	b.expect(http.StatusOK, "success", "POST topology/"+id+"/deactivate?token=hidden", as, "ann")
 	b.expect(http.StatusUnauthorized, "", "GET overview")
+	b.expect(http.StatusOK, "success", "POST topology/"+id+"/activate?doAsUser=ann", as, "portal")
+	b.expect(http.StatusForbidden, `user \"bob\"`, "GET topology/"+id+"?doAsUser=bob", as, "portal")
+	b.expect(http.StatusForbidden, "may not impersonate", "GET topology/"+id+"?doAsUser=ann", as, "bob")
 	text, err := os.ReadFile(filepath.Join(dir, "ui.log"))
 	must(t, err)
 	action := `","host":"127.0.0.1","operation":"POST","subject":"/api/v1/topology/` + id + `/deactivate","allowed":`
-	for _, want := range []string{"bob" + action + "false", "ann" + action + "true", `"allowed":false,"reason":"401 Unauthorized"`} {
+	for _, want := range []string{
+		"bob" + action + "false", "ann" + action + "true", `"allowed":false,"reason":"401 Unauthorized"`, `"principal":"ann","real_user":"portal"`,
+	} {
 		if !strings.Contains(string(text), want) || strings.Contains(string(text), "hidden") {
 			t.Errorf("the audit log lacks %s, or has a query:\n%s", want, text)
 		}

@@ -52,6 +52,13 @@ func identified(ctx context.Context, c Caller) {
 	}
 }
 
+// impersonating says that the caller who has been identified acts as another, who is identified next.
+func impersonating(ctx context.Context) {
+	if e := exchangeOf(ctx); e != nil {
+		e.entry.RealUser = e.entry.User
+	}
+}
+
 // audited records each request with its method and path. Of the query it keeps only the name of a log file.
 func (c *Config) audited(next http.Handler) http.Handler {
 	if c.Audit == nil {

@@ -61,6 +61,8 @@ type keys struct {
 	proxies string
 	// jvmOptions may name the Kerberos configuration.
 	jvmOptions string
+	// noDoAs is set if the daemon refuses impersonation.
+	noDoAs bool
 }
 
 // ForUI reads the ui.* keys. An error names the key.

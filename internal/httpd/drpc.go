@@ -18,7 +18,7 @@ func ForDRPC(conf config.Conf) (Config, error) {
 		filter: config.DrpcHttpFilter, params: config.DrpcHttpFilterParams,
 		store: config.DrpcHttpsKeystorePath, storePassword: config.DrpcHttpsKeystorePassword, keyPassword: config.DrpcHttpsKeyPassword,
 		trust: config.DrpcHttpsTruststorePath, opener: config.DrpcHttpsTruststorePassword,
-		need: config.DrpcHttpsNeedClientAuth, want: config.DrpcHttpsWantClientAuth, jvmOptions: config.DrpcChildopts,
+		need: config.DrpcHttpsNeedClientAuth, want: config.DrpcHttpsWantClientAuth, jvmOptions: config.DrpcChildopts, noDoAs: true,
 	})
 	if !conf.Has(config.DrpcHttpPort) {
 		cfg.Port = -1

@@ -59,6 +59,7 @@ type Login struct {
 	mapper    access.Mapper // nil unless storm.principal.tolocal names a class that gust lacks
 	spnego    *spnego       // where set, it takes the place of identify
 	warnings  []string      // about parameters without effect
+	doAs      doAs
 }
 
 // who identifies a caller, and may add headers to the response.
@@ -77,7 +78,7 @@ func (l *Login) who(w http.ResponseWriter, r *http.Request) (caller Caller, err 
 	return caller, nil
 }
 
-// Guard lets only those on who say who they are; others get 401. A nil Login lets all on.
+// Guard lets only those on who say who they are; others get 401. It applies doAsUser. A nil Login lets all on.
 func (l *Login) Guard(next http.Handler) http.Handler {
 	if l == nil {
 		return next
@@ -91,7 +92,7 @@ func (l *Login) Guard(next http.Handler) http.Handler {
 			Fail(w, http.StatusUnauthorized, err.Error())
 			return
 		}
-		next.ServeHTTP(w, l.as(caller, r))
+		l.serveAsNamed(next, w, l.as(caller, r))
 	})
 }
 
@@ -110,6 +111,7 @@ func readLogin(conf config.Conf, k keys, plugins access.Plugins) (l *Login, err 
 	if class := conf.Class(config.StormPrincipalTolocal); class != "" && !slices.Contains(config.KnownClasses(config.StormPrincipalTolocal), class) {
 		l.mapper = plugins.Mapper(class)
 	}
+	l.doAs = readDoAs(conf, k, l)
 	params := config.Conf(conf.Map(k.params))
 	var known []string
 	switch filter := conf.String(k.filter, ""); filter {
