@@ -142,7 +142,9 @@ func normalize(conf map[string]any, s harness.Settings, id string) error {
 	}
 	// gust dev names its own DRPC server, and moves the ports that another test has taken.
 	delete(conf, "drpc.servers")
-	for key, port := range map[string]float64{"drpc.port": 3772, "drpc.invocations.port": 3773, "drpc.http.port": 3774} {
+	for key, port := range map[string]float64{
+		"drpc.port": 3772, "drpc.invocations.port": 3773, "drpc.http.port": 3774, "logviewer.port": 8000, "ui.port": 8080,
+	} {
 		if _, ok := conf[key]; ok {
 			conf[key] = port
 		}
