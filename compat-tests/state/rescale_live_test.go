@@ -68,7 +68,7 @@ func entriesOf(ctx context.Context, c statecall.Caller, topology string) (map[st
 				entries[task+"txids"] += fmt.Sprint(*txid, ";")
 			}
 		}
-		put := func(key, value []byte) error {
+		put := func(key, value []byte) error { //nolint:unparam // EachOfImage needs this signature
 			entries[task+string(key)] = string(value)
 			return nil
 		}
@@ -140,7 +140,7 @@ func (m *machines) loadWords(c statecall.Caller, topology string, decided bool, 
 }
 
 // expectWords checks that the states of loadWords are whole, and divided among a number of tasks.
-func (m *machines) expectWords(c statecall.Caller, topology string, tasks int32, decided bool) {
+func (m *machines) expectWords(c statecall.Caller, tasks int32, decided bool) {
 	m.t.Helper()
 	want := map[string]string{}
 	for i := range rescaledWords {
@@ -159,12 +159,12 @@ func (m *machines) expectWords(c statecall.Caller, topology string, tasks int32,
 	var got map[string]string
 	m.await("the states to be readable", func() bool {
 		var err error
-		got, err = entriesOf(m.ctx, c, topology)
+		got, err = entriesOf(m.ctx, c, "words")
 		return err == nil
 	})
 	if !maps.Equal(got, want) {
 		maps.DeleteFunc(want, func(key, value string) bool { return got[key] == value })
-		m.t.Fatalf("%s has %d entries, and lacks %.300q", topology, len(got), fmt.Sprint(want))
+		m.t.Fatalf("the states have %d entries, and lack %.300q", len(got), fmt.Sprint(want))
 	}
 }
 
@@ -206,14 +206,14 @@ func TestRescaleChecksKeysAndKeepsCheckpoints(t *testing.T) {
 		m.loadWords(c, "words", decided, "")
 		for _, tasks := range []int32{7, 70, 70, 1} {
 			m.gust("state", "rescale", "words", fmt.Sprint("count=", tasks), "--json")
-			m.expectWords(c, "words", tasks, decided)
+			m.expectWords(c, tasks, decided)
 		}
 	}
 	m.refuses("such as count=8", "state", "rescale", "words", "count=0")
 	m.refuses("--trust-keys", "state", "rescale", "words", "count=2")
 	m.refuses("those that have are: count", "state", "rescale", "words", "cuont=2")
 	m.gust("state", "rescale", "words", "count=2", "--trust-keys")
-	m.expectWords(c, "words", 2, true)
+	m.expectWords(c, 2, true)
 
 	m.loadWords(c, "stray", false, `"word 2999"`)
 	before, errBefore := entriesOf(m.ctx, c, "stray")
@@ -305,8 +305,8 @@ func TestAnInterruptedRescaleLeavesOneWholeState(t *testing.T) {
 		if step.takesEffect {
 			tasks = next
 		}
-		m.expectWords(c, "words", tasks, false)
+		m.expectWords(c, tasks, false)
 	}
 	m.gust("state", "rescale", "words", "count=9")
-	m.expectWords(c, "words", 9, false)
+	m.expectWords(c, 9, false)
 }
