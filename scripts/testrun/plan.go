@@ -93,7 +93,9 @@ func plan(ctx context.Context, all bool, binaries string) ([]job, error) {
 	var tags []string
 	if all {
 		tags = []string{"-tags=live"}
-		jobs = append(jobs, job{name: "Python package, live", argv: []string{"scripts/python-test", "-m", "live"}})
+		jobs = append(jobs,
+			job{name: "Python package, live", argv: []string{"scripts/python-test", "-m", "live"}},
+			job{name: "builds for macOS and ARM", argv: []string{"scripts/cross-build"}})
 	}
 	var fuzzing []job
 	for _, module := range []string{"compat-tests", "bench", "."} {

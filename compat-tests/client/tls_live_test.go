@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // This file has Storm's own client speak TLS with the Nimbus.
 
 package client
