@@ -65,6 +65,12 @@ func drivesStockCluster(dir string) bool {
 	return slices.Contains([]string{"compat-tests", "compat-tests/client", "compat-tests/documented", "compat-tests/nimbuses", "compat-tests/secure"}, dir)
 }
 
+// fillsTheMachine reports whether a test of the second tier keeps workers busy in three sites. They start so late that the load would admit
+// further clusters first, and the sites then miss each other's heartbeats.
+func fillsTheMachine(j job) bool {
+	return strings.HasPrefix(j.name, "compat-tests/federation TestWordCount") || j.name == "compat-tests/federation TestSlidesOutlastTheLeaders"
+}
+
 // job is the unit that is run, timed, recorded and skipped.
 type job struct {
 	name string
@@ -195,7 +201,9 @@ func (p goPackage) testJobs(all bool, tags []string, binaries string) []job {
 	}
 	var jobs []job
 	for _, test := range p.tests {
-		jobs = append(jobs, j.part(test, "-test.run=^"+test+"$"))
+		part := j.part(test, "-test.run=^"+test+"$")
+		part.alone = part.alone || all && fillsTheMachine(part)
+		jobs = append(jobs, part)
 	}
 	return jobs
 }
