@@ -263,7 +263,7 @@ func (s *Supervisor) prepare() error {
 	if err != nil {
 		return err
 	}
-	if s.id, err = identity(localstate.NewWithSpare(s.cfg.Layout.ID(), time.Now, s.log)); err != nil {
+	if s.id, err = loadID(s.cfg.Layout, s.cfg.State.Dir, s.log); err != nil {
 		return err
 	}
 	if s.stormOptions, err = config.StormOptions(s.cfg.Overrides); err != nil {
