@@ -58,6 +58,7 @@ func TestUsersArePassedOn(t *testing.T) {
 	action := `","host":"127.0.0.1","operation":"POST","subject":"/api/v1/topology/` + id + `/deactivate","allowed":`
 	for _, want := range []string{
 		"bob" + action + "false", "ann" + action + "true", `"allowed":false,"reason":"401 Unauthorized"`, `"principal":"ann","real_user":"portal"`,
+		`"allowed":false,"reason":"user \"bob\" may not impersonate \"ann\"`,
 	} {
 		if !strings.Contains(string(text), want) || strings.Contains(string(text), "hidden") {
 			t.Errorf("the audit log lacks %s, or has a query:\n%s", want, text)

@@ -59,6 +59,13 @@ func impersonating(ctx context.Context) {
 	}
 }
 
+// refused gives the entry of a request a reason that says more than its status.
+func refused(ctx context.Context, reason string) {
+	if e := exchangeOf(ctx); e != nil {
+		e.entry.Reason = reason
+	}
+}
+
 // audited records each request with its method and path. Of the query it keeps only the name of a log file.
 func (c *Config) audited(next http.Handler) http.Handler {
 	if c.Audit == nil {
@@ -85,7 +92,7 @@ func (e *exchange) record(status int) {
 	}
 	e.done = true
 	e.entry.Allowed = status != http.StatusUnauthorized && status != http.StatusForbidden
-	if status >= http.StatusBadRequest {
+	if status >= http.StatusBadRequest && e.entry.Reason == "" {
 		e.entry.Reason = strconv.Itoa(status) + " " + http.StatusText(status)
 	}
 	e.log.Record(e.entry)

@@ -71,7 +71,9 @@ func (l *Login) serveAsNamed(next http.Handler, w http.ResponseWriter, r *http.R
 	}
 	other, err := l.doAs.permit(r.Context(), asker, names[0])
 	if err != nil {
-		Fail(w, http.StatusForbidden, fmt.Sprintf("user %q may not impersonate %q: %v", asker.Name, names[0], err))
+		reason := fmt.Sprintf("user %q may not impersonate %q: %v", asker.Name, names[0], err)
+		refused(r.Context(), reason)
+		Fail(w, http.StatusForbidden, reason)
 		return
 	}
 	impersonating(r.Context())
