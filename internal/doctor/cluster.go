@@ -106,7 +106,7 @@ func (s snapshot) judge(in Input, java int) (findings []Finding, needsJava bool)
 	if s.fault != nil {
 		f := Finding{Area: Cluster, Subject: "Nimbus", Verdict: Unchecked}
 		if f.Detail, _, _ = strings.Cut(s.fault.Error(), "\n"); !errors.Is(s.fault, errOffline) {
-			f.Action = "To check a running cluster too, set nimbus.seeds and nimbus.thrift.port. gust cannot ask a Nimbus that requires SASL."
+			f.Action = "To check a running cluster too, start Nimbus, or set nimbus.seeds, its port and your login as for \"storm list\"."
 		}
 		return []Finding{f}, false
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -71,6 +72,23 @@ func TestPortOfAnotherProgram(t *testing.T) {
 	for member, verdict := range map[bool]Verdict{true: Unchecked, false: Blocks} {
 		if got, _, _ := judgeOwner(port{}, owner{}, member); got != verdict {
 			t.Errorf("an unknown owner, on a machine of the cluster (%t): %s", member, got)
+		}
+	}
+}
+
+func TestPortsThatTLSReplacesAreNotNeeded(t *testing.T) {
+	t.Parallel()
+	for _, only := range []bool{true, false} {
+		in := input(t, config.Conf{
+			config.NimbusThriftTlsPort: 6667, config.UiHttpsPort: 8443, config.LogviewerHttpsPort: 8444, config.DrpcHttpsPort: 3775,
+			config.NimbusThriftTlsServerOnly: only, config.UiDisableHttpBinding: only, config.LogviewerDisableHttpBinding: only, config.DrpcDisableHttpBinding: only,
+		})
+		in.Daemons |= config.DaemonDRPC
+		ports := wantedPorts(in)
+		for _, key := range []string{config.NimbusThriftPort, config.UiPort, config.LogviewerPort, config.DrpcHttpPort} {
+			if slices.ContainsFunc(ports, func(p port) bool { return p.key == key }) == only {
+				t.Errorf("with TLS only (%t), %s is judged wrongly: %v", only, key, ports)
+			}
 		}
 	}
 }

@@ -48,7 +48,7 @@ func OpenPorts(conf config.Conf, daemons config.Daemon, bind string) []OpenPort 
 		return open
 	}
 	const runCode = "run code on every supervisor"
-	add(config.DaemonNimbus, config.NimbusThriftPort, conf.Bool(config.NimbusThriftTlsServerOnly, false) || auth.Authenticates(conf, auth.Nimbus), runCode)
+	add(config.DaemonNimbus, config.NimbusThriftPort, replacedByTLS(conf, config.NimbusThriftPort) || auth.Authenticates(conf, auth.Nimbus), runCode)
 	add(config.DaemonNimbus, config.NimbusThriftTlsPort, auth.Authenticates(conf, auth.NimbusTLS), runCode)
 	add(config.DaemonSupervisor, config.SupervisorThriftPort, auth.Authenticates(conf, auth.Supervisor), "start and stop this machine's workers")
 	add(config.DaemonDRPC, config.DrpcPort, auth.Authenticates(conf, auth.DRPC), "call any function")
@@ -57,8 +57,7 @@ func OpenPorts(conf config.Conf, daemons config.Daemon, bind string) []OpenPort 
 		"read and change the cluster state")
 	web := func(daemon config.Daemon, prefix, plainKey, filter, risk string) {
 		login := conf.String(filter, "") != "" || daemon == config.DaemonLogviewer && conf.String(config.UiFilter, "") != ""
-		closed := conf.Int(prefix+".https.port", 0) > 0 && conf.Bool(prefix+".disable.http.binding", true)
-		add(daemon, plainKey, login || closed, risk)
+		add(daemon, plainKey, login || replacedByTLS(conf, plainKey), risk)
 		add(daemon, prefix+".https.port", login || conf.Bool(prefix+".https.need.client.auth", false), risk)
 	}
 	if bind != "" || !isLoopback(conf.String(config.UiHost, "")) {

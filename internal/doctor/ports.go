@@ -32,7 +32,7 @@ func wantedPorts(in Input) []port {
 				numbers = in.Conf.Ints(key)
 			}
 			// A daemon takes any free port for its metrics, unless the user has chosen one.
-			if !in.runs(daemon) || strings.HasPrefix(key, "gust.metrics.") && !in.isSet(key) {
+			if !in.runs(daemon) || replacedByTLS(in.Conf, key) || strings.HasPrefix(key, "gust.metrics.") && !in.isSet(key) {
 				continue
 			}
 			for _, number := range numbers {
@@ -51,6 +51,21 @@ func wantedPorts(in Input) []port {
 	add(config.DaemonGateway, config.GustFederationPort, config.GustGatewayStreamsPort, config.GustGatewayStatesPort,
 		config.GustGatewayStandbyPort, config.GustMetricsGatewayPort)
 	return ports
+}
+
+// replacedByTLS reports whether a daemon leaves the port of this key closed, because it serves only on its TLS port.
+func replacedByTLS(conf config.Conf, key string) bool {
+	switch key {
+	case config.NimbusThriftPort:
+		return conf.Bool(config.NimbusThriftTlsServerOnly, false)
+	case config.UiPort:
+		return conf.Int(config.UiHttpsPort, 0) > 0 && conf.Bool(config.UiDisableHttpBinding, true)
+	case config.LogviewerPort:
+		return conf.Int(config.LogviewerHttpsPort, 0) > 0 && conf.Bool(config.LogviewerDisableHttpBinding, true)
+	case config.DrpcHttpPort:
+		return conf.Int(config.DrpcHttpsPort, 0) > 0 && conf.Bool(config.DrpcDisableHttpBinding, true)
+	}
+	return false
 }
 
 // checkPorts judges each port. member says that the running cluster has a daemon on this machine.
