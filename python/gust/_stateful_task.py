@@ -101,7 +101,6 @@ class StatefulTask(BoltTask):
             self.component.tick()
         except Exception as error:
             self.caught(error)
-            self._state._undo(self.mark)
         self.idle()
 
     def timeout(self) -> float | None:
@@ -121,6 +120,7 @@ class StatefulTask(BoltTask):
     def caught(self, error: Exception) -> None:
         if isinstance(error, gust_state.StateError) and not isinstance(error, gust_state.TooLargeError):
             raise error  # the state is unusable, and the next tuple would fare no better
+        self._state._undo(self.mark)
         super().caught(error)
 
     def ack(self, tup: Tuple) -> None:

@@ -72,6 +72,18 @@ def test_changes_before_an_explicit_ack_are_kept():
     assert (runner.state, runner.acked) == ({"before": 1}, [[1]])
 
 
+@pytest.mark.parametrize("settle", ["ack", "fail"])
+def test_an_exception_undoes_the_changes_after_its_tuple_was_settled(settle):
+    def steps(bolt, tup):
+        getattr(bolt, settle)(tup)
+        bolt.state["half of a transfer"] = 1
+        raise ValueError
+
+    runner = BoltRunner(Script(steps), raise_errors=False)
+    runner.send(1)
+    assert runner.state == {}
+
+
 @pytest.mark.parametrize("key, value", [("k" * 40_000, 1), ("k", float("nan")), ("k", object()), ("\ud800", 1)], ids=range(4))
 def test_a_bad_entry_fails_only_its_tuple(key, value):
     runner = BoltRunner(Script(lambda bolt, tup: bolt.state.update({key: value} if tup[0] else {"fine": 1})), raise_errors=False)
