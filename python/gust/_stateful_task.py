@@ -15,6 +15,7 @@ process then fails the held tuples and exits, and its successor starts from what
 from __future__ import annotations
 
 from collections.abc import Callable
+from threading import Lock, get_ident
 from time import monotonic
 from typing import TYPE_CHECKING, Any
 
@@ -44,6 +45,8 @@ class StatefulTask(BoltTask):
     def __init__(self, component: StatefulBolt, channel: Channel) -> None:
         super().__init__(component, channel)
         self.acks = []
+        self._thread = get_ident()
+        self._releasing = Lock()  # keeps another thread from holding an ack just after the held ones were released
         self.open_client: Callable[[dict[str, Any], dict[str, Any], Encoded], Client] = gust_state.for_bolt
         self._since: float | None = None  # when the uncommitted work began
         self._key_positions: list[int] = []  # the values of a tuple that the bolt was last seen to use as keys
@@ -113,8 +116,9 @@ class StatefulTask(BoltTask):
     def _commit(self) -> None:
         self.channel.flush()
         self._state._commit()
-        self.items.extend(self.acks)
-        self.acks.clear()
+        with self._releasing:
+            self.items.extend(self.acks)
+            self.acks.clear()
         self.channel.flush()
 
     def caught(self, error: Exception) -> None:
@@ -124,8 +128,14 @@ class StatefulTask(BoltTask):
         super().caught(error)
 
     def ack(self, tup: Tuple) -> None:
-        super().ack(tup)
-        self.mark = len(self.changes)  # the ack may depend on the changes so far, so they must not be undone
+        if tup is self.current or get_ident() == self._thread:
+            self.mark = len(self.changes)  # the ack may depend on the changes so far, so they must not be undone
+        if get_ident() == self._thread:
+            super().ack(tup)
+            return
+        ids, tup._ids = tup._ids, ()
+        with self._releasing:  # without changes, no commit may follow that would release the ack
+            (self.acks if self.changes else self.items).extend(ids)
 
     def fail(self, tup: Tuple) -> None:
         if tup is self.current and tup._ids:

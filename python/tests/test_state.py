@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A stateful bolt's state, and the order of its commits and acks."""
 
+import threading
+
 import gust
 import gust_state
 import pytest
@@ -112,3 +114,40 @@ def test_keys_that_are_values_of_the_input_are_read_together():
     runner.send_many([n, f"w{n % 50}"] for n in range(100))
     assert runner.state == {f"w{n}": 2 for n in range(50)} | {"w7": 12}
     assert single == [b'"w0"']
+
+
+def in_a_thread(function, *arguments):
+    thread = threading.Thread(target=function, args=arguments)
+    thread.start()
+    thread.join()
+
+
+def test_an_ack_from_another_thread_needs_no_further_input():
+    kept = []
+    bolt = Script(lambda bolt, tup: (bolt.state.add("n"), kept.append(tup)))
+    bolt.auto_ack = False
+    runner = BoltRunner(bolt)
+    runner.send(1)
+    in_a_thread(bolt.ack, kept[0])
+    runner._collect()
+    assert runner.acked == [[1]]
+
+
+def test_an_ack_from_another_thread_waits_for_the_commit_and_keeps_no_failed_changes():
+    kept = []
+
+    def steps(bolt, tup):
+        bolt.state.add(tup[0])
+        kept.append(tup)
+        if tup[0] == "bad":
+            in_a_thread(bolt.ack, kept[0])
+            runner._collect()
+            kept.append(runner.acked.copy())
+            raise ValueError
+
+    bolt = Script(steps)
+    bolt.auto_ack, bolt.commit_seconds = False, 3600
+    runner = BoltRunner(bolt, raise_errors=False)
+    runner.send_many([["good"], ["bad"]])
+    assert kept[-1] == []
+    assert (runner.state, runner.acked, runner.failed) == ({"good": 1}, [["good"]], [["bad"]])
