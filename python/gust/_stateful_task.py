@@ -114,6 +114,8 @@ class StatefulTask(BoltTask):
         self._since = None
 
     def _commit(self) -> None:
+        if self.component.state is not self._state:
+            raise RuntimeError("self.state has been replaced, so nothing would be stored; use self.state.clear() or self.state.update()")
         self.channel.flush()
         self._state._commit()
         with self._releasing:

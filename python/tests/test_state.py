@@ -151,3 +151,14 @@ def test_an_ack_from_another_thread_waits_for_the_commit_and_keeps_no_failed_cha
     runner.send_many([["good"], ["bad"]])
     assert kept[-1] == []
     assert (runner.state, runner.acked, runner.failed) == ({"good": 1}, [["good"]], [["bad"]])
+
+
+def test_replacing_the_state_is_an_error_and_acks_nothing():
+    def steps(bolt, tup):
+        bolt.state = {"n": 1}
+
+    runner = BoltRunner(Script(steps), raise_errors=False)
+    with pytest.raises(RuntimeError, match=r"self\.state has been replaced"):
+        runner.send(1)
+    runner.close()
+    assert (runner.acked, runner.failed) == ([], [[1]])
