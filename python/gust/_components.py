@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import inspect
 import logging
 import sys
 from abc import ABC, abstractmethod
@@ -20,6 +21,8 @@ from ._state import Encoding, State
 from ._stateful_task import StatefulTask
 from ._task import Task
 from ._tuple import Tuple
+
+_CALLBACKS = ("setup", "close", "process", "process_batch", "tick", "next_tuple", "ack", "fail", "activate", "deactivate")
 
 
 class Component(ABC):
@@ -59,9 +62,22 @@ class Component(ABC):
         sys.exit(_process.run(lambda: self))
 
     def _attach(self, channel: Channel, conf: dict[str, Any], context: Context) -> Task:
+        self._check_callbacks()
         self.conf, self.context, self.log = conf, context, logging.getLogger(context.component)
         self._gust = self._create_task(channel)
         return self._gust
+
+    def _check_callbacks(self) -> None:
+        """Refuses methods that return without running their body, for which tuples would be acked unprocessed."""
+        own = [base for base in type(self).__mro__ if base.__module__ == __name__]
+        for name in _CALLBACKS:
+            if not any(name in vars(base) for base in own):
+                continue
+            method, title = getattr(self, name), f"{type(self).__name__}.{name}"
+            if inspect.iscoroutinefunction(method) or inspect.isasyncgenfunction(method):
+                raise TypeError(f"{title} is async, and would never be awaited; make it an ordinary method that calls asyncio.run()")
+            if inspect.isgeneratorfunction(method):
+                raise TypeError(f"{title} uses yield, so its body would never run; call self.emit() instead")
 
     def _has_close(self) -> bool:
         return type(self).close is not Component.close

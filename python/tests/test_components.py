@@ -112,3 +112,25 @@ def test_a_spout_replays_by_itself():
     runner.ack_all()
     assert runner.next_tuple() == [[2]]
     assert spout.told == [("ack", ("offset", 1))]
+
+
+async def coroutine(self, *_):
+    pass
+
+
+def generator(self, *_):
+    yield ["word"]
+
+
+async def async_generator(self, *_):
+    yield ["word"]
+
+
+@pytest.mark.parametrize("function", [coroutine, generator, async_generator])
+def test_a_method_whose_body_would_never_run_is_refused(function):
+    with pytest.raises(TypeError, match=r"Example\.process "):
+        BoltRunner(bolt(function))
+    with pytest.raises(TypeError, match=r"Example\.tick "):
+        BoltRunner(bolt(lambda *_: None, tick=function))
+    with pytest.raises(TypeError, match=r"Example\.next_tuple "):
+        SpoutRunner(type("Example", (gust.Spout,), {"next_tuple": function})())
