@@ -23,13 +23,14 @@ class LogHandler(logging.Handler):
 
     def __init__(self, pipes: Pipes) -> None:
         super().__init__()
+        self.to_stderr = False
         self._pipes = pipes
         self.setFormatter(logging.Formatter("%(name)s: %(message)s"))
 
     def emit(self, record: logging.LogRecord) -> None:
         try:
             text = self.format(record)
-            if not self._pipes.usable:
+            if self.to_stderr or not self._pipes.usable:
                 print(text, file=sys.stderr)
                 return
             level = min(record.levelno // 10, 4)  # from 0 for trace to 4 for error
@@ -39,12 +40,14 @@ class LogHandler(logging.Handler):
             self.handleError(record)
 
 
-def install_logging(pipes: Pipes) -> None:
+def install_logging(pipes: Pipes) -> LogHandler:
     """Adds a LogHandler to the root logger, and lowers its level to INFO unless the program has configured logging."""
     root = logging.getLogger()
     if not root.handlers and root.level == logging.WARNING:
         root.setLevel(logging.INFO)
-    root.addHandler(LogHandler(pipes))
+    handler = LogHandler(pipes)
+    root.addHandler(handler)
+    return handler
 
 
 class Redirection:

@@ -37,14 +37,15 @@ def run(create: Callable[[], Component]) -> int:
         return 2
     try:
         component = create()
-        install_logging(pipes)
+        handler = install_logging(pipes)
         task = component._attach(pipes, conf, Context(context))
         task.start()
         try:
             _exit_on_sigterm(component)
             _serve(task, output)
         finally:
-            task.stop()
+            handler.to_stderr = go_worker  # when it stops a child, a Go worker reads only standard error
+            _stop(task)
     except Exception as error:
         pipes.items.append(encode({"command": "error", "msg": describe(error)}))
         return 1
@@ -69,6 +70,15 @@ def _serve(task: Task, output: Redirection) -> None:
             task.handle(messages)
         else:
             task.idle()
+
+
+def _stop(task: Task) -> None:
+    """Stops the task, and prints an exception from close(), because the worker may no longer read reported errors."""
+    try:
+        task.stop()
+    except Exception as error:
+        print(f"close() raised an exception: {describe(error)}", end="", file=sys.stderr)
+        raise
 
 
 def _exit_on_sigterm(component: Component) -> None:

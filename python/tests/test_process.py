@@ -76,3 +76,24 @@ def test_an_error_in_the_module_is_reported(start):
     child = start("import no_such_module")
     assert "No module named 'no_such_module'" in child.until("error")[-1]["msg"]
     assert child.process.wait() == 1
+
+
+def test_the_output_of_close_reaches_a_go_worker_that_reads_no_more_messages(start, capfd):
+    source = """
+        import gust
+
+        class It(gust.Bolt):
+            def process(self, tup):
+                pass
+
+            def close(self):
+                self.log.info("writing the rest")
+                raise OSError("the disk is full")
+    """
+    child = start(source, GUST_MULTILANG_CHILD="1")
+    child.beat()
+    child.until("sync")
+    child.process.send_signal(signal.SIGTERM)
+    assert child.process.wait() == 1
+    text = capfd.readouterr().err
+    assert "it: writing the rest" in text and "OSError: the disk is full" in text
