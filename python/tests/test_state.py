@@ -46,6 +46,13 @@ def test_add_uses_the_bolts_encoding():
     assert runner.state == {b"k": b"111"}
 
 
+def test_a_number_is_not_stored_as_zero_bytes():
+    bolt = Script(lambda bolt, tup: bolt.state.add(b"k", 3))
+    bolt.encoding = gust_state.Bytes()
+    with pytest.raises(TypeError, match="must be bytes"):
+        BoltRunner(bolt).send()
+
+
 @pytest.mark.parametrize("how", ["raise", "fail"])
 def test_the_changes_of_a_failed_tuple_are_undone(how):
     def steps(bolt, tup):

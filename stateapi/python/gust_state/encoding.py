@@ -14,6 +14,8 @@ class Bytes:
         return bytes(key)
 
     def value(self, value):
+        if isinstance(value, int):  # bytes(3) is three zero bytes
+            raise TypeError("with the encoding Bytes a value must be bytes, not a number; convert it, for example with to_bytes")
         return bytes(value)
 
     def load_key(self, data):
