@@ -78,11 +78,7 @@ func readDependencies(file string) (*pyenv.Bundle, error) {
 	}
 	var parsed struct {
 		Project *struct{ Dependencies, Dynamic []string }
-		Tool    struct {
-			Poetry struct{ Dependencies, Source any }
-			PDM    struct{ Source any }
-			UV     struct{ Sources, Index any }
-		}
+		Tool    pythonTools
 	}
 	if err := toml.Unmarshal([]byte(text), &parsed); err != nil {
 		if fault, ok := errors.AsType[*toml.DecodeError](err); ok {
@@ -96,10 +92,39 @@ func readDependencies(file string) (*pyenv.Bundle, error) {
 		return nil, fmt.Errorf("%s does not list its dependencies under [project]; export them to a requirements file and name that", file)
 	}
 	// pip does not read these tables, and would install a private package's namesake from the public index.
-	if tool := parsed.Tool; tool.Poetry.Source != nil || tool.PDM.Source != nil || tool.UV.Sources != nil || tool.UV.Index != nil {
+	if parsed.Tool.nameSources() {
 		return nil, fmt.Errorf("%s names sources of packages under [tool], which pip does not read; export them to a requirements file and name that", file)
 	}
 	return pyenv.Parse(file, strings.Join(project.Dependencies, "\n"))
+}
+
+// pythonTools has the tables of a pyproject.toml in which other installers are told where packages come from.
+type pythonTools struct {
+	Poetry struct {
+		Dependencies map[string]any
+		Source       any
+	}
+	PDM struct{ Source any }
+	UV  map[string]any
+}
+
+func (t pythonTools) nameSources() bool {
+	for _, dependency := range t.Poetry.Dependencies {
+		if hasKey(dependency, "git", "path", "url", "source") {
+			return true
+		}
+	}
+	uv := []string{"sources", "index", "index-url", "extra-index-url", "find-links"}
+	return t.Poetry.Source != nil || t.PDM.Source != nil || hasKey(t.UV, uv...) || hasKey(t.UV["pip"], uv...)
+}
+
+// hasKey reports whether a TOML table, or any table of an array, has one of the keys.
+func hasKey(value any, keys ...string) bool {
+	if list, ok := value.([]any); ok {
+		return slices.ContainsFunc(list, func(item any) bool { return hasKey(item, keys...) })
+	}
+	table, _ := value.(map[string]any)
+	return slices.ContainsFunc(keys, func(key string) bool { return table[key] != nil })
 }
 
 func (d *Topology) packPython(p *packer) error {

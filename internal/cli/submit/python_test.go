@@ -30,6 +30,13 @@ func TestPythonDependencies(t *testing.T) {
 		{file: "pyproject.toml", text: "[tool.poetry.dependencies]\na = '1'", key: "pyproject.toml", says: "export them"},
 		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.uv.sources]\na = {path = 'x'}", key: "pyproject.toml", says: "names sources"},
 		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[[tool.pdm.source]]\nname = 'x'", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.uv]\nindex-url = 'x'", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.uv]\nextra-index-url = ['x']", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.uv]\nfind-links = ['x']", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.uv.pip]\nindex-url = 'x'", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.poetry.dependencies]\na = {git = 'x'}", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.poetry.dependencies]\na = [{path = 'x'}]", key: "pyproject.toml", says: "names sources"},
+		{file: "pyproject.toml", text: "[project]\ndependencies = ['a']\n[tool.poetry.dependencies]\na = {version = '1'}", key: "pyproject.toml", packed: "a\n"},
 		{file: "pyproject.toml", text: "[project]\ndependencies = 3", key: "pyproject.toml", says: "line 2"},
 	} {
 		dir, yaml := t.TempDir(), "name: t\nspouts: [{id: s, command: python3 s.py, fields: [x]}]\n"
