@@ -22,7 +22,7 @@ import (
 type Packed struct {
 	Files int   `json:"files"`
 	Bytes int64 `json:"bytes"`
-	// Warnings name the files that were left out.
+	// Warnings name the files that were left out, and those that are probably packed by mistake.
 	Warnings []string `json:"-"`
 }
 

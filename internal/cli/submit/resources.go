@@ -35,6 +35,10 @@ func (p *packer) directory(dir, name string, parents []fs.FileInfo) error {
 		return err
 	}
 	for _, entry := range entries {
+		if entry.Name() == "pyvenv.cfg" { // it is packed all the same, because a component's command may name it
+			p.Warnings = append(p.Warnings, dir+" is a virtual environment, and is uploaded with all its files; "+
+				"unless the components need it, move it out of the resources")
+		}
 		if err := p.entry(filepath.Join(dir, entry.Name()), path.Join(name, entry.Name()), append(parents, info)); err != nil {
 			return err
 		}

@@ -59,3 +59,16 @@ func TestResourcesWithLinksAndOddNames(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestAVirtualEnvironmentInTheResourcesIsPointedOut(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	env := filepath.Join(dir, ".venv")
+	if err := errors.Join(os.Mkdir(env, 0o700), os.WriteFile(filepath.Join(env, "pyvenv.cfg"), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	done, err := (&Topology{Dir: dir}).Pack(io.Discard)
+	if err != nil || done.Files != 1 || len(done.Warnings) != 1 || !strings.HasPrefix(done.Warnings[0], env+" is a virtual environment") {
+		t.Errorf("packing gives %+v, %v", done, err)
+	}
+}
