@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -18,8 +19,12 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// dataflowTxBits is the number of low bits of a dataflow's transaction id that are not the checkpoint's number.
-const dataflowTxBits = 28
+const (
+	// dataflowTxBits is the number of low bits of a dataflow's transaction id that are not the checkpoint's number.
+	dataflowTxBits = 28
+	// catalogTries is how often a store is listed while its manifests are being deleted.
+	catalogTries = 5
+)
 
 // Entry is an export in a store. Either Manifest or Err is set.
 type Entry struct {
@@ -37,8 +42,18 @@ type Catalog struct {
 	files map[string]int64
 }
 
-// ReadCatalog reads all manifests of a store.
+// ReadCatalog reads all manifests of a store. If a pruning deletes one meanwhile, it begins again. It cannot just leave that one out,
+// because the listing may also lack the export that has replaced it and that needs its parts.
 func ReadCatalog(ctx context.Context, store Store) (*Catalog, error) {
+	for try := 1; ; try++ {
+		c, err := readCatalog(ctx, store)
+		if err != nil || try == catalogTries || !errors.Is(c.unreadable(), fs.ErrNotExist) {
+			return c, err
+		}
+	}
+}
+
+func readCatalog(ctx context.Context, store Store) (*Catalog, error) {
 	files, err := store.List(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list the exports: %w", err)
@@ -108,6 +123,9 @@ func (c *Catalog) Choose(id, topology string) (*Manifest, error) {
 		return nil, fmt.Errorf("%s has no %s", c.store, strings.TrimSpace("export "+id))
 	}
 	newest := candidates[len(candidates)-1]
+	if newest.Err != nil && id == "" && len(candidates) > 1 {
+		return nil, fmt.Errorf("%w; choose an older export with --export, as gust state exports lists them", newest.Err)
+	}
 	if newest.Err != nil {
 		return nil, newest.Err
 	}

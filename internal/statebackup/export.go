@@ -92,7 +92,7 @@ func export(ctx context.Context, store Store, o ExportOptions, open func() (orig
 		result.Base = out.base.ID
 	}
 	if o.Keep > 0 {
-		if result.Pruned, err = prune(ctx, store, m.Source, o.Keep, exclusive); err != nil {
+		if result.Pruned, err = prune(ctx, store, m, o.Keep, exclusive); err != nil {
 			return result, fmt.Errorf("export %s is complete, but older ones could not be deleted: %w", m.ID, err)
 		}
 	}

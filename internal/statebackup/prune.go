@@ -6,6 +6,7 @@ package statebackup
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -14,8 +15,9 @@ import (
 // leftoverAge is the age from which a file without a manifest is no longer taken for that of an export in progress.
 const leftoverAge = 24 * time.Hour
 
-// prune deletes all but the newest keep exports of a source, and returns the ids of the deleted ones.
-func prune(ctx context.Context, store Store, source Source, keep int, exclusive bool) (pruned []string, _ error) {
+// prune deletes all but the newest keep exports of a source up to last, which is complete, and returns the ids of the deleted ones. Later
+// exports do not count, because they may still be withdrawn.
+func prune(ctx context.Context, store Store, last *Manifest, keep int, exclusive bool) (pruned []string, _ error) {
 	catalog, err := ReadCatalog(ctx, store)
 	if err == nil {
 		err = catalog.unreadable()
@@ -23,7 +25,7 @@ func prune(ctx context.Context, store Store, source Source, keep int, exclusive 
 	if err != nil {
 		return nil, err
 	}
-	all, released := catalog.of(source), map[string]bool{}
+	all, released := slices.DeleteFunc(catalog.of(last.Source), func(m *Manifest) bool { return m.ID > last.ID }), map[string]bool{}
 	for _, m := range all[:max(len(all)-keep, 0)] {
 		if err := store.Delete(ctx, m.ID+manifestSuffix); err != nil {
 			return pruned, err

@@ -43,6 +43,8 @@ func Open(location, endpoint string, getenv func(string) string) (Store, error) 
 		return s3.Open(location, endpoint, getenv)
 	case isURL:
 		return nil, fmt.Errorf("a location cannot begin with %s://; name a directory or s3://BUCKET/PREFIX", scheme)
+	case strings.HasPrefix(strings.ToLower(location), "s3:"):
+		return nil, fmt.Errorf("%s is not of the form s3://BUCKET/PREFIX; for a directory of that name, write ./%[1]s", location)
 	case endpoint != "":
 		return nil, fmt.Errorf("an endpoint is given, but %s is a directory and not s3://BUCKET/PREFIX", location)
 	}
@@ -87,10 +89,11 @@ func (d Dir) List(context.Context) (map[string]int64, error) {
 	}
 	sizes := map[string]int64{}
 	for _, entry := range entries {
+		_, _, own := parseName(entry.Name())
 		switch info, err := os.Stat(filepath.Join(string(d), entry.Name())); {
 		case err == nil:
 			sizes[entry.Name()] = info.Size()
-		case !errors.Is(err, fs.ErrNotExist):
+		case own && !errors.Is(err, fs.ErrNotExist):
 			return nil, err
 		}
 	}
@@ -127,6 +130,9 @@ func lockStore(ctx context.Context, store Store, warn func(string)) (release fun
 			err = regular.SyncDir(filepath.Dir(path))
 		}
 	}
+	if err == nil {
+		err = dir.checkLockFile()
+	}
 	if err != nil {
 		return nil, false, err
 	}
@@ -135,4 +141,20 @@ func lockStore(ctx context.Context, store Store, warn func(string)) (release fun
 		return nil, false, err
 	}
 	return func() { _ = held.Release() }, true, nil // at the latest, the lock ends with the process
+}
+
+// checkLockFile refuses to use a file of the user as the lock, because the holder of a lock replaces its content with a process id.
+func (d Dir) checkLockFile() error {
+	const maxContent = 20
+	path := filepath.Join(string(d), "lock")
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return nil //nolint:nilerr // taking the lock creates the file, or reports what is wrong with it
+	}
+	if info.Size() <= maxContent {
+		if text, err := regular.ReadAtMost(path, maxContent); err != nil || strings.Trim(string(text), "0123456789\x00\r\n") == "" {
+			return err
+		}
+	}
+	return fmt.Errorf("%s is not the lock of an export and would be overwritten; move it, or export to another directory", path)
 }
