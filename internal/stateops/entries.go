@@ -94,7 +94,7 @@ func (r Reader) decode(found Found) Page {
 		keys, values := statetext.Codecs(part.Encoder, r.Keys, r.Values)
 		for _, e := range part.Entries {
 			cut := len(e.Value) < e.Length
-			key, value := statetext.Decode(e.Key, keys, false), statetext.Decode(e.Value, values, cut)
+			key, value := statetext.DecodeKey(e.Key, keys), statetext.Decode(e.Value, values, cut)
 			page.Entries = append(page.Entries, Entry{
 				Component: part.Component, Task: part.Index, Key: key.JSON, Value: value.JSON, KeyText: key.String(), ValueText: value.String(),
 				KeyFormat: key.Format, ValueFormat: value.Format, ValueBytes: e.Length, Truncated: cut, ValueClass: value.Class,

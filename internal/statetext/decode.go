@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -85,6 +86,19 @@ func Decode(data []byte, c Codec, cut bool) Decoded {
 	return Decoded{Format: Hex, JSON: []byte(`"0x` + hex.EncodeToString(data) + `"`), Class: class}
 }
 
+// DecodeKey is Decode for a key. It shows JSON as text or as hex if Keys would otherwise not find it, as when it has spaces.
+func DecodeKey(key []byte, c Codec) Decoded {
+	d := Decode(key, c, false)
+	same := func(other []byte) bool { return bytes.Equal(other, key) }
+	switch {
+	case d.Format != JSON || same(d.JSON) || slices.ContainsFunc(Keys(d.String(), c), same):
+		return d
+	case c.Format == Auto:
+		return Decode(key, Codec{Format: Text}, false)
+	}
+	return Decode(key, Codec{Format: Hex}, false)
+}
+
 func decodeKryo(data []byte, old bool) (any, error) {
 	switch {
 	case !old, len(data) > 0 && (data[0] == kryoInteger || data[0] == kryoLong || data[0] == kryoBoolean):
@@ -130,7 +144,11 @@ func compactJSON(value any) []byte {
 	if err := encoder.Encode(value); err != nil {
 		return strconv.AppendQuote(nil, "cannot be shown")
 	}
-	return bytes.TrimSuffix(out.Bytes(), []byte("\n"))
+	text := bytes.TrimSuffix(out.Bytes(), []byte("\n"))
+	if bytes.Contains(text, []byte(`\u202`)) { // Go always escapes the separators of lines and paragraphs, and Python does not.
+		text = []byte(strings.NewReplacer(`\\`, `\\`, `\u2028`, "\u2028", `\u2029`, "\u2029").Replace(string(text)))
+	}
+	return text
 }
 
 // encode writes a value as JSON in which every character that is not printable is escaped.

@@ -4,5 +4,5 @@
 //
 // A state's bytes come from a user's program, so decoding takes time and memory in proportion to their length, and bytes that cannot be
 // decoded are shown as hex. All text that this package returns consists of printable characters. [Keys] finds a key from the text that
-// [Decode] has made of it.
+// [DecodeKey] has made of it.
 package statetext
