@@ -53,6 +53,7 @@ again. The supervisors need room for both while it runs.`,
 	flags.StringVar(&r.options.Scope.Owner, "owner", "", "user who submitted the topology (default you)")
 	flags.StringVar(&r.options.Program, "program", "", "the new build of a dataflow, which must run on this machine")
 	flags.StringVar(&r.options.Keys, "keys", "", "format of the keys: "+strings.Join(rescale.KeyFormats(), ", ")+" (default inferred from the keys)")
+	flags.Int32Var(&r.options.IntegerBits, "integer-bits", 0, "32 or 64: the size of the grouped integers in the tuples (default inferred from the keys)")
 	flags.BoolVar(&r.options.TrustKeys, "trust-keys", false, "rescale a bolt that has one task, although its keys cannot be checked")
 	return cmd
 }
@@ -74,8 +75,10 @@ func (r *stateRescale) parse(args []string) error {
 	switch {
 	case (len(o.Tasks) == 0) == (o.Program == ""):
 		return usagef("name either the bolts with their new numbers of tasks, as in count=8, or the new build of a dataflow with --program")
-	case o.Program != "" && (o.Keys != "" || o.TrustKeys):
-		return usagef("--keys and --trust-keys do not apply to a dataflow, whose program knows its keys")
+	case o.Program != "" && (o.Keys != "" || o.IntegerBits != 0 || o.TrustKeys):
+		return usagef("--keys, --integer-bits and --trust-keys do not apply to a dataflow, whose program knows its keys")
+	case o.IntegerBits != 0 && o.IntegerBits != 32 && o.IntegerBits != 64:
+		return usagef("--integer-bits must be 32 or 64")
 	case o.Keys != "" && !slices.Contains(rescale.KeyFormats(), o.Keys):
 		return usagef("--keys must be one of %s", strings.Join(rescale.KeyFormats(), ", "))
 	}

@@ -71,6 +71,9 @@ func (r *run) planBolts(ctx context.Context) (changes []*change, _ error) {
 func (r *run) inferFormat(ctx context.Context, c *change, k clocks) (keyFormat, error) {
 	var candidates []*placer
 	for _, f := range formatsFor(c.def.Encoder, r.Keys) {
+		if f.integers != nil {
+			f.integers.Store(r.IntegerBits)
+		}
 		candidates = append(candidates, newPlacer(f, c.def.Encoder, c.From, c.To))
 	}
 	if candidates == nil {

@@ -26,6 +26,8 @@ type keyFormat struct {
 	fields bool
 	// newDecoder returns a function for use by one goroutine. Its result may refer to the key.
 	newDecoder func(encoder string) func(key []byte) (any, error)
+	// integers is nil if the keys have no integers, or record their types.
+	integers *integerBits
 }
 
 func keyFormats() []keyFormat {
@@ -33,15 +35,15 @@ func keyFormats() []keyFormat {
 		return func(string) func([]byte) (any, error) { return decode }
 	}
 	return []keyFormat{
-		{"kryo", false, newKryoDecoder},
-		{"kryo-fields", true, newKryoDecoder},
-		{"json", false, plain(decodeJSON)},
-		{"json-fields", true, plain(decodeJSON)},
-		{"text", false, plain(decodeText)},
-		{"bytes", false, plain(func(key []byte) (any, error) { return key, nil })},
-		{"decimal", false, plain(func(key []byte) (any, error) { return strconv.ParseInt(string(key), 10, 64) })},
-		{"int64-be", false, plain(fixedInteger(binary.BigEndian))},
-		{"int64-le", false, plain(fixedInteger(binary.LittleEndian))},
+		{"kryo", false, newKryoDecoder, nil},
+		{"kryo-fields", true, newKryoDecoder, nil},
+		{"json", false, plain(decodeJSON), &integerBits{}},
+		{"json-fields", true, plain(decodeJSON), &integerBits{}},
+		{"text", false, plain(decodeText), nil},
+		{"bytes", false, plain(func(key []byte) (any, error) { return key, nil }), nil},
+		{"decimal", false, plain(func(key []byte) (any, error) { return strconv.ParseInt(string(key), 10, 64) }), &integerBits{}},
+		{"int64-be", false, plain(fixedInteger(binary.BigEndian)), &integerBits{}},
+		{"int64-le", false, plain(fixedInteger(binary.LittleEndian)), &integerBits{}},
 	}
 }
 

@@ -6,6 +6,7 @@ package rescale
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -37,6 +38,12 @@ func (p *placer) place(task int, key []byte) (int, error) {
 	}
 	// The index among from*to tasks determines both indexes, so the key is hashed once. Neither number exceeds MaxTasks.
 	index := grouping.Index(values, p.from*p.to)
+	if p.format.integers != nil && narrowAll(values) {
+		narrow := grouping.Index(values, p.from*p.to)
+		if index, err = p.format.integers.choose(index, narrow, int32(task), p.from, p.to); err != nil { //nolint:gosec // below MaxTasks
+			return 0, fmt.Errorf("the key %s cannot be placed: %w", show(value), err)
+		}
+	}
 	if own := int(index % p.from); own != task {
 		return 0, fmt.Errorf("the key %s is on task %d of %d, but a fields grouping by that value sends it to task %d; "+
 			"a state can be rescaled only if its keys are the values that the bolt's input is grouped by", show(value), task, p.from, own)
@@ -56,12 +63,14 @@ func (s sample) add(task int, key []byte) bool {
 	return len(s[task]) < sampleKeys
 }
 
-// fit returns the new task of each key.
+// fit returns the new task of each key, or -1 where that depends on the size of the integers, which a later key may show.
 func (s sample) fit(p *placer) (tasks []int, err error) {
 	for task, keys := range s {
 		for _, key := range keys {
 			next, err := p.place(task, key)
-			if err != nil {
+			if errors.Is(err, errIntegerBits) {
+				next = -1
+			} else if err != nil {
 				return nil, err
 			}
 			tasks = append(tasks, next)

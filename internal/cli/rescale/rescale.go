@@ -23,6 +23,8 @@ type Options struct {
 	Tasks map[string]int32
 	// Keys is one of KeyFormats. If it is empty, the format is inferred from the keys.
 	Keys string
+	// IntegerBits is 32 if the grouped integers are Integers, 64 if they are Longs, or 0 to infer that from the keys.
+	IntegerBits int32
 	// TrustKeys permits rescaling the state of a single task, whose keys cannot be checked.
 	TrustKeys bool
 	// Program is the new build of a dataflow.
