@@ -77,7 +77,7 @@ func (r *run) inferFormat(ctx context.Context, c *change, k clocks) (keyFormat, 
 		candidates = append(candidates, newPlacer(f, c.def.Encoder, c.From, c.To))
 	}
 	if candidates == nil {
-		return keyFormat{}, fmt.Errorf("there is no key format %q", r.Keys)
+		return keyFormat{}, fmt.Errorf("its encoder %q does not write keys in the format %s; leave out --keys", c.def.Encoder, r.Keys)
 	}
 	keys := make(sample, c.From)
 	err := r.old.each(ctx, c, func(_ context.Context, task int, read reading) error {

@@ -55,24 +55,24 @@ func KeyFormats() (names []string) {
 	return names
 }
 
-// formatsFor returns the format with the given name, or without a name those that an encoder may have written, the most usual one first.
+// formatsFor returns the formats that an encoder may have written, the most usual one first. A name limits them to that one.
 func formatsFor(encoder, name string) []keyFormat {
 	def := stateapi.Definition{Encoder: encoder}
 	names := []string{"text", "bytes", "decimal", "int64-be", "int64-le", "json", "json-fields"}
 	switch {
-	case name != "":
-		names = []string{name}
 	case def.Imported():
 		names = append([]string{"kryo", "kryo-fields"}, names...)
 	case strings.HasPrefix(encoder, "default") && stateapi.KryoOf(encoder) != "":
 		names = []string{"kryo", "kryo-fields"}
 	case encoder == "json":
 		names = []string{"json", "json-fields"}
+	case name != "": // Only the user knows what another encoder writes.
+		names = []string{name}
 	}
 	var formats []keyFormat
 	all := keyFormats()
-	for _, name := range names {
-		if i := slices.IndexFunc(all, func(f keyFormat) bool { return f.name == name }); i >= 0 {
+	for _, possible := range names {
+		if i := slices.IndexFunc(all, func(f keyFormat) bool { return f.name == possible }); i >= 0 && (name == "" || name == possible) {
 			formats = append(formats, all[i])
 		}
 	}

@@ -104,6 +104,18 @@ func TestKeysThatCannotBePlacedAreRefused(t *testing.T) {
 	}
 }
 
+// TestAFormatMustSuitTheEncoder matters for a single task, whose keys fit any format. As text, a JSON key would be hashed with its quotes.
+func TestAFormatMustSuitTheEncoder(t *testing.T) {
+	for _, c := range []struct {
+		encoder, format string
+		want            int
+	}{{"json", "text", 0}, {javaEncoder, "bytes", 0}, {"json", "json-fields", 1}, {javaEncoder, "kryo", 1}, {"bytes", "json", 1}, {"my.Serializer; kryo 5", "kryo", 1}} {
+		if got := formatsFor(c.encoder, c.format); len(got) != c.want {
+			t.Errorf("%s with %q: %d formats", c.format, c.encoder, len(got))
+		}
+	}
+}
+
 func TestNewStatesContinueTheTransactionsOfTheOldOnes(t *testing.T) {
 	state := func(task int32, encoder string, committed, prepared *int64) statecall.CutState {
 		return statecall.CutState{
