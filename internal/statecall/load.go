@@ -21,7 +21,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -48,10 +47,9 @@ type LoadOptions struct {
 	Components []string `json:"components,omitempty"`
 }
 
-// Covers reports whether the load replaces the states of a component. That includes a task's additional states, such as "count/window".
+// Covers reports whether the load replaces the states of a component. "count" does not cover "count/daily", which may be another bolt.
 func (o LoadOptions) Covers(component string) bool {
-	base, _, _ := strings.Cut(component, "/")
-	return len(o.Components) == 0 || slices.Contains(o.Components, base) || slices.Contains(o.Components, component)
+	return len(o.Components) == 0 || slices.Contains(o.Components, component)
 }
 
 // LoadInfo describes a load. Nodes are the supervisors that can stage its states.

@@ -25,12 +25,11 @@ func (r *run) planBolts(ctx context.Context) (changes []*change, _ error) {
 		return nil, err
 	}
 	for _, component := range componentsOf(r.old.states) {
-		bolt, part, _ := strings.Cut(component, "/")
-		to, named := r.Tasks[bolt]
+		bolt, part, named := boltOf(r.old.states, component, r.Tasks)
 		if !named {
 			continue
 		}
-		c, err := newChange(r.old.states, component, to)
+		c, err := newChange(r.old.states, component, r.Tasks[bolt])
 		switch {
 		case err != nil:
 			return nil, err

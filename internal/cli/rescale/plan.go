@@ -86,6 +86,25 @@ func (c *change) include(s *statecall.CutState) error {
 	return nil
 }
 
+// boltOf returns the named bolt to which a component's states belong. "count/window" is an additional state of the bolt "count", and part
+// is then "window". A bolt's own name may have a slash too, which shows if it is named or has another number of tasks.
+func boltOf(states []statecall.CutState, component string, named map[string]int32) (bolt, part string, ok bool) {
+	tasksOf := func(component string) int32 {
+		if i := slices.IndexFunc(states, func(s statecall.CutState) bool { return s.Component == component }); i >= 0 {
+			return states[i].Tasks
+		}
+		return 0
+	}
+	for end := len(component); end > 0; end = strings.LastIndexByte(bolt, '/') {
+		bolt = component[:end]
+		if _, ok = named[bolt]; ok {
+			own := tasksOf(bolt)
+			return bolt, strings.TrimPrefix(component[end:], "/"), own == 0 || own == tasksOf(component)
+		}
+	}
+	return "", "", false
+}
+
 // checkBolts returns an error unless all named components are bolts with state.
 func checkBolts(states []statecall.CutState, named []string) error {
 	var known []string
@@ -98,7 +117,8 @@ func checkBolts(states []statecall.CutState, named []string) error {
 		}
 	}
 	for _, component := range named {
-		if !slices.Contains(known, component) {
+		hasSlash := strings.Contains(component, "/") && slices.Contains(componentsOf(states), component)
+		if !hasSlash && !slices.Contains(known, component) {
 			return fmt.Errorf("no bolt %q has keyed state; those that have are: %s", component, strings.Join(known, ", "))
 		}
 	}
