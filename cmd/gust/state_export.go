@@ -139,14 +139,13 @@ func (e *stateExport) once(ctx context.Context, cmd *cobra.Command, conf config.
 	if err != nil {
 		return err
 	}
-	client, err := stateClient(conf)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+	return withStateClient(conf, func(nimbus statecall.Caller) error { return e.write(ctx, cmd, nimbus, store) })
+}
+
+func (e *stateExport) write(ctx context.Context, cmd *cobra.Command, nimbus statecall.Caller, store statebackup.Store) error {
 	began := time.Now()
 	report, stop := reportTransfer(ctx, cmd.ErrOrStderr(), "exporting")
-	result, err := statebackup.Export(ctx, client, e.scope, store, statebackup.ExportOptions{Options: e.transfer(report), Full: e.full, Keep: e.keep})
+	result, err := statebackup.Export(ctx, nimbus, e.scope, store, statebackup.ExportOptions{Options: e.transfer(report), Full: e.full, Keep: e.keep})
 	stop()
 	if result.ID == "" {
 		return fmt.Errorf("nothing was exported: %w", err)

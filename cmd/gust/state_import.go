@@ -57,12 +57,11 @@ Either all states are imported or none. The command returns when they have their
 }
 
 func (i *stateImport) run(cmd *cobra.Command, location string) error {
-	ctx, began := cmd.Context(), time.Now()
 	store, err := i.open(location)
 	if err != nil {
 		return err
 	}
-	catalog, err := statebackup.ReadCatalog(ctx, store)
+	catalog, err := statebackup.ReadCatalog(cmd.Context(), store)
 	if err != nil {
 		return err
 	}
@@ -70,16 +69,12 @@ func (i *stateImport) run(cmd *cobra.Command, location string) error {
 	if err != nil {
 		return fmt.Errorf("nothing was imported: %w", err)
 	}
-	conf, _, err := i.load()
-	if err != nil {
-		return err
-	}
-	client, err := stateClient(conf)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	load, err := statecall.BeginLoad(ctx, client, i.scope, statecall.LoadOptions{Force: i.force})
+	return i.viaNimbus(func(nimbus statecall.Caller) error { return i.restore(cmd, nimbus, store, m) })
+}
+
+func (i *stateImport) restore(cmd *cobra.Command, nimbus statecall.Caller, store statebackup.Store, m *statebackup.Manifest) error {
+	ctx, began := cmd.Context(), time.Now()
+	load, err := statecall.BeginLoad(ctx, nimbus, i.scope, statecall.LoadOptions{Force: i.force})
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/redisimport"
+	"github.com/gust-stream/gust/internal/statecall"
 	"github.com/gust-stream/gust/internal/termtext"
 )
 
@@ -86,7 +87,6 @@ func (r *redisImport) parse() (o redisimport.Options, err error) {
 }
 
 func (r *redisImport) run(cmd *cobra.Command) error {
-	began := time.Now()
 	o, err := r.parse()
 	if err != nil {
 		return err
@@ -95,14 +95,15 @@ func (r *redisImport) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	client, err := stateClient(conf)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
+	o.Shards = int32(conf.Int(config.GustStateShards, 0)) //nolint:gosec // the load checks it
+	return printable(withStateClient(conf, func(nimbus statecall.Caller) error { return r.copy(cmd, nimbus, o) }))
+}
+
+func (r *redisImport) copy(cmd *cobra.Command, nimbus statecall.Caller, o redisimport.Options) error {
+	began := time.Now()
 	report, stop := reportProgress(cmd.Context(), cmd.ErrOrStderr(), "importing", describeEntries)
-	o.Progress, o.Shards = report.countEntries, int32(conf.Int(config.GustStateShards, 0)) //nolint:gosec // the load checks it
-	result, err := redisimport.Run(cmd.Context(), client, o)
+	o.Progress = report.countEntries
+	result, err := redisimport.Run(cmd.Context(), nimbus, o)
 	if stop(); err != nil {
 		return err
 	}

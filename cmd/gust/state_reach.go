@@ -80,20 +80,6 @@ func (f *stateFilter) selection(host string) stateops.Selection {
 	return selection
 }
 
-// viaNimbus calls do with a way to the leading Nimbus.
-func (s *stateSettings) viaNimbus(do func(statecall.Caller) error) error {
-	conf, _, err := s.load()
-	if err != nil {
-		return err
-	}
-	client, err := stateClient(conf)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-	return printable(do(client))
-}
-
 // viaNimbusOrZooKeeper is for the commands that can work on the cluster state itself. They do so with the daemons' password for it, and
 // in a cluster without logins if the conf points at ZooKeeper only, or if Nimbus is down, is Apache Storm's or is of an older release.
 func (s *stateSettings) viaNimbusOrZooKeeper(ctx context.Context, ask func(*leader.Nimbus) error, direct func(*cluster.State) error) error {

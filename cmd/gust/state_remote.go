@@ -32,19 +32,30 @@ const (
 	loggedProgress   = 5 * time.Second
 )
 
-// stateClient returns a client that connects to the leading Nimbus when it is first used.
-func stateClient(conf config.Conf) (*statecall.Client, error) {
+// viaNimbus reads the conf, and calls do with a way to the leading Nimbus.
+func (s *settings) viaNimbus(do func(statecall.Caller) error) error {
+	conf, _, err := s.load()
+	if err != nil {
+		return err
+	}
+	return printable(withStateClient(conf, do))
+}
+
+// withStateClient calls do with a client that connects to the leading Nimbus when it is first used.
+func withStateClient(conf config.Conf, do func(statecall.Caller) error) error {
 	way, err := wayToNimbus(conf, stateCallTimeout)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return statecall.NewClient(func(ctx context.Context) (statecall.Conn, error) {
+	client := statecall.NewClient(func(ctx context.Context) (statecall.Conn, error) {
 		nimbus, err := dialLeader(ctx, way)
 		if err != nil {
 			return nil, err
 		}
 		return nimbusConn{nimbus.Client_(), nimbus}, nil
-	}), nil
+	})
+	defer client.Close()
+	return do(client)
 }
 
 type nimbusConn struct {

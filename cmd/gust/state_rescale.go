@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/cli/rescale"
+	"github.com/gust-stream/gust/internal/statecall"
 	"github.com/gust-stream/gust/internal/termtext"
 )
 
@@ -44,7 +45,7 @@ again. The supervisors need room for both while it runs.`,
 			if err := r.parse(args); err != nil {
 				return err
 			}
-			return r.run(cmd)
+			return r.viaNimbus(func(nimbus statecall.Caller) error { return r.run(cmd, nimbus) })
 		},
 	}
 	r.register(cmd)
@@ -85,20 +86,11 @@ func (r *stateRescale) parse(args []string) error {
 	return nil
 }
 
-func (r *stateRescale) run(cmd *cobra.Command) error {
+func (r *stateRescale) run(cmd *cobra.Command, nimbus statecall.Caller) error {
 	began := time.Now()
-	conf, _, err := r.load()
-	if err != nil {
-		return err
-	}
-	client, err := stateClient(conf)
-	if err != nil {
-		return err
-	}
-	defer client.Close()
 	report, stop := reportProgress(cmd.Context(), cmd.ErrOrStderr(), "rescaling", describeEntries)
 	r.options.Progress = report.countEntries
-	result, err := rescale.Run(cmd.Context(), client, r.options)
+	result, err := rescale.Run(cmd.Context(), nimbus, r.options)
 	if stop(); err != nil {
 		return err
 	}
