@@ -72,6 +72,9 @@ func (r *redisImport) parse() (o redisimport.Options, err error) {
 		if at < 1 {
 			return o, usagef("--tasks takes a component and its task ids, as in count=3-6")
 		}
+		if _, twice := o.Tasks[text[:at]]; twice {
+			return o, usagef("--tasks names the component %s twice; give all its task ids as one range, as in count=3-6", text[:at])
+		}
 		if o.Tasks[text[:at]], err = redisimport.ParseTaskIDs(text[at+1:]); err != nil {
 			return o, usagef("--tasks: %v", err)
 		}
