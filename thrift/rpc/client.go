@@ -174,7 +174,7 @@ func (c *Client) transfer(ctx context.Context, until time.Time, oneway bool) (fr
 	}
 	fr, err := c.frames.read(ctx, until)
 	if err != nil {
-		return frame{}, fmt.Errorf("receive: %w", err)
+		return frame{}, fmt.Errorf("receive: %w", markRefusal(err))
 	}
 	return fr, nil
 }

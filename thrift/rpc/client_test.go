@@ -8,6 +8,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -211,5 +212,36 @@ func TestDialFaults(t *testing.T) {
 	}
 	if _, err := Dial(t.Context(), addr, ClientConfig{}); err == nil || !strings.Contains(err.Error(), addr) {
 		t.Errorf("nobody listens: %v", err)
+	}
+}
+
+func TestARefusedCertificateIsAFailedLogin(t *testing.T) {
+	t.Parallel()
+	ca := certificate(t, "ca", nil)
+	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = l.Close() })
+		server := &tls.Config{ //nolint:gosec // both versions are tested
+			Certificates: []tls.Certificate{ca}, MaxVersion: version, ClientAuth: tls.RequireAnyClientCert,
+			VerifyConnection: func(tls.ConnectionState) error { return errors.New("revoked") },
+		}
+		go func() {
+			if nc, err := l.Accept(); err == nil {
+				_ = tls.Server(nc, server).Handshake()
+				_, _ = io.Copy(io.Discard, nc) // Closing with unread bytes would reset the connection.
+				_ = nc.Close()
+			}
+		}()
+		c, err := Dial(t.Context(), l.Addr().String(), ClientConfig{TLS: &tls.Config{InsecureSkipVerify: true, Certificates: []tls.Certificate{ca}}})
+		if err == nil {
+			_, err = storm.NewNimbusClient(c).GetLeader(t.Context())
+			_ = c.Close()
+		}
+		if !errors.Is(err, ErrLogin) || !strings.Contains(err.Error(), "bad certificate") {
+			t.Errorf("%s: %v", tls.VersionName(version), err)
+		}
 	}
 }

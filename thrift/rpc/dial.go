@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"syscall"
 	"time"
 
@@ -59,7 +60,16 @@ func open(ctx context.Context, addr, host string, cfg *ClientConfig) (net.Conn, 
 			return nil, fmt.Errorf("check the server's certificate: %w", err)
 		}
 	}
-	return nc, err
+	return nc, markRefusal(err)
+}
+
+// markRefusal adds ErrLogin to an alert with which a TLS server refuses the client's certificate. With TLS 1.3, that alert arrives in
+// place of the first answer. crypto/tls does not export the type of received alerts, so only their text tells them apart.
+func markRefusal(err error) error {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" && strings.Contains(op.Err.Error(), "certificate") {
+		return fmt.Errorf("%w: the server does not accept this client's certificate, which may be missing, expired, revoked or from another CA: %w", ErrLogin, err)
+	}
+	return err
 }
 
 // logIn runs the SASL exchange until ctx ends. It reads no byte beyond it.

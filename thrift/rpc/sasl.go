@@ -41,7 +41,7 @@ const (
 	maxSASLSteps = 8
 )
 
-// ErrLogin is in the error of Dial if the client has no usable credentials, or the server does not accept them.
+// ErrLogin is in the error of Dial, or with TLS of the first call, if the client has no usable credentials, or the server does not accept them.
 var ErrLogin = errors.New("login failed")
 
 var (
