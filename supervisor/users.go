@@ -42,6 +42,33 @@ func workerUsers(conf config.Conf, uid int) (account.Users, error) {
 	return users, errors.Join(faults...)
 }
 
+// topDirs returns the directories that contain all others of the supervisor.
+func (c Config) topDirs() []string {
+	dirs := []string{c.Layout.Local, c.Layout.Artifacts}
+	if c.State.Dir != "" && c.State.Memory != "" {
+		dirs = append(dirs, c.State.Memory) // a user who created it first could impersonate the state server
+	}
+	return dirs
+}
+
+// CheckDirectories reports why Run would refuse the local, log or shared-memory directory when workers run as their owners. It changes
+// nothing.
+func (c Config) CheckDirectories() error {
+	if c.Users == nil {
+		return nil
+	}
+	trust, err := c.trust()
+	for _, dir := range c.topDirs() {
+		if err == nil {
+			err = trust.CheckRootFolder(dir)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("conf key %s: %w", config.SupervisorRunWorkerAsUser, err)
+	}
+	return nil
+}
+
 // shareFolders lets users traverse the directories that lead to their own, and closes the others. It rejects directories in which
 // users could plant files or links that root would use.
 func (c Config) shareFolders() error {
@@ -54,11 +81,7 @@ func (c Config) shareFolders() error {
 		return err
 	}
 	l := c.Layout
-	dirs := []string{l.Local, l.Artifacts}
-	if c.State.Dir != "" && c.State.Memory != "" {
-		dirs = append(dirs, c.State.Memory) // a user who created it first could impersonate the state server
-	}
-	for _, dir := range dirs {
+	for _, dir := range c.topDirs() {
 		if err := trust.RootFolder(dir); err != nil {
 			return err
 		}

@@ -53,3 +53,18 @@ func TestFoldersOfOthersAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestDirectoriesAreCheckedWithoutChanges(t *testing.T) {
+	t.Parallel()
+	dir := testbed.OpenDir(t)
+	cfg := Config{Users: account.Users{}, Layout: localstate.Layout{Local: dir + "/storm/local", Artifacts: dir + "/logs"}}
+	if err := cfg.CheckDirectories(); err != nil {
+		t.Errorf("directories that do not exist yet: %v", err)
+	}
+	if err := errors.Join(os.Mkdir(dir+"/storm", 0o755), os.Chown(dir+"/storm", 1, 1)); err != nil { // Mkdir fails if the check has created it.
+		t.Fatal(err)
+	}
+	if err := cfg.CheckDirectories(); err == nil || !strings.Contains(err.Error(), "/storm belongs to user 1") {
+		t.Errorf("a directory of another account: %v", err)
+	}
+}

@@ -161,7 +161,7 @@ func prepareDaemon(ctx context.Context, daemon config.Daemon, conf config.Conf, 
 	case config.DaemonSupervisor:
 		var cfg supervisor.Config
 		if cfg, err = supervisor.FromConf(conf, sources); err == nil {
-			err = errors.Join(cfg.CheckCredentials(), checkSupervisorPlugins(ctx, conf, sources))
+			err = errors.Join(cfg.CheckCredentials(), cfg.CheckDirectories(), checkSupervisorPlugins(ctx, conf, sources))
 		}
 	case config.DaemonUI:
 		var cfg ui.Config

@@ -24,6 +24,15 @@ func (t Trust) RootFolder(dir string) error {
 	return t.onlyRoots(dir, false)
 }
 
+// CheckRootFolder reports why RootFolder would refuse a directory, and creates nothing.
+func (t Trust) CheckRootFolder(dir string) error {
+	for path := dir; ; path = filepath.Dir(path) {
+		if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) || path == filepath.Dir(path) {
+			return t.onlyRoots(path, path != dir)
+		}
+	}
+}
+
 // onlyRoots looks at each step of a path. One that is only passed through may be like /tmp, where nobody can touch what is not his.
 func (t Trust) onlyRoots(path string, passed bool) error {
 	parent := filepath.Dir(path)
