@@ -36,7 +36,8 @@ storm.yaml and, on a host, storm-cluster-auth.yaml. Your other settings and comm
 first run keeps a copy of each file. Run it again to install renewed certificates.
 
 A host's conf directory is $STORM_CONF_DIR, or else /etc/storm. A user's is ~/.storm. When root installs
-a host's directory, the files go to the account "storm" if there is one, as the systemd units need.`,
+a host's directory, the files go to the owner of the installed ones. The first time, they go to the
+account "storm" if there is one, as the systemd units need.`,
 		Example: "  sudo gust secure install worker1\n  gust secure install worker1 --conf-dir ~/gust/conf\n  gust secure install ann",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -72,10 +73,13 @@ func installTarget(kind secure.Kind, confDir, owner string) (dir string, account
 	}
 	switch {
 	case kind == secure.Host:
+		dir = cmp.Or(confDir, os.Getenv("STORM_CONF_DIR"), packagedConfDir)
 		if owner == "" && os.Geteuid() == 0 {
-			account, _ = user.Lookup(packagedAccount) // without that account, root keeps the files
+			if account = secure.InstalledFor(dir); account == nil {
+				account, _ = user.Lookup(packagedAccount) // without that account, root keeps the files
+			}
 		}
-		return cmp.Or(confDir, os.Getenv("STORM_CONF_DIR"), packagedConfDir), account, nil
+		return dir, account, nil
 	case confDir != "":
 		return confDir, account, nil
 	case account != nil:

@@ -18,6 +18,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/regular"
@@ -229,6 +231,16 @@ func (in *installation) write() error {
 		}
 	}
 	return nil
+}
+
+// InstalledFor returns the account that owns the certificates in a conf directory, or nil if there are none or the account is unknown.
+func InstalledFor(confDir string) *user.User {
+	var s unix.Stat_t
+	if unix.Stat(filepath.Join(confDir, storesDir, caCertificate), &s) != nil {
+		return nil
+	}
+	owner, _ := user.LookupId(strconv.FormatUint(uint64(s.Uid), 10)) // it is nil with an error
+	return owner
 }
 
 func (in *installation) giveAway(f *os.File) error {

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests the defaults of "gust secure install".
+
+package main
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	"github.com/gust-stream/gust/internal/cli/secure"
+)
+
+func TestRenewedCertificatesKeepTheirOwner(t *testing.T) {
+	t.Parallel()
+	if os.Geteuid() != 0 {
+		t.Skip("only root gives files away")
+	}
+	dir := t.TempDir()
+	installed := dir + "/secure/ca.crt"
+	if err := errors.Join(os.Mkdir(dir+"/secure", 0o755), os.WriteFile(installed, nil, 0o600), os.Chown(installed, 1, 1)); err != nil {
+		t.Fatal(err)
+	}
+	for flag, want := range map[string]string{"": "1", "root": "0"} {
+		if _, account, err := installTarget(secure.Host, dir, flag); err != nil || account == nil || account.Uid != want {
+			t.Errorf("with --owner %q the files go to %+v (%v), want user %s", flag, account, err, want)
+		}
+	}
+}
