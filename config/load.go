@@ -171,12 +171,12 @@ func exists(path string) bool {
 func readYAMLFile(path string, src *Sources) (Conf, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("read conf: %w", err)
+		return nil, err // it names the operation and the file
 	}
 	defer f.Close() //nolint:errcheck // only read from
 	data, err := io.ReadAll(io.LimitReader(f, maxYAMLBytes+1))
 	if err != nil {
-		return nil, fmt.Errorf("read conf %s: %w", path, err)
+		return nil, err
 	}
 	conf, warnings, err := parseYAML(data)
 	if err != nil {
