@@ -115,26 +115,41 @@ func TestTheStandbyEndsTheSlideOfALostHome(t *testing.T) {
 
 // counter gives a function that waits until a bolt, in another worker than before, has counted all that is acked by now. It must begin where that one
 // has committed. The bolt notes its worker and its count before each commit; acked is called at each look.
+//
+// A replaced worker runs until its own Nimbus stops it, and can note its old count meanwhile. That is no loss if its commit before that
+// has failed, which the bolt notes in a second file.
 func counter(t *testing.T, path string, acked func() int) func() {
-	worker := 0
+	worker, logged := 0, map[string]bool{}
 	return func() {
 		t.Helper()
 		old, acks := worker, 0
 		until(t, "the bolt to count all", func() (bool, error) {
 			acks = cmp.Or(acks, acked())
 			notes, _ := os.ReadFile(path)
-			committed, last := 0, 0
+			failed, _ := os.ReadFile(path + ".failed")
+			committed, last, replaced := 0, 0, map[int]int{} // the last count of each replaced worker
 			worker = 0
 			for line := range strings.Lines(string(notes)) {
 				var pid, n int
 				if _, err := fmt.Sscanln(line, &pid, &n); err != nil || !strings.HasSuffix(line, "\n") {
 					break
 				}
+				if before, late := replaced[pid]; late && bytes.Contains(failed, fmt.Appendf(nil, "%d %d failed", pid, before)) {
+					if !logged[line] {
+						t.Logf("the replaced worker %d notes %d after its commit of %d has failed, while %d has committed %d", pid, n, before, worker, committed)
+					}
+					logged[line], replaced[pid] = true, n
+					continue
+				}
+				if pid != worker {
+					replaced[worker] = last
+					delete(replaced, pid)
+				}
 				if pid == worker && n > last { // the commit after the line before has not failed
 					committed = last
 				}
 				if worker, last = pid, n; n < committed {
-					t.Fatalf("the state counts %d after %d were committed", n, committed)
+					t.Fatalf("the state counts %d in worker %d after %d were committed; the notes are:\n%s%s", n, pid, committed, notes, failed)
 				}
 			}
 			return worker != old && committed > max(acks, 1000), nil

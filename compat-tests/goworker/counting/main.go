@@ -59,14 +59,17 @@ func (n *numbers) Fail(id any) {
 	fmt.Fprintln(n.notes, "fail")
 }
 
-// count commits at each tick, and notes its worker and what its state says then.
+// count commits at each tick, and notes its worker and what its state says then. It notes failed commits in a second file.
 type count struct {
 	*client.Task
-	notes *os.File
+	notes, failed *os.File
 }
 
 func (c *count) Prepare(ctx *component.Context, out *component.Output) (err error) {
 	if c.notes, err = note(ctx, "linked"); err == nil {
+		c.failed, err = note(ctx, "linked.failed")
+	}
+	if err == nil {
 		c.Task, err = client.ForTask(ctx, out)
 	}
 	return err
@@ -81,7 +84,10 @@ func (c *count) Execute(t *component.Tuple, out *component.Output) error {
 	n, _ := binary.Uvarint(value)
 	if t.IsTick() {
 		fmt.Fprintln(c.notes, os.Getpid(), n)
-		return c.CommitAndAck()
+		if err = c.CommitAndAck(); err != nil {
+			fmt.Fprintln(c.failed, os.Getpid(), n, "failed:", err)
+		}
+		return err
 	}
 	if err := c.Put(key, binary.AppendUvarint(nil, n+1)); err != nil {
 		return err
