@@ -114,6 +114,38 @@ func TestStatesOfOtherTasksAreRefusedOrDropped(t *testing.T) {
 	}
 }
 
+func TestABoltWithASlashInItsNameHasItsOwnNumberOfTasks(t *testing.T) {
+	t.Parallel()
+	site := nimbustest.Start(t, nimbustest.Options{})
+	c := site.Client(t)
+	owner, _ := savedConf(t, c, nimbustest.Submit(t, c, "other", nil, stateful(2)))[config.TopologySubmitterUser].(string)
+	var lines []statestore.StateComponent
+	for _, name := range []string{"same", "changed"} {
+		for component, tasks := range map[string]int32{"count": 2, "count/daily": 3, "count/daily/window": 3} {
+			lines = append(lines, statestore.StateComponent{
+				Topology: name, Owner: owner, Component: component, Tasks: tasks, Here: []int32{0}, Opened: time.Now().UnixMilli(),
+			})
+		}
+	}
+	if err := statestore.New(site.State).SetInventory(t.Context(), "gone", statestore.Inventory{Components: lines}); err != nil {
+		t.Fatal(err)
+	}
+	with := func(counters, daily int32) *storm.StormTopology {
+		topology := stateful(counters)
+		topology.Bolts["count/daily"] = stateful(daily).Bolts["count"]
+		return topology
+	}
+	err := c.SubmitTopology(t.Context(), "same", nimbustest.Upload(t, c), "{}", with(2, 4))
+	if err == nil || !strings.Contains(err.Error(), "gust state rescale same count/daily=4") {
+		t.Errorf("with another number of tasks: %v", err)
+	}
+	nimbustest.Submit(t, c, "same", nil, with(2, 3))
+	id := nimbustest.Submit(t, c, "changed", config.Conf{config.GustStateOnChange: "drop"}, with(5, 3))
+	if diff := cmp.Diff(any([]any{"count=5", "count/daily=3"}), savedConf(t, c, id)[config.GustStateDrop]); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestOldStatesHinderNobody(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})

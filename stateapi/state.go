@@ -55,13 +55,31 @@ func DropEntry(component string, tasks int32) string {
 	return component + "=" + strconv.Itoa(int(tasks))
 }
 
+// ComponentOf returns the component to which a Name.Component belongs. A task's additional states are named by
+// the component, a slash and a suffix, but a component's own name may have slashes too. The result is therefore
+// the longest name that exists and that is the whole of state or its part before a slash. If none exists, it is
+// the part before the first slash.
+func ComponentOf(state string, exists func(component string) bool) string {
+	for {
+		end := strings.LastIndexByte(state, '/')
+		if end < 0 || exists(state) {
+			return state
+		}
+		state = state[:end]
+	}
+}
+
 // Dropped reports whether one of the entries made by DropEntry discards this state. A task's additional states
-// are named by the component, a slash and a suffix, and are discarded with the component.
+// are discarded with the component. If both "a" and "a/b" have entries, only the latter applies to "a/b".
 func (d *Definition) Dropped(entries []string) bool {
-	component, _, _ := strings.Cut(d.Component, "/")
-	return slices.ContainsFunc(entries, func(e string) bool {
-		return strings.HasPrefix(e, component+"=") && e != DropEntry(component, d.Tasks)
+	names := func(entry, component string) bool {
+		tasks, found := strings.CutPrefix(entry, component+"=")
+		return found && !strings.Contains(tasks, "=")
+	}
+	component := ComponentOf(d.Component, func(component string) bool {
+		return slices.ContainsFunc(entries, func(e string) bool { return names(e, component) })
 	})
+	return slices.ContainsFunc(entries, func(e string) bool { return names(e, component) && e != DropEntry(component, d.Tasks) })
 }
 
 // State is one task's keyed state, as seen by its only writer. A read sees unprepared changes first, then

@@ -112,7 +112,7 @@ type Submission struct {
 func (s Submission) Check(all []Holding) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return h.Removed || h.Home != s.Home || h.Topology != s.Topology })
 	for _, h := range all {
-		id, _, _ := strings.Cut(h.Component, "/")
+		id := stateapi.ComponentOf(h.Component, func(id string) bool { return len(s.Sites(id)) > 0 })
 		sites := s.Sites(id)
 		for i, site := range sites {
 			d := stateapi.Definition{Name: stateapi.Name{Topology: h.Topology, Component: h.Component, Task: int32(i)}, Tasks: h.Tasks}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -118,15 +117,20 @@ func (p Placement) MovesStates() bool { return p.Bringing != nil || len(p.Came)+
 
 // Holder returns the user component of a state, given its stateapi.Name.Component, and whether the task belongs to that component.
 func (p Plan) Holder(task int32, state string) (Component, bool) {
-	id, _, _ := strings.Cut(state, "/")
-	c, err := p.Component(id)
+	c, err := p.componentOf(state)
 	return c, err == nil && task >= c.First && task <= c.Last
+}
+
+// componentOf returns the user component to which a stateapi.Name.Component belongs.
+func (p Plan) componentOf(state string) (Component, error) {
+	return p.Component(stateapi.ComponentOf(state, func(id string) bool {
+		return slices.ContainsFunc(p.Components, func(c Component) bool { return c.ID == id })
+	}))
 }
 
 // TaskOf returns the component and the task id of a state in this site, and whether the state belongs to this topology.
 func (s Span) TaskOf(d stateapi.Definition) (Component, int32, bool) {
-	id, _, _ := strings.Cut(d.Component, "/")
-	c, err := s.Plan.Component(id)
+	c, err := s.Plan.componentOf(d.Component)
 	return c, c.First + d.Task, err == nil && d.Topology == s.Name && d.Owner == s.Owner && int(d.Tasks) == c.Tasks() && d.Task >= 0 && d.Task < d.Tasks
 }
 

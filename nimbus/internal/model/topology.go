@@ -6,7 +6,6 @@ package model
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -157,9 +156,14 @@ func (t *Topology) TaskCount(component string) (tasks int32) {
 	return tasks
 }
 
+// ComponentOfState returns the component to which a stateapi.Name.Component belongs. The receiver may be nil.
+func (t *Topology) ComponentOfState(state string) string {
+	return stateapi.ComponentOf(state, func(component string) bool { return t != nil && t.FirstTask[component] > 0 })
+}
+
 // ExecutorOfState finds the executor in this site that runs the task of a keyed state.
 func (t *Topology) ExecutorOfState(name stateapi.Name) (storm.ExecutorID, bool) {
-	component, _, _ := strings.Cut(name.Component, "/")
+	component := t.ComponentOfState(name.Component)
 	first := t.FirstTask[component]
 	id := first + int64(name.Task) // a state is named by its task's index within the component
 	i, _ := slices.BinarySearchFunc(t.Executors, id, func(e storm.ExecutorID, task int64) int { return int(e[1] - task) })

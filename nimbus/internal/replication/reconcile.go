@@ -201,8 +201,7 @@ func (rc *Controller) wantedFor(d *stateapi.Definition) (node replica.Peer, want
 	wanted, _ = redundancyOf(t.Code.Conf) // the submit has checked it
 	drop = d.Dropped(t.Code.Conf.Strings(config.GustStateDrop))
 	if t.Code.Conf.String(config.GustStateOnChange, refuseChange) == dropChanged { // This also covers states that are found after the submit.
-		component := componentOf(d.Name).Component
-		tasks := t.TaskCount(component)
+		tasks := t.TaskCount(t.ComponentOfState(d.Component))
 		drop = drop || tasks > 0 && tasks != d.Tasks
 	}
 	return t.NodeOfState(d), wanted, drop

@@ -163,7 +163,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 	var steps []statestore.Update
 	byVersion := map[int][]replica.Candidate{}
 	s.heldBack, s.parked = map[stateapi.Name]bool{}, map[stateapi.Name]bool{}
-	counts := sync.OnceValue(s.taskCounts)
+	counts := sync.OnceValue(func() map[stateapi.Name][]int32 { return s.taskCounts(s.componentOf) })
 	for name, k := range s.records {
 		v := replica.View{Live: s.liveFor(k.Config, byVersion), After: s.after, Heir: s.migration.TargetOf(&k.Def)}
 		v.Term, v.Mixed, v.Claims = s.survey.term, s.survey.mixed, s.claims[name]
@@ -183,7 +183,7 @@ func (s *recordSet) decide(reports []statestore.Report, home func(*stateapi.Defi
 		case c == parked && !drop:
 			s.parked[name] = true
 			continue
-		case !k.Exists() && len(v.Claims) == 0 && slices.ContainsFunc(counts()[componentOf(name)], func(tasks int32) bool { return tasks != k.Def.Tasks }):
+		case !k.Exists() && len(v.Claims) == 0 && slices.ContainsFunc(counts()[s.componentOf(name)], func(tasks int32) bool { return tasks != k.Def.Tasks }):
 			// The topology was submitted before the component's states were known. States with two task counts must not coexist.
 			own = slices.Clone(own)
 			for i := range own {
@@ -261,8 +261,18 @@ type hostSilences interface {
 	PeerSilence(node string, now time.Time) time.Duration
 }
 
-// componentOf returns the name that stands for all states of the same component.
-func componentOf(name stateapi.Name) stateapi.Name {
-	component, _, _ := strings.Cut(name.Component, "/")
-	return stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: component}
+// componentOf returns the name that stands for all states of the same component. Only the topology knows where a component's name ends
+// if the name of a state has a slash.
+func (s *recordSet) componentOf(name stateapi.Name) stateapi.Name {
+	var t *model.Topology
+	if s.sides != nil && strings.Contains(name.Component, "/") {
+		t = s.sides.find(name.Topology)
+	}
+	return stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: t.ComponentOfState(name.Component)}
+}
+
+// withoutTask returns the name that stands for the same state in all tasks of its component.
+func withoutTask(name stateapi.Name) stateapi.Name {
+	name.Task = 0
+	return name
 }

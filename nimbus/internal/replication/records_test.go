@@ -3,12 +3,14 @@
 package replication
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/problems"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -65,6 +67,25 @@ func TestStatesOfOtherTasksAreForgotten(t *testing.T) {
 	s.applied(steps)
 	if steps = s.decide(nil, home); len(steps) > 0 {
 		t.Fatalf("the new state: %+v", steps)
+	}
+}
+
+// TestANewStateWaitsOnlyForThoseOfItsOwnComponent opens a state of three tasks while the bolt "count" has one of four tasks.
+func TestANewStateWaitsOnlyForThoseOfItsOwnComponent(t *testing.T) {
+	t.Parallel()
+	for component, opens := range map[string]bool{"count/daily": true, "count/window": false} {
+		s := newRecordSet()
+		s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}}
+		s.sides = &sides{find: func(string) *model.Topology {
+			return &model.Topology{FirstTask: map[string]int64{"count": 1, "count/daily": 5}}
+		}}
+		def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 4, Shards: 1}
+		s.load([]statestore.Record{{Word: replica.Word{Def: def, Config: replica.Config{Epoch: 3, Begun: 1, Owner: "a", Opened: true}}}}, 0, time.Time{})
+		def.Component, def.Tasks = component, 3
+		steps := s.decide([]statestore.Report{{Report: replica.Report{Def: def, From: "a", Wanted: true}}}, homeAt("a"))
+		if got := slices.ContainsFunc(steps, func(u statestore.Update) bool { return u.New.Def == def && u.New.Config.Owner == "a" }); got != opens {
+			t.Errorf("%s: opened is %v in %+v", component, got, steps)
+		}
 	}
 }
 

@@ -43,7 +43,7 @@ type snapshot struct {
 	holdings []span.Holding
 	// hosts holds the registered replica hosts.
 	hosts map[string]statestore.Host
-	// tasks is the result of recordSet.taskCounts.
+	// tasks is the result of recordSet.taskCounts, indexed by withoutTask.
 	tasks map[stateapi.Name][]int32
 	// surveyed is set if no running supervisor has yet to report its states.
 	surveyed bool
@@ -54,7 +54,7 @@ func (s *recordSet) snapshot() *snapshot {
 	p := &snapshot{topologies: map[string]bool{}, components: map[stateapi.Name]bool{}, degraded: s.degraded()}
 	for name, k := range s.records {
 		p.topologies[name.Topology] = true
-		p.components[componentOf(name)] = true
+		p.components[withoutTask(name)], p.components[s.componentOf(name)] = true, true
 		if k.Left != "" {
 			p.stale = append(p.stale, k.Word)
 		}
@@ -62,7 +62,7 @@ func (s *recordSet) snapshot() *snapshot {
 	for name, c := range s.conflicts() {
 		p.degraded[topologyOf(name)] = append(p.degraded[topologyOf(name)], c)
 	}
-	p.tasks = s.taskCounts()
+	p.tasks = s.taskCounts(withoutTask)
 	for name, tasks := range s.unconfirmed() {
 		p.degraded[topologyOf(name)] = append(p.degraded[topologyOf(name)], problems.State{Component: name.Component, Unconfirmed: tasks})
 	}
@@ -216,7 +216,7 @@ func (rc *Controller) StatefulComponents() func(t *model.Topology, component str
 	}
 	return func(t *model.Topology, component string) bool {
 		owner := t.Code.Conf.String(config.TopologySubmitterUser, "")
-		return p.components[componentOf(stateapi.Name{Topology: t.Name(), Owner: owner, Component: component})]
+		return p.components[stateapi.Name{Topology: t.Name(), Owner: owner, Component: component}]
 	}
 }
 

@@ -105,9 +105,15 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 			return !rc.Retained(line) || rc.superseded(node, line)
 		})...)
 	}
-	for component := range tasks { // Inventories omit replicas, and arrive late after the cluster state was lost.
-		for _, count := range rc.currentSnapshot().tasks[stateapi.Name{Topology: name, Owner: owner, Component: component}] {
-			known = append(known, statestore.StateComponent{Topology: name, Owner: owner, Component: component, Tasks: count})
+	componentOf := func(state string) string {
+		return stateapi.ComponentOf(state, func(component string) bool { return tasks[component] > 0 })
+	}
+	for state, counts := range rc.currentSnapshot().tasks { // Inventories omit replicas, and arrive late after the cluster state was lost.
+		if state.Topology != name || state.Owner != owner || tasks[componentOf(state.Component)] == 0 {
+			continue
+		}
+		for _, count := range counts {
+			known = append(known, statestore.StateComponent{Topology: name, Owner: owner, Component: state.Component, Tasks: count})
 		}
 	}
 	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
@@ -115,7 +121,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 	}
 	var drop []string
 	for _, line := range known {
-		component, _, _ := strings.Cut(line.Component, "/")
+		component := componentOf(line.Component)
 		now := tasks[component]
 		if line.Topology != name || line.Owner != owner || now == 0 || now == line.Tasks || slices.Contains(drop, component) {
 			continue
@@ -130,13 +136,20 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 	if len(drop) > 0 {
 		slices.Sort(drop)
 		rc.Log.Warn("keyed states of an earlier submit are dropped", zap.String("topology", name), zap.Strings("components", drop))
-		list := make([]any, 0, len(drop))
-		for _, component := range drop {
-			list = append(list, stateapi.DropEntry(component, tasks[component]))
-		}
-		c.Conf[config.GustStateDrop] = list
+		c.Conf[config.GustStateDrop] = dropEntries(drop, tasks)
 	}
 	return nil
+}
+
+// dropEntries returns the value of gust.state.drop for the changed components, given the number of tasks of every component. A component
+// "a/b" gets an entry whenever "a" does, because its states would otherwise be taken for additional states of "a" and dropped with them.
+func dropEntries(changed []string, tasks map[string]int32) (entries []any) {
+	for _, component := range slices.Sorted(maps.Keys(tasks)) {
+		if slices.ContainsFunc(changed, func(c string) bool { return component == c || strings.HasPrefix(component, c+"/") }) {
+			entries = append(entries, stateapi.DropEntry(component, tasks[component]))
+		}
+	}
+	return entries
 }
 
 // CheckFormerOwners refuses a peer's topology that is to belong to user, while the keyed states of its predecessor belong to another

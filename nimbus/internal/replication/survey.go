@@ -179,11 +179,11 @@ func (u *survey) tooEarly(r statestore.Report) bool {
 	return u.now.Before(u.expected[string(r.From)])
 }
 
-// taskCounts lists, by component, the numbers of tasks that its recorded and claimed states were written with.
-func (s *recordSet) taskCounts() map[stateapi.Name][]int32 {
+// taskCounts lists the numbers of tasks that the recorded and claimed states were written with, under the names that group gives them.
+func (s *recordSet) taskCounts(group func(stateapi.Name) stateapi.Name) map[stateapi.Name][]int32 {
 	counts := map[stateapi.Name][]int32{}
 	add := func(d stateapi.Definition) {
-		if key := componentOf(d.Name); !slices.Contains(counts[key], d.Tasks) {
+		if key := group(d.Name); !slices.Contains(counts[key], d.Tasks) {
 			counts[key] = append(counts[key], d.Tasks)
 		}
 	}
