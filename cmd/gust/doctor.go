@@ -9,6 +9,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,6 +37,7 @@ type doctorFlags struct {
 	roles           []string
 	timeout         time.Duration
 	offline, strict bool
+	rolesGiven      bool
 }
 
 func newDoctor() *cobra.Command {
@@ -50,6 +52,9 @@ migration, and what to do about it. It changes nothing.
 It also checks this machine's Storm home, Java, ports, directories, limits and shared memory, so run
 it as the daemons' user. Like the daemons, it first runs storm-env.sh. It warns of ports without
 authentication and of secrets that others can read, and checks certificates, JAAS files and keytabs.
+
+With --daemons none, it checks only what a client needs: the keys, the login and the way to Nimbus.
+That is the default for a user's ~/.storm/storm.yaml.
 
 The exit status is 0 if nothing blocks, 1 if something does, and 2 for wrong usage. With --strict,
 it is 3 if something differs.`,
@@ -70,6 +75,7 @@ it is 3 if something differs.`,
 			if err := d.applyEnv(os.Args); err != nil {
 				return err
 			}
+			d.rolesGiven = cmd.Flags().Changed("daemons")
 			report, err := d.examine(cmd.Context())
 			if err != nil {
 				return err
@@ -91,7 +97,7 @@ it is 3 if something differs.`,
 	d.settings.register(cmd)
 	d.registerJSON(cmd)
 	flags := cmd.Flags()
-	flags.StringSliceVar(&d.roles, "daemons", []string{"nimbus", "supervisor", "ui", "logviewer"}, "the daemons that are to run on this machine; also zookeeper, gateway and drpc")
+	flags.StringSliceVar(&d.roles, "daemons", []string{"nimbus", "supervisor", "ui", "logviewer"}, "the daemons that are to run on this machine; also zookeeper, gateway and drpc, or none")
 	flags.DurationVar(&d.timeout, "timeout", 10*time.Second, "how long to wait for each connection and answer")
 	flags.BoolVar(&d.offline, "offline", false, "do not contact Nimbus, ZooKeeper or the KDC")
 	flags.BoolVar(&d.strict, "strict", false, "exit with status 3 if something differs")
@@ -108,14 +114,15 @@ func (d *doctorFlags) takeHomeAround(file string) {
 
 func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 	in := doctor.Input{Timeout: d.timeout}
+	client := slices.Equal(d.roles, []string{"none"})
 	for _, name := range d.roles {
-		if doctor.DaemonNamed(name) == 0 {
-			return doctor.Report{}, usagef("--daemons takes %s, not %q", strings.Join(doctor.DaemonNames(), ", "), name)
+		if doctor.DaemonNamed(name) == 0 && !client {
+			return doctor.Report{}, usagef("--daemons takes %s, or only none, not %q", strings.Join(doctor.DaemonNames(), ", "), name)
 		}
 		in.Daemons |= doctor.DaemonNamed(name)
 	}
-	if in.Daemons == 0 || d.timeout <= 0 {
-		return doctor.Report{}, usagef("--daemons needs at least one daemon, and --timeout must be above 0")
+	if len(d.roles) == 0 || d.timeout <= 0 {
+		return doctor.Report{}, usagef("--daemons needs at least one daemon or none, and --timeout must be above 0")
 	}
 	var err error
 	if in.Conf, in.Sources, err = d.load(); err != nil {
@@ -123,6 +130,9 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 			return doctor.Report{}, err
 		}
 		return doctor.Unreadable(err), nil
+	}
+	if home, err := os.UserHomeDir(); err == nil && !d.rolesGiven && slices.Contains(in.Sources.Files, filepath.Join(home, ".storm", "storm.yaml")) {
+		in.Daemons = 0
 	}
 	in.DamagedHome = passedOver(in.Sources)
 	in.Prepare = func(daemon config.Daemon, conf config.Conf) error {

@@ -9,11 +9,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -101,21 +103,29 @@ func (s snapshot) includes(conf config.Conf) bool {
 		slices.ContainsFunc(s.summary.Supervisors, func(n *storm.SupervisorSummary) bool { return here(n.Host) })
 }
 
-// judge returns the findings about the cluster, and whether one of its topologies needs Java. java is this machine's, or 0.
-func (s snapshot) judge(in Input, java int) (findings []Finding, needsJava bool) {
+// judgeAccess says which Nimbus has answered, or why none has.
+func (s snapshot) judgeAccess() Finding {
 	if s.fault != nil {
 		f := Finding{Area: Cluster, Subject: "Nimbus", Verdict: Unchecked}
-		if f.Detail, _, _ = strings.Cut(s.fault.Error(), "\n"); !errors.Is(s.fault, errOffline) {
+		if f.Detail, _, _ = strings.Cut(stormcli.Explain(s.fault).Error(), "\n"); !errors.Is(s.fault, errOffline) {
 			f.Action = "To check a running cluster too, start Nimbus, or set nimbus.seeds, its port and your login as for \"storm list\"."
 		}
-		return []Finding{f}, false
+		return f
 	}
 	kind := "Apache Storm"
 	if s.isGust() {
 		kind = "gust"
 	}
-	whole := Finding{Area: Cluster, Subject: "Nimbus", Verdict: Works, Detail: fmt.Sprintf("%s at %s (supervisors: %d, topologies: %d)",
+	return Finding{Area: Cluster, Subject: "Nimbus", Verdict: Works, Detail: fmt.Sprintf("%s at %s (supervisors: %d, topologies: %d)",
 		kind, s.addr, len(s.summary.Supervisors), len(s.summary.Topologies))}
+}
+
+// judge returns the findings about the cluster, and whether one of its topologies needs Java. java is this machine's, or 0.
+func (s snapshot) judge(in Input, java int) (findings []Finding, needsJava bool) {
+	whole := s.judgeAccess()
+	if s.fault != nil {
+		return []Finding{whole}, false
+	}
 	if len(s.summary.Supervisors) == 0 {
 		whole.note(Differs, "no supervisor is registered, so no topology can run", "Start a supervisor.")
 	}
@@ -163,14 +173,18 @@ func (s snapshot) noteReplicas(f *Finding, conf config.Conf) {
 }
 
 func (s snapshot) judgeNimbus(n *storm.NimbusSummary, ownVersion string) Finding {
-	f := Finding{Area: Machines, Subject: fmt.Sprintf("Nimbus on %s:%d", n.Host, n.Port), Verdict: Works, Detail: "the leader, for Storm " + n.Version}
+	port := n.Port
+	if _, answered, _ := net.SplitHostPort(s.addr); answered == strconv.Itoa(int(n.GetTlsPort())) { // the plain port may be closed
+		port = n.GetTlsPort()
+	}
+	f := Finding{Area: Machines, Subject: fmt.Sprintf("Nimbus on %s:%d", n.Host, port), Verdict: Works, Detail: "the leader, for Storm " + n.Version}
 	noteVersion(&f, n.Version, ownVersion)
 	if !n.IsLeader {
 		f.Detail = strings.Replace(f.Detail, "the leader", "a standby", 1)
 		return f
 	}
 	if s.confFault != nil {
-		f.note(Unchecked, "its configuration cannot be read: "+s.confFault.Error(), "Run gust doctor on that machine.")
+		f.note(Unchecked, "its configuration cannot be read: "+stormcli.Explain(s.confFault).Error(), "Run gust doctor on that machine.")
 	}
 	for _, key := range s.conf.Keys() {
 		// Other checks would misjudge values that have gone through JSON or were redacted.

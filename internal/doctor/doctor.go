@@ -21,7 +21,7 @@ type Input struct {
 
 	Conf    config.Conf
 	Sources config.Sources
-	// Daemons are those that are to run on this machine.
+	// Daemons are those that are to run on this machine. With none, Conf is examined as that of a client.
 	Daemons config.Daemon
 	// Prepare returns the error with which a daemon would refuse a conf, beyond the rules for single keys. It may be nil.
 	Prepare func(config.Daemon, config.Conf) error
@@ -33,6 +33,9 @@ type Input struct {
 
 // Examine runs all checks. A check that cannot be made is a finding, so there is no error.
 func Examine(ctx context.Context, in Input) Report {
+	if in.Daemons == 0 {
+		return examineClient(ctx, in)
+	}
 	java, noJava := stormhome.FindJava(ctx, in.Sources.StormVersion)
 	found := survey(ctx, in)
 	ofCluster, needsJava := found.judge(in, java.Major)
@@ -49,6 +52,20 @@ func Examine(ctx context.Context, in Input) Report {
 		checkSecurity(ctx, in),
 		ofCluster,
 	))
+}
+
+// examineClient checks what a user needs to reach the cluster. It leaves out the topologies and the other machines, which are judged by
+// the daemons' conf and Storm release.
+func examineClient(ctx context.Context, in Input) Report {
+	scope := Finding{
+		Area: Local, Subject: "daemons", Verdict: Unchecked, Detail: "this configuration was examined as that of a client",
+		Action: "To check it for daemons, name them with --daemons.",
+	}
+	nimbus := survey(ctx, in).judgeAccess()
+	if nimbus.Verdict == Unchecked && in.Dial != nil {
+		nimbus.Verdict, nimbus.Action = Blocks, "Check that Nimbus is running, and check nimbus.seeds, its port and your login."
+	}
+	return NewReport(slices.Concat(judgeKeys(in), []Finding{scope}, checkSecurity(ctx, in), []Finding{nimbus}))
 }
 
 // Unreadable is the report about a configuration that cannot be read at all.

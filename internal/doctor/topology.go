@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormver"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
@@ -26,7 +27,7 @@ func (s snapshot) judgeTopology(t running, in Input, java int) (f Finding, usesJ
 		Detail: fmt.Sprintf("%s (workers: %d, executors: %d)", t.summary.Status, t.summary.NumWorkers, t.summary.NumExecutors),
 	}
 	if t.fault != nil {
-		f.note(Unchecked, "Nimbus does not describe it: "+t.fault.Error(), "")
+		f.note(Unchecked, "Nimbus does not describe it: "+stormcli.Explain(t.fault).Error(), "")
 		return f, false
 	}
 	if t.summary.NumWorkers == 0 && t.summary.Status != storm.TopologyStatus_KILLED.String() {
