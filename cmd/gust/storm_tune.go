@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -51,7 +52,10 @@ func newRebalance() *cobra.Command {
 			if err := s.rebalanceConf(options, changes); err != nil {
 				return usageError{err}
 			}
-			err := s.ask(cmd.Context(), func(n *leader.Nimbus) error { return n.Rebalance(cmd.Context(), args[0], options) })
+			err := s.ask(cmd.Context(), func(n *leader.Nimbus) error {
+				warnOfSpareExecutors(cmd, n, args[0], options.NumExecutors)
+				return n.Rebalance(cmd.Context(), args[0], options)
+			})
 			// Nimbus's refusal has Storm's text and no type of its own.
 			if err != nil && strings.Contains(err.Error(), "No transition for event: REBALANCE, status: REBALANCING") {
 				return fmt.Errorf("topology %q is still rebalancing; try again when storm list shows that it has finished (%w)", args[0], err)
@@ -72,6 +76,27 @@ func newRebalance() *cobra.Command {
 	flags.VarP(&changes, "topology-conf", "t", "JSON: conf values to change; may be repeated")
 	stormcli.Alias(flags, "wait-time-secs", "wait")
 	return cmd
+}
+
+// warnOfSpareExecutors names the components that are to get more executors than they have tasks, which Nimbus accepts as Storm's does.
+func warnOfSpareExecutors(cmd *cobra.Command, n *leader.Nimbus, name string, executors map[string]int32) {
+	if len(executors) == 0 {
+		return
+	}
+	info, err := n.GetTopologyInfoByName(cmd.Context(), name)
+	if err != nil {
+		return // the rebalance reports what matters
+	}
+	tasks := map[string]int32{}
+	for _, e := range info.Executors {
+		tasks[e.ComponentID] += e.ExecutorInfo.TaskEnd - e.ExecutorInfo.TaskStart + 1
+	}
+	for _, component := range slices.Sorted(maps.Keys(executors)) {
+		if have := tasks[component]; have > 0 && executors[component] > have {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s runs %d tasks, and cannot have more executors than tasks. To add tasks, submit the topology again; "+
+				"if the component has keyed state, see gust state rescale first.\n", component, have)
+		}
+	}
 }
 
 // rebalanceValues reads the structured flags of "storm rebalance" into the options.
