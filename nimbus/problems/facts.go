@@ -93,6 +93,8 @@ type Worker struct {
 	LastDeath string
 	// Obstacle says why its supervisor cannot launch it at all, or is "".
 	Obstacle string
+	// Preparing is true while its supervisor installs the topology's dependencies.
+	Preparing bool
 }
 
 // Crash is an executor on a Go worker whose child process keeps ending.

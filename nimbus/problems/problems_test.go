@@ -17,6 +17,16 @@ import (
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
+func TestAWorkerThatWaitsForItsDependenciesIsNotCalledDead(t *testing.T) {
+	t.Parallel()
+	worker := problems.Worker{Supervisor: "s", Host: "h", Port: 1, Placed: time.Unix(10, 0), Silence: 90 * time.Second, Dead: true, Preparing: true}
+	topology := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "t"}}, Workers: []problems.Worker{worker}}
+	list := new(problems.Watch).Look(&problems.Site{Now: time.Unix(100, 0), Topologies: []problems.Topology{topology}})
+	if len(list) != 1 || list[0].Kind != "installing" || list[0].Severity != monitor.Notice || !strings.Contains(list[0].Why, "1m30s ago") {
+		t.Errorf("%+v", list)
+	}
+}
+
 // TestLooks passes a Site, given as JSON, to one Watch at each "look at=SECONDS". All times are on the first
 // day of 1970.
 func TestLooks(t *testing.T) {

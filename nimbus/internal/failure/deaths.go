@@ -32,9 +32,10 @@ func (fd *Detector) ReportDeaths(report monitor.Deaths) {
 		fd.renewGrace(t, slot)
 	}
 	d := model.WorkerDeaths{
-		Received: fd.Now(),
-		Why:      fmt.Sprintf("%.*s", monitor.LongestWhy, report.Why),
-		Obstacle: fmt.Sprintf("%.*s", monitor.LongestObstacle, report.Obstacle),
+		Received:  fd.Now(),
+		Why:       fmt.Sprintf("%.*s", monitor.LongestWhy, report.Why),
+		Obstacle:  fmt.Sprintf("%.*s", monitor.LongestObstacle, report.Obstacle),
+		Preparing: report.Preparing,
 	}
 	for _, ago := range report.Ago {
 		if ago >= 0 && ago < monitor.DeathsKept {

@@ -281,7 +281,7 @@ func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, meter *rate
 		}
 		// Uptimes miss a worker that dies before it writes statistics, but Storm's supervisors and new ones provide nothing better.
 		deaths := hm.Detector.DeathsOf(t.ID, model.Slot{Node: w.Supervisor, Port: int64(w.Port)}, around.Now)
-		p.Obstacle = deaths.Obstacle
+		p.Obstacle, p.Preparing = deaths.Obstacle, deaths.Preparing
 		if len(deaths.Times) >= len(p.Restarts) {
 			p.Restarts, p.LastDeath = deaths.Times, deaths.Why
 		}

@@ -38,6 +38,8 @@ type WorkerDeaths struct {
 	Why   string
 	// Obstacle is the reason why no worker can be launched at all, or "".
 	Obstacle string
+	// Preparing is true while the supervisor installs the topology's dependencies.
+	Preparing bool
 }
 
 // Later returns the later of two times.
