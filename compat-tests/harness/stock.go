@@ -5,8 +5,10 @@
 package harness
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"github.com/gust-stream/gust/internal/testbed"
@@ -71,15 +73,29 @@ func (s *Stock) startClass(ctx context.Context, part Part, class, heap string, p
 	if err != nil {
 		return err
 	}
+	served := s.nimbusStarts()
 	p, err := s.launch("stock-"+string(part), []string{"STORM_CONF_DIR=" + s.settings.Conf()}, argv)
 	if err != nil {
 		return err
 	}
 	s.running[part] = p
+	if part == Nimbus { // It opens its port for a moment to test it, seconds before it serves there.
+		starting, cancel := context.WithTimeout(ctx, startLimit)
+		defer cancel()
+		if err := Await(starting, "Nimbus to start its server", func() (bool, error) { return s.nimbusStarts() > served, p.Ended() }); err != nil {
+			return fmt.Errorf("start stock Storm: %w\n%s", err, testbed.Tail(p.Log))
+		}
+	}
 	if err := s.listening(ctx, p, port); err != nil {
 		return fmt.Errorf("start stock Storm: %w", err)
 	}
 	return nil
+}
+
+// nimbusStarts returns how often Storm's Nimbus has logged that it starts its server.
+func (s *Stock) nimbusStarts() int {
+	log, _ := os.ReadFile(filepath.Join(s.settings.Logs(), string(Nimbus)+".log")) // there is none before the first start
+	return bytes.Count(log, []byte("Starting nimbus server"))
 }
 
 // Stop ends the daemons, Supervisor first so that it starts no worker anew,
