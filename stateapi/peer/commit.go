@@ -41,6 +41,7 @@ func (p *Peers) Begin(ctx context.Context, def stateapi.Definition, kind shard.K
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.awaitLearners(ctx)
 	switch {
 	case t.config.Heir.Stage == replica.Yielding, t.config.Epoch != 0 && t.config.Owner != p.Self:
 		return nil, fmt.Errorf("the task has moved: %w", stateapi.ErrFenced)

@@ -44,6 +44,7 @@ type site struct {
 	notifications []replica.Word // the records that a machine finds when it starts
 	retain        time.Duration  // Config.Retain of machines that start
 	tls           *peer.TLS      // of machines that start
+	answerDelay   time.Duration  // of machines that start
 
 	mu        sync.Mutex
 	records   map[stateapi.Name]replica.Word
@@ -109,6 +110,9 @@ func (s *site) start(id replica.Peer) {
 		s.t.Fatal(err)
 	}
 	m.addr = l.Addr().String()
+	if s.answerDelay > 0 {
+		l = slowListener{l, s.answerDelay}
+	}
 	key := []byte("the key of this site")
 	m.host.TLS = s.tls
 	m.peers = peer.New(peer.Config{

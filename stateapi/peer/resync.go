@@ -33,6 +33,8 @@ type install struct {
 	pending []byte         // the part that is prepared at the snapshot's position
 	queue   []queued       // the changes since the snapshot began that are still to be sent
 	bytes   int            // the size of the parts in queue
+
+	progress catchUpProgress
 }
 
 type queued struct {
@@ -171,12 +173,15 @@ func (t *task) release(ctx context.Context, primary *replica.Owner, shard int, a
 	return nil
 }
 
-// catchUp sends the changes that were made since a replica's snapshot began, until the replica is in sync.
+// catchUp sends the changes that were made since a replica's snapshot began, until the replica is in sync. It works in passes, each of
+// which sends the changes that were made during the one before. throttle.go ensures that the passes get shorter.
 func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, at replicaID, in *install) error {
+	defer t.noteProgress(func() { in.progress = catchUpProgress{} })
 	for {
 		t.mu.Lock()
 		queue := in.queue
 		in.queue, in.bytes = nil, 0
+		in.progress = catchUpProgress{pass: in.progress.pass + 1}
 		it := item{Shard: at.shard, Position: primary.Position(at.shard)}
 		if current := primary.Current(); !t.writing && current.Touches(at.shard) {
 			it.Current = current.Number
@@ -188,6 +193,7 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, 
 			if _, err := t.callInEpoch(ctx, primary, at, bulk, h, q.part); err != nil {
 				return err
 			}
+			t.noteProgress(func() { in.progress.sent, in.progress.stalled = in.progress.sent+1, false })
 		}
 		epoch, err := t.callInEpoch(ctx, primary, at, bulk, head{Kind: kindSync, Task: t.def, Items: []item{it}}, nil)
 		if err != nil {

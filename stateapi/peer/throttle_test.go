@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file tests that a new replica catches up with a client that commits without a pause.
+
+package peer_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/internal/clock"
+)
+
+// slowListener delays everything that its connections write.
+type slowListener struct {
+	net.Listener
+	delay time.Duration
+}
+
+func (l slowListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return slowConn{conn, l.delay}, err
+}
+
+type slowConn struct {
+	net.Conn
+	delay time.Duration
+}
+
+func (c slowConn) Write(b []byte) (int, error) {
+	_ = clock.Wait(context.Background(), c.delay) // that context never ends
+	return c.Conn.Write(b)
+}
+
+func TestALearnerThatIsSlowerThanTheClientCatchesUp(t *testing.T) {
+	t.Parallel()
+	m := moving{newSite(t, 1, 1), &bolt{t: t, def: definition(), truth: map[string]string{}}}
+	m.assign("m0")
+	b := m.bolt
+	b.open(m.machines["m0"])
+	b.commit(1, values(1, 100))
+	m.answerDelay = 5 * time.Millisecond
+	m.start("m1")
+	writing, stop := context.WithCancel(t.Context())
+	defer stop()
+	ended := make(chan error, 1)
+	go func() {
+		var err error
+		for i := 0; err == nil && writing.Err() == nil; i++ {
+			b.truth["key-1"] = fmt.Sprint("write ", i)
+			_, err = b.m.store.Write(t.Context(), b.session, batchOf(map[string]string{"key-1": b.truth["key-1"]}))
+		}
+		ended <- err
+	}()
+	m.awaitReplicated(b.def)
+	stop()
+	if err := <-ended; err != nil {
+		t.Fatal(err)
+	}
+	m.lose("m0")
+	m.assign("m1")
+	b.open(m.machines["m1"])
+	b.check()
+}
