@@ -153,7 +153,7 @@ func Fault(status int, message string) map[string]string {
 }
 
 // Flowing gives a writer for an answer that takes long, such as a download or a stream of events. Each write is sent at once, and has
-// patience from its own beginning.
+// patience from its own beginning. The next write or the end of the answer may follow up to a minute later.
 func Flowing(w http.ResponseWriter, patience time.Duration) io.Writer {
 	return flowing{w, http.NewResponseController(w), patience}
 }
@@ -169,6 +169,9 @@ func (f flowing) Write(p []byte) (int, error) {
 	n, err := f.w.Write(p)
 	if err == nil {
 		err = f.control.Flush()
+	}
+	if err == nil { // A deadline that passes in a pause resets an HTTP/2 stream, and keeps HTTP/1 from writing the end of the answer.
+		_ = f.control.SetWriteDeadline(time.Now().Add(idleTimeout + f.patience))
 	}
 	return n, err
 }

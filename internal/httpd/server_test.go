@@ -181,6 +181,21 @@ func TestStreamsOutliveTheTimeout(t *testing.T) {
 	}
 }
 
+func TestAStreamEndsWholeAfterAPause(t *testing.T) {
+	t.Parallel()
+	const patience = time.Second
+	b := serve(t, Config{Timeout: limit}, nil, func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.WriteString(Flowing(w, patience), "early")
+		select {
+		case <-time.After(patience + patience/2):
+		case <-r.Context().Done():
+		}
+	})
+	if got := b.ended(b.send(head + "Connection: close\r\n\r\n")); !strings.HasSuffix(got, "early\r\n0\r\n\r\n") {
+		t.Errorf("%q", got)
+	}
+}
+
 // net/http does not look at a connection while a body is unread. Who waits for a turn then, as a password does, would pile up without bound.
 func TestRequestsEndWithTheirConnection(t *testing.T) {
 	t.Parallel()
