@@ -7,8 +7,10 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"math"
 	"math/big"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -28,7 +30,14 @@ func same(t interface {
 ) {
 	t.Helper()
 	bigs := cmp.Comparer(func(a, b *big.Int) bool { return a.Cmp(b) == 0 })
-	if diff := cmp.Diff(want, got, bigs, cmpopts.EquateNaNs()); diff != "" {
+	// cmp visits the elements of a slice twice, so its time would double with each level of nested lists. It visits those of a map once.
+	lists := cmp.Transformer("byIndex", func(list []any) map[int]any {
+		if list == nil {
+			return nil
+		}
+		return maps.Collect(slices.All(list))
+	})
+	if diff := cmp.Diff(want, got, bigs, lists, cmpopts.EquateNaNs()); diff != "" {
 		t.Fatalf("-want +got\n%s", diff)
 	}
 }

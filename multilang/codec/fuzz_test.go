@@ -58,5 +58,6 @@ func FuzzMsgpack(f *testing.F) {
 	for _, seed := range []string{"\x82\xa7command\xa4emit\xa5tuple\x93\xa1a\x01\xcb\x40\x04\x00\x00\x00\x00\x00\x00", "\xdf\xff\xff\xff\xff", "\xc1\xc7\x01\x02", "\x81\x01\x02\xcf\xff\xff\xff\xff\xff\xff\xff\xff"} {
 		f.Add([]byte(seed))
 	}
+	f.Add(append(bytes.Repeat([]byte{0x91}, 40), 0)) // nested lists
 	fuzz(f, Msgpack)
 }
