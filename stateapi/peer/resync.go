@@ -181,7 +181,7 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, 
 		t.mu.Lock()
 		queue := in.queue
 		in.queue, in.bytes = nil, 0
-		in.progress = catchUpProgress{pass: in.progress.pass + 1}
+		in.progress = catchUpProgress{pass: in.progress.pass + 1, heard: time.Now()}
 		it := item{Shard: at.shard, Position: primary.Position(at.shard)}
 		if current := primary.Current(); !t.writing && current.Touches(at.shard) {
 			it.Current = current.Number
@@ -193,7 +193,7 @@ func (t *task) catchUp(ctx context.Context, primary *replica.Owner, bulk *link, 
 			if _, err := t.callInEpoch(ctx, primary, at, bulk, h, q.part); err != nil {
 				return err
 			}
-			t.noteProgress(func() { in.progress.sent, in.progress.stalled = in.progress.sent+1, false })
+			t.noteProgress(func() { in.progress = in.progress.taken(len(in.queue), time.Now()) })
 		}
 		epoch, err := t.callInEpoch(ctx, primary, at, bulk, head{Kind: kindSync, Task: t.def, Items: []item{it}}, nil)
 		if err != nil {

@@ -13,20 +13,34 @@ import (
 	"time"
 )
 
-// learnerPatience is how long a change waits for a learner that makes no progress. Later changes do not wait for it until it does.
-const learnerPatience = 500 * time.Millisecond
+// learnerPatience is how long after a learner's last answer changes still wait for it.
+const learnerPatience = 2 * time.Second
 
 // catchUpProgress is how far task.catchUp has come. It is zero before and afterwards.
 type catchUpProgress struct {
-	pass    int  // counted from 1
-	sent    int  // the changes that the learner has taken in this pass
-	stalled bool // a change has waited for the learner in vain
+	pass    int       // counted from 1
+	sent    int       // the changes that the learner has taken in this pass
+	excused int       // the changes that were queued in this pass while the learner was silent, and that the client need not make up for
+	heard   time.Time // when the learner last answered
 }
 
-// allows reports whether another change may be made when so many are queued for the next pass.
-func (p catchUpProgress) allows(queued int) bool {
+// holdsUntil returns the time until which another change must wait unless the learner answers, given the number of changes that are queued
+// for the next pass. It is zero if the change need not wait.
+func (p catchUpProgress) holdsUntil(queued int) time.Time {
 	// Most learners need only one pass, and so delay no change.
-	return p.pass == 0 || p.stalled || p.pass == 1 && queued == 0 || queued < p.sent/2
+	if p.pass == 0 || p.pass == 1 && queued == 0 || queued-p.excused < p.sent/2 {
+		return time.Time{}
+	}
+	return p.heard.Add(learnerPatience)
+}
+
+// taken returns the progress after the learner has taken another change.
+func (p catchUpProgress) taken(queued int, now time.Time) catchUpProgress {
+	if now.Sub(p.heard) >= learnerPatience {
+		p.excused = queued
+	}
+	p.sent, p.heard = p.sent+1, now
+	return p
 }
 
 // noteProgress changes the progress of a learner with mu held, and wakes the change that waits for it.
@@ -34,31 +48,27 @@ func (t *task) noteProgress(change func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	change()
-	t.notify()
+	t.wakeWaiters()
 }
 
 // awaitLearners returns when the learners that are catching up allow another change. The caller holds mu, which is released during the
 // wait.
 func (t *task) awaitLearners(ctx context.Context) {
-	allowed := func() bool {
+	for ctx.Err() == nil {
+		var wait time.Duration
 		for _, in := range t.installs {
-			if !in.progress.allows(len(in.queue)) {
-				return false
-			}
+			wait = max(wait, time.Until(in.progress.holdsUntil(len(in.queue))))
 		}
-		return true
-	}
-	if allowed() {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, learnerPatience)
-	defer cancel()
-	t.mu.Unlock()
-	t.await(ctx, allowed)
-	t.mu.Lock()
-	for _, in := range t.installs {
-		if ctx.Err() != nil && !in.progress.allows(len(in.queue)) {
-			in.progress.stalled = true
+		if wait == 0 {
+			return
 		}
+		changed := t.changed
+		t.mu.Unlock()
+		select {
+		case <-changed:
+		case <-time.After(wait):
+		case <-ctx.Done():
+		}
+		t.mu.Lock()
 	}
 }
