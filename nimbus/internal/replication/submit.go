@@ -128,8 +128,8 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		}
 		if c.Conf.String(config.GustStateOnChange, refuseChange) != dropChanged {
 			return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; to keep the state, first run: gust state rescale %s %s=%d; "+
-				"to start with empty state, set %s to %s, or remove it with gust state rm",
-				line.Component, line.Tasks, now, name, component, now, config.GustStateOnChange, dropChanged)
+				"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s",
+				line.Component, line.Tasks, now, name, component, now, config.GustStateOnChange, dropChanged, name, line.Component)
 		}
 		drop = append(drop, component)
 	}
@@ -173,8 +173,19 @@ func (rc *Controller) CheckFormerOwners(ctx context.Context, name, home, user st
 // superseded reports whether a line comes from a supervisor that is down, and the component's records all have another number of tasks.
 // The state has then been rescaled or replaced since that supervisor's last report.
 func (rc *Controller) superseded(node string, line statestore.StateComponent) bool {
-	counts := rc.currentSnapshot().tasks[stateapi.Name{Topology: line.Topology, Owner: line.Owner, Component: line.Component}]
-	return len(counts) > 0 && !slices.Contains(counts, line.Tasks) && rc.Model.Supervisors()[node] == nil
+	if rc.Model.Supervisors()[node] != nil {
+		return false
+	}
+	all := rc.currentSnapshot().tasks
+	counts := all[stateapi.Name{Topology: line.Topology, Owner: line.Owner, Component: line.Component}]
+	if len(counts) == 0 { // The component may have only additional states now.
+		for state, more := range all {
+			if state.Topology == line.Topology && state.Owner == line.Owner && strings.HasPrefix(state.Component, line.Component+"/") {
+				counts = append(counts, more...)
+			}
+		}
+	}
+	return len(counts) > 0 && !slices.Contains(counts, line.Tasks)
 }
 
 // Retained reports whether a component in a supervisor's inventory is still within gust.state.retain.secs.
