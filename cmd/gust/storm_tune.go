@@ -93,7 +93,7 @@ func warnOfSpareExecutors(cmd *cobra.Command, n *leader.Nimbus, name string, exe
 	}
 	for _, component := range slices.Sorted(maps.Keys(executors)) {
 		if have := tasks[component]; have > 0 && executors[component] > have {
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s runs %d tasks, and cannot have more executors than tasks. To add tasks, submit the topology again; "+
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s runs %d tasks, and gets no more executors than that. To add tasks, submit the topology again; "+
 				"if the component has keyed state, see gust state rescale first.\n", component, have)
 		}
 	}

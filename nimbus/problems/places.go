@@ -135,8 +135,7 @@ func (l check) worker(t *Topology, w *Worker) {
 		p.Advice = "the supervisor keeps trying to fetch the topology's files and to install its dependencies; remove the cause, or kill the topology"
 	case w.Preparing && !w.Started:
 		p.Kind, p.Severity, p.Since, p.What = "installing", monitor.Notice, w.Placed.UnixMilli(), name+" waits for its Python dependencies"
-		p.Why = "its supervisor is installing them; the worker was assigned " + waited.Round(time.Second).String() + " ago"
-		p.Advice = "wait; the environment is built once on each machine"
+		p.Why, p.Advice = "its supervisor is installing them", "wait; the environment is built once on each machine"
 	case len(w.Restarts) >= monitor.CrashLoop:
 	case w.Started && w.Dead:
 		p.Why = "no heartbeat for " + w.Silence.Round(time.Second).String()

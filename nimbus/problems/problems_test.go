@@ -22,7 +22,7 @@ func TestAWorkerThatWaitsForItsDependenciesIsNotCalledDead(t *testing.T) {
 	worker := problems.Worker{Supervisor: "s", Host: "h", Port: 1, Placed: time.Unix(10, 0), Silence: 90 * time.Second, Dead: true, Preparing: true}
 	topology := problems.Topology{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "t"}}, Workers: []problems.Worker{worker}}
 	list := new(problems.Watch).Look(&problems.Site{Now: time.Unix(100, 0), Topologies: []problems.Topology{topology}})
-	if len(list) != 1 || list[0].Kind != "installing" || list[0].Severity != monitor.Notice || !strings.Contains(list[0].Why, "1m30s ago") {
+	if len(list) != 1 || list[0].Kind != "installing" || list[0].Severity != monitor.Notice {
 		t.Errorf("%+v", list)
 	}
 }
