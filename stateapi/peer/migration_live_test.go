@@ -22,7 +22,7 @@ func TestMoveOfABusyState(t *testing.T) {
 	for _, replicas := range []int{0, 1} {
 		t.Run(fmt.Sprint(replicas, " replicas"), func(t *testing.T) {
 			m := moving{newSite(t, replicas, 0), &bolt{t: t, def: definition(), truth: map[string]string{}}}
-			m.pace = 256 << 10 // the images would take two minutes
+			m.pace = 128 << 10 // The images would take four minutes, and must outlast the commits even under the race detector.
 			m.start("m0")
 			m.start("m1")
 			m.assign("m0")
@@ -43,7 +43,7 @@ func TestMoveOfABusyState(t *testing.T) {
 				commit()
 			}
 			m.announce("m1")
-			for range 2 * shard.MostFed / (perCommit * valueBytes) {
+			for range 5 * shard.MostFed / 4 / (perCommit * valueBytes) {
 				commit()
 			}
 			if h := m.config().Heir; h.Stage != replica.Copying {
