@@ -7,6 +7,7 @@ package nimbus_test
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
@@ -37,15 +38,32 @@ func TestStuckPluginsAreRestarted(t *testing.T) {
 	s.refused("validator-loops", "{}", "the validator did not answer within 10s")
 	s.awaitReport("plugin-failed/host", cluster.PluginFailed, "the validator did not answer")
 
-	s.submit("scheduler-loops", nil)
+	s.submitAfterRestart("scheduler-loops")
 	s.awaitReport("plugin-failed/scheduler", cluster.PluginFailed, "the scheduler did not answer")
 	s.kill("scheduler-loops")
-	s.assignment(s.submit("later", nil))
+	s.assignment(s.submitAfterRestart("later"))
 	if after := s.assignment(running); !after.Equals(before) {
 		t.Errorf("the running topology has changed from %v to %v", before, after)
 	}
 	s.StopNimbus()
 	s.awaitCall("notifier cleaned up")
+}
+
+// submitAfterRestart submits a topology as soon as the JVM runs again. A submit waits for that no longer than for an answer, which this test has shortened.
+func (s *pluginSite) submitAfterRestart(name string) (id string) {
+	s.t.Helper()
+	nimbustest.Until(s.t, "the validator accepts "+name, func() bool {
+		err := s.c.SubmitTopology(s.t.Context(), name, nimbustest.Upload(s.t, s.c), "{}", nimbustest.WordCount(1, 2, 1))
+		if err != nil && !strings.Contains(err.Error(), "it is being restarted") {
+			s.t.Fatalf("submit %s: %v", name, err)
+		}
+		return err == nil
+	})
+	summary, err := s.c.GetTopologySummaryByName(s.t.Context(), name)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return summary.ID
 }
 
 func TestJavaSchedulerReplacesALostSupervisor(t *testing.T) {
