@@ -37,6 +37,19 @@ func startPair(t *testing.T, servers []string, tune func(*cluster.Config)) pair 
 	return pair{s, addStandby(t, s.Site)}
 }
 
+// leader waits until exactly one of the two leads, and returns it.
+func (p pair) leader(t *testing.T) (leader *nimbustest.Site) {
+	t.Helper()
+	nimbustest.Until(t, "one Nimbus leads", func() bool {
+		former := p.Ready()
+		if leader = p.standby; former {
+			leader = p.Site
+		}
+		return former != p.standby.Ready()
+	})
+	return leader
+}
+
 // unfencedWrite returns the first path of a request if that is a write which is neither fenced nor one that a standby may make.
 func unfencedWrite(op jute.Op, request []byte) string {
 	const multiHeader = 9
@@ -65,6 +78,8 @@ type operation struct {
 	prepare func(t *testing.T, p pair) func() error
 	// check runs when the standby leads. It must find the effect if the call was accepted, and a consistent state if not.
 	check func(t *testing.T, p pair, accepted bool)
+	// mayHandBack is set if the former leader can return as the only holder of a running topology's blob. The standby may then let it lead.
+	mayHandBack bool
 }
 
 func submitOperation() operation {
@@ -112,6 +127,7 @@ func updateOperation() operation {
 
 func rebalanceOperation() operation {
 	return operation{
+		mayHandBack: true,
 		prepare: func(t *testing.T, p pair) func() error {
 			t.Helper()
 			c := p.Client(t)
@@ -134,8 +150,9 @@ func rebalanceOperation() operation {
 		},
 		check: func(t *testing.T, p pair, accepted bool) {
 			t.Helper()
-			c := p.standby.Client(t)
+			clients := map[*nimbustest.Site]*storm.NimbusClient{p.Site: p.Client(t), p.standby: p.standby.Client(t)}
 			nimbustest.Until(t, "it is rebalanced completely or not at all", func() bool {
+				c := clients[p.leader(t)]
 				summary, err := c.GetTopologySummaryByName(t.Context(), "wc")
 				if err != nil || summary.Status != "ACTIVE" {
 					return false
@@ -242,9 +259,9 @@ func failAt(t *testing.T, p pair, op operation, f fault, step int) bool {
 	}
 	err := <-answer
 	t.Log("the client is told:", err)
-	nimbustest.Until(t, "the former leader stands by", func() bool { return !p.Ready() && p.BlobFacts().Complete && p.standby.Ready() })
+	nimbustest.Until(t, "the former leader stands by", func() bool { return p.BlobFacts().Complete && (p.leader(t) == p.standby || op.mayHandBack) })
 	op.check(t, p, err == nil)
-	p.unharmedOn(t, p.standby)
+	p.unharmedOn(t, p.leader(t))
 	return true
 }
 
