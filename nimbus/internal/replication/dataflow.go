@@ -60,7 +60,7 @@ func (u upgrade) check() error {
 		case !found:
 		case line.Tasks != s.Tasks:
 			return refuse("operator %q had %d tasks and now has %d. To change the number of key groups, first run: gust state rescale %s --program NEW-BUILD",
-				s.Name, line.Tasks, s.Tasks, u.name)
+				s.Name, line.Tasks, s.Tasks, shellWord(u.name))
 		case line.Label != "" && line.Label != s.StateLabel:
 			return refuse("the state of operator %q has the type %s, and this build needs %s", s.Name, line.Label, s.StateLabel)
 		case s.Replica > 0:

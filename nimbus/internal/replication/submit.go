@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"go.uber.org/zap"
 
@@ -127,9 +128,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 			continue
 		}
 		if c.Conf.String(config.GustStateOnChange, refuseChange) != dropChanged {
-			return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; to keep the state, first run: gust state rescale %s %s=%d; "+
-				"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s",
-				line.Component, line.Tasks, now, name, component, now, config.GustStateOnChange, dropChanged, name, line.Component)
+			return tasksChanged(line, component, now)
 		}
 		drop = append(drop, component)
 	}
@@ -139,6 +138,25 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		c.Conf[config.GustStateDrop] = dropEntries(drop, tasks)
 	}
 	return nil
+}
+
+// tasksChanged refuses a submit that gives the component of a state another number of tasks, and names the commands that help.
+func tasksChanged(state statestore.StateComponent, component string, tasks int32) error {
+	name := shellWord(state.Topology)
+	return apierr.Invalid("Component %s has keyed state of %d tasks and is submitted with %d; to keep the state, first run: gust state rescale %s %s=%d; "+
+		"to start with empty state, set %s to %s, or remove it with gust state rm %s --component %s",
+		state.Component, state.Tasks, tasks, name, shellWord(component), tasks, config.GustStateOnChange, dropChanged, name, shellWord(state.Component))
+}
+
+// shellWord quotes a name, if necessary, so that a shell reads it as one word and expands nothing in it.
+func shellWord(name string) string {
+	special := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_./", r)
+	}
+	if name != "" && !strings.ContainsFunc(name, special) {
+		return name
+	}
+	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }
 
 // dropEntries returns the value of gust.state.drop for the changed components, given the number of tasks of every component. A component
