@@ -5,6 +5,7 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/topology"
 )
 
 func newRebalance() *cobra.Command {
@@ -83,13 +85,13 @@ func warnOfSpareExecutors(cmd *cobra.Command, n *leader.Nimbus, name string, exe
 	if len(executors) == 0 {
 		return
 	}
-	info, err := n.GetTopologyInfoByName(cmd.Context(), name)
+	all, err := tasksOf(cmd.Context(), n, name)
 	if err != nil {
 		return // the rebalance reports what matters
 	}
 	tasks := map[string]int32{}
-	for _, e := range info.Executors {
-		tasks[e.ComponentID] += e.ExecutorInfo.TaskEnd - e.ExecutorInfo.TaskStart + 1
+	for _, component := range all {
+		tasks[component]++
 	}
 	for _, component := range slices.Sorted(maps.Keys(executors)) {
 		if have := tasks[component]; have > 0 && executors[component] > have {
@@ -97,6 +99,19 @@ func warnOfSpareExecutors(cmd *cobra.Command, n *leader.Nimbus, name string, exe
 				"if the component has keyed state, see gust state rescale first.\n", component, have)
 		}
 	}
+}
+
+// tasksOf returns the tasks of a running topology, whether or not they are assigned.
+func tasksOf(ctx context.Context, n *leader.Nimbus, name string) (topology.Tasks, error) {
+	summary, err := n.GetTopologySummaryByName(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	system, err := n.GetTopology(ctx, summary.ID)
+	if err != nil {
+		return nil, err
+	}
+	return topology.TasksOf(system)
 }
 
 // rebalanceValues reads the structured flags of "storm rebalance" into the options.
