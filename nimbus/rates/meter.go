@@ -91,22 +91,40 @@ func (m *Meter) Read(t *stats.Topology, now time.Time) bool {
 		known.read(w, now)
 		workers[keyOf(w)] = known
 	}
-	type place struct {
-		workerKey
-		first, last int32
-	}
-	before := make(map[place]executor, len(m.executors))
-	for i, e := range m.executors {
-		was := &m.last.Executors[i]
-		before[place{keyOf(was.Worker), was.First, was.Last}] = e
-	}
-	m.last, m.workers, m.executors = t, workers, make([]executor, len(t.Executors))
+	m.reorder(t)
+	m.last, m.workers = t, workers
 	for i := range t.Executors {
 		if e := &t.Executors[i]; e.Counts != nil && !hidden(e.Component) {
-			m.executors[i] = before[place{keyOf(e.Worker), e.First, e.Last}].next(e, workers[keyOf(e.Worker)].span)
+			m.executors[i] = m.executors[i].next(e, workers[keyOf(e.Worker)].span)
+		} else {
+			m.executors[i] = executor{}
 		}
 	}
 	return true
+}
+
+// place is an executor in a slot.
+type place struct {
+	workerKey
+	first, last int32
+}
+
+func placeOf(e stats.Executor) place { return place{keyOf(e.Worker), e.First, e.Last} }
+
+// reorder puts m.executors into the order of t's executors. One that has changed its slot starts afresh.
+func (m *Meter) reorder(t *stats.Topology) {
+	samePlace := func(a, b stats.Executor) bool { return placeOf(a) == placeOf(b) }
+	if m.last != nil && slices.EqualFunc(m.last.Executors, t.Executors, samePlace) {
+		return
+	}
+	before := make(map[place]executor, len(m.executors))
+	for i, e := range m.executors {
+		before[placeOf(m.last.Executors[i])] = e
+	}
+	m.executors = make([]executor, len(t.Executors))
+	for i, e := range t.Executors {
+		m.executors[i] = before[placeOf(e)]
+	}
 }
 
 // assumedPeriod guesses the heartbeat interval of a worker from which only one heartbeat is known. For a local worker it can be long,

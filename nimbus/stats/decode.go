@@ -44,8 +44,19 @@ var (
 
 // Decode reads a ClusterWorkerHeartbeat in Thrift's binary protocol. The input is untrusted, because workers run users' code:
 // impossible numbers become zero, unknown windows are dropped, and a Size above limit is an error. The result does not refer to data.
-func Decode(data []byte, limit int) (*Beat, error) {
+func Decode(data []byte, limit int) (*Beat, error) { return new(Decoder).Decode(data, limit) }
+
+// Decoder decodes several heartbeats with the same working memory, which is as large as a usual result. The zero value is ready. It is
+// not safe for concurrent use.
+type Decoder struct {
+	streams []stream
+}
+
+// Decode is like the function [Decode].
+func (reused *Decoder) Decode(data []byte, limit int) (*Beat, error) {
 	d := decoder{data: data, limit: limit, beat: &Beat{Executors: map[storm.ExecutorID]*Counts{}}, names: [2]map[string]*name{{}, {}}}
+	d.streams = reused.streams
+	defer func() { reused.streams = d.streams }()
 	complete := false
 	var gauges []byte
 	for kind, id := d.field(); kind != tStop; kind, id = d.field() {

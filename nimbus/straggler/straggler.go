@@ -90,6 +90,7 @@ type history struct {
 	readings []sample // on its present worker, the oldest first
 	work     work
 	fresh    bool // whether the last call of Look had a new reading
+	listed   bool // whether the current call of Look has a reading
 	ill, fit int  // consecutive bad and good readings
 	found    *Straggler
 	// before is the supervisor that it was moved away from as a SlowMachine straggler.
@@ -104,24 +105,31 @@ type Watch struct {
 // Look takes the latest readings of all assigned executors, and returns the stragglers sorted by topology and task. An executor that has
 // not reported yet has an uptime of 0. Executors without a reading are forgotten.
 func (w *Watch) Look(readings []Reading) []Straggler {
-	known := make(map[Executor]*history, len(readings))
+	if w.known == nil {
+		w.known = make(map[Executor]*history, len(readings))
+	}
 	components := map[component][]*history{}
 	supervisors := map[string][]*history{}
 	for _, r := range readings {
 		h := w.known[r.Executor]
 		if h == nil {
 			h = &history{}
+			w.known[r.Executor] = h
 		}
 		h.take(r)
-		known[r.Executor] = h
+		h.listed = true
 		c := component{r.Topology, r.Component}
 		components[c] = append(components[c], h)
 		supervisors[r.Supervisor] = append(supervisors[r.Supervisor], h)
 	}
-	w.known = known
 	s := &siblings{components: components, medians: map[part]work{}}
 	var all []Straggler
-	for _, h := range known {
+	for e, h := range w.known {
+		if !h.listed {
+			delete(w.known, e)
+			continue
+		}
+		h.listed = false
 		if h.fresh {
 			h.judge(s, supervisors[h.last().Supervisor])
 		}
@@ -195,8 +203,11 @@ func (h *history) judge(s *siblings, neighbours []*history) {
 func (h *history) compare(s *siblings, neighbours []*history) (now Straggler, ill bool) {
 	r := h.last()
 	now = Straggler{Executor: r.Executor, Supervisor: r.Supervisor, Port: r.Port, Busy: h.work.busy}
+	if !h.work.measure || h.work.busy < held {
+		return now, false
+	}
 	all, elsewhere := s.usual(h, false), s.usual(h, true)
-	if !h.work.measure || !all.measure {
+	if !all.measure {
 		return now, false
 	}
 	now.More = times(h.work.rate, all.rate)
@@ -205,8 +216,6 @@ func (h *history) compare(s *siblings, neighbours []*history) (now Straggler, il
 		now.Slower = times(h.work.millis, elsewhere.millis)
 	}
 	switch {
-	case h.work.busy < held:
-		return now, false
 	case now.More >= more:
 		now.Cause = MoreTuples // whatever its latency, since a slow machine does not cause skew
 	case now.Slower < slow:

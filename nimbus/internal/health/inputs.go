@@ -264,7 +264,9 @@ func (hm *Monitor) graphOf(t *model.Topology) *monitor.Flow {
 // workersOf describes this site's workers of a topology, and finds those that are down. Each worker is represented by the executor
 // that has been on its slot longest.
 func (hm *Monitor) workersOf(t *model.Topology, own *stats.Topology, meter *rates.Meter, around *clusterInputs) (list []problems.Worker, down map[*stats.Worker]bool) {
-	eldest, down := map[*stats.Worker]storm.ExecutorID{}, map[*stats.Worker]bool{}
+	workers := len(own.Workers)
+	eldest := make(map[*stats.Worker]storm.ExecutorID, workers)
+	list, down = make([]problems.Worker, 0, workers), make(map[*stats.Worker]bool, workers)
 	for _, e := range own.Executors {
 		id := storm.ExecutorID{int64(e.First), int64(e.Last)}
 		if other, ok := eldest[e.Worker]; !ok || t.PlacedAt[id].Before(t.PlacedAt[other]) {

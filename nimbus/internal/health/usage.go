@@ -60,7 +60,7 @@ func (hm *Monitor) ReportUsage(report monitor.UsageReport) {
 	if info == nil || !hm.Leader.Ready() {
 		return
 	}
-	var kept []monitor.WorkerUsage
+	kept := make([]monitor.WorkerUsage, 0, min(len(report.Workers), len(info.Meta)))
 	for _, w := range slices.Backward(report.Workers) {
 		again := slices.ContainsFunc(kept, func(other monitor.WorkerUsage) bool { return other.Port == w.Port })
 		if !again && slices.Contains(info.Meta, int64(w.Port)) && hm.Model.Has(w.Topology) {

@@ -127,10 +127,41 @@ func (b *entry) setTopology(t *model.Topology) {
 	b.sites, b.whole = map[string]*sitePart{}, nil
 }
 
-// readBeats reads the heartbeats that have changed, and invalidates b.own if there are any.
+// packedBeat is a slot's heartbeat as it is stored. Its version is 0 if there is none.
+type packedBeat struct {
+	slot    model.Slot
+	version int64
+	data    []byte
+}
+
+// readBeats reads the heartbeats that have changed, and invalidates b.own if there are any. It unpacks them one at a time, because a
+// heartbeat of 64 KB may unpack to 64 MiB, and in the caller's goroutine, because each new one would have to grow its stack for that.
 func (st *Cache) readBeats(ctx context.Context, b *entry) error {
+	changed := make(chan packedBeat)
+	var fetcher errgroup.Group
+	fetcher.Go(func() error {
+		defer close(changed)
+		return st.fetchBeats(ctx, b, changed)
+	})
+	var decoder stats.Decoder
+	for packed := range changed {
+		known := b.slots[packed.slot]
+		b.own, *known = nil, slotBeat{version: packed.version}
+		if packed.version == 0 {
+			continue
+		}
+		var err error
+		if known.beat, err = unpackBeat(&decoder, packed.data); err != nil {
+			st.Log.Warn("statistics of a worker not readable, left out", zap.String("topology_id", b.of.ID), zap.String("node", packed.slot.Node),
+				zap.Int64("port", packed.slot.Port), zap.Error(err))
+		}
+	}
+	return fetcher.Wait()
+}
+
+// fetchBeats sends the heartbeats whose versions differ from those in an entry.
+func (st *Cache) fetchBeats(ctx context.Context, b *entry, changed chan<- packedBeat) error {
 	var group errgroup.Group
-	var unpacking sync.Mutex // A heartbeat of 64 KB may unpack to 64 MiB, so they are unpacked one at a time. This also guards b.own.
 	group.SetLimit(beatsAtOnce)
 	likelyNew := time.Since(b.read) > usualPeriod
 	for slot, known := range b.slots {
@@ -139,23 +170,12 @@ func (st *Cache) readBeats(ctx context.Context, b *entry) error {
 			if likelyNew {
 				since = 0 // Asking for the version first would only add a request.
 			}
-			packed, version, err := st.Store.WorkerBeatSince(ctx, b.of.ID, slot.Node, slot.Port, since)
+			data, version, err := st.Store.WorkerBeatSince(ctx, b.of.ID, slot.Node, slot.Port, since)
 			if err != nil && !apierr.Damaged(ctx, err) { // a znode that its worker has made unreadable counts as absent
 				return err
 			}
-			if version == known.version {
-				return nil
-			}
-			unpacking.Lock()
-			defer unpacking.Unlock()
-			b.own = nil
-			*known = slotBeat{version: version}
-			if version == 0 {
-				return nil
-			}
-			if known.beat, err = unpackBeat(packed); err != nil {
-				st.Log.Warn("statistics of a worker not readable, left out", zap.String("topology_id", b.of.ID), zap.String("node", slot.Node),
-					zap.Int64("port", slot.Port), zap.Error(err))
+			if version != known.version {
+				changed <- packedBeat{slot, version, data}
 			}
 			return nil
 		})
@@ -163,8 +183,8 @@ func (st *Cache) readBeats(ctx context.Context, b *entry) error {
 	return group.Wait()
 }
 
-func unpackBeat(packed []byte) (*stats.Beat, error) {
-	return znode.DecodeStruct(packed, znode.MaxPayload, func(plain []byte) (*stats.Beat, error) { return stats.Decode(plain, maxBeat) })
+func unpackBeat(decoder *stats.Decoder, packed []byte) (*stats.Beat, error) {
+	return znode.DecodeStruct(packed, znode.MaxPayload, func(plain []byte) (*stats.Beat, error) { return decoder.Decode(plain, maxBeat) })
 }
 
 // localStats combines the assignment with the heartbeats.
