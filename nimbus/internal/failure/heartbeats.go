@@ -22,6 +22,13 @@ type beat struct {
 	answered time.Time
 }
 
+// hear records a heartbeat with the worker's timestamp.
+func (b *beat) hear(reported int32, now time.Time) {
+	if b.reported != reported {
+		b.reported, b.seen = reported, now
+	}
+}
+
 // floor is a time since which every executor of an assignment has been heard. Heartbeats only move forward, so it stays true, and most polls
 // need not look at each executor.
 type floor struct {
@@ -34,12 +41,14 @@ type heartbeats struct {
 	// mu guards all fields. No other lock is taken while it is held.
 	mu sync.Mutex
 	// beats and deaths are indexed by topology id.
-	beats  map[string]map[storm.ExecutorID]beat
+	beats  map[string]map[storm.ExecutorID]*beat
 	deaths map[string]map[model.Slot]model.WorkerDeaths
 	// floors is indexed by topology id.
 	floors map[string]floor
 	// supervisors holds each supervisor's last heartbeat since the takeover.
 	supervisors map[string]time.Time
+	// rosters holds the workers of each supervisor's last heartbeat. The slices are never changed.
+	rosters map[string][]rosterWorker
 	// reached holds when a witness last reached each supervisor.
 	reached map[string]time.Time
 	// started is the time of the takeover, from which the start-up grace is measured.
@@ -50,7 +59,8 @@ type heartbeats struct {
 
 func newHeartbeats(now time.Time) *heartbeats {
 	return &heartbeats{
-		beats:       map[string]map[storm.ExecutorID]beat{},
+		beats:       map[string]map[storm.ExecutorID]*beat{},
+		rosters:     map[string][]rosterWorker{},
 		deaths:      map[string]map[model.Slot]model.WorkerDeaths{},
 		floors:      map[string]floor{},
 		supervisors: map[string]time.Time{},
@@ -68,6 +78,7 @@ func (l *heartbeats) Reset(now time.Time) {
 	clear(l.deaths)
 	clear(l.floors)
 	clear(l.supervisors)
+	clear(l.rosters)
 	clear(l.reached)
 	l.started, l.since = now, now
 }
@@ -89,7 +100,7 @@ func (l *heartbeats) workerBeat(hb *storm.SupervisorWorkerHeartbeat, now time.Ti
 func (l *heartbeats) addBeat(hb *storm.SupervisorWorkerHeartbeat, now time.Time) {
 	topology := l.beats[hb.StormID]
 	if topology == nil {
-		topology = make(map[storm.ExecutorID]beat, len(hb.Executors))
+		topology = make(map[storm.ExecutorID]*beat, len(hb.Executors))
 		l.beats[hb.StormID] = topology
 	}
 	for _, e := range hb.Executors {
@@ -97,29 +108,30 @@ func (l *heartbeats) addBeat(hb *storm.SupervisorWorkerHeartbeat, now time.Time)
 			continue
 		}
 		id := storm.ExecutorID{int64(e.TaskStart), int64(e.TaskEnd)}
-		old, known := topology[id]
-		if !known || old.reported != hb.TimeSecs {
-			topology[id] = beat{reported: hb.TimeSecs, seen: now, answered: old.answered}
+		if known := topology[id]; known != nil {
+			known.hear(hb.TimeSecs, now)
+		} else {
+			topology[id] = &beat{reported: hb.TimeSecs, seen: now}
 		}
 	}
 }
 
-// supervisorBeat records the heartbeats of a supervisor and its workers, which the caller has validated. It returns the preceding
-// silence, and whether this is the supervisor's first heartbeat since the takeover.
-func (l *heartbeats) supervisorBeat(hbs *storm.SupervisorWorkerHeartbeats, now time.Time) (silence time.Duration, first bool) {
+// lastBeat returns an executor's last sign of life, or the zero value. The caller holds mu.
+func (l *heartbeats) lastBeat(topology string, id storm.ExecutorID) beat {
+	if b := l.beats[topology][id]; b != nil {
+		return *b
+	}
+	return beat{}
+}
+
+// supervisorBeat records a supervisor's own heartbeat. It returns the preceding silence, and whether this is its first heartbeat since
+// the takeover.
+func (l *heartbeats) supervisorBeat(node string, now time.Time) (silence time.Duration, first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if hbs.SupervisorID != "" {
-		last, heard := l.supervisors[hbs.SupervisorID]
-		silence, first = now.Sub(model.Later(last, l.since)), !heard
-		l.supervisors[hbs.SupervisorID] = now
-	}
-	for _, hb := range hbs.WorkerHeartbeats {
-		if hb != nil {
-			l.addBeat(hb, now)
-		}
-	}
-	return silence, first
+	last, heard := l.supervisors[node]
+	l.supervisors[node] = now
+	return now.Sub(model.Later(last, l.since)), !heard
 }
 
 // Deregistered records that a supervisor's registration has disappeared. If it never sent a heartbeat, its silence starts now.
@@ -147,6 +159,7 @@ func (l *heartbeats) ForgetSupervisors(keep func(node string) bool) {
 	for node := range l.supervisors {
 		if !keep(node) {
 			delete(l.supervisors, node)
+			delete(l.rosters, node)
 			delete(l.reached, node)
 		}
 	}
@@ -156,7 +169,7 @@ func (l *heartbeats) ForgetSupervisors(keep func(node string) bool) {
 func (l *heartbeats) executorSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return now.Sub(model.Later(l.beats[topology][id].seen, l.since))
+	return now.Sub(model.Later(l.lastBeat(topology, id).seen, l.since))
 }
 
 // allHeardWithin implements silences.
@@ -169,12 +182,12 @@ func (l *heartbeats) allHeardWithin(t *model.Topology, limit time.Duration, now 
 	}
 	f := floor{assignment: t.Assignment, seen: now}
 	for id := range t.LocalSlots() {
-		seen := beats[id].seen
-		if !seen.After(oldest) {
+		b := beats[id]
+		if b == nil || !b.seen.After(oldest) {
 			return false
 		}
-		if seen.Before(f.seen) {
-			f.seen = seen
+		if b.seen.Before(f.seen) {
+			f.seen = b.seen
 		}
 	}
 	if beats != nil { // Otherwise the topology may have been forgotten.
@@ -229,14 +242,14 @@ func (l *heartbeats) leading(now time.Time) time.Duration {
 func (l *heartbeats) HeardSince(topology string, id storm.ExecutorID, moment time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.beats[topology][id].seen.After(moment)
+	return l.lastBeat(topology, id).seen.After(moment)
 }
 
 // WorkerSilence returns the time since an executor's worker last sent a heartbeat or accepted a probe.
 func (l *heartbeats) WorkerSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	b := l.beats[topology][id]
+	b := l.lastBeat(topology, id)
 	return now.Sub(model.Later(model.Later(b.seen, b.answered), l.since))
 }
 
@@ -247,14 +260,16 @@ func (l *heartbeats) answered(topology string, ids []storm.ExecutorID, limit tim
 	defer l.mu.Unlock()
 	beats := l.beats[topology]
 	if beats == nil {
-		beats = map[storm.ExecutorID]beat{}
+		beats = map[storm.ExecutorID]*beat{}
 		l.beats[topology] = beats
 	}
 	for _, id := range ids {
-		b := beats[id]
-		if now.Sub(model.Later(b.seen, l.since)) < limit {
-			b.answered = now
-			beats[id] = b
+		if now.Sub(model.Later(l.lastBeat(topology, id).seen, l.since)) >= limit {
+			continue
 		}
+		if beats[id] == nil {
+			beats[id] = &beat{}
+		}
+		beats[id].answered = now
 	}
 }

@@ -18,34 +18,60 @@ import (
 
 // SupervisorHeartbeat records a supervisor's heartbeat and those of its workers.
 func (fd *Detector) SupervisorHeartbeat(beats *storm.SupervisorWorkerHeartbeats) {
-	own := *beats
-	own.WorkerHeartbeats = make([]*storm.SupervisorWorkerHeartbeat, 0, len(beats.WorkerHeartbeats))
-	for _, hb := range beats.WorkerHeartbeats {
-		if hb == nil {
-			continue
-		}
-		if kept := fd.ownExecutors(hb, beats.SupervisorID); kept != nil {
-			own.WorkerHeartbeats = append(own.WorkerHeartbeats, kept)
+	node, now := beats.SupervisorID, fd.Now()
+	known := fd.knowsSupervisor(node)
+	if !fd.hearRoster(node, beats.WorkerHeartbeats, now) {
+		if accepted := fd.hearWorkers(node, beats.WorkerHeartbeats, now); known {
+			fd.setRoster(node, accepted)
 		}
 	}
-	if !fd.knowsSupervisor(beats.SupervisorID) {
-		fd.Replication.NoteUnregistered(beats.SupervisorID)
-		own.SupervisorID = "" // Unknown ids are not stored, so that a client cannot fill memory with them.
+	if !known { // Unknown ids are not stored, so that a client cannot fill memory with them.
+		fd.Replication.NoteUnregistered(node)
+		return
 	}
-	switch silence, first := fd.supervisorBeat(&own, fd.Now()); {
-	case own.SupervisorID == "":
+	switch silence, first := fd.supervisorBeat(node, now); {
 	case first:
 		fd.Scheduling.Schedule()
 	case silence >= fd.cfg.Detection:
-		fd.supervisorReturned(own.SupervisorID, silence)
+		fd.supervisorReturned(node, silence)
 	}
+}
+
+// acceptedBeat is a worker's heartbeat with only those executors that an assignment gives to its supervisor.
+type acceptedBeat struct {
+	*storm.SupervisorWorkerHeartbeat
+	assignment *storm.Assignment
+}
+
+// hearWorkers records the heartbeats of those executors that are assigned to node, or to any supervisor if node is "", and returns them.
+func (fd *Detector) hearWorkers(node string, beats []*storm.SupervisorWorkerHeartbeat, now time.Time) (accepted []acceptedBeat) {
+	for _, hb := range beats {
+		a := fd.assignmentOf(hb)
+		if a == nil {
+			continue
+		}
+		if kept := ownExecutors(hb, a, node); kept != nil {
+			fd.workerBeat(kept, now)
+			accepted = append(accepted, acceptedBeat{kept, a})
+		}
+	}
+	return accepted
+}
+
+// assignmentOf returns the current assignment of a heartbeat's topology, or nil.
+func (fd *Detector) assignmentOf(hb *storm.SupervisorWorkerHeartbeat) *storm.Assignment {
+	if hb == nil {
+		return nil
+	}
+	if t := fd.Model.ByID(hb.StormID); t != nil {
+		return t.Assignment
+	}
+	return nil
 }
 
 // WorkerHeartbeat records a heartbeat that a worker sent directly to Nimbus.
 func (fd *Detector) WorkerHeartbeat(hb *storm.SupervisorWorkerHeartbeat) {
-	if kept := fd.ownExecutors(hb, ""); kept != nil {
-		fd.workerBeat(kept, fd.Now())
-	}
+	fd.hearWorkers("", []*storm.SupervisorWorkerHeartbeat{hb}, fd.Now())
 }
 
 // knowsSupervisor reports whether a supervisor is registered or has an assignment.
@@ -92,16 +118,12 @@ func placedAgain(t *model.Topology, node string, now time.Time) map[storm.Execut
 
 // ownExecutors returns a heartbeat with only the executors that are assigned to node, or to any supervisor if node is "". It returns
 // nil if none remain. A sender thus cannot keep another supervisor's executors alive, or fill memory with invented ones.
-func (fd *Detector) ownExecutors(hb *storm.SupervisorWorkerHeartbeat, node string) *storm.SupervisorWorkerHeartbeat {
-	t := fd.Model.ByID(hb.StormID)
-	if t == nil || t.Assignment == nil {
-		return nil
-	}
+func ownExecutors(hb *storm.SupervisorWorkerHeartbeat, a *storm.Assignment, node string) *storm.SupervisorWorkerHeartbeat {
 	foreign := func(e *storm.ExecutorInfo) bool {
 		if e == nil {
 			return true
 		}
-		slot := t.Assignment.ExecutorNodePort[storm.ExecutorID{int64(e.TaskStart), int64(e.TaskEnd)}]
+		slot := a.ExecutorNodePort[storm.ExecutorID{int64(e.TaskStart), int64(e.TaskEnd)}]
 		return slot == nil || node != "" && slot.Node != node && !strings.HasPrefix(slot.Node, node+numaMark)
 	}
 	if slices.ContainsFunc(hb.Executors, foreign) {

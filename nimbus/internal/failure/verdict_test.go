@@ -45,7 +45,7 @@ func (s story) judge() model.Verdict {
 	ago := func(secs float64) time.Time { return now.Add(-time.Duration(secs * float64(time.Second))) }
 	l := newHeartbeats(ago(s.leads))
 	if s.supervisor >= 0 {
-		l.supervisorBeat(&storm.SupervisorWorkerHeartbeats{SupervisorID: "sup-1"}, ago(s.supervisor))
+		l.supervisorBeat("sup-1", ago(s.supervisor))
 	}
 	if s.peer > 0 {
 		l.reachedByPeer("sup-1", ago(s.peer))
@@ -112,7 +112,7 @@ func TestWitnesses(t *testing.T) {
 	now := time.Now()
 	l := newHeartbeats(now.Add(-time.Hour))
 	for i, node := range []string{"lately", "just", "suspect", "before"} {
-		l.supervisorBeat(&storm.SupervisorWorkerHeartbeats{SupervisorID: node}, now.Add(-[]time.Duration{2, 1, 0, 3}[i]*time.Second))
+		l.supervisorBeat(node, now.Add(-[]time.Duration{2, 1, 0, 3}[i]*time.Second))
 	}
 	got := witnesses([]string{"never", "before", "just", "lately", "suspect"}, map[string]bool{"suspect": true}, l, now)
 	if diff := cmp.Diff([]string{"just", "lately"}, got); diff != "" {
