@@ -225,7 +225,8 @@ func (p goPackage) compiled(binaries string, flags []string) job {
 	var err error
 	return job{name: p.dir, dir: p.dir, argv: []string{binary}, build: func(ctx context.Context, log io.Writer) error {
 		once.Do(func() {
-			cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"test", "-c", "-vet=off", "-o", binary}, flags)...)
+			// Debug information takes a third of the linker's time, and stack traces do not need it.
+			cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"test", "-c", "-vet=off", "-ldflags=-w", "-o", binary}, flags)...)
 			if cmd.Dir = p.dir; slices.Contains(flags, "-race") {
 				cmd.Env = append(cmd.Environ(), "CGO_ENABLED=1")
 			}
