@@ -336,15 +336,23 @@ func (s *session) harm() error {
 func mask(text, user string) string {
 	for _, m := range []struct{ pattern, with string }{
 		{`(words|python)-\d+-\d{10}`, "$1-<id>"},
-		{`(?m)^((?:words|python)\s+\S+\s+\d+\s+\d+\s+)\d+`, "${1}<secs>"},                            // uptime
-		{`(?m)^\tat .*\n`, ""},                                                                       // stack traces
-		{`"split":"java\.(?:lang\.RuntimeException|io\.IOException)[^"]*"`, `"split":"<exception>"`}, // which one depends on the thread that sees it
+		{`(?m)^((?:words|python)\s+\S+\s+\d+\s+\d+\s+)\d+`, "${1}<secs>"}, // uptime
+		{`(?m)^\tat .*\n`, ""},                                            // stack traces
+		// The exception depends on the thread that sees it. Its text has escaped quotes if the child was killed within a message.
+		{`"split":"java\.(?:lang\.RuntimeException|io\.IOException)(?:[^"\\]|\\.)*"`, `"split":"<exception>"`},
 		{`[ \t]+`, " "},
 		{`(?m) ` + regexp.QuoteMeta(user) + ` $`, " <owner>"}, // columns end in a blank
 	} {
 		text = regexp.MustCompile(m.pattern).ReplaceAllString(text, m.with)
 	}
 	return sorted(text)
+}
+
+func TestMaskHidesAnExceptionThatQuotesAMessage(t *testing.T) {
+	got := mask(`{"Comp-Errors":{"split":"java.lang.RuntimeException: {\"command\": \"emit\"}\n"},"Topology Name":"python"}`, "alice")
+	if want := `{"Comp-Errors":{"split":"<exception>"},"Topology Name":"python"}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
 }
 
 // sorted gives the lines of a list of topologies a fixed order: stock's is by chance.
