@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/config"
 )
@@ -166,13 +167,57 @@ func TestAdoption(t *testing.T) {
 func TestFaultsNameTheirCause(t *testing.T) {
 	t.Parallel()
 	for want, conf := range map[string]config.Conf{
-		"controller memory: it is not delegated": nil,
-		"which is not a cgroup hierarchy":        {config.StormCgroupHierarchyDir: t.TempDir()},
-		"not a path inside the hierarchy":        {config.StormSupervisorCgroupRootdir: "../other"},
-		"needs memory in storm.cgroup.resources": {config.StormCgroupResources: []any{"cpu"}, config.StormCgroupMemoryEnforcementEnable: true},
+		"controller memory: it is not delegated":    nil,
+		"which is not a cgroup hierarchy":           {config.StormCgroupHierarchyDir: t.TempDir()},
+		"not a path inside the hierarchy":           {config.StormSupervisorCgroupRootdir: "../other"},
+		"needs memory in storm.cgroup.resources":    {config.StormCgroupResources: []any{"cpu"}, config.StormCgroupMemoryEnforcementEnable: true},
+		"memory.mb.limit needs memory in":           {config.StormCgroupResources: []any{"cpu"}, config.StormWorkerCgroupMemoryMbLimit: int64(512)},
+		"cpu.limit needs cpu in":                    {config.StormCgroupResources: []any{"cpuset"}, config.StormWorkerCgroupCpuLimit: int64(50)},
+		"controller memroy: the kernel has no such": {config.StormCgroupResources: []any{"cpu", "cpuacct", "memroy"}},
 	} {
 		if m, _ := imitate(t, "/scope", "cpu", conf); !strings.Contains(m.Fault(), want) {
 			t.Errorf("the fault is %q, want %q", m.Fault(), want)
+		}
+	}
+}
+
+func TestUnusableValuesAreReported(t *testing.T) {
+	t.Parallel()
+	for want, conf := range map[string]config.Conf{
+		"enforcement.enable must be true or false":      {config.StormCgroupMemoryEnforcementEnable: "true"},
+		config.StormSupervisorHardMemoryLimitMultiplier: {config.StormSupervisorHardMemoryLimitMultiplier: "double"},
+		config.StormSupervisorLowMemoryThresholdMb:      {config.StormSupervisorLowMemoryThresholdMb: "1G"},
+		"a memory limit of -272 MB": {
+			config.StormCgroupMemoryEnforcementEnable: true, config.StormCgroupMemoryLimitToleranceMarginMb: -500.0,
+		},
+	} {
+		m, v2 := imitate(t, "/scope", "cpu memory", conf)
+		m.Create("w", Request{MemoryMB: 100, CPU: 30})
+		if v2.want(map[string]string{"scope/storm/w/cpu.weight": "30"}); !strings.Contains(m.Fault(), want) {
+			t.Errorf("the fault is %q, want %q", m.Fault(), want)
+		}
+	}
+	core, logs := observer.New(zap.WarnLevel)
+	if m := New(config.Conf{config.StormResourceIsolationPluginEnable: "true"}, zap.New(core)); m != nil || logs.Len() != 1 {
+		t.Errorf("a quoted switch gives the manager %v and the warnings %v", m, logs.All())
+	}
+}
+
+func TestControllersWithoutLimitsAreNoFault(t *testing.T) {
+	t.Parallel()
+	if m, _ := imitate(t, "/scope", "cpu", config.Conf{config.StormCgroupResources: []any{"cpu", "cpuacct", "blkio", "pids"}}); m.Fault() != "" {
+		t.Error(m.Fault())
+	}
+}
+
+func TestTheQuotaOfTheBaseGroupIsLeftAlone(t *testing.T) {
+	t.Parallel()
+	for _, root := range []string{".", "/./", "a/.."} {
+		m, v2 := imitate(t, "/scope", "cpu memory", config.Conf{config.StormSupervisorCgroupRootdir: root})
+		m.Create("w", Request{CPU: 30})
+		v2.want(map[string]string{"scope/cpu.max": "max 100000", "scope/w/cpu.weight": "30"})
+		if !strings.Contains(m.Fault(), "supervisor.cpu.capacity needs a group of its own") {
+			t.Errorf("%q gives the fault %q", root, m.Fault())
 		}
 	}
 }

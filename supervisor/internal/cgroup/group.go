@@ -16,6 +16,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/gust-stream/gust/config"
 )
 
 // Group is the control group of one worker. It is safe for concurrent use.
@@ -64,6 +66,10 @@ func (g *Group) Limit(r Request) {
 		return
 	}
 	var err error
+	if g.m.settings.enforceMemory && l.kernelMB <= 0 {
+		err = fmt.Errorf("its request, %s and %s add up to a memory limit of %d MB",
+			config.StormSupervisorMemoryLimitToleranceMarginMb, config.StormCgroupMemoryLimitToleranceMarginMb, l.kernelMB)
+	}
 	for _, p := range g.places {
 		err = errors.Join(err, p.apply(l))
 	}

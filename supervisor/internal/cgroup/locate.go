@@ -105,15 +105,15 @@ func (m *Manager) prepare() (parents []place, err error) {
 		return nil, fmt.Errorf("%s is %q, which is not a path inside the hierarchy", config.StormSupervisorCgroupRootdir, s.root)
 	case len(s.controllers) == 0:
 		return nil, fmt.Errorf("%s lists no controller", config.StormCgroupResources)
-	case s.enforceMemory && !slices.Contains(s.controllers, memoryController):
-		err = fmt.Errorf("%s needs memory in %s", config.StormCgroupMemoryEnforcementEnable, config.StormCgroupResources)
-	case s.capCPU && !slices.Contains(s.controllers, cpuController):
-		err = fmt.Errorf("%s needs cpu in %s", config.GustWorkerCgroupCpuCap, config.StormCgroupResources)
 	}
+	root, err = filepath.Clean(root), s.check()
 	for _, controller := range s.controllers {
 		p, fault := m.base(controller)
 		if fault == nil && p.v2 && !slices.Contains([]string{cpuController, memoryController, cpusetController}, controller) {
-			continue // Storm sets no limit with the others, and version 2 has different names for them.
+			if slices.Contains(strings.Fields(otherControllers), controller) {
+				continue // Storm sets no limit with the others, and version 2 has different names for them.
+			}
+			fault = fmt.Errorf("the kernel has no such controller; correct %s", config.StormCgroupResources)
 		}
 		if fault == nil {
 			p, fault = m.descend(p, root, controller)
@@ -123,8 +123,13 @@ func (m *Manager) prepare() (parents []place, err error) {
 			continue
 		}
 		parents = withController(parents, p, controller)
-		if controller == cpuController {
+		switch {
+		case controller != cpuController:
+		case root != ".":
 			err = errors.Join(err, p.setQuota(s.capacity))
+		case s.capacity > 0: // A quota on the base group would replace its owner's, and throttle whatever else runs there.
+			err = errors.Join(err, fmt.Errorf("%s needs a group of its own, but %s is %q, which names the base group",
+				config.SupervisorCpuCapacity, config.StormSupervisorCgroupRootdir, s.root))
 		}
 	}
 	return parents, err

@@ -36,6 +36,9 @@ type Manager struct {
 
 // New returns nil unless the conf asks for control groups. It touches no file.
 func New(conf config.Conf, log *zap.Logger) *Manager {
+	if err := checkBool(conf, config.StormResourceIsolationPluginEnable); err != nil {
+		log.Warn("resource limits are off", zap.Error(err))
+	}
 	if !conf.Bool(config.StormResourceIsolationPluginEnable, false) || conf.String(config.StormResourceIsolationPlugin, managerClass) != managerClass {
 		return nil
 	}

@@ -6,7 +6,10 @@ package cgroup
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -26,6 +29,9 @@ const (
 	cpusetController = "cpuset"
 )
 
+// otherControllers lists the remaining controllers of both versions, with those that only Storm and old kernels know.
+const otherControllers = "blkio cpuacct debug devices dmem freezer hugetlb io misc net_cls net_prio ns perf_event pids rdma"
+
 // settings holds the conf's values. CPU is in percent of a core.
 type settings struct {
 	dir, root   string
@@ -38,11 +44,20 @@ type settings struct {
 	marginMB, kernelMarginMB int64
 	enforceMemory, capCPU    bool
 	policy                   policy
+	// unreadable names the values of the wrong type, which the conf's own checks let through. Their defaults apply.
+	unreadable error
 }
 
 func settingsOf(conf config.Conf) settings {
-	whole := func(key string, def float64) int64 { return int64(math.Ceil(conf.Float(key, def))) }
-	return settings{
+	unreadable := checkBool(conf, config.StormCgroupMemoryEnforcementEnable)
+	number := func(key string, def float64) float64 {
+		if _, err := conf.RequireFloat(key); err != nil && conf[key] != nil {
+			unreadable = errors.Join(unreadable, err)
+		}
+		return conf.Float(key, def)
+	}
+	whole := func(key string, def float64) int64 { return int64(math.Ceil(number(key, def))) }
+	s := settings{
 		dir:            conf.String(config.StormCgroupHierarchyDir, defaultDir),
 		root:           conf.String(config.StormSupervisorCgroupRootdir, "storm"),
 		controllers:    conf.Strings(config.StormCgroupResources),
@@ -54,13 +69,37 @@ func settingsOf(conf config.Conf) settings {
 		enforceMemory:  conf.Bool(config.StormCgroupMemoryEnforcementEnable, false),
 		capCPU:         conf.Bool(config.GustWorkerCgroupCpuCap, false),
 		policy: policy{
-			multiplier: conf.Float(config.StormSupervisorHardMemoryLimitMultiplier, 2),
+			multiplier: number(config.StormSupervisorHardMemoryLimitMultiplier, 2),
 			overageMB:  whole(config.StormSupervisorHardMemoryLimitOverageMb, 2024),
 			lowMB:      whole(config.StormSupervisorLowMemoryThresholdMb, 1024),
 			mediumMB:   whole(config.StormSupervisorMediumMemoryThresholdMb, 1536),
 			grace:      time.Duration(whole(config.StormSupervisorMediumMemoryGracePeriodMs, 30000)) * time.Millisecond,
 		},
 	}
+	s.unreadable = unreadable
+	return s
+}
+
+func checkBool(conf config.Conf, key string) error {
+	if _, ok := conf[key].(bool); !ok && conf[key] != nil {
+		return fmt.Errorf("%s must be true or false without quotes", key)
+	}
+	return nil
+}
+
+// check names each setting that has no effect, because it is unreadable or its controller is not listed.
+func (s settings) check() error {
+	err := s.unreadable
+	need := func(set bool, key, controller string) {
+		if set && !slices.Contains(s.controllers, controller) {
+			err = errors.Join(err, fmt.Errorf("%s needs %s in %s", key, controller, config.StormCgroupResources))
+		}
+	}
+	need(s.enforceMemory, config.StormCgroupMemoryEnforcementEnable, memoryController)
+	need(s.memoryMB != 0, config.StormWorkerCgroupMemoryMbLimit, memoryController)
+	need(s.capCPU, config.GustWorkerCgroupCpuCap, cpuController)
+	need(s.cpu != 0, config.StormWorkerCgroupCpuLimit, cpuController)
+	return err
 }
 
 // Request is what the scheduler has assigned to a worker.
