@@ -17,12 +17,18 @@ const quietFor = 2 * time.Second
 type Log struct {
 	log         *zap.Logger
 	begun, over string
+	quiet       time.Duration
 	since       time.Time // of the first fault in a row
 	logged      bool
 }
 
 // New returns a Log that writes the message begun when an outage has lasted two seconds, and over when it ends.
 func New(log *zap.Logger, begun, over string) *Log {
+	return &Log{log: log, begun: begun, over: over, quiet: quietFor}
+}
+
+// NewPrompt is New for an operation that loses something with each failure. It writes begun at the first failure.
+func NewPrompt(log *zap.Logger, begun, over string) *Log {
 	return &Log{log: log, begun: begun, over: over}
 }
 
@@ -39,7 +45,7 @@ func (t *Log) Report(err error) (recovered bool) {
 	if t.since.IsZero() {
 		t.since = time.Now()
 	}
-	if !t.logged && time.Since(t.since) >= quietFor {
+	if !t.logged && time.Since(t.since) >= t.quiet {
 		t.logged = true
 		t.log.Warn(t.begun, zap.Error(err))
 	}

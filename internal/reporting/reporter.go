@@ -113,7 +113,10 @@ func (r *Reporter) loop(ctx context.Context) error {
 	if language, _, _ := strings.Cut(r.Locale, "-"); language != "" && language != "en" {
 		r.log.Warn("the locale of a metrics reporter has no effect; numbers and dates are written as in English", zap.String("locale", r.Locale))
 	}
-	failures := outage.New(r.log, "metrics cannot be reported; reports are skipped", "metrics are reported again")
+	for _, warning := range r.Warnings {
+		r.log.Warn("a setting of a metrics reporter has no effect", zap.String("detail", warning))
+	}
+	failures := outage.NewPrompt(r.log, "metrics cannot be reported; reports are skipped", "metrics are reported again")
 	ticker := time.NewTicker(r.Period)
 	defer ticker.Stop()
 	for {

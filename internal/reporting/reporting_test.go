@@ -8,7 +8,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"maps"
 	"math"
 	"net"
 	"os"
@@ -22,6 +24,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/internal/histogram"
 	"github.com/gust-stream/gust/internal/reporting/spec"
@@ -273,6 +276,59 @@ func TestPeriodAndLastReport(t *testing.T) {
 		Run(ctx, reporterOf(spec.Reporter{Kind: spec.Console, Period: 10 * time.Second}, &out, Metric{Name: "a", Value: 1}))
 		if n := strings.Count(out.String(), "value = 1"); n != 4 {
 			t.Errorf("%d reports in 35 s, want three and the last", n)
+		}
+	})
+}
+
+func TestSettingsWithoutEffectAreLogged(t *testing.T) {
+	t.Parallel()
+	const prefix = "org.apache.storm.metrics2.reporters."
+	graphite := func(more map[string]any) map[string]any {
+		entry := map[string]any{"class": prefix + "GraphiteStormReporter", "graphite.host": "127.0.0.1", "graphite.port": 2003}
+		maps.Copy(entry, more)
+		return entry
+	}
+	for want, entry := range map[string]map[string]any{
+		"":                                  graphite(map[string]any{"graphite.transport": "TCP", "daemons": []any{"Nimbus", "ui", "worker"}, "filter": nil}),
+		`graphite.transport is "pickle"`:    graphite(map[string]any{"graphite.transport": "pickle"}),
+		`daemons lists ["nimbsu" "7"]`:      graphite(map[string]any{"daemons": []any{"nimbsu", "worker", 7}}),
+		"filter has no class":               graphite(map[string]any{"filter": map[string]any{"expression": "a"}}),
+		`["csv.log.dir" "report.peroid"]`:   graphite(map[string]any{"report.peroid": 60, "csv.log.dir": "d"}),
+		"report.dimensions.enabled must be": {"class": prefix + "ConsoleStormReporter", "report.dimensions.enabled": "true"},
+	} {
+		settings, err := spec.Parse(entry)
+		must(t, err)
+		core, logs := observer.New(zap.WarnLevel)
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		Run(ctx, New(settings, func(time.Time) []Metric { return nil }, Env{Log: zap.New(core)})) // Without metrics, it sends nothing.
+		if all := logs.All(); len(all) != min(len(want), 1) || want != "" && !strings.Contains(fmt.Sprint(all[0].ContextMap()), want) {
+			t.Errorf("%v logs %v, want %q", entry, all, want)
+		}
+	}
+}
+
+// failsOnce is a console that refuses the first report.
+type failsOnce struct{ failed bool }
+
+func (f *failsOnce) Write(text []byte) (int, error) {
+	if !f.failed {
+		f.failed = true
+		return 0, syscall.ENOSPC
+	}
+	return len(text), nil
+}
+
+func TestASingleLostReportIsLogged(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		core, logs := observer.New(zap.WarnLevel)
+		r := reporterOf(spec.Reporter{Kind: spec.Console, Period: 10 * time.Second}, &failsOnce{}, Metric{Name: "a", Value: 1})
+		r.log = zap.New(core)
+		ctx, cancel := context.WithTimeout(t.Context(), 35*time.Second)
+		defer cancel()
+		if Run(ctx, r); logs.Len() != 1 {
+			t.Errorf("the warnings are %v", logs.All())
 		}
 	})
 }

@@ -37,6 +37,8 @@ type Reporter struct {
 	Locale string
 	// Daemons names the daemons that run the reporter too.
 	Daemons []string
+	// Warnings describes the settings that have no effect. The reporter runs in spite of them.
+	Warnings []string
 
 	// Dimensions makes a console reporter group short names by task and stream.
 	Dimensions bool
@@ -83,19 +85,19 @@ func Parse(value any) (Reporter, error) {
 		return Reporter{}, errors.New("an entry is not a map")
 	}
 	const prefix = "org.apache.storm.metrics2.reporters."
-	e := &entry{values: values}
+	e := &entry{values: values, read: map[string]bool{}}
 	class := e.text("class")
 	r := Reporter{Daemons: e.names("daemons"), Kind: map[string]Kind{
 		prefix + "ConsoleStormReporter": Console, prefix + "CsvStormReporter": CSV, prefix + "GraphiteStormReporter": Graphite,
 	}[class]}
 	switch r.Kind {
 	case Console:
-		r.Dimensions, r.Locale = values["report.dimensions.enabled"] == true, e.text("locale")
+		r.Dimensions, r.Locale = e.flag("report.dimensions.enabled"), e.text("locale")
 	case CSV:
 		r.Dir, r.Locale = e.text("csv.log.dir"), e.text("locale")
 	case Graphite:
 		r.Host, r.Port = e.text("graphite.host"), int(e.number("graphite.port", 0, math.MaxUint16))
-		r.UDP, r.Prefix = strings.EqualFold(e.text("graphite.transport"), "udp"), e.text("graphite.prefixed.with")
+		r.UDP, r.Prefix = e.udp("graphite.transport"), e.text("graphite.prefixed.with")
 		if r.Host == "" || r.Port == 0 {
 			e.fail(errors.New("graphite.host and graphite.port must be set"))
 		}
@@ -108,17 +110,30 @@ func Parse(value any) (Reporter, error) {
 		e.fail(errors.New("report.period is shorter than a millisecond"))
 	}
 	var err error
-	r.Filter, err = parseFilter(values["filter"])
+	r.Filter, err = parseFilter(e.value("filter"))
 	if e.fail(err); e.fault != nil {
 		return r, fmt.Errorf("%s: %w", strings.TrimPrefix(class, prefix), e.fault)
 	}
+	if r.Filter == nil && values["filter"] != nil {
+		e.warn("filter has no class, so all metrics are reported")
+	}
+	e.checkDaemons(r.Daemons)
+	e.checkUnread()
+	r.Warnings = e.warnings
 	return r, nil
 }
 
 // entry reads the values of a map, and keeps the first fault.
 type entry struct {
-	values map[string]any
-	fault  error
+	values   map[string]any
+	read     map[string]bool
+	fault    error
+	warnings []string
+}
+
+func (e *entry) value(key string) any {
+	e.read[key] = true
+	return e.values[key]
 }
 
 func (e *entry) fail(err error) {
@@ -128,7 +143,7 @@ func (e *entry) fail(err error) {
 }
 
 func (e *entry) text(key string) string {
-	text, ok := e.values[key].(string)
+	text, ok := e.value(key).(string)
 	if !ok && e.values[key] != nil {
 		e.fail(fmt.Errorf("%s must be a string", key))
 	}
@@ -137,13 +152,13 @@ func (e *entry) text(key string) string {
 
 // names reads a list of strings, or a single one.
 func (e *entry) names(key string) (names []string) {
-	list, ok := e.values[key].([]any)
+	list, ok := e.value(key).([]any)
 	if !ok {
 		list = []any{e.values[key]}
 	}
 	for _, value := range list {
-		if name, ok := value.(string); ok {
-			names = append(names, name)
+		if value != nil {
+			names = append(names, fmt.Sprint(value))
 		}
 	}
 	return names
@@ -151,7 +166,7 @@ func (e *entry) names(key string) (names []string) {
 
 // number reads a positive integer, which may be quoted.
 func (e *entry) number(key string, def, limit int64) int64 {
-	if e.values[key] == nil {
+	if e.value(key) == nil {
 		return def
 	}
 	n, err := strconv.ParseFloat(fmt.Sprint(e.values[key]), 64)
