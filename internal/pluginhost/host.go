@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -154,8 +153,8 @@ func (h *Host) start(ctx context.Context) (p *process, err error) {
 		return jvm, nil
 	}
 	jvm.stop()
-	if _, explained := errors.AsType[*PluginError](err); !explained && len(jvm.output.last) > 0 {
-		err = fmt.Errorf("%w; its last output was: %.600s", err, strings.Join(jvm.output.last, " | "))
+	if _, explained := errors.AsType[*PluginError](err); !explained && !errors.Is(err, errEnded) {
+		err = jvm.output.explain(err)
 	}
 	return nil, err
 }

@@ -41,6 +41,7 @@ func standIn(calls io.Reader, replies io.Writer) {
 		switch c.Method {
 		case "hang":
 		case "exit":
+			_, _ = os.Stderr.WriteString(strings.Repeat("long ", 500) + "\nout of\x1bmemory")
 			os.Exit(3) //nolint:forbidigo // it stands in for a JVM that exits
 		case "garbage":
 			_, _ = replies.Write([]byte("Exception in thread"))
@@ -110,6 +111,16 @@ func TestBrokenHostIsReplaced(t *testing.T) {
 	}
 }
 
+func TestExitIsExplainedByTheLastOutput(t *testing.T) {
+	t.Parallel()
+	h, reports := runHost(t, 60, nil)
+	for _, err := range []error{h.Call(t.Context(), "a", "exit", nil, nil), <-reports} {
+		if text := fmt.Sprint(err); !strings.Contains(text, "(exit status 3); its last output was: long") || !strings.HasSuffix(text, "| out of memory") {
+			t.Errorf("the error is %q", text)
+		}
+	}
+}
+
 func TestExceptionKeepsTheHost(t *testing.T) {
 	t.Parallel()
 	h, _ := runHost(t, 60, nil)
@@ -154,7 +165,7 @@ func TestFailedRestartIsExplainedAndRepeated(t *testing.T) {
 	h, reports := runHost(t, 600, &broken)
 	broken.Store(true)
 	_ = h.Call(t.Context(), "a", "exit", nil, nil)
-	if err := h.Call(t.Context(), "a", "pid", nil, nil); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "no such option") {
+	if err := h.Call(t.Context(), "a", "pid", nil, nil); !errors.Is(err, ErrUnavailable) || strings.Count(err.Error(), "no such option") != 1 {
 		t.Errorf("the call returns %v", err)
 	}
 	broken.Store(false)

@@ -23,6 +23,9 @@ import (
 // stopGrace is how long the host may take to exit by itself. It gives its plug-ins three seconds to clean up.
 const stopGrace = 5 * time.Second
 
+// errEnded marks a JVM that has ended without being killed for a cause. Such an error includes the last output.
+var errEnded = errors.New("the JVM ended")
+
 // PluginError is a failure that the host has reported, usually an exception of a plug-in. The host is still running.
 type PluginError struct{ Text string }
 
@@ -75,13 +78,14 @@ func (p *process) watch(replies *os.File) {
 	reading.Go(func() { p.kill(p.deliver(replies)) })
 	_ = p.cmd.Wait() // ProcessState has the outcome.
 	p.kill(nil)      // This ends the children that it has left behind.
+	p.output.flush() // Wait has also waited for the writes to the output.
+	p.output.logDropped()
 	p.mu.Lock()
 	p.exited = true
-	p.cause = cmp.Or(p.cause, fmt.Errorf("the JVM ended (%s)", p.cmd.ProcessState))
+	p.cause = cmp.Or(p.cause, p.output.explain(fmt.Errorf("%w (%s)", errEnded, p.cmd.ProcessState)))
 	p.mu.Unlock()
 	_, _ = replies.Close(), p.calls.Close()
 	reading.Wait()
-	p.output.flush()
 	close(p.done)
 }
 
