@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -83,6 +84,30 @@ func TestGarbage(t *testing.T) {
 		}
 	}
 	b.works()
+}
+
+func TestCompressedBodiesAreRefused(t *testing.T) {
+	t.Parallel()
+	b := start(t, nil)
+	b.serve()
+	for encoding, status := range map[string]string{"gzip": "415", "identity\r\nContent-Encoding: br": "415", "Identity": "200", "": "200"} {
+		post := "POST /drpc/f" + httpHead + "Connection: close\r\nContent-Encoding: " + encoding + "\r\nContent-Length: 1\r\n\r\nx"
+		if got := b.rest(b.send(b.deps.Listeners.HTTP.Plain, post)); !strings.HasPrefix(got, "HTTP/1.1 "+status) {
+			t.Errorf("%q gives %.100q", encoding, got)
+		}
+	}
+}
+
+func TestOversizedFramesAreLoggedWithTheirKey(t *testing.T) {
+	t.Parallel()
+	core, logs := observer.New(zap.WarnLevel)
+	b := start(t, nil, func(s *Server) { s.deps.Log = zap.New(core) })
+	for _, l := range []net.Listener{b.deps.Listeners.Calls, b.deps.Listeners.Invocations} {
+		b.rest(b.send(l, "\x00\x20\x00\x00"))
+	}
+	if logs.FilterField(zap.String("key", config.DrpcMaxBufferSize)).Len() != 2 {
+		t.Errorf("the warnings are %v", logs.All())
+	}
 }
 
 func TestIdleConnectionsDoNotEvictWaitingCallers(t *testing.T) {

@@ -81,7 +81,16 @@ func splitPath(escaped string) (parts []string, ok bool) {
 
 // readBody returns the body as UTF-8, or a refusal. Memory grows with the bytes received, not with the announced length.
 func (s *Server) readBody(r *http.Request) (string, answer) {
-	_, params, _ := mime.ParseMediaType(r.Header.Get("Content-Type")) // without a valid type, the body is UTF-8
+	for _, encoding := range r.Header.Values("Content-Encoding") {
+		if encoding != "" && !strings.EqualFold(encoding, "identity") {
+			return "", refusal(http.StatusUnsupportedMediaType, "the Content-Encoding %.40q is not supported; send the body uncompressed", encoding)
+		}
+	}
+	kind := r.Header.Get("Content-Type")
+	_, params, err := mime.ParseMediaType(kind)
+	if err != nil && strings.Contains(strings.ToLower(kind), "charset") { // any other invalid type means UTF-8
+		return "", refusal(http.StatusUnsupportedMediaType, "read the charset of the Content-Type %.80q: %v", kind, err)
+	}
 	charset := strings.ToLower(params["charset"])
 	if !slices.Contains([]string{"", "utf-8", "utf8", "us-ascii", "iso-8859-1"}, charset) {
 		return "", refusal(http.StatusUnsupportedMediaType, "the charset %.40q is not supported; send UTF-8", charset)

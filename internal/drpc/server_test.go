@@ -171,6 +171,8 @@ func TestRoutes(t *testing.T) {
 		{"POST", "/drpc/f", "application/x-www-form-urlencoded", "<script>a=%20\n", "200 text/plain <script>a=%20\n!"},
 		{"POST", "/drpc/f", "text/plain; charset=ISO-8859-1", "\xe4", "200 text/plain ä!"},
 		{"POST", "/drpc/f", "text/plain; charset=UTF-16", "", "415 application/json"},
+		{"POST", "/drpc/f", "text/plain; charset=utf-16; x", "", "415 application/json"},
+		{"POST", "/drpc/f", "not a type", "a", "200 text/plain a!"},
 		{"GET", "/drpc/f/fail", "", "", `400 application/json {"error":"FAILED_REQUEST","errorMessage":"Request failed"}`},
 		{"GET", "/drpc/f/untyped", "", "", `500 application/json {"error":"Internal Error","errorMessage":"own"}`},
 		{"GET", "/drpc/f/a/b", "", "", "404"},

@@ -56,7 +56,7 @@ type Config struct {
 	Listener net.Listener
 	// MaxFrame bounds a frame in bytes, its length prefix not counted, in both directions.
 	MaxFrame int
-	// FrameKey is the conf key of MaxFrame, which the error for an oversized reply names. It may be empty.
+	// FrameKey is the conf key of MaxFrame, which is named when a request or a reply is above it. It may be empty.
 	FrameKey string
 	// MaxRequest and MaxEncoded replace MaxFrame for requests and for the answers of Encoded and Assembled handlers, if they are
 	// larger.

@@ -93,7 +93,11 @@ func (c *conn) logEnd(err error) {
 	switch {
 	case errors.Is(err, io.EOF):
 	case errors.As(err, &size):
-		c.server.log.Warn("frame refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
+		key := zap.Skip()
+		if cfg := &c.server.cfg; cfg.FrameKey != "" && size.Limit == cfg.MaxFrame && size.Size > 0 {
+			key = zap.String("key", cfg.FrameKey)
+		}
+		c.server.log.Warn("frame refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err), key)
 	case errors.Is(err, errMalformed), errors.Is(err, errUnaskedSASL):
 		c.server.log.Warn("message refused", zap.Stringer("peer", c.peer.Addr), zap.Error(err))
 	case errors.Is(err, os.ErrDeadlineExceeded), errors.Is(err, context.DeadlineExceeded):
