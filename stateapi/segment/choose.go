@@ -72,6 +72,7 @@ func MeasureToGrow(seg []byte) (Stats, error) {
 	if checkHeader(seg) != nil || Kind(seg) != Records || Entries(seg) < 2*sampleEntries {
 		return Measure(seg)
 	}
+	touch(seg[:get32(seg, atUsed)])
 	var sample Stats
 	err := recordsEach(seg, func(key []byte, v Value) bool {
 		sample.Add(len(key), len(v.Bytes), v.Flags)

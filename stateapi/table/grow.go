@@ -71,7 +71,10 @@ func (t *Table) grow(e uint64, seg []byte, more entrySize, again bool) error {
 		return fmt.Errorf("measure segment: %w", err)
 	}
 	s.Add(more.key, more.value, more.flags)
-	shape := segment.Choose(s)
+	if longer, ok := segment.Extended(seg, s); ok && !again && !t.oneSided(seg) {
+		return t.extend(e, seg, longer)
+	}
+	shape := segment.Choose(s).WithSpareIndex()
 	if now := segment.ShapeOf(seg); again && shape.Kind == now.Kind && shape.Length <= now.Length {
 		shape = now.Larger()
 	}
@@ -111,14 +114,31 @@ func (t *Table) rebuild(e uint64, seg []byte, shape segment.Shape) (bool, error)
 			}
 			continue
 		}
-		segment.SetPosition(to, segment.Position(seg))
-		finish(to)
-		t.retireSequence(seg)
-		t.set(prefix, depth, entryOf(depth, offset))
-		t.giveSegment(e, seg)
+		t.replace(e, seg, offset, to)
 		return true, nil
 	}
 	return false, nil
+}
+
+// extend replaces a segment by a longer copy.
+func (t *Table) extend(e uint64, seg []byte, shape segment.Shape) error {
+	offset, to, err := t.fresh(shape, segment.Prefix(seg), segment.Depth(seg))
+	if err != nil {
+		return err
+	}
+	segment.Extend(to, seg)
+	t.replace(e, seg, offset, to)
+	return nil
+}
+
+// replace puts the complete segment to, which is at offset, in the place of seg, and frees that.
+func (t *Table) replace(e uint64, seg []byte, offset uint64, to []byte) {
+	prefix, depth := segment.Prefix(seg), segment.Depth(seg)
+	segment.SetPosition(to, segment.Position(seg))
+	finish(to)
+	t.retireSequence(seg)
+	t.set(prefix, depth, entryOf(depth, offset))
+	t.giveSegment(e, seg)
 }
 
 // half is one of the two segments that result from a split.
@@ -144,7 +164,7 @@ func (t *Table) split(e uint64, seg []byte) error {
 	halves := [2]half{{prefix: prefix}, {prefix: prefix | 1<<(64-depth)}}
 	for i := range halves {
 		// The old shape is always large enough, even if all entries go to one half.
-		if halves[i].shape = segment.Choose(stats[i]); halves[i].shape.Length > segment.SlotSize {
+		if halves[i].shape = segment.Choose(stats[i]).WithSpareIndex(); halves[i].shape.Length > segment.SlotSize {
 			halves[i].shape = segment.ShapeOf(seg)
 		}
 	}
