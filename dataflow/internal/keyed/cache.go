@@ -16,13 +16,19 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-type entry[S any] struct {
+// filterShare is the ratio of a cache's memory to that of its filter.
+const filterShare = 16
+
+type entry[K comparable, S any] struct {
+	key   K
 	state S
 	// reminded has the times of the key's valid reminders.
 	reminded dueTimes
 	// generation is that of the last change.
 	generation int64
 	size       meter
+	// index is the entry's own, and order that of its key.
+	index, order uint32
 	// empty says that the key needs no entry in the store, and stored that it has one as of the last snapshot.
 	empty, stored bool
 	// unmeasured says that the entry has changed since its size was measured.
@@ -33,13 +39,17 @@ type cache[K comparable, S any] struct {
 	context graph.Context
 	stage   *Stage[K]
 	states  codec.Codec[S]
-	table   table[K, entry[S]]
-	// changed has the keys and orders of the current generation.
-	changed columns[K, struct{}]
+	// entries are in the order in which they were loaded, and table has the index of each key's entry. Entries are large, so this keeps the
+	// table's empty slots cheap, and it puts the keys of the same period next to each other.
+	entries []entry[K, S]
+	table   table[K, uint32]
+	// changed has the indexes of the current generation.
+	changed []uint32
 	// generation is the current one, and committed is the last that the store shows.
 	generation, committed int64
-	// partial says that the store may have keys that the cache lacks.
-	partial bool
+	// The store has a key that the cache lacks only if the task has restored keys, or has evicted that one.
+	restored bool
+	evicted  filter
 	// bytes is the size of all entries, dirty that of the current generation, and sealed that of the one that is being committed.
 	bytes, dirty, sealed int64
 	// loaded counts the bytes of the entries that were read from the store.
@@ -63,28 +73,46 @@ func (c *cache[K, S]) nameOf(key K) (name []byte, err error) {
 	return c.name, nil
 }
 
-// get returns a key's entry, which is valid until the next call of get or trim.
-func (c *cache[K, S]) get(key K, order uint32) (*entry[S], error) {
-	at := c.table.find(key, order)
-	e := &c.table.values[at.index()]
-	if !at.fresh() {
-		return e, nil
+// prefetch reads the entries that are in the home slots of some orders, so that their cache misses overlap.
+func (c *cache[K, S]) prefetch(orders []uint32) {
+	if len(c.table.orders) < prefetchSlots {
+		return
 	}
-	e.reminded, e.empty = never(), true
-	if c.partial {
-		if err := c.load(key, e); err != nil {
+	c.table.prefetch(orders)
+	for _, order := range orders {
+		if i := c.table.home(order); c.table.orders[i] == order {
+			c.table.fetched += edges(&c.entries[c.table.values[i]])
+		} else if c.evicted != nil {
+			word, _ := c.evicted.locate(order)
+			c.table.fetched += byte(*word) //nolint:gosec // any byte will do
+		}
+	}
+}
+
+// get returns a key's entry, which is valid until the next call of get or trim.
+func (c *cache[K, S]) get(key K, order uint32) (*entry[K, S], error) {
+	at := c.table.find(key, order)
+	if !at.fresh() {
+		return &c.entries[c.table.values[at.index()]], nil
+	}
+	index := uint32(len(c.entries)) //nolint:gosec // a table has fewer than 1<<31 slots
+	c.table.values[at.index()] = index
+	c.entries = append(c.entries, entry[K, S]{key: key, index: index, order: order, reminded: never(), empty: true})
+	e := &c.entries[index]
+	if c.restored || c.evicted.mayHave(order) {
+		if err := c.load(e); err != nil {
 			return nil, err
 		}
 	}
-	e.size.bytes = c.measure(key, e)
+	e.size.bytes = c.measure(e)
 	if c.bytes += e.size.bytes; e.stored {
 		c.loaded += e.size.bytes
 	}
 	return e, nil
 }
 
-func (c *cache[K, S]) load(key K, e *entry[S]) error {
-	name, err := c.nameOf(key)
+func (c *cache[K, S]) load(e *entry[K, S]) error {
+	name, err := c.nameOf(e.key)
 	if err != nil {
 		return err
 	}
@@ -95,35 +123,35 @@ func (c *cache[K, S]) load(key K, e *entry[S]) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("read the state of the key %.200s: %w", fmt.Sprint(key), err)
+		return fmt.Errorf("read the state of the key %.200s: %w", fmt.Sprint(e.key), err)
 	}
 	return nil
 }
 
-func (c *cache[K, S]) measure(key K, e *entry[S]) int64 {
-	c.key = key
-	// A table is about half full.
-	return int64(2*unsafe.Sizeof(*e)+unsafe.Sizeof(key)-unsafe.Sizeof(e.state)) + int64(c.stage.keys.Size(&c.key)+c.states.Size(&e.state))
+func (c *cache[K, S]) measure(e *entry[K, S]) int64 {
+	// The table is about half full, and the entries have up to a quarter of spare room.
+	slots, own := 2*(unsafe.Sizeof(e.key)+8), unsafe.Sizeof(*e)*5/4-unsafe.Sizeof(e.key)-unsafe.Sizeof(e.state)
+	return int64(slots+own) + int64(c.stage.keys.Size(&e.key)+c.states.Size(&e.state))
 }
 
 // update notes that an entry has changed.
-func (c *cache[K, S]) update(key K, order uint32, e *entry[S]) {
+func (c *cache[K, S]) update(e *entry[K, S]) {
 	if e.generation != c.generation {
 		if e.generation > c.committed {
 			c.sealed -= e.size.bytes
 		}
 		e.generation = c.generation
 		c.dirty += e.size.bytes
-		c.changed.keys, c.changed.orders = append(c.changed.keys, key), append(c.changed.orders, order)
+		c.changed = append(c.changed, e.index)
 	}
 	if e.unmeasured = true; e.size.due(1) {
-		c.resize(key, e)
+		c.resize(e)
 	}
 }
 
 // resize measures an entry of the current generation again.
-func (c *cache[K, S]) resize(key K, e *entry[S]) {
-	size := c.measure(key, e)
+func (c *cache[K, S]) resize(e *entry[K, S]) {
+	size := c.measure(e)
 	c.bytes += size - e.size.bytes
 	c.dirty += size - e.size.bytes
 	e.size.set(size)
@@ -132,17 +160,19 @@ func (c *cache[K, S]) resize(key K, e *entry[S]) {
 
 // snapshot writes the current generation, and begins the next.
 func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
-	for i, key := range c.changed.keys {
+	for i, index := range c.changed {
 		if i%prefetchRows == 0 {
-			c.table.prefetch(c.changed.orders[i:min(i+prefetchRows, len(c.changed.orders))])
+			for _, next := range c.changed[i:min(i+prefetchRows, len(c.changed))] {
+				c.table.fetched += edges(&c.entries[next])
+			}
 		}
-		e := &c.table.values[c.table.find(key, c.changed.orders[i]).index()]
-		name, err := c.nameOf(key)
+		e := &c.entries[index]
+		name, err := c.nameOf(e.key)
 		if err != nil {
 			return err
 		}
 		if e.unmeasured {
-			c.resize(key, e)
+			c.resize(e)
 		}
 		if e.empty {
 			if c.emptied++; e.stored {
@@ -150,7 +180,7 @@ func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
 			}
 		} else {
 			if c.data, err = c.states.Append(appendTimes(c.data[:0], e.reminded[:]), &e.state); err != nil {
-				return fmt.Errorf("encode the state of the key %.200s: %w", fmt.Sprint(key), err)
+				return fmt.Errorf("encode the state of the key %.200s: %w", fmt.Sprint(e.key), err)
 			}
 			if err := putState(changes, name, c.data, &c.key); err != nil {
 				return err
@@ -158,8 +188,7 @@ func (c *cache[K, S]) snapshot(changes *stateapi.Batch) error {
 		}
 		e.stored = !e.empty
 	}
-	clear(c.changed.keys)
-	c.changed.keys, c.changed.orders = c.changed.keys[:0], c.changed.orders[:0]
+	c.changed = c.changed[:0]
 	c.generation, c.sealed, c.dirty = c.generation+1, c.sealed+c.dirty, 0
 	return nil
 }
@@ -175,18 +204,35 @@ func (c *cache[K, S]) trim() {
 	if 4*clean <= c.bytes || !evict && (2*c.emptied <= c.table.len || c.sealed > 0) {
 		return
 	}
-	keep := func(e *entry[S]) bool { return e.generation > c.committed || e.stored && !evict }
-	kept := 0
-	for i, order := range c.table.orders {
-		switch e := &c.table.values[i]; {
-		case order == 0:
-		case keep(e):
-			kept++
-		default:
+	if evict && !c.restored && c.evicted == nil {
+		c.evicted = newFilter(c.context.Memory() / filterShare)
+	}
+	all := c.entries
+	c.entries, c.changed, c.emptied = all[:0], c.changed[:0], 0
+	for i := range all {
+		if e := &all[i]; e.generation > c.committed || e.stored && !evict {
+			c.entries = append(c.entries, *e)
+		} else {
 			c.bytes -= e.size.bytes
-			c.partial = c.partial || e.stored
+			if e.stored && !c.restored {
+				c.evicted.add(e.order)
+			}
 		}
 	}
-	c.table.rebuild(2*kept+4, keep)
-	c.emptied = 0
+	// A cache that was full will fill again, so it keeps its memory.
+	if evict {
+		clear(all[len(c.entries):])
+		c.table.reset()
+	} else {
+		c.entries, c.table = append([]entry[K, S](nil), c.entries...), table[K, uint32]{spread: inOrder}
+		c.table.rebuild(2*len(c.entries) + 4)
+	}
+	for i := range c.entries {
+		e := &c.entries[i]
+		e.index = uint32(i) //nolint:gosec // a table has fewer than 1<<31 slots
+		at := c.table.find(e.key, e.order)
+		if c.table.values[at.index()] = e.index; e.generation == c.generation {
+			c.changed = append(c.changed, e.index)
+		}
+	}
 }

@@ -63,7 +63,7 @@ type perKey[K comparable, S any] struct {
 
 func newPerKey[K comparable, S any](c graph.Context, s *Stage[K], states codec.Codec[S], r rules[K, S]) *perKey[K, S] {
 	o := &perKey[K, S]{rules: r, input: progress.Start, output: progress.Start, stored: [2]int64{progress.Start, progress.Start}}
-	o.cache = cache[K, S]{context: c, stage: s, states: states, table: table[K, entry[S]]{spread: inOrder}, generation: 1}
+	o.cache = cache[K, S]{context: c, stage: s, states: states, table: table[K, uint32]{spread: inOrder}, generation: 1}
 	for i := range o.agendas {
 		o.agendas[i] = agenda[K]{context: c, stage: s, clock: clock(i)}
 	}
@@ -79,7 +79,7 @@ func eachRow[K comparable, S, V any](o *perKey[K, S], rows *columns[K, V], handl
 	o.received += int64(len(rows.keys))
 	for ; i < len(rows.keys); i++ {
 		if i%prefetchRows == 0 {
-			o.table.prefetch(rows.orders[i:min(i+prefetchRows, len(rows.orders))])
+			o.prefetch(rows.orders[i:min(i+prefetchRows, len(rows.orders))])
 		}
 		if !o.untimed {
 			if err := checkTime(rows.times[i]); err != nil {
@@ -95,13 +95,13 @@ func eachRow[K comparable, S, V any](o *perKey[K, S], rows *columns[K, V], handl
 			return err
 		}
 		handle(i, &e.state)
-		o.settle(rows.keys[i], rows.orders[i], e)
+		o.settle(e)
 	}
 	return o.rules.flush()
 }
 
 // settle notes that an entry has changed, and adds a reminder if its earliest timer precedes the one that it has.
-func (o *perKey[K, S]) settle(key K, order uint32, e *entry[S]) {
+func (o *perKey[K, S]) settle(e *entry[K, S]) {
 	var due dueTimes
 	if due[eventClock], due[processingClock], e.empty = o.rules.due(&e.state); e.empty {
 		var zero S
@@ -110,10 +110,10 @@ func (o *perKey[K, S]) settle(key K, order uint32, e *entry[S]) {
 	for c, t := range &due {
 		if t < e.reminded[c] {
 			e.reminded[c] = t
-			o.agendas[c].push(t, key)
+			o.agendas[c].push(t, e.key)
 		}
 	}
-	o.update(key, order, e)
+	o.update(e)
 }
 
 // nextClock returns a clock that has a reminder to deliver.
@@ -150,7 +150,7 @@ func (o *perKey[K, S]) remind(c clock) error {
 	if due[eventClock], due[processingClock], _ = o.rules.due(&e.state); due[c] <= t {
 		o.rules.fire(key, &e.state, c, due[c])
 	}
-	o.settle(key, order, e)
+	o.settle(e)
 	return nil
 }
 
@@ -188,7 +188,7 @@ func (o *perKey[K, S]) Open(context.Context) error {
 	return restore(o.context, func(key, value []byte) error {
 		switch {
 		case key[0] == keyPrefix:
-			o.partial = true
+			o.restored = true
 			return nil
 		case key[0] == runPrefix && len(key) == 10 && int(key[1]) < len(o.agendas):
 			return o.agendas[key[1]].restore(binary.BigEndian.Uint64(key[2:]), value)

@@ -124,15 +124,15 @@ func (t *table[K, V]) grow() {
 	if size > 1<<15 {
 		size -= size / 4
 	}
-	t.rebuild(size, nil)
+	t.rebuild(size)
 }
 
-// rebuild moves the entries that keep accepts, or all if it is nil, into new columns that must have room for them.
-func (t *table[K, V]) rebuild(size int, keep func(*V) bool) {
+// rebuild moves the entries into new columns that must have room for them.
+func (t *table[K, V]) rebuild(size int) {
 	old := *t
 	*t = table[K, V]{orders: make([]uint32, size), keys: make([]K, size), values: make([]V, size), spread: t.spread}
 	for from, order := range old.orders {
-		if order == 0 || keep != nil && !keep(&old.values[from]) {
+		if order == 0 {
 			continue
 		}
 		i := t.home(order)
