@@ -116,7 +116,7 @@ func rebuildRecords(to, from []byte) (bool, error) {
 // touch reads a byte of each cache line in order, which the processor does much faster than the reads at random that follow.
 //
 //go:noinline
-func touch(b []byte) (sum byte) {
+func touch(b []byte) (sum byte) { //nolint:unparam // the result keeps the compiler from removing the reads
 	for i := 0; i < len(b); i += 64 {
 		sum += b[i]
 	}
