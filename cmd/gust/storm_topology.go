@@ -65,7 +65,7 @@ func newList() *cobra.Command {
 
 // sayUnscheduled tells what keeps a topology from running as it should. It goes to stderr: what prints lists has readers that are programs.
 func sayUnscheduled(out io.Writer, t *storm.TopologySummary) {
-	if status := t.GetSchedStatus(); status != "" && !strings.HasPrefix(status, "Fully Scheduled") {
+	if status := t.GetSchedStatus(); status != "" && !strings.HasPrefix(strings.TrimPrefix(status, "Running - "), "Fully Scheduled") {
 		fmt.Fprintf(out, "%s: %s\n", t.Name, status)
 	}
 }
