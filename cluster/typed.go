@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/apache/thrift/lib/go/thrift"
@@ -123,7 +124,7 @@ func (s *State) WorkerBeatSince(ctx context.Context, topologyID, node string, po
 	if err != nil {
 		return nil, 0, err
 	}
-	path, err := znode.Child(dir, fmt.Sprintf("%s-%d", node, port))
+	path, err := znode.Child(dir, node+"-"+strconv.FormatInt(port, 10)) // fmt would grow the stack of each reader's new goroutine
 	if err != nil {
 		return nil, 0, err
 	}

@@ -15,7 +15,7 @@ import (
 const (
 	// largeHeap is the size of the live heap, in bytes, from which it may grow by only tightPercent between two collections.
 	largeHeap                    = 48 << 20
-	defaultPercent, tightPercent = 100, 25
+	defaultPercent, tightPercent = 100, 30
 )
 
 // Pace keeps a large heap from doubling between two collections, until ctx ends. It suits a daemon that holds much and allocates little. It
