@@ -219,8 +219,8 @@ func (c *cache[K, S]) trim() {
 			}
 		}
 	}
-	// A cache that was full will fill again, so it keeps its memory.
-	if evict {
+	// A cache that was full will fill again, so it keeps its memory, unless a burst of changes has made that much more than its share.
+	if evict && int64(cap(all))*int64(unsafe.Sizeof(all[0])) <= 2*c.context.Memory() {
 		clear(all[len(c.entries):])
 		c.table.reset()
 	} else {

@@ -5,6 +5,7 @@ package keyed
 import (
 	"fmt"
 	"testing"
+	"unsafe"
 )
 
 func TestOnlyEvictedKeysAreReadFromTheStore(t *testing.T) {
@@ -35,4 +36,22 @@ func TestOnlyEvictedKeysAreReadFromTheStore(t *testing.T) {
 	d.restart()
 	round("old", 3)
 	round("new", 2)
+}
+
+func TestEvictionFreesTheMemoryOfABurst(t *testing.T) {
+	d := counter(t, testStage(), ProcessOptions{})
+	d.memory = 100_000
+	var records []record
+	var results []string
+	for i := range 20_000 { // Until the checkpoint, none of them can be evicted.
+		records, results = append(records, record{Key: fmt.Sprint(i)}), append(results, fmt.Sprint(i, " 1 @0"))
+	}
+	d.give(records...)
+	d.expect(results...)
+	d.checkpoint()
+	d.settle()
+	entries := d.operator.(*process[string, record, int]).entries
+	if kept := int64(cap(entries)) * int64(unsafe.Sizeof(entries[0])); kept > 2*d.memory {
+		t.Errorf("the cache keeps %d bytes, and its share is %d", kept, d.memory)
+	}
 }
