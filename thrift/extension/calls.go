@@ -58,7 +58,7 @@ const (
 	// ReportShortage reports a lack of room for keyed state (monitor.Shortage.Tell).
 	ReportShortage Call = "sendGustShortage1"
 	// ReportUsage reports the measured CPU and memory of workers (monitor.UsageReport.Tell).
-	ReportUsage Call = "sendGustUsage1"
+	ReportUsage Call = "sendGustUsage2"
 )
 
 // The gateway makes these calls to the Nimbus of its own site.

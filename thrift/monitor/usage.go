@@ -50,19 +50,23 @@ type UsageReport struct {
 	Workers    []WorkerUsage `json:"workers"`
 }
 
-func usageCall() extension.Method[UsageReport, struct{}] {
-	return extension.Bind[UsageReport, struct{}](extension.ReportUsage)
+func usageCall() extension.Method[[]byte, struct{}] {
+	return extension.Bind[[]byte, struct{}](extension.ReportUsage)
 }
 
 // Tell sends the report to Nimbus.
 func (r UsageReport) Tell(ctx context.Context, nimbus *storm.NimbusClient) error {
-	_, err := usageCall().Ask(ctx, nimbus, r)
+	_, err := usageCall().Ask(ctx, nimbus, r.encode())
 	return err
 }
 
 // ServeUsageReports registers take as the handler of these reports.
 func ServeUsageReports(p thrift.TProcessor, take func(UsageReport)) {
-	usageCall().Serve(p, func(_ context.Context, r UsageReport) (struct{}, error) {
+	usageCall().Serve(p, func(_ context.Context, data []byte) (struct{}, error) {
+		r, err := decodeUsage(data)
+		if err != nil {
+			return struct{}{}, extension.WithCode(extension.Invalid, err)
+		}
 		take(r)
 		return struct{}{}, nil
 	})
