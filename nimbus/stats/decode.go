@@ -46,16 +46,20 @@ var (
 // impossible numbers become zero, unknown windows are dropped, and a Size above limit is an error. The result does not refer to data.
 func Decode(data []byte, limit int) (*Beat, error) { return new(Decoder).Decode(data, limit) }
 
-// Decoder decodes several heartbeats with the same working memory, which is as large as a usual result. The zero value is ready. It is
-// not safe for concurrent use.
+// Decoder decodes several heartbeats with the same working memory, which is as large as a usual result. The results share the names of
+// their streams, which the decoder keeps, so it should serve one reading of one topology. The zero value is ready. It is not safe for
+// concurrent use.
 type Decoder struct {
 	streams []stream
+	names   [2]map[string]*name
 }
 
 // Decode is like the function [Decode].
 func (reused *Decoder) Decode(data []byte, limit int) (*Beat, error) {
-	d := decoder{data: data, limit: limit, beat: &Beat{Executors: map[storm.ExecutorID]*Counts{}}, names: [2]map[string]*name{{}, {}}}
-	d.streams = reused.streams
+	if reused.names[0] == nil {
+		reused.names = [2]map[string]*name{{}, {}}
+	}
+	d := decoder{data: data, limit: limit, beat: &Beat{Executors: map[storm.ExecutorID]*Counts{}}, names: reused.names, streams: reused.streams}
 	defer func() { reused.streams = d.streams }()
 	complete := false
 	var gauges []byte
@@ -81,15 +85,18 @@ func (reused *Decoder) Decode(data []byte, limit int) (*Beat, error) {
 		d.fail(errMalformed)
 	}
 	if d.err != nil {
+		reused.names = [2]map[string]*name{}
 		return nil, d.err
 	}
 	d.beat.addGauges(gauges, limit)
 	return d.beat, nil
 }
 
-// name is an interned stream id, with its index in the streams of the executor that used it last.
+// name is an interned stream id, with its index in the streams of the executor that used it last. beat is the last one whose Size
+// includes it.
 type name struct {
 	id    *streamID
+	beat  *Beat
 	owner *Counts
 	index int
 }
@@ -229,12 +236,15 @@ func (d *decoder) stream(c *Counts, input bool) *stream {
 	}
 	encoded := start[:len(start)-len(d.data)]
 	n := names[string(encoded)]
-	if n == nil {
+	if n == nil || n.beat != d.beat {
 		if d.spend(nameSize + len(encoded)); d.err != nil {
 			return &stream{}
 		}
-		n = &name{id: &streamID{source: string(parts[0]), name: string(parts[1]), input: input}}
-		names[string(encoded)] = n
+		if n == nil {
+			n = &name{id: &streamID{source: string(parts[0]), name: string(parts[1]), input: input}}
+			names[string(encoded)] = n
+		}
+		n.beat = d.beat
 	}
 	if n.owner != c {
 		d.spend(streamSize)
