@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Cached, pre-encoded answers to the calls that the UI and scripts poll.
+// Cached, pre-encoded answers to the calls that the UI, scripts and supervisors repeat.
 
 package nimbus
 
@@ -18,6 +18,9 @@ import (
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
+
+// emptyResult is the encoded result of a call that returns nothing.
+var emptyResult = []byte{thrift.STOP}
 
 // headRoom is an upper bound on the size of a message header, in bytes.
 const headRoom = 256
@@ -62,6 +65,9 @@ func (n *Nimbus) encoded() map[string]rpc.EncodedFunc {
 		}
 	}
 	return map[string]rpc.EncodedFunc{
+		"sendSupervisorWorkerHeartbeats": func(_ context.Context, args []byte) ([]byte, bool) {
+			return emptyResult, n.Ready() && n.detector.EncodedHeartbeat(args)
+		},
 		"getClusterInfo": cached(func() thrift.TStruct {
 			return &storm.NimbusGetClusterInfoResult{Success: n.clusterSummary()}
 		}),

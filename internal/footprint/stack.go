@@ -23,14 +23,14 @@ func Steady(ctx context.Context, loop func(context.Context) error) func() error 
 	}
 }
 
-// Serve calls the loop of a connection with enough of the stack in use that the garbage collector leaves it at 8 KiB. Otherwise each of
+// Wait calls wait, which blocks, with enough of the stack in use that the garbage collector leaves it at 8 KiB. Otherwise each of
 // thousands of connections would have its stack shrunk in every collection, and grow it again for its next call.
 //
 //go:noinline
-func Serve(ctx context.Context, loop func(context.Context)) {
+func Wait(wait func() error) error {
 	var frame [1 << 10]byte
 	keep(frame[:0])
-	loop(ctx)
+	return wait()
 }
 
 // grow makes the stack too large for 8 KiB.

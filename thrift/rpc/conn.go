@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"go.uber.org/zap"
+
+	"github.com/gust-stream/gust/internal/footprint"
 )
 
 // conn is one peer. Its own goroutine does everything, so an idle peer costs
@@ -73,7 +75,7 @@ func (c *conn) next(ctx context.Context) (frame, error) {
 	if err := c.nc.SetReadDeadline(time.Now().Add(cfg.ReadIdleTimeout)); err != nil {
 		return frame{}, io.EOF // closed by the server meanwhile
 	}
-	if err := c.frames.wait(); err != nil {
+	if err := footprint.Wait(c.frames.wait); err != nil {
 		// The connection was closed, reset or idle for too long. No call is in progress, so this is a regular end.
 		return frame{}, io.EOF
 	}

@@ -19,7 +19,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/gust-stream/gust/internal/accept"
-	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/histogram"
 )
 
@@ -156,7 +155,7 @@ func (s *Server) welcome(base context.Context, raw net.Conn) {
 		_ = raw.Close() // nothing is left to be done about it
 		return
 	}
-	s.running.Go(func() { footprint.Serve(base, c.serve) })
+	s.running.Go(func() { c.serve(base) })
 }
 
 // logLimit logs that c has evicted another connection, or was not admitted.

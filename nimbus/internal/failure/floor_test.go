@@ -45,3 +45,31 @@ func TestAFloorHidesNoSilence(t *testing.T) {
 		t.Error("a new heartbeat is ignored")
 	}
 }
+
+func TestAFloorHidesNoSilentSupervisor(t *testing.T) {
+	const limit = 30 * time.Second
+	start := time.Unix(1_000_000, 0)
+	at := func(secs time.Duration) time.Time { return start.Add(secs * time.Second) }
+	on := func(hosts map[string]string) *model.Topology {
+		return &model.Topology{ID: "t", Assignment: &storm.Assignment{NodeHost: hosts}}
+	}
+	h, two := newHeartbeats(start), on(map[string]string{"a": "", "b": ""})
+	h.workerBeat(&storm.SupervisorWorkerHeartbeat{StormID: "t"}, start)
+	h.supervisorBeat("a", at(100))
+	h.supervisorBeat("b", at(110))
+	if !h.allHostsHeardWithin(two, limit, at(120)) {
+		t.Error("supervisors that have just been heard count as silent")
+	}
+	if h.allHostsHeardWithin(on(map[string]string{"a": "", "c": ""}), limit, at(120)) || h.allHostsHeardWithin(on(nil), limit, at(120)) {
+		t.Error("an unknown supervisor counts as heard")
+	}
+	if h.allHostsHeardWithin(two, limit, at(130)) {
+		t.Error("a supervisor counts as heard after its timeout")
+	}
+	if h.supervisorBeat("a", at(131)); !h.allHostsHeardWithin(two, limit, at(131)) {
+		t.Error("a new heartbeat is ignored")
+	}
+	if h.ForgetSupervisors(func(node string) bool { return node == "a" }); h.allHostsHeardWithin(two, limit, at(131)) {
+		t.Error("a forgotten supervisor counts as heard")
+	}
+}

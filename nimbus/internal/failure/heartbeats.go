@@ -29,8 +29,8 @@ func (b *beat) hear(reported int32, now time.Time) {
 	}
 }
 
-// floor is a time since which every executor of an assignment has been heard. Heartbeats only move forward, so it stays true, and most polls
-// need not look at each executor.
+// floor is a time since which every executor, or every supervisor, of an assignment has been heard. Heartbeats only move forward, so it stays
+// true, and most polls need not look at each of them.
 type floor struct {
 	assignment *storm.Assignment
 	seen       time.Time
@@ -43,8 +43,8 @@ type heartbeats struct {
 	// beats and deaths are indexed by topology id.
 	beats  map[string]map[storm.ExecutorID]*beat
 	deaths map[string]map[model.Slot]model.WorkerDeaths
-	// floors is indexed by topology id.
-	floors map[string]floor
+	// floors, for executors, and hostFloors, for supervisors, are indexed by topology id.
+	floors, hostFloors map[string]floor
 	// supervisors holds each supervisor's last heartbeat since the takeover.
 	supervisors map[string]time.Time
 	// rosters holds the workers of each supervisor's last heartbeat. The slices are never changed.
@@ -63,6 +63,7 @@ func newHeartbeats(now time.Time) *heartbeats {
 		rosters:     map[string][]rosterWorker{},
 		deaths:      map[string]map[model.Slot]model.WorkerDeaths{},
 		floors:      map[string]floor{},
+		hostFloors:  map[string]floor{},
 		supervisors: map[string]time.Time{},
 		reached:     map[string]time.Time{},
 		started:     now,
@@ -77,6 +78,7 @@ func (l *heartbeats) Reset(now time.Time) {
 	clear(l.beats)
 	clear(l.deaths)
 	clear(l.floors)
+	clear(l.hostFloors)
 	clear(l.supervisors)
 	clear(l.rosters)
 	clear(l.reached)
@@ -150,6 +152,7 @@ func (l *heartbeats) ForgetTopology(id string) {
 	delete(l.beats, id)
 	delete(l.deaths, id)
 	delete(l.floors, id)
+	delete(l.hostFloors, id)
 }
 
 // ForgetSupervisors drops the heartbeats of the supervisors for which keep returns false.
@@ -161,6 +164,7 @@ func (l *heartbeats) ForgetSupervisors(keep func(node string) bool) {
 			delete(l.supervisors, node)
 			delete(l.rosters, node)
 			delete(l.reached, node)
+			clear(l.hostFloors)
 		}
 	}
 }
@@ -194,6 +198,31 @@ func (l *heartbeats) allHeardWithin(t *model.Topology, limit time.Duration, now 
 		l.floors[t.ID] = f
 	}
 	return true
+}
+
+// allHostsHeardWithin implements silences.
+func (l *heartbeats) allHostsHeardWithin(t *model.Topology, limit time.Duration, now time.Time) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	oldest := now.Add(-limit)
+	if f := l.hostFloors[t.ID]; f.assignment == t.Assignment && f.seen.After(oldest) {
+		return true
+	}
+	f := floor{assignment: t.Assignment, seen: now}
+	for node := range t.Assignment.NodeHost {
+		last, reported := l.supervisors[node]
+		if last = model.Later(last, l.since); !reported || !last.After(oldest) {
+			return false
+		}
+		if last.Before(f.seen) {
+			f.seen = last
+		}
+	}
+	named := len(t.Assignment.NodeHost) > 0
+	if named && l.beats[t.ID] != nil { // Otherwise the topology may have been forgotten.
+		l.hostFloors[t.ID] = f
+	}
+	return named
 }
 
 // supervisorsHeardWithin implements silences.

@@ -30,6 +30,8 @@ type silences interface {
 	WorkerSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration
 	// SupervisorSilence is the same for a supervisor. reported is true if it has sent a heartbeat since the takeover.
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
+	// allHostsHeardWithin reports whether a topology's assignment names its supervisors, and all of them are among the following.
+	allHostsHeardWithin(t *model.Topology, limit time.Duration, now time.Time) bool
 	// supervisorsHeardWithin returns the supervisors that have reported, and whose silence is below limit.
 	supervisorsHeardWithin(limit time.Duration, now time.Time) map[string]bool
 	// PeerSilence is the time since a witness last reached the supervisor.
@@ -58,14 +60,12 @@ func detect(topologies []*model.Topology, present func(node string) bool, h sile
 		}
 	}
 	for _, t := range topologies {
-		if t.Assignment == nil {
+		// No topology has a shorter timeout than l.task.
+		if t.Assignment == nil || len(j.Lost) == 0 && h.allHeardWithin(t, l.task, now) {
 			continue
 		}
 		timeout := executorTimeout(t, l)
 		launch := max(l.launch, timeout)
-		if len(j.Lost) == 0 && h.allHeardWithin(t, timeout, now) {
-			continue
-		}
 		for id, slot := range t.Assignment.ExecutorNodePort {
 			dead := j.Lost[slot.Node]
 			if age := now.Sub(t.PlacedAt[id]); !dead && age >= launch && pastStartupGrace(slot.Node, present, h, l, now) {
@@ -103,10 +103,14 @@ func pastStartupGrace(node string, present func(string) bool, h silences, l time
 // nodeSilence is, for each supervisor with executors, the time since the last sign of life of any of them. It omits the supervisors whose
 // own silence is below limit, which are usually all.
 func nodeSilence(topologies []*model.Topology, h silences, limit time.Duration, now time.Time) map[string]time.Duration {
-	out, heard := map[string]time.Duration{}, h.supervisorsHeardWithin(limit, now)
+	out := map[string]time.Duration{}
+	var heard map[string]bool
 	for _, t := range topologies {
-		if t.Assignment == nil || allAmong(t.Assignment.NodeHost, heard) {
+		if t.Assignment == nil || h.allHostsHeardWithin(t, limit, now) {
 			continue
+		}
+		if heard == nil {
+			heard = h.supervisorsHeardWithin(limit, now)
 		}
 		for id, slot := range t.Assignment.ExecutorNodePort {
 			if heard[slot.Node] {
@@ -119,16 +123,6 @@ func nodeSilence(topologies []*model.Topology, h silences, limit time.Duration, 
 		}
 	}
 	return out
-}
-
-// allAmong reports whether an assignment names its supervisors, and all of them are in a set.
-func allAmong(hosts map[string]string, nodes map[string]bool) bool {
-	for node := range hosts {
-		if !nodes[node] {
-			return false
-		}
-	}
-	return len(hosts) > 0
 }
 
 // executorTimeout is nimbus.task.timeout.secs, or the topology's own worker timeout where that is longer.
