@@ -51,11 +51,12 @@ func dividedByTest(dir string) bool {
 }
 
 // leftToSecondTier reports whether "make test" leaves out a job. These long tests cannot be tagged "live", because their files hold helpers
-// of tests in the first tier.
+// of tests in the first tier. The whole packages compare code that rarely changes with Storm's classes, and take minutes of CPU time.
 func leftToSecondTier(j job) bool {
 	return slices.Contains([]string{
 		"compat-tests/federation TestCopiesInASecondSite", "compat-tests/federation TestWordCountOverThreeSites",
-		"compat-tests/state TestBoltsUnderFaults", "compat-tests/state TestCopiesOutliveEverybody",
+		"compat-tests/state TestBoltsUnderFaults", "compat-tests/state TestCopiesOutliveEverybody", "compat-tests/state TestContract",
+		"compat-tests/config", "compat-tests/grouping", "compat-tests/thrift",
 	}, j.name)
 }
 
