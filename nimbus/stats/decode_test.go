@@ -53,6 +53,30 @@ func TestNumbersThatCannotBeTrue(t *testing.T) {
 	}
 }
 
+func TestAReusedDecoderGivesTheSameResults(t *testing.T) {
+	t.Parallel()
+	var decoder stats.Decoder
+	for i := range int64(3) {
+		data := encode(t, statstest.Steady(false, 10+i, 1), statstest.Steady(i == 1, 20+i, 2))
+		want, _ := stats.Decode(data, limit)
+		got, err := decoder.Decode(data, limit)
+		if err != nil || got.Size != want.Size {
+			t.Fatalf("heartbeat %d is %+v instead of %+v: %v", i, got, want, err)
+		}
+		for id, counts := range want.Executors {
+			if sum := got.Executors[id].Sum(stats.AllTime, true); sum != counts.Sum(stats.AllTime, true) {
+				t.Errorf("heartbeat %d has %+v for %v", i, sum, id)
+			}
+		}
+		if _, err := decoder.Decode(data, want.Size-1); err == nil {
+			t.Error("names that the decoder knows do not count toward the limit")
+		}
+		if _, err := decoder.Decode(data, limit); err != nil {
+			t.Errorf("after an error: %v", err)
+		}
+	}
+}
+
 func TestWhatIsNoHeartbeat(t *testing.T) {
 	t.Parallel()
 	whole := encode(t, statstest.Steady(true, 1, 1), statstest.Steady(false, 1, 1))

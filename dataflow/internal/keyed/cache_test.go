@@ -44,13 +44,14 @@ func TestEvictionFreesTheMemoryOfABurst(t *testing.T) {
 	var records []record
 	var results []string
 	for i := range 20_000 { // Until the checkpoint, none of them can be evicted.
-		records, results = append(records, record{Key: fmt.Sprint(i)}), append(results, fmt.Sprint(i, " 1 @0"))
+		records, results = append(records, record{Key: fmt.Sprint("k", i)}), append(results, fmt.Sprint("k", i, " 1 @0"))
 	}
 	d.give(records...)
 	d.expect(results...)
 	d.checkpoint()
 	d.settle()
-	entries := d.operator.(*process[string, record, int]).entries
+	operator, _ := d.operator.(*process[string, record, int])
+	entries := operator.entries
 	if kept := int64(cap(entries)) * int64(unsafe.Sizeof(entries[0])); kept > 2*d.memory {
 		t.Errorf("the cache keeps %d bytes, and its share is %d", kept, d.memory)
 	}
