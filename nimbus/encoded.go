@@ -19,9 +19,6 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// emptyResult is the encoded result of a call that returns nothing.
-var emptyResult = []byte{thrift.STOP}
-
 // headRoom is an upper bound on the size of a message header, in bytes.
 const headRoom = 256
 
@@ -64,6 +61,7 @@ func (n *Nimbus) encoded() map[string]rpc.EncodedFunc {
 			return r.get(ctx, n.model.Version(), n.now(), build)
 		}
 	}
+	emptyResult := []byte{thrift.STOP}
 	return map[string]rpc.EncodedFunc{
 		"sendSupervisorWorkerHeartbeats": func(_ context.Context, args []byte) ([]byte, bool) {
 			return emptyResult, n.Ready() && n.detector.EncodedHeartbeat(args)

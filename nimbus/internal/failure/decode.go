@@ -8,7 +8,6 @@ package failure
 import (
 	"bytes"
 	"encoding/binary"
-	"sync"
 
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -28,12 +27,13 @@ const (
 // maxLength is the length of the longest list or string that is decoded here. It bounds the memory that a pooled decoder keeps to about 1 MiB.
 const maxLength = 256
 
-var decoders = sync.Pool{New: func() any { return new(beatDecoder) }}
-
 // EncodedHeartbeat is like SupervisorHeartbeat, for the encoded arguments of that call. If it returns false, it has recorded nothing.
 func (fd *Detector) EncodedHeartbeat(args []byte) bool {
-	d, _ := decoders.Get().(*beatDecoder)
-	defer decoders.Put(d)
+	d, reused := fd.decoders.Get().(*beatDecoder)
+	if !reused {
+		d = new(beatDecoder)
+	}
+	defer fd.decoders.Put(d)
 	ok := d.decode(args)
 	if ok {
 		fd.SupervisorHeartbeat(&d.result)

@@ -6,7 +6,6 @@ package failure
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"testing"
 
@@ -14,8 +13,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-func encodedBeats(t testing.TB, workers, executors int32) []byte {
-	t.Helper()
+func encodedBeats(tb testing.TB, workers, executors int32) []byte {
+	tb.Helper()
 	beats := &storm.SupervisorWorkerHeartbeats{SupervisorID: "node", WorkerHeartbeats: []*storm.SupervisorWorkerHeartbeat{}}
 	for w := range workers {
 		hb := &storm.SupervisorWorkerHeartbeat{StormID: fmt.Sprint("topology-", w), TimeSecs: 77, Executors: []*storm.ExecutorInfo{}}
@@ -24,9 +23,9 @@ func encodedBeats(t testing.TB, workers, executors int32) []byte {
 		}
 		beats.WorkerHeartbeats = append(beats.WorkerHeartbeats, hb)
 	}
-	args, err := rpc.Encode(context.Background(), &storm.NimbusSendSupervisorWorkerHeartbeatsArgs{Heartbeats: beats})
+	args, err := rpc.Encode(tb.Context(), &storm.NimbusSendSupervisorWorkerHeartbeatsArgs{Heartbeats: beats})
 	if err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	return args
 }

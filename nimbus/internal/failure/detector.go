@@ -5,6 +5,7 @@
 package failure
 
 import (
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -66,6 +67,8 @@ type Detector struct {
 	suspects chan map[string]bool
 	// lastPoll reveals a pause of this process. Only the scheduling loop's goroutine uses it.
 	lastPoll time.Time
+	// decoders holds idle *beatDecoder values.
+	decoders sync.Pool
 }
 
 // New returns a Detector that counts silence from now on. It starts nothing.
