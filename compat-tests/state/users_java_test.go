@@ -11,7 +11,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
@@ -60,11 +62,32 @@ nimbus.thrift.tls.client.keystore.password: trusted
 	if !s.runsAs(workers[0].PID, "nobody") {
 		t.Error("the worker was not adopted")
 	}
-	s.await("a class-data archive", func() bool { return s.logged(to, "class-data archive made") })
+	s.await("a class-data archive", func() bool {
+		resetPriorities(open)
+		return s.logged(to, "class-data archive made")
+	})
 	s.replaysExplain(s.judge(s.killWorkers))
 	workers, err = s.site.Workers()
 	noFault(t, err)
 	if maps, err := os.ReadFile(fmt.Sprintf("/proc/%d/maps", workers[0].PID)); !strings.Contains(string(maps), "/class-data/") {
 		t.Errorf("the worker does not use the archive: %v", err)
+	}
+}
+
+// resetPriorities gives the normal priority to the JVMs that use a Storm home. A supervisor makes an archive with the lowest one, and that
+// JVM gets almost no CPU time while other tests keep the machine busy.
+func resetPriorities(home string) {
+	processes, _ := os.ReadDir("/proc")
+	for _, process := range processes {
+		pid, err := strconv.Atoi(process.Name())
+		if err != nil || !strings.Contains(strings.Join(testbed.Argv(pid), " "), home+"/") {
+			continue
+		}
+		threads, _ := os.ReadDir(filepath.Join("/proc", process.Name(), "task"))
+		for _, thread := range threads {
+			if id, err := strconv.Atoi(thread.Name()); err == nil {
+				_ = syscall.Setpriority(syscall.PRIO_PROCESS, id, 0) // the thread may have ended
+			}
+		}
 	}
 }
