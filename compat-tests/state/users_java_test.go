@@ -55,6 +55,11 @@ nimbus.thrift.tls.client.keystore.password: trusted
 	s.pause(300)
 	s.apart(workers[0], "nobody", "daemon")
 
+	// The kill would interrupt the making of the archive.
+	s.await("a class-data archive", func() bool {
+		resetPriorities(open)
+		return s.logged(to, "class-data archive made")
+	})
 	s.site.Daemon(to).Kill()
 	noFault(t, s.site.StartDaemon(s.ctx, to))
 	s.dumpThreads(workers[0])
@@ -62,10 +67,6 @@ nimbus.thrift.tls.client.keystore.password: trusted
 	if !s.runsAs(workers[0].PID, "nobody") {
 		t.Error("the worker was not adopted")
 	}
-	s.await("a class-data archive", func() bool {
-		resetPriorities(open)
-		return s.logged(to, "class-data archive made")
-	})
 	s.replaysExplain(s.judge(s.killWorkers))
 	workers, err = s.site.Workers()
 	noFault(t, err)
