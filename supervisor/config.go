@@ -15,6 +15,7 @@ import (
 	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/stateapi/server"
+	"github.com/gust-stream/gust/supervisor/internal/cgroup"
 	"github.com/gust-stream/gust/supervisor/localizer"
 	"github.com/gust-stream/gust/supervisor/slot"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -269,3 +270,7 @@ func schedulerMeta(conf config.Conf) map[string]string {
 	}
 	return texts
 }
+
+// CheckLimits names each setting of workers' resource limits that would have no effect, on a line of its own. A supervisor starts in spite
+// of them. It does not check the control groups of this machine.
+func CheckLimits(conf config.Conf) error { return cgroup.CheckConf(conf) }

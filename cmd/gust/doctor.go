@@ -135,6 +135,7 @@ func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
 		in.Daemons = 0
 	}
 	in.DamagedHome = passedOver(in.Sources)
+	in.CheckWorkerLimits = supervisor.CheckLimits
 	in.Prepare = func(daemon config.Daemon, conf config.Conf) error {
 		return prepareDaemon(ctx, daemon, conf, in.Sources)
 	}

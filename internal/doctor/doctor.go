@@ -25,6 +25,8 @@ type Input struct {
 	Daemons config.Daemon
 	// Prepare returns the error with which a daemon would refuse a conf, beyond the rules for single keys. It may be nil.
 	Prepare func(config.Daemon, config.Conf) error
+	// CheckWorkerLimits names the settings of workers' resource limits that would have no effect, one on each line. It may be nil.
+	CheckWorkerLimits func(config.Conf) error
 	// Dial connects to Nimbus. With nil, nothing is sent over the network.
 	Dial func(context.Context) (*leader.Nimbus, error)
 	// Timeout bounds each look-up of a name and each connection.

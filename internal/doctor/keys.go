@@ -28,8 +28,11 @@ func judgeKeys(in Input) []Finding {
 		if f.Verdict == Blocks {
 			accepted[key] = builtin[key]
 		}
-		if key == config.StormDaemonMetricsReporterPlugins {
+		switch key {
+		case config.StormDaemonMetricsReporterPlugins:
 			f.noteReporters(in.Conf.Strings(key))
+		case config.StormMetricsReporters, config.TopologyMetricsReporters:
+			f.noteReporterSettings(in.Conf[key])
 		}
 		if in.isSet(key) || f.Verdict == Blocks {
 			byKey[key] = &f
@@ -60,10 +63,43 @@ func judgeKeys(in Input) []Finding {
 			}
 		}
 	}
+	findings = append(findings, judgeWorkerLimits(in, accepted, byKey)...)
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
 		findings = append(findings, *byKey[key])
 	}
 	return findings
+}
+
+// judgeWorkerLimits notes each resource limit that a supervisor would not enforce on the finding of its key, and returns those without one.
+func judgeWorkerLimits(in Input, conf config.Conf, byKey map[string]*Finding) (others []Finding) {
+	if in.CheckWorkerLimits == nil || !in.runs(config.DaemonSupervisor) {
+		return nil
+	}
+	err := in.CheckWorkerLimits(conf)
+	if err == nil {
+		return nil
+	}
+	const action = "Correct this in storm.yaml, as docs/operate/resource-limits.md describes."
+	for fault := range strings.SplitSeq(err.Error(), "\n") {
+		detail := "it has no effect: " + fault
+		if f := byKey[firstKey(fault, byKey)]; f != nil {
+			f.note(Differs, detail, action)
+		} else {
+			others = append(others, Finding{Keys, "supervisor", Differs, detail, action})
+		}
+	}
+	return others
+}
+
+// noteReporterSettings names the settings that the reporters of a list ignore. It passes over the entries that gust cannot read, because
+// Java workers may run them.
+func (f *Finding) noteReporterSettings(value any) {
+	reporters, _ := spec.ParseList(value)
+	for _, r := range reporters {
+		for _, warning := range r.Warnings {
+			f.note(Differs, fmt.Sprintf("the %s reporter: %s", r.Kind, warning), "Correct or remove the setting.")
+		}
+	}
 }
 
 // noteReporters names the daemons' metrics reporters that gust lacks.

@@ -45,6 +45,14 @@ func New(conf config.Conf, log *zap.Logger) *Manager {
 	return &Manager{settings: settingsOf(conf), kernel: realKernel(), log: log, faults: map[string]string{}, samples: map[string]sample{}}
 }
 
+// CheckConf names each setting of the limits that would have no effect, on a line of its own. It touches no file.
+func CheckConf(conf config.Conf) error {
+	if m := New(conf, zap.NewNop()); m != nil {
+		return m.settings.check()
+	}
+	return nil
+}
+
 // parentGroups prepares the parent groups. It tries again at each call until that succeeds, so a repair needs no restart.
 func (m *Manager) parentGroups() []place {
 	m.mu.Lock()
