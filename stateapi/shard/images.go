@@ -19,6 +19,7 @@ import (
 	"strings"
 
 	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
@@ -28,8 +29,8 @@ import (
 
 const (
 	imagesPrefix = "images-"
-	// flushBytes is the number of bytes after which an image file is synced. A larger backlog of unwritten
-	// pages would delay the journal's syncs.
+	// flushBytes is the number of bytes after which an image file is synced. The next ones are written meanwhile, so
+	// twice as many may wait for the disk. A larger backlog would delay the journal's syncs.
 	flushBytes = 8 << 20
 )
 
@@ -59,6 +60,8 @@ type imagesFile struct {
 	f      *os.File
 	out    *bufio.Writer
 	size   int64
+	// flushes runs one sync at a time. It keeps the first error, because the kernel reports a failed write only once.
+	flushes errgroup.Group
 }
 
 // add writes an image.
@@ -69,12 +72,14 @@ func (f *imagesFile) add(of part, bytes []byte) (image, error) {
 			return image{}, err
 		}
 		f.out = bufio.NewWriterSize(f.f, 1<<20)
+		f.flushes.SetLimit(1)
 	}
 	one := image{part: of, File: f.number, Offset: f.size, Length: int64(len(bytes))}
 	_, err := f.out.Write(bytes)
 	f.size += one.Length
 	if err == nil && f.size/flushBytes > one.Offset/flushBytes {
-		err = errors.Join(f.out.Flush(), platform.SyncData(f.f))
+		err = f.out.Flush()
+		f.flushes.Go(func() error { return platform.SyncData(f.f) })
 	}
 	return one, err
 }
@@ -84,13 +89,14 @@ func (f *imagesFile) sync() error {
 	if f.f == nil {
 		return nil
 	}
-	return errors.Join(f.out.Flush(), f.f.Sync())
+	return errors.Join(f.out.Flush(), f.flushes.Wait(), f.f.Sync())
 }
 
 func (f *imagesFile) close() error {
 	if f.f == nil {
 		return nil
 	}
+	_ = f.flushes.Wait() // sync reports its error, and a file that was not synced is discarded
 	return f.f.Close()
 }
 
