@@ -30,7 +30,8 @@ type silences interface {
 	WorkerSilence(topology string, id storm.ExecutorID, now time.Time) time.Duration
 	// SupervisorSilence is the same for a supervisor. reported is true if it has sent a heartbeat since the takeover.
 	SupervisorSilence(node string, now time.Time) (silence time.Duration, reported bool)
-	// allHostsHeardWithin reports whether a topology's assignment names its supervisors, and all of them are among the following.
+	// allHostsHeardWithin reports whether a topology's assignment names its supervisors, and all of them have reported and
+	// have a silence below limit.
 	allHostsHeardWithin(t *model.Topology, limit time.Duration, now time.Time) bool
 	// supervisorsHeardWithin returns the supervisors that have reported, and whose silence is below limit.
 	supervisorsHeardWithin(limit time.Duration, now time.Time) map[string]bool
