@@ -31,7 +31,7 @@ const (
 // the packages in which many goroutines share memory. "make test-all" uses it for the whole main module.
 func racedInQuickTier(dir string) bool {
 	return strings.HasPrefix(dir, "nimbus/internal/") || slices.Contains([]string{
-		"cluster", "zookeeper/server", "thrift/rpc", "nimbus", "supervisor", "worker", "worker/transfer", "messaging",
+		"cluster", "zookeeper/server", "thrift/rpc", "supervisor", "worker", "worker/transfer", "messaging",
 		"stateapi/peer", "stateapi/server", "federation/border", "federation/gateway", "federation/sites/mux", "internal/drpc",
 	}, dir)
 }
@@ -45,8 +45,8 @@ func simulates(dir string) bool {
 // dividedByTest reports whether each test of a package is a job of its own, because its tests are long and run one after the other.
 func dividedByTest(dir string) bool {
 	return slices.Contains([]string{
-		"compat-tests/dataflow", "compat-tests/dataflow/placement", "compat-tests/documented", "compat-tests/faults", "compat-tests/federation", "compat-tests/state",
-		"compat-tests/versions",
+		"compat-tests/client", "compat-tests/dataflow", "compat-tests/dataflow/placement", "compat-tests/documented", "compat-tests/faults",
+		"compat-tests/federation", "compat-tests/state", "compat-tests/versions",
 	}, dir)
 }
 
@@ -56,7 +56,7 @@ func leftToSecondTier(j job) bool {
 	return slices.Contains([]string{
 		"compat-tests/federation TestCopiesInASecondSite", "compat-tests/federation TestWordCountOverThreeSites",
 		"compat-tests/state TestBoltsUnderFaults", "compat-tests/state TestCopiesOutliveEverybody", "compat-tests/state TestContract",
-		"compat-tests/config", "compat-tests/grouping", "compat-tests/thrift",
+		"compat-tests/client TestCommands", "compat-tests/config", "compat-tests/grouping", "compat-tests/thrift",
 	}, j.name)
 }
 
