@@ -3,7 +3,8 @@
 
 from __future__ import annotations
 
-from collections.abc import ItemsView, Iterable, Iterator, MutableMapping, ValuesView
+from collections.abc import ItemsView, Iterable, Iterator, Mapping, MutableMapping, ValuesView
+from json.encoder import encode_basestring
 from operator import itemgetter
 from typing import Any, Protocol
 
@@ -38,9 +39,8 @@ class Client(Protocol):
     """The part of gust_state.State that this package uses."""
 
     def get(self, key: bytes) -> bytes | None: ...
-    def get_many(self, keys: list[bytes]) -> list[bytes | None]: ...
-    def put(self, key: bytes, value: bytes) -> None: ...
-    def delete(self, key: bytes) -> None: ...
+    def get_encoded(self, keys: list[bytes], /) -> list[bytes | None]: ...
+    def update_encoded(self, changes: Mapping[bytes, bytes | None], /) -> None: ...
     def items(self) -> Iterable[tuple[bytes, bytes]]: ...
     def commit(self) -> None: ...
     def close(self) -> None: ...
@@ -149,11 +149,14 @@ class State(MutableMapping[Any, Any]):
 
     def _prefetch(self, keys: list[Any]) -> None:
         try:
-            encoded = set(map(self._encode_key, keys))
+            if self._json and set(map(type, keys)) == {str}:  # the same as JSON.key, without a Python call for each key
+                encoded = set(map(str.encode, map(encode_basestring, keys)))
+            else:
+                encoded = set(map(self._encode_key, keys))
         except Exception:
             return  # the tuple with the bad key gets the error when it is processed
         unknown = list(encoded.difference(self._known))
-        self._known.update(zip(unknown, self._client.get_many(unknown)))
+        self._known.update(zip(unknown, self._client.get_encoded(unknown)))
 
     def _undo(self, mark: int) -> None:
         """Drops all but the first mark changes."""
@@ -165,12 +168,7 @@ class State(MutableMapping[Any, Any]):
 
     def _commit(self) -> None:
         if self._changes:
-            put = self._client.put
-            for key, data in dict(self._changes).items():
-                if data is None:
-                    self._client.delete(key)
-                else:
-                    put(key, data)
+            self._client.update_encoded(dict(self._changes))
             self._client.commit()
             self._changes.clear()
         self._known.clear()

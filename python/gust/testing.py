@@ -35,20 +35,21 @@ class _MemoryClient:
     def get(self, key: bytes) -> bytes | None:
         return self.entries.get(key)
 
-    def get_many(self, keys: list[bytes]) -> list[bytes | None]:
+    def get_encoded(self, keys: list[bytes]) -> list[bytes | None]:
         return [self.entries.get(key) for key in keys]
 
-    def put(self, key: bytes, value: bytes) -> None:
-        self.entries[key] = value
-
-    def delete(self, key: bytes) -> None:
-        self.entries.pop(key, None)
+    def update_encoded(self, changes: Mapping[bytes, bytes | None]) -> None:
+        for key, value in changes.items():
+            if value is None:
+                self.entries.pop(key, None)
+            else:
+                self.entries[key] = value
 
     def items(self) -> Iterable[tuple[bytes, bytes]]:
         return self.entries.items()
 
     def commit(self) -> None:
-        """Does nothing, since State calls put and delete only as part of a commit."""
+        """Does nothing, since State calls update_encoded only as part of a commit."""
 
     def close(self) -> None:
         """Does nothing, so that the entries remain readable."""

@@ -9,6 +9,7 @@ import time
 
 import gust_state
 import pytest
+from gust_state.state import MAX_KEY, MAX_VALUE
 
 pytestmark = pytest.mark.live
 
@@ -144,6 +145,20 @@ def test_get_many_agrees_with_get(server):
         state.put(1, "new")
         state.delete(2)
         assert state.get_many([1, 2, 4]) == ["new", None, 4]
+
+
+def test_encoded_changes_are_applied_whole_or_not_at_all(server):
+    with server.open() as state:
+        state.put("gone", 1)
+        state.commit()
+        state.update_encoded({b'"a"': b"2", b'"gone"': None})
+        for too_large in ({b"k" * (MAX_KEY + 1): b"1"}, {b'"b"': b"1" * (MAX_VALUE + 1)}):
+            with pytest.raises(gust_state.TooLargeError):
+                state.update_encoded({b'"a"': b"3", **too_large})
+        state.commit()
+    with server.open() as state:
+        assert dict(state.items()) == {"a": 2}
+        assert state.get_encoded([b'"gone"', b'"a"']) == [None, b"2"]
 
 
 def test_get_many_on_a_server_that_does_not_know_the_request(server, monkeypatch):

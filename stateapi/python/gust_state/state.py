@@ -4,9 +4,9 @@
 import os
 import struct
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Optional
 
 from . import arena, expiry, wire
 from .encoding import JSON
@@ -83,7 +83,11 @@ class State:
 
         While there are uncommitted changes, the keys are read singly.
         """
-        encoded = list(map(self._encoding.key, keys))
+        load = self._encoding.load_value
+        return [default if value is None else load(value) for value in self.get_encoded(list(map(self._encoding.key, keys)))]
+
+    def get_encoded(self, encoded: list[bytes]) -> list[Optional[bytes]]:
+        """Like get_many, but the keys are already encoded, and the values are not decoded."""
         found = []
         if self._asks_many and not self._dirty and not self._prepared and max(map(len, encoded), default=0) <= MAX_KEY:
             try:
@@ -94,8 +98,7 @@ class State:
         found += map(self._get, encoded[len(found) :])
         if self._expiry:
             found = [self._expiry.unexpired(value, self._session) for value in found]
-        load = self._encoding.load_value
-        return [default if value is None else load(value) for value in found]
+        return found
 
     def _ask_many(self, keys: list[bytes]) -> list[Any]:
         """The committed values of the first keys, at least of one."""
@@ -117,6 +120,18 @@ class State:
                 "%s: key of %d and value of %d bytes; at most %d and %d" % (self._session, len(key), len(value), MAX_KEY, MAX_VALUE)
             )
         self._dirty[key] = value
+
+    def update_encoded(self, changes: Mapping[bytes, Optional[bytes]]) -> None:
+        """Sets keys to values that are both already encoded, and removes the keys whose value is None. After an error, nothing has changed."""
+        if self._expiry:
+            deadline = self._expiry.deadline()
+            changes = {key: None if value is None else value + deadline for key, value in changes.items()}
+        key_size, value_size = max(map(len, changes), default=0), max(map(len, filter(None, changes.values())), default=0)
+        if key_size > MAX_KEY or value_size > MAX_VALUE:
+            raise TooLargeError(
+                "%s: keys of up to %d and values of up to %d bytes; at most %d and %d" % (self._session, key_size, value_size, MAX_KEY, MAX_VALUE)
+            )
+        self._dirty.update(changes)
 
     def delete(self, key):
         """Removes key, if it is there."""
