@@ -284,8 +284,7 @@ func (b *bolts) judge(begin func()) kept {
 		k.amounts[cells[0]] = amount
 	}
 	recent := has("recent", 1)
-	// The last window may be unfinished, and each restart can cost most of one, with Redis too: see count-based windows in docs/develop/keyed-state.md.
-	least := numbers - 9*(len(b.book().Verb("recent", "init"))-1)
+	least := numbers - 9 // The last window may be unfinished.
 	amount, err := strconv.Atoi(recent[0][0])
 	if err != nil || amount < least {
 		b.t.Errorf("windows with %s numbers were kept of %d that were acked: %v", recent[0][0], numbers, err)

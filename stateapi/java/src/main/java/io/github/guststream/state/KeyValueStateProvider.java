@@ -33,7 +33,9 @@ public final class KeyValueStateProvider implements StateProvider {
         Encoding<K, V> encoding = Encoding.of(conf, context);
         Definition definition = definition(namespace, conf, context, encoding.name());
         Expiry.Settings expiry = Expiry.Settings.of(conf, definition.component(), context.getThisComponentId());
-        return new TableState<>(new TaskState(socket, definition, patience(conf), false, expiry), encoding, REJOIN);
+        TaskState state = new TaskState(socket, definition, patience(conf), false, expiry);
+        WindowStates.opened(namespace, state, context);
+        return new TableState<>(state, encoding, REJOIN);
     }
 
     /** How long calls wait for an absent server, in nanoseconds: two thirds of the time after which Storm replays the tuple. */

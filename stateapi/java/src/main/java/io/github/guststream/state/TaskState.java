@@ -5,6 +5,7 @@ package io.github.guststream.state;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
+import java.util.OptionalLong;
 
 /**
  * A task's keyed state, in bytes. Reads see changes not yet prepared over prepared ones over committed ones.
@@ -124,6 +125,34 @@ final class TaskState implements AutoCloseable {
         prepared = all;
         this.txid = txid;
         dirty = Changes.like(all);
+    }
+
+    /** The number of the prepared changes, if there are any. */
+    synchronized OptionalLong preparedTxid() {
+        return prepared == null ? OptionalLong.empty() : OptionalLong.of(txid);
+    }
+
+    /** Drops the prepared changes but keeps their number, so that it can still be committed. */
+    synchronized void emptyPrepared() {
+        Changes none = new Changes();
+        session.prepare(txid, none);
+        prepared = none;
+    }
+
+    /** Whether a number is the last that was committed, and nothing has been prepared since. It changes nothing. */
+    synchronized boolean hasCommitted(long txid) {
+        if (prepared != null) {
+            return false;
+        }
+        try {
+            session.commit(txid); // with nothing prepared, the server accepts only a repetition
+            return true;
+        } catch (StateException e) {
+            if (e.reason() != StateException.Reason.UNKNOWN_PREPARE) {
+                throw e;
+            }
+            return false;
+        }
     }
 
     /** Makes for good what was prepared under a number. */
