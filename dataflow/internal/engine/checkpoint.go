@@ -4,11 +4,14 @@ package engine
 
 // This file takes checkpoints.
 //
-// Any worker may start checkpoint n+1 once it knows that n is committed, and the others follow when they see it in its status. Barriers
+// Any worker may start checkpoint n+1 once all tasks have committed n, and the others follow when they see it in its status. Barriers
 // then flow from the sources. At its barrier a task seals its changes, and goes on working while they are prepared. Checkpoint n is
 // committed as soon as every task has prepared it. A worker learns that from the statuses of all others, or from one that has started n+1.
 // Each task then commits its store and tells its operator, and only after that may it pass the next barrier, so a store never has two
 // prepared batches. A crash leaves every task with n either committed or prepared, or else leaves none with n committed.
+//
+// Starting n+1 as soon as all tasks have prepared n would be safe too. But a task whose commit waits for a lost replica host would then
+// stop at the next barrier, and the job would have no output until that host was replaced.
 //
 // A move or a graceful stop ends the attempt with a last checkpoint, after whose barrier tasks do nothing. All workers must know that it
 // is the last before they start it. A worker that has prepared n therefore proposes n+2: nobody can start that before this worker has said
@@ -80,10 +83,23 @@ func (a *attempt) ended() bool   { return a.endedTasks == len(a.tasks) }
 func (a *attempt) settled() bool { return a.final != 0 && a.notified >= a.final }
 func (a *attempt) stopped() bool { return a.last != 0 && a.notified == a.last }
 
+// unfinished reports whether a task in any worker has yet to commit the latest checkpoint, or to tell its operator.
+func (a *attempt) unfinished() bool { return a.notified < a.started || a.lagging() != nil }
+
+// lagging returns another worker that has not finished the latest checkpoint, or nil.
+func (a *attempt) lagging() *peer {
+	for _, m := range a.members {
+		if s := &m.peer.status; s.attempt == a.id && s.flags&flagNotified == 0 {
+			return m.peer
+		}
+	}
+	return nil
+}
+
 func (a *attempt) flags() flags {
 	var f flags
 	// In the order of the flags' bits.
-	for i, set := range [...]bool{a.full, a.inherits, a.ended(), a.settled(), a.stopped(), false, a.pulse} {
+	for i, set := range [...]bool{a.full, a.inherits, a.ended(), a.settled(), a.stopped(), false, a.pulse, a.notified == a.started} {
 		if set {
 			f |= 1 << i
 		}
@@ -114,11 +130,11 @@ func (e *Engine) checkpoint(a *attempt) {
 	if a.last == 0 && a.steady && (e.stopping || e.canMove(a)) {
 		a.propose(a.prepared + 2)
 	}
-	if started > a.started || a.steady && a.committed == a.started && e.wantsCheckpoint(a) {
+	if started > a.started || a.steady && !a.unfinished() && e.wantsCheckpoint(a) {
 		e.start(a)
 	}
 	switch {
-	case a.notified < a.started && e.due(a.progressAt.Add(e.timeout)):
+	case a.unfinished() && e.due(a.progressAt.Add(e.timeout)):
 		e.fail(a.slowest(), fmt.Errorf("checkpoint %d has made no progress for more than %v: %s", a.started, e.timeout, a.holdup()))
 	case !e.config.Retry && a.settled() && a.allHave(flagSettled):
 		e.complete = true
@@ -158,7 +174,7 @@ func (e *Engine) wantsCheckpoint(a *attempt) bool {
 		return a.started < a.last
 	case a.large > 0 || a.dirty > e.config.Memory/4, a.final == 0 && a.ended() && a.allHave(flagEnded):
 		return true
-	case len(e.drains) > 0 && a.busy == 0 && a.notified == a.started:
+	case len(e.drains) > 0 && a.busy == 0:
 		if a.drained != a.emitted {
 			a.drained = a.emitted
 			return true
@@ -287,6 +303,9 @@ func (a *attempt) holdup() string {
 		if m.peer.status.prepared < a.started {
 			return fmt.Sprintf("worker %s has not prepared it", m.peer.name)
 		}
+	}
+	if p := a.lagging(); p != nil && a.committed == a.started {
+		return fmt.Sprintf("worker %s has not committed it", p.name)
 	}
 	return "its barriers have not reached all tasks"
 }

@@ -144,6 +144,7 @@ func TestTagsAndBarriersDoNotGrowWithTasks(t *testing.T) {
 
 func TestLossesStartANewAttempt(t *testing.T) {
 	t.Parallel()
+	pause := func(p *pair) { p.b.Paused = true; p.Wait(61 * time.Second); p.b.Paused = false }
 	for name, c := range map[string]struct {
 		inflict func(*pair)
 		report  string
@@ -154,7 +155,11 @@ func TestLossesStartANewAttempt(t *testing.T) {
 			p.b.Hold("a", false)
 		}, "is missing"},
 		"reconnect": {func(p *pair) { p.a.Cut("b") }, ""},
-		"timeout":   {func(p *pair) { p.b.Paused = true; p.Wait(61 * time.Second); p.b.Paused = false }, "more than 1m0s: worker b has not prepared it"},
+		"timeout of a prepare": {func(p *pair) {
+			p.until(time.Hour, func() bool { return len(p.a.Stats().Checkpoints) > 1 })
+			pause(p)
+		}, "more than 1m0s: worker b has not prepared it"},
+		"timeout of a commit": {pause, "more than 1m0s: worker b has not committed it"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -65,6 +65,7 @@ const (
 	flagStopped                    // they have committed the last checkpoint of the attempt
 	flagComplete                   // it has seen all workers settle, and is exiting
 	flagPulse                      // changes now and then while its tasks work off what precedes a barrier
+	flagNotified                   // its tasks have committed the latest checkpoint that has started, and told their operators
 )
 
 // status is all that a worker tells the others about itself. It is sent whenever it changes, and replaces the previous one.

@@ -171,41 +171,87 @@ type wire chan []byte
 
 func (w wire) Send(_ engine.Worker, frame []byte) { w <- frame }
 
+// runTwo runs a job on two workers until both have ended.
+func runTwo(t *testing.T, j *job, stores engine.Stores, during func(a, b *engine.Engine)) {
+	t.Helper()
+	names, wires := []engine.Worker{"a", "b"}, []wire{make(wire, 1<<14), make(wire, 1<<14)}
+	var engines []*engine.Engine
+	var workers, readers sync.WaitGroup
+	for i, name := range names {
+		e := engine.New(engine.Config{Graph: j.graph, Self: name, Network: wires[i], Stores: stores})
+		e.Connected(names[1-i])
+		engines = append(engines, e)
+		workers.Go(func() {
+			if err := errors.Join(e.SetPlacement(place(j, alternate)), e.Run(t.Context())); err != nil {
+				t.Error(err)
+			}
+		})
+		readers.Go(func() {
+			for frame := range wires[1-i] {
+				if err := e.Receive(names[1-i], frame); err != nil {
+					t.Error(err)
+				}
+				e.Stats()
+			}
+		})
+	}
+	during(engines[0], engines[1])
+	workers.Wait()
+	close(wires[0])
+	close(wires[1])
+	readers.Wait()
+}
+
+// stalling holds up the commits of one task, as a state server does while it waits for a lost replica host.
+type stalling struct {
+	engine.Stores
+	engine.Store
+	release chan struct{}
+}
+
+func (s stalling) Open(ctx context.Context, stage, task int) (_ engine.Store, err error) {
+	if s.Store, err = s.Stores.Open(ctx, stage, task); stage != stageSums || task != 1 {
+		return s.Store, err
+	}
+	return s, err
+}
+
+func (s stalling) Commit(txid int64) error {
+	<-s.release
+	return s.Store.Commit(txid)
+}
+
+func TestResultsFlowWhileOneCommitWaits(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		j := newJob(3, 300, 30*time.Second)
+		j.epoch = time.Now()
+		stores := stalling{Stores: new(engine.Memory).Stores(j.graph), release: make(chan struct{})}
+		resultsAfter := func(wait time.Duration) int {
+			<-time.After(wait)
+			j.mu.Lock()
+			defer j.mu.Unlock()
+			return len(j.results())
+		}
+		runTwo(t, j, stores, func(_, _ *engine.Engine) {
+			if before, after := resultsAfter(10*time.Second), resultsAfter(10*time.Second); after == before {
+				t.Errorf("the output has stopped after %d results", before)
+			}
+			close(stores.release)
+		})
+		if err := j.check(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestTwoWorkersMoveAndStop(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		j := newJob(3, 300, time.Second)
 		j.epoch = time.Now()
 		var state engine.Memory
-		run := func(during func(a, b *engine.Engine)) {
-			names, wires := []engine.Worker{"a", "b"}, []wire{make(wire, 1<<14), make(wire, 1<<14)}
-			var engines []*engine.Engine
-			var workers, readers sync.WaitGroup
-			for i, name := range names {
-				e := engine.New(engine.Config{Graph: j.graph, Self: name, Network: wires[i], Stores: state.Stores(j.graph)})
-				e.Connected(names[1-i])
-				engines = append(engines, e)
-				workers.Go(func() {
-					if err := errors.Join(e.SetPlacement(place(j, alternate)), e.Run(t.Context())); err != nil {
-						t.Error(err)
-					}
-				})
-				readers.Go(func() {
-					for frame := range wires[1-i] {
-						if err := e.Receive(names[1-i], frame); err != nil {
-							t.Error(err)
-						}
-						e.Stats()
-					}
-				})
-			}
-			during(engines[0], engines[1])
-			workers.Wait()
-			close(wires[0])
-			close(wires[1])
-			readers.Wait()
-		}
-		run(func(a, b *engine.Engine) {
+		runTwo(t, j, state.Stores(j.graph), func(a, b *engine.Engine) {
 			<-time.After(300 * time.Millisecond)
 			if err := errors.Join(a.SetPlacement(place(j, sourcesApart)), b.SetPlacement(place(j, sourcesApart))); err != nil {
 				t.Error(err)
@@ -214,7 +260,7 @@ func TestTwoWorkersMoveAndStop(t *testing.T) {
 			a.Stop()
 			b.Stop()
 		})
-		run(func(_, _ *engine.Engine) {})
+		runTwo(t, j, state.Stores(j.graph), func(_, _ *engine.Engine) {})
 		if want := 300 * (2 + len(j.scripts[stageViews])); j.check() != nil || j.read != want {
 			t.Errorf("%d events were read in place of %d: %v", j.read, want, j.check())
 		}
