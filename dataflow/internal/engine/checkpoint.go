@@ -11,7 +11,9 @@ package engine
 // prepared batches. A crash leaves every task with n either committed or prepared, or else leaves none with n committed.
 //
 // Starting n+1 as soon as all tasks have prepared n would be safe too. But a task whose commit waits for a lost replica host would then
-// stop at the next barrier, and the job would have no output until that host was replaced.
+// stop at the next barrier, and the job would have no output until that host was replaced. Waiting until all operators have been told
+// would be too late: a task that a slow sink holds up within a turn is told only after it, and the sink's work counts as progress only
+// before a barrier.
 //
 // A move or a graceful stop ends the attempt with a last checkpoint, after whose barrier tasks do nothing. All workers must know that it
 // is the last before they start it. A worker that has prepared n therefore proposes n+2: nobody can start that before this worker has said
@@ -45,7 +47,7 @@ type checkpoints struct {
 	// The latest checkpoints that have started, that this worker's tasks have prepared, that all tasks have prepared, and of whose commit
 	// this worker's operators have been told.
 	started, prepared, committed, notified int64
-	unprepared, unnotified                 int // tasks
+	unprepared, uncommitted, unnotified    int // tasks
 	startedAt                              time.Time
 	progressAt                             time.Time // when the latest checkpoint started, or was last seen to make progress
 	pulse                                  bool      // the value of flagPulse
@@ -83,13 +85,10 @@ func (a *attempt) ended() bool   { return a.endedTasks == len(a.tasks) }
 func (a *attempt) settled() bool { return a.final != 0 && a.notified >= a.final }
 func (a *attempt) stopped() bool { return a.last != 0 && a.notified == a.last }
 
-// unfinished reports whether a task in any worker has yet to commit the latest checkpoint, or to tell its operator.
-func (a *attempt) unfinished() bool { return a.notified < a.started || a.lagging() != nil }
-
-// lagging returns another worker that has not finished the latest checkpoint, or nil.
+// lagging returns another worker whose tasks have not all committed the latest checkpoint, or nil.
 func (a *attempt) lagging() *peer {
 	for _, m := range a.members {
-		if s := &m.peer.status; s.attempt == a.id && s.flags&flagNotified == 0 {
+		if s := &m.peer.status; s.attempt == a.id && s.flags&flagCommitted == 0 {
 			return m.peer
 		}
 	}
@@ -99,7 +98,7 @@ func (a *attempt) lagging() *peer {
 func (a *attempt) flags() flags {
 	var f flags
 	// In the order of the flags' bits.
-	for i, set := range [...]bool{a.full, a.inherits, a.ended(), a.settled(), a.stopped(), false, a.pulse, a.notified == a.started} {
+	for i, set := range [...]bool{a.full, a.inherits, a.ended(), a.settled(), a.stopped(), false, a.pulse, a.uncommitted == 0} {
 		if set {
 			f |= 1 << i
 		}
@@ -130,11 +129,11 @@ func (e *Engine) checkpoint(a *attempt) {
 	if a.last == 0 && a.steady && (e.stopping || e.canMove(a)) {
 		a.propose(a.prepared + 2)
 	}
-	if started > a.started || a.steady && !a.unfinished() && e.wantsCheckpoint(a) {
+	if started > a.started || a.steady && a.uncommitted == 0 && a.lagging() == nil && e.wantsCheckpoint(a) {
 		e.start(a)
 	}
 	switch {
-	case a.unfinished() && e.due(a.progressAt.Add(e.timeout)):
+	case (a.notified < a.started || a.lagging() != nil) && e.due(a.progressAt.Add(e.timeout)):
 		e.fail(a.slowest(), fmt.Errorf("checkpoint %d has made no progress for more than %v: %s", a.started, e.timeout, a.holdup()))
 	case !e.config.Retry && a.settled() && a.allHave(flagSettled):
 		e.complete = true
@@ -174,7 +173,7 @@ func (e *Engine) wantsCheckpoint(a *attempt) bool {
 		return a.started < a.last
 	case a.large > 0 || a.dirty > e.config.Memory/4, a.final == 0 && a.ended() && a.allHave(flagEnded):
 		return true
-	case len(e.drains) > 0 && a.busy == 0:
+	case len(e.drains) > 0 && a.busy == 0 && a.notified == a.started:
 		if a.drained != a.emitted {
 			a.drained = a.emitted
 			return true
@@ -193,7 +192,8 @@ func (e *Engine) wantsCheckpoint(a *attempt) bool {
 
 func (e *Engine) start(a *attempt) {
 	a.started++
-	a.unprepared, a.startedAt, a.progressAt, a.changed = len(a.tasks), e.now, e.now, false
+	a.unprepared, a.uncommitted = len(a.tasks), len(a.tasks)
+	a.startedAt, a.progressAt, a.changed = e.now, e.now, false
 	if len(e.totals.Checkpoints) == maxHistory {
 		e.totals.Checkpoints = slices.Delete(e.totals.Checkpoints, 0, 1)
 	}
@@ -238,6 +238,7 @@ func (e *Engine) commit(a *attempt) {
 	for _, t := range a.tasks {
 		e.callFor(t, "commit a checkpoint", func() error { return t.store.Commit(txid) }, func() {
 			t.committed, e.known = n, n
+			a.uncommitted--
 			e.consider(t)
 		})
 	}

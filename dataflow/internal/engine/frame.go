@@ -58,14 +58,14 @@ const (
 type flags uint8
 
 const (
-	flagFull     flags = 1 << iota // the worker has too many changes that are not committed, so all sources must pause
-	flagInherits                   // it has had an idle source, and needs summaries
-	flagEnded                      // its tasks have ended
-	flagSettled                    // they have also committed a checkpoint that they took after that
-	flagStopped                    // they have committed the last checkpoint of the attempt
-	flagComplete                   // it has seen all workers settle, and is exiting
-	flagPulse                      // changes now and then while its tasks work off what precedes a barrier
-	flagNotified                   // its tasks have committed the latest checkpoint that has started, and told their operators
+	flagFull      flags = 1 << iota // the worker has too many changes that are not committed, so all sources must pause
+	flagInherits                    // it has had an idle source, and needs summaries
+	flagEnded                       // its tasks have ended
+	flagSettled                     // they have also committed a checkpoint that they took after that
+	flagStopped                     // they have committed the last checkpoint of the attempt
+	flagComplete                    // it has seen all workers settle, and is exiting
+	flagPulse                       // changes now and then while its tasks work off what precedes a barrier
+	flagCommitted                   // its tasks have committed the latest checkpoint that has started
 )
 
 // status is all that a worker tells the others about itself. It is sent whenever it changes, and replaces the previous one.

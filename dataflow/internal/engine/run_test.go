@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
+	"github.com/gust-stream/gust/stateapi"
 )
 
 func alone(t *testing.T, j *job, c engine.Config) *engine.Engine {
@@ -164,6 +165,69 @@ type flood struct{ source }
 func (f *flood) Step(progress.Ranges) (graph.Status, error) {
 	f.Send(edgeRaw, 0, make(batch, 1024))
 	return graph.Status{More: true}, nil
+}
+
+// burst sends far more than a channel holds in the first step after its first barrier.
+type burst struct {
+	source
+	due bool
+}
+
+func (b *burst) Snapshot(checkpoint int64, _ *stateapi.Batch) error {
+	if b.due = checkpoint == 1; b.due {
+		b.Wake()
+	}
+	return nil
+}
+
+func (b *burst) Step(progress.Ranges) (graph.Status, error) {
+	if b.due {
+		b.due = false
+		for range 200 {
+			b.Send(edgeRaw, 0, make(batch, 1024))
+		}
+	}
+	return graph.Status{}, nil
+}
+
+// slow takes five seconds for a batch.
+type slow struct{ graph.Operator }
+
+func (slow) Process(int, graph.Batch) error {
+	<-time.After(5 * time.Second)
+	return nil
+}
+
+// late takes a moment for a prepare, as a disk does.
+type late struct {
+	engine.Stores
+	engine.Store
+}
+
+func (l late) Open(ctx context.Context, stage, task int) (_ engine.Store, err error) {
+	l.Store, err = l.Stores.Open(ctx, stage, task)
+	return l, err
+}
+
+func (l late) Prepare(txid int64, batch []byte) error {
+	<-time.After(time.Millisecond)
+	return l.Store.Prepare(txid, batch)
+}
+
+func TestABurstIntoASlowSinkIsNoTimeout(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		j := newJob(1, 1, time.Microsecond)
+		j.graph.Stages[stageClicks].New = func(c graph.Context) graph.Operator { return &burst{source: source{base: j.base(c)}} }
+		create := j.graph.Stages[stageSink].New
+		j.graph.Stages[stageSink].New = func(c graph.Context) graph.Operator { return slow{create(c)} }
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		e := alone(t, j, engine.Config{Stores: late{Stores: new(engine.Memory).Stores(j.graph)}})
+		if err := e.Run(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Error(err)
+		}
+	})
 }
 
 // wire carries frames in one direction.
