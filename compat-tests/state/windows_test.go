@@ -5,7 +5,9 @@
 package state
 
 import (
+	"fmt"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -21,11 +23,25 @@ func TestWindowsAfterACrashAtEachStepOfACheckpoint(t *testing.T) {
 	cmd.Stderr = &errs
 	out, err := cmd.Output()
 	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-	if err != nil || len(lines) != 18 {
+	if err != nil || len(lines) != 24 {
 		t.Fatalf("%v\n%s%s", err, out, errs.String())
 	}
+	var windows strings.Builder
+	for first := 1; first < 50; first += 10 {
+		fmt.Fprintf(&windows, "[%d", first)
+		for n := first + 1; n < first+10; n++ {
+			fmt.Fprintf(&windows, ", %d", n)
+		}
+		windows.WriteString("]")
+	}
+	// The worker ends once more only if the bolt's own state and a state of the window were both prepared, and are rolled back.
+	stale := regexp.MustCompile(`^rollback-calls-[456]-`)
 	for _, line := range lines {
-		if !strings.HasSuffix(line, ": sizes [10], missing []") {
+		exits := 0
+		if stale.MatchString(line) {
+			exits = 1
+		}
+		if !strings.HasSuffix(line, fmt.Sprintf(": %d exits, %s", exits, windows.String())) {
 			t.Error(line)
 		}
 	}

@@ -4,12 +4,11 @@ package io.github.guststream.state;
 
 import java.io.PrintStream;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.storm.generated.StormTopology;
@@ -33,27 +32,30 @@ import org.apache.storm.windowing.TupleWindow;
 
 /**
  * Ends Storm's executor of persistent windows at each step of a checkpoint, and recovers as the checkpoint spout would. For each step it
- * prints the sizes of the later windows, and the numbers that were in no window.
+ * prints the windows that the bolt has stored in its own state, and how often the provider ended the worker.
  */
 public final class Windows implements StateProvider {
     private static final int LENGTH = 10;
-    /** The executor makes each call for three states. */
-    private static final int STATES = 3;
+    /** Each call goes to the window's three states, and then to the bolt's own. */
+    private static final int STATES = 4;
 
-    private static final List<List<Long>> FIRED = new ArrayList<>();
     private static String socket;
     private static int callsLeft;
 
     /** Stands for the end of the worker. */
     private static final class Crash extends RuntimeException {}
 
-    private static final class Bolt extends BaseStatefulWindowedBolt<State> {
+    private static final class Bolt extends BaseStatefulWindowedBolt<KeyValueState<String, String>> {
+        private KeyValueState<String, String> state;
+
         @Override
-        public void initState(State state) {}
+        public void initState(KeyValueState<String, String> state) {
+            this.state = state;
+        }
 
         @Override
         public void execute(TupleWindow window) {
-            FIRED.add(window.get().stream().map(tuple -> tuple.getLong(0)).toList());
+            state.put("windows", state.get("windows", "") + window.get().stream().map(tuple -> tuple.getLong(0)).toList());
         }
     }
 
@@ -64,7 +66,11 @@ public final class Windows implements StateProvider {
             if (List.of("prepareCommit", "commit", "rollback").contains(method.getName()) && callsLeft-- == 0) {
                 throw new Crash();
             }
-            return method.invoke(state, args);
+            try {
+                return method.invoke(state, args);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
         });
     }
 
@@ -72,6 +78,9 @@ public final class Windows implements StateProvider {
         PrintStream out = System.out;
         System.setOut(System.err); // logs go there too
         socket = args[0];
+        WindowStates.exit = reason -> {
+            throw new Crash();
+        };
         for (int calls = 0; calls < 2 * STATES; calls++) {
             for (boolean commits : calls < STATES ? List.of(false) : List.of(false, true)) {
                 for (int restarts = 1; restarts <= 2; restarts++) {
@@ -83,40 +92,42 @@ public final class Windows implements StateProvider {
     }
 
     private static String play(String topology, int calls, boolean commits, int restarts) {
-        FIRED.clear();
         Task task = new Task(topology, Task::rollback);
         task.feed(1, 19);
         task.checkpoint(1);
         task.feed(20, 21);
         callsLeft = calls;
         try {
-            task.executor.prePrepare(2);
+            task.prepare(2);
             task.finish(commits);
             throw new IllegalStateException("the task outlived " + calls + " calls");
         } catch (Crash expected) {
-            if (!commits) {
-                FIRED.remove(1); // the bolt's own state is rolled back too
-            }
+            // The task starts again below.
         }
-        task = new Task(topology, next -> next.finish(commits));
+        int exits = 0;
+        try {
+            task = new Task(topology, next -> next.finish(commits));
+        } catch (Crash exit) {
+            exits++;
+            task = new Task(topology, next -> next.finish(commits));
+        }
         if (restarts > 1) {
             task.checkpoint(3); // without new tuples, it stores only a part of what the executor has read
             task = new Task(topology, Task::rollback);
         }
-        task.feed(20, 70); // 20 and 21 were not acked
-        TreeSet<Long> missing = new TreeSet<>();
-        for (long number = 1; number <= 70 - LENGTH; number++) {
-            missing.add(number);
-        }
-        FIRED.forEach(missing::removeAll);
-        return "sizes " + FIRED.stream().map(List::size).distinct().toList() + ", missing " + missing;
+        task.feed(commits ? 22 : 20, 50); // an upstream window sends its tuples again only after a rollback
+        task.checkpoint(4);
+        task.rollback(); // this one concerns no interrupted checkpoint, and must not end the worker
+        return exits + " exits, " + task.own.get("windows");
     }
 
     /** One start of the bolt's task. */
     private static final class Task {
-        private final PersistentWindowedBoltExecutor<State> executor;
+        private final PersistentWindowedBoltExecutor<KeyValueState<String, String>> executor;
+        private final KeyValueState<String, String> own;
         private final TopologyContext context;
 
+        @SuppressWarnings("unchecked")
         Task(String topology, Consumer<Task> recovery) {
             callsLeft = Integer.MAX_VALUE;
             Bolt bolt = new Bolt();
@@ -130,10 +141,11 @@ public final class Windows implements StateProvider {
             context = new TopologyContext(graph, conf, Map.of(1, "recent", 2, "numbers"), Map.of("recent", List.of(1), "numbers", List.of(2)),
                     Map.of("numbers", Map.of("default", new Fields("word"))), Map.of(), "test-1", "", "", 1, 6700, List.of(1), new HashMap<>(),
                     new HashMap<>(), new HashMap<>(), new HashMap<>(), new AtomicBoolean(), new StormMetricRegistry());
+            own = (KeyValueState<String, String>) new Windows().newState("recent-1", conf, context);
             executor = new PersistentWindowedBoltExecutor<>(bolt);
             executor.prepare(conf, context, new OutputCollector(proxy(IOutputCollector.class, (self, method, args) -> null)));
             recovery.accept(this);
-            executor.initState(null);
+            executor.initState(own);
         }
 
         void feed(long first, long last) {
@@ -143,13 +155,23 @@ public final class Windows implements StateProvider {
         }
 
         void checkpoint(long txid) {
+            prepare(txid);
+            commit(txid);
+        }
+
+        void prepare(long txid) {
             executor.prePrepare(txid);
+            own.prepareCommit(txid);
+        }
+
+        void commit(long txid) {
             executor.preCommit(txid);
+            own.commit(txid);
         }
 
         void finish(boolean commits) {
             if (commits) {
-                executor.preCommit(2);
+                commit(2);
             } else {
                 rollback();
             }
@@ -157,6 +179,7 @@ public final class Windows implements StateProvider {
 
         void rollback() {
             executor.preRollback();
+            own.rollback();
         }
     }
 

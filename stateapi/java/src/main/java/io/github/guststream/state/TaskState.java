@@ -5,7 +5,6 @@ package io.github.guststream.state;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
-import java.util.OptionalLong;
 
 /**
  * A task's keyed state, in bytes. Reads see changes not yet prepared over prepared ones over committed ones.
@@ -21,6 +20,7 @@ final class TaskState implements AutoCloseable {
     private Changes dirty = new Changes();
     private Changes prepared; // null: nothing is prepared
     private long txid; // of prepared
+    private Runnable afterRollback;
     private final Deque<Committed> committed = new ArrayDeque<>(); // newest first
 
     /** Changes that the table may not show yet. */
@@ -127,32 +127,13 @@ final class TaskState implements AutoCloseable {
         dirty = Changes.like(all);
     }
 
-    /** The number of the prepared changes, if there are any. */
-    synchronized OptionalLong preparedTxid() {
-        return prepared == null ? OptionalLong.empty() : OptionalLong.of(txid);
+    synchronized boolean isPrepared() {
+        return prepared != null;
     }
 
-    /** Drops the prepared changes but keeps their number, so that it can still be committed. */
-    synchronized void emptyPrepared() {
-        Changes none = new Changes();
-        session.prepare(txid, none);
-        prepared = none;
-    }
-
-    /** Whether a number is the last that was committed, and nothing has been prepared since. It changes nothing. */
-    synchronized boolean hasCommitted(long txid) {
-        if (prepared != null) {
-            return false;
-        }
-        try {
-            session.commit(txid); // with nothing prepared, the server accepts only a repetition
-            return true;
-        } catch (StateException e) {
-            if (e.reason() != StateException.Reason.UNKNOWN_PREPARE) {
-                throw e;
-            }
-            return false;
-        }
+    /** Sets an action that follows the rollback of the prepared changes. It is dropped if they are committed. */
+    synchronized void afterRollback(Runnable action) {
+        afterRollback = action;
     }
 
     /** Makes for good what was prepared under a number. */
@@ -161,6 +142,7 @@ final class TaskState implements AutoCloseable {
         if (prepared != null && this.txid == txid) {
             keep(number, prepared);
             prepared = null;
+            afterRollback = null;
         }
     }
 
@@ -192,6 +174,9 @@ final class TaskState implements AutoCloseable {
         session.rollback();
         dirty = new Changes();
         prepared = null;
+        if (afterRollback != null) {
+            afterRollback.run();
+        }
     }
 
     /** Yields every key once, with the value that it has at some time during the iteration. */
