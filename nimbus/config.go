@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/rates"
 	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/rpc"
+	"github.com/gust-stream/gust/topology"
 )
 
 // Config holds the settings of Nimbus. ConfigFrom fills it.
@@ -179,4 +180,13 @@ func gatewayPorts(conf config.Conf) (ports [2]int, err error) {
 		err = fmt.Errorf("%s takes a first and a last port, not %v", config.GustGatewayPorts, conf[config.GustGatewayPorts])
 	}
 	return ports, err
+}
+
+// checkSchedulerConf refuses settings of the resource-aware scheduler that Nimbus could not carry out.
+func checkSchedulerConf(conf config.Conf) error {
+	if !topology.ResourceAware(conf) {
+		return nil
+	}
+	_, err := scheduler.PoolsFrom(conf)
+	return err
 }

@@ -67,10 +67,10 @@ func (n *Nimbus) encoded() map[string]rpc.EncodedFunc {
 			return emptyResult, n.Ready() && n.detector.EncodedHeartbeat(args)
 		},
 		"getClusterInfo": cached(func() thrift.TStruct {
-			return &storm.NimbusGetClusterInfoResult{Success: n.clusterSummary()}
+			return &storm.NimbusGetClusterInfoResult{Success: n.summaries.Cluster()}
 		}),
 		"getTopologySummaries": cached(func() thrift.TStruct {
-			return &storm.NimbusGetTopologySummariesResult{Success: n.topologySummaries(n.model.All())}
+			return &storm.NimbusGetTopologySummariesResult{Success: n.summaries.Topologies(n.model.All())}
 		}),
 	}
 }

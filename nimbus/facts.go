@@ -37,7 +37,7 @@ type TopologyFacts struct {
 // Facts returns a metrics snapshot without blocking. It is meaningful only while Nimbus is Ready.
 func (n *Nimbus) Facts() Facts {
 	all := n.model.All()
-	f := Facts{Supervisors: n.supervisorSummaries(all), Topologies: make([]TopologyFacts, len(all))}
+	f := Facts{Supervisors: n.summaries.Supervisors(all), Topologies: make([]TopologyFacts, len(all))}
 	for i, t := range all {
 		slots := map[model.Slot]bool{}
 		for _, info := range t.LocalSlots() {

@@ -95,7 +95,7 @@ func (n *Nimbus) packPart(ctx context.Context, asked span.Proved[span.Addressee]
 }
 
 // checkNamedBlobs refuses a topology that names a blob which the caller may not read. Supervisors may read every blob, and would hand
-// it to the topology's workers. Blobs that do not exist are left to checkBlobs.
+// it to the topology's workers. Blobs that do not exist are left to package admission.
 func (n *Nimbus) checkNamedBlobs(ctx context.Context, conf config.Conf, topo *storm.StormTopology) error {
 	for _, key := range model.NamedBlobs(conf, topo) {
 		if err := n.checkBlob(ctx, key, access.BlobRead); err != nil && !apierr.IsKeyNotFound(err) {

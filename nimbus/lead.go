@@ -153,3 +153,11 @@ func (n *Nimbus) checkCodeIsLatest(ctx context.Context, t *model.Topology) error
 	}
 	return cmp.Or(n.blobsync.CheckLatest(ctx, model.ConfKey(t.ID)), n.blobsync.CheckLatest(ctx, model.CodeKey(t.ID)))
 }
+
+// ownEntry returns this Nimbus's entry in the list of Nimbuses.
+func (n *Nimbus) ownEntry() *storm.NimbusSummary {
+	tls := int32(n.self.TLSPort)
+	return &storm.NimbusSummary{
+		Host: n.self.Host, Port: int32(n.self.Port), UptimeSecs: int32(n.started.Unix()), Version: n.cfg.Version, TlsPort: &tls,
+	}
+}

@@ -26,11 +26,13 @@ import (
 	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/internal/openfiles"
 	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/election"
+	"github.com/gust-stream/gust/nimbus/internal/engines"
 	"github.com/gust-stream/gust/nimbus/internal/eventlog"
 	"github.com/gust-stream/gust/nimbus/internal/failure"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
@@ -44,6 +46,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
 	"github.com/gust-stream/gust/nimbus/internal/states"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
+	"github.com/gust-stream/gust/nimbus/internal/summary"
 	"github.com/gust-stream/gust/thrift/rpc"
 )
 
@@ -97,6 +100,9 @@ type Nimbus struct {
 	cleaner     *cleanup.Cleaner
 	plugins     *plugins.Runner
 	credentials *credentials.Keeper
+	admission   *admission.Checker
+	engines     *engines.Chooser
+	summaries   *summary.Builder
 	guard       *guard.Guard
 	// accessPlugins runs the Java classes of the guard, if it has any.
 	accessPlugins *hosted.Plugins

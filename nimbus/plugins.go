@@ -7,15 +7,12 @@ package nimbus
 import (
 	"context"
 	"fmt"
-	"maps"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/autocreds"
 	"github.com/gust-stream/gust/internal/pluginhost"
 	"github.com/gust-stream/gust/nimbus/internal/plugins"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
-	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // pluginHost returns the settings of the JVM that runs the plug-ins.
@@ -41,32 +38,6 @@ func (c *Config) CheckPlugins(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", pluginhost.ErrOptional, err)
 	}
 	return err
-}
-
-// validated returns a submitted conf and topology as the validator plug-in leaves them, and checks them before and afterwards.
-func (n *Nimbus) validated(ctx context.Context, name string, conf config.Conf, topo *storm.StormTopology) (config.Conf, *storm.StormTopology, error) {
-	if !n.plugins.Validates() {
-		return conf, topo, n.checkSubmitted(conf, topo)
-	}
-	if err := n.checkKeys(conf, topo); err != nil {
-		return nil, nil, err
-	}
-	conf, topo, err := n.plugins.Validate(ctx, name, conf, topo)
-	if err != nil {
-		return nil, nil, err
-	}
-	return conf, topo, n.checkSubmitted(conf, topo)
-}
-
-// withoutOwnRacks removes the rack mapping from a submitted conf if it is Nimbus's own. Clients often submit their whole storm.yaml,
-// and the check of that key knows only Storm's classes.
-func (n *Nimbus) withoutOwnRacks(submitted config.Conf) config.Conf {
-	const key = config.StormNetworkTopographyPlugin
-	if n.plugins.MapsRacks() && submitted.Class(key) == n.cfg.Conf.Class(key) {
-		submitted = maps.Clone(submitted)
-		delete(submitted, key)
-	}
-	return submitted
 }
 
 // notify reports a client's life-cycle call to the action notifier, under Storm's name for it.

@@ -37,9 +37,7 @@ func (n *Nimbus) overridden(t *model.Topology, options *storm.RebalanceOptions) 
 	if err != nil {
 		return nil, err
 	}
-	jar := n.jarBlob(t.ID)
-	defer jar.close()
-	return n.withEngines(c, jar)
+	return n.engines.ForRebalance(t.ID, c)
 }
 
 // changedBlobs reports which of the two blobs differ. Storm's supervisors restart all workers for either, so an unchanged one is not
@@ -78,18 +76,10 @@ func (n *Nimbus) warnOfIgnored(t *model.Topology, options *storm.RebalanceOption
 	overrides, _ := config.ParseJSON([]byte(options.GetTopologyConfOverrides())) // there may be none
 	for _, key := range confchange.Between(t.Code.Conf, config.Merge(t.Code.Conf, overrides)) {
 		switch {
-		case slices.Contains(n.fixedKeys(), key):
+		case slices.Contains(n.admission.FixedKeys(), key):
 			n.log.Warn("a rebalance cannot change this key; submit the topology again", zap.String("topology_id", t.ID), zap.String("key", key))
 		case key == config.TopologyWorkers && options.GetNumWorkers() == 0:
 			n.log.Warn("a rebalance changes the number of workers only with -n", zap.String("topology_id", t.ID), zap.String("key", key))
 		}
 	}
-}
-
-// fixedKeys returns the keys that this Nimbus removes from the overrides of a rebalance.
-func (n *Nimbus) fixedKeys() []string {
-	if n.cfg.Conf.Bool(config.StormTopologyClasspathBeginningEnabled, false) {
-		return notOverridden()
-	}
-	return append(notOverridden(), config.TopologyClasspathBeginning)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -68,7 +69,7 @@ func (n *Nimbus) replicateBlob(ctx context.Context, key string) error {
 // newID returns an id for a topology that no blob has. A former leader may have used the same number within this second.
 func (n *Nimbus) newID(stem string) string {
 	for {
-		id, free := newTopologyID(stem, n.submitted.Add(1), n.now()), true
+		id, free := admission.TopologyID(stem, n.submitted.Add(1), n.now()), true
 		for _, key := range model.TopologyKeys(id) {
 			free = free && !n.blobs.Has(key) && !n.blobsync.Listed(key)
 		}

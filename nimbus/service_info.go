@@ -5,7 +5,6 @@
 package nimbus
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -25,7 +24,7 @@ func (n *Nimbus) GetClusterInfo(context.Context) (*storm.ClusterSummary, error) 
 	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	return n.clusterSummary(), nil
+	return n.summaries.Cluster(), nil
 }
 
 // GetTopologySummaries returns all topologies.
@@ -33,7 +32,7 @@ func (n *Nimbus) GetTopologySummaries(context.Context) ([]*storm.TopologySummary
 	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	return n.topologySummaries(n.model.All()), nil
+	return n.summaries.Topologies(n.model.All()), nil
 }
 
 // GetTopologySummary returns one topology.
@@ -45,7 +44,7 @@ func (n *Nimbus) GetTopologySummary(ctx context.Context, id string) (*storm.Topo
 		}
 		return nil, err
 	}
-	return n.topologySummary(t), nil
+	return n.summaries.Topology(t), nil
 }
 
 // GetTopologySummaryByName returns one topology.
@@ -54,7 +53,7 @@ func (n *Nimbus) GetTopologySummaryByName(ctx context.Context, name string) (*st
 	if err != nil {
 		return nil, err
 	}
-	return n.topologySummary(t), nil
+	return n.summaries.Topology(t), nil
 }
 
 // existingName finds a topology by name for a call that only reads.
@@ -156,58 +155,10 @@ func (n *Nimbus) GetOwnerResourceSummaries(_ context.Context, owner string) ([]*
 	if err := n.election.CheckLoaded(); err != nil {
 		return nil, err
 	}
-	sums := map[string]*ownerSum{}
 	pools, _ := n.scheduling.Pools()
-	if owner == "" {
-		for o := range pools {
-			sums[o] = &ownerSum{}
-		}
+	out := n.summaries.Owners(owner, pools)
+	for _, s := range out {
+		s.IsolatedNodeGuarantee = n.plugins.IsolatedNodes(s.Owner)
 	}
-	for _, t := range n.model.All() {
-		if o := t.Base.GetOwner(); owner == "" || o == owner {
-			if sums[o] == nil {
-				sums[o] = &ownerSum{}
-			}
-			sums[o].add(n.topologySummary(t))
-		}
-	}
-	if owner != "" && sums[owner] == nil {
-		sums[owner] = &ownerSum{}
-	}
-	out := make([]*storm.OwnerResourceSummary, 0, len(sums))
-	for o, sum := range sums {
-		summary := withGuarantee(sum.summary(o), pools[o])
-		summary.IsolatedNodeGuarantee = n.plugins.IsolatedNodes(o)
-		out = append(out, summary)
-	}
-	slices.SortFunc(out, func(a, b *storm.OwnerResourceSummary) int { return cmp.Compare(a.Owner, b.Owner) })
 	return out, nil
-}
-
-// ownerSum adds up the topologies of one owner.
-type ownerSum struct {
-	topologies, executors, workers, tasks                  int32
-	onHeap, offHeap, cpu, givenOnHeap, givenOffHeap, given float64
-}
-
-func (s *ownerSum) add(t *storm.TopologySummary) {
-	s.topologies++
-	s.executors += t.NumExecutors
-	s.workers += t.NumWorkers
-	s.tasks += t.NumTasks
-	s.onHeap += t.GetRequestedMemonheap()
-	s.offHeap += t.GetRequestedMemoffheap()
-	s.cpu += t.GetRequestedCPU()
-	s.givenOnHeap += t.GetAssignedMemonheap()
-	s.givenOffHeap += t.GetAssignedMemoffheap()
-	s.given += t.GetAssignedCPU()
-}
-
-func (s *ownerSum) summary(owner string) *storm.OwnerResourceSummary {
-	memory, wanted := s.givenOnHeap+s.givenOffHeap, s.onHeap+s.offHeap
-	return &storm.OwnerResourceSummary{
-		Owner: owner, TotalTopologies: &s.topologies, TotalExecutors: &s.executors, TotalWorkers: &s.workers, TotalTasks: &s.tasks,
-		MemoryUsage: &memory, CPUUsage: &s.given, RequestedOnHeapMemory: &s.onHeap, RequestedOffHeapMemory: &s.offHeap,
-		RequestedTotalMemory: &wanted, RequestedCPU: &s.cpu, AssignedOnHeapMemory: &s.givenOnHeap, AssignedOffHeapMemory: &s.givenOffHeap,
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/access"
+	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
@@ -95,7 +96,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 	if checked.Principal = nil; n.guard.User(ctx) != "" { // Storm's Nimbus rewrites the blobs as this principal.
 		checked.Principal = new(access.CallerOf(ctx).Principal)
 	}
-	if err := adaptToDataflow(t, &checked); err != nil {
+	if err := admission.AdaptToDataflow(t, &checked); err != nil {
 		return nil, err
 	}
 	plain := storm.RebalanceOptions{NumExecutors: maps.Clone(checked.NumExecutors)}
@@ -126,7 +127,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 		checked.TopologyConfOverrides = &text
 	}
 	if len(checked.TopologyResourcesOverrides) > 0 {
-		if err := n.checkResources(t, checked.TopologyResourcesOverrides, checked.GetTopologyConfOverrides()); err != nil {
+		if err := n.admission.CheckResources(t, checked.TopologyResourcesOverrides, checked.GetTopologyConfOverrides()); err != nil {
 			return nil, err
 		}
 	}
@@ -142,15 +143,6 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 	return &checked, nil
 }
 
-// notOverridden are the keys that a rebalance may not set.
-func notOverridden() []string {
-	return []string{
-		config.TopologySubmitterPrincipal, config.TopologySubmitterUser, config.StormZookeeperSuperACL, config.StormZookeeperTopologyAuthScheme,
-		config.StormZookeeperTopologyAuthPayload, config.StormLocalHostname, config.StormWorkersArtifactsDir, config.StormId, config.TopologyName,
-		config.TopologyUsers, config.StormCgroupHierarchyDir, config.WorkerMetrics, config.GustTopologySites,
-	}
-}
-
 // checkOverrides checks conf overrides like a submitted conf, and returns what may be applied. Storm does not check them, so a
 // rebalance could store what a submit refuses.
 func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text string) (string, error) {
@@ -158,7 +150,7 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 	if err != nil {
 		return "", apierr.Invalid("The conf overrides for topology %s are not valid: %v", t.Name(), err)
 	}
-	for _, key := range n.fixedKeys() {
+	for _, key := range n.admission.FixedKeys() {
 		delete(overrides, key)
 	}
 	// Only the overrides are validated key by key, because the rules apply to a submitted conf and the saved one is normalized.
@@ -173,7 +165,7 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 		(t.MultiSite != nil || t.Code.Conf.Has(config.GustTopologyEngines)) {
 		return "", apierr.Invalid("A rebalance cannot change %s, because Go workers and gateways keep their connections; submit the topology again", key)
 	}
-	if err := n.checkWhole(merged, t.Code.User, n.blobs.Has); err != nil {
+	if err := n.admission.CheckWhole(merged, t.Code.User, n.blobs.Has); err != nil {
 		return "", err
 	}
 	if err := n.checkNamedBlobs(ctx, overrides, storm.NewStormTopology()); err != nil {
@@ -186,9 +178,7 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 	if err != nil {
 		return "", apierr.AsInvalid(err)
 	}
-	jar := n.jarBlob(t.ID)
-	defer jar.close()
-	if _, err := n.withEngines(c, jar); err != nil {
+	if _, err := n.engines.ForRebalance(t.ID, c); err != nil {
 		return "", err
 	}
 	checked, err := overrides.JSON()
@@ -196,31 +186,6 @@ func (n *Nimbus) checkOverrides(ctx context.Context, t *model.Topology, text str
 		return "", apierr.AsInvalid(err)
 	}
 	return string(checked), nil
-}
-
-// checkResources refuses resource overrides that no worker could be given. confOverrides are those of the same rebalance, or "".
-func (n *Nimbus) checkResources(t *model.Topology, overrides map[string]map[string]float64, confOverrides string) error {
-	for id, resources := range overrides {
-		if t.Code.User.Spouts[id] == nil && t.Code.User.Bolts[id] == nil {
-			return apierr.Invalid("Topology %s has no spout or bolt %s whose resources could be changed; those of ackers and metrics consumers are set in the conf",
-				t.Name(), id)
-		}
-		for name, value := range resources {
-			if !(value >= 0) { // NaN too
-				return apierr.Invalid("Resource %s of component %s must not be negative, it is %v", name, id, value)
-			}
-		}
-	}
-	user, err := topology.OverrideResources(t.Code.User, overrides)
-	if err != nil {
-		return apierr.AsInvalid(err)
-	}
-	changed, err := config.ParseJSON([]byte(cmp.Or(confOverrides, "{}")))
-	if err != nil {
-		return apierr.AsInvalid(err)
-	}
-	conf := config.Merge(t.Code.Conf, changed)
-	return cmp.Or(topology.CheckHeap(conf, n.cfg.Conf, user), n.checkRequests(conf, user))
 }
 
 // applyOverrides rewrites a topology's blobs with the overrides of a rebalance. It is called within model.Model.Change.

@@ -39,10 +39,10 @@ func (n *Nimbus) GetTopologyPageInfo(ctx context.Context, id, window string, sys
 	n.detector.AddWorkerErrors(t, faults, storm.NumErrorsChoice_ONE)
 	page := now.Page(stats.WindowOf(window), sys)
 	page.ID, page.Name, page.UptimeSecs, page.Status = t.ID, new(t.Name()), new(t.Uptime(n.now())), new(t.Base.Status.String())
-	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), &conf, t.Base.Owner, new(n.replicasOf(t))
+	page.NumTasks, page.TopologyConf, page.Owner, page.ReplicationCount = new(int32(0)), &conf, t.Base.Owner, new(n.summaries.Replicas(t))
 	page.StormVersion, page.TopologyVersion, page.DebugOptions = t.Code.User.StormVersion, t.Base.TopologyVersion, t.Base.ComponentDebug[t.ID]
 	page.Workers = workerSummaries(t, now.Topology, sys)
-	n.addPageResources(page, t)
+	n.summaries.AddPageResources(page, t)
 	if t.Status != "" {
 		page.SchedStatus = &t.Status
 	}
@@ -153,7 +153,7 @@ func (n *Nimbus) GetSupervisorPageInfo(ctx context.Context, id, host string, sys
 		if sup != id && (id != "" || info.Hostname != host) {
 			continue
 		}
-		page.SupervisorSummaries = append(page.SupervisorSummaries, n.supervisorSummary(sup, info, len(used[sup]), read))
+		page.SupervisorSummaries = append(page.SupervisorSummaries, n.summaries.Supervisor(sup, info, len(used[sup]), read))
 		for _, t := range topologies {
 			if !t.RunsOn(sup) {
 				continue
@@ -171,7 +171,7 @@ func (n *Nimbus) GetSupervisorPageInfo(ctx context.Context, id, host string, sys
 			page.WorkerSummaries = append(page.WorkerSummaries, here...)
 		}
 	}
-	n.addUsage(page.SupervisorSummaries, topologies)
+	n.summaries.AddUsage(page.SupervisorSummaries, topologies)
 	switch {
 	case len(page.SupervisorSummaries) > 0:
 		return page, nil

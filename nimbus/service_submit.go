@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
@@ -41,7 +42,7 @@ func (n *Nimbus) IsTopologyNameAllowed(_ context.Context, name string) (bool, er
 	if err := n.election.CheckLoaded(); err != nil {
 		return false, err
 	}
-	return checkName(name) == nil && n.model.ByName(name) == nil, nil
+	return admission.CheckName(name) == nil && n.model.ByName(name) == nil, nil
 }
 
 // SubmitTopologyWithOpts submits a topology. On success everything is stored durably. After an error nothing is stored, unless the
@@ -53,7 +54,7 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if options == nil {
 		return apierr.Invalid("Cannot submitTopologyWithOpts: SubmitOptions parameter value is null")
 	}
-	if err := checkName(name); err != nil {
+	if err := admission.CheckName(name); err != nil {
 		return err
 	}
 	if n.model.ByName(name) != nil {
@@ -69,7 +70,7 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 	if !uploadedBy(s.Jar, n.guard.User(ctx)) {
 		return n.guard.Record(ctx, name, apierr.Denied(fmt.Sprintf("The JAR was not uploaded by %s", access.CallerOf(ctx))))
 	}
-	if err := n.decideEngines(s); err != nil {
+	if err := n.engines.ForSubmit(s); err != nil {
 		return err
 	}
 	if err := n.credentials.Obtain(ctx, s); err != nil {
@@ -90,7 +91,7 @@ func (n *Nimbus) SubmitTopologyWithOpts(ctx context.Context, name, jar, jsonConf
 
 // prepare checks a submission in Storm's order and makes everything that will be stored.
 func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm.StormTopology, options *storm.SubmitOptions) (*model.Submission, error) {
-	status, err := initialStatus(options.InitialStatus)
+	status, err := admission.InitialStatus(options.InitialStatus)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +99,7 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if err != nil {
 		return nil, apierr.Invalid("The conf of topology %s is not valid: %v", name, err)
 	}
-	if submitted, topo, err = n.validated(ctx, name, submitted, topo); err != nil {
+	if submitted, topo, err = n.admission.Validated(ctx, name, submitted, topo, n.blobs.Has); err != nil {
 		return nil, err
 	}
 	if err := n.checkNamedBlobs(ctx, submitted, topo); err != nil {
@@ -115,7 +116,7 @@ func (n *Nimbus) prepare(ctx context.Context, name, jsonConf string, topo *storm
 	if sub.owner, sub.principal, err = n.submitter(ctx); err != nil {
 		return nil, n.guard.Record(ctx, name, err)
 	}
-	defaults, err := releaseConf(&n.cfg, topo)
+	defaults, err := n.admission.ReleaseConf(topo)
 	if err != nil {
 		return nil, err
 	}

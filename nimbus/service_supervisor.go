@@ -8,6 +8,7 @@ import (
 	"context"
 
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
+	"github.com/gust-stream/gust/nimbus/internal/summary"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -18,13 +19,13 @@ func (n *Nimbus) GetLeader(context.Context) (*storm.NimbusSummary, error) {
 	}
 	list, leader := n.model.Nimbuses()
 	for _, s := range list {
-		if !isNimbus(s, leader) {
+		if !summary.IsNimbus(s, leader) {
 			continue
 		}
-		if !n.Ready() && isNimbus(s, n.self.String()) {
+		if !n.Ready() && summary.IsNimbus(s, n.self.String()) {
 			return nil, nil
 		}
-		return n.shown(s, true), nil
+		return n.summaries.Nimbus(s, true), nil
 	}
 	return nil, nil
 }

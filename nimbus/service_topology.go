@@ -53,7 +53,7 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *model.Topology, options *s
 		return nil, err
 	}
 	n.detector.AddWorkerErrors(t, faults, choice)
-	replicas := n.replicasOf(t)
+	replicas := n.summaries.Replicas(t)
 	info := &storm.TopologyInfo{
 		ID: t.ID, Name: t.Name(), UptimeSecs: t.Uptime(n.now()), Executors: now.ExecutorSummaries(), Status: t.Base.Status.String(),
 		Errors: faults, ComponentDebug: t.Base.ComponentDebug, StormVersion: t.Code.User.StormVersion, Owner: t.Base.Owner,
@@ -62,6 +62,6 @@ func (n *Nimbus) topologyInfo(ctx context.Context, t *model.Topology, options *s
 	if t.Status != "" {
 		info.SchedStatus = &t.Status
 	}
-	n.addInfoResources(info, t)
+	n.summaries.AddInfoResources(info, t)
 	return info, nil
 }

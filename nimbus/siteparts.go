@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/blobstore"
+	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/stateapi"
@@ -86,7 +87,7 @@ func (s siteIntake) Topology(ctx context.Context, d span.Delivery, part span.Sha
 	}
 	comes := func(key string) bool { return blobstore.CheckKey(key) == nil }
 	err = cmp.Or(
-		checkName(sub.name), config.ValidateOwn(shipped), n.checkWhole(shipped, user, comes), topology.CheckSize(c.Conf, n.cfg.Conf, user),
+		admission.CheckName(sub.name), config.ValidateOwn(shipped), n.admission.CheckWhole(shipped, user, comes), topology.CheckSize(c.Conf, n.cfg.Conf, user),
 	)
 	if err != nil {
 		return nil, err

@@ -12,11 +12,13 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/nimbus/internal/admission"
 	"github.com/gust-stream/gust/nimbus/internal/blobsync"
 	"github.com/gust-stream/gust/nimbus/internal/catalog"
 	"github.com/gust-stream/gust/nimbus/internal/cleanup"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/election"
+	"github.com/gust-stream/gust/nimbus/internal/engines"
 	"github.com/gust-stream/gust/nimbus/internal/eventlog"
 	"github.com/gust-stream/gust/nimbus/internal/failure"
 	"github.com/gust-stream/gust/nimbus/internal/health"
@@ -29,6 +31,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/scheduling"
 	"github.com/gust-stream/gust/nimbus/internal/states"
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
+	"github.com/gust-stream/gust/nimbus/internal/summary"
 )
 
 // createParts creates each part with its settings.
@@ -55,6 +58,8 @@ func (n *Nimbus) createParts() {
 	})
 	n.scaleout = scaleout.New()
 	n.plugins = plugins.New(cfg.pluginHost(), n.log)
+	n.admission = &admission.Checker{Conf: cfg.Conf, Version: cfg.Version, Plugins: n.plugins}
+	n.engines = &engines.Chooser{Version: cfg.Version, NoJava: cfg.NoJava, Model: n.model, Blobs: n.blobs, Log: n.log}
 	n.credentials = credentials.New(credentials.Config{
 		TokenLifetime: cfg.tokenLifetime, Format: cluster.FormatOf(cfg.Conf),
 		RenewEvery: time.Duration(max(cfg.Conf.Int(config.NimbusCredentialRenewersFreqSecs, 600), 1)) * time.Second,
@@ -68,6 +73,7 @@ func (n *Nimbus) createParts() {
 		Seeds: len(cfg.Conf.Strings(config.NimbusSeeds)), SyncEvery: time.Duration(cfg.Conf.Int(config.NimbusCodeSyncFreqSecs, 120)) * time.Second,
 		Nimbuses: cfg.clients.nimbuses,
 	})
+	n.summaries = &summary.Builder{Conf: cfg.Conf, Model: n.model, Blobs: n.blobsync, Now: n.now}
 	n.cleaner = cleanup.New(cleanup.Config{
 		BlobDelay: cfg.BlobDelay, HistoryKeep: cfg.HistoryKeep, InboxEvery: cfg.InboxEvery, InboxKeep: cfg.InboxKeep,
 		MonitorEvery: cfg.MonitorEvery,
@@ -80,7 +86,7 @@ func (n *Nimbus) connectParts() {
 	self := func() cluster.NimbusID { return n.self }
 	n.election.Deps = election.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobsync, Events: n.events, Scheduling: n.scheduling, Log: n.log, Self: self,
-		Summary: n.summary, TakeOver: n.takeOver, ProbeTLS: n.cfg.tlsOnly(),
+		Summary: n.ownEntry, TakeOver: n.takeOver, ProbeTLS: n.cfg.tlsOnly(),
 	}
 	n.detector.Deps = failure.Deps{
 		Model: n.model, Events: n.events, Leader: n.election, Replication: n.replication, Scheduling: n.scheduling, Log: n.log,
@@ -97,13 +103,13 @@ func (n *Nimbus) connectParts() {
 	if n.plugins.MapsRacks() {
 		n.scheduling.Racks = n.plugins
 	}
-	n.plugins.Deps = plugins.Deps{Events: n.events, Leader: n.election, Scheduling: n.scheduling, Log: n.log, Now: n.now, Summary: n.clusterSummary}
+	n.plugins.Deps = plugins.Deps{Events: n.events, Leader: n.election, Scheduling: n.scheduling, Log: n.log, Now: n.now, Summary: n.summaries.Cluster}
 	n.replication.Deps = replication.Deps{
 		Model: n.model, Detector: n.detector, Events: n.events, Leader: n.election, Migration: n.migration, Scheduling: n.scheduling,
 		Sites: sites, States: n.states, Log: n.log, Now: n.now,
 	}
 	n.stateCalls.Deps = states.Deps{
-		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: checkName, Submitter: n.submitter,
+		Model: n.model, Store: n.states, Leader: n.election, Replication: n.replication, CheckName: admission.CheckName, Submitter: n.submitter,
 		Cluster: n.cluster,
 		Allows: func(ctx context.Context, scope statecall.Scope, running *model.Topology) bool {
 			return n.guard.AllowsStates(ctx, scope, running)

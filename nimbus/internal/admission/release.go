@@ -2,7 +2,7 @@
 
 // The Storm release that a topology's Java workers run: that of the Storm home, or one from supervisor.worker.version.classpath.map.
 
-package nimbus
+package admission
 
 import (
 	"cmp"
@@ -20,44 +20,44 @@ import (
 )
 
 // releaseOf returns the release for a topology, and false if none has its major version.
-func releaseOf(cfg *Config, topo *storm.StormTopology) (stormver.Release, bool) {
-	wanted := cmp.Or(topo.GetStormVersion(), cfg.Conf.String(config.SupervisorWorkerDefaultVersion, ""), cfg.Version)
-	return stormver.Choose(cfg.Conf.Map(config.SupervisorWorkerVersionClasspathMap), cfg.Version, wanted)
+func (c *Checker) releaseOf(topo *storm.StormTopology) (stormver.Release, bool) {
+	wanted := cmp.Or(topo.GetStormVersion(), c.Conf.String(config.SupervisorWorkerDefaultVersion, ""), c.Version)
+	return stormver.Choose(c.Conf.Map(config.SupervisorWorkerVersionClasspathMap), c.Version, wanted)
 }
 
 // checkRelease refuses a topology whose workers could not start. One that names no version may need no Java, and is accepted.
-func checkRelease(cfg *Config, topo *storm.StormTopology) error {
+func (c *Checker) checkRelease(topo *storm.StormTopology) error {
 	version := topo.GetStormVersion()
 	if version == "" {
 		return nil
 	}
 	major := func(v string) string { m, _, _ := strings.Cut(v, "."); return m }
-	release, found := releaseOf(cfg, topo)
-	if !found && major(version) != major(cfg.Version) {
-		known := append(slices.Sorted(maps.Keys(cfg.Conf.Map(config.SupervisorWorkerVersionClasspathMap))), cfg.Version)
+	release, found := c.releaseOf(topo)
+	if !found && major(version) != major(c.Version) {
+		known := append(slices.Sorted(maps.Keys(c.Conf.Map(config.SupervisorWorkerVersionClasspathMap))), c.Version)
 		return apierr.Invalid("Topology submitted with storm version %s but could not find a configured compatible version to use [%s]. "+
 			"Add that release to %s on Nimbus and on the supervisors", version, strings.Join(known, ", "), config.SupervisorWorkerVersionClasspathMap)
 	}
-	if cluster.FormatOf(cfg.Conf) == cluster.Zstd && stormver.Parse(release.Version).Before(3, 0) {
+	if cluster.FormatOf(c.Conf) == cluster.Zstd && stormver.Parse(release.Version).Before(3, 0) {
 		return apierr.Invalid("The topology would run on Storm %s, which cannot read the Zstd state that %s asks for. "+
 			"Set that key to org.apache.storm.serialization.ZstdBridgeThriftSerializationDelegate", release.Version, config.StormMetaSerializationDelegate)
 	}
 	return nil
 }
 
-// releaseConf returns the conf from which a topology takes its defaults. A release from the map has defaults of its own. If its JARs are
+// ReleaseConf returns the conf from which a topology takes its defaults. A release from the map has defaults of its own. If its JARs are
 // only on the supervisors, Nimbus's defaults serve from Storm 2 on, but older workers crash on them.
-func releaseConf(cfg *Config, topo *storm.StormTopology) (config.Conf, error) {
-	release, _ := releaseOf(cfg, topo)
+func (c *Checker) ReleaseConf(topo *storm.StormTopology) (config.Conf, error) {
+	release, _ := c.releaseOf(topo)
 	if release.Entry == "" {
-		return cfg.Conf, nil
+		return c.Conf, nil
 	}
-	conf, err := config.ForRelease(cfg.Conf, release.Entry)
+	conf, err := config.ForRelease(c.Conf, release.Entry)
 	switch {
 	case err == nil:
 		return conf, nil
 	case errors.Is(err, fs.ErrNotExist) && (topo.GetStormVersion() == "" || !stormver.Parse(release.Version).Before(2, 0)):
-		return cfg.Conf, nil
+		return c.Conf, nil
 	}
 	return nil, apierr.Invalid("Nimbus cannot read the defaults of Storm %s from its entry in %s: %v",
 		release.Version, config.SupervisorWorkerVersionClasspathMap, err)

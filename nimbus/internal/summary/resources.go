@@ -1,38 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The checks, warnings and figures that Nimbus has in addition under the resource-aware scheduler.
+// The resources that topologies request and are assigned. Most of these figures exist only under the resource-aware scheduler.
 
-package nimbus
+package summary
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/model"
-	"github.com/gust-stream/gust/nimbus/scheduler"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
 
-// checkSchedulerConf refuses settings of the resource-aware scheduler that Nimbus could not carry out.
-func checkSchedulerConf(conf config.Conf) error {
-	if !topology.ResourceAware(conf) {
-		return nil
-	}
-	_, err := scheduler.PoolsFrom(conf)
-	return err
-}
-
-// checkRequests refuses a topology that the resource-aware scheduler could never place. own is the conf that was submitted or saved.
-func (n *Nimbus) checkRequests(own config.Conf, user *storm.StormTopology) error {
-	if !topology.ResourceAware(n.cfg.Conf) {
-		return nil
-	}
-	return topology.CheckRequests(config.Merge(n.cfg.Conf, own), user)
-}
-
-// addUsage fills in the resources that are assigned on each supervisor. What remains counts as fragmented if it is too little for an
+// AddUsage fills in the resources that are assigned on each supervisor. What remains counts as fragmented if it is too little for an
 // executor and an acker with the default requests.
-func (n *Nimbus) addUsage(summaries []*storm.SupervisorSummary, topologies []*model.Topology) {
-	conf := n.cfg.Conf
+func (b *Builder) AddUsage(summaries []*storm.SupervisorSummary, topologies []*model.Topology) {
+	conf := b.Conf
 	if !topology.ResourceAware(conf) {
 		return
 	}
@@ -75,9 +60,9 @@ func addWorkers(byID map[string]*storm.SupervisorSummary, t *model.Topology) {
 	}
 }
 
-// addInfoResources fills in what a topology requests and what it is assigned.
-func (n *Nimbus) addInfoResources(info *storm.TopologyInfo, t *model.Topology) {
-	if !topology.ResourceAware(n.cfg.Conf) {
+// AddInfoResources fills in what a topology requests and what it is assigned.
+func (b *Builder) AddInfoResources(info *storm.TopologyInfo, t *model.Topology) {
+	if !topology.ResourceAware(b.Conf) {
 		return
 	}
 	wanted, given := requested(t), assigned(t)
@@ -85,9 +70,9 @@ func (n *Nimbus) addInfoResources(info *storm.TopologyInfo, t *model.Topology) {
 	info.AssignedMemonheap, info.AssignedMemoffheap, info.AssignedCPU = &given.OnHeap, &given.OffHeap, &given.CPU
 }
 
-// addPageResources is addInfoResources for a page, which also divides the memory into shared and regular.
-func (n *Nimbus) addPageResources(page *storm.TopologyPageInfo, t *model.Topology) {
-	if !topology.ResourceAware(n.cfg.Conf) {
+// AddPageResources is AddInfoResources for a page, which also divides the memory into shared and regular.
+func (b *Builder) AddPageResources(page *storm.TopologyPageInfo, t *model.Topology) {
+	if !topology.ResourceAware(b.Conf) {
 		return
 	}
 	wanted, given := requested(t), assigned(t)
@@ -115,12 +100,50 @@ func (n *Nimbus) addPageResources(page *storm.TopologyPageInfo, t *model.Topolog
 	page.AssignedSharedOffHeapMemory, page.AssignedRegularOffHeapMemory = &givenShared.OffHeap, new(given.OffHeap-givenShared.OffHeap)
 }
 
-// withGuarantee adds an owner's pool, which may be nil, to their summary.
-func withGuarantee(s *storm.OwnerResourceSummary, pool map[string]float64) *storm.OwnerResourceSummary {
-	if pool != nil {
-		memory, cpu := pool[scheduler.PoolMemory], pool[scheduler.PoolCPU]
-		s.MemoryGuarantee, s.MemoryGuaranteeRemaining = &memory, new(memory-s.GetMemoryUsage())
-		s.CPUGuarantee, s.CPUGuaranteeRemaining = &cpu, new(cpu-s.GetCPUUsage())
+// amounts are memory in MB, CPU in percent of a core, and other resources by name.
+type amounts struct {
+	OnHeap, OffHeap, CPU float64
+	Other                map[string]float64
+}
+
+// requested returns the resources that a topology's executors request, including memory that components share.
+func requested(t *model.Topology) amounts {
+	sum := amounts{Other: map[string]float64{}}
+	for _, id := range t.Executors {
+		r := t.Code.Requests[t.Components[id]]
+		sum.OnHeap += r.OnHeap
+		sum.OffHeap += r.OffHeap
+		sum.CPU += r.CPU
+		for name, v := range r.Other {
+			sum.Other[name] += v
+		}
 	}
-	return s
+	for _, shared := range t.Code.User.SharedMemory {
+		sum.OnHeap += shared.GetOnHeap()
+		sum.OffHeap += shared.GetOffHeapWorker() + shared.GetOffHeapNode()
+	}
+	return sum
+}
+
+// assigned returns the resources assigned to a topology's workers.
+func assigned(t *model.Topology) amounts {
+	sum := amounts{Other: map[string]float64{}}
+	if t.Assignment == nil {
+		return sum
+	}
+	for _, r := range t.Assignment.WorkerResources {
+		sum.OnHeap += r.GetMemOnHeap()
+		sum.OffHeap += r.GetMemOffHeap()
+		sum.CPU += r.GetCPU()
+		for name, v := range r.Resources {
+			sum.Other[name] += v
+		}
+	}
+	for _, shared := range t.NodeSharedMemory(t.Assignment) {
+		sum.OffHeap += shared
+	}
+	maps.DeleteFunc(sum.Other, func(name string, _ float64) bool {
+		return slices.Contains([]string{"cpu.pcore.percent", "onheap.memory.mb", "offheap.memory.mb", "memory.mb"}, name)
+	})
+	return sum
 }

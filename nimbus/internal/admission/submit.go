@@ -2,25 +2,25 @@
 
 // The checks of a submit that go beyond single conf keys and the structure of the topology.
 
-package nimbus
+package admission
 
 import (
 	"cmp"
-	"math"
+	"context"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
 
-func initialStatus(asked storm.TopologyInitialStatus) (storm.TopologyStatus, error) {
+// InitialStatus returns the status with which a submitted topology starts.
+func InitialStatus(asked storm.TopologyInitialStatus) (storm.TopologyStatus, error) {
 	switch asked {
 	case storm.TopologyInitialStatus_ACTIVE:
 		return storm.TopologyStatus_ACTIVE, nil
@@ -31,73 +31,97 @@ func initialStatus(asked storm.TopologyInitialStatus) (storm.TopologyStatus, err
 	}
 }
 
-// checkName refuses a name that breaks Storm's rule or cannot be part of a blob key. Storm detects the latter only when it stores
-// the topology, and then reports an internal error.
-func checkName(name string) error {
-	if err := topology.CheckName(name); err != nil {
-		return err
+// Validated returns a submitted conf and topology as the validator plug-in leaves them, and checks them before and afterwards.
+// has reports whether a blob exists.
+func (c *Checker) Validated(
+	ctx context.Context, name string, conf config.Conf, topo *storm.StormTopology, has func(key string) bool,
+) (config.Conf, *storm.StormTopology, error) {
+	if !c.Plugins.Validates() {
+		return conf, topo, c.checkSubmitted(conf, topo, has)
 	}
-	longest := model.CodeKey(newTopologyID(name, math.MaxInt32, time.Unix(math.MaxInt32, 0)))
-	if err := blobstore.CheckKey(longest); err != nil {
-		return apierr.Invalid("Topology name '%s' is not valid. It is part of the names of blobs: %v", strings.ToValidUTF8(name, "?"), err)
+	if err := c.checkKeys(conf, topo); err != nil {
+		return nil, nil, err
 	}
-	return nil
+	conf, topo, err := c.Plugins.Validate(ctx, name, conf, topo)
+	if err != nil {
+		return nil, nil, err
+	}
+	return conf, topo, c.checkSubmitted(conf, topo, has)
 }
 
 // checkSubmitted validates the submitted conf and topology before anything is derived from them.
-func (n *Nimbus) checkSubmitted(submitted config.Conf, topo *storm.StormTopology) error {
-	if err := n.checkKeys(submitted, topo); err != nil {
+func (c *Checker) checkSubmitted(submitted config.Conf, topo *storm.StormTopology, has func(key string) bool) error {
+	if err := c.checkKeys(submitted, topo); err != nil {
 		return err
 	}
-	return n.checkWhole(submitted, topo, n.blobs.Has)
+	return c.CheckWhole(submitted, topo, has)
 }
 
 // checkKeys is the part of checkSubmitted that comes before a validator plug-in.
-func (n *Nimbus) checkKeys(submitted config.Conf, topo *storm.StormTopology) error {
+func (c *Checker) checkKeys(submitted config.Conf, topo *storm.StormTopology) error {
 	if topo == nil {
 		return apierr.Invalid("The topology is missing")
 	}
-	return apierr.AsInvalid(cmp.Or(config.ValidateTopology(n.withoutOwnRacks(submitted)), config.ValidateOwn(submitted)))
+	return apierr.AsInvalid(cmp.Or(config.ValidateTopology(c.withoutOwnRacks(submitted)), config.ValidateOwn(submitted)))
 }
 
-// checkWhole refuses a conf and a topology that are invalid in combination. has reports whether a blob exists.
-func (n *Nimbus) checkWhole(submitted config.Conf, topo *storm.StormTopology, has func(key string) bool) error {
-	if n.cfg.Conf.Bool(config.StormDisableSymlinks, false) && len(model.BlobMap(submitted)) > 0 {
+// withoutOwnRacks removes the rack mapping from a submitted conf if it is Nimbus's own. Clients often submit their whole storm.yaml,
+// and the check of that key knows only Storm's classes.
+func (c *Checker) withoutOwnRacks(submitted config.Conf) config.Conf {
+	const key = config.StormNetworkTopographyPlugin
+	if c.Plugins.MapsRacks() && submitted.Class(key) == c.Conf.Class(key) {
+		submitted = maps.Clone(submitted)
+		delete(submitted, key)
+	}
+	return submitted
+}
+
+// CheckWhole refuses a conf and a topology that are invalid in combination. has reports whether a blob exists.
+func (c *Checker) CheckWhole(submitted config.Conf, topo *storm.StormTopology, has func(key string) bool) error {
+	if c.Conf.Bool(config.StormDisableSymlinks, false) && len(model.BlobMap(submitted)) > 0 {
 		return apierr.Invalid("symlinks are disabled so blobs are not supported but %s is set", config.TopologyBlobstoreMap)
 	}
-	if err := cmp.Or(n.checkClasses(submitted), topology.CheckDataflow(submitted, topo)); err != nil {
+	if err := cmp.Or(c.checkClasses(submitted), topology.CheckDataflow(submitted, topo)); err != nil {
 		return err
 	}
 	if _, err := config.ParseStragglerPolicy(submitted[config.GustStragglerPolicy]); err != nil {
 		return apierr.AsInvalid(err)
 	}
-	if err := topology.CheckHeap(submitted, n.cfg.Conf, topo); err != nil {
+	if err := topology.CheckHeap(submitted, c.Conf, topo); err != nil {
 		return apierr.AsInvalid(err)
 	}
-	if err := n.checkRequests(submitted, topo); err != nil {
+	if err := c.checkRequests(submitted, topo); err != nil {
 		return apierr.AsInvalid(err)
 	}
 	if err := checkBlobs(submitted, topo, has); err != nil {
 		return err
 	}
-	return checkRelease(&n.cfg, topo)
+	return c.checkRelease(topo)
 }
 
 // checkClasses refuses a scheduling strategy that is neither Storm's nor named by Nimbus's conf, so that a caller cannot supply an
 // arbitrary class name.
-func (n *Nimbus) checkClasses(submitted config.Conf) error {
+func (c *Checker) checkClasses(submitted config.Conf) error {
 	name := config.Strategy(submitted)
-	if config.AllowsStrategy(n.cfg.Conf, name) {
+	if config.AllowsStrategy(c.Conf, name) {
 		return nil
 	}
 	advice := ""
 	known := config.KnownClasses(config.TopologySchedulerStrategy)
 	if i := slices.IndexFunc(known, func(class string) bool { return strings.HasSuffix(class, "."+name) }); i >= 0 {
 		advice = "; use the full class name, " + known[i]
-	} else if topology.ResourceAware(n.cfg.Conf) {
+	} else if topology.ResourceAware(c.Conf) {
 		advice = "; to allow it, add it to " + config.NimbusSchedulerStrategyClassWhitelist + " on Nimbus"
 	}
 	return apierr.Invalid("%s '%s' is not a known strategy%s", config.TopologySchedulerStrategy, name, advice)
+}
+
+// checkRequests refuses a topology that the resource-aware scheduler could never place. own is the conf that was submitted or saved.
+func (c *Checker) checkRequests(own config.Conf, user *storm.StormTopology) error {
+	if !topology.ResourceAware(c.Conf) {
+		return nil
+	}
+	return topology.CheckRequests(config.Merge(c.Conf, own), user)
 }
 
 // checkBlobs checks that every blob that the topology names exists, and that its local name stays inside the worker's directory.

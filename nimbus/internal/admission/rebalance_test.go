@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-package nimbus
+package admission
 
 import (
 	"fmt"
@@ -21,7 +21,7 @@ func TestTheRebalancesOfADataflow(t *testing.T) {
 		"but 1 were asked for":     {NumWorkers: new(int32(1))},
 		"from 2 to 4 workers":      {NumWorkers: new(int32(5))},
 	} {
-		got := fmt.Sprint(adaptToDataflow(flow, o))
+		got := fmt.Sprint(AdaptToDataflow(flow, o))
 		if o.WaitSecs != nil {
 			got += fmt.Sprint(", wait ", *o.WaitSecs)
 		}

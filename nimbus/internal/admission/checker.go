@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The Checker: its settings and its collaborators.
+
+package admission
+
+import (
+	"context"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// Checker checks requests against the settings of one Nimbus. It is safe for concurrent use.
+type Checker struct {
+	// Conf is Nimbus's whole conf, and Version is the Storm release that Nimbus reports.
+	Conf    config.Conf
+	Version string
+	Plugins Plugins
+}
+
+// Plugins is what this package needs from package plugins.
+type Plugins interface {
+	MapsRacks() bool
+	Validate(ctx context.Context, name string, conf config.Conf, topo *storm.StormTopology) (config.Conf, *storm.StormTopology, error)
+	Validates() bool
+}
