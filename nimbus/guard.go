@@ -87,9 +87,9 @@ func (n *Nimbus) packPart(ctx context.Context, asked span.Proved[span.Addressee]
 	if err != nil || !n.guard.Secured() {
 		return parcel, err
 	}
-	blob, err := n.blobDownloads.end(parcel.Session)
+	blob, err := n.transfers.blobDownloads.end(parcel.Session)
 	if err == nil {
-		n.blobDownloads.open(n.guard.Session(ctx, parcel.Session), blob, n.now())
+		n.transfers.blobDownloads.open(n.guard.Session(ctx, parcel.Session), blob, n.now())
 	}
 	return parcel, err
 }

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -48,12 +47,6 @@ import (
 	"github.com/gust-stream/gust/nimbus/internal/statistics"
 	"github.com/gust-stream/gust/nimbus/internal/summary"
 	"github.com/gust-stream/gust/thrift/rpc"
-)
-
-// These limit the number of open transfers.
-const (
-	maxTransfers = 4096
-	maxListings  = 1024
 )
 
 // Deps holds the dependencies of Nimbus. The caller opens Cluster and Blobs, and closes them.
@@ -109,15 +102,11 @@ type Nimbus struct {
 	// unguarded is the reason why the conf's access rules cannot be enforced, or nil.
 	unguarded error
 
-	server  *rpc.Server
-	tls     *rpc.Server // nil if no TLS port is configured
-	inbox   inbox
-	history *history
-
-	uploads       *sessions[*os.File]
-	blobUploads   *sessions[*blobUpload]
-	blobDownloads *sessions[*blobstore.Blob]
-	blobLists     *sessions[[]string]
+	server    *rpc.Server
+	tls       *rpc.Server // nil if no TLS port is configured
+	inbox     inbox
+	history   *history
+	transfers transfers
 
 	started time.Time
 	// submitted counts submits, and supplies the number in each topology id.
@@ -160,10 +149,7 @@ func New(cfg Config, deps Deps) *Nimbus {
 		}
 		return deps.Files.Share()
 	}
-	n.uploads = newSessions(cfg.SessionTimeout, maxTransfers, share(), dropUpload)
-	n.blobUploads = newSessions(cfg.SessionTimeout, maxTransfers, share(), func(u *blobUpload) { u.upload.Abort() })
-	n.blobDownloads = newSessions(cfg.SessionTimeout, maxTransfers, share(), func(b *blobstore.Blob) { _ = b.Close() })
-	n.blobLists = newSessions(cfg.SessionTimeout, maxListings, nil, func([]string) {})
+	n.transfers = newTransfers(cfg.SessionTimeout, share)
 	server := cfg.Server
 	server.Files = share()
 	server.MaxEncoded = rpc.LargeFrame
@@ -254,7 +240,7 @@ func (n *Nimbus) run(ctx context.Context) error {
 	if err := n.history.load(); err != nil {
 		n.log.Warn("the history of killed topologies is not readable; starting a new one", zap.Error(err))
 	}
-	defer n.closeTransfers()
+	defer n.transfers.close()
 	group, ctx := errgroup.WithContext(ctx)
 	if n.plugins.Start(ctx, group) { // A Nimbus that cannot load its plug-ins must not take part in the election.
 		for _, job := range n.jobs() {

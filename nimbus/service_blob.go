@@ -63,7 +63,7 @@ func (n *Nimbus) BeginUpdateBlob(ctx context.Context, key string) (string, error
 
 func (n *Nimbus) openUpload(ctx context.Context, key string, upload *blobstore.Upload, fresh bool) (session string) {
 	session = uuid.NewString()
-	n.blobUploads.open(n.guard.Session(ctx, session), &blobUpload{key: key, fresh: fresh, upload: upload}, n.now())
+	n.transfers.blobUploads.open(n.guard.Session(ctx, session), &blobUpload{key: key, fresh: fresh, upload: upload}, n.now())
 	return session
 }
 
@@ -76,7 +76,7 @@ type blobUpload struct {
 
 // UploadBlobChunk adds bytes to a blob.
 func (n *Nimbus) UploadBlobChunk(ctx context.Context, session string, chunk []byte) error {
-	return n.blobUploads.use(n.guard.Session(ctx, session), n.now(), func(u **blobUpload) error {
+	return n.transfers.blobUploads.use(n.guard.Session(ctx, session), n.now(), func(u **blobUpload) error {
 		_, err := (*u).upload.Write(chunk)
 		return err
 	})
@@ -85,7 +85,7 @@ func (n *Nimbus) UploadBlobChunk(ctx context.Context, session string, chunk []by
 // FinishBlobUpload durably stores an uploaded blob. It also registers and replicates it, so that a crash before the client's
 // createStateInZookeeper cannot lose an acknowledged blob.
 func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
-	u, err := n.blobUploads.end(n.guard.Session(ctx, session))
+	u, err := n.transfers.blobUploads.end(n.guard.Session(ctx, session))
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (n *Nimbus) FinishBlobUpload(ctx context.Context, session string) error {
 
 // CancelBlobUpload cancels an upload.
 func (n *Nimbus) CancelBlobUpload(ctx context.Context, session string) error {
-	u, err := n.blobUploads.end(n.guard.Session(ctx, session))
+	u, err := n.transfers.blobUploads.end(n.guard.Session(ctx, session))
 	if err != nil {
 		return err
 	}
@@ -176,14 +176,14 @@ func (n *Nimbus) BeginBlobDownload(ctx context.Context, key string) (*storm.Begi
 		return nil, apierr.FromBlobStore(key, err)
 	}
 	session := uuid.NewString()
-	n.blobDownloads.open(n.guard.Session(ctx, session), blob, n.now())
+	n.transfers.blobDownloads.open(n.guard.Session(ctx, session), blob, n.now())
 	return &storm.BeginDownloadResult_{Version: blob.Version, Session: session, DataSize: &blob.Size}, nil
 }
 
 // DownloadBlobChunk returns the next bytes of a blob. An empty result means that the download is complete, and ends the session.
 func (n *Nimbus) DownloadBlobChunk(ctx context.Context, session string) ([]byte, error) {
 	chunk := make([]byte, downloadChunk)
-	err := n.blobDownloads.use(n.guard.Session(ctx, session), n.now(), func(blob **blobstore.Blob) error {
+	err := n.transfers.blobDownloads.use(n.guard.Session(ctx, session), n.now(), func(blob **blobstore.Blob) error {
 		got, err := io.ReadFull(*blob, chunk)
 		chunk = chunk[:got]
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
@@ -195,7 +195,7 @@ func (n *Nimbus) DownloadBlobChunk(ctx context.Context, session string) ([]byte,
 		return nil, fmt.Errorf("download a blob: %w", err)
 	}
 	if len(chunk) == 0 {
-		if blob, err := n.blobDownloads.end(n.guard.Session(ctx, session)); err == nil {
+		if blob, err := n.transfers.blobDownloads.end(n.guard.Session(ctx, session)); err == nil {
 			_ = blob.Close() // only read
 		}
 	}
@@ -230,10 +230,10 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 			}
 		}
 		session = uuid.NewString()
-		n.blobLists.open(n.guard.Session(ctx, session), keys, n.now())
+		n.transfers.blobLists.open(n.guard.Session(ctx, session), keys, n.now())
 	}
 	var page []string
-	err := n.blobLists.use(n.guard.Session(ctx, session), n.now(), func(rest *[]string) error {
+	err := n.transfers.blobLists.use(n.guard.Session(ctx, session), n.now(), func(rest *[]string) error {
 		page = (*rest)[:min(listedKeys, len(*rest))]
 		*rest = (*rest)[len(page):]
 		return nil
@@ -242,7 +242,7 @@ func (n *Nimbus) ListBlobs(ctx context.Context, session string) (*storm.ListBlob
 		return nil, fmt.Errorf("list blobs: %w", err)
 	}
 	if len(page) == 0 {
-		_, _ = n.blobLists.end(n.guard.Session(ctx, session)) // it may have expired already
+		_, _ = n.transfers.blobLists.end(n.guard.Session(ctx, session)) // it may have expired already
 		page = []string{}
 	}
 	return &storm.ListBlobsResult_{Keys: page, Session: session}, nil

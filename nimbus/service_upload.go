@@ -21,13 +21,13 @@ func (n *Nimbus) BeginFileUpload(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	n.uploads.open(n.guard.Session(ctx, file.Name()), file, n.now())
+	n.transfers.uploads.open(n.guard.Session(ctx, file.Name()), file, n.now())
 	return file.Name(), nil
 }
 
 // UploadChunk adds bytes to a file in the inbox.
 func (n *Nimbus) UploadChunk(ctx context.Context, location string, chunk []byte) error {
-	return n.uploads.use(n.guard.Session(ctx, location), n.now(), func(file **os.File) error {
+	return n.transfers.uploads.use(n.guard.Session(ctx, location), n.now(), func(file **os.File) error {
 		if _, err := (*file).Write(chunk); err != nil {
 			return fmt.Errorf("write uploaded jar: %w", err)
 		}
@@ -37,7 +37,7 @@ func (n *Nimbus) UploadChunk(ctx context.Context, location string, chunk []byte)
 
 // FinishFileUpload closes a file in the inbox. It need not survive a crash: the submit that follows makes the durable copy.
 func (n *Nimbus) FinishFileUpload(ctx context.Context, location string) error {
-	file, err := n.uploads.end(n.guard.Session(ctx, location))
+	file, err := n.transfers.uploads.end(n.guard.Session(ctx, location))
 	if err != nil {
 		return err
 	}

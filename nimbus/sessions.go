@@ -6,10 +6,12 @@ package nimbus
 
 import (
 	"errors"
+	"os"
 	"sync"
 	"time"
 
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/guard"
 )
@@ -157,17 +159,42 @@ func (s *sessions[T]) dropWhere(want func(*session[T]) bool) {
 	}
 }
 
-func (n *Nimbus) expireTransfers() {
-	now := n.now()
-	n.uploads.expire(now)
-	n.blobUploads.expire(now)
-	n.blobDownloads.expire(now)
-	n.blobLists.expire(now)
+// These limit the number of open transfers.
+const (
+	maxTransfers = 4096
+	maxListings  = 1024
+)
+
+// transfers holds a table for each kind of transfer.
+type transfers struct {
+	uploads       *sessions[*os.File]
+	blobUploads   *sessions[*blobUpload]
+	blobDownloads *sessions[*blobstore.Blob]
+	blobLists     *sessions[[]string]
 }
 
-func (n *Nimbus) closeTransfers() {
-	n.uploads.close()
-	n.blobUploads.close()
-	n.blobDownloads.close()
-	n.blobLists.close()
+// newTransfers returns empty tables. files returns the file descriptors that one table may use, or nil for no limit.
+func newTransfers(ttl time.Duration, files func() *openfiles.Share) transfers {
+	return transfers{
+		uploads:       newSessions(ttl, maxTransfers, files(), dropUpload),
+		blobUploads:   newSessions(ttl, maxTransfers, files(), func(u *blobUpload) { u.upload.Abort() }),
+		blobDownloads: newSessions(ttl, maxTransfers, files(), func(b *blobstore.Blob) { _ = b.Close() }),
+		blobLists:     newSessions(ttl, maxListings, nil, func([]string) {}),
+	}
+}
+
+// expire drops the transfers that their clients have abandoned.
+func (t *transfers) expire(now time.Time) {
+	t.uploads.expire(now)
+	t.blobUploads.expire(now)
+	t.blobDownloads.expire(now)
+	t.blobLists.expire(now)
+}
+
+// close drops all transfers.
+func (t *transfers) close() {
+	t.uploads.close()
+	t.blobUploads.close()
+	t.blobDownloads.close()
+	t.blobLists.close()
 }

@@ -148,6 +148,6 @@ func (s siteIntake) Offer(part span.Share) (session string, size int64, err erro
 		return "", 0, err
 	}
 	session = uuid.NewString()
-	n.blobDownloads.open(session, &blobstore.Blob{File: file}, n.now())
+	n.transfers.blobDownloads.open(session, &blobstore.Blob{File: file}, n.now())
 	return session, int64(len(text)), nil
 }

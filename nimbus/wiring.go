@@ -146,7 +146,7 @@ func (n *Nimbus) connectParts() {
 	n.cleaner.Deps = cleanup.Deps{
 		Model: n.model, Store: n.cluster, Blobs: n.blobs, Catalog: n.catalog, History: n.history, Inbox: n.inbox, Leader: n.election,
 		Replication: n.replication, States: n.states, Statistics: n.statistics, Log: n.log, Now: n.now,
-		ExpireTransfers: n.expireTransfers, MayDelete: n.userMayDelete,
+		ExpireTransfers: func() { n.transfers.expire(n.now()) }, MayDelete: n.userMayDelete,
 	}
 }
 

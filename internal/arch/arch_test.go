@@ -7,6 +7,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"os"
 	"path"
@@ -22,6 +23,9 @@ const module = "github.com/gust-stream/gust/"
 
 // maxLines is the length at which a hand-written file is too long to read in one sitting.
 const maxLines = 800
+
+// maxNimbusMethods leaves the type Nimbus room for the Thrift calls, their helpers and the wiring, but not for the work of a part.
+const maxNimbusMethods = 120
 
 // source is one parsed Go file of the product, its path relative to the module's root.
 type source struct {
@@ -141,6 +145,25 @@ func TestFiles(t *testing.T) {
 		if len(files) != 1 {
 			t.Errorf("package %s has %d docs, not one: %v", pkg, len(files), files)
 		}
+	}
+}
+
+// TestNimbusStaysSmall counts the methods of nimbus.Nimbus, except for those of tests and the forwarding methods in deprecated.go.
+func TestNimbusStaysSmall(t *testing.T) {
+	t.Parallel()
+	methods := 0
+	for _, s := range sources(t) {
+		if s.pkg() != "nimbus" || s.test() || path.Base(s.path) == "deprecated.go" {
+			continue
+		}
+		for _, decl := range s.file.Decls {
+			if f, ok := decl.(*ast.FuncDecl); ok && f.Recv != nil && strings.TrimPrefix(types.ExprString(f.Recv.List[0].Type), "*") == "Nimbus" {
+				methods++
+			}
+		}
+	}
+	if methods == 0 || methods > maxNimbusMethods {
+		t.Errorf("nimbus.Nimbus has %d methods, and may have 1 to %d: move a group of them to a part, as nimbus/DESIGN.md describes", methods, maxNimbusMethods)
 	}
 }
 
