@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tests what the daemons, a topology and a stranger may do with each znode.
+// This file tests what the daemons, a topology and an unauthenticated client may do with each znode.
 
 package cluster_test
 
@@ -134,7 +134,7 @@ func TestACLsAreCheckedAndRepaired(t *testing.T) {
 
 	succeed(t, nimbus.VerifyACLs(ctx, cluster.ACLPolicy{Fix: true, Transactional: "/transactional"}))
 	_, key := open.Nodes().Get(ctx, znode.KeyNode)
-	denied(t, "a stranger", append(work(t, open, "ann-1"), key)...)
+	denied(t, "an unauthenticated client", append(work(t, open, "ann-1"), key)...)
 	succeed(t, work(t, session(t, workerConfig(conf, "ann-1")), "ann-1")...)
 	_, foreign := open.Nodes().Get(ctx, "/foreign")
 	_, unknown := open.Storm(ctx, "unknown-1")

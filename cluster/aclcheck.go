@@ -129,7 +129,7 @@ func (s *State) probe(ctx context.Context, identity string) (visible, readable b
 func (c *aclCheck) visitAll(ctx context.Context, nodes []string) (children []string, err error) {
 	var mu sync.Mutex
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(mostReaders)
+	group.SetLimit(maxReaders)
 	for _, node := range nodes {
 		group.Go(func() error {
 			names, err := c.visit(ctx, node)

@@ -108,7 +108,7 @@ func (d *dialer) dial(network, server string, timeout time.Duration) (net.Conn, 
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.conn, d.err = conn, errSilent
+	d.conn, d.err = conn, errNoAnswer
 	if d.closed {
 		_ = conn.Close() // the library notices this and stops
 	}
@@ -137,8 +137,8 @@ func (d *dialer) connect(ctx context.Context, network, server string, timeout ti
 	return nil, 0, err
 }
 
-// errSilent is the error for a server that accepts the connection but does not answer.
-var errSilent = errors.New("connected, and no session yet")
+// errNoAnswer is the error for a server that accepts the connection but does not answer.
+var errNoAnswer = errors.New("connected, and no session yet")
 
 // failed notes why an attempt failed. The library would only try again, so a failed authentication ends the wait for the first session.
 // Later it is logged, at growing intervals, and the attempts go on, because the operator may renew a keytab or a certificate.

@@ -65,7 +65,7 @@ func TestEventsAreBoundedInBytes(t *testing.T) {
 	}
 }
 
-func TestUnreadableEventsAreBegunAnew(t *testing.T) {
+func TestUnreadableEventsAreReplaced(t *testing.T) {
 	t.Parallel()
 	z := startZK(t)
 	s := z.connect()

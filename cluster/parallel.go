@@ -10,12 +10,12 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// One more reader is started for every perReader znodes, up to mostReaders.
-const perReader, mostReaders = 16, 32
+// One more reader is started for every perReader znodes, up to maxReaders.
+const perReader, maxReaders = 16, 32
 
 // getAll returns the data of the named children of dir, with nil for those that do not exist.
 func (s *State) getAll(ctx context.Context, dir string, names []string) ([][]byte, error) {
-	data, readers := make([][]byte, len(names)), min(1+len(names)/perReader, mostReaders)
+	data, readers := make([][]byte, len(names)), min(1+len(names)/perReader, maxReaders)
 	read := func(first int) (err error) {
 		for i := first; i < len(names) && err == nil; i += readers {
 			data[i], err = s.get(ctx, dir+"/"+names[i])

@@ -129,7 +129,7 @@ func TestMissingSlotsAreNamed(t *testing.T) {
 	})
 }
 
-func TestEnginesAreDecidedAnewByARebalance(t *testing.T) {
+func TestEnginesAreDecidedAgainByARebalance(t *testing.T) {
 	t.Parallel()
 	site := nimbustest.Start(t, nimbustest.Options{})
 	c := site.Client(t)

@@ -92,7 +92,7 @@ type Nimbus struct {
 	blobsync    *blobsync.Replicator
 	cleaner     *cleanup.Cleaner
 	plugins     *plugins.Runner
-	credentials *credentials.Keeper
+	credentials *credentials.Manager
 	admission   *admission.Checker
 	engines     *engines.Chooser
 	summaries   *summary.Builder

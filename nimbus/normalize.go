@@ -15,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/topology"
 )
 
-// submission holds the facts about a new topology that Nimbus determines itself.
+// submission holds the properties of a new topology that Nimbus determines itself.
 type submission struct {
 	// placement is set for a site part, whose home site has computed it.
 	placement span.Placement

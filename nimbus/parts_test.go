@@ -123,7 +123,7 @@ func TestHistory(t *testing.T) {
 		t.Errorf("history (-want +have):\n%s", diff)
 	}
 	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
-		t.Errorf("the folder is %v, %v", info, err)
+		t.Errorf("the directory is %v, %v", info, err)
 	}
 }
 

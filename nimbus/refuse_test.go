@@ -67,7 +67,7 @@ func refusals(good, local string) map[string]refusal {
 		"JarOutside":        {jar: "/etc/passwd", want: "/etc/passwd"},
 		"JarClimbs":         {jar: filepath.Dir(good) + "/../../../../../../../../etc/passwd", want: "not in the inbox"},
 		"JarLink":           {jar: filepath.Join(filepath.Dir(good), "link.jar"), want: "not in the inbox"},
-		"JarFolder":         {jar: filepath.Dir(good), want: "inbox"},
+		"JarDirectory":      {jar: filepath.Dir(good), want: "inbox"},
 		"JarInStore":        {jar: filepath.Join(local, "secret"), want: "not in the inbox"},
 	}
 }

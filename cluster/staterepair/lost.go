@@ -76,7 +76,7 @@ func Abandon(ctx context.Context, state *cluster.State, records []*replica.Word)
 }
 
 // Unreport takes removed states out of the inventory of a supervisor that is down, because Nimbus would still check submits against them.
-// If the supervisor returns, it writes its inventory anew.
+// If the supervisor returns, it writes its inventory again.
 func Unreport(ctx context.Context, state *cluster.State, node string, removed func(stateapi.Name) bool) error {
 	store := statestore.New(state)
 	inventory, err := store.Inventory(ctx, node)

@@ -21,8 +21,8 @@ const (
 	swings = 20 * time.Second
 	// recent is how long an error counts.
 	recent = 10 * time.Minute
-	// someFail and mostFail are the fractions of failed tuples that make a warning and a critical problem.
-	someFail, mostFail = 0.01, 0.5
+	// warningFail and criticalFail are the fractions of failed tuples that make a warning and a critical problem.
+	warningFail, criticalFail = 0.01, 0.5
 	// working is the capacity below which a bolt with a full queue is not the cause: it waits for the bolts after it.
 	working = 0.5
 	// longestLine bounds what a problem quotes of an error, in characters.
@@ -45,13 +45,13 @@ func (l check) components(t *Topology) {
 	for i := range t.Flow.Components {
 		if c := &t.Flow.Components[i]; c.Kind == monitor.Bolt && c.Failed > 0 {
 			failers = append(failers, c.ID)
-		} else if failedPart(c) >= someFail {
+		} else if failedPart(c) >= warningFail {
 			spoutsFail = true
 		}
 	}
 	for i := range t.Flow.Components {
 		c := &t.Flow.Components[i]
-		if failedPart(c) >= someFail && (c.Kind == monitor.Spout || !spoutsFail) { // A failure is reported only once.
+		if failedPart(c) >= warningFail && (c.Kind == monitor.Spout || !spoutsFail) { // A failure is reported only once.
 			l.failing(t, c, failers)
 		}
 		crashes := slices.ContainsFunc(t.Crashes, func(crash Crash) bool { return crash.Component == c.ID })
@@ -87,7 +87,7 @@ func (l check) failing(t *Topology, c *monitor.Component, failers []string) {
 		Kind: "failing", Severity: monitor.Warning, Where: monitor.Where{Component: c.ID},
 		What: fmt.Sprintf("%.0f%% of the tuples of %s %s fail", 100*failedPart(c), c.Kind, c.ID), Advice: "read the errors and logs of the bolts that fail them",
 	}
-	if failedPart(c) >= mostFail {
+	if failedPart(c) >= criticalFail {
 		p.Severity = monitor.Critical
 	}
 	switch {

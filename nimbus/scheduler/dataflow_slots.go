@@ -59,7 +59,7 @@ func falseFirst(a, b bool) int {
 	return 1
 }
 
-// drawbacks judges a slot that is free or has a worker of the replica.
+// drawbacks rates a slot that is free or has a worker of the replica.
 func (u *surroundings) drawbacks(s slotRef) drawbacks {
 	at := &u.slots[s]
 	if at.node < 0 {

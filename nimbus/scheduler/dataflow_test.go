@@ -58,7 +58,7 @@ func inAllSchedulers(t *testing.T, supervisors int, test func(c *racked)) {
 func TestADataflowKeepsItsWorkers(t *testing.T) {
 	t.Parallel()
 	inAllSchedulers(t, 3, func(c *racked) {
-		topo, spare := c.addDataflow(1, 1, 1), c.in.Supervisors[1]
+		topo, second := c.addDataflow(1, 1, 1), c.in.Supervisors[1]
 		c.pass("a1 a1 a1 a1")
 		topo.Dataflow.Workers, topo.Rebalance = 2, true
 		c.pass("b1 a1 a1 b1")
@@ -66,7 +66,7 @@ func TestADataflowKeepsItsWorkers(t *testing.T) {
 		c.pass("c1 a1 a1 c1")
 		c.lose("c")
 		c.expectStatus(c.pass("a1 a1 a1 a1"), "on 1 of 2 workers")
-		c.in.Supervisors = append(c.in.Supervisors, spare)
+		c.in.Supervisors = append(c.in.Supervisors, second)
 		c.pass("a1 a1 a1 a1")
 		topo.Rebalance = true
 		c.pass("b1 a1 a1 b1")

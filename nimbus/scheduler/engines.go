@@ -67,9 +67,9 @@ func slotsOfEngine(t *Topology, engine Engine) int {
 	return len(slots)
 }
 
-// spare returns how many free slots topology i may take. It reserves one for each later engine of the same
+// takeable returns how many free slots topology i may take. It reserves one for each later engine of the same
 // topology that has no slot yet, but never denies i its first slot.
-func (p *pass) spare(i int32) int {
+func (p *pass) takeable(i int32) int {
 	w := &p.topologies[i]
 	others := 0
 	for k := i + 1; k < w.last; k++ {

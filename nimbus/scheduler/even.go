@@ -49,7 +49,7 @@ func (p *pass) place(i int32) {
 		p.placeDataflow(i)
 		return
 	}
-	n := min(w.workers, p.spare(i)+len(w.used)) - len(w.used)
+	n := min(w.workers, p.takeable(i)+len(w.used)) - len(w.used)
 	if w.stateful && w.unplaced > 0 {
 		p.placeStateful(i, n)
 		return
@@ -154,16 +154,16 @@ func (p *pass) freeBadSlots(i int32) {
 			usable++
 		}
 	}
-	spare := p.spare(i)
+	takeable := p.takeable(i)
 	if len(w.states) > 0 {
 		layouts := w.layouts()
 		if len(layouts) > 1 {
 			return // executors of different state layouts cannot share a slot
 		}
 		slots, _ := p.room(layouts[0])
-		spare = min(spare, slots)
+		takeable = min(takeable, slots)
 	}
-	total := min(w.workers, usable+spare)
+	total := min(w.workers, usable+takeable)
 	if total <= 0 || (total <= len(w.used) && w.unplaced == 0) {
 		return
 	}

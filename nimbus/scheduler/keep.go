@@ -31,8 +31,8 @@ type keptWorker struct {
 	executors []Executor // ascending
 }
 
-// keeper holds the working state of KeepWorkers.
-type keeper struct {
+// keepPass holds the working state of KeepWorkers.
+type keepPass struct {
 	t     *Topology
 	nodes map[string]*keptNode
 	// running holds the live workers that may stay on their slots, ordered by slot.
@@ -56,7 +56,7 @@ type keptNode struct {
 // predecessor stops, and no other worker mistakes the one for the other.
 func KeepWorkers(in *Input, out *Output, i int, keep Keep) Outcome {
 	o := out.Topologies[i]
-	k := newKeeper(in, out, i)
+	k := newKeepPass(in, out, i)
 	planned := workersOf(o.Placements)
 	if slices.ContainsFunc(planned, func(w keptWorker) bool { return k.nodes[w.slot.Node] == nil }) {
 		return o
@@ -78,8 +78,8 @@ func KeepWorkers(in *Input, out *Output, i int, keep Keep) Outcome {
 	return o
 }
 
-func newKeeper(in *Input, out *Output, i int) *keeper {
-	k := &keeper{t: &in.Topologies[i], nodes: map[string]*keptNode{}, busy: map[Slot]bool{}}
+func newKeepPass(in *Input, out *Output, i int) *keepPass {
+	k := &keepPass{t: &in.Topologies[i], nodes: map[string]*keptNode{}, busy: map[Slot]bool{}}
 	taken, dead := map[Slot]bool{}, map[Slot]bool{}
 	for other := range in.Topologies {
 		for _, c := range in.Topologies[other].Current {
@@ -127,7 +127,7 @@ func workersOf(placements []Placement) []keptWorker {
 }
 
 // oneLayout reports whether any node can take any of the topology's keyed states.
-func (k *keeper) oneLayout() bool {
+func (k *keepPass) oneLayout() bool {
 	for _, s := range k.t.States {
 		if s.Layout != 0 {
 			return false
@@ -137,7 +137,7 @@ func (k *keeper) oneLayout() bool {
 }
 
 // choosePorts gives each planned worker that keeps running its own port, and the others a free one. It returns false if a node has too few.
-func (k *keeper) choosePorts(planned []keptWorker) bool {
+func (k *keepPass) choosePorts(planned []keptWorker) bool {
 	byFirst, given := map[Executor]keptWorker{}, map[Slot]bool{}
 	for _, w := range k.running {
 		if !slices.Contains(k.t.Ending, w.slot) {
@@ -166,7 +166,7 @@ func (k *keeper) choosePorts(planned []keptWorker) bool {
 
 // claim gives one of the planned workers to a node on which a worker runs. If the plan has none left there, it takes one from a node
 // that is no better a choice.
-func (k *keeper) claim(id string, keep Keep) bool {
+func (k *keepPass) claim(id string, keep Keep) bool {
 	n := k.nodes[id]
 	if n.claimed == n.planned {
 		var from *keptNode
@@ -200,7 +200,7 @@ func (n *keptNode) asGoodAs(other *keptNode, keep Keep) bool {
 }
 
 // unclaimed returns the node of each planned worker that stands for no running one, with one from each node in turn.
-func (k *keeper) unclaimed() (ids []string) {
+func (k *keepPass) unclaimed() (ids []string) {
 	sorted := slices.Sorted(maps.Keys(k.nodes))
 	for round, more := 0, true; more; round++ {
 		more = false

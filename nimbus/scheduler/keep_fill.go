@@ -20,7 +20,7 @@ type engineShare struct {
 }
 
 // refill returns workers of the same numbers as planned, spread over the nodes as well, among which are as many running ones as fit.
-func (k *keeper) refill(planned []keptWorker, keep Keep) (workers []keptWorker) {
+func (k *keepPass) refill(planned []keptWorker, keep Keep) (workers []keptWorker) {
 	engines := k.engineShares(planned)
 	for _, w := range k.running {
 		if engines[k.t.Engines[w.executors[0]]].size(w) != nil {
@@ -60,7 +60,7 @@ func (k *keeper) refill(planned []keptWorker, keep Keep) (workers []keptWorker) 
 }
 
 // tracking counts a worker's spouts and ackers.
-func (k *keeper) tracking(w keptWorker) (n int) {
+func (k *keepPass) tracking(w keptWorker) (n int) {
 	for _, e := range w.executors {
 		if k.t.Tracking[e] {
 			n++
@@ -70,7 +70,7 @@ func (k *keeper) tracking(w keptWorker) (n int) {
 }
 
 // engineShares counts the planned workers by engine and by node.
-func (k *keeper) engineShares(planned []keptWorker) map[Engine]*engineShare {
+func (k *keepPass) engineShares(planned []keptWorker) map[Engine]*engineShare {
 	engines := map[Engine]*engineShare{}
 	for _, w := range planned {
 		k.nodes[w.slot.Node].planned++
@@ -104,7 +104,7 @@ func (s *engineShare) size(w keptWorker) *int {
 }
 
 // engineOfTask returns the engine of the executor that has a task after the rebalance.
-func (k *keeper) engineOfTask(task int32) Engine {
+func (k *keepPass) engineOfTask(task int32) Engine {
 	for e, engine := range k.t.Engines {
 		if e.Start <= task && task <= e.End {
 			return engine
@@ -114,7 +114,7 @@ func (k *keeper) engineOfTask(task int32) Engine {
 }
 
 // homes returns the node on which each task runs now, if the topology has keyed state.
-func (k *keeper) homes() map[int32]string {
+func (k *keepPass) homes() map[int32]string {
 	homes := map[int32]string{}
 	for _, c := range k.t.Current {
 		for task := c.Executor.Start; len(k.t.States) > 0 && task <= c.Executor.End; task++ {
@@ -126,7 +126,7 @@ func (k *keeper) homes() map[int32]string {
 
 // deal creates the new workers of an engine. Executors are dealt out in turn, which spreads each component over the workers. One with
 // keyed state stays on its node instead, as long as no worker gets more than its share of those.
-func (k *keeper) deal(s *engineShare, homes map[int32]string) []keptWorker {
+func (k *keepPass) deal(s *engineShare, homes map[int32]string) []keptWorker {
 	if len(s.nodes) == 0 {
 		return nil
 	}

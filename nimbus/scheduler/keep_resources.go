@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file keeps workers through a rebalance under the resource-aware scheduler, whose placement from scratch packs all workers anew.
+// This file keeps workers through a rebalance under the resource-aware scheduler, whose placement from scratch packs all workers again.
 
 package scheduler
 

@@ -131,7 +131,7 @@ func (w *Watch) Look(readings []Reading) []Straggler {
 		}
 		h.listed = false
 		if h.fresh {
-			h.judge(s, supervisors[h.last().Supervisor])
+			h.assess(s, supervisors[h.last().Supervisor])
 		}
 		if h.found != nil {
 			all = append(all, *h.found)
@@ -180,8 +180,8 @@ func (h *history) take(r Reading) {
 	}
 }
 
-// judge decides whether an executor straggles.
-func (h *history) judge(s *siblings, neighbours []*history) {
+// assess decides whether an executor straggles.
+func (h *history) assess(s *siblings, neighbours []*history) {
 	now, ill := h.compare(s, neighbours)
 	switch {
 	case ill:

@@ -122,8 +122,8 @@ const (
 	unconfirmed
 )
 
-// judge compares the local content of a blob, which is nil if there is none, with the cluster state.
-func (m *members) judge(b *cluster.Blob, local *cluster.BlobContent) verdict {
+// assess compares the local content of a blob, which is nil if there is none, with the cluster state.
+func (m *members) assess(b *cluster.Blob, local *cluster.BlobContent) verdict {
 	// Like Storm, trust an undescribed replica if nothing contradicts it. A standby first asks gust's leader, which may not have registered yet.
 	trusted := len(m.sources(b)) == 0 && (m.leads || m.unfenced[m.leader])
 	switch {

@@ -21,7 +21,7 @@ func threeNimbuses() *members {
 	return &members{self: "a", leader: "a", leads: true, live: map[string]int32{"a": 0, "b": 0, "c": 0}, rivals: []string{"b", "c"}}
 }
 
-func TestJudge(t *testing.T) {
+func TestAssess(t *testing.T) {
 	t.Parallel()
 	local := &cluster.BlobContent{Checksum: 1}
 	for name, c := range map[string]struct {
@@ -39,7 +39,7 @@ func TestJudge(t *testing.T) {
 		"undescribed, a holder runs":    {blob(nil, "b"), local, unconfirmed},
 		"undescribed, no holder is run": {blob(nil, "d"), local, current},
 	} {
-		if got := threeNimbuses().judge(c.blob, c.local); got != c.want {
+		if got := threeNimbuses().assess(c.blob, c.local); got != c.want {
 			t.Errorf("%s: verdict %d, want %d", name, got, c.want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestAStandbyDoesNotTrustAnUndescribedReplica(t *testing.T) {
 	t.Parallel()
 	m := threeNimbuses()
 	m.leader, m.leads = "c", false
-	if got := m.judge(blob(nil), &cluster.BlobContent{}); got != unconfirmed {
+	if got := m.assess(blob(nil), &cluster.BlobContent{}); got != unconfirmed {
 		t.Errorf("the verdict is %d", got)
 	}
 }

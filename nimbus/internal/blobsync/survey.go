@@ -77,14 +77,14 @@ func (r *Replicator) forgetUnlisted(epoch int64, listed []string) {
 	}
 }
 
-// examine reads the state of a blob and judges the local replica. The blob is nil if it is not listed.
+// examine reads the state of a blob and assesses the local replica. The blob is nil if it is not listed.
 func (r *Replicator) examine(ctx context.Context, key string) (*cluster.Blob, verdict, error) {
 	b, err := r.Store.Blob(ctx, key)
 	if err != nil || b == nil {
 		return nil, unconfirmed, err
 	}
 	local, _ := r.Catalog.Describe(ctx, key) // a damaged replica counts as missing, and so is replaced
-	return b, r.members.Load().judge(b, local), nil
+	return b, r.members.Load().assess(b, local), nil
 }
 
 // inspect examines one blob, and registers or withdraws this Nimbus as its holder.

@@ -30,7 +30,7 @@ type Deps struct {
 
 	// Self returns the address of this Nimbus, under which its blobs are registered.
 	Self func() cluster.NimbusID
-	// Unregistered is told of a blob that Publish has changed but could not register.
+	// Unregistered is called with a blob that Publish has changed but could not register.
 	Unregistered func(key string)
 }
 

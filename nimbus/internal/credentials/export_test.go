@@ -6,6 +6,6 @@ import "context"
 
 // These run one round of each loop, so that tests need not wait for timers.
 
-func (k *Keeper) RenewAllTokens(ctx context.Context) error { return k.renewAllTokens(ctx) }
-func (k *Keeper) Sweep(ctx context.Context) error          { return k.sweep(ctx) }
-func (k *Keeper) RunRenewers(ctx context.Context) error    { return k.runRenewers(ctx) }
+func (m *Manager) RenewAllTokens(ctx context.Context) error { return m.renewAllTokens(ctx) }
+func (m *Manager) Sweep(ctx context.Context) error          { return m.sweep(ctx) }
+func (m *Manager) RunRenewers(ctx context.Context) error    { return m.runRenewers(ctx) }

@@ -28,12 +28,12 @@ func contentOf(stored *storm.Credentials) map[string]string {
 }
 
 // Obtain adds the credentials of Nimbus's plug-ins to a submission. The caller must hold no lock.
-func (k *Keeper) Obtain(ctx context.Context, s *model.Submission) error {
+func (m *Manager) Obtain(ctx context.Context, s *model.Submission) error {
 	request := autocreds.Request{Conf: s.State.Code.Conf, Principal: principalOf(s.State)}
 	if s.Creds != nil {
 		request.Credentials = s.Creds.Creds
 	}
-	obtained, err := k.Plugins.ObtainCredentials(ctx, request)
+	obtained, err := m.Plugins.ObtainCredentials(ctx, request)
 	switch {
 	case err != nil:
 		return apierr.Invalid("Topology %s was refused because %s could not obtain its credentials: %v",
@@ -47,12 +47,12 @@ func (k *Keeper) Obtain(ctx context.Context, s *model.Submission) error {
 }
 
 // Stage adds the credentials of a new topology, with its tokens and their keys, to the batch that creates it.
-func (k *Keeper) Stage(ctx context.Context, batch *cluster.Batch, s *model.Submission) error {
+func (m *Manager) Stage(ctx context.Context, batch *cluster.Batch, s *model.Submission) error {
 	stored := s.Creds
-	if k.issuesTokens() {
+	if m.issuesTokens() {
 		stored = &storm.Credentials{Creds: contentOf(s.Creds)}
 		for _, service := range workertoken.Services() {
-			if err := k.issue(ctx, batch, s.State, service, 0, stored.Creds); err != nil {
+			if err := m.issue(ctx, batch, s.State, service, 0, stored.Creds); err != nil {
 				return apierr.AsInvalid(err)
 			}
 		}
@@ -78,31 +78,31 @@ func CheckOwner(t *model.Topology, upload *storm.Credentials, caller string) err
 }
 
 // Add adds credentials to those of a topology, and replaces those with the same keys.
-func (k *Keeper) Add(ctx context.Context, id string, credentials map[string]string) error {
-	if k.issuesTokens() && len(workertoken.Without(credentials)) != len(credentials) {
+func (m *Manager) Add(ctx context.Context, id string, credentials map[string]string) error {
+	if m.issuesTokens() && len(workertoken.Without(credentials)) != len(credentials) {
 		return apierr.Invalid("Worker tokens (STORM_WORKER_TOKEN_*) cannot be uploaded, because Nimbus issues them")
 	}
-	return k.update(ctx, id, func(current map[string]string) { maps.Copy(current, credentials) })
+	return m.update(ctx, id, func(current map[string]string) { maps.Copy(current, credentials) })
 }
 
 // update lets change modify the stored credentials of a topology.
-func (k *Keeper) update(ctx context.Context, id string, change func(current map[string]string)) error {
-	return k.Model.Change(id, func(t *model.Topology) error {
+func (m *Manager) update(ctx context.Context, id string, change func(current map[string]string)) error {
+	return m.Model.Change(id, func(t *model.Topology) error {
 		if t == nil {
 			return apierr.UnknownID(id)
 		}
-		stored, err := k.Store.Credentials(ctx, id)
+		stored, err := m.Store.Credentials(ctx, id)
 		if err != nil {
 			return err
 		}
 		current := contentOf(stored)
 		change(current)
-		return k.commit(ctx, k.Store.Batch(), t, current)
+		return m.commit(ctx, m.Store.Batch(), t, current)
 	})
 }
 
 // commit stores a topology's credentials together with what the batch holds. The caller is within Model.Change.
-func (k *Keeper) commit(ctx context.Context, batch *cluster.Batch, t *model.Topology, credentials map[string]string) error {
+func (m *Manager) commit(ctx context.Context, batch *cluster.Batch, t *model.Topology, credentials map[string]string) error {
 	batch.SetCredentials(ctx, t.ID, &storm.Credentials{Creds: credentials})
 	return batch.Commit(ctx)
 }

@@ -24,9 +24,9 @@ import (
 func principalOf(t *model.Topology) string { return cmp.Or(t.Base.GetPrincipal(), t.Base.GetOwner()) }
 
 // issue puts a new token into credentials, and its key into the batch.
-func (k *Keeper) issue(ctx context.Context, batch *cluster.Batch, t *model.Topology, service workertoken.Service, version int64, credentials map[string]string) error {
-	token, key, err := workertoken.Issue(ctx, k.cfg.Format, service, &storm.WorkerTokenInfo{
-		UserName: principalOf(t), TopologyId: t.ID, SecretVersion: version, ExpirationTimeMillis: k.Now().Add(k.cfg.TokenLifetime).UnixMilli(),
+func (m *Manager) issue(ctx context.Context, batch *cluster.Batch, t *model.Topology, service workertoken.Service, version int64, credentials map[string]string) error {
+	token, key, err := workertoken.Issue(ctx, m.cfg.Format, service, &storm.WorkerTokenInfo{
+		UserName: principalOf(t), TopologyId: t.ID, SecretVersion: version, ExpirationTimeMillis: m.Now().Add(m.cfg.TokenLifetime).UnixMilli(),
 	})
 	if err != nil {
 		return fmt.Errorf("issue a worker token: %w", err)
@@ -45,14 +45,14 @@ type renewal struct {
 }
 
 // inspect returns a topology's credentials, which are never nil, and what has to change about its tokens.
-func (k *Keeper) inspect(ctx context.Context, id string) (credentials map[string]string, due []renewal, err error) {
-	stored, err := k.Store.Credentials(ctx, id)
+func (m *Manager) inspect(ctx context.Context, id string) (credentials map[string]string, due []renewal, err error) {
+	stored, err := m.Store.Credentials(ctx, id)
 	if err != nil {
 		return nil, nil, err
 	}
 	credentials = contentOf(stored)
 	for _, service := range workertoken.Services() {
-		r, err := k.inspectService(ctx, id, service, credentials[workertoken.CredentialKey(service)])
+		r, err := m.inspectService(ctx, id, service, credentials[workertoken.CredentialKey(service)])
 		if err != nil {
 			return nil, nil, err
 		}
@@ -63,18 +63,18 @@ func (k *Keeper) inspect(ctx context.Context, id string) (credentials map[string
 	return credentials, due, nil
 }
 
-func (k *Keeper) inspectService(ctx context.Context, id string, service workertoken.Service, credential string) (renewal, error) {
-	versions, err := k.Store.TokenKeyVersions(ctx, service, id)
+func (m *Manager) inspectService(ctx context.Context, id string, service workertoken.Service, credential string) (renewal, error) {
+	versions, err := m.Store.TokenKeyVersions(ctx, service, id)
 	if err != nil {
 		return renewal{}, err
 	}
-	now := k.Now()
+	now := m.Now()
 	token, unreadable := workertoken.Parse(ctx, credential)
-	fresh := unreadable == nil && token.Info.TopologyId == id && token.Info.ExpirationTimeMillis > now.Add(k.cfg.TokenLifetime/2).UnixMilli()
+	fresh := unreadable == nil && token.Info.TopologyId == id && token.Info.ExpirationTimeMillis > now.Add(m.cfg.TokenLifetime/2).UnixMilli()
 	r, good := renewal{service: service}, false
 	for _, version := range versions {
 		r.next = max(r.next, version+1)
-		key, err := k.Store.TokenKey(ctx, service, id, version)
+		key, err := m.Store.TokenKey(ctx, service, id, version)
 		switch {
 		case err != nil && (ctx.Err() != nil || !cluster.Damaged(err)):
 			return renewal{}, err
@@ -91,13 +91,13 @@ func (k *Keeper) inspectService(ctx context.Context, id string, service workerto
 	return r, nil
 }
 
-func (k *Keeper) renewAllTokens(ctx context.Context) error {
+func (m *Manager) renewAllTokens(ctx context.Context) error {
 	var errs []error
-	for _, t := range k.Model.All() {
-		if err := k.renewTokens(ctx, t.ID); err != nil {
+	for _, t := range m.Model.All() {
+		if err := m.renewTokens(ctx, t.ID); err != nil {
 			errs = append(errs, fmt.Errorf("topology %s: %w", t.ID, err))
 		}
-		if ctx.Err() != nil || !k.Leader.Ready() {
+		if ctx.Err() != nil || !m.Leader.Ready() {
 			break
 		}
 	}
@@ -105,19 +105,19 @@ func (k *Keeper) renewAllTokens(ctx context.Context) error {
 }
 
 // renewTokens replaces those tokens of a topology that are old, missing or without a key, and removes its expired keys.
-func (k *Keeper) renewTokens(ctx context.Context, id string) error {
-	if _, due, err := k.inspect(ctx, id); err != nil || len(due) == 0 {
+func (m *Manager) renewTokens(ctx context.Context, id string) error {
+	if _, due, err := m.inspect(ctx, id); err != nil || len(due) == 0 {
 		return err // Usually nothing is due, and scheduling need not wait for that answer.
 	}
-	return k.Model.Change(id, func(t *model.Topology) error {
+	return m.Model.Change(id, func(t *model.Topology) error {
 		if t == nil {
 			return nil
 		}
-		credentials, due, err := k.inspect(ctx, id)
+		credentials, due, err := m.inspect(ctx, id)
 		if err != nil {
 			return err
 		}
-		batch, before := k.Store.Batch(), maps.Clone(credentials)
+		batch, before := m.Store.Batch(), maps.Clone(credentials)
 		for _, r := range due {
 			for _, version := range r.expired {
 				batch.RemoveTokenKey(r.service, id, version)
@@ -125,32 +125,32 @@ func (k *Keeper) renewTokens(ctx context.Context, id string) error {
 			if r.next < 0 {
 				continue
 			}
-			if err := k.issue(ctx, batch, t, r.service, r.next, credentials); err != nil {
+			if err := m.issue(ctx, batch, t, r.service, r.next, credentials); err != nil {
 				return err
 			}
 		}
 		if maps.Equal(credentials, before) {
 			return batch.Commit(ctx)
 		}
-		if err := k.commit(ctx, batch, t, credentials); err != nil {
+		if err := m.commit(ctx, batch, t, credentials); err != nil {
 			return err
 		}
-		k.Log.Info("worker tokens renewed", zap.String("topology_id", id))
+		m.Log.Info("worker tokens renewed", zap.String("topology_id", id))
 		return nil
 	})
 }
 
 // sweep removes the keys of topologies that have ended.
-func (k *Keeper) sweep(ctx context.Context) error {
+func (m *Manager) sweep(ctx context.Context) error {
 	withKeys := map[workertoken.Service][]string{}
 	for _, service := range workertoken.Services() {
-		ids, err := k.Store.TokenKeyTopologies(ctx, service)
+		ids, err := m.Store.TokenKeyTopologies(ctx, service)
 		if err != nil {
 			return err
 		}
 		withKeys[service] = ids
 	}
-	alive, err := k.Store.Storms(ctx)
+	alive, err := m.Store.Storms(ctx)
 	if err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (k *Keeper) sweep(ctx context.Context) error {
 	for service, ids := range withKeys {
 		for _, id := range ids {
 			if _, found := slices.BinarySearch(alive, id); !found {
-				errs = append(errs, k.removeKeys(ctx, service, id))
+				errs = append(errs, m.removeKeys(ctx, service, id))
 			}
 		}
 	}
@@ -167,10 +167,10 @@ func (k *Keeper) sweep(ctx context.Context) error {
 
 // removeKeys removes the keys of an ended topology. A site part can return under its id at any time, with keys of the same names. If it has
 // done so by the end, the next round of renewals gives it new tokens.
-func (k *Keeper) removeKeys(ctx context.Context, service workertoken.Service, id string) error {
-	err := k.Store.RemoveTokenKeys(ctx, service, id)
-	if k.Model.Has(id) {
-		wake(k.tokensDue)
+func (m *Manager) removeKeys(ctx context.Context, service workertoken.Service, id string) error {
+	err := m.Store.RemoveTokenKeys(ctx, service, id)
+	if m.Model.Has(id) {
+		wake(m.tokensDue)
 	}
 	return err
 }

@@ -40,7 +40,7 @@ type story struct {
 	peer                              float64
 }
 
-func (s story) judge() model.Verdict {
+func (s story) verdict() model.Verdict {
 	now := time.Now()
 	ago := func(secs float64) time.Time { return now.Add(-time.Duration(secs * float64(time.Second))) }
 	l := newHeartbeats(ago(s.leads))
@@ -61,7 +61,7 @@ func (s story) judge() model.Verdict {
 	return detect([]*model.Topology{t}, func(string) bool { return !s.absent }, l, stormLimits(), now)
 }
 
-func TestJudge(t *testing.T) {
+func TestVerdict(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		story
@@ -98,7 +98,7 @@ func TestJudge(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			j := tt.judge()
+			j := tt.verdict()
 			have := []bool{j.Lost["sup-1"], j.Suspects["sup-1"], j.IsDead("wc-1-1", storm.ExecutorID{1, 1})}
 			if diff := cmp.Diff([]bool{tt.lost, tt.suspect, tt.dead}, have); diff != "" {
 				t.Errorf("lost, suspect, dead (-want +have):\n%s", diff)

@@ -21,7 +21,7 @@ func TestACriticalProblemMakesOneEvent(t *testing.T) {
 	var log recorder
 	hm := New(Config{}, time.Now())
 	hm.Events = &log
-	look := func(at time.Duration, state problems.State) (kinds []cluster.EventKind) {
+	poll := func(at time.Duration, state problems.State) (kinds []cluster.EventKind) {
 		site := &problems.Site{Now: time.Unix(0, 0).Add(at), Topologies: []problems.Topology{
 			{Flow: &monitor.Flow{Topology: monitor.Topology{ID: "words-1-1"}}, States: []problems.State{state}},
 		}}
@@ -36,10 +36,10 @@ func TestACriticalProblemMakesOneEvent(t *testing.T) {
 	event := []cluster.EventKind{cluster.StateUnreachable}
 	want := [][]cluster.EventKind{nil, event, nil, nil, nil, event}
 	got := [][]cluster.EventKind{
-		look(0, fetched), look(time.Minute, lost), look(5*time.Minute, lost), look(6*time.Minute, fetched), look(7*time.Minute, lost), look(time.Hour, lost),
+		poll(0, fetched), poll(time.Minute, lost), poll(5*time.Minute, lost), poll(6*time.Minute, fetched), poll(7*time.Minute, lost), poll(time.Hour, lost),
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("events at each look (-want +got):\n%s", diff)
+		t.Errorf("events at each poll (-want +got):\n%s", diff)
 	}
 }
 

@@ -137,21 +137,21 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 		k.of = t
 		k.mark.Status++
 	}
-	facts := problems.Topology{
+	snapshot := problems.Topology{
 		Unplaced: len(t.Unplaced), Verdict: t.Status,
 		TimeoutSecs: t.Code.Conf.Int(config.TopologyMessageTimeoutSecs, hm.cfg.Conf.Int(config.TopologyMessageTimeoutSecs, 0)),
 		Stragglers:  around.stragglers[t.ID], Borders: around.borders[t.ID], States: hm.Replication.DegradedStates(t),
 	}
-	facts.Flow = hm.graphOf(t)
+	snapshot.Flow = hm.graphOf(t)
 	if !t.Readable() {
-		facts.Broken = t.Broken.Error()
-		return facts, nil
+		snapshot.Broken = t.Broken.Error()
+		return snapshot, nil
 	}
-	facts.BlobReplicas, facts.MinBlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID)), t.MinReplicas(hm.cfg.Conf)
-	facts.Unsupported = t.Code.Unsupported()
+	snapshot.BlobReplicas, snapshot.MinBlobReplicas = hm.Blobs.Replicas(model.TopologyKeys(t.ID)), t.MinReplicas(hm.cfg.Conf)
+	snapshot.Unsupported = t.Code.Unsupported()
 	now, err := hm.Statistics.AllSites(ctx, t)
 	if err != nil {
-		return facts, err
+		return snapshot, err
 	}
 	k.meter.Every = time.Duration(t.Code.Conf.Int(config.ExecutorMetricsFrequencySecs, 0)) * time.Second
 	news := k.meter.Read(now.Topology, around.Now)
@@ -161,12 +161,12 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	if news || around.Now.Sub(k.faultsRead) >= faultsAge {
 		faults, err := hm.Statistics.Errors(ctx, t, now, storm.NumErrorsChoice_ONE)
 		if err != nil {
-			return facts, err
+			return snapshot, err
 		}
 		k.faults, k.faultsRead = quoted(faults), around.Now
 	}
-	for i := range facts.Flow.Components {
-		facts.Flow.Components[i].Error = k.faults[facts.Flow.Components[i].ID]
+	for i := range snapshot.Flow.Components {
+		snapshot.Flow.Components[i].Error = k.faults[snapshot.Flow.Components[i].ID]
 	}
 	known := rates.Facts{
 		Now: around.Now, Blocked: map[string]bool{},
@@ -176,23 +176,23 @@ func (hm *Monitor) inspect(ctx context.Context, t *model.Topology, k *tracked, a
 	if t.MultiSite != nil {
 		known.Site = t.MultiSite.Here
 	}
-	for _, b := range facts.Borders {
+	for _, b := range snapshot.Borders {
 		known.Blocked[b.Site] = b.Blocked
 	}
-	facts.Workers, known.Down = hm.workersOf(t, now.Local, &k.meter, around)
+	snapshot.Workers, known.Down = hm.workersOf(t, now.Local, &k.meter, around)
 	for _, w := range now.Workers {
 		if w.Site != "" && around.unreachable(w.Site) {
 			known.Down[w] = true
 		}
 	}
 	for _, c := range k.meter.Crashes(known) {
-		facts.Crashes = append(facts.Crashes, problems.Crash{
+		snapshot.Crashes = append(snapshot.Crashes, problems.Crash{
 			Component: c.Component, Host: c.Worker.Host, Port: c.Worker.Port, Restarts: c.Restarts, Why: c.Why,
 		})
 	}
-	facts.Cramped = strings.Contains(t.SchedulerStatus, "no free slot")
-	k.meter.Fill(facts.Flow, known)
-	return facts, nil
+	snapshot.Cramped = strings.Contains(t.SchedulerStatus, "no free slot")
+	k.meter.Fill(snapshot.Flow, known)
+	return snapshot, nil
 }
 
 // unreachable reports whether no current statistics arrive from another site.

@@ -140,19 +140,19 @@ func (hm *Monitor) makeView(ctx context.Context, point bool) (*view, error) {
 			hm.topologies[t.ID] = k
 		}
 		k.meter.Dataflow = t.IsDataflow()
-		facts, err := hm.inspect(ctx, t, k, around)
+		snapshot, err := hm.inspect(ctx, t, k, around)
 		if err != nil {
 			return nil, err
 		}
 		if t.Base.Status != storm.TopologyStatus_KILLED {
-			around.Topologies = append(around.Topologies, facts)
+			around.Topologies = append(around.Topologies, snapshot)
 		}
 		if point {
-			k.history.Add(facts.Flow, around.Now)
+			k.history.Add(snapshot.Flow, around.Now)
 			k.mark.Stats++
 		}
-		v.flows[t.ID], v.marks[t.ID] = facts.Flow, k.mark
-		v.overview.Topologies = append(v.overview.Topologies, facts.Flow.Topology)
+		v.flows[t.ID], v.marks[t.ID] = snapshot.Flow, k.mark
+		v.overview.Topologies = append(v.overview.Topologies, snapshot.Flow.Topology)
 	}
 	slices.SortFunc(v.overview.Topologies, func(a, b monitor.Topology) int { return cmp.Compare(a.Name, b.Name) })
 	v.marks[""] = monitor.Mark{Status: crc32.ChecksumIEEE(fmt.Append(nil, v.overview.Slots, slices.Sorted(maps.Keys(hm.Model.Supervisors()))))}

@@ -15,7 +15,7 @@
 //     worker, the states follow the old assignment for up to two more seconds, so
 //     that the executors' last commits succeed.
 //  4. Hand over. The states follow the new assignment, and the target becomes their
-//     primary. If a handover fails, the target recovers the state instead.
+//     primary. If a change of primary fails, the target recovers the state instead.
 //  5. Withdraw. The announcement is removed, whatever the outcome.
 //
 // A crash of Nimbus before step 3 leaves the old assignment and an announcement. The next leader removes the announcement and

@@ -32,7 +32,7 @@ func (mg *Migrator) migrate(ctx context.Context, m plan) error {
 }
 
 const (
-	// readyWithin limits the time from the announcement to the switch, and arriveWithin the wait for the handover after it.
+	// readyWithin limits the time from the announcement to the switch, and arriveWithin the wait for the new primaries after it.
 	readyWithin  = 30 * time.Minute
 	arriveWithin = time.Minute
 	// pollInterval is the time between two checks of a migration's progress. The executors keep running meanwhile.
@@ -202,16 +202,16 @@ func (mg *Migrator) switchNow(ctx context.Context, h *migration) error {
 	return err
 }
 
-// awaitArrival waits until the target is the primary of all states. If a handover fails, it records that the state will be recovered
+// awaitArrival waits until the target is the primary of all states. If a change of primary fails, it records that the state will be recovered
 // from its replicas instead.
 func (mg *Migrator) awaitArrival(ctx context.Context, h *migration) {
-	if fault := mg.awaitHandover(ctx, h.shared); fault != "" {
+	if fault := mg.awaitPrimaries(ctx, h.shared); fault != "" {
 		mg.addEvent(cluster.MoveByRecovery, h.announcement, fault)
 	}
 }
 
-// awaitHandover waits until all states are handed over, and returns the reason if one cannot be.
-func (mg *Migrator) awaitHandover(ctx context.Context, m *model.Migration) (fault string) {
+// awaitPrimaries waits until all states are handed over, and returns the reason if one cannot be.
+func (mg *Migrator) awaitPrimaries(ctx context.Context, m *model.Migration) (fault string) {
 	ctx, cancel := context.WithTimeout(ctx, arriveWithin)
 	defer cancel()
 	for {

@@ -24,7 +24,7 @@ const beginWithin = 30 * time.Second
 
 // MoveStates mirrors the keyed states of a topology that is being rebalanced on the supervisors that after gives their tasks. When they
 // are mirrored and the time due has come, it calls switchOver, which must arrange for the assignment to be written, and then waits for
-// the handover. It calls switchOver exactly once, also if the mirroring fails, because the states then follow through their replicas.
+// the new primaries. It calls switchOver exactly once, also if the mirroring fails, because the states then follow through their replicas.
 func (mg *Migrator) MoveStates(ctx context.Context, before, after *model.Topology, due time.Time, switchOver func()) {
 	leaving := leavingExecutors(before, after)
 	if len(leaving) == 0 || !mg.awaitTurn(ctx, before) {
@@ -55,7 +55,7 @@ func (mg *Migrator) MoveStates(ctx context.Context, before, after *model.Topolog
 	}
 	mg.switchStates(ctx, before, leaving, switchOver)
 	if t := mg.Model.ByID(before.ID); t != nil && maps.Equal(model.SlotsByExecutor(t.Assignment), model.SlotsByExecutor(after.Assignment)) {
-		if fault := mg.awaitHandover(ctx, h.shared); fault != "" {
+		if fault := mg.awaitPrimaries(ctx, h.shared); fault != "" {
 			event.Kind, event.Why = cluster.MoveByRecovery, fault
 			mg.Events.Add(event)
 		}

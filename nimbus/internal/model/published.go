@@ -27,7 +27,7 @@ type Published struct {
 func (p *Published) Encoded(ctx context.Context) ([]byte, error) {
 	p.once.Do(func() {
 		p.encoded, p.err = rpc.Encode(ctx, p.Assignment)
-		p.encoded = slices.Clone(p.encoded) // The encoder's buffer has room to spare.
+		p.encoded = slices.Clone(p.encoded) // The encoder's buffer has unused capacity.
 	})
 	return p.encoded, p.err
 }

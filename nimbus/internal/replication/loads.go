@@ -26,7 +26,7 @@ const (
 	surveyPause   = 50 * time.Millisecond
 )
 
-// loadWatch spares reconciliations and submits a read of the cluster state while no load can be waiting there.
+// loadWatch lets reconciliations and submits skip a read of the cluster state while no load can be waiting there.
 type loadWatch struct {
 	// doubts counts the events after which there may be a load. cleared is one more than the count for which there was none.
 	doubts, cleared atomic.Uint64

@@ -16,18 +16,18 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// TestAWordThatWasNotWrittenIsSaidAgain loses a replica host while writes to the cluster state fail.
-func TestAWordThatWasNotWrittenIsSaidAgain(t *testing.T) {
+// TestARecordThatWasNotWrittenIsProposedAgain loses a replica host while writes to the cluster state fail.
+func TestARecordThatWasNotWrittenIsProposedAgain(t *testing.T) {
 	t.Parallel()
 	def := stateapi.Definition{Name: stateapi.Name{Topology: "words", Component: "count"}, Tasks: 1, Shards: 1}
-	word := statestore.Record{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
+	record := statestore.Record{Word: replica.Word{Def: def, Copies: 1, Config: replica.Config{
 		Epoch: 3, Begun: 1, Owner: "a", Opened: true, Copies: [][]replica.Peer{{"b"}}, Joining: [][]replica.Peer{nil}, Learners: [][]replica.Peer{nil},
 	}}}
 	s := newRecordSet()
 	home := func(*stateapi.Definition) (replica.Peer, replica.Redundancy, bool) {
 		return "a", replica.Redundancy{Copies: 1}, false
 	}
-	s.load([]statestore.Record{word}, 0, time.Time{})
+	s.load([]statestore.Record{record}, 0, time.Time{})
 	s.live = []replica.Candidate{{Peer: "a"}, {Peer: "b"}, {Peer: "c"}}
 	if steps := s.decide(nil, home); len(steps) > 0 {
 		t.Fatalf("without a loss: %+v", steps)
@@ -38,7 +38,7 @@ func TestAWordThatWasNotWrittenIsSaidAgain(t *testing.T) {
 		if len(steps) != 1 || steps[0].New.Config.Learners[0][0] != "c" {
 			t.Fatalf("after the loss of b: %+v", steps)
 		}
-		s.load([]statestore.Record{word}, 0, time.Time{}) // the write failed
+		s.load([]statestore.Record{record}, 0, time.Time{}) // the write failed
 	}
 }
 
@@ -158,7 +158,7 @@ func TestNoComponentGetsStatesOfTwoTaskCounts(t *testing.T) {
 func TestStatesThatAreUnwell(t *testing.T) {
 	t.Parallel()
 	type shards = [][]replica.Peer
-	var words []statestore.Record
+	var records []statestore.Record
 	for task, w := range []replica.Word{
 		{Config: replica.Config{Epoch: 1, Owner: "a", Opened: true, Copies: shards{{"b", "c"}, {"b", "c"}}}},
 		{Config: replica.Config{Epoch: 1, Owner: "a"}}, // it begins with nothing
@@ -169,10 +169,10 @@ func TestStatesThatAreUnwell(t *testing.T) {
 		{Config: replica.Config{Epoch: 1, Owner: "x", Opened: true}, Missing: []replica.Peer{"x"}},
 	} {
 		w.Copies, w.Def.Name = 2, stateapi.Name{Topology: "words", Owner: "ann", Component: "count", Task: int32(task)}
-		words = append(words, statestore.Record{Word: w})
+		records = append(records, statestore.Record{Word: w})
 	}
 	s := newRecordSet()
-	s.load(words, 0, time.Time{})
+	s.load(records, 0, time.Time{})
 	if diff := cmp.Diff(map[stateapi.Name][]problems.State{
 		{Topology: "words", Owner: "ann"}: {{Component: "count", Waiting: 1, Recovering: 1, Missing: []string{"x"}, Bare: 1, Short: 1, Wanted: 2}},
 	}, s.snapshot().degraded); diff != "" {

@@ -4,7 +4,7 @@
 //
 // A commit waits for every replica host of its state. If one replica of a dataflow kept state on a machine of the other, the loss of that
 // machine would stop the first and hold up the checkpoints of the second. So each gets a side of the cluster: the machines on which it runs,
-// and a share of the spare ones. The redundancy of the state matters more, however, so a side that is too small is extended.
+// and some of the unused ones. The redundancy of the state matters more, however, so a side that is too small is extended.
 
 package replication
 
@@ -38,7 +38,7 @@ type sidedHost struct {
 }
 
 // avoidedHosts reports for each host whether the states of a dataflow's replica should stay off it. They need a number of machines, including
-// that of their primary. The dataflow's name decides how the spare machines are divided, so that a change of one affects few others.
+// that of their primary. The dataflow's name decides how the unused machines are divided, so that a change of one affects few others.
 func avoidedHosts(name string, own int, hosts []sidedHost, need int) []bool {
 	unit := func(h sidedHost) string { return h.zone }
 	owners, shared := ownersOf(hosts, unit)
@@ -47,20 +47,20 @@ func avoidedHosts(name string, own int, hosts []sidedHost, need int) []bool {
 		owners, _ = ownersOf(hosts, unit)
 	}
 	hash := func(unit string) uint64 { return xxhash.Sum64String(name + "/" + unit) }
-	var spare []uint64
+	var unused []uint64
 	for _, h := range hosts {
 		if _, owned := owners[unit(h)]; !owned {
-			spare = append(spare, hash(unit(h)))
+			unused = append(unused, hash(unit(h)))
 		}
 	}
-	slices.Sort(spare)
-	spare = slices.Compact(spare)
-	// The spare units before cut belong to the first side, and the others to the second.
+	slices.Sort(unused)
+	unused = slices.Compact(unused)
+	// The unused units before cut belong to the first side, and the others to the second.
 	outside := func(side, cut int) (avoided []bool, enough bool) {
 		machines := map[string]bool{}
 		for _, h := range hosts {
 			owner, owned := owners[unit(h)]
-			if at, _ := slices.BinarySearch(spare, hash(unit(h))); !owned && at >= cut {
+			if at, _ := slices.BinarySearch(unused, hash(unit(h))); !owned && at >= cut {
 				owner = secondSide
 			}
 			if avoided = append(avoided, owner != side); owner == side && !h.full {
@@ -73,15 +73,15 @@ func avoidedHosts(name string, own int, hosts []sidedHost, need int) []bool {
 		_, enough := outside(side, cut)
 		return enough
 	}
-	cut, _ := slices.BinarySearch(spare, 1<<63)
-	for cut < len(spare) && !suffices(firstSide, cut) && suffices(secondSide, cut+1) {
+	cut, _ := slices.BinarySearch(unused, 1<<63)
+	for cut < len(unused) && !suffices(firstSide, cut) && suffices(secondSide, cut+1) {
 		cut++
 	}
 	for cut > 0 && !suffices(secondSide, cut) && suffices(firstSide, cut-1) {
 		cut--
 	}
-	allSpare := [...]int{firstSide: len(spare), secondSide: 0}[own]
-	for _, cut := range [...]int{cut, allSpare} {
+	allUnused := [...]int{firstSide: len(unused), secondSide: 0}[own]
+	for _, cut := range [...]int{cut, allUnused} {
 		if avoided, enough := outside(own, cut); enough {
 			return avoided
 		}
@@ -119,7 +119,7 @@ type sideKey struct {
 type markedHosts struct{ plain, marked []replica.Candidate }
 
 // mark returns live with the hosts marked that a state with this many replicas should avoid. The receiver may be nil.
-func (s *sides) mark(d *stateapi.Definition, live []replica.Candidate, copies int) []replica.Candidate {
+func (s *sides) mark(d *stateapi.Definition, live []replica.Candidate, replicas int) []replica.Candidate {
 	if s == nil || d.Encoder != stateapi.DataflowEncoder {
 		return live
 	}
@@ -139,7 +139,7 @@ func (s *sides) mark(d *stateapi.Definition, live []replica.Candidate, copies in
 		return known.marked
 	}
 	marked := slices.Clone(live)
-	for i, avoided := range avoidedHosts(d.Topology, key.replica, s.describe(t, live), max(copies, 1)+1) {
+	for i, avoided := range avoidedHosts(d.Topology, key.replica, s.describe(t, live), max(replicas, 1)+1) {
 		marked[i].Avoided = avoided
 	}
 	if s.known == nil {

@@ -41,8 +41,8 @@ func survivors(t *model.Topology, old *storm.Assignment, bySlot map[model.Slot][
 	return times
 }
 
-// spareSurvivors takes the executors of a dataflow's surviving workers out of c.Restarted, and lists the newcomers among them in c.Joined.
-func spareSurvivors(c *model.Reassignment, old *storm.Assignment, slots map[storm.ExecutorID]model.Slot) {
+// exemptSurvivors takes the executors of a dataflow's surviving workers out of c.Restarted, and lists the newcomers among them in c.Joined.
+func exemptSurvivors(c *model.Reassignment, old *storm.Assignment, slots map[storm.ExecutorID]model.Slot) {
 	if !c.Topology.IsDataflow() {
 		return
 	}

@@ -195,7 +195,7 @@ func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slo
 		old = nil
 	}
 	c := model.Reassignment{Topology: t, Next: p.assignment(), First: t.Assignment == nil, Restarted: restarted(old, model.ExecutorsBySlot(slots))}
-	spareSurvivors(&c, old, slots)
+	exemptSurvivors(&c, old, slots)
 	return c
 }
 

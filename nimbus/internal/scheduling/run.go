@@ -23,8 +23,8 @@ const (
 
 // loop is the scheduling goroutine. It polls the failure detector, runs delayed events, and runs a pass when one is wanted.
 func (sl *Loop) loop(ctx context.Context) error {
-	look := time.NewTicker(sl.Detector.PollInterval())
-	defer look.Stop()
+	poll := time.NewTicker(sl.Detector.PollInterval())
+	defer poll.Stop()
 	monitor := time.NewTicker(max(sl.cfg.MonitorEvery, time.Second))
 	defer monitor.Stop()
 	delay := time.NewTimer(time.Hour)
@@ -39,7 +39,7 @@ func (sl *Loop) loop(ctx context.Context) error {
 			return ctx.Err()
 		case <-sl.wakeup:
 		case <-delay.C:
-		case <-look.C:
+		case <-poll.C:
 			sl.poll()
 		case <-monitor.C:
 			sl.startRound(ctx)

@@ -77,12 +77,12 @@ func (s *Service) tryCut(ctx context.Context, scope statecall.Scope) (info state
 	}
 	info = statecall.CutInfo{ID: rand.Text(), Scope: scope, Site: s.cfg.Site, Checkpointed: checkpointed}
 	nodes := slices.Sorted(maps.Keys(byNode))
-	if err := s.tellEach(ctx, statecall.Keep(), scope, nodes, info.ID); err != nil { // This connects before any change is delayed.
+	if err := s.callEach(ctx, statecall.Keep(), scope, nodes, info.ID); err != nil { // This connects before any change is delayed.
 		return info, err
 	}
 	defer func() {
 		if err != nil {
-			_ = s.tellEach(context.WithoutCancel(ctx), statecall.End(), scope, nodes, info.ID) // otherwise the cut expires
+			_ = s.callEach(context.WithoutCancel(ctx), statecall.End(), scope, nodes, info.ID) // otherwise the cut expires
 		}
 	}()
 	held := make([][]statecall.CutState, len(nodes))
@@ -96,7 +96,7 @@ func (s *Service) tryCut(ctx context.Context, scope statecall.Scope) (info state
 	if err != nil {
 		return info, err
 	}
-	if err := s.tellEach(ctx, statecall.Release(), scope, nodes, info.ID); err != nil {
+	if err := s.callEach(ctx, statecall.Release(), scope, nodes, info.ID); err != nil {
 		return info, err
 	}
 	after, _, err := s.primaries(ctx, scope)

@@ -90,8 +90,8 @@ func onEach(ctx context.Context, nodes []string, do func(ctx context.Context, i 
 	return errors.Join(errs...)
 }
 
-// tellEach asks all nodes for an operation on the cut or load with an id.
-func (s *Service) tellEach(ctx context.Context, op statecall.Op[string, struct{}], scope statecall.Scope, nodes []string, id string) error {
+// callEach asks all nodes for an operation on the cut or load with an id.
+func (s *Service) callEach(ctx context.Context, op statecall.Op[string, struct{}], scope statecall.Scope, nodes []string, id string) error {
 	return onEach(ctx, nodes, func(ctx context.Context, _ int, node string) error {
 		_, err := op.Ask(ctx, s, scope, node, id)
 		return err

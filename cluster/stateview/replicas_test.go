@@ -10,7 +10,7 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-func TestCodedCopiesInWords(t *testing.T) {
+func TestDescriptionOfCodedReplicas(t *testing.T) {
 	t.Parallel()
 	on := func(peers ...replica.Peer) [][]replica.Peer { return [][]replica.Peer{peers} }
 	for want, c := range map[string]replica.Config{

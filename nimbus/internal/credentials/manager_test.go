@@ -23,9 +23,9 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// rig is a Keeper with one submitted topology. It also stands for the plug-ins and for the other sites.
+// rig is a Manager with one submitted topology. It also stands for the plug-ins and for the other sites.
 type rig struct {
-	*credentials.Keeper
+	*credentials.Manager
 	t        *testing.T
 	state    *cluster.State
 	topology *model.Topology
@@ -36,7 +36,7 @@ type rig struct {
 
 func newRig(t *testing.T) *rig {
 	t.Helper()
-	r := &rig{Keeper: credentials.New(credentials.Config{TokenLifetime: 24 * time.Hour, RenewEvery: time.Hour}), t: t, now: time.Now()}
+	r := &rig{Manager: credentials.New(credentials.Config{TokenLifetime: 24 * time.Hour, RenewEvery: time.Hour}), t: t, now: time.Now()}
 	r.state = parttest.ZooKeeper(t)()
 	m, topology := parttest.Model()
 	topology.Base.Owner, topology.Base.Principal = new("alice"), new("alice@EXAMPLE.COM")
@@ -143,7 +143,7 @@ func TestKeysEndWithTheirTopology(t *testing.T) {
 	if parttest.Must(t, r.Sweep(t.Context())); !r.valid(r.stored()) {
 		t.Fatal("a running topology has lost its keys")
 	}
-	nimbustest.Background(t, "keeper", r.Run)
+	nimbustest.Background(t, "manager", r.Run)
 	parttest.Must(t, r.Model.ChangeAll(func() error {
 		defer r.Model.Remove(r.topology.ID)
 		batch := r.state.Batch()

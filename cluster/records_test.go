@@ -26,7 +26,7 @@ func stateOf(task int32) stateapi.Definition {
 	return stateapi.Definition{Name: stateapi.Name{Topology: "a/b & c", Owner: "", Component: "count/x", Task: task}, Tasks: 4, Shards: 32, Encoder: "e"}
 }
 
-func wordOn(task int32, epoch uint64, owner replica.Peer) replica.Word {
+func recordOn(task int32, epoch uint64, owner replica.Peer) replica.Word {
 	return replica.Word{Def: stateOf(task), Copies: 1, Config: replica.Config{Epoch: epoch, Owner: owner}}
 }
 
@@ -61,7 +61,7 @@ func until(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-func TestWordsAnswerReports(t *testing.T) {
+func TestRecordsAnswerReports(t *testing.T) {
 	t.Parallel()
 	z := startZK(t)
 	nimbus, supervisor := z.connect(), z.connect()
@@ -75,7 +75,7 @@ func TestWordsAnswerReports(t *testing.T) {
 	if err != nil || len(reports) != 1 || !cmp.Equal(reports[0].Report, report) {
 		t.Fatalf("got %+v, %v", reports, err)
 	}
-	step := statestore.Update{New: wordOn(1, 5, "s1"), Answers: reports, Tell: []replica.Peer{"s1"}}
+	step := statestore.Update{New: recordOn(1, 5, "s1"), Answers: reports, Tell: []replica.Peer{"s1"}}
 	if err := statestore.New(nimbus).Apply(t.Context(), []statestore.Update{step}); err != nil {
 		t.Fatal(err)
 	}
@@ -83,10 +83,10 @@ func TestWordsAnswerReports(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- statestore.New(supervisor).WatchNotifications(ctx, "s1", p.take) }()
-	until(t, "the letter comes", func() bool { return slices.Equal(p.epochs(), []uint64{5}) })
-	word, err := statestore.New(supervisor).Record(t.Context(), stateOf(1).Name)
-	if err != nil || !word.Same(step.New) {
-		t.Fatalf("got %+v, %v", word, err)
+	until(t, "the notification comes", func() bool { return slices.Equal(p.epochs(), []uint64{5}) })
+	record, err := statestore.New(supervisor).Record(t.Context(), stateOf(1).Name)
+	if err != nil || !record.Same(step.New) {
+		t.Fatalf("got %+v, %v", record, err)
 	}
 	if left, err := statestore.New(nimbus).Reports(t.Context()); err != nil || len(left) != 0 {
 		t.Fatalf("the report is still there: %v, %v", left, err)
@@ -104,20 +104,20 @@ func TestWordsAnswerReports(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, bad := range map[string]statestore.Update{
-		"withdrawn": {Old: word, New: wordOn(1, 6, "s1"), Answers: reports, Tell: []replica.Peer{"s1"}},
-		"older":     {New: wordOn(1, 6, "s1"), Tell: []replica.Peer{"s1"}},
+		"withdrawn": {Old: record, New: recordOn(1, 6, "s1"), Answers: reports, Tell: []replica.Peer{"s1"}},
+		"older":     {New: recordOn(1, 6, "s1"), Tell: []replica.Peer{"s1"}},
 	} {
 		if err := statestore.New(nimbus).Apply(t.Context(), []statestore.Update{bad}); !errors.Is(err, statestore.ErrChanged) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	removal := statestore.Update{Old: word, New: wordOn(1, 7, ""), Tell: []replica.Peer{"s1", "s2"}}
+	removal := statestore.Update{Old: record, New: recordOn(1, 7, ""), Tell: []replica.Peer{"s1", "s2"}}
 	if err := statestore.New(nimbus).Apply(t.Context(), []statestore.Update{removal}); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the second letter comes", func() bool { return slices.Equal(p.epochs(), []uint64{5, 7}) })
-	if words, after, err := statestore.New(nimbus).Records(t.Context()); err != nil || len(words) != 0 || after != 7 {
-		t.Errorf("after the removal: %v, after %d, %v", words, after, err)
+	until(t, "the second notification comes", func() bool { return slices.Equal(p.epochs(), []uint64{5, 7}) })
+	if records, after, err := statestore.New(nimbus).Records(t.Context()); err != nil || len(records) != 0 || after != 7 {
+		t.Errorf("after the removal: %v, after %d, %v", records, after, err)
 	}
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
@@ -125,13 +125,13 @@ func TestWordsAnswerReports(t *testing.T) {
 	}
 }
 
-// TestManyLargeWords applies more records at once than fit into one write.
-func TestManyLargeWords(t *testing.T) {
+// TestManyLargeRecords applies more records at once than fit into one write.
+func TestManyLargeRecords(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()
 	var steps []statestore.Update
 	for task := range int32(150) {
-		w := wordOn(task, 1, "s1")
+		w := recordOn(task, 1, "s1")
 		w.Def.Encoder = strings.Repeat(fmt.Sprintf("%x", task*7919), 100)
 		for shard := range 64 {
 			w.Config.Copies = append(w.Config.Copies, []replica.Peer{replica.Peer(fmt.Sprintf("%08x-%04x-4c1d-9d3f-%012x", shard*7919*int(task+1), shard, shard*int(task+1)*104729)), "b", "c"})
@@ -141,12 +141,12 @@ func TestManyLargeWords(t *testing.T) {
 	if err := statestore.New(s).Apply(t.Context(), steps); err != nil {
 		t.Fatal(err)
 	}
-	words, _, err := statestore.New(s).Records(t.Context())
-	if err != nil || len(words) != len(steps) {
-		t.Fatalf("%d words, %v", len(words), err)
+	records, _, err := statestore.New(s).Records(t.Context())
+	if err != nil || len(records) != len(steps) {
+		t.Fatalf("%d records, %v", len(records), err)
 	}
-	slices.SortFunc(words, func(a, b statestore.Record) int { return int(a.Def.Task - b.Def.Task) })
-	for i, w := range words {
+	slices.SortFunc(records, func(a, b statestore.Record) int { return int(a.Def.Task - b.Def.Task) })
+	for i, w := range records {
 		if diff := cmp.Diff(steps[i].New, w.Word, cmpopts.EquateEmpty()); diff != "" {
 			t.Fatal(diff)
 		}
@@ -157,7 +157,7 @@ func TestDamagedNodesAboutCopies(t *testing.T) {
 	t.Parallel()
 	z := startZK(t)
 	s := z.connect()
-	step := statestore.Update{New: wordOn(1, 3, "s1"), Tell: []replica.Peer{"s1"}}
+	step := statestore.Update{New: recordOn(1, 3, "s1"), Tell: []replica.Peer{"s1"}}
 	if err := statestore.New(s).Apply(t.Context(), []statestore.Update{step}); err != nil {
 		t.Fatal(err)
 	}
@@ -186,9 +186,9 @@ func TestDamagedNodesAboutCopies(t *testing.T) {
 			}
 		}
 	}
-	words, _, err := statestore.New(s).Records(t.Context())
-	if err != nil || len(words) != 1 {
-		t.Errorf("words: %v, %v", words, err)
+	records, _, err := statestore.New(s).Records(t.Context())
+	if err != nil || len(records) != 1 {
+		t.Errorf("records: %v, %v", records, err)
 	}
 	if peers, err := statestore.New(s).Hosts(t.Context()); err != nil || len(peers) != 1 || peers["s1"].Addr != "a:1" {
 		t.Errorf("peers: %v, %v", peers, err)
@@ -201,7 +201,7 @@ func TestDamagedNodesAboutCopies(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- statestore.New(s).WatchNotifications(ctx, "s1", p.take) }()
-	until(t, "all letters are taken", func() bool { return len(p.epochs()) == 1+len(bad) })
+	until(t, "all notifications are taken", func() bool { return len(p.epochs()) == 1+len(bad) })
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("the watch ended with %v", err)

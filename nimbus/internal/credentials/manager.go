@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The Keeper: its settings, its collaborators and its loops.
+// The Manager: its settings, its collaborators and its loops.
 
 package credentials
 
@@ -23,7 +23,7 @@ import (
 // retryAfter is the wait before a round is repeated that failed in the cluster state.
 const retryAfter = 5 * time.Second
 
-// Config holds the settings of a Keeper.
+// Config holds the settings of a Manager.
 type Config struct {
 	// TokenLifetime is how long a worker token is valid, or 0 if the cluster has no tokens.
 	TokenLifetime time.Duration
@@ -32,7 +32,7 @@ type Config struct {
 	Format     cluster.Format
 }
 
-// Deps holds the collaborators of a Keeper. They must be set before any method is called.
+// Deps holds the collaborators of a Manager. They must be set before any method is called.
 type Deps struct {
 	Model     *model.Model
 	Store     Store
@@ -73,29 +73,29 @@ type MultiSite interface {
 	Revise(ctx context.Context, changed func(*model.Topology) bool) error
 }
 
-// Keeper maintains the credentials of all topologies. It has no state of its own, and is safe for concurrent use.
-type Keeper struct {
+// Manager maintains the credentials of all topologies. It has no state of its own, and is safe for concurrent use.
+type Manager struct {
 	Deps
 	cfg Config
 	// Each of these wakes one loop.
 	tokensDue, sweepDue, renewersDue chan struct{}
 }
 
-// New returns a Keeper, and starts nothing.
-func New(cfg Config) *Keeper {
-	return &Keeper{cfg: cfg, tokensDue: make(chan struct{}, 1), sweepDue: make(chan struct{}, 1), renewersDue: make(chan struct{}, 1)}
+// New returns a Manager, and starts nothing.
+func New(cfg Config) *Manager {
+	return &Manager{cfg: cfg, tokensDue: make(chan struct{}, 1), sweepDue: make(chan struct{}, 1), renewersDue: make(chan struct{}, 1)}
 }
 
-func (k *Keeper) issuesTokens() bool { return k.cfg.TokenLifetime > 0 }
+func (m *Manager) issuesTokens() bool { return m.cfg.TokenLifetime > 0 }
 
 // Needed reports whether Run has anything to do.
-func (k *Keeper) Needed() bool { return k.issuesTokens() || k.Plugins.Renews() }
+func (m *Manager) Needed() bool { return m.issuesTokens() || m.Plugins.Renews() }
 
 // Wake starts a round of everything. A new leader calls it, because it cannot know how long ago the last round was.
-func (k *Keeper) Wake() {
-	wake(k.tokensDue)
-	wake(k.sweepDue)
-	wake(k.renewersDue)
+func (m *Manager) Wake() {
+	wake(m.tokensDue)
+	wake(m.sweepDue)
+	wake(m.renewersDue)
 }
 
 func wake(due chan<- struct{}) {
@@ -106,25 +106,25 @@ func wake(due chan<- struct{}) {
 }
 
 // Run renews credentials and removes keys until ctx ends.
-func (k *Keeper) Run(ctx context.Context) error {
+func (m *Manager) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	repeat := func(every time.Duration, due <-chan struct{}, failure string, round func(context.Context) error) {
-		group.Go(footprint.Steady(ctx, func(ctx context.Context) error { return k.repeat(ctx, every, due, failure, round) }))
+		group.Go(footprint.Steady(ctx, func(ctx context.Context) error { return m.repeat(ctx, every, due, failure, round) }))
 	}
-	if k.issuesTokens() {
+	if m.issuesTokens() {
 		// However seldom the renewers run, a token is replaced while a quarter of its lifetime is left.
-		repeat(min(k.cfg.RenewEvery, k.cfg.TokenLifetime/4), k.tokensDue, "cannot renew worker tokens", k.renewAllTokens)
-		repeat(k.cfg.RenewEvery, k.sweepDue, "cannot remove the token keys of ended topologies", k.sweep)
-		group.Go(func() error { return k.Store.WatchStorms(ctx, func() { wake(k.sweepDue) }) })
+		repeat(min(m.cfg.RenewEvery, m.cfg.TokenLifetime/4), m.tokensDue, "cannot renew worker tokens", m.renewAllTokens)
+		repeat(m.cfg.RenewEvery, m.sweepDue, "cannot remove the token keys of ended topologies", m.sweep)
+		group.Go(func() error { return m.Store.WatchStorms(ctx, func() { wake(m.sweepDue) }) })
 	}
-	if k.Plugins.Renews() {
-		repeat(k.cfg.RenewEvery, k.renewersDue, "cannot renew credentials", k.runRenewers)
+	if m.Plugins.Renews() {
+		repeat(m.cfg.RenewEvery, m.renewersDue, "cannot renew credentials", m.runRenewers)
 	}
 	return group.Wait()
 }
 
 // repeat runs a round periodically and when it is due, while this Nimbus leads.
-func (k *Keeper) repeat(ctx context.Context, every time.Duration, due <-chan struct{}, failure string, round func(context.Context) error) error {
+func (m *Manager) repeat(ctx context.Context, every time.Duration, due <-chan struct{}, failure string, round func(context.Context) error) error {
 	timer := time.NewTimer(every)
 	defer timer.Stop()
 	for {
@@ -135,11 +135,11 @@ func (k *Keeper) repeat(ctx context.Context, every time.Duration, due <-chan str
 		case <-due:
 		}
 		timer.Reset(every)
-		if !k.Leader.Ready() {
+		if !m.Leader.Ready() {
 			continue
 		}
 		if err := round(ctx); err != nil && ctx.Err() == nil {
-			k.Log.Warn(failure, zap.Error(err))
+			m.Log.Warn(failure, zap.Error(err))
 			if errors.Is(err, cluster.ErrUnreachable) || errors.Is(err, cluster.ErrOutcomeUnknown) {
 				timer.Reset(min(every, retryAfter))
 			}

@@ -12,8 +12,8 @@ import (
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
-// TestLettersThatNobodyCollectsGo has a supervisor that is gone, one that is slow to read, and one that was cut off and still watches.
-func TestLettersThatNobodyCollectsGo(t *testing.T) {
+// TestNotificationsThatNobodyCollectsGo has a supervisor that is gone, one that is slow to read, and one that was cut off and still watches.
+func TestNotificationsThatNobodyCollectsGo(t *testing.T) {
 	t.Parallel()
 	s := startZK(t).connect()
 	var watches sync.WaitGroup
@@ -26,13 +26,13 @@ func TestLettersThatNobodyCollectsGo(t *testing.T) {
 		return p
 	}
 	write := func(n int32) {
-		if err := statestore.New(s).Apply(ctx, []statestore.Update{{New: wordOn(n, uint64(n), "slow"), Tell: []replica.Peer{"cut", "gone", "slow"}}}); err != nil {
+		if err := statestore.New(s).Apply(ctx, []statestore.Update{{New: recordOn(n, uint64(n), "slow"), Tell: []replica.Peer{"cut", "gone", "slow"}}}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	write(1)
 	cut := watch("cut")
-	until(t, "the first letter comes", func() bool { return len(cut.epochs()) == 1 })
+	until(t, "the first notification comes", func() bool { return len(cut.epochs()) == 1 })
 	if err := statestore.New(s).SetHost(ctx, "slow", statestore.Host{}); err != nil {
 		t.Fatal(err)
 	}
@@ -45,6 +45,6 @@ func TestLettersThatNobodyCollectsGo(t *testing.T) {
 	}
 	write(2)
 	for p, want := range map[*post][]uint64{cut: {1, 2}, watch("gone"): {2}, watch("slow"): {1, 2}} {
-		until(t, "the letters that are left come", func() bool { return slices.Equal(p.epochs(), want) })
+		until(t, "the notifications that are left come", func() bool { return slices.Equal(p.epochs(), want) })
 	}
 }
