@@ -67,9 +67,7 @@ func (co *Coordinator) changeRecord(ctx context.Context, id string, change func(
 		}
 		next := *t.MultiSite
 		change(&next.Span)
-		batch := co.Store.Batch()
-		sitestore.SetSpan(batch, &next.Span)
-		if err := batch.Commit(ctx); err != nil {
+		if err := co.writeRecord(ctx, &next.Span); err != nil {
 			return err
 		}
 		co.Model.Update(id, func(t model.Topology) model.Topology {
@@ -78,6 +76,13 @@ func (co *Coordinator) changeRecord(ctx context.Context, id string, change func(
 		})
 		return nil
 	})
+}
+
+// writeRecord stores the record of a multi-site topology. It is called within model.Model.Change.
+func (co *Coordinator) writeRecord(ctx context.Context, record *span.Span) error {
+	batch := co.Store.Batch()
+	sitestore.SetSpan(batch, record)
+	return batch.Commit(ctx)
 }
 
 // applyOrder applies another site's order if it overrides the stored one. It stores the order last, so the call can be repeated

@@ -85,9 +85,7 @@ func (co *Coordinator) relocate(ctx context.Context, id, host string) error {
 		}
 		next := *t.MultiSite
 		next.Host, next.Relocated = host, true
-		batch := co.Store.Batch()
-		sitestore.SetSpan(batch, &next.Span)
-		if err := batch.Commit(ctx); err != nil {
+		if err := co.writeRecord(ctx, &next.Span); err != nil {
 			return err
 		}
 		co.Model.Update(id, func(t model.Topology) model.Topology {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
@@ -160,9 +159,7 @@ func (co *Coordinator) placeFor(ctx context.Context, id string, p span.Placement
 		if err := co.allotPorts(&next); err != nil {
 			return err
 		}
-		batch := co.Store.Batch()
-		sitestore.SetSpan(batch, &next.Span)
-		if err := batch.Commit(ctx); err != nil {
+		if err := co.writeRecord(ctx, &next.Span); err != nil {
 			return err
 		}
 		co.Model.Update(id, func(t model.Topology) model.Topology {
