@@ -30,14 +30,20 @@ func (c *Client) Verify(out io.Writer, asJSON bool) (damaged bool, err error) {
 	return damage != "", PrintVerified(out, outcome, asJSON)
 }
 
+// listSome is like List, but fails if no state matches.
+func (c *Client) listSome(filter Filter) ([]wire.Info, error) {
+	infos, err := c.List(filter)
+	if err == nil && len(infos) == 0 {
+		err = fmt.Errorf("no such state of topology %s on this machine", filter.Topology)
+	}
+	return infos, err
+}
+
 // Remove deletes the matching states. Without force, it deletes nothing if a task has one of them open.
 func (c *Client) Remove(out io.Writer, filter Filter, force, asJSON bool) error {
-	infos, err := c.List(filter)
+	infos, err := c.listSome(filter)
 	if err != nil {
 		return err
-	}
-	if len(infos) == 0 {
-		return fmt.Errorf("no such state of topology %s on this machine", filter.Topology)
 	}
 	if i := slices.IndexFunc(infos, func(i wire.Info) bool { return i.Connected }); i >= 0 && !force {
 		return fmt.Errorf("task %d of %s has its state open; kill the topology first, or use --force. Nothing was removed", infos[i].Task, infos[i].Component)
@@ -53,12 +59,9 @@ func (c *Client) Remove(out io.Writer, filter Filter, force, asJSON bool) error 
 
 // Restore rebuilds the matching states from disk or from their replicas. It continues after a state that cannot be restored.
 func (c *Client) Restore(out io.Writer, filter Filter, asJSON bool) error {
-	infos, err := c.List(filter)
+	infos, err := c.listSome(filter)
 	if err != nil {
 		return err
-	}
-	if len(infos) == 0 {
-		return fmt.Errorf("no such state of topology %s on this machine", filter.Topology)
 	}
 	var outcome stateops.Outcome
 	for i := range infos {

@@ -25,19 +25,28 @@ func checkDataflow(ctx context.Context, nimbus storm.Nimbus, d *Topology) error 
 	if err := topology.CheckDataflow(d.Conf, d.Storm); err != nil {
 		return stormcli.Explain(err)
 	}
-	text, err := nimbus.GetNimbusConf(ctx)
+	conf, err := nimbusConf(ctx, nimbus)
 	if err != nil {
-		return stormcli.Explain(err)
-	}
-	conf, err := config.ParseJSON([]byte(text))
-	if err != nil {
-		return fmt.Errorf("read the conf of Nimbus: %w", err)
+		return err
 	}
 	// Every gust has defaults for these keys. One of them alone may come from a storm.yaml that Storm shares with gust.
 	if !conf.Has(config.GustTopologyWorkerEngine) || !conf.Has(config.GustStateShards) {
 		return fmt.Errorf("%s is a dataflow, which needs gust's Nimbus and supervisors, but this cluster runs Apache Storm", d.Name)
 	}
 	return nil
+}
+
+// nimbusConf returns Nimbus's conf, whose keys show which features the cluster has.
+func nimbusConf(ctx context.Context, nimbus storm.Nimbus) (config.Conf, error) {
+	text, err := nimbus.GetNimbusConf(ctx)
+	if err != nil {
+		return nil, stormcli.Explain(err)
+	}
+	conf, err := config.ParseJSON([]byte(text))
+	if err != nil {
+		return nil, fmt.Errorf("read the conf of Nimbus: %w", err)
+	}
+	return conf, nil
 }
 
 // explainRefusal is stormcli.Explain for a submit. It also recognizes how a release of gust without dataflows refuses one.

@@ -19,7 +19,6 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/pyenv"
-	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -144,13 +143,9 @@ func checkPython(ctx context.Context, nimbus storm.Nimbus, d *Topology) error {
 	if d.Python == nil {
 		return nil
 	}
-	text, err := nimbus.GetNimbusConf(ctx)
+	conf, err := nimbusConf(ctx, nimbus)
 	if err != nil {
-		return stormcli.Explain(err)
-	}
-	conf, err := config.ParseJSON([]byte(text))
-	if err != nil {
-		return fmt.Errorf("read the conf of Nimbus: %w", err)
+		return err
 	}
 	if !conf.Has(config.GustPythonInterpreter) { // it has a default wherever dependencies are installed
 		return fmt.Errorf("this cluster runs Apache Storm or an older gust, and cannot install Python dependencies; "+
