@@ -14,7 +14,7 @@
 //   - Pids reads the process ids that a worker has recorded.
 //   - WriteFile replaces a file atomically: it writes an exclusive temporary file, syncs it, renames it and syncs the directory.
 //
-// The supervisor's stores keep a checksummed backup copy (the spare) of their newest version next to the directory, and repair
+// The supervisor's stores keep a checksummed backup copy of their newest version next to the directory, and repair
 // damage from it. Without a backup copy, a version that is torn, empty or not in Storm's format is skipped in favour of the next
 // older one. An error occurs only if a directory has versions and none is readable. It is a *CorruptError, which names the files.
 //

@@ -2,7 +2,7 @@
 
 package localstate
 
-// This file writes files so that a reader sees the old content or the new one and a crash leaves one of the two.
+// This file replaces files atomically, so that both a reader and a crash find either the old content or the new.
 
 import (
 	"crypto/rand"
@@ -13,10 +13,10 @@ import (
 	"github.com/gust-stream/gust/internal/atomicfile"
 )
 
-// TempPrefix begins the name of every temporary file; what carries it after a crash is rubbish.
+// TempPrefix begins the name of every temporary file. Such a file may be deleted after a crash.
 const TempPrefix = "_tmp_"
 
-// TempName is a fresh name for a temporary file or folder inside dir. It is not created: use O_EXCL or Mkdir.
+// TempName returns an unused name for a temporary file or directory in dir. The caller creates it, with O_EXCL or Mkdir.
 func TempName(dir, hint string) string {
 	return filepath.Join(dir, TempPrefix+hint+"."+rand.Text())
 }

@@ -2,8 +2,7 @@
 
 package localstate
 
-// This file is what a supervisor tells a Go worker beyond its arguments. A Java worker is told by system properties and by
-// the storm.yaml on its class path.
+// This file passes a Go worker the settings that a Java worker gets from system properties and from the storm.yaml on its class path.
 
 import (
 	"encoding/json"
@@ -14,7 +13,7 @@ import (
 	"github.com/gust-stream/gust/config"
 )
 
-// GoWorker is what a supervisor tells a Go worker.
+// GoWorker holds the settings that a supervisor passes to a Go worker.
 type GoWorker struct {
 	// Conf is the supervisor's whole conf, Overrides included.
 	Conf config.Conf
@@ -28,12 +27,12 @@ type GoWorker struct {
 	Bind string
 }
 
-// GoWorker is the file that holds a GoWorker.
+// GoWorker is the path of the file that holds a worker's GoWorker.
 func (l Layout) GoWorker(workerID string) string {
 	return filepath.Join(l.Worker(workerID), GoWorkerFile)
 }
 
-// GoWorkerFile is its name.
+// GoWorkerFile is the name of the file that holds a GoWorker.
 const GoWorkerFile = "gust-worker.json"
 
 // goWorkerFile is the file's content.
@@ -46,7 +45,7 @@ type goWorkerFile struct {
 	Private   []string        `json:"private,omitempty"`
 }
 
-// Write makes the file. It is not synced: a machine that fails takes the worker with it. It may hold passwords.
+// Write creates the file, which may hold passwords. It is not synced, because the worker does not survive a crash of the machine either.
 func (w GoWorker) Write(path string) error {
 	conf, err := w.Conf.JSON()
 	if err != nil {

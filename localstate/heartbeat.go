@@ -2,7 +2,7 @@
 
 package localstate
 
-// This file follows the heartbeats of one worker, cheaply enough to be asked each second for every worker.
+// This file reads the heartbeats of one worker, cheaply enough to poll every worker once a second.
 
 import (
 	"errors"
@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// settle is how long a folder must be unchanged before its time stamp is trusted to tell of the next change: file systems
-// stamp with a coarse clock.
+// settle is how long a directory must have been unchanged before its modification time is trusted to reveal the next change. File systems take
+// that time from a coarse clock.
 const settle = 100 * time.Millisecond
 
 // Heartbeat is a worker's newest readable heartbeat.
@@ -24,13 +24,12 @@ type Heartbeat struct {
 	storm.LSWorkerHeartbeat
 	// Version is the heartbeat's number, normally its time in milliseconds. It grows with each one.
 	Version int64
-	// Seen is when this reader first saw this version. It carries Go's monotonic clock, so the time since then is right
-	// even if the wall clock is set. For the version found by the first read it is that read's time, moved back by the
-	// file's age as far as the clock allows to say.
+	// Seen is when this reader first saw this version. It has a monotonic reading, so setting the wall clock does not affect the time since
+	// then. For the version that the first read finds, it is the time of that read minus the file's age, as far as that is known.
 	Seen time.Time
 }
 
-// HeartbeatReader follows one worker's heartbeats folder. It is not safe for use by several goroutines.
+// HeartbeatReader follows one worker's heartbeats directory. It is not safe for use by several goroutines.
 type HeartbeatReader struct {
 	dir  string
 	now  func() time.Time
@@ -44,9 +43,8 @@ func NewHeartbeatReader(dir string, now func() time.Time) *HeartbeatReader {
 	return &HeartbeatReader{dir: dir, now: now}
 }
 
-// Read returns the newest readable heartbeat, or nil if the worker has written none yet. When the newest files cannot be
-// read it gives the newest that can, which may be the one given before; only if there are files and none was ever
-// readable is there an error. The result must not be changed.
+// Read returns the newest readable heartbeat, or nil if the worker has written none yet. If the newest files are unreadable, that may be the
+// same heartbeat as before. It fails only if there are files and none has ever been readable. The caller must not modify the result.
 func (r *HeartbeatReader) Read() (*Heartbeat, error) {
 	now := r.now()
 	info, err := os.Stat(r.dir)
@@ -71,7 +69,7 @@ func (r *HeartbeatReader) Read() (*Heartbeat, error) {
 		}
 		beat, err := readHeartbeat(r.dir, version)
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // the worker drops old ones while we look
+			continue // The worker has just deleted this version.
 		}
 		if err != nil {
 			faults = append(faults, err)

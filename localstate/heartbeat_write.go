@@ -2,7 +2,7 @@
 
 package localstate
 
-// This file writes the heartbeats of one worker. They are worth nothing after a crash of the machine, so nothing is synced.
+// This file writes the heartbeats of one worker. They are useless after a crash of the machine, so nothing is synced.
 
 import (
 	"errors"
@@ -21,10 +21,10 @@ type HeartbeatWriter struct {
 	past []int64 // versions that are still there, oldest first
 }
 
-// NewHeartbeatWriter returns a writer into dir, normally Layout.WorkerHeartbeats, which must be there.
+// NewHeartbeatWriter returns a writer for the existing directory dir, which is normally Layout.WorkerHeartbeats.
 func NewHeartbeatWriter(dir string) *HeartbeatWriter { return &HeartbeatWriter{dir: dir} }
 
-// Write adds a heartbeat and drops old ones. now numbers it; a clock that was set back does not hide it.
+// Write adds a heartbeat and deletes old ones. Its version is derived from now, but grows even if the clock was set back.
 func (w *HeartbeatWriter) Write(now time.Time, beat *storm.LSWorkerHeartbeat) error {
 	class, err := className(beat)
 	if err != nil {
@@ -44,7 +44,7 @@ func (w *HeartbeatWriter) Write(now time.Time, beat *storm.LSWorkerHeartbeat) er
 		version = w.past[n-1] + 1
 	}
 	path := versionPath(w.dir, version)
-	// A reader takes the file only once the token is there.
+	// Readers ignore the file until its token exists.
 	if err := errors.Join(writePlain(path, data), writePlain(path+VersionSuffix, nil)); err != nil {
 		return fmt.Errorf("write heartbeat: %w", err)
 	}
@@ -52,7 +52,7 @@ func (w *HeartbeatWriter) Write(now time.Time, beat *storm.LSWorkerHeartbeat) er
 	return w.drop()
 }
 
-// drop removes all but the newest heartbeats; the token goes first, so none is seen half removed.
+// drop removes all but the newest heartbeats. It removes each token first, so that no reader sees a token without data.
 func (w *HeartbeatWriter) drop() error {
 	for len(w.past) > keepVersions {
 		path := versionPath(w.dir, w.past[0])

@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// Pids lists the pids in a worker's pids folder, ascending; other names are passed over. A folder that does not exist has
-// none. A pid on disk proves nothing: the process may be gone and its number in use by another.
+// Pids lists the pids in a worker's pids directory in ascending order, and ignores other names. A missing directory has none. The process of a
+// listed pid may have ended, and another may have its number by now.
 func Pids(dir string) ([]int, error) {
 	names, err := readNames(dir)
 	if err != nil {

@@ -2,8 +2,8 @@
 
 package localstate
 
-// This file is how a supervisor asks a Go worker for a profile: a file in the worker's folder and a signal. A Java worker is asked
-// by the JDK's tools.
+// This file passes a request for a profile from a supervisor to a Go worker, through a file in the worker's directory. Java workers are profiled
+// with the JDK's tools instead.
 
 import (
 	"encoding/json"
@@ -18,27 +18,27 @@ import (
 
 // Profile is one request for a profile.
 type Profile struct {
-	// Action is what is asked for, by the name that Storm gives it.
+	// Action is Storm's name for the kind of profile.
 	Action string `json:"action"`
 	// File is where the result goes.
 	File string `json:"file"`
-	// Fault is why it could not be done; the worker sets it.
+	// Fault is the worker's error message if it could not take the profile.
 	Fault string `json:"fault,omitempty"`
-	// Done says that the worker has dealt with it.
+	// Done is set once the worker has handled the request.
 	Done bool `json:"done,omitempty"`
 }
 
-// profilePrefix begins the names of requests in a worker's folder.
+// profilePrefix begins the names of requests in a worker's directory.
 const profilePrefix = "gust-profile-"
 
-// AskProfile writes a request into a worker's folder and gives its path. The worker looks when it gets SIGUSR1.
+// AskProfile writes a request into a worker's directory and returns its path. The worker checks for requests when it receives SIGUSR1.
 func AskProfile(workerDir string, p Profile) (path string, err error) {
 	name := filepath.Base(TempName(workerDir, ""))
 	path = filepath.Join(workerDir, profilePrefix+strings.TrimPrefix(name, TempPrefix))
 	return path, p.write(path)
 }
 
-// Profiles gives the requests in a worker's folder that were not dealt with, by path.
+// Profiles returns the pending requests in a worker's directory, by path.
 func Profiles(workerDir string) (map[string]Profile, error) {
 	paths, err := filepath.Glob(filepath.Join(workerDir, profilePrefix+"*"))
 	if err != nil {
@@ -71,7 +71,7 @@ func ReadProfile(path string) (Profile, error) {
 	return p, nil
 }
 
-// Finish notes how a request was dealt with.
+// Finish records the outcome of a request.
 func (p Profile) Finish(path string, fault error) error {
 	p.Done = true
 	if fault != nil {

@@ -23,14 +23,14 @@ func (s *Store) SupervisorID() (string, error) {
 	return record.SupervisorID, nil
 }
 
-// SetSupervisorID keeps the supervisor's id.
+// SetSupervisorID stores the supervisor's id.
 func (s *Store) SetSupervisorID(id string) error {
 	return s.Update(func(r *Records) error {
 		return r.Put(KeySupervisorID, &storm.LSSupervisorId{SupervisorID: id})
 	})
 }
 
-// ApprovedWorkers reads which worker id was approved for which port; never nil without an error.
+// ApprovedWorkers returns the port of each approved worker. The map is nil only with an error.
 func (s *Store) ApprovedWorkers() (map[string]int32, error) {
 	var record storm.LSApprovedWorkers
 	if _, err := s.Get(KeyApprovedWorkers, &record); err != nil {
@@ -57,7 +57,7 @@ func (s *Store) ApproveWorker(workerID string, port int32) error {
 	})
 }
 
-// ForgetWorker drops workerID from the approved workers; an unknown one is no error.
+// ForgetWorker removes workerID from the approved workers, if it is among them.
 func (s *Store) ForgetWorker(workerID string) error {
 	return s.Update(func(r *Records) error {
 		var record storm.LSApprovedWorkers
@@ -72,7 +72,7 @@ func (s *Store) ForgetWorker(workerID string) error {
 	})
 }
 
-// LocalAssignments reads what each port runs; never nil without an error.
+// LocalAssignments returns the assignment of each port. The map is nil only with an error.
 func (s *Store) LocalAssignments() (map[int32]*storm.LocalAssignment, error) {
 	var record storm.LSSupervisorAssignments
 	if _, err := s.Get(KeyLocalAssignments, &record); err != nil {
@@ -81,7 +81,7 @@ func (s *Store) LocalAssignments() (map[int32]*storm.LocalAssignment, error) {
 	return orEmpty(record.Assignments), nil
 }
 
-// SetLocalAssignment keeps what port runs; a nil assignment means nothing.
+// SetLocalAssignment stores the assignment of a port, or removes it if assignment is nil.
 func (s *Store) SetLocalAssignment(port int32, assignment *storm.LocalAssignment) error {
 	return s.Update(func(r *Records) error {
 		var record storm.LSSupervisorAssignments
@@ -101,7 +101,7 @@ func (s *Store) SetLocalAssignment(port int32, assignment *storm.LocalAssignment
 	})
 }
 
-// SetLocalAssignments keeps what every port runs.
+// SetLocalAssignments replaces the assignments of all ports.
 func (s *Store) SetLocalAssignments(assignments map[int32]*storm.LocalAssignment) error {
 	return s.Update(func(r *Records) error {
 		return r.Put(KeyLocalAssignments, &storm.LSSupervisorAssignments{Assignments: orEmpty(assignments)})

@@ -2,7 +2,7 @@
 
 package localstate
 
-// This file is one LocalState folder: named Thrift records that are read and replaced together.
+// This file implements one LocalState directory, whose named Thrift records are read and replaced together.
 
 import (
 	"context"
@@ -21,11 +21,11 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// CorruptError says that a LocalState folder has versions and that none of them can be read.
+// CorruptError says that a LocalState directory has versions and that none of them can be read.
 type CorruptError struct {
-	// Dir is the folder.
+	// Dir is the directory.
 	Dir string
-	// Faults says for each version, newest first, what is wrong; each text holds the file's path.
+	// Faults has the error of each version, newest first. Each error names its file.
 	Faults []error
 }
 
@@ -38,27 +38,27 @@ func (e *CorruptError) Error() string {
 	return "no readable version in " + e.Dir + ": " + strings.Join(texts, "; ")
 }
 
-// Unwrap gives the single faults.
+// Unwrap returns the error of each version.
 func (e *CorruptError) Unwrap() []error { return e.Faults }
 
-// Store is one LocalState folder. It is safe for use by several goroutines of one process; two processes must not write
-// the same folder, but one may read while another writes.
+// Store is one LocalState directory. It is safe for use by several goroutines of one process; two processes must not write
+// the same directory, but one may read while another writes.
 type Store struct {
 	dir   string
-	spare string // its path, "" for none
+	backup string // the path of the backup copy, or "" if none is kept
 	now   func() time.Time
 	log   *zap.Logger
 
 	mu sync.Mutex // held over read-change-write
 }
 
-// New returns the store in dir without touching the disk; the folder is made by the first write. now gives the number of
-// a new version, logger is told of versions that were passed over.
+// New returns the store in dir without touching the disk. The first write creates the directory. now supplies the number of a new version, and
+// logger reports the versions that are skipped.
 func New(dir string, now func() time.Time, logger *zap.Logger) *Store {
 	return &Store{dir: dir, now: now, log: logger.Named("localstate")}
 }
 
-// Dir is the folder.
+// Dir is the directory.
 func (s *Store) Dir() string { return s.dir }
 
 // Get reads the record under key into value and reports whether there is one. value must be of the type that was stored:
@@ -132,12 +132,12 @@ func (s *Store) Update(change func(*Records) error) error {
 	if err != nil {
 		return fmt.Errorf("write local state: %w", err)
 	}
-	s.keepSpare(version, data)
+	s.writeBackup(version, data)
 	return nil
 }
 
-// SetAside renames the folder, so that a supervisor whose state cannot be read can begin anew without destroying
-// evidence. It returns the new name, or "" if there was no folder.
+// SetAside renames the directory, so that a supervisor whose state is unreadable can start from scratch without destroying evidence. It returns
+// the new name, or "" if there was no directory.
 func (s *Store) SetAside() (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,8 +152,8 @@ func (s *Store) SetAside() (string, error) {
 	return aside, nil
 }
 
-// read gives the parts of the newest readable version. Callers hold mu. All versions may be dropped between the listing and
-// the reading when another process writes, so it looks again then.
+// read returns the parts of the newest readable version. The caller holds mu. If another process is writing, all listed versions may be deleted
+// before they are read, in which case read lists them again.
 func (s *Store) read() (map[string]*storm.ThriftSerializedObject, error) {
 	for try := 1; ; try++ {
 		parts, vanished, err := s.readOnce()
@@ -192,7 +192,7 @@ func (s *Store) readOnce() (parts map[string]*storm.ThriftSerializedObject, vani
 	if empty < len(faults) {
 		return nil, gone == len(faults), &CorruptError{Dir: s.dir, Faults: faults}
 	}
-	// No version, or only empty files, which Storm takes for no records too.
+	// There is no version, or all are empty files. Storm reads both as a store without records.
 	return map[string]*storm.ThriftSerializedObject{}, false, nil
 }
 
@@ -238,7 +238,7 @@ func getPart(dir string, parts map[string]*storm.ThriftSerializedObject, key str
 	return true, nil
 }
 
-// className is the name of the Java class whose Thrift struct value is; it stands beside each record.
+// className returns the name of the Java class that corresponds to value, which is stored with each record.
 func className(value thrift.TStruct) (string, error) {
 	name, ok := strings.CutPrefix(fmt.Sprintf("%T", value), "*storm.")
 	if !ok {

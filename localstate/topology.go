@@ -2,7 +2,7 @@
 
 package localstate
 
-// This file reads what Nimbus stored of a topology and a supervisor laid into its folder.
+// This file reads the blobs of a topology that a supervisor has downloaded from Nimbus.
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// ReadConf reads the conf in a topology's folder.
+// ReadConf reads the conf in a topology's directory.
 func ReadConf(dir string) (config.Conf, error) {
 	path := filepath.Join(dir, TopologyConf)
 	packed, err := regular.ReadFile(path)
@@ -29,7 +29,7 @@ func ReadConf(dir string) (config.Conf, error) {
 	return conf, nil
 }
 
-// ReadCode reads the topology in a topology's folder, as its submitter made it.
+// ReadCode reads the topology in a topology's directory, as it was submitted.
 func ReadCode(ctx context.Context, dir string) (*storm.StormTopology, error) {
 	path := filepath.Join(dir, TopologyCode)
 	packed, err := regular.ReadFile(path)

@@ -2,7 +2,8 @@
 
 package localstate
 
-// This file is the numbered-versions folder: <n> holds the data, the empty file <n>.version says that it is complete.
+// This file implements a directory of numbered versions. The file <n> holds the data, and the empty file <n>.version, its token, marks it as
+// complete.
 
 import (
 	"errors"
@@ -18,10 +19,10 @@ import (
 	"github.com/gust-stream/gust/internal/regular"
 )
 
-// keepVersions is how many complete versions stay; Storm keeps as many.
+// keepVersions is the number of complete versions that are kept, as in Storm.
 const keepVersions = 4
 
-// maxVersionSize bounds what is read of one version. Local assignments of a machine take some kilobytes.
+// maxVersionSize bounds the bytes that are read of one version. The local assignments of a machine take a few kilobytes.
 const maxVersionSize = 64 << 20
 
 // parseVersion reads a version number or its token's name. Negative numbers are not versions.
@@ -34,7 +35,7 @@ func parseVersion(name string) (version int64, token, ok bool) {
 	return version, token, true
 }
 
-// completeVersions lists the versions in dir that have data and token, newest first. A folder that does not exist has none.
+// completeVersions lists the versions in dir that have data and token, newest first. A directory that does not exist has none.
 func completeVersions(dir string) ([]int64, error) {
 	names, err := readNames(dir)
 	if err != nil {
@@ -99,7 +100,7 @@ func readVersion(dir string, version int64) ([]byte, error) {
 	return regular.ReadAtMost(path, maxVersionSize) // it may grow meanwhile
 }
 
-// writeVersion adds data as the newest version and gives its number. at is the wanted one (milliseconds since 1970); it is raised when the
+// writeVersion adds data as the newest version and returns its number. That is normally at, in milliseconds since 1970. It is raised if the
 // clock was set back, so that the newest data always has the greatest number.
 func writeVersion(dir string, at int64, data []byte) (int64, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -143,7 +144,7 @@ func dropOldVersions(dir string) error {
 	if err != nil {
 		return err
 	}
-	// Tokens sort after their data; going backwards a version loses its token first and is never seen half removed.
+	// A token sorts after its data. In reverse order it is removed first, so no reader sees a token without data.
 	slices.Sort(names)
 	slices.Reverse(names)
 	for _, name := range names {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What a Server is told, with defaults and checks.
+// This file holds the configuration of a Server, with its defaults and checks.
 
 package server
 
@@ -30,11 +30,10 @@ type Config struct {
 	MinSessionTimeout, MaxSessionTimeout time.Duration
 	// MaxFrame is the largest request in bytes, Java's jute.maxbuffer. Default 0xfffff.
 	MaxFrame int
-	// MaxConns bounds open connections. Past it the oldest one that has not said who
-	// it is makes room, else the new one is closed. Default 20000.
+	// MaxConns bounds the open connections. At the limit, the oldest connection without a session is closed to make room. If there is none, the
+	// new connection is closed. Default 20000.
 	MaxConns int
-	// Files, where set, bounds connections together with what else this process has
-	// open, in the same way as MaxConns.
+	// Files, if set, is this server's share of the process's file descriptors. It bounds the connections in the same way as MaxConns.
 	Files *openfiles.Share
 	// HandshakeTimeout is how long a connection may stay silent before its session
 	// starts, and how long a required login may take. Default 10 s.
@@ -43,8 +42,8 @@ type Config struct {
 	SnapshotBytes int64
 	// ContainerCheck is how often empty container znodes are deleted. Default 60 s.
 	ContainerCheck time.Duration
-	// SuperDigest is user:hash of a digest identity that every ACL lets through,
-	// zookeeper.DigestAuthenticationProvider.superDigest. Default: nobody.
+	// SuperDigest is the user:hash of a digest identity that passes every ACL, like ZooKeeper's
+	// zookeeper.DigestAuthenticationProvider.superDigest. By default there is none.
 	SuperDigest string
 	// TLS, where set, makes the server speak only TLS. A verified certificate gives its client an identity of the scheme x509.
 	TLS *tls.Config
@@ -61,7 +60,7 @@ const (
 	maxFrameLimit = 64 << 20
 )
 
-// withDefaults fills in what is zero.
+// withDefaults replaces zero values by their defaults.
 func (c Config) withDefaults() Config {
 	c.TickTime = cmp.Or(c.TickTime, defaultTick)
 	c.MinSessionTimeout = cmp.Or(c.MinSessionTimeout, 2*c.TickTime)
@@ -74,7 +73,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// Validate names all faults at once.
+// Validate returns an error that lists every invalid setting.
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	var errs []error

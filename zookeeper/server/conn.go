@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// One connection: a goroutine that reads requests, and one that writes answers while
-// there are any.
+// This file implements one connection. One goroutine reads its requests, and a second one runs while there are responses to write.
 
 package server
 
@@ -24,17 +23,17 @@ import (
 const (
 	// maxHello is the largest first frame; a connect request has 45 bytes.
 	maxHello = 1 << 10
-	// smallFrame and below are read without asking the shared budget.
+	// smallFrame is the size up to which a frame is read without drawing on the shared memory budget.
 	smallFrame = 64 << 10
 	// inFlight is how many requests of one connection may wait for their answer.
 	inFlight = 64
-	// maxPending and maxPendingAll bound the answers and events that wait for slow
-	// readers, for one connection and for all. Past it the connection is closed.
+	// maxPending and maxPendingAll bound the bytes of responses and events that wait for slow clients, for one connection and for all. A
+	// connection that exceeds either is closed.
 	maxPending    = 32 << 20
 	maxPendingAll = 256 << 20
-	// keepBuffer is the most that an idle connection keeps for its next answer.
+	// keepBuffer is the largest output buffer that an idle connection keeps, in bytes.
 	keepBuffer = 512
-	// frameTimeout is how long a frame may take to arrive, and a write to be taken.
+	// frameTimeout limits the time to read the rest of a frame, and the time of one write.
 	frameTimeout = 30 * time.Second
 )
 
@@ -44,27 +43,27 @@ type conn struct {
 	nc     net.Conn
 	stream io.ReadWriter // nc, or TLS on it; closing nc never blocks, unlike closing that
 	id     uint64
-	slot   chan struct{} // one a request that is not answered yet
+	slot   chan struct{} // holds one token for each unanswered request
 	done   chan struct{} // closed with the connection
 
 	mu      sync.Mutex // guards the fields below
 	pending []byte
-	answers int // in pending
+	answers int // the number of responses in pending
 	writing bool
 	last    bool // close when pending is written
 	closed  bool
 
-	// The reader's. It sets subject before it delivers the first request.
+	// These fields belong to the reading goroutine, which sets subject before it delivers the first request.
 	subject   string
 	sasl      sasl.Server
 	saslEnded bool
 
-	// The engine's.
+	// These fields belong to the engine's goroutine.
 	client   *tree.Client
 	timeout  time.Duration
 	resumes  bool // the client has asked for an existing session
 	admitted bool // the session is attached, and requests are served
-	refused  bool // the last answer is on its way
+	refused  bool // the final response has been queued
 }
 
 func newConn(s *Server, nc net.Conn, id uint64) *conn {
@@ -75,7 +74,7 @@ func newConn(s *Server, nc net.Conn, id uint64) *conn {
 	return c
 }
 
-// close may be called from anywhere, any number of times.
+// close may be called from any goroutine, and more than once.
 func (c *conn) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -88,7 +87,7 @@ func (c *conn) closeLocked() {
 	}
 	c.closed = true
 	close(c.done)
-	_ = c.nc.Close() // whatever it says, the socket is gone
+	_ = c.nc.Close() // the socket is released even on an error
 	c.s.outBytes.Add(-int64(len(c.pending)))
 	c.pending = nil
 }
@@ -103,9 +102,9 @@ func (c *conn) isClosed() bool {
 func (c *conn) read() {
 	defer c.close()
 	if err := c.readAll(); err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, net.ErrClosed) {
-		level := zap.WarnLevel // what the peer sent makes no sense
+		level := zap.WarnLevel // The client has violated the protocol.
 		if _, lost := errors.AsType[net.Error](err); lost {
-			level = zap.DebugLevel // it went away, as peers do
+			level = zap.DebugLevel // Lost connections are routine.
 		}
 		c.s.log.Log(level, "connection ends", zap.Stringer("peer", c.nc.RemoteAddr()), zap.Error(err))
 	}
@@ -154,14 +153,14 @@ func (c *conn) deliver(r request) bool {
 	return false
 }
 
-// handled gives back what readBody took for a frame.
+// handled returns the memory that readBody took from the budget for a frame.
 func (s *Server) handled(frame []byte) {
 	if len(frame) > smallFrame {
 		s.large.give(len(frame))
 	}
 }
 
-// readBody reads a frame of n bytes. Memory follows the bytes that arrive.
+// readBody reads a frame of n bytes. The buffer grows as bytes arrive, so announcing a large frame allocates little.
 func (c *conn) readBody(n int32) ([]byte, error) {
 	limit := c.s.cfg.MaxFrame
 	if n < 0 || int(n) > limit {
@@ -194,8 +193,8 @@ func (c *conn) readBody(n int32) ([]byte, error) {
 	return b, nil
 }
 
-// send queues bytes for the client; answers of them are answers. With last the
-// connection ends when they are written.
+// send queues bytes for the client. answers is the number of responses among them, as opposed to watch events. If last is set, the connection is
+// closed once they are written.
 func (c *conn) send(b []byte, answers int, last bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -219,10 +218,10 @@ func (c *conn) send(b []byte, answers int, last bool) {
 	}
 }
 
-// flush writes what is pending until nothing is.
+// flush writes the pending bytes until none are left.
 func (c *conn) flush() {
 	defer c.s.connWG.Done()
-	var spare []byte
+	var reuse []byte
 	for {
 		c.mu.Lock()
 		if len(c.pending) == 0 || c.closed {
@@ -237,7 +236,7 @@ func (c *conn) flush() {
 			return
 		}
 		b, answers := c.pending, c.answers
-		c.pending, c.answers = spare[:0], 0
+		c.pending, c.answers = reuse[:0], 0
 		c.mu.Unlock()
 
 		err := c.nc.SetWriteDeadline(time.Now().Add(frameTimeout))
@@ -251,9 +250,9 @@ func (c *conn) flush() {
 		if err != nil {
 			c.close()
 		}
-		spare = b
-		if cap(spare) > smallFrame {
-			spare = nil
+		reuse = b
+		if cap(reuse) > smallFrame {
+			reuse = nil
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The set of open connections, and a budget for memory.
+// This file holds the set of open connections and their shared memory budget.
 
 package server
 
@@ -11,13 +11,12 @@ import (
 	"github.com/gust-stream/gust/internal/openfiles"
 )
 
-// conns holds open connections; those without a session are also in order of
-// arrival. Its owner guards it.
+// conns holds the open connections, and lists those without a session in order of arrival. Server.mu guards it.
 type conns struct {
 	limit      int
 	maxWaiting int                     // bounds those without a session, unless it is 0
-	files      *openfiles.Share        // one taken for each connection
-	open       map[*conn]*list.Element // nil element: has a session
+	files      *openfiles.Share        // each connection takes one descriptor
+	open       map[*conn]*list.Element // the element of waiting, or nil if it has a session
 	waiting    *list.List
 	closed     bool
 }
@@ -28,7 +27,7 @@ func newConns(limit int, files *openfiles.Share) conns {
 
 func (cs *conns) len() int { return len(cs.open) }
 
-// room takes a file for one more connection, if need be from one that has not said who it is.
+// room takes a file descriptor for one more connection. If necessary, it closes a connection that has no session.
 func (cs *conns) room() bool {
 	if cs.maxWaiting > 0 && cs.waiting.Len() >= cs.maxWaiting {
 		cs.evict()
@@ -85,7 +84,7 @@ type budget struct {
 
 func newBudget(n int64) *budget { return &budget{free: n, more: make(chan struct{})} }
 
-// take waits for n bytes; false means that done came first.
+// take waits until n bytes are free and takes them. It returns false if done is closed first.
 func (b *budget) take(n int, done <-chan struct{}) bool {
 	for {
 		b.mu.Lock()

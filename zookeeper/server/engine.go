@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The engine: one goroutine owns the tree and answers requests in batches, a second
-// one makes each batch durable and only then lets its answers out.
+// This file implements the engine. One goroutine owns the tree and handles requests in batches. A second one makes each batch durable, and only
+// then sends its responses.
 
 package server
 
@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	// A batch that has grown past these is sent off before it takes more.
+	// A batch that exceeds maxBatchLog or maxBatchOut bytes takes no more requests.
 	maxBatchLog = 4 << 20
 	maxBatchOut = 8 << 20
-	// burst is how many requests are taken in a row before anything else is looked at.
+	// burst is the number of requests that are handled in a row before the loop attends to its other channels.
 	burst = 256
-	// batches in circulation: one fills, one is synced.
+	// batches is the number of batches in use: one is filled while the other is synced.
 	batches = 2
-	// snapshotChunk is how many bytes of a snapshot are collected in one go.
+	// snapshotChunk is the number of bytes of a snapshot that are collected between two requests.
 	snapshotChunk = 256 << 10
 )
 
@@ -38,22 +38,22 @@ type send struct {
 	last       bool
 }
 
-// batch is a run of requests: what they change, and what goes out once that is
-// durable. Reads wait in it too, because they may have seen its changes.
+// batch holds the changes of consecutive requests, and the responses that are sent once those changes are durable. The responses to reads wait
+// too, because they may have seen the changes.
 type batch struct {
 	log      []byte // a frame: room for its header, then transactions
 	out      []byte
 	sends    []send
 	zxid     int64
 	reserved int64
-	rotate   int64 // start a new log file with this zxid first; 0: do not
+	rotate   int64 // unless 0, a new log file with this zxid is started first
 }
 
 func (b *batch) empty() bool { return len(b.sends) == 0 && len(b.log) == frameHeader && b.rotate == 0 }
 
 func (b *batch) full() bool { return len(b.log) > maxBatchLog || len(b.out) > maxBatchOut }
 
-// reset makes a batch fit for reuse and lets go of unusual amounts of memory.
+// reset prepares a batch for reuse, and drops buffers that have grown unusually large.
 func (b *batch) reset() {
 	if cap(b.log) > maxBatchLog/16 {
 		b.log = nil
@@ -127,8 +127,8 @@ func newEngine(s *Server, st *store, rec recovered) *engine {
 func (e *engine) run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	e.group = g
-	e.s.facts.serving.Store(true)
-	defer e.s.facts.serving.Store(false)
+	e.s.metrics.serving.Store(true)
+	defer e.s.metrics.serving.Store(false)
 	g.Go(func() error { return e.syncBatches() })
 	g.Go(func() error {
 		defer close(e.sync)
@@ -137,8 +137,8 @@ func (e *engine) run(ctx context.Context) error {
 	})
 	err := g.Wait()
 	if err != nil {
-		// The file may hold part of a frame; whoever recovers will cut it.
-		_, _ = e.log.f.Close(), e.log.spare.Close()
+		// The file may end in a partial frame, which recovery truncates.
+		_, _ = e.log.f.Close(), e.log.backup.Close()
 		return err
 	}
 	if err := e.log.finish(); err != nil {
@@ -180,7 +180,7 @@ func (e *engine) loop(ctx context.Context) {
 			e.snapshotEnded(err)
 		case <-ticker.C:
 			if e.cur != nil {
-				e.drain() // what has arrived keeps sessions alive before they are judged
+				e.drain() // Requests that have already arrived must extend their sessions before any expires.
 				e.tick()
 			}
 		}
@@ -188,7 +188,7 @@ func (e *engine) loop(ctx context.Context) {
 	}
 }
 
-// drain takes what has arrived, so that one fsync serves it all.
+// drain handles the requests that are already queued, so that they share one fsync.
 func (e *engine) drain() {
 	for range burst {
 		if e.cur.full() {
@@ -204,14 +204,14 @@ func (e *engine) drain() {
 }
 
 func (e *engine) publish() {
-	f := &e.s.facts
+	f := &e.s.metrics
 	f.zxid.Store(e.tree.Zxid())
 	f.nodes.Store(int64(e.tree.Len()))
 	f.sessions.Store(int64(len(e.sessions)))
 	f.full.Store(e.full)
 }
 
-// syncBatches writes each batch with one fsync, then lets its answers go.
+// syncBatches writes each batch with one fsync, and then sends its responses.
 func (e *engine) syncBatches() error {
 	for b := range e.sync {
 		if b.rotate != 0 {
@@ -219,7 +219,7 @@ func (e *engine) syncBatches() error {
 				if errors.Is(err, errUnfinished) {
 					return err
 				}
-				// The old file still works. The snapshot's log just begins a little early.
+				// The old file is still usable. Recovery skips those of its changes that the snapshot contains.
 				e.logs.Warn("cannot start a new log, continuing with the old one", zap.Error(err))
 			}
 		}
@@ -239,8 +239,8 @@ func (e *engine) syncBatches() error {
 	return nil
 }
 
-// reserve takes room in the log for a change of about n bytes of request. If the disk
-// is full the change must not be made. changed settles what was really needed.
+// reserve reserves log space for the change that a request of n bytes makes. If it returns false, the disk is full and the change must not be
+// made. Otherwise the caller must call changed, which releases the excess.
 func (e *engine) reserve(n int) bool {
 	size := int64(2*n + 1024)
 	if err := e.log.reserve(size); err != nil {
@@ -258,12 +258,12 @@ func (e *engine) reserve(n int) bool {
 	return true
 }
 
-// changed notes that the tree and the batch's log went on from before.
+// changed accounts for a change and queues its watch events. before is the length of the batch's log before that change.
 func (e *engine) changed(before int) {
 	n := int64(len(e.cur.log) - before)
 	keep := int64(0)
 	if n > 0 {
-		keep = n + frameHeader // too much for all but the first; it comes back with the batch
+		keep = n + frameHeader // Only the first change needs a header. The excess is released with the batch.
 		e.cur.zxid = e.tree.Zxid()
 		e.logSize += n
 		e.maybeSnapshot()
@@ -274,7 +274,7 @@ func (e *engine) changed(before int) {
 	e.sendEvents()
 }
 
-// sendEvents puts the watches that fired in front of the answer that comes next.
+// sendEvents queues the events of the watches that have fired, ahead of the next response.
 func (e *engine) sendEvents() {
 	for _, ev := range e.tree.TakeEvents() {
 		c, ok := e.connOf(ev.Client)

@@ -358,7 +358,7 @@ func TestRunRefusesDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	b[fileHeader+frameHeader+5] ^= 4
-	if err := errors.Join(os.WriteFile(path, b, 0o600), os.WriteFile(spareOf(path), b, 0o600)); err != nil {
+	if err := errors.Join(os.WriteFile(path, b, 0o600), os.WriteFile(backupPath(path), b, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	bad, err := New(Config{Addr: "127.0.0.1:0", Dir: dir}, s.log)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The framing of files, format version 1. A file starts with a header; then come
-// frames, each one write: u32 magic, u32 length, i64 zxid, u64 xxhash of the
-// payload, u64 xxhash of these 24 bytes, payload.
+// This file defines version 1 of the file format. A file consists of a header and frames. Each frame is written at once, and holds a u32 magic,
+// the u32 length of the payload, an i64 zxid, the u64 xxhash of the payload, the u64 xxhash of these 24 bytes, and the payload.
 
 package server
 
@@ -16,7 +15,7 @@ import (
 )
 
 const (
-	// formatVersion of everything in the directory. A reader refuses a newer one.
+	// formatVersion applies to all files in the directory. A reader refuses a newer version.
 	formatVersion = 1
 
 	logMagic   = "GUSTZKLG"
@@ -28,7 +27,7 @@ const (
 	frameHeader = 32
 	frameMagic  = 0x677a6631
 
-	// maxFramePayload is what a reader believes; writers stay far below.
+	// maxFramePayload is the largest payload that a reader accepts. Writers stay far below it.
 	maxFramePayload = 256 << 20
 )
 
@@ -40,8 +39,8 @@ func newFileHeader(magic string, zxid int64) []byte {
 	return binary.BigEndian.AppendUint64(b, xxhash.Sum64(b))
 }
 
-// checkFileHeader gives the zxid in a file's first bytes. The version is looked at
-// before the checksum: a newer format may have another one.
+// checkFileHeader returns the zxid in a file's header. It checks the version before the checksum, because a newer format may use another
+// checksum.
 func checkFileHeader(b []byte, magic string) (int64, error) {
 	if len(b) < fileHeader {
 		return 0, fmt.Errorf("header has %d bytes, not %d", len(b), fileHeader)
@@ -58,7 +57,7 @@ func checkFileHeader(b []byte, magic string) (int64, error) {
 	return int64(binary.BigEndian.Uint64(b[16:])), nil
 }
 
-// newerError refuses a store that a later release has written.
+// newerError reports a store that a later release has written.
 type newerError struct{ version uint32 }
 
 func (e *newerError) Error() string {
@@ -80,10 +79,10 @@ type frameFault int
 const (
 	frameOK    frameFault = iota
 	frameShort            // the file ends before the frame does
-	frameBad              // bytes are there, and wrong
+	frameBad              // the magic, the length or a checksum is wrong
 )
 
-// readFrame looks at the frame at the start of b. size is its whole length.
+// readFrame decodes the frame at the start of b. size includes the header.
 func readFrame(b []byte) (payload []byte, size int, fault frameFault) {
 	if len(b) < frameHeader {
 		return nil, 0, frameShort
@@ -103,7 +102,7 @@ func readFrame(b []byte) (payload []byte, size int, fault frameFault) {
 	return payload, frameHeader + n, frameOK
 }
 
-// findFrame looks for a whole frame anywhere in b.
+// findFrame returns the offset of the first intact frame in b.
 func findFrame(b []byte) (int, bool) {
 	magic := binary.BigEndian.AppendUint32(nil, frameMagic)
 	for at := 0; ; at++ {
@@ -118,7 +117,7 @@ func findFrame(b []byte) (int, bool) {
 	}
 }
 
-// allZero tells whether b is untouched preallocated space.
+// allZero reports whether b holds only zeros, as unused preallocated space does.
 func allZero(b []byte) bool {
 	for _, v := range b {
 		if v != 0 {

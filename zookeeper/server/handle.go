@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// One request: decoded, done, answered.
+// This file decodes, executes and answers one request.
 
 package server
 
@@ -15,7 +15,7 @@ import (
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
 
-// handle does one request of a connection.
+// handle executes one request of a connection.
 func (e *engine) handle(r request) {
 	defer e.s.handled(r.frame)
 	switch {
@@ -57,7 +57,7 @@ func (e *engine) frame(c *conn, frame []byte, step *saslStep) {
 		return
 	}
 	q := query{e: e, c: c, cl: c.client, d: d, size: len(frame), op: op, step: step}
-	// The body is appended behind room for the header; events go out before both.
+	// The body is appended after space for the header. Watch events are sent before both.
 	code := q.run()
 	e.sendEvents()
 	start := e.begin()
@@ -65,11 +65,11 @@ func (e *engine) frame(c *conn, frame []byte, step *saslStep) {
 	last := false
 	switch {
 	case op == jute.OpPing:
-		xid = jute.XidPing // whatever the client called it
+		xid = jute.XidPing // whichever xid the client has used
 	case op == jute.OpAuth:
 		zxid, last = 0, code != jute.OK
 	case code == jute.Unimplemented && q.unknown:
-		zxid, last = -1, true // the original gives such connections up
+		zxid, last = -1, true // ZooKeeper closes such connections too.
 	case op == jute.OpSASL:
 		zxid, last = 0, code != jute.OK
 	}
@@ -99,7 +99,7 @@ func (e *engine) closeRequest(c *conn, xid int32) {
 	e.end(c, start, 1, code == jute.OK)
 }
 
-// query is one request on its way. answer appends the body of a good answer.
+// query is a request that is being executed. Its answer function appends the body of a successful response.
 type query struct {
 	e      *engine
 	c      *conn
@@ -110,10 +110,10 @@ type query struct {
 	step   *saslStep
 	answer func([]byte) []byte
 
-	unknown bool // a kind of request that does not exist here
+	unknown bool // this server does not implement the operation
 }
 
-// run does the request.
+// run executes the request.
 func (q *query) run() jute.Code {
 	switch {
 	case jute.IsWrite(q.op):
@@ -168,11 +168,11 @@ func (q *query) write() jute.Code {
 	return r.Code
 }
 
-// maxGrowth bounds how much longer than its request a change may become in the log, in bytes. Without it a request of
-// 1 MB could make a change that is larger than a reader of the log believes (maxFramePayload).
+// maxGrowth bounds how much longer than its request a change may become in the log, in bytes. Without it, a request of 1 MB could produce a
+// frame that exceeds maxFramePayload, which recovery would reject.
 const maxGrowth = 16 << 20
 
-// authSize is how much longer writes may get when auth in their ACLs is replaced by identities.
+// authSize returns by how many bytes the writes may grow when the scheme auth in their ACLs is replaced by the connection's identities.
 func (q *query) authSize(ws ...jute.Write) int {
 	all := 0
 	for _, id := range q.cl.Auth {
@@ -207,10 +207,10 @@ func (q *query) multi() jute.Code {
 	results, e.cur.log, _ = e.tree.Multi(q.cl, e.s.wall().UnixMilli(), ws, e.cur.log)
 	e.changed(before)
 	q.answer = func(b []byte) []byte { return appendMulti(b, results) }
-	return jute.OK // which part failed stands in the body
+	return jute.OK // The body says which operation failed.
 }
 
-// appendResult appends the body that a write of its kind is answered with.
+// appendResult appends the response body of a write.
 func appendResult(b []byte, r tree.Result) []byte {
 	switch r.Op {
 	case jute.OpCreate:
@@ -285,7 +285,7 @@ func (q *query) path() jute.Code {
 		paths := t.Ephemerals(q.cl, path)
 		q.answer = func(b []byte) []byte { return jute.AppendStrings(b, paths) }
 		return jute.OK
-	default: // OpSync: one server is always in step with itself
+	default: // OpSync, which a single server can answer at once
 		q.answer = func(b []byte) []byte { return jute.AppendString(b, path) }
 		return jute.OK
 	}
@@ -347,11 +347,11 @@ func (q *query) watches() jute.Code {
 	}
 }
 
-// maxIdentities bounds what one connection may prove to be.
+// maxIdentities bounds the identities of one connection.
 const maxIdentities = 64
 
-// auth adds an identity to the connection. A scheme that is not known, or data that
-// proves nothing, ends the connection. So does a digest that a server which requires a login does not admit.
+// auth adds an identity to the connection. An unknown scheme or invalid data ends the connection. So does a digest that is not admitted, if the
+// server requires a login.
 func (q *query) auth() jute.Code {
 	a := q.d.Auth()
 	if q.d.Err() != nil {
@@ -359,7 +359,7 @@ func (q *query) auth() jute.Code {
 	}
 	switch {
 	case a.Scheme == "ip":
-		return jute.OK // known from the start
+		return jute.OK // The connection has had this identity since it was accepted.
 	case a.Scheme != "digest" || len(q.cl.Auth) >= maxIdentities:
 		return jute.AuthFailed
 	}
@@ -391,7 +391,7 @@ func (q *query) whoAmI(b []byte) []byte {
 	return b
 }
 
-// malformed reports a request that could be framed but not read.
+// malformed reports a complete frame whose request cannot be decoded.
 func (q *query) malformed(err error) jute.Code {
 	q.e.logs.Debug("malformed request", zap.Stringer("peer", q.c.nc.RemoteAddr()), zap.Int32("op", int32(q.op)), zap.Error(err))
 	return jute.MarshallingError

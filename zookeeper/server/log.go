@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The log's writing side: room is taken before a change is made, and one write and
-// one fsync make all changes of a batch durable.
+// This file writes the log. Disk space is reserved before a change is made, and one write and one fsync make all changes of a batch durable.
 
 package server
 
@@ -24,7 +23,7 @@ import (
 // allocChunk is how far ahead of the last byte a log file is allocated.
 const allocChunk = 1 << 20
 
-// logFile is one open log file. Tests put faults into it.
+// logFile is an open log file. It is an interface so that tests can inject faults.
 type logFile interface {
 	io.WriterAt
 	io.Closer
@@ -37,10 +36,10 @@ type logFile interface {
 // osFile is a logFile of the operating system.
 type osFile struct{ *os.File }
 
-// Allocate extends the file by zeros that take up space.
+// Allocate extends the file with zeros that occupy disk space.
 func (f osFile) Allocate(size int64) error { return platform.Allocate(f.File, size) }
 
-// Sync flushes data and size, no more metadata than that takes.
+// Sync flushes the data and the size, but no other metadata.
 func (f osFile) Sync() error { return platform.SyncData(f.File) }
 
 func openOSFile(path string, flag int) (logFile, error) {
@@ -51,28 +50,28 @@ func openOSFile(path string, flag int) (logFile, error) {
 	return osFile{f}, nil
 }
 
-// logWriter appends batches to the newest log file. reserve may be called while a
-// write runs; all else belongs to the goroutine that writes.
+// logWriter appends batches to the newest log file. reserve and release may be called during a write. All other methods belong to the writing
+// goroutine.
 type logWriter struct {
 	dir  string
 	open func(path string, flag int) (logFile, error)
 	mark *os.File
-	// spare is that of f, or nil.
-	spare *os.File
+	// backup is the backup copy of f, or nil.
+	backup *os.File
 
 	mu        sync.Mutex // guards the fields below
 	f         logFile
-	base      int64 // zxid in the file's name: its changes are this one and later, mostly
-	off       int64 // end of what is durable
-	allocated int64 // file size; 0: this file system cannot allocate
-	reserved  int64 // promised to changes that are not written yet
+	base      int64 // the zxid in the file's name; only its first frame may hold earlier changes
+	off       int64 // the end of the durable frames
+	allocated int64 // the file's size, or 0 if the file system cannot preallocate
+	reserved  int64 // bytes reserved for changes that are not written yet
 }
 
 func logName(base int64) string  { return fmt.Sprintf("log.%016x", base) }
 func snapName(zxid int64) string { return fmt.Sprintf("snap.%016x", zxid) }
 
-// create starts a new log file whose first change will be base. The file is
-// durable, and can take what is reserved, before it replaces the old one.
+// create starts the log file for the changes from base on. The file is durable, and has room for all reservations, before it replaces the old
+// one.
 func (w *logWriter) create(base int64) error {
 	path := filepath.Join(w.dir, logName(base))
 	w.mu.Lock()
@@ -101,9 +100,8 @@ func (w *logWriter) create(base int64) error {
 	return nil
 }
 
-// replace makes f the file to write and finishes the old one. More may have been
-// reserved since f was made. An error means that nothing has changed, except
-// errUnfinished, after which the store must be opened again.
+// replace switches to f and finishes the old file. It extends f if more was reserved since f was created. After errUnfinished the store must be
+// opened again. After any other error, nothing has changed.
 func (w *logWriter) replace(f logFile, base, allocated int64) error {
 	w.mu.Lock()
 	if need := fileHeader + w.reserved; allocated > 0 && need > allocated {
@@ -116,13 +114,12 @@ func (w *logWriter) replace(f logFile, base, allocated int64) error {
 	old, end := w.f, w.off
 	w.f, w.base, w.off, w.allocated = f, base, fileHeader, allocated
 	w.mu.Unlock()
-	_ = w.spare.Close()
-	w.spare = openSpare(filepath.Join(w.dir, logName(base)), fileHeader)
+	_ = w.backup.Close()
+	w.backup = openBackup(filepath.Join(w.dir, logName(base)), fileHeader)
 	if old == nil {
 		return nil
 	}
-	// The new file is in place whatever happens to the old one, whose changes are
-	// durable already; what is given back here is only its unused end.
+	// The old file's changes are already durable, and the new file stays in use even if this fails. Truncating only frees unused space.
 	if err := errors.Join(old.Truncate(end), old.Sync(), old.Close()); err != nil {
 		return fmt.Errorf("%w: %w", errUnfinished, err)
 	}
@@ -131,7 +128,7 @@ func (w *logWriter) replace(f logFile, base, allocated int64) error {
 
 var errUnfinished = errors.New("old log is not finished")
 
-// allocate returns the size that is safe to write, 0 if the file system cannot say.
+// allocate returns the size up to which writes cannot run out of space, or 0 if the file system cannot preallocate.
 func allocate(f logFile, size int64) (int64, error) {
 	err := f.Allocate(size)
 	if errors.Is(err, syscall.EOPNOTSUPP) || errors.Is(err, syscall.ENOSYS) {
@@ -143,13 +140,13 @@ func allocate(f logFile, size int64) (int64, error) {
 	return size, nil
 }
 
-// finish gives back unused space and closes the file. Nothing in it changes.
+// finish frees the unused space and closes the file.
 func (w *logWriter) finish() error {
-	_ = w.spare.Close()
+	_ = w.backup.Close()
 	return errors.Join(w.f.Truncate(w.off), w.f.Sync(), w.f.Close())
 }
 
-// reserve promises room for n more bytes, or says that the disk has none.
+// reserve guarantees room for n more bytes, or returns an error if the disk is full.
 func (w *logWriter) reserve(n int64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -157,7 +154,7 @@ func (w *logWriter) reserve(n int64) error {
 	if w.allocated > 0 && need > w.allocated {
 		size, err := allocate(w.f, need+allocChunk)
 		if err != nil {
-			// Close to full: what is needed may fit where a whole chunk does not.
+			// On a nearly full disk, the bytes that are needed may fit although a whole chunk does not.
 			if size, err = allocate(w.f, need); err != nil {
 				return fmt.Errorf("extend log %s to %d bytes: %w", logName(w.base), need, err)
 			}
@@ -168,8 +165,8 @@ func (w *logWriter) reserve(n int64) error {
 	return nil
 }
 
-// write makes one frame durable. reserved is what was promised to it. After an error
-// the file may hold part of the frame: the store must be opened again.
+// write makes one frame durable and releases the bytes that were reserved for it. After an error the file may end in a partial frame, so the
+// store must be opened again.
 func (w *logWriter) write(frame []byte, zxid, reserved int64) error {
 	putFrameHeader(frame, zxid)
 	off := w.off
@@ -179,7 +176,7 @@ func (w *logWriter) write(frame []byte, zxid, reserved int64) error {
 	if err := w.f.Sync(); err != nil {
 		return fmt.Errorf("sync log %s: %w", logName(w.base), err)
 	}
-	_, _ = w.spare.WriteAt(frame, off)
+	_, _ = w.backup.WriteAt(frame, off)
 	off += int64(len(frame))
 	w.mu.Lock()
 	w.off = off
@@ -189,23 +186,22 @@ func (w *logWriter) write(frame []byte, zxid, reserved int64) error {
 	return nil
 }
 
-// release takes back a promise that was not needed.
+// release cancels a reservation of n bytes.
 func (w *logWriter) release(n int64) {
 	w.mu.Lock()
 	w.reserved -= n
 	w.mu.Unlock()
 }
 
-// mark remembers up to where the log has been acknowledged. It is written after
-// each fsync of the log and never synced itself: after a crash of the machine it may be
-// older, never newer than the log. What lies before it must be whole.
+// mark records how far the log has been acknowledged, so recovery can tell damage before that point from a torn write after it. It is written
+// after each fsync of the log but never synced itself. After a power loss it may therefore be behind the log, but never ahead.
 type mark struct {
 	base, off, zxid int64
 }
 
 const markSize = 40
 
-// writeMark does not report errors: an older mark is as good as a machine's crash.
+// writeMark ignores errors, because recovery has to accept an outdated mark anyway.
 func (w *logWriter) writeMark(off, zxid int64) {
 	b := make([]byte, 0, markSize)
 	b = append(b, markMagic...)
@@ -216,7 +212,7 @@ func (w *logWriter) writeMark(off, zxid int64) {
 	_, _ = w.mark.WriteAt(b, 0)
 }
 
-// readMark reads the mark. One that is absent or torn says nothing.
+// readMark decodes a mark. It returns the zero mark if b is empty or torn.
 func readMark(b []byte) mark {
 	if len(b) != markSize || string(b[:8]) != markMagic ||
 		binary.BigEndian.Uint64(b[32:]) != xxhash.Sum64(b[:32]) {

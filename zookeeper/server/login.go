@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Who a connection is, and whether it is let in.
+// This file authenticates connections and decides which are admitted.
 //
 // ZooKeeper's protocol grants a session before the login, and its digest scheme accepts every password, as the identity that the password
 // hashes to. A server that requires a login therefore needs a rule for digests. It admits an identity that is listed in its

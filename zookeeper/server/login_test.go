@@ -64,7 +64,7 @@ func TestAnOutsiderLeavesNoTrace(t *testing.T) {
 	if err := s.stop(); err != nil {
 		t.Fatal(err)
 	}
-	if zxid := s.facts.zxid.Load(); zxid != 0 {
+	if zxid := s.metrics.zxid.Load(); zxid != 0 {
 		t.Errorf("outsiders have caused %d transactions", zxid)
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The beginning of a connection: the TLS handshake, the connect request and a required login, all within one time limit.
+// This file reads the opening of a connection: the TLS handshake, the connect request and a required login, all within one time limit.
 
 package server
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The Server: its life from New to the end of Run, and its listener.
+// This file implements the life cycle of a Server, and its listener.
 
 package server
 
@@ -30,7 +30,7 @@ type Server struct {
 	stopped  chan struct{}
 	outBytes atomic.Int64 // answers that wait in all connections' buffers
 	large    *budget      // memory for big requests that are still arriving
-	facts    facts
+	metrics    metrics
 
 	mu       sync.Mutex // guards the fields below
 	listener net.Listener
@@ -44,20 +44,19 @@ type Server struct {
 	opener func(path string, flag int) (logFile, error)
 }
 
-// facts are for the srvr word and for [Server.Facts], written by the engine.
-type facts struct {
+// metrics holds the metrics that the engine publishes for the srvr command and for [Server.Facts].
+type metrics struct {
 	zxid, nodes, sessions atomic.Int64
 	serving, full         atomic.Bool
 }
 
-// request is one thing for the engine: the first frame of a connection, a later one,
-// or the end of the connection (no frame).
+// request is an input of the engine: the first frame of a connection, a later frame, or the end of the connection.
 type request struct {
 	c     *conn
 	kind  requestKind
 	frame []byte
 	step  *saslStep // for a SASL request
-	// admitted, unless it is nil, is told whether the connection is admitted once the request has been handled.
+	// admitted, unless it is nil, receives whether the connection is admitted once the request has been handled.
 	admitted chan<- bool
 }
 
@@ -74,7 +73,7 @@ const (
 	requestQueue = 1024
 	// largeBudget bounds the memory of big requests that are still arriving.
 	largeBudget = 64 << 20
-	// sameLogs is how often one message is logged in a second: peers that send nonsense must not fill a disk.
+	// sameLogs is how often one message may be logged per second, so that misbehaving clients cannot fill the disk.
 	sameLogs = 10
 )
 
@@ -112,7 +111,7 @@ func (s *Server) Listen() (net.Addr, error) {
 	if s.listener == nil {
 		l, err := net.Listen("tcp", s.cfg.Addr) //nolint:noctx // binding does not block
 		if err != nil {
-			return nil, err // it says where
+			return nil, err // The error names the address.
 		}
 		s.listener = l
 	}
@@ -145,7 +144,7 @@ func (s *Server) Run(ctx context.Context) (err error) {
 	g.Go(func() error { return s.serve(ctx, st, rec) })
 	g.Go(func() error {
 		<-ctx.Done()
-		// The listener goes first, so that no connection is made that nobody closes.
+		// The listener is closed first, so that no connection is accepted after the others were closed.
 		err := s.listener.Close()
 		s.mu.Lock()
 		s.conns.closed = true
@@ -159,9 +158,8 @@ func (s *Server) Run(ctx context.Context) (err error) {
 	return err
 }
 
-// serve runs engines: one, unless the disk fails under it. Then all connections are
-// closed, what was not durable is forgotten by reading the store again, and the next
-// engine goes on. Clients come back with their sessions and watches.
+// serve runs the engine, and starts a new one after a disk error. In between, it closes all connections and recovers the tree from the store,
+// which discards the changes that were not durable. Clients then reconnect with their sessions and watches.
 func (s *Server) serve(ctx context.Context, st *store, rec recovered) error {
 	for {
 		err := newEngine(s, st, rec).run(ctx)
@@ -170,14 +168,14 @@ func (s *Server) serve(ctx context.Context, st *store, rec recovered) error {
 		}
 		s.log.Error("store failed, reading it again", zap.Error(err))
 		s.closeConns()
-		if rec, err = s.again(ctx, st); err != nil || rec.tree == nil {
+		if rec, err = s.recoverWithRetry(ctx, st); err != nil || rec.tree == nil {
 			return err
 		}
 	}
 }
 
-// again reads the store until that works, or shows damage. There is no tree if ctx ends.
-func (s *Server) again(ctx context.Context, st *store) (recovered, error) {
+// recoverWithRetry repeats the recovery until it succeeds or finds damage. The result has no tree if ctx ends first.
+func (s *Server) recoverWithRetry(ctx context.Context, st *store) (recovered, error) {
 	for ctx.Err() == nil {
 		rec, err := st.recover()
 		if err == nil {
@@ -187,7 +185,7 @@ func (s *Server) again(ctx context.Context, st *store) (recovered, error) {
 			return recovered{}, fmt.Errorf("zookeeper server: read store again: %w", err)
 		}
 		s.log.Error("store cannot be read, trying again", zap.Error(err))
-		_ = clock.Wait(ctx, time.Second) // the loop asks the context
+		_ = clock.Wait(ctx, time.Second) // The loop's condition checks ctx.
 	}
 	return recovered{}, nil
 }
@@ -223,14 +221,14 @@ func (s *Server) start(nc net.Conn) {
 	}()
 }
 
-// greeted notes that a connection has a session and is not evicted any more.
+// greeted records that a connection has a session, which protects it from eviction.
 func (s *Server) greeted(c *conn) {
 	s.mu.Lock()
 	s.conns.greeted(c)
 	s.mu.Unlock()
 }
 
-// closeConns closes every open connection; their readers end by that.
+// closeConns closes every open connection, which ends its reading goroutine.
 func (s *Server) closeConns() {
 	s.mu.Lock()
 	all := s.conns.all()

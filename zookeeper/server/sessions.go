@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Sessions over time: opened, resumed on another connection, expired.
+// This file opens, resumes and expires sessions.
 
 package server
 
@@ -18,18 +18,17 @@ import (
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
 
-// passwordSize is that of ZooKeeper's session passwords.
+// passwordSize is the length of ZooKeeper's session passwords.
 const passwordSize = 16
 
-// password of a session follows from its id and the store's secret, so that a
-// restarted server knows it.
+// password derives a session's password from its id and the store's secret, so that a restarted server can check it.
 func (e *engine) password(id int64) []byte {
 	h := hmac.New(sha256.New, e.st.secret)
-	_ = binary.Write(h, binary.BigEndian, id) // a hash takes everything
+	_ = binary.Write(h, binary.BigEndian, id) // Writing to a hash cannot fail.
 	return h.Sum(nil)[:passwordSize]
 }
 
-// newSessionID is random, because nobody may guess one, and positive.
+// newSessionID returns a positive id. It is random so that it cannot be guessed.
 func (e *engine) newSessionID() (int64, error) {
 	for {
 		var b [8]byte
@@ -42,8 +41,7 @@ func (e *engine) newSessionID() (int64, error) {
 	}
 }
 
-// hello handles the first frame of a connection. Whatever is wrong with it, the
-// connection is closed, as the original does.
+// hello handles the first frame of a connection. Like ZooKeeper, it closes the connection on any error.
 func (e *engine) hello(c *conn, frame []byte) {
 	r, err := jute.DecodeConnect(frame)
 	if err != nil {
@@ -135,7 +133,7 @@ func (e *engine) gone(c *conn) {
 	}
 }
 
-// closeSession ends a session, with its ephemeral znodes. False: the disk is full.
+// closeSession ends a session and deletes its ephemeral znodes. It returns false if the disk is full.
 func (e *engine) closeSession(id int64) bool {
 	if !e.reserve(0) {
 		return false
@@ -147,15 +145,13 @@ func (e *engine) closeSession(id int64) bool {
 	return true
 }
 
-// expiry is when a session that is heard of now would end. Half a tick more than
-// asked, because that is how late now may be.
+// expiry returns the deadline of a session whose client is heard now. It adds half a tick, because the engine's clock may lag by that much.
 func (e *engine) expiry(timeout time.Duration) time.Duration {
 	return e.clock + timeout + e.s.cfg.TickTime/2
 }
 
-// tick advances the engine's clock and expires sessions. The clock is monotonic, and
-// it never jumps: if this process or its disk stood still, clients had no chance to be
-// heard, and the time does not count against them.
+// tick advances the engine's clock and expires sessions. The clock advances by at most one tick at a time. While this process or its disk is
+// stalled, clients cannot be heard, so that time must not count against them.
 func (e *engine) tick() {
 	now := e.s.mono()
 	e.clock += min(now-e.lastTick, e.s.cfg.TickTime)
@@ -166,7 +162,7 @@ func (e *engine) tick() {
 		}
 		c := ses.conn
 		if !e.closeSession(id) {
-			return // later, when the disk has room
+			return // A later tick tries again.
 		}
 		e.logs.Info("session expired", zap.Int64("session", id), zap.Duration("timeout", ses.timeout))
 		if c != nil {

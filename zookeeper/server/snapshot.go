@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Snapshot files: written beside the log while changes go on, read at start.
+// This file writes and reads snapshot files. A snapshot is written while changes continue, and is read during recovery.
 
 package server
 
@@ -45,8 +45,7 @@ func (m mapped) unmap() {
 	}
 }
 
-// loadSnapshot reads the snapshot at zxid. It was renamed into place when it was
-// whole, so any fault in it is damage.
+// loadSnapshot reads the snapshot at zxid. A snapshot gets its name only when it is complete, so any fault in it is damage.
 func (s *store) loadSnapshot(zxid int64) (*tree.Tree, error) {
 	path := filepath.Join(s.dir, snapName(zxid))
 	m, err := mapFile(path)
@@ -79,12 +78,12 @@ func (s *store) loadSnapshot(zxid int64) (*tree.Tree, error) {
 	if err != nil {
 		return nil, &CorruptError{File: path, Offset: int64(len(b)), Reason: err.Error()}
 	}
-	keepSpare(path)
+	backUp(path)
 	return t, nil
 }
 
-// saveSnapshot writes the records that come over chunks until it is closed, makes
-// the file durable and deletes what it replaces. abort is closed when no more will come.
+// saveSnapshot writes the records from chunks until that channel is closed, makes the file durable, and deletes the files that it supersedes.
+// Closing abort cancels it.
 func (s *store) saveSnapshot(zxid int64, chunks <-chan []byte, abort <-chan struct{}) (err error) {
 	path := filepath.Join(s.dir, snapName(zxid))
 	defer func() {
@@ -96,7 +95,7 @@ func (s *store) saveSnapshot(zxid int64, chunks <-chan []byte, abort <-chan stru
 	if err != nil {
 		return err
 	}
-	defer keepSpare(path) // when there is room
+	defer backUp(path) // after prune has freed disk space
 	return s.prune(zxid)
 }
 

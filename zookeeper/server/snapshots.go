@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// When the engine takes a snapshot, and how it feeds one without pausing.
+// This file decides when the engine takes a snapshot, and passes the tree to the writer in chunks so that requests are not held up.
 
 package server
 
@@ -15,7 +15,7 @@ type snapshotRun struct {
 	zxid   int64
 	chunks chan []byte
 	abort  chan struct{}
-	end    chan error // one value when the file is durable, or is not
+	end    chan error // receives the result of saveSnapshot
 	chunk  []byte     // collected, not handed over yet
 	last   bool       // chunk is the last
 	closed bool
@@ -32,8 +32,7 @@ func (e *engine) maybeSnapshot() {
 		abort: make(chan struct{}), end: make(chan error, 1),
 	}
 	e.snap = run
-	// The batch at hand goes to the old log or the new one as a whole; reading passes
-	// over changes that the snapshot has.
+	// The whole current batch goes to one log file, so that file may hold changes that the snapshot contains. Recovery skips them.
 	e.cur.rotate = run.zxid + 1
 	e.group.Go(func() error {
 		run.end <- e.st.saveSnapshot(run.zxid, run.chunks, run.abort)
@@ -69,8 +68,7 @@ func (e *engine) snapshotEnd() <-chan error {
 	return e.snap.end
 }
 
-// snapshotEnded goes back to normal. After an error the log just goes on growing, and
-// the next try comes as late as the next snapshot would.
+// snapshotEnded finishes a snapshot. After an error the log keeps growing, and the next attempt is made when the next snapshot is due.
 func (e *engine) snapshotEnded(err error) {
 	if err != nil {
 		e.logs.Warn("snapshot", zap.Error(err))

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The directory: who owns it, what is in it, and how a tree comes out of it.
+// This file implements the data directory: its lock, its files, and the recovery of the tree from them.
 
 package server
 
@@ -32,7 +32,7 @@ const (
 	secretSize = 32
 )
 
-// CorruptError refuses a file whose content is not what was written.
+// CorruptError reports a file whose content differs from what was written.
 type CorruptError struct {
 	File   string // path
 	Offset int64  // of the first bad byte range
@@ -53,7 +53,7 @@ type store struct {
 	opener func(path string, flag int) (logFile, error)
 }
 
-// openStore takes the directory for this process and reads or makes its identity.
+// openStore locks the directory, repairs damaged files, and reads or creates the store's secret.
 func openStore(dir string, log *zap.Logger) (_ *store, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make store: %w", err)
@@ -73,7 +73,7 @@ func openStore(dir string, log *zap.Logger) (_ *store, err error) {
 		}
 		return nil, fmt.Errorf("lock store %s: %w", dir, err)
 	}
-	if err := s.mendAll(); err != nil {
+	if err := s.repairAll(); err != nil {
 		return nil, err
 	}
 	if err := s.identity(); err != nil {
@@ -122,15 +122,15 @@ func (s *store) identity() error {
 	if _, err := checkFileHeader(b, storeMagic); err != nil {
 		return refuse(path, 0, err)
 	}
-	if wholePart(b, fileHeader, storeMagic) == nil {
+	if intactPart(b, fileHeader, storeMagic) == nil {
 		return &CorruptError{File: path, Offset: fileHeader, Reason: "wrong length or checksum"}
 	}
-	keepSpare(path)
+	backUp(path)
 	s.secret = b[fileHeader : fileHeader+secretSize]
 	return nil
 }
 
-// refuse tells a newer format from a damaged file.
+// refuse returns the error for an invalid file header, which means either a newer format or damage.
 func refuse(path string, off int64, err error) error {
 	if newer, ok := errors.AsType[*newerError](err); ok {
 		return fmt.Errorf("open %s: %w", path, newer)
@@ -167,16 +167,15 @@ func (s *store) list() (files, error) {
 	return f, nil
 }
 
-// recovered is a tree as the files have it, and the log to go on with.
+// recovered is the tree that the files describe, and the log to which further changes are appended.
 type recovered struct {
 	tree *tree.Tree
 	log  *logWriter
-	lost int64 // zxid that clients may have seen and that is gone, or 0
+	lost int64 // the highest zxid that clients may have seen, if it was lost, and otherwise 0
 	size int64 // bytes of log since the snapshot
 }
 
-// recover reads the newest snapshot and all changes behind it, cuts off what a crash
-// left unfinished, and opens the log for more.
+// recover reads the newest snapshot, replays the later changes, truncates an incomplete last write, and opens the log for appending.
 func (s *store) recover() (recovered, error) {
 	f, err := s.list()
 	if err != nil {
@@ -204,7 +203,7 @@ func (s *store) recover() (recovered, error) {
 	}
 	w := &logWriter{dir: s.dir, open: s.opener, mark: s.mark}
 	for i, base := range f.logs {
-		// A file is needed if it may hold a change that the snapshot has not.
+		// A file is needed only if it may hold a change that the snapshot lacks.
 		last := i == len(f.logs)-1
 		if !last && f.logs[i+1] <= r.tree.Zxid()+1 {
 			continue
@@ -223,7 +222,7 @@ func (s *store) recover() (recovered, error) {
 	}
 	if w.f == nil {
 		base := r.tree.Zxid() + 1
-		if n := len(f.logs); n > 0 && f.logs[n-1] >= base { // it has not even a header
+		if n := len(f.logs); n > 0 && f.logs[n-1] >= base { // That file lacks even a header.
 			base = f.logs[n-1]
 			if err := os.Remove(filepath.Join(s.dir, logName(base))); err != nil {
 				return recovered{}, fmt.Errorf("remove empty log: %w", err)
@@ -237,8 +236,8 @@ func (s *store) recover() (recovered, error) {
 	return r, nil
 }
 
-// dropBlank deletes the newest logs that never got a frame: a log that could not be
-// put to use leaves one, and the log before it went on.
+// dropBlank deletes the newest logs if they hold no frame. A failed rotation leaves such a file behind, while writing continues in the log
+// before it.
 func (s *store) dropBlank(logs []int64, m mark) ([]int64, error) {
 	for n := len(logs); n > 0 && logs[n-1] != m.base; n = len(logs) {
 		path := filepath.Join(s.dir, logName(logs[n-1]))
@@ -252,7 +251,7 @@ func (s *store) dropBlank(logs []int64, m mark) ([]int64, error) {
 		if !blank {
 			break
 		}
-		if err := removeWithSpare(path); err != nil {
+		if err := removeWithBackup(path); err != nil {
 			return nil, fmt.Errorf("remove log without frames: %w", err)
 		}
 		logs = logs[:n-1]
@@ -260,7 +259,7 @@ func (s *store) dropBlank(logs []int64, m mark) ([]int64, error) {
 	return logs, nil
 }
 
-// removeTemporary deletes what a crash left half written.
+// removeTemporary deletes the temporary files that a crash has left.
 func (s *store) removeTemporary() error {
 	names, err := filepath.Glob(filepath.Join(s.dir, "*"+tmpSuffix))
 	if err != nil {
@@ -274,14 +273,14 @@ func (s *store) removeTemporary() error {
 	return nil
 }
 
-// reopen makes w go on in an existing file behind its last whole frame.
+// reopen makes w append to an existing file at off, which is the end of its last intact frame.
 func (s *store) reopen(w *logWriter, base, off int64) error {
 	path := filepath.Join(s.dir, logName(base))
 	f, err := s.opener(path, os.O_RDWR)
 	if err != nil {
 		return fmt.Errorf("open log: %w", err)
 	}
-	// Cutting first makes sure that only zeros lie ahead.
+	// Truncating first ensures that only zeros follow the last frame.
 	if err := errors.Join(f.Truncate(off), f.Sync()); err != nil {
 		return errors.Join(fmt.Errorf("cut log %s at %d: %w", path, off, err), f.Close())
 	}
@@ -292,12 +291,11 @@ func (s *store) reopen(w *logWriter, base, off int64) error {
 		allocated = off
 	}
 	w.f, w.base, w.off, w.allocated = f, base, off, allocated
-	w.spare = openSpare(path, off)
+	w.backup = openBackup(path, off)
 	return nil
 }
 
-// replay does all changes of one log file again and returns where its last whole
-// frame ends; 0 means that not even the header is there.
+// replay applies the changes of one log file and returns the end of its last intact frame, or 0 if the file lacks even a header.
 func (s *store) replay(r *recovered, base int64, last bool, m mark) (int64, error) {
 	path := filepath.Join(s.dir, logName(base))
 	b, err := mapFile(path)
@@ -322,8 +320,7 @@ func (s *store) replay(r *recovered, base int64, last bool, m mark) (int64, erro
 	return s.tail(r, path, b.data, off, fault, last, acked, m)
 }
 
-// replayFrames stops at the first frame that is not whole. frameOK means that only
-// untouched space follows.
+// replayFrames stops at the first frame that is not intact, and returns its offset. frameOK means that only preallocated zeros follow.
 func (s *store) replayFrames(t *tree.Tree, path string, b []byte, base int64) (int64, frameFault, error) {
 	if len(b) < fileHeader {
 		return 0, frameShort, nil
@@ -353,8 +350,8 @@ func (s *store) replayFrames(t *tree.Tree, path string, b []byte, base int64) (i
 	return int64(off), frameOK, nil
 }
 
-// tail decides about a file whose last part is not whole: what a crash leaves is cut
-// off, everything else is refused.
+// tail handles a log whose frame at off is not intact. If a crash can explain that, it returns the offset at which to truncate. It reports
+// anything else as damage, except for a file that was merely shortened.
 func (s *store) tail(r *recovered, path string, b []byte, off int64, fault frameFault, last bool, acked int64, m mark) (int64, error) {
 	if !last {
 		return 0, &CorruptError{File: path, Offset: off, Reason: "a frame is not whole, and a later log exists"}
@@ -368,8 +365,8 @@ func (s *store) tail(r *recovered, path string, b []byte, off int64, fault frame
 		}
 	}
 	if off < acked {
-		// No crash does this: somebody cut the file. What is there is used, and the zxid goes
-		// on behind what clients have seen.
+		// A crash cannot lose acknowledged changes, so the file was truncated from outside. The remaining changes are used, and zxids continue
+		// after the highest that clients may have seen.
 		r.lost = m.zxid
 		s.log.Error("log ends before what was acknowledged", zap.String("file", path),
 			zap.Int64("offset", off), zap.Int64("acknowledged", acked))
@@ -380,7 +377,7 @@ func (s *store) tail(r *recovered, path string, b []byte, off int64, fault frame
 	return off, nil
 }
 
-// prune deletes snapshots and logs that the snapshot at zxid makes needless.
+// prune deletes the snapshots and logs that the snapshot at zxid supersedes.
 func (s *store) prune(zxid int64) error {
 	f, err := s.list()
 	if err != nil {
@@ -389,11 +386,11 @@ func (s *store) prune(zxid int64) error {
 	var errs []error
 	for _, n := range f.snaps {
 		if n < zxid {
-			errs = append(errs, removeWithSpare(filepath.Join(s.dir, snapName(n))))
+			errs = append(errs, removeWithBackup(filepath.Join(s.dir, snapName(n))))
 		}
 	}
 	for i := 0; i+1 < len(f.logs) && f.logs[i+1] <= zxid+1; i++ {
-		errs = append(errs, removeWithSpare(filepath.Join(s.dir, logName(f.logs[i]))))
+		errs = append(errs, removeWithBackup(filepath.Join(s.dir, logName(f.logs[i]))))
 	}
 	return errors.Join(append(errs, regular.SyncDir(s.dir))...)
 }

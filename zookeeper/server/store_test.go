@@ -150,10 +150,10 @@ func record(t *testing.T) history {
 	return h
 }
 
-// lay makes a directory with this log and mark, and spares that are of no help.
+// lay makes a directory with this log and mark, and backup copies that are of no help.
 func (h history) lay(t *testing.T, dir string, log, mark []byte) {
 	t.Helper()
-	for name, b := range map[string][]byte{storeName: h.store, logName(1): log, sparePrefix + logName(1): nil, markName: mark} {
+	for name, b := range map[string][]byte{storeName: h.store, logName(1): log, backupPrefix + logName(1): nil, markName: mark} {
 		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -326,7 +326,7 @@ func TestLogCutBelowAcknowledged(t *testing.T) {
 	closeStore(t, s, r)
 }
 
-// TestSnapshotsReplaceLogs rotates, prunes, recovers, mends, and refuses damage that the spare has too.
+// TestSnapshotsReplaceLogs rotates, prunes, recovers, repairs, and refuses damage that the backup copy has too.
 func TestSnapshotsReplaceLogs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -376,7 +376,7 @@ func TestSnapshotsReplaceLogs(t *testing.T) {
 	}
 	closeStore(t, s, r)
 
-	checkMended(t, dir, want, storeName, snapName(zxid), logName(zxid+1))
+	checkRepaired(t, dir, want, storeName, snapName(zxid), logName(zxid+1))
 
 	path := filepath.Join(dir, snapName(zxid))
 	good, err := os.ReadFile(path)
@@ -384,7 +384,7 @@ func TestSnapshotsReplaceLogs(t *testing.T) {
 		t.Fatal(err)
 	}
 	refused := func(what string, b []byte) {
-		if err := errors.Join(os.WriteFile(path, b, 0o600), os.WriteFile(spareOf(path), b, 0o600)); err != nil {
+		if err := errors.Join(os.WriteFile(path, b, 0o600), os.WriteFile(backupPath(path), b, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		s := open1(t, dir)
@@ -406,11 +406,11 @@ func TestSnapshotsReplaceLogs(t *testing.T) {
 	}
 }
 
-// checkMended flips and cuts the files all over, and wants the same tree each time. They are all that has a spare.
-func checkMended(t *testing.T, dir, want string, names ...string) {
+// checkRepaired flips and cuts the files all over, and wants the same tree each time. They are all that has a backup copy.
+func checkRepaired(t *testing.T, dir, want string, names ...string) {
 	t.Helper()
-	if spares, _ := filepath.Glob(filepath.Join(dir, sparePrefix+"*")); len(spares) != len(names) {
-		t.Errorf("spares: %v", spares)
+	if backups, _ := filepath.Glob(filepath.Join(dir, backupPrefix+"*")); len(backups) != len(names) {
+		t.Errorf("backup copies: %v", backups)
 	}
 	for _, name := range names {
 		path := filepath.Join(dir, name)

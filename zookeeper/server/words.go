@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The four-letter words that monitoring sends instead of a first frame.
+// This file answers the four-letter words that monitoring tools send instead of a first frame.
 
 package server
 
 import "fmt"
 
-// word answers a four-letter word and tells whether it was one.
+// word answers w if it is a four-letter word, and reports whether it was.
 func (c *conn) word(w string) bool {
 	var text string
 	switch w {
@@ -17,7 +17,7 @@ func (c *conn) word(w string) bool {
 			text = "srvr is not answered, because this server requires a login.\n"
 			break
 		}
-		f := &c.s.facts
+		f := &c.s.metrics
 		text = fmt.Sprintf("Zookeeper version: gust embedded\nConnections: %d\nZxid: 0x%x\nMode: standalone\nNode count: %d\n",
 			c.s.connCount(), f.zxid.Load(), f.nodes.Load())
 	default:

@@ -2,7 +2,7 @@
 
 package localstate_test
 
-// Tests of the spare: damage to either file loses nothing, and what others wrote stands.
+// These tests check that damage to a version or to its backup copy loses nothing, and that writes by others are kept.
 
 import (
 	"bytes"
@@ -15,8 +15,8 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// spared is a store with a spare, whose version 1001 has the id "new".
-func spared(t *testing.T) *localstate.Store {
+// backedUp is a store with a backup copy, whose version 1001 has the id "new".
+func backedUp(t *testing.T) *localstate.Store {
 	t.Helper()
 	s := localstate.NewWithSpare(filepath.Join(t.TempDir(), "state"), at(1000).Now, zap.NewNop())
 	must(t, s.SetSupervisorID("old"))
@@ -33,13 +33,13 @@ func hasID(t *testing.T, s *localstate.Store, want string) {
 
 func TestDamageAtEveryByteIsMended(t *testing.T) {
 	t.Parallel()
-	s := spared(t)
+	s := backedUp(t)
 	for _, path := range []string{filepath.Join(s.Dir(), "1001"), s.Dir() + localstate.SpareSuffix} {
 		whole, err := os.ReadFile(path)
 		must(t, err)
 		for i := range whole {
 			flipped := bytes.Clone(whole)
-			flipped[i] ^= 2 // which also makes a spare of a newer format
+			flipped[i] ^= 2 // which also makes a backup copy of a newer format
 			for _, damaged := range [][]byte{flipped, whole[:i]} {
 				write(t, path, string(damaged))
 				hasID(t, s, "new")
@@ -53,11 +53,11 @@ func TestDamageAtEveryByteIsMended(t *testing.T) {
 
 func TestSpareUndoesNothing(t *testing.T) {
 	t.Parallel()
-	s := spared(t)
-	other, _ := newStore(s.Dir(), at(2000)) // as Storm, it knows of no spare
+	s := backedUp(t)
+	other, _ := newStore(s.Dir(), at(2000)) // like Storm, it keeps no backup copy
 	must(t, other.SetSupervisorID("Storm's"))
 	hasID(t, s, "Storm's")
-	write(t, filepath.Join(s.Dir(), "2000"), "") // it has a spare since it was read
+	write(t, filepath.Join(s.Dir(), "2000"), "") // it has a backup copy since it was read
 	hasID(t, s, "Storm's")
 
 	must(t, os.RemoveAll(s.Dir()))
