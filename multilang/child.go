@@ -18,6 +18,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/multilang/codec"
 	"github.com/gust-stream/gust/multilang/component"
 )
@@ -302,11 +303,9 @@ func (c *child) watch(ctx context.Context, p *process) error {
 			sweep.sweep()
 		case <-tick.C:
 			now := c.now()
-			if now-last > int64(2*every+time.Second) { // we did not run ourselves: what would the child have said
-				c.life.sign(now)
-			}
+			_, paused := clock.ForgivePause(time.Duration(now-last), 2*every+time.Second)
 			last = now
-			if c.queued.Load() > 0 { // it may be waiting for an answer to what nobody has taken yet
+			if paused || c.queued.Load() > 0 { // With messages still queued, the child may be waiting for an answer.
 				c.life.sign(now)
 			}
 			limit := s.Timeout

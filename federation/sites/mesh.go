@@ -102,7 +102,8 @@ func (m *Mesh) Run(ctx context.Context, ln net.Listener) {
 }
 
 // countSilence advances each link's quiet time. It counts its own ticks instead of reading the clock, because a gateway
-// that was paused has read nothing, and must not suspect its peers for that.
+// that was paused has read nothing, and must not suspect its peers for that. Without a clock reading, it has no need for
+// clock.ForgivePause.
 func (m *Mesh) countSilence(ctx context.Context) {
 	for clock.Wait(ctx, silenceStep) == nil {
 		for _, l := range m.links {

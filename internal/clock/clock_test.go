@@ -31,3 +31,20 @@ func TestWait(t *testing.T) {
 		}
 	})
 }
+
+func TestForgivePause(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		gap, counted time.Duration
+		paused       bool
+	}{
+		{time.Millisecond, time.Millisecond, false},
+		{time.Second, time.Second, false},
+		{time.Second + 1, time.Second, true},
+		{time.Hour, time.Second, true},
+	} {
+		if counted, paused := clock.ForgivePause(c.gap, time.Second); counted != c.counted || paused != c.paused {
+			t.Errorf("a gap of %v: counted %v and paused %v, want %v and %v", c.gap, counted, paused, c.counted, c.paused)
+		}
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/zookeeper/jute"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
@@ -154,7 +155,8 @@ func (e *engine) expiry(timeout time.Duration) time.Duration {
 // stalled, clients cannot be heard, so that time must not count against them.
 func (e *engine) tick() {
 	now := e.s.mono()
-	e.clock += min(now-e.lastTick, e.s.cfg.TickTime)
+	counted, _ := clock.ForgivePause(now-e.lastTick, e.s.cfg.TickTime)
+	e.clock += counted
 	e.lastTick = now
 	for id, ses := range e.sessions {
 		if ses.deadline > e.clock || e.cur.full() {

@@ -9,6 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -48,7 +49,8 @@ func (fd *Detector) Verdict(now time.Time) model.Verdict {
 
 // compensatePause restarts all silences if a poll is overdue, because this process was then paused and may have missed heartbeats.
 func (fd *Detector) compensatePause(now time.Time) {
-	if late := now.Sub(fd.lastPoll); late > fd.PollInterval()+fd.cfg.Detection/2 {
+	late := now.Sub(fd.lastPoll)
+	if _, paused := clock.ForgivePause(late, fd.PollInterval()+fd.cfg.Detection/2); paused {
 		fd.Log.Warn("this process was paused; restarting all heartbeat timeouts", zap.Duration("for", late))
 		fd.restartSilences(now)
 		fd.lastPoll = now
