@@ -8,14 +8,13 @@ package localstate
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
-	"io/fs"
 	"os"
 	"time"
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -84,19 +83,11 @@ func (s *Store) writeBackup(version int64, data []byte) {
 		return
 	}
 	head := binary.BigEndian.AppendUint32(backupHead(version), crc32.ChecksumIEEE(data))
-	if err := replaceUnsynced(s.backup, append(head, data...)); err != nil {
+	err := atomicfile.Stage(s.backup, 0o600, func(f *os.File) error {
+		_, err := f.Write(append(head, data...))
+		return err
+	})
+	if err != nil {
 		s.log.Warn("cannot write the backup copy of the local state", zap.Error(err))
 	}
-}
-
-func replaceUnsynced(path string, data []byte) error {
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	return errors.Join(err, f.Close())
 }

@@ -54,18 +54,9 @@ func completeVersions(dir string) ([]int64, error) {
 		}
 	}
 	tokens = slices.DeleteFunc(tokens, func(v int64) bool { return !data[v] })
-	slices.SortFunc(tokens, func(a, b int64) int { return -cmpInt64(a, b) })
+	slices.Sort(tokens)
+	slices.Reverse(tokens)
 	return tokens, nil
-}
-
-func cmpInt64(a, b int64) int {
-	switch {
-	case a < b:
-		return -1
-	case a > b:
-		return 1
-	}
-	return 0
 }
 
 func readNames(dir string) ([]string, error) {
@@ -121,13 +112,13 @@ func writeVersion(dir string, at int64, data []byte) (int64, error) {
 		return 0, err
 	}
 	token, err := regular.OpenFile(path+VersionSuffix, os.O_WRONLY|os.O_CREATE, 0o644)
+	if err == nil {
+		err = token.Close()
+	}
+	if err == nil {
+		err = regular.SyncDir(dir)
+	}
 	if err != nil {
-		return 0, fmt.Errorf("complete version %s: %w", path, err)
-	}
-	if err := token.Close(); err != nil {
-		return 0, fmt.Errorf("complete version %s: %w", path, err)
-	}
-	if err := regular.SyncDir(dir); err != nil {
 		return 0, fmt.Errorf("complete version %s: %w", path, err)
 	}
 	return at, dropOldVersions(dir)

@@ -8,14 +8,12 @@
 package server
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 
-	"github.com/cespare/xxhash/v2"
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/regular"
@@ -108,7 +106,7 @@ func intactPart(file []byte, off int, magic string) []byte {
 			return b[:fileHeader]
 		}
 	case magic == storeMagic:
-		if len(b) == secretSize+8 && bytes.Equal(b[secretSize:], appendUint64(nil, xxhash.Sum64(b[:secretSize]))) {
+		if len(b) == secretSize+8 && sumMatches(b) {
 			return b
 		}
 	default:

@@ -10,4 +10,8 @@
 // The main types are Config and Server (New, Listen, Run). A Server runs within "gust dev", or alone as "gust zookeeper". It
 // corresponds to org.apache.zookeeper.server.ZooKeeperServerMain. DESIGN.md in the parent directory describes the goroutines and
 // the files.
+//
+// The log is not a stateapi/journal, because it reserves disk space before the tree changes, and because recovery must stop at
+// damage that the journal would skip. Its backup copies need no envelope like those of localstate and nimbus/blobstore: each frame
+// has its own checksum, so a copy can grow with its log and repair it frame by frame.
 package server

@@ -31,12 +31,19 @@ const (
 	maxFramePayload = 256 << 20
 )
 
+// appendSum appends the xxhash of b to b. Headers, the mark and the store's secret are protected in this way.
+func appendSum(b []byte) []byte { return binary.BigEndian.AppendUint64(b, xxhash.Sum64(b)) }
+
+// sumMatches reports whether b, which has at least 8 bytes, is a result of appendSum.
+func sumMatches(b []byte) bool {
+	return binary.BigEndian.Uint64(b[len(b)-8:]) == xxhash.Sum64(b[:len(b)-8])
+}
+
 func newFileHeader(magic string, zxid int64) []byte {
 	b := append(make([]byte, 0, fileHeader), magic...)
 	b = binary.BigEndian.AppendUint32(b, formatVersion)
 	b = binary.BigEndian.AppendUint32(b, 0)
-	b = binary.BigEndian.AppendUint64(b, uint64(zxid))
-	return binary.BigEndian.AppendUint64(b, xxhash.Sum64(b))
+	return appendSum(binary.BigEndian.AppendUint64(b, uint64(zxid)))
 }
 
 // checkFileHeader returns the zxid in a file's header. It checks the version before the checksum, because a newer format may use another
@@ -51,7 +58,7 @@ func checkFileHeader(b []byte, magic string) (int64, error) {
 	if v := binary.BigEndian.Uint32(b[8:]); v > formatVersion {
 		return 0, &newerError{version: v}
 	}
-	if binary.BigEndian.Uint64(b[24:]) != xxhash.Sum64(b[:24]) {
+	if !sumMatches(b[:fileHeader]) {
 		return 0, errors.New("header has a wrong checksum")
 	}
 	return int64(binary.BigEndian.Uint64(b[16:])), nil
@@ -88,8 +95,7 @@ func readFrame(b []byte) (payload []byte, size int, fault frameFault) {
 		return nil, 0, frameShort
 	}
 	n := int(binary.BigEndian.Uint32(b[4:]))
-	if binary.BigEndian.Uint32(b) != frameMagic || n > maxFramePayload ||
-		binary.BigEndian.Uint64(b[24:]) != xxhash.Sum64(b[:24]) {
+	if binary.BigEndian.Uint32(b) != frameMagic || n > maxFramePayload || !sumMatches(b[:frameHeader]) {
 		return nil, 0, frameBad
 	}
 	if n > len(b)-frameHeader {

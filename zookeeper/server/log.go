@@ -14,8 +14,6 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/cespare/xxhash/v2"
-
 	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 )
@@ -208,14 +206,12 @@ func (w *logWriter) writeMark(off, zxid int64) {
 	b = binary.BigEndian.AppendUint64(b, uint64(w.base))
 	b = binary.BigEndian.AppendUint64(b, uint64(off))
 	b = binary.BigEndian.AppendUint64(b, uint64(zxid))
-	b = binary.BigEndian.AppendUint64(b, xxhash.Sum64(b))
-	_, _ = w.mark.WriteAt(b, 0)
+	_, _ = w.mark.WriteAt(appendSum(b), 0)
 }
 
 // readMark decodes a mark. It returns the zero mark if b is empty or torn.
 func readMark(b []byte) mark {
-	if len(b) != markSize || string(b[:8]) != markMagic ||
-		binary.BigEndian.Uint64(b[32:]) != xxhash.Sum64(b[:32]) {
+	if len(b) != markSize || string(b[:8]) != markMagic || !sumMatches(b) {
 		return mark{}
 	}
 	return mark{

@@ -5,7 +5,6 @@
 package server
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"os"
@@ -16,8 +15,6 @@ import (
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
-
-func appendUint64(b []byte, v uint64) []byte { return binary.BigEndian.AppendUint64(b, v) }
 
 // mapped is a file's content without a copy of it on the heap.
 type mapped struct{ data []byte }

@@ -15,7 +15,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/cespare/xxhash/v2"
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/atomicfile"
@@ -106,13 +105,11 @@ func (s *store) identity() error {
 		if files, err := s.list(); err != nil || len(files.logs)+len(files.snaps) > 0 {
 			return errors.Join(err, &CorruptError{File: path, Reason: "it is missing, and there are logs or snapshots beside it"})
 		}
-		b = newFileHeader(storeMagic, 0)
 		secret := make([]byte, secretSize)
 		if _, err := rand.Read(secret); err != nil {
 			return fmt.Errorf("make store secret: %w", err)
 		}
-		b = append(b, secret...)
-		b = appendUint64(b, xxhash.Sum64(secret))
+		b = append(newFileHeader(storeMagic, 0), appendSum(secret)...)
 		if err := atomicfile.Write(path, path+tmpSuffix, 0o600, b); err != nil {
 			return fmt.Errorf("make store: %w", err)
 		}
