@@ -44,10 +44,10 @@ func (e *CorruptError) Unwrap() []error { return e.Faults }
 // Store is one LocalState directory. It is safe for use by several goroutines of one process; two processes must not write
 // the same directory, but one may read while another writes.
 type Store struct {
-	dir   string
+	dir    string
 	backup string // the path of the backup copy, or "" if none is kept
-	now   func() time.Time
-	log   *zap.Logger
+	now    func() time.Time
+	log    *zap.Logger
 
 	mu sync.Mutex // held over read-change-write
 }

@@ -37,9 +37,9 @@ func (p *port) carryOut(a slot.Action) {
 		p.shown.launches.Add(1)
 		p.launch(a)
 	case slot.Prepare:
-		p.prepareTwin(a)
+		p.prepareStandby(a)
 	case slot.Discard:
-		p.discardTwin(a.Seq)
+		p.discardStandby(a.Seq)
 	case slot.Stop:
 		p.stopWorker(a)
 	case slot.Remove:
@@ -143,14 +143,14 @@ func (p *port) release(topologyID string) {
 
 func (p *port) launch(order slot.Launch) {
 	seq, a := order.Seq, order.Assignment
-	f, twin := p.files[a.TopologyID], p.takeTwin(order.Twin)
+	f, standby := p.files[a.TopologyID], p.takeStandby(order.Twin)
 	switch {
 	case f == nil || f.topology == nil:
-		p.endTwin(twin)
+		p.endStandby(standby)
 		p.post(p.refuse(seq, errors.New("the topology's files have not been downloaded")))
 		return
 	case p.unsaved:
-		p.endTwin(twin)
+		p.endStandby(standby)
 		p.post(p.refuse(seq, errors.New("the worker's assignment is not saved")))
 		return
 	}
@@ -168,11 +168,11 @@ func (p *port) launch(order slot.Launch) {
 			}
 		}
 		if err := errors.Join(p.states.DropObsolete(ctx, topology.ID, topology.Conf), awaitGateway(ctx, p.gateway(a.TopologyID))); err != nil {
-			p.endTwin(twin)
+			p.endStandby(standby)
 			p.post(p.refuse(seq, err))
 			return
 		}
-		w, err := p.startOrRelease(ctx, twin, topology, order)
+		w, err := p.startOrRelease(ctx, standby, topology, order)
 		p.post(func() slot.Event {
 			if err != nil {
 				return p.refuse(seq, err)()

@@ -27,9 +27,9 @@ const (
 	beatTimeout = 5 * time.Second
 )
 
-// tellBeats reports all heartbeats until ctx ends. It reports even if there are no workers, because a restarted Nimbus
+// reportBeats reports all heartbeats until ctx ends. It reports even if there are no workers, because a restarted Nimbus
 // waits to hear from every supervisor before it reassigns anything.
-func (s *Supervisor) tellBeats(ctx context.Context) error {
+func (s *Supervisor) reportBeats(ctx context.Context) error {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	defer s.board.usage.measuring.Wait()
@@ -41,7 +41,7 @@ func (s *Supervisor) tellBeats(ctx context.Context) error {
 			return nil
 		case <-timer.C:
 		}
-		err := s.tellBeatsOnce(ctx)
+		err := s.reportBeatsOnce(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -61,7 +61,7 @@ func (s *Supervisor) tellBeats(ctx context.Context) error {
 	}
 }
 
-func (s *Supervisor) tellBeatsOnce(ctx context.Context) error {
+func (s *Supervisor) reportBeatsOnce(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, beatTimeout)
 	defer cancel()
 	for _, part := range inParts(s.board.heartbeats(), maxBeats) {
@@ -75,16 +75,16 @@ func (s *Supervisor) tellBeatsOnce(ctx context.Context) error {
 	}
 	for _, deaths := range s.board.deaths(s.id, time.Since(s.origin)) {
 		if s.nimbus.call(ctx, func(ctx context.Context, c *leader.Nimbus) error { return deaths.Tell(ctx, c.NimbusClient) }) != nil {
-			break // Storm's Nimbus does not know the call, and any other fault shows in the next report
+			break // Storm's Nimbus does not know the call. Any other error shows in the next report.
 		}
 	}
-	s.tellShortage(ctx)
-	s.tellUsage(ctx)
+	s.reportShortage(ctx)
+	s.reportUsage(ctx)
 	return nil
 }
 
-// tellShortage reports to Nimbus if this machine has no room for keyed state.
-func (s *Supervisor) tellShortage(ctx context.Context) {
+// reportShortage reports to Nimbus if this machine has no room for keyed state.
+func (s *Supervisor) reportShortage(ctx context.Context) {
 	machine := s.states.Machine()
 	if machine == nil {
 		return
@@ -100,14 +100,14 @@ func (s *Supervisor) tellShortage(ctx context.Context) {
 const maxBeats = 32_000
 
 // inParts splits heartbeats into reports with a limited number of executors each. It returns at least one report.
-func inParts(beats []*storm.SupervisorWorkerHeartbeat, most int) [][]*storm.SupervisorWorkerHeartbeat {
+func inParts(beats []*storm.SupervisorWorkerHeartbeat, limit int) [][]*storm.SupervisorWorkerHeartbeat {
 	parts := [][]*storm.SupervisorWorkerHeartbeat{{}}
-	room := most
+	room := limit
 	for _, beat := range beats {
 		executors := beat.Executors
 		for {
 			if room == 0 {
-				parts, room = append(parts, nil), most
+				parts, room = append(parts, nil), limit
 			}
 			n := min(len(executors), room)
 			last := &parts[len(parts)-1]

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file reads blobs out of Nimbus for the localizer.
+// This file downloads blobs from Nimbus for the localizer.
 
 import (
 	"context"
@@ -85,8 +85,7 @@ func (b *blobBody) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Close gives the connection back. A download that was not read to its end leaves a session behind that Nimbus drops
-// when it has not been used for a while.
+// Close releases the connection. An unfinished download leaves a session on Nimbus, which expires when it has been idle for a while.
 func (b *blobBody) Close() error {
 	if b.conn == nil {
 		return nil

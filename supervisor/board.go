@@ -98,15 +98,15 @@ func (b *board) deaths(supervisor string, now time.Duration) (list []monitor.Dea
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for port, d := range b.dead {
-		told := monitor.Deaths{Topology: d.topologyID, Supervisor: supervisor, Port: int64(port), Obstacle: fmt.Sprintf("%.*s", monitor.LongestObstacle, d.obstacle)}
+		entry := monitor.Deaths{Topology: d.topologyID, Supervisor: supervisor, Port: int64(port), Obstacle: fmt.Sprintf("%.*s", monitor.LongestObstacle, d.obstacle)}
 		for _, death := range d.deaths {
 			if ago := now - death.At; ago < monitor.DeathsKept {
-				told.Ago, told.Why = append(told.Ago, ago), death.Why
+				entry.Ago, entry.Why = append(entry.Ago, ago), death.Why
 			}
 		}
-		if len(told.Ago) > 0 || told.Obstacle != "" {
-			told.Why = fmt.Sprintf("%.*s", monitor.LongestWhy, told.Why)
-			list = append(list, told)
+		if len(entry.Ago) > 0 || entry.Obstacle != "" {
+			entry.Why = fmt.Sprintf("%.*s", monitor.LongestWhy, entry.Why)
+			list = append(list, entry)
 		}
 	}
 	for p := range b.preparing {

@@ -33,8 +33,8 @@ type Config struct {
 	// Layout gives the paths of the supervisor's files. LogDir is storm.log.dir.
 	Layout localstate.Layout
 	LogDir string
-	// JavaHome is the JDK of the workers, "" takes java from the PATH; ExtClassPath goes on their class path; Environ is
-	// what they inherit.
+	// JavaHome is the workers' JDK. If it is "", java is taken from the PATH. ExtClassPath is added to their class path, and Environ is the
+	// environment that they inherit.
 	JavaHome, ExtClassPath string
 	Environ                []string
 	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
@@ -51,7 +51,7 @@ type Config struct {
 	Private []string
 	// WorkerStores take the place of the same keys of Conf for Go workers.
 	WorkerStores config.Conf
-	// NoJava says that Java workers cannot start here. Nimbus is told, and does not prefer them to Go workers.
+	// NoJava is set if Java workers cannot start here. It is reported to Nimbus, which then does not prefer them to Go workers.
 	NoJava bool
 	// Intervals replace some of Storm's default intervals for workers. The values are seconds, by conf key.
 	Intervals map[string]int
@@ -61,7 +61,7 @@ type Config struct {
 	// BindHost is the address that the Thrift server and Go workers listen on; "" is all. ThriftPort 0 takes a free port.
 	BindHost   string
 	ThriftPort int
-	// ThriftThreads and MaxFrame bound the Thrift server: calls at a time, bytes in a frame.
+	// ThriftThreads bounds the Thrift server's concurrent calls, and MaxFrame the bytes in one frame.
 	ThriftThreads, MaxFrame int
 
 	// Ports are the slots, in the order of the conf.
@@ -227,13 +227,13 @@ func (c Config) check() error {
 // faster than a standby JVM takes over.
 func (c Config) limits(t *localizer.Topology, a *storm.LocalAssignment) slot.Limits {
 	beat := max(c.WorkerTimeout, time.Duration(t.Conf.Int(config.TopologyWorkerTimeoutSecs, 0))*time.Second)
-	twin := c.Conf.Bool(config.GustWorkerTwinEnabled, false) || t.Conf.Bool(config.GustWorkerTwinEnabled, false)
+	standby := c.Conf.Bool(config.GustWorkerTwinEnabled, false) || t.Conf.Bool(config.GustWorkerTwinEnabled, false)
 	program, err := c.program(t, a)
 	java := program == "" && err == nil
-	return slot.Limits{FirstHeartbeat: max(c.StartTimeout, beat), Heartbeat: beat, Twin: twin && java, Java: java, Follows: program != ""}
+	return slot.Limits{FirstHeartbeat: max(c.StartTimeout, beat), Heartbeat: beat, Twin: standby && java, Java: java, Follows: program != ""}
 }
 
-// resources is what the machine offers, by the names that schedulers compare.
+// resources returns the machine's capacity, under the normalized names that schedulers use.
 func resources(conf config.Conf) map[string]float64 {
 	offer := map[string]float64{}
 	for name := range conf.Map(config.SupervisorResourcesMap) {

@@ -123,7 +123,7 @@ func (s *Supervisor) awaitPeer(ctx context.Context, node string, q endingQuestio
 	if err != nil {
 		return
 	}
-	defer func() { _ = conn.Close() }() // it was only asked
+	defer func() { _ = conn.Close() }() // It was used only for queries.
 	for {
 		ending, err := endingCall().Ask(ctx, storm.NewNimbusClient(conn), q)
 		if err != nil {

@@ -21,8 +21,8 @@ import (
 const answerTimeout = 10 * time.Second
 
 const (
-	// expectLook is the interval at which the port's readiness is polled.
-	expectLook = 50 * time.Millisecond
+	// readinessPoll is the interval at which the port's readiness is polled.
+	readinessPoll = 50 * time.Millisecond
 	// filesWithin is how long the download may take before the migration is refused. After warmWithin, the migration
 	// goes ahead without waiting for the standby JVM.
 	filesWithin = 5 * time.Minute
@@ -54,7 +54,7 @@ func (s *Supervisor) expectMoves(ctx context.Context) error {
 		_ = s.state.WatchAnnouncement(ctx, func(a cluster.Announcement) { news <- a }) // it ends with ctx or with the cluster state
 	}()
 	var e expectation
-	var look, over <-chan time.Time
+	var poll, over <-chan time.Time
 	for {
 		select {
 		case a, ok := <-news:
@@ -62,17 +62,17 @@ func (s *Supervisor) expectMoves(ctx context.Context) error {
 			case !ok:
 				return nil
 			case a.Worker == nil || a.Move.To.Supervisor != s.id:
-				look, over = nil, time.After(expectLinger)
+				poll, over = nil, time.After(expectLinger)
 			case a.ID != e.id:
 				e.end()
-				e, look, over = s.expect(a), time.After(0), nil
+				e, poll, over = s.expect(a), time.After(0), nil
 			}
 		case <-over:
 			e.end()
 			e = expectation{}
-		case <-look:
+		case <-poll:
 			if !s.answerMove(ctx, e) {
-				look = time.After(expectLook)
+				poll = time.After(readinessPoll)
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func (p *port) readiness(ctx context.Context) slot.Readiness {
 	answer := make(chan slot.Readiness, 1)
 	p.post(func() slot.Event {
 		r := p.machine.Readiness()
-		if t := p.twins[p.machine.Twin()]; t != nil && t.warm.Load() {
+		if t := p.standbys[p.machine.Twin()]; t != nil && t.warm.Load() {
 			r = slot.Ready
 		}
 		answer <- r

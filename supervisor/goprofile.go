@@ -19,10 +19,10 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// goProfileTimeout bounds the wait for a Go worker's answer, goProfileLook is the polling interval.
+// goProfileTimeout bounds the wait for a Go worker's answer, goProfilePoll is the polling interval.
 const (
 	goProfileTimeout = time.Minute
-	goProfileLook    = 20 * time.Millisecond
+	goProfilePoll    = 20 * time.Millisecond
 )
 
 // goProfiler requests profiles from one Go worker.
@@ -54,7 +54,7 @@ func (g goProfiler) run(ctx context.Context, action storm.ProfileAction) error {
 	if err != nil {
 		return err
 	}
-	defer os.Remove(path) //nolint:errcheck // it goes with the worker's folder
+	defer os.Remove(path) //nolint:errcheck // it goes with the worker's directory
 	if err := g.signal(); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (g goProfiler) run(ctx context.Context, action storm.ProfileAction) error {
 		case p.Done:
 			return nil
 		}
-		if err := clock.Wait(ctx, goProfileLook); err != nil {
+		if err := clock.Wait(ctx, goProfilePoll); err != nil {
 			return fmt.Errorf("worker did not answer: %w", err)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// stateIDDir is the LocalState folder, in the directory of keyed state, that names the supervisor to which that state belongs.
+// stateIDDir is the LocalState directory, in the directory of keyed state, that names the supervisor to which that state belongs.
 const stateIDDir = "supervisor-id"
 
 // loadID returns the supervisor's id. stateDir is the directory of keyed state, or "" if that is disabled.

@@ -18,9 +18,9 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// tellInfo writes the supervisor's entry at once, for each new session, and every few seconds. Nimbus schedules
+// publishInfo writes the supervisor's entry at once, for each new session, and every few seconds. Nimbus schedules
 // nothing here without it.
-func (s *Supervisor) tellInfo(ctx context.Context) error {
+func (s *Supervisor) publishInfo(ctx context.Context) error {
 	if s.cfg.Resources[memoryResource] <= 0 || s.cfg.Resources[cpuResource] <= 0 || len(s.cfg.Ports) == 0 {
 		s.log.Warn("supervisor offers no ports, memory or cpu, so it is not registered",
 			zap.Any("resources", s.cfg.Resources), zap.Ints("ports", s.cfg.Ports))

@@ -54,7 +54,7 @@ func limitedSite(t *testing.T, conf map[string]any) (_ *site, _ *Supervisor, sto
 	maps.Copy(conf, map[string]any{config.StormResourceIsolationPluginEnable: true, config.StormSupervisorCgroupRootdir: root})
 	s := newSite(t, 1, conf)
 	s.tell("child", true)
-	sup, stop := s.start(twinned)
+	sup, stop := s.start(standbyned)
 	s.Nimbus.submit(topology, nil)
 	s.assign(sup.ID(), topology, s.plan.Ports[0])
 	s.push(sup)
@@ -78,7 +78,7 @@ func TestTheKernelKillsAWorkerAtItsLimit(t *testing.T) {
 		t.Fatalf("%s has the processes %q and the limit %s", group, control(group, "cgroup.procs"), control(group, "memory.limit_in_bytes"))
 	}
 	stop()
-	sup, _ := site.start(twinned)
+	sup, _ := site.start(standbyned)
 	if _, same := site.oneWorker(true); same != pid || sup.groups.Fault() != "" {
 		t.Fatalf("after a restart the worker is %d, not %d, and the fault is %q", same, pid, sup.groups.Fault())
 	}
@@ -128,7 +128,7 @@ func TestAWarmStandbyJVMHasAGroupOfItsOwn(t *testing.T) {
 	var id string
 	var pid int
 	site.until("a standby JVM runs", func() bool {
-		for id, pid = range site.twins() {
+		for id, pid = range site.standbys() {
 			return filepath.Base(groupOf(t, pid, "cpu")) == id
 		}
 		return false

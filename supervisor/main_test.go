@@ -64,7 +64,7 @@ func playWorker(args []string) {
 		os.Exit(3) //nolint:forbidigo // it plays a program
 	}
 	if slices.Contains(args, "org.gust.launcher.Twin") {
-		playTwin(told)
+		playStandby(told)
 	}
 	if told("stubborn") {
 		signal.Ignore(syscall.SIGTERM)
@@ -94,9 +94,9 @@ func playWorker(args []string) {
 	}
 }
 
-// playTwin imitates launcher/Twin.java. Files in playDir change that: "barren" makes it exit at once, and "deaf" keeps it
+// playStandby imitates launcher/Twin.java. Files in playDir change that: "barren" makes it exit at once, and "deaf" keeps it
 // from answering.
-func playTwin(told func(string) bool) {
+func playStandby(told func(string) bool) {
 	if told("barren") {
 		os.Exit(3) //nolint:forbidigo // it plays a program
 	}

@@ -120,7 +120,7 @@ func (s *Supervisor) deliver() {
 	}
 	for number, p := range s.ports {
 		want := slot.Assigned{Assignment: slots[number], Since: sinceOf(s.assignments, slots[number])}
-		if before, told := s.given[number]; told && before.Since == want.Since && sameAssignment(before.Assignment, want.Assignment) {
+		if before, sent := s.given[number]; sent && before.Since == want.Since && sameAssignment(before.Assignment, want.Assignment) {
 			continue
 		}
 		s.given[number] = want

@@ -22,7 +22,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// report is what a job hands to the port's goroutine: it may change the port and returns the event for the machine.
+// report carries the result of a job to the port's goroutine. It may change the port, and returns the event for the state machine.
 type report func() slot.Event
 
 // port is the driver of one slot. The fields from machine to saved belong to the goroutine of run, or to whoever
@@ -54,7 +54,7 @@ type port struct {
 	jobs     *jobs     // set by run
 	stopping bool      // no job may start any more
 	alive    map[int]*running
-	twins    map[int]*twin // standby JVMs, by the Seq of their Prepare
+	standbys map[int]*standby // standby JVMs, by the Seq of their Prepare
 	files    map[string]*files
 	last     map[string]chan struct{} // closed when the last job on a topology's files has ended
 	profiles map[string]*profile
@@ -101,7 +101,7 @@ func newPort(number int, s *Supervisor) *port {
 		machine:  slot.New(s.cfg.Slot),
 		origin:   s.origin,
 		alive:    map[int]*running{},
-		twins:    map[int]*twin{},
+		standbys: map[int]*standby{},
 		files:    map[string]*files{},
 		profiles: map[string]*profile{},
 		last:     map[string]chan struct{}{},
@@ -216,16 +216,16 @@ func (p *port) tick() {
 		if beat == nil || beat.TopologyID != w.topologyID { // a worker cannot report for another topology
 			continue
 		}
-		told := &beat.LSWorkerHeartbeat
+		reported := &beat.LSWorkerHeartbeat
 		if beat.Version == w.version {
-			if told = p.excuse(w, told, time.Now()); told == nil {
+			if reported = p.excuse(w, reported, time.Now()); reported == nil {
 				continue
 			}
 		}
 		w.version = beat.Version
 		p.step(slot.Heartbeat{Seq: w.seq})
 		if p.alive[w.seq] == w {
-			p.board.setBeat(p.number, told)
+			p.board.setBeat(p.number, reported)
 		}
 	}
 }
@@ -243,9 +243,9 @@ func (p *port) excuse(w *running, last *storm.LSWorkerHeartbeat, now time.Time) 
 		w.excused = true
 		p.log.Warn("the clock was set back; this worker's timers are paused until it catches up", zap.String("worker_id", w.id), zap.Time("until", due))
 	}
-	told := *last
-	told.TimeSecs = int32(now.Unix()) //nolint:gosec // Nimbus takes a heartbeat for a new one if its time is another; Storm's times end in 2038
-	return &told
+	reported := *last
+	reported.TimeSecs = int32(now.Unix()) //nolint:gosec // Nimbus takes a heartbeat for a new one if its time is another; Storm's times end in 2038
+	return &reported
 }
 
 // stop waits for the jobs and stops the standby JVMs. It kills the workers if killOnStop is set, and otherwise leaves them
@@ -258,7 +258,7 @@ func (p *port) stop(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.cfg.Slot.KillGrace+p.cfg.Slot.KillRetry)
 	defer cancel()
-	p.stopTwins(ctx)
+	p.stopStandbys(ctx)
 	if !p.killOnStop.Load() {
 		return
 	}
@@ -271,7 +271,7 @@ func (p *port) stop(ctx context.Context) {
 	}
 }
 
-// discard removes what a worker that is gone leaves behind.
+// discard removes the files of a worker that has ended.
 func (p *port) discard(w *running) {
 	if err := w.process.CleanUp(); err != nil {
 		p.log.Warn("worker directories could not be removed", zap.String("worker_id", w.id), zap.Error(err))

@@ -29,7 +29,7 @@ import (
 const (
 	// profileTimeout bounds one command; a heap dump takes a while.
 	profileTimeout = 10 * time.Minute
-	// profileTries is how often a command that goes wrong is tried before its request is dropped.
+	// profileTries is how often a failing command is tried before its request is dropped.
 	profileTries = 5
 )
 
@@ -44,8 +44,8 @@ func (s *Supervisor) followProfiles(ctx context.Context) error {
 			return nil
 		case <-ticker.C:
 		}
-		looking, cancel := context.WithTimeout(ctx, nimbusCallTimeout)
-		err := s.lookForProfiles(looking)
+		polling, cancel := context.WithTimeout(ctx, nimbusCallTimeout)
+		err := s.pollProfiles(polling)
 		cancel()
 		if ctx.Err() == nil {
 			failures.Report(err)
@@ -53,7 +53,7 @@ func (s *Supervisor) followProfiles(ctx context.Context) error {
 	}
 }
 
-func (s *Supervisor) lookForProfiles(ctx context.Context) error {
+func (s *Supervisor) pollProfiles(ctx context.Context) error {
 	var faults []error
 	for _, topologyID := range s.board.topologies() {
 		read := time.Now()
@@ -208,7 +208,7 @@ func (r profiler) run(ctx context.Context, action storm.ProfileAction) error {
 		jcmd = filepath.Join(r.java, "bin", jcmd)
 	}
 	name := pid + "-" + time.Now().Format("20060102-150405.000")
-	recording := filepath.Join(r.dir, "recording-"+name+".jfr") // what the JVM shall write
+	recording := filepath.Join(r.dir, "recording-"+name+".jfr") // the file that the JVM is asked to write
 	var args []string
 	switch action {
 	case storm.ProfileAction_JPROFILE_START:

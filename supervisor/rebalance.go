@@ -2,9 +2,9 @@
 
 package supervisor
 
-// This file makes the conf of a rebalance reach the workers at once. Nimbus rewrites the topology's blobs, and then gives the slots
-// that the change concerns a new start time. A port that sees one asks for newer blobs, where Storm's supervisor finds them up to
-// half a minute later.
+// This file applies the conf of a rebalance to the workers without delay. Nimbus rewrites the topology's blobs, and then gives the affected
+// slots a new start time. A port that sees a new start time checks for newer blobs at once, whereas Storm's supervisor takes up to half a
+// minute.
 
 import (
 	"context"

@@ -20,9 +20,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// recover adopts every worker that runs for a saved assignment, makes and starts the ports, and returns the ids of the
-// workers that are orphaned.
-func (s *Supervisor) recover(ctx context.Context) (strays []string) {
+// recover adopts every worker that runs for a saved assignment, creates and starts the ports, and returns the ids of the orphaned workers.
+func (s *Supervisor) recover(ctx context.Context) (orphans []string) {
 	assignments, approved := s.readState()
 	ids, err := s.workers.ListWorkers()
 	if err != nil {
@@ -38,7 +37,7 @@ func (s *Supervisor) recover(ctx context.Context) (strays []string) {
 		number, ok := approved[id]
 		a := assignments[int(number)]
 		if !ok || a == nil || !s.adopt(ctx, id, int(number), a) {
-			strays = append(strays, id)
+			orphans = append(orphans, id)
 		}
 	}
 	for id := range approved {
@@ -51,7 +50,7 @@ func (s *Supervisor) recover(ctx context.Context) (strays []string) {
 	for _, number := range slices.Sorted(maps.Keys(s.ports)) {
 		s.start(s.ports[number])
 	}
-	return strays
+	return orphans
 }
 
 // readState reads the saved assignments and the approved workers. If they cannot be read even from the backup copy, it sets the
@@ -126,9 +125,9 @@ func (p *port) adopt(w *container.Worker, a *storm.LocalAssignment, topology *lo
 	p.alive[r.seq] = r
 }
 
-// endStrays kills orphaned workers and removes their files, so that their ports are free. It gives up on one that does
+// killOrphans kills orphaned workers and removes their files, so that their ports are free. It gives up on one that does
 // not exit in time; the next worker on that port then reports that the port is taken.
-func (s *Supervisor) endStrays(ctx context.Context, ids []string) {
+func (s *Supervisor) killOrphans(ctx context.Context, ids []string) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	for _, id := range ids {

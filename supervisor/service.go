@@ -45,8 +45,8 @@ func (v *service) GetLocalAssignmentForStorm(_ context.Context, id string) (*sto
 	return nil, &storm.NotAliveException{Msg: text}
 }
 
-// SendSupervisorWorkerHeartbeat changes nothing, as in Storm: whether a worker lives is read from its heartbeat file, since
-// anybody can make this call. A worker of a topology that is not here is told so.
+// SendSupervisorWorkerHeartbeat changes nothing, as in Storm. Anybody can make this call, so a worker's liveness is read from its heartbeat file
+// instead. The call fails for a topology that is not on this machine.
 func (v *service) SendSupervisorWorkerHeartbeat(_ context.Context, heartbeat *storm.SupervisorWorkerHeartbeat) error {
 	if heartbeat == nil {
 		return errors.New("no heartbeat was sent")

@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file makes a supervisor and holds the order in which it starts and stops.
+// This file creates a supervisor, and defines the order in which its parts start and stop.
 
 import (
 	"context"
@@ -90,7 +90,7 @@ type Supervisor struct {
 	peers   rpc.ClientConfig // for calls to other supervisors
 	poll    chan struct{}    // signals that assignments should be polled now
 	ready   chan struct{}    // closed when Run serves
-	heard   atomic.Bool      // Nimbus took the last report of heartbeats
+	heard   atomic.Bool      // set if Nimbus accepted the last report of heartbeats
 
 	accessPlugins *hosted.Plugins // runs the Java classes that decide about callers, if there are any
 
@@ -188,7 +188,7 @@ func (s *Supervisor) Addr() (net.Addr, error) { return s.server.Listen() }
 func (s *Supervisor) Run(ctx context.Context) error {
 	err := s.takeOver()
 	if err == nil {
-		err = s.cfg.shareFolders()
+		err = s.cfg.shareDirs()
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("start supervisor with %s: %w", config.SupervisorRunWorkerAsUser, err), s.server.Close())
@@ -200,7 +200,7 @@ func (s *Supervisor) Run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("start supervisor: %w", err)
 	}
-	err = s.accessPlugins.Around(ctx, s.log, s.run, func() { _ = s.server.Close() }) // The other error is the better one.
+	err = s.accessPlugins.Around(ctx, s.log, s.run, func() { _ = s.server.Close() }) // The error that prevented the start matters more.
 	return errors.Join(err, held.Release())
 }
 
@@ -227,16 +227,16 @@ func (s *Supervisor) serve(ctx context.Context) error {
 	s.mu.Lock()
 	s.start = func(p *port) { group.Go(func() error { return p.run(ctx) }) }
 	s.mu.Unlock()
-	strays := s.recover(ctx)
+	orphans := s.recover(ctx)
 	group.Go(func() error { return s.server.Run(ctx) })
 	group.Go(func() error { return s.blobs.Run(ctx) })
-	group.Go(footprint.Steady(ctx, s.tellInfo))
-	group.Go(footprint.Steady(ctx, s.tellBeats))
+	group.Go(footprint.Steady(ctx, s.publishInfo))
+	group.Go(footprint.Steady(ctx, s.reportBeats))
 	group.Go(footprint.Steady(ctx, s.pollAssignments))
 	group.Go(footprint.Steady(ctx, s.followProfiles))
 	group.Go(func() error { return s.expectMoves(ctx) })
 	group.Go(func() error {
-		s.endStrays(ctx, strays)
+		s.killOrphans(ctx, orphans)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.cleared = true

@@ -46,7 +46,7 @@ func (s *Supervisor) takeOver() error {
 	}
 	info, err := os.Stat(s.cfg.Layout.Supervisor())
 	if err != nil {
-		return nil //nolint:nilerr // shareFolders creates the directory, or reports why it cannot
+		return nil //nolint:nilerr // shareDirs creates the directory, or reports why it cannot
 	}
 	uid, _ := s.cfg.Users.Owner(info)
 	if uid == 0 {
@@ -79,7 +79,7 @@ func (c Config) reclaim() error {
 	if err := localizer.Reclaim(l, c.Users); err != nil {
 		return fmt.Errorf("take over the topologies' files: %w", err)
 	}
-	for _, dir := range append(logs, own...) { // shareFolders then closes those that users need not list
+	for _, dir := range append(logs, own...) { // shareDirs then closes those that users need not list
 		if err := os.Chmod(dir, 0o755); err != nil {
 			return err
 		}

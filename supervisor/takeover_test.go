@@ -57,7 +57,7 @@ func TestTakeOverStormsDirectories(t *testing.T) {
 	t.Parallel()
 	cfg, dir := leftByStorm(t, `ln -s $PWD/secret $cache/archives; ln -s $PWD/secret/key $t/stormjar.jar; ln -s $PWD/secret $t/resources/link
 		ln secret/key $t/resources/hard; mkfifo $t/stormcode.ser; chmod 777 $t/resources/sub`)
-	if err := errors.Join(cfg.reclaim(), cfg.reclaim(), cfg.shareFolders()); err != nil { // the second is that after a crash
+	if err := errors.Join(cfg.reclaim(), cfg.reclaim(), cfg.shareDirs()); err != nil { // the second is that after a crash
 		t.Fatal(err)
 	}
 	topology, files := cfg.Layout.Topology("t"), cfg.Layout.UserFiles("news")

@@ -108,8 +108,8 @@ func (u *usageWatch) pauseUntil(end time.Time) {
 	u.paused = end
 }
 
-// tellUsage sends the last measurement, if there is a new one.
-func (s *Supervisor) tellUsage(ctx context.Context) {
+// reportUsage sends the last measurement, if there is a new one.
+func (s *Supervisor) reportUsage(ctx context.Context) {
 	workers := s.board.usage.next(time.Now(), s.log)
 	if workers == nil {
 		return

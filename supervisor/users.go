@@ -69,9 +69,9 @@ func (c Config) CheckDirectories() error {
 	return nil
 }
 
-// shareFolders lets users traverse the directories that lead to their own, and closes the others. It rejects directories in which
+// shareDirs lets users traverse the directories that lead to their own, and closes the others. It rejects directories in which
 // users could plant files or links that root would use.
-func (c Config) shareFolders() error {
+func (c Config) shareDirs() error {
 	if c.Users == nil {
 		return nil
 	}

@@ -45,10 +45,10 @@ func TestFoldersOfOthersAreRefused(t *testing.T) {
 			Users: account.Users{}, Layout: localstate.Layout{Local: filepath.Join(dir, "local"), Artifacts: filepath.Join(dir, "logs", "artifacts")},
 			State: server.MachineConfig{Dir: filepath.Join(dir, "state"), Memory: filepath.Join(dir, "memory")},
 		}
-		if err := errors.Join(cfg.shareFolders(), trap(dir)); err != nil {
+		if err := errors.Join(cfg.shareDirs(), trap(dir)); err != nil {
 			t.Fatal(err)
 		}
-		if err := cfg.shareFolders(); err == nil || !strings.Contains(err.Error(), want) {
+		if err := cfg.shareDirs(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("error does not say %q: %v", want, err)
 		}
 	}

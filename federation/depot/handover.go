@@ -130,7 +130,7 @@ func (d *Depot) TakeOver(ctx context.Context, from sitestore.GatewayID, conn net
 			return stored, l.sendError(err)
 		}
 		d.mu.Lock()
-		verdict := judge(d.entries[offered.Hello.key()], &offered, from)
+		verdict := answerTo(d.entries[offered.Hello.key()], &offered, from)
 		d.mu.Unlock()
 		if verdict == kindSend {
 			if verdict, err = d.storeOffered(ctx, l, &offered, from); verdict == kindDrop {
@@ -149,8 +149,8 @@ func (d *Depot) TakeOver(ctx context.Context, from sitestore.GatewayID, conn net
 	}
 }
 
-// judge returns the answer to an offer. own is this store's entry for the same replica, or nil.
-func judge(own, offered *entry, from sitestore.GatewayID) string {
+// answerTo returns the answer to an offer. own is this store's entry for the same replica, or nil.
+func answerTo(own, offered *entry, from sitestore.GatewayID) string {
 	switch {
 	case own == nil && offered.complete(): // if it is not needed, retention.go deletes it
 		return kindSend
@@ -199,7 +199,7 @@ func (d *Depot) installOffered(offered *entry, def stateapi.Definition, from sit
 	defer d.mu.Unlock()
 	k := offered.Hello.key()
 	e := d.entries[k]
-	if verdict := judge(e, offered, from); verdict != kindSend {
+	if verdict := answerTo(e, offered, from); verdict != kindSend {
 		return verdict, def.Name, nil
 	}
 	if e == nil {

@@ -26,11 +26,11 @@ type Seen struct {
 // Expired returns the step that kills a site part, and whether it is due because the home has been unreachable for longer than the lease.
 // After a takeover, contact with the home's standby keeps the lease too.
 func (s Span) Expired(peers map[string]Seen) (Step, bool) {
-	away := peers[s.Home].Away
+	unreachable := peers[s.Home].Away
 	if at := s.Plan.Placement; at.Term > 0 {
-		away = min(away, peers[at.Deputy].Away)
+		unreachable = min(unreachable, peers[at.Deputy].Away)
 	}
-	over := s.Plan.LeaseSecs > 0 && int64(away/time.Second) >= s.Plan.LeaseSecs
+	over := s.Plan.LeaseSecs > 0 && int64(unreachable/time.Second) >= s.Plan.LeaseSecs
 	return Step{Do: Obey, Peer: s.Home, ID: s.ID, Order: endedFor(s.Home)}, over && s.Order.Kill == nil
 }
 

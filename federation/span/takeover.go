@@ -28,7 +28,7 @@ func (p Plan) strandedTasks(theirs Placement) (all []move) {
 }
 
 // wouldLoseState reports whether a member must refuse a takeover that would lose keyed state. If the takeover builds on changes of the home
-// that the member has missed, the member can judge only its own tasks. None of those can have left with its state, unless a slide had
+// that the member has missed, the member can check only its own tasks. None of those can have left with its state, unless a slide had
 // reached its synchronous phase.
 func (p Plan) wouldLoseState(here string, theirs Placement) bool {
 	ours := p.Placement

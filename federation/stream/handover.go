@@ -151,7 +151,7 @@ func (h *Hub) TakeOver(ctx context.Context, from sitestore.GatewayID, conn net.C
 		return "", err
 	}
 	h.mu.Lock()
-	verdict, err := h.judge(ctx, o, from)
+	verdict, err := h.answerTo(ctx, o, from)
 	h.mu.Unlock()
 	if verdict == verdictSend {
 		if verdict, err = h.storeOffered(ctx, l, o, from); verdict == verdictDrop {
@@ -165,8 +165,8 @@ func (h *Hub) TakeOver(ctx context.Context, from sitestore.GatewayID, conn net.C
 	return stored, l.send(ruling{Verdict: verdict})
 }
 
-// judge returns the answer to an offer. The caller holds mu.
-func (h *Hub) judge(ctx context.Context, o offer, from sitestore.GatewayID) (string, error) {
+// answerTo returns the answer to an offer. The caller holds mu.
+func (h *Hub) answerTo(ctx context.Context, o offer, from sitestore.GatewayID) (string, error) {
 	if err := query.CheckName(o.Name); err != nil {
 		return "", err
 	}
@@ -207,7 +207,7 @@ func (h *Hub) storeOffered(ctx context.Context, l *lineConn, o offer, from sites
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if verdict, err := h.judge(ctx, o, from); verdict != verdictSend {
+	if verdict, err := h.answerTo(ctx, o, from); verdict != verdictSend {
 		return verdict, err
 	}
 	dir, before := filepath.Join(h.cfg.Dir, o.Name), h.streams[o.Name]

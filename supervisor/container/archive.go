@@ -2,7 +2,7 @@
 
 package container
 
-// This file finds class-data archives, and has missing ones made in the background.
+// This file finds class-data archives, and creates missing ones in the background.
 
 import (
 	"context"
@@ -49,8 +49,8 @@ type Archive struct {
 //	<key>.failed   what the JVM said when none could be made; it is not tried again for a day
 //	lock           held by the process that makes one
 //
-// The key stands for the JDK and for the names, sizes and times of the jars, so that a changed home gets a new archive. All
-// supervisors of one user share the directory.
+// The key is derived from the JDK and from the names, sizes and times of the jars, so that a changed home gets a new archive. All supervisors of
+// one user share the directory.
 type archives struct {
 	dir     func() string
 	environ []string
@@ -72,8 +72,8 @@ func newArchives(cfg Config, log *zap.Logger) *archives {
 	}
 }
 
-// find returns the archive for a host's Storm home and JDK if it is ready, and otherwise requests that it is made. It is
-// quick and has no errors: a worker without an archive starts too.
+// find returns the archive for a host's Storm home and JDK if it is ready, and otherwise requests its creation. It does not block and reports no
+// errors, because a worker can start without an archive.
 func (a *archives) find(host Host) *Archive {
 	spec, err := newArchiveSpec(host)
 	if err != nil {
@@ -102,7 +102,7 @@ func (a *archives) failed(spec archiveSpec) string { return filepath.Join(a.dir(
 // temporary, like a full disk or a killed process.
 const archiveRetry = 24 * time.Hour
 
-// gaveUp reports whether making the archive has failed lately.
+// gaveUp reports whether creating the archive has failed recently.
 func (a *archives) gaveUp(spec archiveSpec) bool {
 	info, err := os.Stat(a.failed(spec))
 	return err == nil && time.Since(info.ModTime()) < archiveRetry
@@ -138,7 +138,7 @@ func newArchiveSpec(host Host) (archiveSpec, error) {
 	if err != nil {
 		return archiveSpec{}, err
 	}
-	// The launcher is the same in many releases of a JDK, the virtual machine is not.
+	// The java binary is identical in many releases of a JDK, so the virtual machine's library is part of the key too.
 	faults := []error{add(binary)}
 	if vm := filepath.Join(filepath.Dir(filepath.Dir(binary)), "lib", "server", "libjvm.so"); exists(vm) {
 		faults = append(faults, add(vm))
@@ -170,7 +170,8 @@ func (a *archives) run(ctx context.Context) error {
 // archiveTries is how many attempts are made while the JVM keeps crashing.
 const archiveTries = 3
 
-// provide makes the archive unless it is there or has failed. While another process makes one, it waits: that may be the same.
+// provide creates the archive unless it exists or has failed recently. It first waits for any other process that is creating one, because that
+// may be the same archive.
 func (a *archives) provide(ctx context.Context, spec archiveSpec) error {
 	held, err := lock.Take(ctx, a.dir(), func(*lock.BusyError) {})
 	if err != nil {

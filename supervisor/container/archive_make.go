@@ -2,7 +2,7 @@
 
 package container
 
-// This file makes a class-data archive with the JDK's own means.
+// This file creates a class-data archive by running the JDK.
 
 import (
 	"context"
@@ -25,7 +25,7 @@ import (
 // archiveTimeout bounds the making of one archive; it takes some seconds of one processor.
 const archiveTimeout = 5 * time.Minute
 
-// archiveError says that this JDK makes no archive of these jars, so that trying again would not help.
+// archiveError reports that this JDK cannot create an archive of these jars, so a retry would not help.
 type archiveError struct {
 	args   []string
 	output string
@@ -84,18 +84,18 @@ func (a *archives) make(ctx context.Context, spec archiveSpec) error {
 	return nil
 }
 
-// allClasses is the list of the JDK's own common classes, if it has one, and ours.
+// allClasses returns the JDK's own list of common classes, if it has one, together with classList.
 func allClasses(java string) string {
 	home, ours := filepath.Dir(filepath.Dir(java)), classList
 	// Our list was made with JDK 17. Its lines about lambdas name internals of that JDK, and JDK 21 crashes on them.
 	if release, err := os.ReadFile(filepath.Join(home, "release")); err == nil && !strings.Contains(string(release), `JAVA_VERSION="17`) {
 		ours = strings.Join(slices.DeleteFunc(strings.Split(ours, "\n"), func(line string) bool { return strings.HasPrefix(line, "@") }), "\n")
 	}
-	own, _ := os.ReadFile(filepath.Join(home, "lib", "classlist")) // without it, ours holds the JDK's classes of the reference version
+	own, _ := os.ReadFile(filepath.Join(home, "lib", "classlist")) // Without it, classList still has the JDK classes of the reference version.
 	return strings.TrimSpace(strings.TrimSpace(string(own))+"\n"+ours) + "\n"
 }
 
-// java runs a JVM with the lowest priority, for workers may be starting at the same time.
+// java runs a JVM at the lowest priority, because workers may be starting at the same time.
 func (a *archives) java(ctx context.Context, java, dir string, args ...string) error {
 	cmd := exec.CommandContext(ctx, java, args...)
 	cmd.Dir, cmd.Env = dir, a.environ
@@ -104,7 +104,7 @@ func (a *archives) java(ctx context.Context, java, dir string, args ...string) e
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	_ = unix.Setpriority(unix.PRIO_PROCESS, cmd.Process.Pid, 19) // at normal priority it works too
+	_ = unix.Setpriority(unix.PRIO_PROCESS, cmd.Process.Pid, 19) // A failure only leaves the normal priority.
 	if err := cmd.Wait(); err != nil {
 		return &archiveError{args: args, output: string(output.tail), err: err}
 	}

@@ -22,7 +22,7 @@ import (
 // session or parent.
 const WorkerIDVariable = "GUST_WORKER_ID"
 
-// defaultHeapMB is a worker's heap when neither assignment nor topology say.
+// defaultHeapMB is a worker's heap size if neither its assignment nor its topology sets one.
 const defaultHeapMB = 768
 
 // Build returns what to execute. It fails only on invalid values, such as a class path entry of the wrong type.
@@ -56,9 +56,9 @@ func (c Command) Build() (*Invocation, error) {
 		"-cp", classPath,
 	)
 	if c.TwinJar != "" {
-		// At the end, so that the worker finds all of its classes and files as without it.
+		// The JAR comes last, so that it cannot shadow any of the worker's classes or files.
 		args[len(args)-1] += ":" + c.TwinJar
-		args = append(args, twinClass)
+		args = append(args, standbyClass)
 	}
 	args = append(args, main, c.Topology.ID, c.SupervisorID)
 	// Workers before 2.0.0 send no heartbeats to the supervisor and take no such argument.
@@ -69,12 +69,12 @@ func (c Command) Build() (*Invocation, error) {
 	return &Invocation{Path: c.Host.java(c.release().Version), Args: args, Env: env}, nil
 }
 
-// memory is a worker's share in whole MB; 0 means that nothing was asked for.
+// memory holds a worker's assigned memory in whole MB. A value of 0 means that none was requested.
 type memory struct {
 	heap, offHeap int64
 }
 
-// memory rounds up, as half a megabyte too little is worse than half too much.
+// memory returns the assigned memory. It rounds up, because too little is worse than too much.
 func (c Command) memory() memory {
 	var m memory
 	if r := c.Resources; r != nil {
@@ -142,11 +142,11 @@ func (c Command) loggingConfig() string {
 	return file
 }
 
-// childOptions fills in one childopts value. A string is cut at white space, a list's elements are taken whole.
+// childOptions expands the placeholders in one childopts value. A string is split at white space, whereas each element of a list is one option.
 func (c Command) childOptions(value any, m memory) []string {
 	port := strconv.Itoa(c.Port)
 	pairs := []string{"%ID%", port, "%WORKER-ID%", c.WorkerID, "%TOPOLOGY-ID%", c.Topology.ID, "%WORKER-PORT%", port}
-	// A placeholder without a number stays: the JVM's error then shows what is missing.
+	// A placeholder without a value is left in place, so that the JVM's error shows what is missing.
 	if m.heap > 0 {
 		heap := strconv.FormatInt(m.heap, 10)
 		pairs = append(pairs, "%HEAP-MEM%", heap, "%LIMIT-MEM%", heap)
@@ -194,8 +194,8 @@ func (c Command) environment() map[string]string {
 	return env
 }
 
-// stormOptions is the value of -Dstorm.options: what the supervisor itself was given, the delegate and the intervals. Workers before 2.6
-// crash on numeric options, so they get the keys in a storm.yaml; see useConfDirCopy.
+// stormOptions returns the value of -Dstorm.options, which holds the supervisor's own overrides, the serialization delegate and the intervals.
+// Workers before 2.6 crash on numeric options, so they get those keys in a storm.yaml; see useConfDirCopy.
 func (c Command) stormOptions() string {
 	var options []string
 	if c.Host.StormOptions != "" {
@@ -212,7 +212,7 @@ func (c Command) stormOptions() string {
 	return strings.Join(options, ",")
 }
 
-// numbersByOption reports whether a worker of that Storm version takes numbers by -Dstorm.options.
+// numbersByOption reports whether a worker of that Storm version accepts numbers in -Dstorm.options.
 func numbersByOption(version string) bool {
 	line := stormver.Parse(version)
 	return line.Known() && !line.Before(2, 6)

@@ -36,7 +36,7 @@ func (c Command) classPath(version string, options []string) (path string, archi
 		libs = len(c.Host.libs())
 	}
 	if c.StateJar != "" {
-		// Before extlib, which may hold the provider of an older gust, but after lib-worker, with which an archive must begin.
+		// The JAR goes before extlib, which may hold the provider of an older gust, but after lib-worker, with which an archive must begin.
 		framework = slices.Insert(framework, libs, c.StateJar)
 	}
 	if c.Archive != nil && own && len(beginning) == 0 && !sharesClassData(options) {
@@ -72,7 +72,7 @@ func (c Command) frameworkClassPath(version string) (path []string, own bool, er
 	return path, false, nil
 }
 
-// mainClass is the class to run: what supervisor.worker.version.main.map says, else what that major version had.
+// mainClass returns the class from supervisor.worker.version.main.map, or else the default of that major version.
 func (c Command) mainClass(version string) (string, error) {
 	value, found, err := c.forVersion(config.SupervisorWorkerVersionMainMap, version)
 	switch {

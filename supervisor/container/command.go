@@ -2,7 +2,7 @@
 
 package container
 
-// This file holds what decides a worker's command line.
+// This file declares the inputs of a worker's command line.
 
 import (
 	"github.com/gust-stream/gust/config"
@@ -15,18 +15,18 @@ type Command struct {
 	Host     Host
 	Topology Topology
 
-	// SupervisorID is the assignment id that the worker is told, SupervisorPort the port of the supervisor's Thrift server.
+	// SupervisorID is the assignment id that is passed to the worker. SupervisorPort is the port of the supervisor's Thrift server.
 	SupervisorID   string
 	SupervisorPort int
 	// Port is the slot, WorkerID the fresh id of the worker.
 	Port     int
 	WorkerID string
-	// Resources is the assignment's share for this worker; nil if it has none.
+	// Resources is what the assignment grants this worker, or nil.
 	Resources *storm.WorkerResources
 	// Archive is the class-data archive to use, or nil. NoArchive keeps a launcher from finding one.
 	Archive   *Archive
 	NoArchive bool
-	// Program is what a Go worker is run from, "" for a Java worker.
+	// Program is the executable of a Go worker, or "" for a Java worker.
 	Program string
 	// StateJar is the JAR of the keyed state provider, or "" for none. A launcher sets it for every Java worker.
 	StateJar string
@@ -57,7 +57,7 @@ type Host struct {
 	LogDir, LocalDir, Artifacts string
 	// Hostname is the name by which other machines reach this one.
 	Hostname string
-	// Bind is the address that Go workers listen on, "" for all. Java workers cannot be told one.
+	// Bind is the address that Go workers listen on, or "" for all. Java workers have no such setting.
 	Bind string
 	// ExtClassPath is $STORM_EXT_CLASSPATH of the supervisor, may be empty.
 	ExtClassPath string

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Package container runs worker processes: it builds a worker's command line, lays out its directory, starts it, detects
-// its exit, kills all that belongs to it, and finds it again after the supervisor was restarted.
+// its exit, kills all its processes, and finds it again after the supervisor was restarted.
 //
 // The main types:
 //
-//   - Command holds everything that decides a worker's command line; Command.Build is pure and answers what stock Storm
-//     would launch, less the log-writer process.
+//   - Command holds everything that decides a worker's command line; Command.Build is pure and returns what Apache Storm
+//     would launch, without the log-writer process.
 //   - Launcher starts workers and adopts running ones. Its Run watches all of them with one goroutine, bounds their
 //     output files, and makes class-data archives.
-//   - Worker is one worker process, started or adopted. Done tells its end at once, also before its first heartbeat and
-//     for adopted workers, because the kernel tells us (pidfd) and not a heartbeat's age.
-//   - Archives makes and finds class-data archives, which shorten the start of a JVM.
+//   - Worker is one worker process, started or adopted. Done reports its exit at once, even before its first heartbeat and
+//     for adopted workers, because it relies on a pidfd and not on the age of a heartbeat.
+//   - Archive is a class-data archive, which shortens the start of a JVM.
 //
 // # A worker outlives its supervisor
 //
 // A worker gets a session of its own, so no signal to the supervisor's terminal or group reaches it, and its standard
 // output and error are the files worker.log.out and worker.log.err, opened for appending. They are files and not pipes
 // because a pipe breaks with the supervisor and the worker's next print would end it. The supervisor bounds the files by
-// copying a full one away, compressed, and truncating it in place: the worker's open file goes on at the beginning. What is
-// printed between the end of the copy and the truncation (microseconds) is lost; log4j's own files are not concerned.
+// making a compressed copy of a full one and truncating it in place, so the worker keeps its open file. Output in the
+// microseconds between the copy and the truncation is lost. The files that log4j writes are not affected.
 //
 // # Which processes belong to a worker
 //

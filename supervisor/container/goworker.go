@@ -14,13 +14,13 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// goWord is the first argument of a Go worker, whether it runs as "gust worker" or from a topology's own program.
-const goWord = "worker"
+// goSubcommand is the first argument of a Go worker, whether it runs as "gust worker" or from a topology's own program.
+const goSubcommand = "worker"
 
 func (c Command) buildGo() *Invocation {
 	return &Invocation{
 		Path: c.Program,
-		Args: []string{goWord, c.Topology.ID, c.SupervisorID, strconv.Itoa(c.SupervisorPort), strconv.Itoa(c.Port), c.WorkerID},
+		Args: []string{goSubcommand, c.Topology.ID, c.SupervisorID, strconv.Itoa(c.SupervisorPort), strconv.Itoa(c.Port), c.WorkerID},
 		Env:  c.environment(),
 	}
 }
@@ -59,5 +59,5 @@ func (c Command) withoutDaemonSecrets() config.Conf {
 
 // isGoWorker reports whether these are the arguments of the Go worker of that id.
 func isGoWorker(args []string, workerID string) bool {
-	return len(args) > 2 && args[1] == goWord && slices.Index(args, workerID) == len(args)-1
+	return len(args) > 2 && args[1] == goSubcommand && slices.Index(args, workerID) == len(args)-1
 }

@@ -22,8 +22,8 @@ import (
 func (s *site) goCommand(t *testing.T, script string) Command {
 	t.Helper()
 	cmd := s.command()
-	must(t, os.WriteFile(filepath.Join(cmd.Topology.Dir, goWord), []byte(script), 0o600))
-	cmd.Program, cmd.Topology.Links = "/bin/sh", []string{goWord}
+	must(t, os.WriteFile(filepath.Join(cmd.Topology.Dir, goSubcommand), []byte(script), 0o600))
+	cmd.Program, cmd.Topology.Links = "/bin/sh", []string{goSubcommand}
 	heap := 100.5
 	cmd.Resources = &storm.WorkerResources{MemOnHeap: &heap}
 	cmd.Host.Hostname, cmd.Host.Intervals = "me", map[string]int{config.TaskRefreshPollSecs: 2}

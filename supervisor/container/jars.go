@@ -2,7 +2,7 @@
 
 package container
 
-// This file puts the JARs that the binary carries on the disk, for the class path of Java workers.
+// This file writes the JARs that are embedded in the binary to disk, for the class path of Java workers.
 
 import (
 	"bytes"

@@ -2,7 +2,7 @@
 
 package container
 
-// This file ends everything that belongs to a worker.
+// This file kills all processes of a worker.
 
 import (
 	"context"
@@ -109,7 +109,7 @@ func waitGone(ctx context.Context, handles []*handle) {
 	}
 }
 
-// startTime turns a start time in ticks since boot into a point of the wall clock.
+// startTime converts a start time in ticks since boot to wall-clock time.
 func startTime(i identity) (time.Time, error) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {

@@ -2,7 +2,7 @@
 
 package container
 
-// This file finds out from a worker's logs why it has ended. An exit code alone tells nobody what to fix.
+// This file extracts from a worker's logs why it has exited, because an exit code alone does not show what to fix.
 
 import (
 	"cmp"
@@ -35,7 +35,7 @@ type logMarks struct {
 // markLogs notes the sizes of the logs before the worker starts.
 func (w *Worker) markLogs(java bool) {
 	w.marks = &logMarks{java: java, sizes: map[string]int64{}}
-	_ = w.user.Do(func() error { // a log that cannot be looked at is read from its start, or not at all
+	_ = w.user.Do(func() error { // A log whose size is unknown is later read from its start, if at all.
 		for _, name := range []string{logName, errorName, outputName} {
 			if info, err := os.Stat(w.logPath(name)); err == nil {
 				w.marks.sizes[name] = info.Size()

@@ -2,7 +2,7 @@
 
 package container
 
-// This file starts workers, finds those that run already, and owns the goroutines that watch them.
+// This file starts workers, adopts running ones, and owns the goroutines that watch them.
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -35,8 +36,8 @@ type Config struct {
 	// Users lists the accounts that workers may run as; each runs as its topology's owner. If it is nil, workers run as
 	// this process's user.
 	Users account.Users
-	// OutputBytes is the size at which worker.log.out and worker.log.err are cut, OutputKeep how many compressed older
-	// parts stay, OutputEvery the polling interval: 4 MiB, 4 and 1 s.
+	// OutputBytes is the size at which worker.log.out and worker.log.err are rotated, by default 4 MiB. OutputKeep is the number of compressed
+	// older parts that are kept, by default 4. OutputEvery is the polling interval, by default 1 s.
 	OutputBytes int64
 	OutputKeep  int
 	OutputEvery time.Duration
@@ -127,9 +128,9 @@ func (l *Launcher) remove(w *Worker) {
 	delete(l.workers, w)
 }
 
-// Launch lays out the worker's directory and starts the worker. The topology's blobs must be on disk. It returns as soon as
-// the process exists, which says nothing about how far it will come: watch Worker.Done and Worker.Heartbeat. The caller has
-// written the worker id into the approved workers before, so that a crash in between leaves no unknown worker.
+// Launch creates the worker's directory and starts the worker. The topology's blobs must be on disk. It returns as soon as the process exists,
+// so the caller must watch Worker.Done and Worker.Heartbeat to learn whether the worker comes up. The caller must have stored the worker id
+// among the approved workers, so that a crash leaves no unknown worker.
 func (l *Launcher) Launch(cmd Command) (*Worker, error) {
 	w, err := l.launch(cmd)
 	if err != nil {
@@ -144,27 +145,10 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 	if err := checkNames(cmd); err != nil {
 		return nil, err
 	}
-	if cmd.Program == "" {
-		if l.cfg.ClassData && cmd.Archive == nil && !cmd.NoArchive {
-			cmd.Archive = l.archives.find(cmd.Host)
-		}
-		if err := provideConf(l.cfg.Layout, &cmd, l.cfg.Users != nil); err != nil {
-			return nil, err
-		}
-		var err error
-		if cmd.StateJar, err = stateJar(l.cfg.Layout); err != nil {
-			return nil, err
-		}
+	if cmd.Program == "" && l.cfg.ClassData && cmd.Archive == nil && !cmd.NoArchive {
+		cmd.Archive = l.archives.find(cmd.Host)
 	}
-	invocation, err := cmd.Build()
-	if err != nil {
-		return nil, err
-	}
-	path, err := exec.LookPath(invocation.Path)
-	if err != nil {
-		return nil, err
-	}
-	user, err := l.userFor(cmd, path)
+	path, invocation, user, err := l.resolve(&cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -189,15 +173,36 @@ func (l *Launcher) launch(cmd Command) (*Worker, error) {
 	return w, nil
 }
 
-// PrepareClassData has the class-data archive for a Storm home and JDK made, if Config.ClassData allows it and it is not there
-// yet, so that it is ready before the first worker. It returns at once; Run does the work.
+// resolve writes the conf and the JAR that a Java worker needs, and adds them to cmd. It returns the executable, its invocation and
+// the account to run it as.
+func (l *Launcher) resolve(cmd *Command) (path string, invocation *Invocation, user *account.Account, err error) {
+	if cmd.Program == "" {
+		if err := provideConf(l.cfg.Layout, cmd, l.cfg.Users != nil); err != nil {
+			return "", nil, nil, err
+		}
+		if cmd.StateJar, err = stateJar(l.cfg.Layout); err != nil {
+			return "", nil, nil, err
+		}
+	}
+	if invocation, err = cmd.Build(); err != nil {
+		return "", nil, nil, err
+	}
+	if path, err = exec.LookPath(invocation.Path); err != nil {
+		return "", nil, nil, err
+	}
+	user, err = l.userFor(*cmd, path)
+	return path, invocation, user, err
+}
+
+// PrepareClassData requests the class-data archive for a Storm home and JDK, so that it is ready before the first worker. It does nothing if the
+// archive exists or Config.ClassData is not set. It returns at once, and Run does the work.
 func (l *Launcher) PrepareClassData(host Host) {
 	if l.cfg.ClassData {
 		l.archives.find(host)
 	}
 }
 
-// checkNames refuses what may not become part of a path.
+// checkNames rejects ids that are unsafe in a path.
 func checkNames(cmd Command) error {
 	return errors.Join(
 		localstate.CheckName("worker id", cmd.WorkerID),
@@ -305,7 +310,7 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 		return err
 	}
 	w.process = process
-	// The child is not waited for yet, so its pid cannot be anybody else's.
+	// The child has not been reaped yet, so its pid cannot have been reused.
 	if w.main, err = identify(process.Pid); err != nil {
 		killed := process.Kill()
 		_, waited := process.Wait()
@@ -315,10 +320,10 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 	return nil
 }
 
-// mergeEnv puts the variables in set over environ.
+// mergeEnv returns environ with the variables in set added or replaced.
 func mergeEnv(environ []string, set map[string]string) []string {
 	merged := slices.DeleteFunc(slices.Clone(environ), func(entry string) bool {
-		name, _, _ := cutEnv(entry)
+		name, _, _ := strings.Cut(entry, "=")
 		_, ok := set[name]
 		return ok
 	})

@@ -101,7 +101,7 @@ func (w *Worker) isMember(s status, listedAt time.Time) bool {
 		(!listedAt.IsZero() && w.worksHere(s, listedAt))
 }
 
-// listed returns the pids that the worker wrote down, with the time of the entry.
+// listed returns the pids that the worker has recorded, each with the time of its entry.
 func (w *Worker) listed() map[int]time.Time {
 	dir := w.l.cfg.Layout.WorkerPids(w.id)
 	pids, err := localstate.Pids(dir)
@@ -117,8 +117,8 @@ func (w *Worker) listed() map[int]time.Time {
 	return listed
 }
 
-// worksHere reports whether a listed process can be the one that was meant: it was started before its pid was written down
-// and works in one of the supervisor's directories. It finds the children of a dead worker that Storm had started.
+// worksHere reports whether a process is the one whose pid was recorded: it started before that entry was made, and its working directory is one
+// of the supervisor's. This finds the children of a dead worker that Storm had started.
 func (w *Worker) worksHere(s status, listedAt time.Time) bool {
 	dir, err := os.Readlink("/proc/" + strconv.Itoa(s.pid) + "/cwd")
 	if err != nil || !strings.HasPrefix(dir, filepath.Clean(w.l.cfg.Layout.Local)+"/") {

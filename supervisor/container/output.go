@@ -2,7 +2,7 @@
 
 package container
 
-// This file bounds the files that hold what workers print.
+// This file rotates the files that hold the standard output and error of workers.
 
 import (
 	"context"
@@ -48,9 +48,8 @@ func (l *Launcher) boundOutputs(ctx context.Context) error {
 	}
 }
 
-// rotate moves the content of a file that has reached limit bytes to <path>.1.gz, the older ones one number up, and empties
-// it in place. If the content cannot be kept (a full disk), the file is emptied all the same, for the bound is what
-// protects the machine; the error says what was lost.
+// rotate compresses a file that has reached limit bytes to <path>.1.gz, renumbers the older parts, and empties the file in place. It empties the
+// file even if the content cannot be saved, as on a full disk, because the limit protects the machine. The error then says what was lost.
 func rotate(path string, limit int64, keep int) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || (err == nil && info.Size() < limit) {

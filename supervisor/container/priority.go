@@ -13,14 +13,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// twinNice is the priority of a standby JVM: enough to yield to the worker, and not so low that it never comes up.
-const twinNice = 15
+// standbyNice is the niceness of a standby JVM. It makes the JVM yield to the worker without starving it.
+const standbyNice = 15
 
-// slowDown lowers the priority of a process that has just been started and says whether it did. It does so only if this
-// process may raise priorities: a worker that stays slow would be worse than one that was started late.
+// slowDown lowers the priority of a process that has just started, and reports whether it did. It does so only if this process may raise
+// priorities again, because a permanently slow worker would be worse than a late one.
 func slowDown(pid int) bool {
 	own, err := niceness(0)
-	return err == nil && mayRaise(own) && unix.Setpriority(unix.PRIO_PROCESS, pid, twinNice) == nil
+	return err == nil && mayRaise(own) && unix.Setpriority(unix.PRIO_PROCESS, pid, standbyNice) == nil
 }
 
 // speedUp gives all threads of a process this process's own priority.
@@ -42,7 +42,7 @@ func speedUp(pid int) error {
 			}
 			n, err := niceness(tid)
 			if err == nil && n != own {
-				// A new thread has its parent's priority, so look again until all have it.
+				// A new thread inherits its parent's priority, so repeat until no slow thread is left.
 				slow = true
 				err = unix.Setpriority(unix.PRIO_PROCESS, tid, own)
 			}
@@ -56,7 +56,7 @@ func speedUp(pid int) error {
 	}
 }
 
-// niceness is a thread's, or with 0 the caller's. The system call itself answers 20 less the value.
+// niceness returns the niceness of a thread, or of the caller if tid is 0. The system call returns 20 minus that value.
 func niceness(tid int) (int, error) {
 	raw, err := unix.Getpriority(unix.PRIO_PROCESS, tid)
 	return 20 - raw, err

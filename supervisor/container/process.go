@@ -64,7 +64,7 @@ func identify(pid int) (identity, error) {
 	return s.identity, err
 }
 
-// alive reports whether this very process runs.
+// alive reports whether the process is running, and its pid has not been reused.
 func (i identity) alive() bool {
 	if i.pid == 0 {
 		return false
@@ -116,7 +116,7 @@ func (h *handle) pollFD() int {
 // gone reports whether the process has ended.
 func (h *handle) gone() bool { return !h.alive() }
 
-// signal sends sig; that the process has ended is no error.
+// signal sends sig. It is not an error if the process has ended.
 func (h *handle) signal(sig syscall.Signal) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -133,10 +133,10 @@ func (h *handle) signal(sig syscall.Signal) error {
 	return err
 }
 
-// argv reads a process's arguments, nil if it has ended or is not ours to read.
+// argv returns a process's arguments, or nil if it has ended or this process may not read them.
 func argv(pid int) []string { return readList(pid, "cmdline") }
 
-// environ reads the environment that a process was started with, nil as with argv.
+// environ returns the environment that a process was started with, or nil in the same cases as argv.
 func environ(pid int) []string { return readList(pid, "environ") }
 
 func readList(pid int, name string) []string {
@@ -146,9 +146,6 @@ func readList(pid int, name string) []string {
 	}
 	return strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")
 }
-
-// cutEnv splits NAME=value.
-func cutEnv(entry string) (name, value string, ok bool) { return strings.Cut(entry, "=") }
 
 // processes lists all processes that run, by pid.
 func processes() (map[int]status, error) {

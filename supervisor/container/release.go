@@ -43,9 +43,9 @@ func (h Host) libs() []string {
 	return libs
 }
 
-// delegate returns the value of storm.meta.serialization.delegate that the worker must be told, or "" if it finds a suitable one by
-// itself. Releases before Storm 3 lack the Zstd bridge, under which gust writes gzip. A release from the map may have a storm.yaml of
-// its own, which does not say that the cluster state is uncompressed.
+// delegate returns the value of storm.meta.serialization.delegate that must be passed to the worker, or "" if it finds a suitable one by itself.
+// Releases before Storm 3 lack the Zstd bridge, under which gust writes gzip. A release from the map may have a storm.yaml of its own, which
+// does not say that the cluster state is uncompressed.
 func (c Command) delegate() string {
 	const pkg = "org.apache.storm.serialization."
 	release := c.release()
@@ -60,14 +60,14 @@ func (c Command) delegate() string {
 
 // provideConf makes sure that a Java worker finds a storm.yaml that its release can read. A class path from the map is used as it is if
 // it has a storm.yaml, because Storm allows only one. Otherwise the worker gets the supervisor's.
-func provideConf(layout localstate.Layout, cmd *Command, strangers bool) error {
+func provideConf(layout localstate.Layout, cmd *Command, otherUsers bool) error {
 	release, host := cmd.release(), cmd.Host
 	hasOwn := release.Entry != "" && config.ClassPathFile(release.Entry) != ""
 	if hasOwn && host.StormConfFile == "" {
 		return nil
 	}
 	host.StormVersion = release.Version
-	if err := useConfDirCopy(layout, &host, strangers); err != nil {
+	if err := useConfDirCopy(layout, &host, otherUsers); err != nil {
 		return err
 	}
 	cmd.Host.ConfDir, cmd.Host.StormConfFile = host.ConfDir, host.StormConfFile

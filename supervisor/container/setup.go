@@ -25,11 +25,11 @@ func (w *Worker) setUp(cmd Command) error {
 	if err := w.takeSlot(cmd); err != nil {
 		return err
 	}
-	return w.user.Do(func() error { return makeFolder(layout, cmd, layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)) })
+	return w.user.Do(func() error { return fillWorkerDir(layout, cmd, layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)) })
 }
 
-// giveFolders makes the two directories that a worker writes into.
-func (w *Worker) giveFolders(cmd Command) error {
+// giveDirs creates the two directories that a worker writes into, owned by its user.
+func (w *Worker) giveDirs(cmd Command) error {
 	layout := w.l.cfg.Layout
 	return errors.Join(w.user.Give(layout.Worker(w.id)), w.user.Give(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)))
 }
@@ -37,7 +37,7 @@ func (w *Worker) giveFolders(cmd Command) error {
 // takeSlot creates the files that only the slot's active worker has, and a standby JVM lacks.
 func (w *Worker) takeSlot(cmd Command) error {
 	layout := w.l.cfg.Layout
-	if err := errors.Join(w.giveFolders(cmd), os.MkdirAll(layout.WorkerUsers(), 0o755)); err != nil {
+	if err := errors.Join(w.giveDirs(cmd), os.MkdirAll(layout.WorkerUsers(), 0o755)); err != nil {
 		return err
 	}
 	if err := w.user.Do(func() error { return markSlot(layout, cmd) }); err != nil {
@@ -69,8 +69,8 @@ func markSlot(layout localstate.Layout, cmd Command) error {
 	return nil
 }
 
-// makeFolder makes what a process finds in its working directory.
-func makeFolder(layout localstate.Layout, cmd Command, artifacts string) error {
+// fillWorkerDir creates the contents of the worker's working directory.
+func fillWorkerDir(layout localstate.Layout, cmd Command, artifacts string) error {
 	id := cmd.WorkerID
 	if err := os.MkdirAll(layout.WorkerTmp(id), 0o755); err != nil {
 		return err
@@ -109,7 +109,7 @@ func logMetadata(cmd Command) ([]byte, error) {
 	return text, nil
 }
 
-// union gathers the names under several keys, sorted and once each. Unset users appear as null in a topology's conf.
+// union returns the sorted, distinct names under several keys. Unset users appear as null in a topology's conf.
 func union(conf config.Conf, keys ...string) []string {
 	names := []string{}
 	for _, key := range keys {
@@ -128,14 +128,14 @@ func union(conf config.Conf, keys ...string) []string {
 	return slices.Compact(names)
 }
 
-// useConfDirCopy gives workers a copy of the conf directory with a changed storm.yaml. Workers before Storm 2.6 need it because
-// they do not take intervals as options, and Storm allows only one storm.yaml on a class path. Workers that run as other users
-// (strangers is set) always get a copy, without the daemons' secrets.
-func useConfDirCopy(layout localstate.Layout, host *Host, strangers bool) error {
-	if !strangers && (len(host.Intervals) == 0 || numbersByOption(host.StormVersion)) && !javaRefuses(host) {
+// useConfDirCopy gives workers a copy of the conf directory with a changed storm.yaml. Workers before Storm 2.6 need it because they do not take
+// intervals as options, and Storm allows only one storm.yaml on a class path. Workers that run as other users always get a copy, without the
+// daemons' secrets.
+func useConfDirCopy(layout localstate.Layout, host *Host, otherUsers bool) error {
+	if !otherUsers && (len(host.Intervals) == 0 || numbersByOption(host.StormVersion)) && !javaRefuses(host) {
 		return nil
 	}
-	dir, err := confDirCopy(layout, host.ConfDir, host.StormConfFile, host.Intervals, strangers)
+	dir, err := confDirCopy(layout, host.ConfDir, host.StormConfFile, host.Intervals, otherUsers)
 	if err != nil {
 		return fmt.Errorf("copy %s for workers: %w", cmp.Or(host.StormConfFile, host.ConfDir), err)
 	}
@@ -148,7 +148,7 @@ func useConfDirCopy(layout localstate.Layout, host *Host, strangers bool) error 
 
 const stormYAML = "storm.yaml"
 
-// confFile is file, or else the storm.yaml of dir. Without either it is "", which names no file.
+// confFile returns file if it is set, and otherwise the storm.yaml in dir. It returns "" if neither is set.
 func confFile(dir, file string) string {
 	if file != "" || dir == "" {
 		return file
@@ -171,7 +171,7 @@ func javaRefuses(host *Host) bool {
 func isWide(text []byte) bool { return slices.Contains(text, 0) }
 
 // confDirCopy mirrors the directory from. The storm.yaml of the copy is made from file, or from that of the directory if file is "".
-func confDirCopy(layout localstate.Layout, from, file string, intervals map[string]int, strangers bool) (string, error) {
+func confDirCopy(layout localstate.Layout, from, file string, intervals map[string]int, otherUsers bool) (string, error) {
 	to := filepath.Join(layout.Supervisor(), "worker-conf")
 	if err := os.MkdirAll(to, 0o755); err != nil {
 		return "", err
@@ -194,8 +194,8 @@ func confDirCopy(layout localstate.Layout, from, file string, intervals map[stri
 		return "", err
 	}
 	mode, change := fs.FileMode(0o600), withIntervals // it may hold passwords, as the user's own file
-	if strangers {
-		mode, change = 0o644, forStrangers
+	if otherUsers {
+		mode, change = 0o644, forOtherUsers
 	}
 	text, err = change(text, intervals)
 	if err != nil {
@@ -204,9 +204,9 @@ func confDirCopy(layout localstate.Layout, from, file string, intervals map[stri
 	return to, localstate.WriteFile(filepath.Join(to, stormYAML), text, mode)
 }
 
-// forStrangers rewrites a storm.yaml for workers that run as other users. It adds the intervals, and drops the
+// forOtherUsers rewrites a storm.yaml for workers that run as other users. It adds the intervals, and drops the
 // daemons' secrets and all comments.
-func forStrangers(text []byte, intervals map[string]int) ([]byte, error) {
+func forOtherUsers(text []byte, intervals map[string]int) ([]byte, error) {
 	conf, err := config.ParseYAML(text)
 	if err != nil {
 		return nil, err
@@ -218,7 +218,7 @@ func forStrangers(text []byte, intervals map[string]int) ([]byte, error) {
 	return yaml.Marshal(map[string]any(conf))
 }
 
-// withIntervals adds keys to a YAML mapping, keeping the user's text as it is where that gives a mapping again.
+// withIntervals adds keys to a YAML mapping. It keeps the user's text unchanged if the result is still a valid mapping.
 func withIntervals(text []byte, intervals map[string]int) ([]byte, error) {
 	before, err := config.ParseYAML(text)
 	if err != nil {

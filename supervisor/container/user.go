@@ -62,8 +62,8 @@ func (l *Launcher) userOf(workerID string) (*account.Account, error) {
 	return &account.Account{Name: strconv.Itoa(int(s.Uid)), UID: int(s.Uid), GID: int(s.Gid)}, nil
 }
 
-// mayHave reports whether a process runs as the worker's user. Anybody can carry a worker's id, and a worker can write
-// down anybody's pid.
+// mayHave reports whether a process runs as the worker's user. The check is needed because any process can put a worker's id into its arguments,
+// and a worker can record any pid.
 func (w *Worker) mayHave(pid int) bool {
 	if w.user == nil {
 		return true

@@ -50,8 +50,8 @@ func (s *site) commandOf(owner string) Command {
 
 func TestTwinOfAUser(t *testing.T) {
 	s := usersSite(t, "(id -un; id -G; env; cat ../../supervisor/worker-conf/storm.yaml) > tmp/seen\n"+standsBy)
-	twin, _ := s.prepare(t, s.commandOf("daemon"))
-	w, err := twin.Release()
+	standby, _ := s.prepare(t, s.commandOf("daemon"))
+	w, err := standby.Release()
 	must(t, err)
 	seen := content(t, s.layout.WorkerTmp(w.ID()), "seen")
 	if !strings.HasPrefix(seen, "daemon\n"+strconv.Itoa(w.user.GID)+"\n") || strings.Contains(seen, "hush") || !strings.Contains(seen, "theirs") {
@@ -84,8 +84,8 @@ until [ -e artifacts/worker.log.err.1.gz ]; do sleep 0.01; done
 until [ -e artifacts/worker.log.err.2.gz ]; do seq 100 >&2; sleep 0.01; done
 ln -sfn $roots/.twin-$GUST_WORKER_ID artifacts`)
 	cmd, roots, text := s.commandOf("nobody"), filepath.Join(s.layout.Local, "roots"), strings.Repeat("root's ", 100)
-	twin := filepath.Join(roots, twinPrefix+cmd.WorkerID)
-	must(t, os.MkdirAll(twin, 0o750))
+	standby := filepath.Join(roots, standbyPrefix+cmd.WorkerID)
+	must(t, os.MkdirAll(standby, 0o750))
 	must(t, os.WriteFile(filepath.Join(roots, "file"), []byte(text), 0o600))
 	must(t, localstate.NewHeartbeatWriter(roots).Write(time.Now(), &storm.LSWorkerHeartbeat{}))
 	w := s.launch(t, cmd)
@@ -98,7 +98,7 @@ ln -sfn $roots/.twin-$GUST_WORKER_ID artifacts`)
 	if _, err := s.Launch(s.commandOf("nobody")); err == nil {
 		t.Error("the next worker prints into root's file")
 	}
-	if content(t, roots, "file") != text || !exists(twin) || exists(s.layout.Worker(w.ID())) {
+	if content(t, roots, "file") != text || !exists(standby) || exists(s.layout.Worker(w.ID())) {
 		t.Error("root's files were touched, or the worker's are left")
 	}
 }

@@ -2,7 +2,7 @@
 
 package container
 
-// This file waits for the end of any of the workers with one goroutine.
+// This file waits, in one goroutine, for any of the workers to exit.
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lookEvery is how often workers are polled where the kernel has no pidfds.
-const lookEvery = 100 * time.Millisecond
+// pollEvery is how often workers are polled where the kernel has no pidfds.
+const pollEvery = 100 * time.Millisecond
 
 // watch sleeps until a worker ends or it is woken.
 type watch struct {
@@ -30,7 +30,7 @@ func newWatch() (*watch, error) {
 	return &watch{event: event}, nil
 }
 
-// wake makes run look at the list of workers again.
+// wake makes run reload the list of workers.
 func (w *watch) wake() {
 	var one [8]byte
 	binary.NativeEndian.PutUint64(one[:], 1)
@@ -53,7 +53,7 @@ func (w *watch) run(ctx context.Context, workers func() []*Worker) error {
 				fd = worker.handle.pollFD()
 			}
 			if fd < 0 {
-				timeout = int(lookEvery.Milliseconds())
+				timeout = int(pollEvery.Milliseconds())
 				continue
 			}
 			fds = append(fds, unix.PollFd{Fd: int32(fd), Events: unix.POLLIN}) //nolint:gosec // a descriptor

@@ -2,7 +2,7 @@
 
 package container
 
-// This file is one worker process, started or adopted.
+// This file represents one worker process, whether started or adopted.
 
 import (
 	"context"
@@ -50,7 +50,7 @@ type Exit struct {
 	Signal syscall.Signal
 }
 
-// String is for logs.
+// String describes the exit for a log message.
 func (e Exit) String() string {
 	switch {
 	case !e.Known:
@@ -64,7 +64,7 @@ func (e Exit) String() string {
 // ID is the worker's id.
 func (w *Worker) ID() string { return w.id }
 
-// Pid is the process's id, or 0 if the worker was gone when it was adopted. It may be somebody else's after Done.
+// Pid returns the process id, or 0 if the worker had already ended when it was adopted. The id may be reused after Done.
 func (w *Worker) Pid() int { return w.main.pid }
 
 // IsGo reports whether the process is a running Go worker.
@@ -103,9 +103,8 @@ func (w *Worker) Heartbeat() (beat *localstate.Heartbeat, err error) {
 	return beat, err
 }
 
-// Kill ends the worker and all that belongs to it: SIGTERM first, SIGKILL for what is left after grace. It returns nil as
-// soon as nothing is left, and an error if ctx ends before. It may be called again, and for a worker that has ended, to
-// end the children that it left behind.
+// Kill stops all processes of the worker. It sends SIGTERM, and SIGKILL to those that are left after grace. It returns nil as soon as none is
+// left, and an error if ctx ends first. It may be called again, and also for a worker that has exited, to kill the children that it left behind.
 func (w *Worker) Kill(ctx context.Context, grace time.Duration) error {
 	if err := w.kill(ctx, grace); err != nil {
 		return fmt.Errorf("kill worker %s: %w", w.id, err)
@@ -125,7 +124,7 @@ func (w *Worker) CleanUp() error {
 		}
 	}
 	layout := w.l.cfg.Layout
-	if err := w.user.Do(w.removeTwinArtifacts); err != nil { // the user can make this fail, which must not block the rest
+	if err := w.user.Do(w.removeStandbyArtifacts); err != nil { // the user can make this fail, which must not block the rest
 		w.l.log.Warn("cannot remove the artifacts of a warm standby JVM", zap.String("worker_id", w.id), zap.Error(err))
 	}
 	if err := w.group.Remove(); err != nil {
@@ -150,7 +149,7 @@ func (w *Worker) CleanUp() error {
 // ended reports whether the process has ended. It does not block.
 func (w *Worker) ended() bool { return w.handle == nil || w.handle.gone() }
 
-// reap notes the end of a process that has ended.
+// reap collects the exit status of a process that has ended.
 func (w *Worker) reap() {
 	exit := Exit{}
 	if w.process == nil {
@@ -169,7 +168,7 @@ func (w *Worker) reap() {
 	})
 }
 
-// finish notes the end without waiting for the process.
+// finish records the exit without waiting for the process.
 func (w *Worker) finish(exit Exit) { w.doneOnce.Do(func() { w.end(exit) }) }
 
 // end records the exit and closes done. It must run inside doneOnce.

@@ -2,8 +2,7 @@
 
 package localizer
 
-// This file brings one blob to disk: what is there already is compared by version, the rest is downloaded to a temporary
-// file, checked, and put in place.
+// This file brings one blob to disk. Unless the right version is there already, it is downloaded to a temporary file, verified and put in place.
 
 import (
 	"context"
@@ -34,14 +33,14 @@ type blob struct {
 	lost bool
 
 	// Guarded by Localizer.mu.
-	holds  map[hold]int // how many claims each slot has; an update under way has one under updating
+	holds  map[hold]int // the number of claims of each slot; a running update counts under updating()
 	update *update      // a change that waits for slots to agree
 }
 
 // updating returns the hold that keeps a blob during an update.
 func updating() hold { return hold{port: -1} }
 
-// place is where on disk a blob lies and how it gets there. Its methods are called by one goroutine at a time.
+// place is the location of a blob on disk, with the steps that put it there. Its methods are called by one goroutine at a time.
 type place interface {
 	// id is a path that no other blob has.
 	id() string
@@ -53,15 +52,15 @@ type place interface {
 	verify(ctx context.Context, want expected, log *zap.Logger) error
 	// stage makes a downloaded file ready for commit, in the tmp directory.
 	stage(s *staged) error
-	// commit puts what was staged in place of what is there. A crash in between leaves the old, or nothing complete.
+	// commit replaces the blob by the staged version. A crash leaves either the old version or one that is recognizably incomplete.
 	commit(s *staged) error
 }
 
 // staged is a downloaded blob in the tmp directory.
 type staged struct {
 	version int64
-	file    string // "" once the file was moved or is needed no more
-	dir     string // what was unpacked of it, or ""
+	file    string // "" once the file was moved or is no longer needed
+	dir     string // the directory into which it was unpacked, or ""
 	// inventory lists what dir holds, if the archive is not kept.
 	inventory []byte
 }
@@ -70,7 +69,7 @@ type staged struct {
 func (s *staged) discard() {
 	for _, path := range []string{s.file, s.dir} {
 		if path != "" {
-			_ = os.RemoveAll(path) // what stays is removed at the next start
+			_ = os.RemoveAll(path) // The next start removes any leftovers.
 		}
 	}
 }

@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Change tells a slot that a blob of its topology has a new version for which the worker must be stopped. The new content
-// is downloaded already. The slot stops its worker, calls Agree, waits for Done, calls Localize again (conf and code may
-// have changed) and starts a worker.
+// Change notifies a slot that a blob of its topology has a new version, for which the worker must be stopped. The new content has already been
+// downloaded. The slot stops its worker, calls Agree, waits for Done, calls Localize again because conf and code may have changed, and starts a
+// worker.
 type Change struct {
 	// TopologyID and Port are the slot's; Key and Version are the blob's.
 	TopologyID string
@@ -34,10 +34,10 @@ func (c *Change) Agree() {
 	c.u.agree(hold{c.TopologyID, c.Port})
 }
 
-// Done is closed when the new content is in place, or the change was given up; Err then says which.
+// Done is closed when the new content is in place or the change was abandoned. Err then distinguishes the two.
 func (c *Change) Done() <-chan struct{} { return c.u.done }
 
-// Err says, after Done, why the change was given up; nil if it is in place. A change given up is offered again later.
+// Err returns, after Done, why the change was abandoned, or nil if it was applied. An abandoned change is offered again later.
 func (c *Change) Err() error {
 	select {
 	case <-c.u.done:
@@ -51,13 +51,13 @@ func (c *Change) Err() error {
 type update struct {
 	staged *staged
 	err    error         // set before done is closed
-	done   chan struct{} // closed when all is over
+	done   chan struct{} // closed when the update was applied or abandoned
 	agreed chan struct{} // closed when waiting is empty
 
 	waiting map[hold]bool // guarded by Localizer.mu
 }
 
-// agree takes a slot off the list. The caller holds Localizer.mu.
+// agree records that the update no longer waits for a slot. The caller holds Localizer.mu.
 func (u *update) agree(id hold) {
 	if !u.waiting[id] {
 		return
@@ -112,7 +112,7 @@ func (l *Localizer) checkBlob(ctx context.Context, b *blob) error {
 	l.mu.Unlock()
 	local, ok := b.place.version()
 	if !ok || local == remote || offered {
-		return nil // if it is not there yet, a Localize is about to bring it
+		return nil // If the blob is missing, a Localize is about to download it.
 	}
 	s, err := l.fetch(ctx, b)
 	if err != nil {
@@ -160,14 +160,14 @@ func (l *Localizer) offer(b *blob, s *staged, unconcerned map[hold]bool) (*updat
 	return u, notices
 }
 
-// noticeFor tells a slot of an update. The caller holds mu and sends the notice when it no longer does.
+// noticeFor returns the notice of an update for a slot. The caller holds mu, and sends the notice after releasing it.
 func (l *Localizer) noticeFor(b *blob, u *update, id hold, request Request) notice {
 	return notice{request.Changed, &Change{
 		TopologyID: id.topologyID, Port: id.port, Key: b.key, Version: u.staged.version, l: l, u: u,
 	}}
 }
 
-// finish waits until the slots agree, or long enough, and puts the update in place.
+// finish waits until the slots agree or Config.AgreeWithin has passed, and then applies the update.
 func (l *Localizer) finish(ctx context.Context, b *blob, u *update) {
 	timer := time.NewTimer(l.cfg.AgreeWithin)
 	defer timer.Stop()
@@ -196,7 +196,7 @@ func (l *Localizer) finish(ctx context.Context, b *blob, u *update) {
 	close(u.done)
 }
 
-// commitUpdate skips a version that a Localize has brought in the meantime.
+// commitUpdate puts the staged version in place, unless a Localize has downloaded it in the meantime.
 func (l *Localizer) commitUpdate(b *blob, u *update) error {
 	if local, ok := b.place.version(); ok && local == u.staged.version {
 		u.staged.discard()

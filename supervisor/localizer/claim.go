@@ -2,8 +2,8 @@
 
 package localizer
 
-// This file counts who uses which blob. A claim is a Localize under way; it holds its blobs from the first moment, so that
-// no cleanup takes one away between download and use.
+// This file counts the references to blobs. A claim is a Localize in progress. It holds its blobs from the start, so that no cleanup removes one
+// between its download and its use.
 
 import (
 	"sync"
@@ -19,7 +19,7 @@ type claim struct {
 	holder  *holder
 
 	mu       sync.Mutex
-	versions map[*blob]int64 // what the topology's own blobs were when they were read; guarded by mu
+	versions map[*blob]int64 // the versions of the topology's own blobs when they were read; guarded by mu
 }
 
 func (l *Localizer) begin(req Request) *claim {
@@ -37,8 +37,7 @@ func (c *claim) read(b *blob) {
 	c.versions[b] = version
 }
 
-// torn reports whether a change was put in place while the claim read conf, code and jar, so that they may not fit
-// together.
+// torn reports whether an update was applied while the claim was reading conf, code and jar, which may then be inconsistent.
 func (c *claim) torn() bool {
 	for b, version := range c.versions {
 		if now, ok := b.place.version(); !ok || now != version {
@@ -76,8 +75,8 @@ func (c *claim) take(key string, place place, restart bool) *blob {
 	return b
 }
 
-// keep makes the claim the slot's holder. What the slot held before and needs no more is given up. If a change is
-// already pending, keep returns the notices to send.
+// keep makes the claim the slot's holder, and releases the blobs that the slot no longer needs. If a change is already pending, it returns the
+// notices to send.
 func (c *claim) keep() []notice {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
@@ -101,7 +100,7 @@ func (c *claim) keep() []notice {
 	return notices
 }
 
-// abandon gives up what the claim took; what the slot held before stays.
+// abandon releases the claim's blobs. The slot keeps those that it held before.
 func (c *claim) abandon() {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()

@@ -2,7 +2,7 @@
 
 package localizer
 
-// This file removes what a crash left unfinished and what nobody uses.
+// This file removes unused blobs, and the temporary files that a crash has left.
 
 import (
 	"context"
@@ -62,7 +62,7 @@ func (l *Localizer) emptyTmp() error {
 	return nil
 }
 
-// unused is something on disk that no slot holds.
+// unused is a blob or a topology directory that no slot holds.
 type unused struct {
 	id       string   // the argument for held
 	topology string   // the topology's id, or ""
@@ -101,7 +101,7 @@ func (l *Localizer) makeRoom() {
 	}
 }
 
-// remove moves the candidate's files out of the way, unless somebody has come to hold them, and deletes them.
+// remove renames the candidate's files and then deletes them, unless a slot has claimed them in the meantime.
 func (l *Localizer) remove(c unused) bool {
 	l.mu.Lock()
 	if (c.topology != "" && l.topologyHeld(c.topology)) || (c.topology == "" && l.held(c.id)) {
@@ -186,7 +186,7 @@ func (l *Localizer) unusedBlobs() (found []unused, total int64) {
 	return found, total
 }
 
-// groupByKey reads a directory of blobs and gives for each key the paths that belong to it, the current link first.
+// groupByKey returns the paths in a directory of blobs by key, each with the current link first.
 func groupByKey(dir string) map[string][]string {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -208,8 +208,8 @@ func groupByKey(dir string) map[string][]string {
 	return groups
 }
 
-// dropOldVersions removes versions that a worker may still have had open when they were replaced, one round later. While
-// somebody changes the blob it does nothing: the new version is there before the link leads to it.
+// dropOldVersions removes replaced versions. That happens one round after the replacement, because a worker may still have had them open. It
+// does nothing while the blob is being changed, because the new version exists before the link points to it.
 func (l *Localizer) dropOldVersions(b *blob, place *userPlace, paths []string) {
 	if !b.tryAcquire() {
 		return
@@ -230,13 +230,12 @@ func (l *Localizer) dropOldVersions(b *blob, place *userPlace, paths []string) {
 		}
 		aside := localstate.TempName(l.cfg.Layout.Tmp(), "old")
 		if err := os.Rename(path, aside); err == nil {
-			_ = os.RemoveAll(aside) // what stays is removed at the next start
+			_ = os.RemoveAll(aside) // The next start removes any leftovers.
 		}
 	}
 }
 
-// measure returns the size of all files below path and the time of the newest change. What vanishes meanwhile counts
-// nothing.
+// measure returns the total size of the files below path, and the time of the newest change. It skips files that vanish meanwhile.
 func measure(path string) (size int64, used time.Time) {
 	_ = filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil {

@@ -33,11 +33,11 @@ func (l *Localizer) unconcerned(ctx context.Context, b *blob, s *staged) map[hol
 		}
 	}
 	l.mu.Unlock()
-	spared := map[hold]bool{}
+	exempt := map[hold]bool{}
 	for id, request := range requests {
-		spared[id] = !keys.RestartAny() || request.Uses != nil && !request.Uses(keys)
+		exempt[id] = !keys.RestartAny() || request.Uses != nil && !request.Uses(keys)
 	}
-	return spared
+	return exempt
 }
 
 // changedKeys compares the staged conf or code with the one in place. It returns false if the difference is not just one of conf keys or

@@ -10,7 +10,7 @@
 // (their workers are stopped) or three minutes have passed. A new conf or code is offered only to the slots whose workers
 // use what has changed in it (package confchange).
 //
-// What is on disk is always whole: a file is written under a temporary name in the supervisor's tmp directory, synced,
+// Files on disk are never partial: a file is written under a temporary name in the supervisor's tmp directory, synced,
 // and renamed; a topology blob counts only with its .version file, which is written last and removed first. Run begins
 // by removing what a crash left unfinished. Blobs that nobody holds are removed when Nimbus no longer has them, else
 // the least recently used first once the cache is above its size.

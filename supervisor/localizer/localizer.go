@@ -2,7 +2,7 @@
 
 package localizer
 
-// This file declares what a slot and the supervisor see of the localizer.
+// This file declares the API that the slots and the supervisor use.
 
 import (
 	"cmp"
@@ -19,13 +19,13 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// ErrNotFound is what a Nimbus wraps when it has no blob of that key.
+// ErrNotFound is wrapped by the error of a Nimbus that has no blob with the key.
 var ErrNotFound = errors.New("no such blob")
 
-// ErrIncomplete is what Adopt wraps when something that the topology needs is not on disk.
+// ErrIncomplete is wrapped by the error of Adopt if a file of the topology is missing.
 var ErrIncomplete = errors.New("not completely on disk")
 
-// Nimbus is where blobs come from. It is called from several goroutines at once.
+// Nimbus is the source of blobs. It must be safe for concurrent use.
 type Nimbus interface {
 	// BlobVersion answers the current version of a blob (getBlobMeta). The error wraps ErrNotFound if there is none.
 	BlobVersion(ctx context.Context, key string) (int64, error)
@@ -54,8 +54,8 @@ type Config struct {
 	MayRead func(ctx context.Context, owner, key string) error
 	// Threads bounds downloads at a time: supervisor.blobstore.download.thread.count, 5.
 	Threads int
-	// Tries is how often a failed download is tried before Localize gives up: 3, the first RetryWait (100 ms) apart and each
-	// wait twice the one before.
+	// Tries is how often a download is attempted before Localize fails, by default 3. RetryWait is the wait after the first failure, by default
+	// 100 ms, and doubles after each further one.
 	Tries     int
 	RetryWait time.Duration
 	// CheckEvery is the interval for polling new versions, and CleanEvery that for removing unused blobs. Both default to
@@ -70,9 +70,9 @@ type Config struct {
 	// 200,000.
 	MaxUnpackedBytes   int64
 	MaxUnpackedEntries int
-	// NoChecksums is set where versions do not come from content. Nimbus's own blob store gives a blob the CRC32C of its
-	// content as version, so a version that fits 32 bits is checked against what was downloaded; the mtimes of other
-	// stores, and of Storm before 2.5, are far above that. Set it for an own nimbus.blobstore.class that counts versions.
+	// NoChecksums must be set for a custom nimbus.blobstore.class that numbers its versions. Nimbus's own blob store uses the CRC32C of the
+	// content as the version, so any version that fits 32 bits is otherwise checked against the download. The modification times that other
+	// stores and Storm before 2.5 use are far larger.
 	NoChecksums bool
 }
 
@@ -148,8 +148,8 @@ func New(cfg Config, nimbus Nimbus, logger *zap.Logger) *Localizer {
 	}
 }
 
-// Run looks for new versions and removes unused blobs until ctx ends; then it waits for its goroutines and returns nil.
-// Localize and the other methods work without it, but nothing is kept current then.
+// Run polls for new versions and removes unused blobs until ctx ends. It then waits for its goroutines and returns nil. The other methods also
+// work without Run, but blobs are then not kept up to date.
 func (l *Localizer) Run(ctx context.Context) error {
 	if err := l.recover(); err != nil {
 		return err
@@ -170,10 +170,9 @@ func (l *Localizer) Run(ctx context.Context) error {
 	}
 }
 
-// Localize brings everything that the topology needs to disk and keeps it there for the slot until Release. It may be
-// called again by a slot that holds the topology, to learn what a change has brought. Nimbus is asked only for what is
-// missing or not held by another slot; if it cannot be reached and all is on disk, that is used. On an error the slot
-// holds what it held before, and the caller should wait and call again.
+// Localize brings all files of a topology to disk, and keeps them there for the slot until Release. A slot that holds the topology may call it
+// again to read the result of a change. It asks Nimbus only for blobs that are missing or that no other slot holds, and uses the files on disk
+// if they are complete and Nimbus is unreachable. After an error the slot holds what it held before, and the caller should retry later.
 func (l *Localizer) Localize(ctx context.Context, req Request) (*Topology, error) {
 	return l.localize(ctx, req, (*Localizer).ensure)
 }
@@ -199,6 +198,5 @@ func (l *Localizer) Release(topologyID string, port int) {
 	}
 }
 
-// Check looks for new versions now instead of at the next tick; Run need not be running. A change that it finds
-// outlives ctx.
+// Check polls for new versions at once, even without Run. A change that it finds outlives ctx.
 func (l *Localizer) Check(ctx context.Context) { l.check(ctx) }

@@ -94,7 +94,7 @@ func (p *topologyPlace) stage(s *staged) error {
 	return syncTree(s.dir)
 }
 
-// commit takes the version file away first and writes it last, so that a crash in between is seen as "not there".
+// commit removes the version file first and writes it last, so that after a crash in between the blob counts as missing.
 func (p *topologyPlace) commit(s *staged) error {
 	p.shipped = nil
 	if err := os.MkdirAll(p.dir, 0o750); err != nil {
@@ -145,7 +145,7 @@ func replaceDir(tmp, from, to string) error {
 	return nil
 }
 
-// readVersionFile reads a decimal version with or without a line end, as Storm writes one of each. A broken file is like none.
+// readVersionFile reads a decimal version. Storm writes some with a line end and some without. An invalid file counts as missing.
 func readVersionFile(path string) (int64, bool) {
 	info, err := os.Stat(path)
 	if err != nil || info.Size() > 64 {

@@ -2,7 +2,7 @@
 
 package localizer
 
-// This file turns a request into the list of blobs that the topology needs, and reads the two of them that say so.
+// This file resolves a request to the blobs that the topology needs, which are listed in its conf and its code.
 
 import (
 	"context"
@@ -57,7 +57,7 @@ func (l *Localizer) localize(ctx context.Context, req Request, how bring) (*Topo
 		}
 		if !c.torn() {
 			send(c.keep())
-			if c.torn() { // A change was completed just before the slot could be told of it.
+			if c.torn() { // An update was applied just before the slot could be notified.
 				return l.localize(ctx, req, how)
 			}
 			return topology, nil
@@ -65,7 +65,7 @@ func (l *Localizer) localize(ctx context.Context, req Request, how bring) (*Topo
 	}
 }
 
-// run brings the blobs of one claim to disk: first conf, code and jar at once, then what conf and code name.
+// run brings the blobs of one claim to disk: first conf, code and jar concurrently, and then the blobs that conf and code name.
 func (c *claim) run(ctx context.Context, how bring) (*Topology, error) {
 	user, err := c.l.cfg.Users.Of(c.request.Owner)
 	if err != nil {
@@ -153,7 +153,7 @@ type userBlob struct {
 	restart   bool
 }
 
-// reserved are names that have a meaning in the topology's or the worker's directory, so that no link may take them.
+// reserved reports whether a name has a meaning in the topology's or the worker's directory, so that no link may take it.
 func reserved(name string) bool {
 	switch name {
 	case localstate.TopologyJar, localstate.TopologyCode, localstate.TopologyConf,

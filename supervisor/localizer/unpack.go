@@ -2,8 +2,8 @@
 
 package localizer
 
-// This file unpacks jars, zips and tars. Whoever uploads an archive is not trusted: nothing is written or read
-// outside the directory, and size and number of entries are bounded.
+// This file unpacks jars, zips and tars. Archives are untrusted, so nothing outside the target directory is read or written, and the size and
+// the number of entries are bounded.
 
 import (
 	"archive/tar"
@@ -32,7 +32,7 @@ type limits struct {
 	entries int
 }
 
-// formatOf tells from a blob's key how it is unpacked: "zip", "tar", "tgz", or "" for not at all.
+// formatOf returns the archive format that a blob's key implies: "zip", "tar", "tgz", or "" if the blob is not unpacked.
 func formatOf(key string) string {
 	key = strings.ToLower(key)
 	for _, e := range []struct{ ending, format string }{
@@ -66,8 +66,7 @@ func unpackArchive(file, format, dir string, limits limits) error {
 	return unpackTar(r, dir, limits)
 }
 
-// unpackResources unpacks what a jar holds below resources/ into the new directory dir, which is made even if that is
-// nothing.
+// unpackResources unpacks a jar's entries below resources/ into the new directory dir, which is created even if there are none.
 func unpackResources(jar, dir string, limits limits) error {
 	return unpackZip(jar, localstate.Resources+"/", dir, limits)
 }
@@ -111,7 +110,7 @@ func (s *sink) enter(name string) (string, error) {
 	if name == "." {
 		return "", nil
 	}
-	if err := s.folder(path.Dir(name)); err != nil {
+	if err := s.mkdir(path.Dir(name)); err != nil {
 		return "", fmt.Errorf("entry %s: %w", name, err)
 	}
 	return name, nil
@@ -149,7 +148,7 @@ func (s *sink) file(name string, mode fs.FileMode, r io.Reader) (err error) {
 	return nil
 }
 
-func (s *sink) folder(name string) error {
+func (s *sink) mkdir(name string) error {
 	err := s.root.MkdirAll(name, 0o755)
 	if err == nil || errors.Is(err, syscall.ENOSPC) { // a full disk is not the archive's fault, and is tried again
 		return err
@@ -181,15 +180,15 @@ func unpackZip(file, prefix, dir string, limits limits) error {
 }
 
 func (s *sink) zipEntry(name string, entry *zip.File) error {
-	folder := strings.HasSuffix(name, "/")
+	isDir := strings.HasSuffix(name, "/")
 	name, err := s.enter(name)
 	if err != nil || name == "" {
 		return err
 	}
-	if folder {
-		return s.folder(name)
+	if isDir {
+		return s.mkdir(name)
 	}
-	// Links and devices become plain files that hold what the entry holds, as with Storm.
+	// As in Storm, links and devices become plain files with the entry's content.
 	r, err := entry.Open()
 	if err != nil {
 		return fmt.Errorf("entry %s: %w", name, err)
@@ -236,7 +235,7 @@ func (s *sink) tarEntry(entry *tar.Header, r io.Reader) error {
 	}
 	switch entry.Typeflag {
 	case tar.TypeDir:
-		return s.folder(name)
+		return s.mkdir(name)
 	case tar.TypeSymlink:
 		return s.symlink(name, entry.Linkname)
 	case tar.TypeLink:

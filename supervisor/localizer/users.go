@@ -17,8 +17,8 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 )
 
-// readable is added to the modes of blobs. Where workers run as other users it is the directory of a topology, or of an owner,
-// that keeps others out.
+// readable returns the permission bits that are added to the modes of blobs. If workers run as other users, the directory of the topology or of
+// the owner restricts access instead.
 func (c Config) readable() fs.FileMode {
 	if c.Users == nil {
 		return 0

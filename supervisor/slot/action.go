@@ -10,8 +10,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// Action is one thing that the supervisor shall do. The actions of one step are carried out in their order; Localize,
-// UpdateBlobs, Launch and Stop are answered by an event.
+// Action is an order to the supervisor. The actions of one step are executed in order. Localize, UpdateBlobs, Launch and Stop are answered by an
+// event.
 type Action interface{ action() }
 
 // Localize downloads the newest version of a topology's files, and takes a reference that keeps them on disk. It is
@@ -69,11 +69,11 @@ type Stop struct {
 // Remove deletes the directories of a worker that has exited. It has no answer.
 type Remove struct{ Seq int }
 
-// Note is a line for the log: a constant Text, and what differs from case to case in Detail.
+// Note is a log message. Text is constant, and Detail holds the variable part.
 type Note struct {
 	Text   string
 	Detail string
-	// Warn is for what an operator should see even when all else is quiet.
+	// Warn is set if the message is logged as a warning.
 	Warn bool
 }
 

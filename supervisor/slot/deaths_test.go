@@ -14,13 +14,13 @@ func TestDeathsLastAsLongAsTheAssignment(t *testing.T) {
 	m, a := New(DefaultConfig()), &storm.LocalAssignment{TopologyID: "a"}
 	m.Step(0, Assigned{Assignment: a})
 	m.Step(0, Localized{Attempt: 1, Limits: Limits{FirstHeartbeat: 2 * time.Hour}})
-	for i := range time.Duration(mostDeaths + 5) {
+	for i := range time.Duration(maxDeaths + 5) {
 		seq := m.Worker()
 		for _, ev := range []Event{Started{Seq: seq}, Exited{Seq: seq, Reason: "code 1"}, Gone{Seq: seq}, Assigned{Assignment: a}} {
 			m.Step((i+1)*time.Hour, ev)
 		}
 	}
-	if got := m.Deaths(); len(got) != mostDeaths || got[0] != (Death{At: 6 * time.Hour, Why: "code 1"}) {
+	if got := m.Deaths(); len(got) != maxDeaths || got[0] != (Death{At: 6 * time.Hour, Why: "code 1"}) {
 		t.Errorf("%v", got)
 	}
 	seq := m.Worker()

@@ -2,7 +2,7 @@
 
 package slot
 
-// This file holds the transitions: for each state, what follows from what the machine knows.
+// This file holds the transitions from each state.
 
 import (
 	"cmp"
@@ -73,11 +73,11 @@ func (m *Machine) decideAlive() bool {
 	if m.state != WaitingForWorkerStart || !w.beating {
 		return false
 	}
-	m.scheduleTwin()
+	m.scheduleStandby()
 	return m.enter(Running, "heartbeat")
 }
 
-// decideKill waits for the end of the worker; what comes after it depends on what is wanted by then.
+// decideKill waits for the worker to end. The next state depends on the assignment that is wanted by then.
 func (m *Machine) decideKill() bool {
 	if m.want != nil {
 		m.hold(m.want) // so that the files arrive while the old worker ends
@@ -138,10 +138,10 @@ const plainAfter = 2
 // launch orders a worker. The assignment is saved first, so that a supervisor that dies in between finds its worker.
 func (m *Machine) launch(a *storm.LocalAssignment) bool {
 	m.setCurrent(a)
-	twin := m.takeTwin(a)
+	standby := m.takeStandby(a)
 	m.count++
 	m.worker = &worker{seq: m.count, since: m.now}
-	m.do(Launch{Seq: m.count, Assignment: a, Twin: twin, Plain: m.streak >= plainAfter || m.mute > 0})
+	m.do(Launch{Seq: m.count, Assignment: a, Twin: standby, Plain: m.streak >= plainAfter || m.mute > 0})
 	return m.enter(WaitingForWorkerStart, a.TopologyID)
 }
 
@@ -150,7 +150,7 @@ func (m *Machine) stopWorker(next State, grace time.Duration, why string) bool {
 	return m.enter(next, why)
 }
 
-// orderStop orders the end of the worker once its launch was answered, and again when no answer came in good time.
+// orderStop orders the worker to be stopped once its launch has been answered, and repeats the order if no answer arrives in time.
 func (m *Machine) orderStop() {
 	w := m.worker
 	if !w.started || (w.stop.ordered && m.now < w.stop.retryAt) {
@@ -180,7 +180,7 @@ func (m *Machine) hold(a *storm.LocalAssignment) *holding {
 	return h
 }
 
-// releaseUnused gives back the files of topologies that are neither served nor wanted here any more.
+// releaseUnused releases the files of topologies that are neither running nor wanted here any more.
 func (m *Machine) releaseUnused() {
 	next := cmp.Or(m.want, m.expected)
 	for _, id := range slices.Sorted(maps.Keys(m.held)) {
@@ -226,8 +226,8 @@ func (m *Machine) quickDeath() {
 		fmt.Sprintf("%d deaths in a row, next launch in %s", m.streak, wait))
 }
 
-// mostDoublings bounds how often the limit of the first heartbeat is doubled.
-const mostDoublings = 3
+// maxDoublings bounds how often the limit of the first heartbeat is doubled.
+const maxDoublings = 3
 
 // hungAt returns when a worker without new heartbeats counts as hung. Each worker that never sent one doubles the start timeout
 // of the next, so that a slow machine eventually gets a worker up.
@@ -236,7 +236,7 @@ func (m *Machine) hungAt() time.Duration {
 	if m.worker.beating {
 		return m.worker.beat + limits.Heartbeat
 	}
-	return m.worker.since + limits.FirstHeartbeat<<min(m.mute, mostDoublings)
+	return m.worker.since + limits.FirstHeartbeat<<min(m.mute, maxDoublings)
 }
 
 func (m *Machine) silence() string {

@@ -6,8 +6,8 @@ package slot
 
 import "github.com/gust-stream/gust/thrift/storm"
 
-// Event is one thing that the supervisor saw. Events about a worker carry the Seq of the Launch (or the one given to
-// Adopted), events about files the Attempt of the Localize or UpdateBlobs; an event with an old number is ignored.
+// Event is an observation of the supervisor. An event about a worker carries the Seq of its Launch, or the one given to Adopted. An event about
+// files carries the Attempt of its Localize or UpdateBlobs. An event with an outdated number is ignored.
 type Event interface{ event() }
 
 // Assigned carries Nimbus's current assignment for this port, or nil for none. The machine keeps the pointer, so the
@@ -60,13 +60,13 @@ type TwinEnded struct {
 // Heartbeat reports that a new heartbeat of the worker was found.
 type Heartbeat struct{ Seq int }
 
-// Exited reports that the worker's own process has ended, whereas its children may live.
+// Exited reports that the worker's own process has ended. Its children may still be running.
 type Exited struct {
 	Seq    int
 	Reason string
 }
 
-// Gone reports that neither the worker nor any child of it lives.
+// Gone reports that the worker and all its children have ended.
 type Gone struct{ Seq int }
 
 // KillFailed reports that an ordered kill could not be carried out; the machine orders it again later.
@@ -75,7 +75,7 @@ type KillFailed struct {
 	Reason string
 }
 
-// Restart asks for a new worker in place of this one, without a grace: the JVM_RESTART profile request.
+// Restart asks for the worker to be replaced without a grace period. It results from the profile request JVM_RESTART.
 type Restart struct {
 	Seq    int
 	Reason string

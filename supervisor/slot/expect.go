@@ -18,11 +18,11 @@ type Readiness int
 
 // The degrees of readiness.
 const (
-	// Unready: the files are not here, or the worker before has not ended.
+	// Unready means that the files are missing, or that the previous worker has not ended.
 	Unready Readiness = iota
-	// Twinning: the files are here and a standby JVM was requested. Machine.Twin shows when it is up.
+	// Twinning means that the files are here and a standby JVM was requested. Machine.Twin shows when it is up.
 	Twinning
-	// Ready: nothing more is done before the assignment comes.
+	// Ready means that the preparation is complete.
 	Ready
 )
 
@@ -33,7 +33,7 @@ func (m *Machine) Readiness() Readiness {
 		return Ready
 	case !m.expectedHere():
 		return Unready
-	case m.twin != nil:
+	case m.standby != nil:
 		return Twinning
 	}
 	return Ready
@@ -41,11 +41,12 @@ func (m *Machine) Readiness() Readiness {
 
 func (m *Machine) expect(a *storm.LocalAssignment) {
 	if m.want == nil {
-		m.expected, m.twinFaults, m.twinAt = a, 0, 0
+		m.expected, m.standbyFaults, m.standbyAt = a, 0, 0
 	}
 }
 
-// tendExpected orders the files of what is expected. An assignment ends the expectation, and so do newer files, whose exchange it would hold up.
+// tendExpected requests the files of the expected assignment. An assignment ends the expectation. So do newer files, whose update it would
+// delay.
 func (m *Machine) tendExpected() {
 	if m.expected != nil && (m.want != nil || m.hold(m.expected).stale) {
 		m.expected = nil

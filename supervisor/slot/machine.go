@@ -31,7 +31,7 @@ type Machine struct {
 	held   map[string]*holding
 	worker *worker
 
-	// streak counts the quick deaths in a row of workers of cur's topology; launchAt is when the next may start.
+	// streak counts the consecutive quick deaths of workers of cur's topology. launchAt is when the next worker may start.
 	streak   int
 	launchAt time.Duration
 	// mute counts the workers of cur's topology in a row that sent no heartbeat in time.
@@ -39,11 +39,11 @@ type Machine struct {
 	// deaths lists the latest worker deaths under the assignment want.
 	deaths []Death
 
-	// twin is the standby JVM, and twinAt is when the next one may be started. twinFaults counts their consecutive
+	// standby is the standby JVM, and standbyAt is when the next one may be started. standbyFaults counts their consecutive
 	// failures.
-	twin       *twin
-	twinAt     time.Duration
-	twinFaults int
+	standby       *standby
+	standbyAt     time.Duration
+	standbyFaults int
 }
 
 // holding is what is known about one topology's files.
@@ -54,7 +54,7 @@ type holding struct {
 	limits  Limits
 	fault   string // why the last Localize failed, "" after one that did not
 
-	stale    bool // there are newer files, or may be
+	stale    bool // newer files exist or may exist
 	updating int  // attempt of the UpdateBlobs under way, or 0
 	giveUp   time.Duration
 }
@@ -72,7 +72,7 @@ type worker struct {
 	stop    *stop
 }
 
-// stop is an end that was ordered for the worker.
+// stop is a pending order to stop the worker.
 type stop struct {
 	grace   time.Duration
 	ordered bool
@@ -103,10 +103,10 @@ func (m *Machine) Worker() int {
 
 // Twin returns the Seq of the standby JVM that is up, or 0 when there is none.
 func (m *Machine) Twin() int {
-	if m.twin == nil || !m.twin.up {
+	if m.standby == nil || !m.standby.up {
 		return 0
 	}
-	return m.twin.seq
+	return m.standby.seq
 }
 
 // Death is a worker that ended, hung, could not be launched or was restarted on request, although its assignment stayed.
@@ -115,13 +115,13 @@ type Death struct {
 	Why string
 }
 
-// mostDeaths limits how many deaths are remembered.
-const mostDeaths = 100
+// maxDeaths limits how many deaths are remembered.
+const maxDeaths = 100
 
 // Deaths returns the latest deaths since the assignment changed, the oldest first. The list is never changed.
 func (m *Machine) Deaths() []Death { return m.deaths }
 
-// Obstacle returns why the files of the wanted assignment could not be fetched, or "" if nothing is known to be in the way.
+// Obstacle returns why the files of the wanted assignment could not be fetched, or "" if no download has failed.
 func (m *Machine) Obstacle() string {
 	if m.want == nil || m.held[m.want.TopologyID] == nil {
 		return ""
@@ -130,20 +130,20 @@ func (m *Machine) Obstacle() string {
 }
 
 func (m *Machine) died(why string) {
-	m.deaths = append(slices.Clone(m.deaths[max(0, len(m.deaths)-mostDeaths+1):]), Death{m.now, why})
+	m.deaths = append(slices.Clone(m.deaths[max(0, len(m.deaths)-maxDeaths+1):]), Death{m.now, why})
 }
 
-// Step takes one event at the time now and returns what to do about it. Time is counted from any fixed moment by a clock
-// that never runs backwards; a now before an earlier one is treated as that one.
+// Step processes one event and returns the resulting actions. now is measured from any fixed moment on a monotonic clock. If it is before that
+// of an earlier call, the earlier call's time is used.
 func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.now = max(m.now, now)
 	m.out = nil
 	m.learn(ev)
 	m.tendExpected()
-	m.dropTwin() // before its files are touched
+	m.dropStandby() // before its files are touched
 	for m.decide() {
 	}
-	m.tendTwin()
+	m.tendStandby()
 	m.releaseUnused()
 	return m.out
 }
@@ -158,7 +158,7 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 	}
 	switch m.state {
 	case Empty:
-		if at, ok := m.twinDeadline(); ok {
+		if at, ok := m.standbyDeadline(); ok {
 			consider(at)
 		}
 	case WaitingForBlobLocalization:
@@ -171,7 +171,7 @@ func (m *Machine) Deadline() (time.Duration, bool) {
 		if m.worker.started {
 			consider(m.hungAt())
 		}
-		if at, ok := m.twinDeadline(); ok {
+		if at, ok := m.standbyDeadline(); ok {
 			consider(at)
 		}
 	case Kill, KillAndRelaunch, KillBlobUpdate:
@@ -215,12 +215,12 @@ func (m *Machine) learn(ev Event) {
 	case LaunchFailed:
 		m.launchFailed(ev)
 	case Prepared:
-		if m.twin != nil && m.twin.seq == ev.Seq {
-			m.twin.up = true
+		if m.standby != nil && m.standby.seq == ev.Seq {
+			m.standby.up = true
 		}
 	case TwinEnded:
-		if m.twin != nil && m.twin.seq == ev.Seq {
-			m.twinFailed(orElse(ev.Reason, "ended"))
+		if m.standby != nil && m.standby.seq == ev.Seq {
+			m.standbyFailed(orElse(ev.Reason, "ended"))
 		}
 	case Heartbeat:
 		if w := m.workerOf(ev.Seq); w != nil {
@@ -264,7 +264,7 @@ func (m *Machine) assigned(ev Assigned) {
 	m.since = ev.Since
 	if a == nil || m.want == nil || a.TopologyID != m.want.TopologyID {
 		m.streak, m.launchAt, m.mute = 0, 0, 0
-		m.twinFaults, m.twinAt = 0, 0
+		m.standbyFaults, m.standbyAt = 0, 0
 	}
 	if !Equivalent(a, m.want) {
 		m.deaths = nil

@@ -23,7 +23,7 @@ type world struct {
 	want    *storm.LocalAssignment
 	saved   *storm.LocalAssignment
 	worker  *process
-	twin    *process // that was not used yet
+	standby *process // that was not used yet
 	ended   []int    // standby JVMs whose exit is not reported yet
 	dead    []int    // workers whose directories are to be removed
 	held    []string
@@ -64,7 +64,7 @@ func (w *world) carryOut(a Action) {
 		if w.worker != nil && w.worker.serves.TopologyID == a.TopologyID {
 			w.t.Fatalf("files of %s released under a running worker", a.TopologyID)
 		}
-		if w.twin != nil && w.twin.serves.TopologyID == a.TopologyID {
+		if w.standby != nil && w.standby.serves.TopologyID == a.TopologyID {
 			w.t.Fatalf("files of %s released under a twin", a.TopologyID)
 		}
 		w.held = slices.DeleteFunc(w.held, func(id string) bool { return id == a.TopologyID })
@@ -73,7 +73,7 @@ func (w *world) carryOut(a Action) {
 		if w.worker != nil && w.worker.serves.TopologyID == a.Assignment.TopologyID {
 			w.t.Fatalf("files of %s exchanged under a running worker", a.Assignment.TopologyID)
 		}
-		if w.twin != nil && w.twin.serves.TopologyID == a.Assignment.TopologyID {
+		if w.standby != nil && w.standby.serves.TopologyID == a.Assignment.TopologyID {
 			w.t.Fatalf("files of %s exchanged under a twin", a.Assignment.TopologyID)
 		}
 		w.pending = append(w.pending, Localized{Attempt: a.Attempt, Limits: testLimits})
@@ -84,10 +84,10 @@ func (w *world) carryOut(a Action) {
 	case Prepare:
 		w.prepare(a)
 	case Discard:
-		if w.twin == nil || w.twin.seq != a.Seq {
+		if w.standby == nil || w.standby.seq != a.Seq {
 			w.t.Fatalf("twin %d discarded that is not there", a.Seq)
 		}
-		w.twin = nil
+		w.standby = nil
 	case Stop:
 		if w.worker == nil || w.worker.seq != a.Seq || !w.worker.started {
 			w.t.Fatalf("stop of a worker %d that is not there", a.Seq)
@@ -114,12 +114,12 @@ func (w *world) launch(a Launch) {
 	}
 	if a.Twin != 0 {
 		// It may have exited unreported. The driver then starts another process for the same Launch.
-		if w.twin == nil || w.twin.seq != a.Twin || !w.twin.up || !Equivalent(w.twin.serves, a.Assignment) {
+		if w.standby == nil || w.standby.seq != a.Twin || !w.standby.up || !Equivalent(w.standby.serves, a.Assignment) {
 			w.t.Fatalf("launch with a twin %d that cannot be used", a.Twin)
 		}
-		w.twin = nil
+		w.standby = nil
 	}
-	if w.twin != nil {
+	if w.standby != nil {
 		w.t.Fatalf("worker launched beside a twin")
 	}
 	w.worker = &process{seq: a.Seq, serves: a.Assignment}
@@ -127,14 +127,14 @@ func (w *world) launch(a Launch) {
 
 func (w *world) prepare(a Prepare) {
 	switch {
-	case w.twin != nil:
+	case w.standby != nil:
 		w.t.Fatalf("a second twin %d prepared", a.Seq)
 	case w.worker == nil || w.worker.stopping || !Equivalent(w.worker.serves, a.Assignment):
 		w.t.Fatalf("twin prepared without a worker that it could follow")
 	case !slices.Contains(w.held, a.Assignment.TopologyID):
 		w.t.Fatalf("twin prepared without files")
 	}
-	w.twin = &process{seq: a.Seq, serves: a.Assignment}
+	w.standby = &process{seq: a.Seq, serves: a.Assignment}
 }
 
 // check holds after every step.
@@ -156,7 +156,7 @@ func (w *world) check() {
 		}
 	case Kill, KillAndRelaunch, KillBlobUpdate:
 	}
-	if w.twin != nil && !Equivalent(w.twin.serves, w.want) {
+	if w.standby != nil && !Equivalent(w.standby.serves, w.want) {
 		w.t.Fatalf("a twin for something else stands by in state %s", w.m.State())
 	}
 	if at, ok := w.m.Deadline(); ok && at <= w.now {
@@ -194,14 +194,14 @@ func (w *world) settle() {
 			w.end()
 		case w.worker != nil && w.m.State() == WaitingForWorkerStart:
 			w.step(Heartbeat{Seq: w.worker.seq})
-		case w.m.State() == Running && w.twin == nil:
+		case w.m.State() == Running && w.standby == nil:
 			at, _ := w.m.Deadline()
 			w.step(Heartbeat{Seq: w.worker.seq})
 			w.now = max(w.now, min(at, w.now+5*time.Second))
 			w.step(Tick{})
-		case w.m.State() == Running && !w.twin.up:
-			w.twin.up = true
-			w.step(Prepared{Seq: w.twin.seq})
+		case w.m.State() == Running && !w.standby.up:
+			w.standby.up = true
+			w.step(Prepared{Seq: w.standby.seq})
 		case w.m.State() == Running, w.m.State() == Empty:
 			return
 		default:
@@ -277,14 +277,14 @@ func TestMachineProperties(t *testing.T) {
 			"heartbeat": func(*rapid.T) { w.step(Heartbeat{Seq: seqs()}) },
 			"restart":   func(*rapid.T) { w.step(Restart{Seq: seqs()}) },
 			"prepared": func(*rapid.T) {
-				if w.twin != nil && !slices.Contains(w.ended, w.twin.seq) {
-					w.twin.up = true
-					w.step(Prepared{Seq: w.twin.seq})
+				if w.standby != nil && !slices.Contains(w.ended, w.standby.seq) {
+					w.standby.up = true
+					w.step(Prepared{Seq: w.standby.seq})
 				}
 			},
 			"twin ends": func(*rapid.T) {
-				if w.twin != nil && !slices.Contains(w.ended, w.twin.seq) {
-					w.ended = append(w.ended, w.twin.seq)
+				if w.standby != nil && !slices.Contains(w.ended, w.standby.seq) {
+					w.ended = append(w.ended, w.standby.seq)
 				}
 			},
 			"twin's end is told": func(*rapid.T) {
@@ -313,7 +313,7 @@ func TestMachineProperties(t *testing.T) {
 				if w.want == nil && len(w.held) > 0 || w.want != nil && !slices.Equal(w.held, []string{w.want.TopologyID}) {
 					t.Fatalf("settled with files of %v held", w.held)
 				}
-				if w.want != nil && (w.twin == nil || !w.twin.up) {
+				if w.want != nil && (w.standby == nil || !w.standby.up) {
 					t.Fatalf("settled without a twin")
 				}
 				if len(w.dead) > 0 {

@@ -2,33 +2,33 @@
 
 package slot
 
-// This file names the states and holds the limits that a machine works with.
+// This file declares the states of a slot, and its timeouts.
 
 import (
 	"strconv"
 	"time"
 )
 
-// State is where a slot stands; the names are those that Storm's supervisor logs.
+// State is the state of a slot. The names are those that Storm's supervisor logs.
 type State int
 
 // The states, in the order in which a slot first passes through them.
 const (
-	// Empty: no worker, and none wanted.
+	// Empty means that the slot has no worker and no assignment.
 	Empty State = iota
-	// WaitingForBlobLocalization: a worker is wanted, its files are on their way to the disk.
+	// WaitingForBlobLocalization means that the files of the assigned topology are being downloaded.
 	WaitingForBlobLocalization
-	// WaitingForWorkerStart: the worker is launched and has not heartbeated yet.
+	// WaitingForWorkerStart means that the worker was launched and has not sent a heartbeat yet.
 	WaitingForWorkerStart
-	// Running: the worker heartbeats.
+	// Running means that the worker sends heartbeats.
 	Running
-	// Kill: the worker goes because another assignment, or none, is wanted here.
+	// Kill means that the worker is being stopped because the assignment has changed or was removed.
 	Kill
-	// KillAndRelaunch: the worker goes, or is gone, and a new one follows for the same assignment.
+	// KillAndRelaunch means that the worker is being stopped or has ended, and will be replaced for the same assignment.
 	KillAndRelaunch
-	// KillBlobUpdate: the worker goes so that its files can be exchanged.
+	// KillBlobUpdate means that the worker is being stopped so that its files can be updated.
 	KillBlobUpdate
-	// WaitingForBlobUpdate: the worker is gone, its files are being exchanged.
+	// WaitingForBlobUpdate means that the worker has ended and its files are being updated.
 	WaitingForBlobUpdate
 )
 
@@ -66,11 +66,11 @@ type Limits struct {
 	Heartbeat time.Duration
 	// Twin is set if the worker should have a warm standby JVM.
 	Twin bool
-	// Follows says that the worker follows moves of executors by itself: it is a Go worker.
+	// Follows is set for a Go worker, which handles migrations of executors without a restart.
 	Follows bool
 }
 
-// Config holds a supervisor's times; each must be above 0.
+// Config holds the timeouts and delays of a slot. Each must be positive.
 type Config struct {
 	// KillGrace is how long a worker may take to end by itself (supervisor.worker.shutdown.sleep.secs).
 	KillGrace time.Duration
@@ -92,7 +92,7 @@ type Config struct {
 	TwinRetry, TwinRetryMax time.Duration
 }
 
-// DefaultConfig returns Storm's times where Storm has them, and ours elsewhere.
+// DefaultConfig returns Storm's defaults where it has any, and gust's own for the rest.
 func DefaultConfig() Config {
 	return Config{
 		KillGrace:       3 * time.Second,

@@ -169,14 +169,14 @@ func showAction(a Action) string {
 	case Save:
 		return "save " + showAssignment(a.Assignment)
 	case Launch:
-		twin := ""
+		standby := ""
 		if a.Twin != 0 {
-			twin = fmt.Sprintf(" twin=%d", a.Twin)
+			standby = fmt.Sprintf(" twin=%d", a.Twin)
 		}
 		if a.Plain {
-			twin += " plain"
+			standby += " plain"
 		}
-		return fmt.Sprintf("launch seq=%d%s %s", a.Seq, twin, showAssignment(a.Assignment))
+		return fmt.Sprintf("launch seq=%d%s %s", a.Seq, standby, showAssignment(a.Assignment))
 	case Prepare:
 		return fmt.Sprintf("prepare seq=%d %s", a.Seq, showAssignment(a.Assignment))
 	case Discard:

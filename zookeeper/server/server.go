@@ -30,7 +30,7 @@ type Server struct {
 	stopped  chan struct{}
 	outBytes atomic.Int64 // answers that wait in all connections' buffers
 	large    *budget      // memory for big requests that are still arriving
-	metrics    metrics
+	metrics  metrics
 
 	mu       sync.Mutex // guards the fields below
 	listener net.Listener

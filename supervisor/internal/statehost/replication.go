@@ -96,9 +96,9 @@ func (h *Host) newReplication(node string, key []byte, m *server.Machine) server
 	if h.cfg.Site == "" {
 		return c
 	}
-	courier := depot.NewCourier(h.cfg.Site, c.Self, m.Store(), c, h.cluster, h.log)
-	courier.TLS = h.cfg.TLS
-	return siteReplication{courier, c}
+	replicator := depot.NewCourier(h.cfg.Site, c.Self, m.Store(), c, h.cluster, h.log)
+	replicator.TLS = h.cfg.TLS
+	return siteReplication{replicator, c}
 }
 
 // Run serves replicas and replicates changes until ctx ends. The order of its start matters:

@@ -2,7 +2,7 @@
 
 package container
 
-// This file starts warm standby JVMs, which the code calls twins. Each has a worker's command line, and becomes that
+// This file starts warm standby JVMs, which the API calls twins. Each has a worker's command line, and becomes that
 // worker when it is released.
 
 import (
@@ -12,7 +12,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"os/exec"
 	"sync"
 	"time"
 
@@ -23,16 +22,16 @@ import (
 
 // These are the one-byte messages between a standby JVM and its supervisor. launcher/Twin.java uses the same values.
 const (
-	wordUp    = 'u' // the JVM runs and listens
-	wordWarm  = 'w' // all classes are loaded
-	wordGo    = 'g' // the only one that the supervisor sends: become the worker
-	wordBegun = 'b' // it is the worker now
+	messageUp    = 'u' // the JVM is running and reads its socket
+	messageWarm  = 'w' // all classes are loaded
+	messageGo    = 'g' // become the worker; this is the only message from the supervisor
+	messageBegun = 'b' // the JVM has become the worker
 )
 
-// twinGrace is how long a standby JVM that is not needed gets to end by itself.
-const twinGrace = time.Second
+// standbyGrace is how long a standby JVM that is not needed gets to end by itself.
+const standbyGrace = time.Second
 
-// releaseLimit is how long a standby JVM may take to answer wordGo. It takes some tens of milliseconds; one that is
+// releaseLimit is how long a standby JVM may take to answer messageGo. It takes some tens of milliseconds; one that is
 // stuck must not cost more than a worker's own start.
 const releaseLimit = 2 * time.Second
 
@@ -58,7 +57,7 @@ type Twin struct {
 	state []stamp // detects changes to the files that it may have read
 	slow  bool    // its priority was lowered
 
-	quiet     chan struct{} // closed when nobody listens on conn any more
+	quiet     chan struct{} // closed when Listen has stopped reading conn
 	quietOnce sync.Once
 }
 
@@ -79,7 +78,7 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	if err := checkNames(cmd); err != nil {
 		return nil, err
 	}
-	if err := cmd.twinObstacle(l.cfg.Environ); err != nil {
+	if err := cmd.standbyObstacle(l.cfg.Environ); err != nil {
 		return nil, err
 	}
 	if l.cfg.ClassData && cmd.Archive == nil {
@@ -87,25 +86,11 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	}
 	host := cmd.Host
 	state := stamps(host)
-	if err := provideConf(l.cfg.Layout, &cmd, l.cfg.Users != nil); err != nil {
-		return nil, err
-	}
 	var err error
-	if cmd.TwinJar, err = twinJar(l.cfg.Layout); err != nil {
+	if cmd.TwinJar, err = standbyJar(l.cfg.Layout); err != nil {
 		return nil, err
 	}
-	if cmd.StateJar, err = stateJar(l.cfg.Layout); err != nil {
-		return nil, err
-	}
-	invocation, err := cmd.Build()
-	if err != nil {
-		return nil, err
-	}
-	path, err := exec.LookPath(invocation.Path)
-	if err != nil {
-		return nil, err
-	}
-	user, err := l.userFor(cmd, path)
+	path, invocation, user, err := l.resolve(&cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -119,17 +104,17 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 }
 
 func (t *Twin) start(path string, invocation *Invocation) error {
-	if err := t.w.giveFolders(t.cmd); err != nil {
+	if err := t.w.giveDirs(t.cmd); err != nil {
 		return err
 	}
-	if err := t.w.user.Do(t.makeFolder); err != nil {
+	if err := t.w.user.Do(t.fillWorkerDir); err != nil {
 		return err
 	}
 	ours, theirs, err := socketPair()
 	if err != nil {
 		return err
 	}
-	defer theirs.Close() //nolint:errcheck // the twin has its own
+	defer theirs.Close() //nolint:errcheck // the child has its own
 	artifacts := t.l.cfg.Layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
 	request := t.cmd.request()
 	request.Standby = !t.cmd.Awaited
@@ -162,9 +147,9 @@ func (t *Twin) ID() string { return t.w.id }
 // Pid returns the process id.
 func (t *Twin) Pid() int { return t.w.main.pid }
 
-// Listen calls tell for each stage that the JVM reaches. It returns true if the JVM has exited, and false if it was
+// Listen calls reached for each stage that the JVM reaches. It returns true if the JVM has exited, and false if it was
 // released or ctx ended. It must be called exactly once.
-func (t *Twin) Listen(ctx context.Context, tell func(Stage)) (ended bool) {
+func (t *Twin) Listen(ctx context.Context, reached func(Stage)) (ended bool) {
 	defer t.quietOnce.Do(func() { close(t.quiet) })
 	stop := context.AfterFunc(ctx, t.interrupt)
 	defer stop()
@@ -191,10 +176,10 @@ func (t *Twin) Listen(ctx context.Context, tell func(Stage)) (ended bool) {
 			}
 		case err != nil:
 			return true
-		case word == wordUp:
-			tell(Up)
-		case word == wordWarm:
-			tell(Warm)
+		case word == messageUp:
+			reached(Up)
+		case word == messageWarm:
+			reached(Warm)
 		}
 	}
 }
@@ -210,7 +195,7 @@ func (t *Twin) interrupt() { _ = t.conn.SetReadDeadline(time.Unix(1, 0)) }
 
 // Exit waits until the process of a standby JVM that has ended is gone, or ctx ends, and says how it ended.
 func (t *Twin) Exit(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(ctx, twinGrace)
+	ctx, cancel := context.WithTimeout(ctx, standbyGrace)
 	defer cancel()
 	select {
 	case <-t.w.Done():
@@ -253,7 +238,7 @@ func (t *Twin) release() error {
 	if err := t.conn.SetDeadline(time.Now().Add(releaseLimit)); err != nil {
 		return err
 	}
-	if _, err := t.conn.Write([]byte{wordGo}); err != nil {
+	if _, err := t.conn.Write([]byte{messageGo}); err != nil {
 		return err
 	}
 	for {
@@ -261,8 +246,8 @@ func (t *Twin) release() error {
 		if err != nil {
 			return err
 		}
-		if word == wordBegun {
-			return t.conn.Close() // from here on its input is empty, as any worker's
+		if word == messageBegun {
+			return t.conn.Close() // From now on its input is empty, like that of any worker.
 		}
 	}
 }
@@ -270,7 +255,7 @@ func (t *Twin) release() error {
 // Discard ends the standby JVM and removes its directory. It may be called again after an error.
 func (t *Twin) Discard(ctx context.Context) error {
 	_ = t.conn.Close() // this makes the JVM exit; closing twice is harmless
-	if err := t.w.Kill(ctx, twinGrace); err != nil {
+	if err := t.w.Kill(ctx, standbyGrace); err != nil {
 		return err
 	}
 	return t.w.CleanUp()

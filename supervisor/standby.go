@@ -2,7 +2,7 @@
 
 package supervisor
 
-// This file starts, activates and stops warm standby JVMs, which the code calls twins.
+// This file starts, activates and stops warm standby JVMs, which the API calls twins.
 
 import (
 	"context"
@@ -16,29 +16,29 @@ import (
 	"github.com/gust-stream/gust/supervisor/slot"
 )
 
-// twin is a warm standby JVM that is running or starting.
-type twin struct {
+// standby is a warm standby JVM that is running or starting.
+type standby struct {
 	process *container.Twin // nil until it was started
 	dropped bool            // it must be stopped as soon as it has started
 	warm    atomic.Bool     // it has loaded what a worker needs
 }
 
-// prepareTwin starts a standby JVM and watches it until it exits or becomes the worker. Its id is approved only in
+// prepareStandby starts a standby JVM and watches it until it exits or becomes the worker. Its id is approved only in
 // the latter case.
-func (p *port) prepareTwin(order slot.Prepare) {
+func (p *port) prepareStandby(order slot.Prepare) {
 	seq, f := order.Seq, p.files[order.Assignment.TopologyID]
 	if f == nil || f.topology == nil {
-		p.post(twinEnded(seq, "the topology's files have not been downloaded"))
+		p.post(standbyEnded(seq, "the topology's files have not been downloaded"))
 		return
 	}
-	t, topology := &twin{}, f.topology
-	p.twins[seq] = t
+	t, topology := &standby{}, f.topology
+	p.standbys[seq] = t
 	p.jobs.run(func(ctx context.Context) {
 		start := time.Now()
 		process, err := p.prepare(topology, order)
 		if err != nil {
 			p.post(func() slot.Event {
-				delete(p.twins, seq)
+				delete(p.standbys, seq)
 				return slot.TwinEnded{Seq: seq, Reason: err.Error()}
 			})
 			return
@@ -46,8 +46,8 @@ func (p *port) prepareTwin(order slot.Prepare) {
 		p.post(func() slot.Event {
 			t.process = process
 			if t.dropped && !p.stopping {
-				delete(p.twins, seq)
-				p.endTwin(t)
+				delete(p.standbys, seq)
+				p.endStandby(t)
 			}
 			return nil
 		})
@@ -61,7 +61,7 @@ func (p *port) prepareTwin(order slot.Prepare) {
 			}
 		})
 		if ended {
-			p.post(twinEnded(seq, process.Exit(ctx)))
+			p.post(standbyEnded(seq, process.Exit(ctx)))
 		}
 	})
 }
@@ -75,19 +75,19 @@ func (p *port) prepare(topology *localizer.Topology, order slot.Prepare) (*conta
 	return p.workers.Prepare(cmd)
 }
 
-func twinEnded(seq int, why string) report {
+func standbyEnded(seq int, why string) report {
 	return func() slot.Event { return slot.TwinEnded{Seq: seq, Reason: why} }
 }
 
-// discardTwin ends a standby JVM that is not to be used.
-func (p *port) discardTwin(seq int) { p.endTwin(p.takeTwin(seq)) }
+// discardStandby ends a standby JVM that is not to be used.
+func (p *port) discardStandby(seq int) { p.endStandby(p.takeStandby(seq)) }
 
-// takeTwin removes the standby JVM with that number from the port and returns it. It returns nil if there is none or
+// takeStandby removes the standby JVM with that number from the port and returns it. It returns nil if there is none or
 // it has not started yet; in that case it is stopped once it has.
-func (p *port) takeTwin(seq int) *twin {
-	t := p.twins[seq]
+func (p *port) takeStandby(seq int) *standby {
+	t := p.standbys[seq]
 	if t != nil && t.process != nil {
-		delete(p.twins, seq)
+		delete(p.standbys, seq)
 	} else if t != nil {
 		t.dropped = true
 		t = nil
@@ -95,8 +95,8 @@ func (p *port) takeTwin(seq int) *twin {
 	return t
 }
 
-// endTwin ends a standby JVM that was taken, if there is one.
-func (p *port) endTwin(t *twin) {
+// endStandby ends a standby JVM that was taken, if there is one.
+func (p *port) endStandby(t *standby) {
 	if t == nil {
 		return
 	}
@@ -112,9 +112,9 @@ func (p *port) discardProcess(ctx context.Context, t *container.Twin) {
 	}
 }
 
-// stopTwins stops all standby JVMs when the port shuts down.
-func (p *port) stopTwins(ctx context.Context) {
-	for _, t := range p.twins {
+// stopStandbys stops all standby JVMs when the port shuts down.
+func (p *port) stopStandbys(ctx context.Context) {
+	for _, t := range p.standbys {
 		if t.process != nil {
 			p.discardProcess(ctx, t.process)
 		}
@@ -122,7 +122,7 @@ func (p *port) stopTwins(ctx context.Context) {
 }
 
 // startOrRelease turns the standby JVM t into the worker. If t is nil or that fails, it starts a new process.
-func (p *port) startOrRelease(ctx context.Context, t *twin, topology *localizer.Topology, order slot.Launch) (*running, error) {
+func (p *port) startOrRelease(ctx context.Context, t *standby, topology *localizer.Topology, order slot.Launch) (*running, error) {
 	if t == nil {
 		return p.start(topology, order)
 	}

@@ -2,7 +2,7 @@
 
 package container
 
-// This file keeps a standby JVM's files apart from those of the worker that runs, and its launcher's jar on the disk.
+// This file keeps a standby JVM's files apart from those of the running worker, and writes the JAR of its launcher.
 
 import (
 	"archive/zip"
@@ -20,35 +20,35 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// twinClass is the class that a standby JVM begins with; launcher/make.sh compiles it, and lists the classes that it
+// standbyClass is the class that a standby JVM begins with; launcher/make.sh compiles it, and lists the classes that it
 // loads.
-const twinClass = "org.gust.launcher.Twin"
+const standbyClass = "org.gust.launcher.Twin"
 
 //go:embed launcher/Twin.class launcher/classes.txt launcher/quiet.xml
-var twinFiles embed.FS
+var standbyFiles embed.FS
 
-// twinPrefix begins the name of the directory that a standby JVM has for artifacts.
-const twinPrefix = ".twin-"
+// standbyPrefix begins the name of the directory that a standby JVM has for artifacts.
+const standbyPrefix = ".twin-"
 
-// twinArtifacts returns the artifacts directory of a standby JVM. It needs its own because it opens some files, such as
+// standbyArtifacts returns the artifacts directory of a standby JVM. It needs its own because it opens some files, such as
 // the GC log, before any class is loaded. The directory is inside the slot's, so that the files can be moved there.
-func twinArtifacts(layout localstate.Layout, cmd Command) string {
-	return filepath.Join(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port), twinPrefix+cmd.WorkerID)
+func standbyArtifacts(layout localstate.Layout, cmd Command) string {
+	return filepath.Join(layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port), standbyPrefix+cmd.WorkerID)
 }
 
-func (t *Twin) makeFolder() error {
-	artifacts := twinArtifacts(t.l.cfg.Layout, t.cmd)
+func (t *Twin) fillWorkerDir() error {
+	artifacts := standbyArtifacts(t.l.cfg.Layout, t.cmd)
 	if err := os.MkdirAll(artifacts, 0o755); err != nil {
 		return err
 	}
-	return makeFolder(t.l.cfg.Layout, t.cmd, artifacts)
+	return fillWorkerDir(t.l.cfg.Layout, t.cmd, artifacts)
 }
 
 // takeArtifacts moves the standby JVM's files into the slot's artifacts directory, and points its link there. An existing
 // file of the same name is kept as <name>.old.
 func (t *Twin) takeArtifacts() error {
 	layout := t.l.cfg.Layout
-	from, to := twinArtifacts(layout, t.cmd), layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
+	from, to := standbyArtifacts(layout, t.cmd), layout.WorkerArtifacts(t.cmd.Topology.ID, t.cmd.Port)
 	link := filepath.Join(layout.Worker(t.w.id), "artifacts")
 	fresh := localstate.TempName(layout.Worker(t.w.id), "artifacts")
 	// The link changes first, so that files that the JVM opens from now on are in the right place.
@@ -71,11 +71,11 @@ func (t *Twin) takeArtifacts() error {
 	return os.Remove(from)
 }
 
-// removeTwinArtifacts removes the directory of a standby JVM that was never released.
-func (w *Worker) removeTwinArtifacts() error {
+// removeStandbyArtifacts removes the directory of a standby JVM that was never released.
+func (w *Worker) removeStandbyArtifacts() error {
 	target, err := os.Readlink(filepath.Join(w.l.cfg.Layout.Worker(w.id), "artifacts"))
-	if err != nil || filepath.Base(target) != twinPrefix+w.id {
-		return nil //nolint:nilerr // a worker's folder may lack the link
+	if err != nil || filepath.Base(target) != standbyPrefix+w.id {
+		return nil //nolint:nilerr // a worker's directory may lack the link
 	}
 	// The worker controls the link's target, and os.RemoveAll would block if the parent directory were replaced by a
 	// pipe.
@@ -89,29 +89,29 @@ func (w *Worker) removeTwinArtifacts() error {
 	return errors.Join(above.RemoveAll(filepath.Base(target)), above.Close())
 }
 
-// twinJar writes the jar of the standby JVM's class, unless it is there, and returns its path.
-func twinJar(layout localstate.Layout) (string, error) {
-	jar, err := packTwin()
+// standbyJar writes the jar of the standby JVM's class, unless it is there, and returns its path.
+func standbyJar(layout localstate.Layout) (string, error) {
+	jar, err := packStandby()
 	if err != nil {
 		return "", fmt.Errorf("pack the classes of the warm standby JVM: %w", err)
 	}
 	return placeJar(layout, "gust-twin", jar)
 }
 
-// packTwin builds the JAR, with the same bytes every time.
-func packTwin() ([]byte, error) {
+// packStandby builds the JAR, with the same bytes every time.
+func packStandby() ([]byte, error) {
 	var jar bytes.Buffer
 	z := zip.NewWriter(&jar)
-	folder := strings.ReplaceAll(twinClass[:strings.LastIndexByte(twinClass, '.')], ".", "/")
+	dir := strings.ReplaceAll(standbyClass[:strings.LastIndexByte(standbyClass, '.')], ".", "/")
 	for _, name := range []string{"Twin.class", "classes.txt", "quiet.xml"} {
-		data, err := twinFiles.ReadFile("launcher/" + name)
+		data, err := standbyFiles.ReadFile("launcher/" + name)
 		if err != nil {
 			return nil, err
 		}
 		if comment, rest, ok := bytes.Cut(data, []byte("\n")); ok && bytes.HasPrefix(comment, []byte("#")) {
 			data = rest
 		}
-		f, err := z.Create(folder + "/" + name)
+		f, err := z.Create(dir + "/" + name)
 		if err == nil {
 			_, err = f.Write(data)
 		}
@@ -123,26 +123,26 @@ func packTwin() ([]byte, error) {
 	return jar.Bytes(), err
 }
 
-// twinObstacle returns an error if the worker's JVM options rule out a standby JVM. Before any class of ours runs, such a
+// standbyObstacle returns an error if the worker's JVM options rule out a standby JVM. Before any class of ours runs, such a
 // JVM would take a resource that only one process can have, or touch files of the running worker.
-func (c Command) twinObstacle(environ []string) error {
+func (c Command) standbyObstacle(environ []string) error {
 	options := c.jvmOptions(c.memory())
 	for _, entry := range mergeEnv(environ, c.environment()) {
-		if name, value, _ := cutEnv(entry); name == "JAVA_TOOL_OPTIONS" || name == "JDK_JAVA_OPTIONS" || name == "_JAVA_OPTIONS" {
+		if name, value, _ := strings.Cut(entry, "="); name == "JAVA_TOOL_OPTIONS" || name == "JDK_JAVA_OPTIONS" || name == "_JAVA_OPTIONS" {
 			options = append(options, strings.Fields(value)...)
 		}
 	}
 	for _, option := range options {
-		if !c.standsTwice(option) {
+		if !c.usableByTwoJVMs(option) {
 			return fmt.Errorf("two JVMs of a slot cannot both have the option %s", option)
 		}
 	}
 	return nil
 }
 
-// standsTwice reports whether two JVMs of a slot can use an option at the same time. Relative paths are safe, because each
+// usableByTwoJVMs reports whether two JVMs of a slot can use an option at the same time. Relative paths are safe, because each
 // JVM has its own working directory.
-func (c Command) standsTwice(option string) bool {
+func (c Command) usableByTwoJVMs(option string) bool {
 	for _, prefix := range []string{
 		"-agentlib:", "-agentpath:", "-javaagent:", "-Xrunjdwp", "-Dcom.sun.management.jmxremote.port", "-Dcom.sun.management.jmxremote.rmi.port",
 		"-XX:+AlwaysPreTouch", "-XX:+UseLargePages",

@@ -21,16 +21,16 @@ import (
 	"github.com/gust-stream/gust/supervisor/slot"
 )
 
-// twinned asks for standby JVMs at a pace for tests.
-func twinned(cfg *Config) {
+// standbyned asks for standby JVMs at a pace for tests.
+func standbyned(cfg *Config) {
 	patient(cfg)
 	cfg.Slot.TwinDelay, cfg.Slot.TwinRetry = 10*time.Millisecond, 50*time.Millisecond
 }
 
-var twinConf = map[string]any{config.GustWorkerTwinEnabled: true}
+var standbyConf = map[string]any{config.GustWorkerTwinEnabled: true}
 
 // twins returns the pids of all standby JVMs by worker id. They are the processes with a worker's id but no pid files.
-func (s *site) twins() map[string]int {
+func (s *site) standbys() map[string]int {
 	found := map[string]int{}
 	entries, err := os.ReadDir("/proc")
 	s.ok(err)
@@ -49,19 +49,19 @@ func (s *site) twins() map[string]int {
 	return found
 }
 
-// oneTwin waits for exactly one standby JVM, other than those in not.
-func (s *site) oneTwin(not ...int) (id string, pid int) {
+// oneStandby waits for exactly one standby JVM, other than those in not.
+func (s *site) oneStandby(not ...int) (id string, pid int) {
 	s.t.Helper()
 	s.until("one new twin stands by", func() bool {
-		twins := s.twins()
-		for id, pid = range twins {
+		standbys := s.standbys()
+		for id, pid = range standbys {
 		}
-		return len(twins) == 1 && !slices.Contains(not, pid)
+		return len(standbys) == 1 && !slices.Contains(not, pid)
 	})
 	return id, pid
 }
 
-// folders lists what is in workers/.
+// directories lists what is in workers/.
 func (s *site) folders() []string {
 	entries, err := os.ReadDir(s.layout().Workers())
 	s.ok(err)
@@ -90,8 +90,8 @@ func (s *site) approved() map[string]int32 {
 
 func TestTwinTakesTheWorkersPlace(t *testing.T) {
 	t.Parallel()
-	site := newSite(t, 1, twinConf)
-	sup, _ := site.start(twinned)
+	site := newSite(t, 1, standbyConf)
+	sup, _ := site.start(standbyned)
 	site.Nimbus.submit(topology, nil)
 	port := site.plan.Ports[0]
 	site.assign(sup.ID(), topology, port)
@@ -99,14 +99,14 @@ func TestTwinTakesTheWorkersPlace(t *testing.T) {
 	id, pid := site.oneWorker(true)
 	notes := site.slotNotes(port)
 	for range 3 {
-		twinID, twinPid := site.oneTwin(pid)
+		standbyID, standbyPid := site.oneStandby(pid)
 		if diff := cmp.Diff(map[string]int32{id: int32(port)}, site.approved()); diff != "" {
 			t.Errorf("approved workers beside a twin (-want +got):\n%s", diff)
 		}
 		if diff := cmp.Diff(notes, site.slotNotes(port)); diff != "" {
 			t.Errorf("notes of the slot beside a twin (-want +got):\n%s", diff)
 		}
-		for _, path := range []string{site.layout().WorkerHeartbeats(twinID), site.layout().WorkerUser(twinID)} {
+		for _, path := range []string{site.layout().WorkerHeartbeats(standbyID), site.layout().WorkerUser(standbyID)} {
 			if fileExists(path) {
 				t.Errorf("twin has a worker's %s", path)
 			}
@@ -114,14 +114,14 @@ func TestTwinTakesTheWorkersPlace(t *testing.T) {
 		site.awaitUp(sup, port)
 		site.ok(syscall.Kill(pid, syscall.SIGKILL))
 		newID, newPid := site.oneWorker(true, pid)
-		if newID != twinID || newPid != twinPid {
-			t.Fatalf("worker %s, pid %d followed, not the twin %s, pid %d", newID, newPid, twinID, twinPid)
+		if newID != standbyID || newPid != standbyPid {
+			t.Fatalf("worker %s, pid %d followed, not the twin %s, pid %d", newID, newPid, standbyID, standbyPid)
 		}
-		if diff := cmp.Diff(map[string]int32{twinID: int32(port)}, site.approved()); diff != "" {
+		if diff := cmp.Diff(map[string]int32{standbyID: int32(port)}, site.approved()); diff != "" {
 			t.Errorf("approved workers (-want +got):\n%s", diff)
 		}
 		notes = site.slotNotes(port)
-		if !strings.Contains(notes, twinID) || !strings.HasSuffix(notes, pidText(twinPid)) {
+		if !strings.Contains(notes, standbyID) || !strings.HasSuffix(notes, pidText(standbyPid)) {
 			t.Errorf("notes of the slot are not the new worker's: %s", notes)
 		}
 		site.until("the dead worker's folder is gone", func() bool { return !slices.Contains(site.folders(), id) })
@@ -144,24 +144,24 @@ func (s *site) awaitUp(sup *Supervisor, port int) {
 func TestTwinGoesWithTheAssignment(t *testing.T) {
 	t.Parallel()
 	site := newSite(t, 2, nil)
-	sup, _ := site.start(twinned)
-	site.Nimbus.submit(topology, twinConf) // the topology itself may ask for it
+	sup, _ := site.start(standbyned)
+	site.Nimbus.submit(topology, standbyConf) // the topology itself may ask for it
 	site.assign(sup.ID(), topology, site.plan.Ports[0])
 	site.push(sup)
 	_, pid := site.oneWorker(true)
-	_, twin := site.oneTwin()
+	_, standby := site.oneStandby()
 
 	site.assign(sup.ID(), topology, site.plan.Ports[1])
 	site.push(sup)
 	_, pid = site.oneWorker(true, pid)
-	site.until("the twin of the old slot is gone", func() bool { return !lives(twin) })
-	_, next := site.oneTwin(twin)
+	site.until("the twin of the old slot is gone", func() bool { return !lives(standby) })
+	_, next := site.oneStandby(standby)
 
 	site.Nimbus.submit(topology, map[string]any{config.GustWorkerTwinEnabled: true, "new": "conf"})
 	sup.blobs.Check(t.Context())
 	_, pid = site.oneWorker(true, pid)
 	site.until("the twin on the old files is gone", func() bool { return !lives(next) })
-	_, last := site.oneTwin(next)
+	_, last := site.oneStandby(next)
 
 	site.Nimbus.set(topology, nil)
 	site.push(sup)
@@ -177,16 +177,16 @@ func TestTwinGoesWithTheAssignment(t *testing.T) {
 
 func TestTwinEndsWithTheSupervisor(t *testing.T) {
 	t.Parallel()
-	site := newSite(t, 1, twinConf)
-	sup, stop := site.start(twinned)
+	site := newSite(t, 1, standbyConf)
+	sup, stop := site.start(standbyned)
 	site.Nimbus.submit(topology, nil)
 	site.assign(sup.ID(), topology, site.plan.Ports[0])
 	site.push(sup)
 	id, pid := site.oneWorker(true)
-	_, twin := site.oneTwin()
+	_, standby := site.oneStandby()
 	stop()
-	if lives(twin) {
-		t.Errorf("twin %d outlived a supervisor that was stopped", twin)
+	if lives(standby) {
+		t.Errorf("twin %d outlived a supervisor that was stopped", standby)
 	}
 	if diff := cmp.Diff([]string{id}, site.folders()); diff != "" {
 		t.Errorf("folders of workers (-want +got):\n%s", diff)
@@ -194,41 +194,41 @@ func TestTwinEndsWithTheSupervisor(t *testing.T) {
 
 	// A supervisor that is killed leaves only the worker running, and the next one cleans up after its standby JVM.
 	killed := site.startProcess()
-	_, twin = site.oneTwin(twin)
+	_, standby = site.oneStandby(standby)
 	site.kill(killed)
-	site.until("the twin of a killed supervisor has ended", func() bool { return !lives(twin) })
-	_, _ = site.start(twinned)
+	site.until("the twin of a killed supervisor has ended", func() bool { return !lives(standby) })
+	_, _ = site.start(standbyned)
 	if _, same := site.oneWorker(true); same != pid {
 		t.Errorf("worker %d was replaced by %d", pid, same)
 	}
-	_, _ = site.oneTwin(twin)
+	_, _ = site.oneStandby(standby)
 	site.until("the old twin's folder is gone", func() bool { return len(site.folders()) == 2 })
 }
 
 func TestTwinThatDoesNotAnswerIsReplaced(t *testing.T) {
 	t.Parallel()
-	site := newSite(t, 1, twinConf)
-	sup, _ := site.start(twinned)
+	site := newSite(t, 1, standbyConf)
+	sup, _ := site.start(standbyned)
 	site.Nimbus.submit(topology, nil)
 	port := site.plan.Ports[0]
 	site.assign(sup.ID(), topology, port)
 	site.push(sup)
 	_, pid := site.oneWorker(true)
-	_, twin := site.oneTwin()
+	_, standby := site.oneStandby()
 	site.awaitUp(sup, port)
 	site.tell("deaf", true)
 	site.ok(syscall.Kill(pid, syscall.SIGKILL))
 	_, fresh := site.oneWorker(true, pid)
-	if fresh == twin || lives(twin) {
-		t.Errorf("worker %d runs, the twin %d that does not answer lives: %t", fresh, twin, lives(twin))
+	if fresh == standby || lives(standby) {
+		t.Errorf("worker %d runs, the twin %d that does not answer lives: %t", fresh, standby, lives(standby))
 	}
 }
 
 func TestTwinThatCannotStartLeavesTheWorkerAlone(t *testing.T) {
 	t.Parallel()
-	site := newSite(t, 1, twinConf)
+	site := newSite(t, 1, standbyConf)
 	site.tell("barren", true)
-	sup, _ := site.start(twinned)
+	sup, _ := site.start(standbyned)
 	site.Nimbus.submit(topology, nil)
 	site.assign(sup.ID(), topology, site.plan.Ports[0])
 	site.push(sup)
@@ -241,12 +241,12 @@ func TestTwinThatCannotStartLeavesTheWorkerAlone(t *testing.T) {
 		return len(seen) > 3
 	})
 	site.tell("barren", false)
-	twinID, _ := site.oneTwin()
+	standbyID, _ := site.oneStandby()
 	if _, same := site.oneWorker(true); same != pid {
 		t.Errorf("worker %d was replaced by %d", pid, same)
 	}
 	site.until("only the worker's and the twin's folder are left", func() bool {
 		folders := site.folders()
-		return len(folders) == 2 && slices.Contains(folders, id) && slices.Contains(folders, twinID)
+		return len(folders) == 2 && slices.Contains(folders, id) && slices.Contains(folders, standbyID)
 	})
 }

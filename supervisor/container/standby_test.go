@@ -37,17 +37,17 @@ exec sleep 1000`
 // Listen answers.
 func (s *site) prepare(t *testing.T, cmd Command) (*Twin, <-chan bool) {
 	t.Helper()
-	twin, err := s.Prepare(cmd)
+	standby, err := s.Prepare(cmd)
 	must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	stages, ended := make(chan Stage, 2), make(chan bool, 1)
-	go func() { ended <- twin.Listen(ctx, func(stage Stage) { stages <- stage }) }()
+	go func() { ended <- standby.Listen(ctx, func(stage Stage) { stages <- stage }) }()
 	t.Cleanup(func() {
 		cancel()
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
-		must(t, twin.Discard(ctx))
-		<-twin.quiet
+		must(t, standby.Discard(ctx))
+		<-standby.quiet
 	})
 	for _, want := range []Stage{Up, Warm} {
 		select {
@@ -59,7 +59,7 @@ func (s *site) prepare(t *testing.T, cmd Command) (*Twin, <-chan bool) {
 			t.Fatalf("twin does not come to stage %d", want)
 		}
 	}
-	return twin, ended
+	return standby, ended
 }
 
 func TestTwinBecomesWorker(t *testing.T) {
@@ -72,9 +72,9 @@ func TestTwinBecomesWorker(t *testing.T) {
 	for _, name := range []string{"gc.log", "worker.pid", "worker.yaml"} {
 		must(t, os.WriteFile(filepath.Join(artifacts, name), []byte("of the worker before"), 0o600))
 	}
-	twin, ended := s.prepare(t, cmd)
-	args := argv(twin.Pid())
-	if i := slices.Index(args, twinClass); i < 0 || args[i+1] != "org.apache.storm.daemon.worker.Worker" || args[len(args)-1] != cmd.WorkerID {
+	standby, ended := s.prepare(t, cmd)
+	args := argv(standby.Pid())
+	if i := slices.Index(args, standbyClass); i < 0 || args[i+1] != "org.apache.storm.daemon.worker.Worker" || args[len(args)-1] != cmd.WorkerID {
 		t.Errorf("twin runs as %s", quote(args))
 	}
 	if i := slices.Index(args, "-cp"); !strings.HasSuffix(args[i+1], "/stormjar.jar:"+filepath.Join(s.layout.Supervisor(), "launcher", filepath.Base(args[i+1]))) {
@@ -91,13 +91,13 @@ func TestTwinBecomesWorker(t *testing.T) {
 		}
 	}
 
-	w, err := twin.Release()
+	w, err := standby.Release()
 	must(t, err)
 	if <-ended {
 		t.Error("Listen says that a twin which was released has ended")
 	}
-	if w.Pid() != twin.Pid() || w.ID() != cmd.WorkerID || !runs(w.Pid()) {
-		t.Errorf("worker %s has the pid %d, the twin %s has %d", w.ID(), w.Pid(), twin.ID(), twin.Pid())
+	if w.Pid() != standby.Pid() || w.ID() != cmd.WorkerID || !runs(w.Pid()) {
+		t.Errorf("worker %s has the pid %d, the twin %s has %d", w.ID(), w.Pid(), standby.ID(), standby.Pid())
 	}
 	await(t, "the worker's output", func() bool {
 		return exists(filepath.Join(artifacts, "later.log")) && content(t, artifacts, "later.log") == "more\n" &&
@@ -113,7 +113,7 @@ func TestTwinBecomesWorker(t *testing.T) {
 	if notes := content(t, artifacts, "worker.yaml"); !strings.Contains(notes, cmd.WorkerID) {
 		t.Errorf("worker.yaml is %s", notes)
 	}
-	for _, path := range []string{filepath.Join(artifacts, "worker.pid"), twinArtifacts(s.layout, cmd)} {
+	for _, path := range []string{filepath.Join(artifacts, "worker.pid"), standbyArtifacts(s.layout, cmd)} {
 		if exists(path) {
 			t.Errorf("%s is left", path)
 		}
@@ -140,21 +140,21 @@ func TestTwinEndsByItself(t *testing.T) {
 		end    func(*testing.T, *Twin)
 		exit   string
 	}{
-		"Supervisor gone": {standsBy, func(t *testing.T, twin *Twin) { t.Helper(); must(t, twin.conn.Close()) }, "exited with code 0"},
-		"Killed": {standsBy, func(t *testing.T, twin *Twin) {
+		"Supervisor gone": {standsBy, func(t *testing.T, standby *Twin) { t.Helper(); must(t, standby.conn.Close()) }, "exited with code 0"},
+		"Killed": {standsBy, func(t *testing.T, standby *Twin) {
 			t.Helper()
-			p, err := os.FindProcess(twin.Pid())
+			p, err := os.FindProcess(standby.Pid())
 			must(t, err)
 			must(t, p.Kill())
 		}, "ended by signal killed"},
-		"Killed, with a child": {"sleep 1000 & printf uw >&0; wait", func(t *testing.T, twin *Twin) {
+		"Killed, with a child": {"sleep 1000 & printf uw >&0; wait", func(t *testing.T, standby *Twin) {
 			t.Helper()
 			await(t, "a child", func() bool {
-				members, err := twin.w.members()
+				members, err := standby.w.members()
 				must(t, err)
 				return len(members) == 2
 			})
-			p, err := os.FindProcess(twin.Pid())
+			p, err := os.FindProcess(standby.Pid())
 			must(t, err)
 			must(t, p.Kill())
 		}, "ended by signal killed"},
@@ -164,14 +164,14 @@ func TestTwinEndsByItself(t *testing.T) {
 			t.Parallel()
 			s := newSite(t, tc.script)
 			s.run(t)
-			twin, ended := s.prepare(t, s.command())
-			tc.end(t, twin)
+			standby, ended := s.prepare(t, s.command())
+			tc.end(t, standby)
 			// Nothing can be read from a socket that was closed here.
 			if got := <-ended; got != (name != "Supervisor gone") {
 				t.Errorf("Listen says %t", got)
 			}
-			awaitDone(t, twin.w)
-			if exit := twin.Exit(t.Context()); exit != tc.exit {
+			awaitDone(t, standby.w)
+			if exit := standby.Exit(t.Context()); exit != tc.exit {
 				t.Errorf("twin %s, not %s", exit, tc.exit)
 			}
 		})
@@ -181,12 +181,12 @@ func TestTwinEndsByItself(t *testing.T) {
 func TestTwinLeavesNothing(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*testing.T, *site, *Twin){
-		"Discarded": func(t *testing.T, _ *site, twin *Twin) { t.Helper(); must(t, twin.Discard(t.Context())) },
-		"Ended as nobody's by the next supervisor": func(t *testing.T, s *site, twin *Twin) {
+		"Discarded": func(t *testing.T, _ *site, standby *Twin) { t.Helper(); must(t, standby.Discard(t.Context())) },
+		"Ended as nobody's by the next supervisor": func(t *testing.T, s *site, standby *Twin) {
 			t.Helper()
 			next := s.again(t)
 			next.run(t)
-			w, err := next.Adopt(twin.ID())
+			w, err := next.Adopt(standby.ID())
 			must(t, err)
 			kill(t, w, 0)
 			must(t, w.CleanUp())
@@ -197,15 +197,15 @@ func TestTwinLeavesNothing(t *testing.T) {
 			s := newSite(t, standsBy)
 			s.run(t)
 			cmd := s.command()
-			twin, _ := s.prepare(t, cmd)
-			end(t, s, twin)
-			if runs(twin.Pid()) {
+			standby, _ := s.prepare(t, cmd)
+			end(t, s, standby)
+			if runs(standby.Pid()) {
 				t.Error("twin runs")
 			}
 			ids, err := s.ListWorkers()
 			must(t, err)
-			if len(ids) > 0 || exists(twinArtifacts(s.layout, cmd)) {
-				t.Errorf("folders of %v are left, of artifacts: %t", ids, exists(twinArtifacts(s.layout, cmd)))
+			if len(ids) > 0 || exists(standbyArtifacts(s.layout, cmd)) {
+				t.Errorf("folders of %v are left, of artifacts: %t", ids, exists(standbyArtifacts(s.layout, cmd)))
 			}
 		})
 	}
@@ -234,13 +234,13 @@ func TestTwinIsNotReleased(t *testing.T) {
 			t.Parallel()
 			s := newSite(t, tc.script)
 			s.run(t)
-			twin, _ := s.prepare(t, s.command())
+			standby, _ := s.prepare(t, s.command())
 			tc.change(t, s)
-			if _, err := twin.Release(); err == nil || !strings.Contains(err.Error(), tc.want) {
+			if _, err := standby.Release(); err == nil || !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("Release says %v, not %s", err, tc.want)
 			}
-			must(t, twin.Discard(t.Context()))
-			if runs(twin.Pid()) {
+			must(t, standby.Discard(t.Context()))
+			if runs(standby.Pid()) {
 				t.Error("twin runs")
 			}
 		})
@@ -314,11 +314,11 @@ func TestTwinThatCannotBeStarted(t *testing.T) {
 func TestTwinJarIsWrittenOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, standsBy)
-	path, err := twinJar(s.layout)
+	path, err := standbyJar(s.layout)
 	must(t, err)
 	before, err := os.Stat(path)
 	must(t, err)
-	again, err := twinJar(s.layout)
+	again, err := standbyJar(s.layout)
 	must(t, err)
 	after, err := os.Stat(again)
 	must(t, err)
@@ -326,7 +326,7 @@ func TestTwinJarIsWrittenOnce(t *testing.T) {
 		t.Errorf("%s was written again as %s", path, again)
 	}
 	must(t, os.WriteFile(path, []byte("damaged"), 0o600))
-	_, err = twinJar(s.layout)
+	_, err = standbyJar(s.layout)
 	must(t, err)
 	if info, err := os.Stat(path); err != nil || info.Size() != before.Size() {
 		t.Errorf("a damaged jar stays: %v, %v", info, err)
@@ -368,18 +368,18 @@ func TestTwinOfStorm(t *testing.T) {
 	s.run(t)
 	cmd := s.command()
 	cmd.Topology.Conf = config.Conf{config.TopologyWorkerChildopts: "-Xmx128m -Xlog:gc:artifacts/gc.log"}
-	twin, _ := s.prepare(t, cmd)
+	standby, _ := s.prepare(t, cmd)
 	artifacts := s.layout.WorkerArtifacts(cmd.Topology.ID, cmd.Port)
 	entries, err := os.ReadDir(artifacts)
 	must(t, err)
 	for _, entry := range entries {
-		if name := entry.Name(); name != outputName && name != errorName && name != filepath.Base(twinArtifacts(s.layout, cmd)) {
+		if name := entry.Name(); name != outputName && name != errorName && name != filepath.Base(standbyArtifacts(s.layout, cmd)) {
 			t.Errorf("twin made %s beside the worker's files", name)
 		}
 	}
-	for _, path := range openFiles(t, twin.Pid()) {
+	for _, path := range openFiles(t, standby.Pid()) {
 		name := filepath.Base(path)
-		if strings.HasPrefix(path, artifacts) && !strings.HasPrefix(path, twinArtifacts(s.layout, cmd)) && name != outputName && name != errorName {
+		if strings.HasPrefix(path, artifacts) && !strings.HasPrefix(path, standbyArtifacts(s.layout, cmd)) && name != outputName && name != errorName {
 			t.Errorf("twin has %s open", path)
 		}
 		// The JDK's own socket classes hold one that leads nowhere.
@@ -391,7 +391,7 @@ func TestTwinOfStorm(t *testing.T) {
 			}
 		}
 	}
-	w, err := twin.Release()
+	w, err := standby.Release()
 	must(t, err)
 	awaitDone(t, w)
 	if text := content(t, artifacts, "worker.log"); !strings.Contains(text, "stormconf.ser") {
