@@ -19,7 +19,7 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// SpareSuffix, appended to the path of a store's directory, gives the path of its backup copy.
+// SpareSuffix is appended to the path of a store's directory to name its backup copy.
 const SpareSuffix = ".spare"
 
 // backupMagic begins a backup copy and names its format. It is followed by the version's number, a CRC-32 of its data, and the data.

@@ -47,7 +47,7 @@ func TestWriteFile(t *testing.T) {
 	if diff := cmp.Diff([]string{"f"}, names(t, dir)); diff != "" {
 		t.Errorf("files: %s", diff)
 	}
-	// Where a folder stands in the way the write fails and leaves nothing.
+	// Where a directory stands in the way the write fails and leaves nothing.
 	must(t, os.Mkdir(filepath.Join(dir, "d"), 0o755))
 	if err := localstate.WriteFile(filepath.Join(dir, "d"), nil, 0o600); err == nil {
 		t.Error("a folder was replaced by a file")

@@ -22,7 +22,7 @@ func beat(secs int32) *storm.LSWorkerHeartbeat {
 	return &storm.LSWorkerHeartbeat{TimeSecs: secs, TopologyID: "t", Executors: []*storm.ExecutorInfo{}, Port: 6700}
 }
 
-// writeBeat writes a heartbeat as a worker does. touched is the folder's time afterwards.
+// writeBeat writes a heartbeat as a worker does. touched is the directory's time afterwards.
 func writeBeat(t *testing.T, dir string, version int64, touched time.Time) {
 	t.Helper()
 	s, _ := newStore(t.TempDir(), at(version))
@@ -92,7 +92,7 @@ func TestHeartbeatFollows(t *testing.T) {
 	}
 }
 
-// TestHeartbeatSameStamp writes within the clock tick of the folder's stamp: the reader must not trust the stamp then.
+// TestHeartbeatSameStamp writes within the clock tick of the directory's stamp: the reader must not trust the stamp then.
 func TestHeartbeatSameStamp(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "heartbeats")

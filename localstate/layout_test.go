@@ -2,7 +2,7 @@
 
 package localstate_test
 
-// This file tests the name of a topology's folder.
+// This file tests the name of a topology's directory.
 
 import (
 	"path/filepath"

@@ -34,7 +34,7 @@ func newStore(dir string, c *clock) (*localstate.Store, *observer.ObservedLogs) 
 	return localstate.New(dir, c.Now, zap.New(core)), logs
 }
 
-// stock copies a folder that Storm 2.8.3 wrote, so that a test may change it.
+// stock copies a directory that Storm 2.8.3 wrote, so that a test may change it.
 func stock(t *testing.T, name string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), name)

@@ -317,7 +317,7 @@ func TestRestartKeepsSessions(t *testing.T) {
 	}
 	start(t, dir, func(cfg *Config) { cfg.Addr = s.addr })
 	// Another client makes the change: a request of this one now would run into go-zookeeper/zk#35, a data race of the library between
-	// the first answer and the watches that it sets anew.
+	// the first answer and the watches that it sets again.
 	other, _ := connect(t, s.addr, 20*time.Second)
 	if _, err := other.Set("/e", []byte("y"), -1); err != nil {
 		t.Error(err)

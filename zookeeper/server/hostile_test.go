@@ -67,7 +67,7 @@ func TestBadLengths(t *testing.T) {
 		}
 	}
 	r := dialRaw(t, s.addr)
-	if _, err := r.nc.Write(binary.BigEndian.AppendUint32(nil, maxHello+1)); err != nil { // too long for a stranger
+	if _, err := r.nc.Write(binary.BigEndian.AppendUint32(nil, maxHello+1)); err != nil { // too long for a connection without a session
 		t.Fatal(err)
 	}
 	if r.receive() != nil {
