@@ -35,6 +35,9 @@ func PunchHole(f *os.File, offset, length int64) error {
 // Populate does nothing; pages are mapped when they are touched.
 func Populate([]byte) {}
 
+// Uncache does nothing; the system decides what it caches.
+func Uncache(*os.File, int64, int64) {}
+
 // WritePieces writes the first of the pieces at an offset.
 func WritePieces(f *os.File, pieces [][]byte, offset int64) (int, error) {
 	return f.WriteAt(pieces[0], offset)

@@ -31,6 +31,11 @@ func PunchHole(f *os.File, offset, length int64) error {
 // Populate maps the pages of a mapping in one call instead of one fault each. A failure shows when the pages are touched, or never.
 func Populate(mapped []byte) { _ = unix.Madvise(mapped, unix.MADV_POPULATE_WRITE) }
 
+// Uncache drops a range of a file from the page cache, as far as it has been written to the disk. A length of 0 means the rest of the file.
+func Uncache(f *os.File, offset, length int64) {
+	_ = unix.Fadvise(int(f.Fd()), offset, length, unix.FADV_DONTNEED) // It is only advice.
+}
+
 // WritePieces writes pieces one after the other at an offset. It may write fewer bytes than it was given.
 func WritePieces(f *os.File, pieces [][]byte, offset int64) (n int, err error) {
 	const maxPieces = 1024 // the kernel's IOV_MAX

@@ -8,26 +8,16 @@ import (
 	"context"
 	"fmt"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/gust-stream/gust/internal/statecall"
 	"github.com/gust-stream/gust/stateapi/table"
 )
 
-// sendsPerSupervisor limits how many states an import sends at once, for each supervisor. A supervisor writes a state to its disk when it
-// has received all of it, so with fewer at once its disk can work while the next ones arrive.
-const sendsPerSupervisor = 2
-
 // Import sends the states of an export to a load, and commits it. After an error before the commit, no state has changed.
 func Import(ctx context.Context, load *statecall.Load, store Store, m *Manifest, o Options) error {
 	count := o.meter(m.States)
-	sending := semaphore.NewWeighted(int64(sendsPerSupervisor * len(load.Nodes)))
 	err := inParallel(ctx, len(m.States), func(ctx context.Context, next func() (int, bool)) error {
 		r := &reader{store: store, manifest: m}
 		for i, ok := next(); ok; i, ok = next() {
-			if err := sending.Acquire(ctx, 1); err != nil {
-				return err
-			}
 			s := &m.States[i]
 			w := load.State(s.Definition, "")
 			err := r.each(ctx, s, func(record statecall.Record) error {
@@ -36,7 +26,6 @@ func Import(ctx context.Context, load *statecall.Load, store Store, m *Manifest,
 				}
 				return w.Write(ctx, record)
 			})
-			sending.Release(1)
 			if err == nil {
 				err = w.Close(ctx, s.Progress)
 			}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/lock"
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/internal/s3"
 )
@@ -56,13 +57,19 @@ type Dir string
 
 func (d Dir) String() string { return string(d) }
 
-// Put implements Store.
+// Put implements Store. It leaves nothing in the page cache, so that a large export does not evict the files of other programs.
 func (d Dir) Put(ctx context.Context, name string, data []byte) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	path := filepath.Join(string(d), name)
-	return atomicfile.Write(path, path+tmpSuffix, 0o600, data)
+	return atomicfile.Replace(path, path+tmpSuffix, 0o600, func(f *os.File) error {
+		if _, err := f.Write(data); err != nil {
+			return err
+		}
+		defer platform.Uncache(f, 0, 0)
+		return platform.SyncData(f)
+	})
 }
 
 // ReadAt implements Store.

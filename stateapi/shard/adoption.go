@@ -20,6 +20,7 @@ import (
 type Adopting struct {
 	store *Store
 	n     *namespace
+	early earlyImages // used only by InstallIn
 	done  bool
 }
 
@@ -63,6 +64,9 @@ func (a *Adopting) Install(shard int, image []byte) error {
 func (a *Adopting) Apply(batch []byte) error {
 	a.n.mu.Lock()
 	defer a.n.mu.Unlock()
+	if err := a.beforeApply(batch); err != nil {
+		return err
+	}
 	return a.n.table.Apply(batch, 0)
 }
 
@@ -100,6 +104,7 @@ func (a *Adopting) Finish(ctx context.Context, f Finish) error {
 // Cancel frees an unfinished adoption. It does nothing after Finish.
 func (a *Adopting) Cancel() {
 	if !a.done {
+		a.discardEarly()
 		a.n.table.Free()
 		a.done = true
 	}

@@ -62,6 +62,15 @@ type imagesFile struct {
 	size   int64
 	// flushes runs one sync at a time. It keeps the first error, because the kernel reports a failed write only once.
 	flushes errgroup.Group
+	// uncached drops what has been synced from the page cache, where it would double the memory of the state.
+	uncached bool
+}
+
+// newImagesFile returns a file with a new number. Not even the number of a failed snapshot is used again, because a manifest on disk may
+// refer to its file.
+func (s *Store) newImagesFile() *imagesFile {
+	number := s.number.Add(1)
+	return &imagesFile{path: s.imagesPath(number), number: number}
 }
 
 // add writes an image.
@@ -79,7 +88,13 @@ func (f *imagesFile) add(of part, bytes []byte) (image, error) {
 	f.size += one.Length
 	if err == nil && f.size/flushBytes > one.Offset/flushBytes {
 		err = f.out.Flush()
-		f.flushes.Go(func() error { return platform.SyncData(f.f) })
+		synced := f.size
+		f.flushes.Go(func() error {
+			if f.uncached {
+				defer platform.Uncache(f.f, 0, synced)
+			}
+			return platform.SyncData(f.f)
+		})
 	}
 	return one, err
 }
@@ -160,12 +175,13 @@ func (s *Store) eachIn(ctx context.Context, images []image, do func(bytes []byte
 	return nil
 }
 
-// sweepImages removes the image files whose numbers are not in used.
+// sweepImages removes the image files whose numbers are neither in used nor retained.
 func (s *Store) sweepImages(used map[uint64]bool) {
 	entries, err := os.ReadDir(s.config.Dir)
 	for _, e := range entries {
 		number, notOurs := strconv.ParseUint(strings.TrimPrefix(e.Name(), imagesPrefix), 16, 64)
-		if notOurs == nil && e.Name() == filepath.Base(s.imagesPath(number)) && !used[number] {
+		_, retained := s.retained.Load(number)
+		if notOurs == nil && e.Name() == filepath.Base(s.imagesPath(number)) && !used[number] && !retained {
 			err = errors.Join(err, os.Remove(filepath.Join(s.config.Dir, e.Name())))
 		}
 	}

@@ -24,7 +24,7 @@ const maxImageFiles = 32
 type snapshot struct {
 	store *Store
 	list  *manifestWriter
-	file  imagesFile
+	file  *imagesFile
 
 	position   uint64            // the lowest position of any namespace; the journal is needed from here
 	staleFiles map[uint64]bool   // image files whose live images must be written again
@@ -68,10 +68,9 @@ func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 		return nil
 	}
 	began, own := time.Now(), s.snapshotsBegun.Add(1)
-	s.number++ // even if the snapshot fails, because a manifest on disk may refer to the file by then
 	t := &snapshot{
 		store:    s,
-		file:     imagesFile{path: s.imagesPath(s.number), number: s.number},
+		file:     s.newImagesFile(),
 		position: s.journal.End(),
 		used:     map[uint64]bool{},
 	}
@@ -120,7 +119,7 @@ func (t *snapshot) write(ctx context.Context) error {
 	if err := errors.Join(t.file.sync(), t.store.journal.Sync(ctx, t.store.journal.End())); err != nil {
 		return err
 	}
-	return t.list.end(manifest{Version: layoutVersion, Position: t.position, Number: t.file.number})
+	return t.list.end(manifest{Version: layoutVersion, Position: t.position, Number: t.store.number.Load()})
 }
 
 // choose selects the image files to replace: those that are damaged or missing, those that are more than half

@@ -186,7 +186,7 @@ func (h *history) snapshot() {
 // away, and the next snapshot works.
 func TestSnapshotCutShort(t *testing.T) {
 	t.Parallel()
-	images := func(r *running) string { return r.imagesPath(r.number + 1) }
+	images := func(r *running) string { return r.imagesPath(r.number.Load() + 1) }
 	list := func(r *running) string { return filepath.Join(r.config.Dir, manifestFile+unfinished) }
 	backup := func(r *running) string { return filepath.Join(r.config.Dir, manifestBackup) }
 	block := func(path func(r *running) string) func(t *testing.T, r *running) func() {

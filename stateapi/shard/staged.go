@@ -36,10 +36,14 @@ func StagedAs(load string, def stateapi.Definition) stateapi.Definition {
 
 func isStaged(name stateapi.Name) bool { return strings.HasPrefix(name.Topology, stagedPrefix) }
 
-// InstallIn adds the keys of an image whose hashes begin with the first depth bits of prefix.
+// InstallIn adds the keys of an image whose hashes begin with the first depth bits of prefix. It is for a state that Stage finishes,
+// and must not be combined with Install or Clear.
 func (a *Adopting) InstallIn(image []byte, prefix uint64, depth uint8) error {
 	a.n.mu.Lock()
 	defer a.n.mu.Unlock()
+	if err := a.beforeInstall(prefix, len(image)); err != nil {
+		return err
+	}
 	return a.n.table.InstallIn(image, prefix, depth)
 }
 
@@ -54,6 +58,9 @@ func (a *Adopting) Stage(ctx context.Context, f Finish) error {
 	f.Commit = max(f.Commit, 1) // A state without commits counts as never used.
 	a.n.saved.Session = newID() // No client has it, but snapshots skip a namespace without one.
 	a.n.saved.Used = time.Now()
+	if err := a.completeEarly(); err != nil {
+		return err
+	}
 	if err := a.Finish(ctx, f); err != nil {
 		return err
 	}
@@ -62,7 +69,11 @@ func (a *Adopting) Stage(ctx context.Context, f Finish) error {
 		err = a.n.info().Damage // The snapshot skips a table in which it finds damage.
 	}
 	if err != nil {
+		defer a.discardEarly()
 		return errors.Join(err, a.store.remove(context.WithoutCancel(ctx), name))
+	}
+	if f := a.early.file; f != nil {
+		a.store.retained.Delete(f.number) // The manifest now refers to it.
 	}
 	return nil
 }

@@ -135,7 +135,8 @@ func (s *Store) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.number, s.taken = m.Number, m.Position
+	s.number.Store(m.Number)
+	s.taken = m.Position
 	if !whole {
 		s.snapshotDue <- struct{}{} // a new snapshot rewrites the manifest and its backup copy
 	}

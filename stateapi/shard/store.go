@@ -45,10 +45,11 @@ type Store struct {
 	ctx     context.Context //nolint:containedctx // Run's context, for the goroutines that spawn starts
 
 	snapshotsBegun atomic.Uint64 // numbers the snapshots of this process
+	number         atomic.Uint64 // number of the newest image file
+	retained       sync.Map      // has the numbers of the image files that are in use, although the manifest does not refer to them yet
 
-	snapshots  sync.Mutex      // held while a snapshot is taken or read; guards the next three fields
+	snapshots  sync.Mutex      // held while a snapshot is taken or read; guards the next two fields
 	succeeded  uint64          // value of snapshotsBegun for the last snapshot that succeeded
-	number     uint64          // number of the newest image file
 	staleFiles map[uint64]bool // image files that the next snapshot must replace
 
 	mu    sync.Mutex // guards the fields below
