@@ -29,12 +29,15 @@ const (
 	backupPace    = 50 * time.Millisecond
 	backupKeys    = lostBytes / lostTasks / (lostValue + lostSpare)
 	backupOwner   = "bench"
+	// backupRest precedes each measurement, so that the disk has finished the earlier work.
+	backupRest = 5 * time.Second
 )
 
 func stateBackup() Group {
 	row := func(id, title string) report.Row {
 		return report.Row{
-			ID: id, Title: title, Stock: "disk", Beside: "writing 512 MB to the disk", Gust: id, Unit: report.Seconds, Factor: 2, Target: "at most twice",
+			ID: id, Title: title, Stock: id + " disk", Beside: "writing 512 MB to the disk", Gust: id, Unit: report.Seconds,
+			Factor: 2, Target: "at most twice",
 		}
 	}
 	return Group{ID: "state-backup", Name: "export and import of keyed state", Measure: measureStateBackup, Rows: []report.Row{
@@ -59,14 +62,51 @@ func measureStateBackup(ctx context.Context, r *Run) error {
 	return nil
 }
 
-// backUp runs one supervisor, whose tables are in memory and whose files are on the same disk as the export.
+// backUp exports the states of one cluster, and imports them into a new one, as after the loss of the first.
 func (r *Run) backUp(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, recoveryLimit)
 	defer cancel()
+	disk, err := os.MkdirTemp(r.Site.Dir, "backup-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(disk)) }()
+	location := filepath.Join(disk, "exports")
+	err = r.withSupervisorOn(ctx, disk, "state-export", func(m *rig.Machines) error {
+		return whileUpdating(ctx, m, func(updates *atomic.Int64) error {
+			updates.Store(0)
+			if err := pause(ctx, backupRest); err != nil {
+				return err
+			}
+			r.Samples.Add("updates", float64(updates.Swap(0))/backupRest.Seconds())
+			took, err := r.timed("state-export", func() error {
+				return m.Command(ctx, "state", "export", "saved", location, "--owner", backupOwner)
+			})
+			r.Samples.Add("updates in export", float64(updates.Load())/took.Seconds())
+			return err
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return r.withSupervisorOn(ctx, disk, "state-import", func(m *rig.Machines) error {
+		if err := pause(ctx, backupRest); err != nil {
+			return err
+		}
+		_, err := r.timed("state-import", func() error { return m.Command(ctx, "state", "import", "restored", location) })
+		return err
+	})
+}
+
+// withSupervisorOn measures the disk for a row, and then runs do with one supervisor, whose tables are in memory and whose files are on that disk.
+func (r *Run) withSupervisorOn(ctx context.Context, disk, row string, do func(*rig.Machines) error) (err error) {
 	memory, err := os.MkdirTemp("/dev/shm", "gust-bench-")
-	disk, err2 := os.MkdirTemp(r.Site.Dir, "backup-")
-	defer func() { err = errors.Join(err, os.RemoveAll(memory), os.RemoveAll(disk)) }()
-	if err := errors.Join(err, err2, os.Mkdir(filepath.Join(memory, "one"), 0o700), os.Symlink(disk, filepath.Join(memory, "one", "local"))); err != nil {
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(memory)) }()
+	local, machine := filepath.Join(disk, row), filepath.Join(memory, "one")
+	if err := errors.Join(os.Mkdir(local, 0o700), os.Mkdir(machine, 0o700), os.Symlink(local, filepath.Join(machine, "local"))); err != nil {
 		return err
 	}
 	m, err := r.Site.NewMachines(ctx, memory)
@@ -74,41 +114,25 @@ func (r *Run) backUp(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, m.Stop()) }()
-	if err := m.Add(ctx, "", "one"); err != nil {
+	if err := errors.Join(m.Add(ctx, "", "one"), pause(ctx, backupRest)); err != nil {
 		return err
 	}
-	timed := func(series string, do func() error) (time.Duration, error) {
-		began := time.Now()
-		err := do()
-		took := time.Since(began)
-		if err == nil {
-			r.Samples.AddTime(series, took)
-			r.Say("%s: %.2f s", series, took.Seconds())
-		}
-		return took, err
-	}
-	if _, err := timed("disk", func() error { return writeToDisk(filepath.Join(disk, "plain")) }); err != nil {
+	if _, err := r.timed(row+" disk", func() error { return writeToDisk(filepath.Join(disk, row+"-plain")) }); err != nil {
 		return err
 	}
-	location := filepath.Join(disk, "exports")
-	err = whileUpdating(ctx, m, func(updates *atomic.Int64) error {
-		const before = 5 * time.Second
-		updates.Store(0)
-		if err := pause(ctx, before); err != nil {
-			return err
-		}
-		r.Samples.Add("updates", float64(updates.Swap(0))/before.Seconds())
-		took, err := timed("state-export", func() error { return m.Command(ctx, "state", "export", "saved", location, "--owner", backupOwner) })
-		r.Samples.Add("updates in export", float64(updates.Load())/took.Seconds())
-		return err
-	})
+	return do(m)
+}
+
+// timed adds the duration of do to a series.
+func (r *Run) timed(series string, do func() error) (time.Duration, error) {
+	began := time.Now()
+	err := do()
+	took := time.Since(began)
 	if err == nil {
-		err = pause(ctx, calm) // for the supervisor's own snapshot
+		r.Samples.AddTime(series, took)
+		r.Say("%s: %.2f s", series, took.Seconds())
 	}
-	if err == nil {
-		_, err = timed("state-import", func() error { return m.Command(ctx, "state", "import", "restored", location) })
-	}
-	return err
+	return took, err
 }
 
 // writeToDisk writes and syncs as many bytes as the states have.
