@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import gc
 import os
 import signal
 import sys
@@ -18,6 +19,10 @@ from ._task import Task, describe
 
 if TYPE_CHECKING:
     from ._components import Component
+
+# The default threshold of the garbage collector, before and since Python 3.13, and a value above the objects of the tuples in flight.
+_DEFAULT_GC_THRESHOLDS = (700, 2000)
+_GC_THRESHOLD = 20_000
 
 
 def run(create: Callable[[], Component]) -> int:
@@ -35,6 +40,8 @@ def run(create: Callable[[], Component]) -> int:
     except (EOFError, ValueError) as error:
         print(f"no multilang handshake: {str(error) or 'standard input is empty'}", file=sys.stderr)
         return 2
+    if gc.get_threshold()[0] in _DEFAULT_GC_THRESHOLDS:  # Otherwise every batch of input would start several collections.
+        gc.set_threshold(_GC_THRESHOLD)
     try:
         component = create()
         handler = install_logging(pipes)

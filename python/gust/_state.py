@@ -73,9 +73,9 @@ class State(MutableMapping[Any, Any]):
 
     def add(self, key: Any, amount: Any = 1) -> Any:
         """Adds to the value of a key and returns the result. A missing key is set to the amount."""
-        encoded = self._encode_key(key)
+        encoded = encode_basestring(key).encode() if self._json and type(key) is str else self._encode_key(key)
         data = self._known.get(encoded)
-        if data and self._json and type(amount) is int and data.isdigit():  # counting, without the cost of four calls
+        if data and self._json and type(amount) is int and data.isdigit():  # counting, without the cost of further calls
             count = int(data) + amount
             self._known[encoded] = data = b"%d" % count
             self._changes.append((encoded, data))

@@ -32,6 +32,8 @@ if TYPE_CHECKING:
 
 # A bolt that has had no input for this long commits early, since the spouts may be waiting for its acks.
 _IDLE_SECONDS = 0.002
+# With this many held acks it does not wait at all, because the commit is already shared by enough tuples.
+_MANY_ACKS = 1000
 # The keys of this many tuples are read in one request. For fewer, reading each key from shared memory is quicker.
 _MIN_PREFETCH = 16
 _MAX_PREFETCH = 512
@@ -107,7 +109,9 @@ class StatefulTask(BoltTask):
         self.idle()
 
     def timeout(self) -> float | None:
-        return None if self._since is None else _IDLE_SECONDS
+        if self._since is None:
+            return None
+        return 0 if len(self.acks) >= _MANY_ACKS else _IDLE_SECONDS
 
     def idle(self) -> None:
         self._commit()

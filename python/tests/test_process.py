@@ -3,6 +3,8 @@
 
 import signal
 
+import pytest
+
 NOISY = """
     import ctypes, logging, multiprocessing, os, subprocess, sys
     import gust
@@ -70,6 +72,24 @@ def test_a_batch_ends_by_time_and_sigterm_calls_close(start):
     assert {"command": "fail", "id": "bad"} in child.until("sync")
     child.process.send_signal(signal.SIGTERM)
     assert {"command": "log", "level": 2, "msg": "it: closed"} in child.rest()
+
+
+@pytest.mark.parametrize(("at_import", "in_setup", "want"), [("", "", 20_000), ("gc.set_threshold(5)", "", 5), ("", "gc.set_threshold(700)", 700)])
+def test_a_component_may_choose_the_threshold_of_the_garbage_collector(start, at_import, in_setup, want):
+    source = f"""
+        import gc, gust
+        {at_import}
+
+        class It(gust.Bolt):
+            def setup(self):
+                {in_setup or "pass"}
+
+            def process(self, tup):
+                self.emit(gc.get_threshold()[0])
+    """
+    child = start(source)
+    child.send("cow")
+    assert child.until("emit")[-1]["tuple"] == [want]
 
 
 def test_an_error_in_the_module_is_reported(start):
