@@ -66,15 +66,6 @@ func readSettings(krb5conf string) (*settings, error) {
 	return s, nil
 }
 
-// DefaultRealm returns the default_realm of a Kerberos configuration, or "" if it has none. krb5conf is as for [NewLogin].
-func DefaultRealm(krb5conf string) (string, error) {
-	s, err := readSettings(krb5conf)
-	if err != nil {
-		return "", err
-	}
-	return s.option("default_realm"), nil
-}
-
 func (s *settings) option(name string) string { return s.first("libdefaults " + name) }
 
 // enabled reads a switch that is on by default.
