@@ -79,6 +79,9 @@ func (s *Store) snapshotAfter(ctx context.Context, earlier uint64) error {
 	}
 	for _, e := range t.done {
 		e.n.mu.Lock()
+		if old := e.n.saved.Images; len(old) > 0 {
+			s.retained.Delete(old[0].File) // The manifest now decides whether a staged state's file is needed.
+		}
 		e.n.saved.Position, e.n.saved.Images = e.position, e.images
 		e.n.mu.Unlock()
 	}

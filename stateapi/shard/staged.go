@@ -61,6 +61,9 @@ func (a *Adopting) Stage(ctx context.Context, f Finish) error {
 	if err := a.completeEarly(); err != nil {
 		return err
 	}
+	if file := a.early.file; file != nil {
+		defer a.store.retained.Delete(file.number)
+	}
 	if err := a.Finish(ctx, f); err != nil {
 		return err
 	}
@@ -68,14 +71,14 @@ func (a *Adopting) Stage(ctx context.Context, f Finish) error {
 	if err == nil {
 		err = a.n.info().Damage // The snapshot skips a table in which it finds damage.
 	}
-	if err != nil {
-		defer a.discardEarly()
-		return errors.Join(err, a.store.remove(context.WithoutCancel(ctx), name))
+	if err == nil {
+		return nil
 	}
-	if f := a.early.file; f != nil {
-		a.store.retained.Delete(f.number) // The manifest now refers to it.
+	if failed := a.store.remove(context.WithoutCancel(ctx), name); failed != nil {
+		return errors.Join(err, failed) // The namespace remains, and so must its images.
 	}
-	return nil
+	a.discardEarly()
+	return err
 }
 
 // Staged lists the staged states.

@@ -117,6 +117,23 @@ func TestALargeStagedStateIsWrittenWhileItArrives(t *testing.T) {
 	}
 }
 
+// TestAReplacedImageFileOfALoadIsRemoved makes the first snapshot write the state again, as it does when the store has too many files.
+func TestAReplacedImageFileOfALoadIsRemoved(t *testing.T) {
+	pieces, _ := largeState(t)
+	c := folders(t)
+	r := start(t, c)
+	defer r.end(t)
+	a, err := r.BeginAdoption(StagedAs("id", definition("count")))
+	noError(t, errors.Join(err, installPieces(a, pieces)))
+	r.snapshots.Lock()
+	r.staleFiles[a.early.file.number] = true
+	r.snapshots.Unlock()
+	noError(t, a.Stage(t.Context(), Finish{}))
+	if files := imageFiles(t, c); len(files) != 1 || files[0] == a.early.file.path {
+		t.Errorf("the load wrote %s, and the image files are %v", a.early.file.path, files)
+	}
+}
+
 func TestAnUnfinishedLoadLeavesNoImages(t *testing.T) {
 	pieces, _ := largeState(t)
 	begin := func(t *testing.T, r *running) (*Adopting, error) {
