@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// readAhead is how much of a part is fetched at once from a store that is not a directory.
+	// readAhead is how much of a part is fetched at once.
 	readAhead = 1 << 20
 	// maxWindows is enough for an image, its deltas and a few other pieces, each of which may be in another part.
 	maxWindows = maxDeltas + 4
@@ -39,6 +39,14 @@ type window struct {
 	bytes  []byte
 }
 
+// from returns the bytes that the window has from the start of a reference on.
+func (w *window) from(ref Ref) []byte {
+	if w.part != ref.Part || ref.Offset < w.offset {
+		return nil
+	}
+	return w.bytes[min(ref.Offset-w.offset, int64(len(w.bytes))):]
+}
+
 // read returns the verified bytes of a reference, which are valid until the next call.
 func (r *reader) read(ctx context.Context, ref Ref) ([]byte, error) {
 	var w window
@@ -50,13 +58,11 @@ func (r *reader) read(ctx context.Context, ref Ref) ([]byte, error) {
 		w = r.windows[i]
 		r.windows = slices.Delete(r.windows, i, i+1)
 	}
-	if w.part != ref.Part || ref.Offset < w.offset || ref.Offset+ref.Length > w.offset+int64(len(w.bytes)) {
-		size := ref.Length
-		if _, local := r.store.(Dir); !local {
-			size = max(size, min(readAhead, r.manifest.Parts[ref.Part].Size-ref.Offset))
-		}
+	if have := w.from(ref); have == nil || int64(len(have)) < ref.Length {
+		size := max(ref.Length, min(readAhead, r.manifest.Parts[ref.Part].Size-ref.Offset))
 		w = window{part: ref.Part, offset: ref.Offset, bytes: slices.Grow(w.bytes[:0], int(size))[:size]}
-		switch err := r.store.ReadAt(ctx, ref.Part, w.bytes, ref.Offset); {
+		kept := copy(w.bytes, have)
+		switch err := r.store.ReadAt(ctx, ref.Part, w.bytes[kept:], ref.Offset+int64(kept)); {
 		case errors.Is(err, fs.ErrNotExist), errors.Is(err, io.ErrUnexpectedEOF):
 			return nil, fmt.Errorf("%w: %s is missing or too short", ErrDamaged, ref.Part)
 		case err != nil:

@@ -7,7 +7,9 @@ package statecall
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"sync"
@@ -30,6 +32,10 @@ func TestCallsOverThrift(t *testing.T) {
 			return scope.Topology + q, body, nil
 		})
 	}
+	sum := Op[string, uint32]{Name: "sum"}
+	sum.HandleBody(&mux, func(_ context.Context, _ Scope, _ string, body []byte) (uint32, []byte, error) {
+		return crc32.ChecksumIEEE(body), nil, nil
+	})
 	processor := storm.NewSupervisorProcessor(nil)
 	Serve(processor, &mux)
 	server := rpc.New(rpc.Config{Addr: "127.0.0.1:0"}, processor, zap.NewNop())
@@ -47,6 +53,14 @@ func TestCallsOverThrift(t *testing.T) {
 	scope, long, body := Scope{Topology: "words"}, strings.Repeat("x", rpc.DefaultMaxFrame+1), bytes.Repeat([]byte{0xff}, MaxBody)
 	if got, back, err := audited.Exchange(ctx, c, scope, "", long, body, []byte("a")); got != "words"+long || string(back) != "a"+string(body) {
 		t.Errorf("got %d and %d bytes: %v", len(got), len(back), err)
+	}
+	large := make([]byte, MaxRequestBody+1)
+	_, _ = rand.Read(large)
+	if _, _, err := sum.Exchange(ctx, c, scope, "", "", large, nil); err == nil {
+		t.Error("a body above the limit was sent")
+	}
+	if got, _, err := sum.Exchange(ctx, c, scope, "", long[:maxPlainHead-200], large[1:], nil); got != crc32.ChecksumIEEE(large[1:]) {
+		t.Errorf("the largest body arrived changed: %v", err)
 	}
 	for op, want := range map[Op[string, string]]extension.Code{hidden: extension.Denied, {Name: "audited"}: extension.Denied, {Name: "new"}: extension.Invalid} {
 		if _, err := op.Ask(ctx, c, scope, "", ""); extension.CodeOf(err) != want {
@@ -112,6 +126,8 @@ func FuzzDecoders(f *testing.F) {
 	stream, _ := Record{Kind: Image, Prefix: 1 << 63, Depth: 1, Data: []byte("image")}.Append(nil)
 	deflated, _ := packHead(make([]byte, maxPlainHead+1))
 	f.Add(slices.Concat(stream, stream, stream[:15]), uint(17))
+	f.Add(slices.Concat(stream, []byte("\x02\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"), stream), uint(0))
+	f.Add(slices.Concat(stream, stream, stream, stream), uint(44))
 	f.Add([]byte("\x02\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff\xff\xff"), uint(3))
 	f.Add([]byte("\x00{\"op\":\"list\",\"args\":{}}"), uint(0))
 	f.Add(deflated, uint(0))
@@ -129,6 +145,16 @@ func FuzzDecoders(f *testing.F) {
 		}
 		if err == nil && !bytes.Equal(append(again, rest...), data) {
 			t.Errorf("%x became %x and %x", data, again, rest)
+		}
+		whole, refused := again, err != nil
+		again, rest, err = nil, nil, nil
+		for body := range slices.Chunk(data, int(at)+1) {
+			if err == nil {
+				rest, err = ContinueRecords(rest, body, collect)
+			}
+		}
+		if (err != nil) != refused || !bytes.Equal(again, whole) || err == nil && !bytes.Equal(append(again, rest...), data) {
+			t.Errorf("in bodies of %d bytes, %x became %x and %x: %v", at+1, data, again, rest, err)
 		}
 	})
 }

@@ -59,7 +59,33 @@ func (r Record) Append(dst []byte) ([]byte, error) {
 
 // SplitRecords yields the complete records at the start of stream. It moves the remaining bytes to the start, and returns them.
 func SplitRecords(stream []byte, yield func(Record) error) ([]byte, error) {
-	rest := stream
+	rest, err := yieldRecords(stream, yield)
+	if err != nil || len(rest) == len(stream) {
+		return rest, err
+	}
+	return append(stream[:0], rest...), nil
+}
+
+// ContinueRecords equals SplitRecords(append(begun, body...), yield), where begun is the result of the previous call. It copies only the
+// records that span several bodies.
+func ContinueRecords(begun, body []byte, yield func(Record) error) (_ []byte, err error) {
+	for len(begun) > 0 && len(body) > 0 {
+		size := recordHeader
+		if len(begun) >= recordHeader {
+			size += int(binary.LittleEndian.Uint32(begun[10:]))
+		}
+		n := min(size-len(begun), len(body))
+		if begun, err = SplitRecords(append(begun, body[:n]...), yield); err != nil {
+			return nil, err
+		}
+		body = body[n:]
+	}
+	body, err = yieldRecords(body, yield)
+	return append(begun, body...), err
+}
+
+// yieldRecords yields the complete records at the start of rest, and returns the remaining bytes.
+func yieldRecords(rest []byte, yield func(Record) error) ([]byte, error) {
 	for len(rest) >= recordHeader {
 		r := Record{Kind: Kind(rest[0]), Depth: rest[1], Prefix: binary.LittleEndian.Uint64(rest[2:])}
 		size := int(binary.LittleEndian.Uint32(rest[10:]))
@@ -77,10 +103,7 @@ func SplitRecords(stream []byte, yield func(Record) error) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if len(rest) == len(stream) {
-		return stream, nil
-	}
-	return append(stream[:0], rest...), nil
+	return rest, nil
 }
 
 // Progress holds the transaction ids of a state.

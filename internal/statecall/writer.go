@@ -60,12 +60,12 @@ func (w *Writer) flushEntries(ctx context.Context) error {
 
 // write appends a record to the stream, and sends all full bodies.
 func (w *Writer) write(ctx context.Context, r Record) (err error) {
-	if w.stream, err = r.Append(w.stream); err != nil || len(w.stream) < MaxBody {
+	if w.stream, err = r.Append(w.stream); err != nil || len(w.stream) < MaxRequestBody {
 		return err
 	}
 	rest := w.stream
-	for ; len(rest) >= MaxBody; rest = rest[MaxBody:] {
-		if err := w.send(ctx, rest[:MaxBody]); err != nil {
+	for ; len(rest) >= MaxRequestBody; rest = rest[MaxRequestBody:] {
+		if err := w.send(ctx, rest[:MaxRequestBody]); err != nil {
 			return err
 		}
 	}

@@ -79,16 +79,13 @@ func (a *Adopting) writeEarly(final func(end uint64) bool) error {
 	}
 }
 
-// add writes the segment at e.next.
+// add writes the segment at e.next. Unlike a snapshot it does not validate the image, because that has just been done on arrival.
 func (e *earlyImages) add(t *table.Table) error {
 	next, _, err := t.Image(e.buffer[:0], e.next)
 	if err != nil {
 		return err
 	}
 	e.buffer = next.Bytes
-	if _, err := table.CheckImage(next.Bytes); err != nil { // A start verifies only the checksum.
-		return err
-	}
 	written, err := e.file.add(part{next.Prefix, next.Depth}, next.Bytes)
 	e.images = append(e.images, written)
 	return err

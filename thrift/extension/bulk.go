@@ -17,8 +17,18 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// MaxBody limits the body of a request or an answer. Such a message fits the buffers that package rpc keeps between calls.
-const MaxBody = 240 << 10
+const (
+	// MaxBody limits the body of an answer. Such a message fits the buffers that package rpc keeps between calls.
+	MaxBody = 240 << 10
+	// MaxRequestBody limits the body of a request, which needs no such buffer. It leaves room for a head in Storm's default frame of 1 MiB.
+	MaxRequestBody = 896 << 10
+)
+
+// sharing is implemented by the transport of package rpc, which can pass a body on without copying it.
+type sharing interface {
+	Next(n int) ([]byte, error)
+	Lend(p []byte) error
+}
 
 // The field ids. The heads and the refusal have those of the other calls.
 const (
@@ -33,8 +43,8 @@ type Payload struct{ Head, Body []byte }
 
 // Exchange makes a call with binary data, and appends the answer's body to dst. If the server refuses it, the error is an [*Error].
 func (c Call) Exchange(ctx context.Context, server thrift.TClient, request Payload, dst []byte) (Payload, error) {
-	if len(request.Body) > MaxBody {
-		return Payload{}, fmt.Errorf("call %s: the body has %d bytes, and %d are allowed", c, len(request.Body), MaxBody)
+	if len(request.Body) > MaxRequestBody {
+		return Payload{}, fmt.Errorf("call %s: the body has %d bytes, and %d are allowed", c, len(request.Body), MaxRequestBody)
 	}
 	answer := bulk{headField: answerField, Payload: Payload{Body: dst}}
 	if _, err := server.Call(ctx, string(c), &bulk{headField: requestField, Payload: request}, &answer); err != nil {
@@ -55,23 +65,21 @@ func (c Call) ServeBulk(p thrift.TProcessor, do func(ctx context.Context, reques
 type bulkHandler struct {
 	call    Call
 	do      func(context.Context, Payload, []byte) (Payload, error)
-	buffers sync.Pool // of *bulkBuffers
+	buffers sync.Pool // of *[MaxBody]byte, for answers
 }
-
-type bulkBuffers struct{ request, answer [MaxBody]byte }
 
 // Process implements thrift.TProcessorFunction.
 func (h *bulkHandler) Process(ctx context.Context, seq int32, in, out thrift.TProtocol) (bool, thrift.TException) {
-	buffers, ok := h.buffers.Get().(*bulkBuffers)
+	buffer, ok := h.buffers.Get().(*[MaxBody]byte)
 	if !ok {
-		buffers = new(bulkBuffers)
+		buffer = new([MaxBody]byte)
 	}
-	defer h.buffers.Put(buffers)
-	request := bulk{headField: requestField, Payload: Payload{Body: buffers.request[:0]}}
+	defer h.buffers.Put(buffer)
+	request := bulk{headField: requestField}
 	if err := errors.Join(request.Read(ctx, in), in.ReadMessageEnd(ctx)); err != nil {
 		return false, thrift.WrapTException(err)
 	}
-	answer, err := h.do(ctx, request.Payload, buffers.answer[:0])
+	answer, err := h.do(ctx, request.Payload, buffer[:0])
 	var result thrift.TStruct = &bulk{headField: answerField, Payload: answer}
 	if err != nil {
 		refusal := &reply{code: classify(err)}
@@ -94,9 +102,18 @@ func (b *bulk) Write(ctx context.Context, out thrift.TProtocol) error {
 	return errors.Join(
 		out.WriteStructBegin(ctx, "bulk"),
 		out.WriteFieldBegin(ctx, "head", thrift.STRING, b.headField), out.WriteBinary(ctx, b.Head), out.WriteFieldEnd(ctx),
-		out.WriteFieldBegin(ctx, "body", thrift.STRING, bodyField), out.WriteBinary(ctx, b.Body), out.WriteFieldEnd(ctx),
+		out.WriteFieldBegin(ctx, "body", thrift.STRING, bodyField), b.writeBody(ctx, out), out.WriteFieldEnd(ctx),
 		out.WriteFieldStop(ctx), out.WriteStructEnd(ctx),
 	)
+}
+
+// writeBody writes the body as a string of the binary protocol.
+func (b *bulk) writeBody(ctx context.Context, out thrift.TProtocol) error {
+	transport, ok := out.Transport().(sharing)
+	if !ok {
+		return out.WriteBinary(ctx, b.Body)
+	}
+	return errors.Join(out.WriteI32(ctx, int32(len(b.Body))), transport.Lend(b.Body)) //nolint:gosec // Lend refuses more than a frame
 }
 
 // Read implements thrift.TStruct.
@@ -128,14 +145,23 @@ func (b *bulk) Read(ctx context.Context, in thrift.TProtocol) error {
 	}
 }
 
-// readBody appends a string of the binary protocol to the body. ReadBinary would allocate it several times over.
+// readBody appends a string of the binary protocol to the body. ReadBinary would allocate it several times over. The body of a request
+// stays in its frame, which outlives the handler.
 func (b *bulk) readBody(ctx context.Context, in thrift.TProtocol) error {
 	size, err := in.ReadI32(ctx)
 	if err != nil {
 		return err
 	}
-	if size < 0 || size > MaxBody {
-		return fmt.Errorf("a body of %d bytes, where %d are allowed", size, MaxBody)
+	limit := int32(MaxBody)
+	if b.headField == requestField {
+		limit = MaxRequestBody
+	}
+	if size < 0 || size > limit {
+		return fmt.Errorf("a body of %d bytes, where %d are allowed", size, limit)
+	}
+	if transport, ok := in.Transport().(sharing); ok && b.headField == requestField {
+		b.Body, err = transport.Next(int(size))
+		return err
 	}
 	start := len(b.Body)
 	b.Body = slices.Grow(b.Body, int(size))[:start+int(size)]

@@ -54,12 +54,14 @@ func Dial(ctx context.Context, addr string, cfg ClientConfig) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	msg := newMessage(cfg.MaxFrame)
+	msg.mem.borrows = true
 	return &Client{
 		cfg:    cfg,
 		peer:   addr,
 		nc:     nc,
 		frames: frameReader{r: nc, limit: cfg.MaxFrame, pool: newBufferPool(cfg.MaxFrame), unframed: cfg.Unframed},
-		msg:    newMessage(cfg.MaxFrame),
+		msg:    msg,
 	}, nil
 }
 
@@ -126,7 +128,7 @@ func (c *Client) encode(ctx context.Context, method string, args thrift.TStruct,
 		}
 		return err
 	}
-	seal(c.msg.mem.out, 0)
+	seal(c.msg.mem.out, len(c.msg.mem.lent))
 	return nil
 }
 
@@ -162,11 +164,7 @@ func (c *Client) exchange(ctx context.Context, oneway bool) (frame, error) {
 }
 
 func (c *Client) transfer(ctx context.Context, until time.Time, oneway bool) (frame, error) {
-	request := c.msg.mem.out
-	if c.cfg.Unframed {
-		request = c.msg.mem.written()
-	}
-	if _, err := c.nc.Write(request); err != nil {
+	if err := c.send(); err != nil {
 		return frame{}, fmt.Errorf("send: %w", err)
 	}
 	if oneway {
@@ -177,6 +175,21 @@ func (c *Client) transfer(ctx context.Context, until time.Time, oneway bool) (fr
 		return frame{}, fmt.Errorf("receive: %w", markRefusal(err))
 	}
 	return fr, nil
+}
+
+// send writes the encoded call.
+func (c *Client) send() (err error) {
+	m, start := &c.msg.mem, 0
+	if c.cfg.Unframed {
+		start = prefixLen
+	}
+	if len(m.lent) == 0 {
+		_, err = c.nc.Write(m.out[start:])
+		return err
+	}
+	pieces := net.Buffers{m.out[start:m.lentAt], m.lent, m.out[m.lentAt:]}
+	_, err = pieces.WriteTo(c.nc)
+	return err
 }
 
 // decode reads an answer. A bad header breaks the connection, because later answers could no longer be matched to

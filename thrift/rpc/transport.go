@@ -22,6 +22,11 @@ type memory struct {
 	// over is set by a write that would have gone past the limit, with the
 	// least size that the frame would have had.
 	over int
+
+	// lent belongs at the offset lentAt of out, and is not copied there. Only a client sets borrows.
+	borrows bool
+	lent    []byte
+	lentAt  int
 }
 
 // reset makes the transport ready for the next message. The memory for
@@ -34,7 +39,7 @@ func (m *memory) reset(in []byte) {
 // clear drops what was written.
 func (m *memory) clear() {
 	m.out = append(m.out[:0], 0, 0, 0, 0)
-	m.over = 0
+	m.over, m.lent = 0, nil
 }
 
 // written returns what was written, prefix not counted.
@@ -47,6 +52,28 @@ func (m *memory) Read(p []byte) (int, error) {
 	n := copy(p, m.in[m.off:])
 	m.off += n
 	return n, nil
+}
+
+// Next returns the next n bytes of the received frame without copying them. They are valid as long as the frame is.
+func (m *memory) Next(n int) ([]byte, error) {
+	if n > len(m.in)-m.off {
+		return nil, io.ErrUnexpectedEOF
+	}
+	m.off += n
+	return m.in[m.off-n : m.off : m.off], nil
+}
+
+// Lend is like Write for bytes that do not change until the call has returned. A client sends one such piece without copying it.
+func (m *memory) Lend(p []byte) error {
+	if !m.borrows || len(m.lent) > 0 {
+		_, err := m.Write(p)
+		return err
+	}
+	if err := m.room(len(p)); err != nil {
+		return err
+	}
+	m.lent, m.lentAt = p, len(m.out)
+	return nil
 }
 
 func (m *memory) ReadByte() (byte, error) {
@@ -84,7 +111,7 @@ func (m *memory) WriteString(s string) (int, error) {
 // room returns an error if n more bytes would exceed the frame limit, so that encoding stops and takes no more
 // memory.
 func (m *memory) room(n int) error {
-	if size := len(m.out) - prefixLen + n; size > m.limit {
+	if size := len(m.out) + len(m.lent) - prefixLen + n; size > m.limit {
 		m.over = size
 		return &FrameSizeError{Size: int64(size), Limit: m.limit}
 	}
@@ -119,7 +146,7 @@ func (m *message) forget() {
 	if cap(m.mem.out) > maxKeptOut {
 		m.mem.out = nil
 	}
-	m.mem.in = nil
+	m.mem.in, m.mem.lent = nil, nil
 }
 
 // protocolConfig says how Storm's servers and clients speak: they write

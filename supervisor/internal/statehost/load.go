@@ -102,7 +102,7 @@ func (w *loadWriter) write(ctx context.Context, q statecall.WriteRequest, body [
 		return errLoadEnded
 	}
 	w.offset += int64(len(body))
-	if w.stream, err = statecall.SplitRecords(append(w.stream, body...), w.apply); err != nil || q.Close == nil {
+	if w.stream, err = statecall.ContinueRecords(w.stream, body, w.apply); err != nil || q.Close == nil {
 		return err
 	}
 	if len(w.stream) > 0 || (q.Close.Prepared != nil) != (w.prepared != nil) {
