@@ -34,6 +34,9 @@ func TestChunksEndWithImages(t *testing.T) {
 			if length <= 0 || length > maxChunk || length < maxChunk && !slices.Contains(ends, at) {
 				t.Errorf("a piece of %d bytes ends at %d, images at %v", length, at, ends)
 			}
+			if length > chunk && slices.ContainsFunc(ends, func(end int) bool { return at-int(length) < end && end < at }) {
+				t.Errorf("a piece of %d bytes that ends at %d has several images of %v", length, at, ends)
+			}
 			return nil
 		})
 		if err != nil || at != len(all) {

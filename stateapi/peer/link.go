@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"runtime"
 	"sync"
 	"time"
 )
@@ -192,7 +193,7 @@ func (l *link) write(h head, body ...[]byte) error {
 
 // read dispatches answers until the connection ends.
 func (l *link) read(c net.Conn) {
-	in := bufio.NewReaderSize(c, 64<<10)
+	in := bufio.NewReader(c) // The buffer is small, so that little of a chunk is copied through it.
 	for {
 		h, body, err := l.readFrame(in)
 		if err != nil {
@@ -210,6 +211,9 @@ func (l *link) read(c net.Conn) {
 		select {
 		case x.frames <- frame{h, body}:
 		case <-x.done:
+		}
+		if len(body) > 0 && h.isChunk() {
+			runtime.Gosched() // The receiver then checks and copies the chunk while it is still in this core's cache.
 		}
 	}
 	_ = c.Close()

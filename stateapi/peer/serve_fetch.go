@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"time"
@@ -124,6 +125,10 @@ func (v *serverConn) sendBase(ctx context.Context, h head, s hostedShard) error 
 	if info.Size() < s.BaseBytes {
 		return fmt.Errorf("%s has %d bytes instead of %d: %w", s.Base, info.Size(), s.BaseBytes, stateapi.ErrCorrupt)
 	}
+	if tcp, ok := v.conn.(*net.TCPConn); ok { // A frame's head then needs no packet of its own. An error costs only time.
+		_ = tcp.SetNoDelay(false)
+		defer func() { _ = tcp.SetNoDelay(true) }()
+	}
 	return eachChunk(f, s.BaseBytes, func(size int64) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -151,7 +156,8 @@ func (v *serverConn) writeFrom(h head, f *os.File, size int64) error {
 }
 
 // eachChunk cuts size bytes of images that writeImage wrote into chunks, and passes on their lengths. It reads only the images' lengths. A
-// chunk ends where an image ends, so that the receiver need not join them again. Only an image that is larger than a chunk is split.
+// chunk ends where an image ends, so that the receiver need not join them again. Several images share a chunk only up to a size that
+// fits a processor's cache, and only an image that is larger than maxChunk is split.
 func eachChunk(r io.ReaderAt, size int64, do func(length int64) error) error {
 	var length [8]byte
 	var sent, end int64 // end is where the images end whose lengths have been read
@@ -164,7 +170,7 @@ func eachChunk(r io.ReaderAt, size int64, do func(length int64) error) error {
 			return fmt.Errorf("an image of %d bytes at offset %d of %d: %w", n, end, size, stateapi.ErrCorrupt)
 		}
 		next := end + 8 + int64(n)
-		for next-sent > maxChunk {
+		for next-sent > maxChunk || sent < end && next-sent > chunk {
 			cut := sent + maxChunk
 			if sent < end {
 				cut = end
