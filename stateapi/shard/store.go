@@ -340,6 +340,27 @@ func (s *Store) Get(ctx context.Context, session uint64, dst, key []byte) ([]byt
 	return value, found, n.repairIfDamaged(s, err)
 }
 
+// GetEach is a faster Get for many keys. It yields their values in order, until yield returns false. A value is valid only during that call.
+func (s *Store) GetEach(ctx context.Context, session uint64, keys [][]byte, yield func(value []byte, found bool) bool) error {
+	const ahead = 8
+	n, err := s.lockForRead(ctx, session)
+	if err != nil {
+		return err
+	}
+	defer n.mu.Unlock()
+	var value []byte
+	for i, key := range keys {
+		if i+ahead < len(keys) {
+			n.table.Prefetch(keys[i+ahead])
+		}
+		var found bool
+		if value, found, err = n.table.Get(value[:0], key); err != nil || !yield(value, found) {
+			break
+		}
+	}
+	return n.repairIfDamaged(s, err)
+}
+
 func (s *Store) all() []*namespace {
 	s.mu.Lock()
 	defer s.mu.Unlock()

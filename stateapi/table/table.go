@@ -200,6 +200,9 @@ func (t *Table) Get(dst, key []byte) (value []byte, found bool, err error) {
 	return dst, err == nil, err
 }
 
+// Prefetch asks the processor for the memory that a Get of key will read. It is worth calling a few keys ahead.
+func (t *Table) Prefetch(key []byte) { t.hints.fetch(segment.Hash(key)) }
+
 // View calls read with the value of key, if it exists. Unlike Get, it does not copy a long value. The value is valid only during the call.
 func (t *Table) View(key []byte, read func(value []byte)) (err error) {
 	defer arena.Catch(debug.SetPanicOnFault(true), &err)
