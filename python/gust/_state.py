@@ -149,10 +149,7 @@ class State(MutableMapping[Any, Any]):
 
     def _prefetch(self, keys: list[Any]) -> None:
         try:
-            if self._json and set(map(type, keys)) == {str}:  # the same as JSON.key, without a Python call for each key
-                encoded = set(map(str.encode, map(encode_basestring, keys)))
-            else:
-                encoded = set(map(self._encode_key, keys))
+            encoded = set((self._json and _plain_strings(keys)) or map(self._encode_key, keys))
         except Exception:
             return  # the tuple with the bad key gets the error when it is processed
         unknown = list(encoded.difference(self._known))
@@ -167,11 +164,26 @@ class State(MutableMapping[Any, Any]):
             self._known.update(self._changes)
 
     def _commit(self) -> None:
+        """Makes the changes durable. _forget must follow."""
         if self._changes:
             self._client.update_encoded(dict(self._changes))
             self._client.commit()
-            self._changes.clear()
+
+    def _forget(self) -> None:
+        """Drops the committed changes and what was prefetched."""
+        self._changes.clear()
         self._known.clear()
+
+
+def _plain_strings(keys: list[Any]) -> list[bytes]:
+    """Returns the JSON of all keys at once if they are strings that need no escapes, and otherwise nothing."""
+    try:
+        text = "".join(keys)
+    except TypeError:
+        return []
+    if not keys or len(encode_basestring(text)) != len(text) + 2:
+        return []
+    return ('"' + '"\0"'.join(keys) + '"').encode().split(b"\0")
 
 
 class _Items(ItemsView[Any, Any]):

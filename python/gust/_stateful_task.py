@@ -122,6 +122,11 @@ class StatefulTask(BoltTask):
             raise RuntimeError("self.state has been replaced, so nothing would be stored; use self.state.clear() or self.state.update()")
         self.channel.flush()
         self._state._commit()
+        self._release()  # The spouts can then send more while the changes are being freed.
+        self._state._forget()
+        self._release()  # Another thread may have held an ack meanwhile.
+
+    def _release(self) -> None:
         with self._releasing:
             self.items.extend(self.acks)
             self.acks.clear()

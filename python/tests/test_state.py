@@ -2,6 +2,7 @@
 """A stateful bolt's state, and the order of its commits and acks."""
 
 import threading
+import types
 
 import gust
 import gust_state
@@ -127,6 +128,15 @@ def in_a_thread(function, *arguments):
     thread = threading.Thread(target=function, args=arguments)
     thread.start()
     thread.join()
+
+
+@pytest.mark.parametrize("odd", ["", "é€😀", "\x7f", 'a"b', "a\\", "\0", '"\0"', "\n", 7, None, ("a",)])
+def test_keys_that_are_read_together_are_encoded_like_single_ones(odd):
+    asked = []
+    client = types.SimpleNamespace(get_encoded=lambda keys: asked.extend(keys) or [None] * len(keys))
+    encoding = gust_state.JSON()
+    gust.State(client, encoding)._prefetch(["a", odd, "b"])
+    assert sorted(asked) == sorted(map(encoding.key, ["a", odd, "b"]))
 
 
 def test_an_ack_from_another_thread_needs_no_further_input():
