@@ -20,8 +20,9 @@ import (
 )
 
 const (
-	// MaxBody and MaxRequestBody limit the binary data of one answer and of one request.
-	MaxBody        = extension.MaxBody
+	// MaxBody limits the binary data of one answer.
+	MaxBody = extension.MaxBody
+	// MaxRequestBody limits that of one request.
 	MaxRequestBody = extension.MaxRequestBody
 	// maxHead limits the JSON of one request or answer. Above maxPlainHead it is deflated, so that a list of many tasks fits a frame.
 	maxHead      = 16 << 20

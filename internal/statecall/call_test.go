@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -23,6 +24,57 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
+// serveMux returns a client of a server for mux. The frame limits of both are the default if they are 0.
+func serveMux(t *testing.T, mux *Mux, serverFrame, clientFrame int) *Client {
+	t.Helper()
+	processor := storm.NewSupervisorProcessor(nil)
+	Serve(processor, mux)
+	server := rpc.New(rpc.Config{Addr: "127.0.0.1:0", MaxFrame: serverFrame}, processor, zap.NewNop())
+	addr, err := server.Listen()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	running.Go(func() { _ = server.Run(t.Context()) })
+	t.Cleanup(running.Wait)
+	c := NewClient(func(ctx context.Context) (Conn, error) {
+		return rpc.Dial(ctx, addr.String(), rpc.ClientConfig{MaxFrame: clientFrame})
+	})
+	t.Cleanup(c.Close)
+	return c
+}
+
+func TestALoadFitsLoweredFrameLimits(t *testing.T) {
+	record := Record{Kind: Batch, Data: make([]byte, 2*MaxRequestBody+2*MaxBody)}
+	_, _ = rand.Read(record.Data)
+	want, _ := record.Append(nil)
+	for _, test := range []struct{ server, client, largest int }{{0, 0, MaxRequestBody}, {256 << 10, 0, MaxBody}, {0, 256 << 10, MaxBody}} {
+		var mux Mux
+		var mu sync.Mutex
+		var got []byte
+		var largest, closedAt int
+		WriteLoad().HandleBody(&mux, func(_ context.Context, _ Scope, q WriteRequest, body []byte) (none struct{}, _ []byte, _ error) {
+			mu.Lock()
+			defer mu.Unlock()
+			if q.Offset != int64(len(got)) || closedAt > 0 {
+				t.Errorf("a request at %d follows %d bytes, and the end at %d", q.Offset, len(got), closedAt)
+			}
+			got, largest = append(got, body...), max(largest, len(body))
+			if q.Close != nil {
+				closedAt = len(got)
+			}
+			return none, nil, nil
+		})
+		w := (&Load{caller: serveMux(t, &mux, test.server, test.client)}).State(stateapi.Definition{}, "node")
+		err := errors.Join(w.Write(t.Context(), record), w.Close(t.Context(), Progress{}))
+		mu.Lock()
+		if err != nil || !bytes.Equal(got, want) || closedAt != len(want) || largest != test.largest {
+			t.Errorf("%+v: %d of %d bytes arrived in bodies of up to %d, and ended at %d: %v", test, len(got), len(want), largest, closedAt, err)
+		}
+		mu.Unlock()
+	}
+}
+
 func TestCallsOverThrift(t *testing.T) {
 	var mux Mux
 	echo, hidden := Op[string, string]{Name: "echo"}, Op[string, string]{Name: "hidden", Internal: true}
@@ -36,20 +88,7 @@ func TestCallsOverThrift(t *testing.T) {
 	sum.HandleBody(&mux, func(_ context.Context, _ Scope, _ string, body []byte) (uint32, []byte, error) {
 		return crc32.ChecksumIEEE(body), nil, nil
 	})
-	processor := storm.NewSupervisorProcessor(nil)
-	Serve(processor, &mux)
-	server := rpc.New(rpc.Config{Addr: "127.0.0.1:0"}, processor, zap.NewNop())
-	addr, err := server.Listen()
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(t.Context())
-	var running sync.WaitGroup
-	running.Go(func() { _ = server.Run(ctx) })
-	defer running.Wait()
-	defer stop()
-	c := NewClient(func(ctx context.Context) (Conn, error) { return rpc.Dial(ctx, addr.String(), rpc.ClientConfig{}) })
-	defer c.Close()
+	ctx, c := t.Context(), serveMux(t, &mux, 0, 0)
 	scope, long, body := Scope{Topology: "words"}, strings.Repeat("x", rpc.DefaultMaxFrame+1), bytes.Repeat([]byte{0xff}, MaxBody)
 	if got, back, err := audited.Exchange(ctx, c, scope, "", long, body, []byte("a")); got != "words"+long || string(back) != "a"+string(body) {
 		t.Errorf("got %d and %d bytes: %v", len(got), len(back), err)

@@ -22,6 +22,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/gust-stream/gust/internal/clock"
@@ -144,6 +145,8 @@ type Load struct {
 
 	caller Caller
 	stop   func()
+	// smallRequests is set once a large request has failed.
+	smallRequests atomic.Bool
 
 	mu        sync.Mutex // guards the fields below
 	turn      int        // counts the states that were placed round robin

@@ -9,6 +9,7 @@ import (
 	"fmt"
 
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/thrift/extension"
 )
 
 // Writer sends one state to its supervisor. It is not safe for concurrent use. After an error, the load must be closed.
@@ -42,8 +43,7 @@ func (w *Writer) Close(ctx context.Context, p Progress) error {
 	if err := w.flushEntries(ctx); err != nil {
 		return err
 	}
-	w.next.Close = &p
-	if err := w.send(ctx, w.stream); err != nil {
+	if err := w.send(ctx, w.stream, &p); err != nil {
 		return err
 	}
 	w.load.Staged(w.next.Def, w.node)
@@ -65,7 +65,7 @@ func (w *Writer) write(ctx context.Context, r Record) (err error) {
 	}
 	rest := w.stream
 	for ; len(rest) >= MaxRequestBody; rest = rest[MaxRequestBody:] {
-		if err := w.send(ctx, rest[:MaxRequestBody]); err != nil {
+		if err := w.send(ctx, rest[:MaxRequestBody], nil); err != nil {
 			return err
 		}
 	}
@@ -73,10 +73,32 @@ func (w *Writer) write(ctx context.Context, r Record) (err error) {
 	return nil
 }
 
-func (w *Writer) send(ctx context.Context, body []byte) error {
-	if _, _, err := WriteLoad().Exchange(ctx, w.load.caller, w.load.Scope, w.node, w.next, body, nil); err != nil {
-		return fmt.Errorf("send the state of %s: %w", TaskOf(w.next.Def.Name), err)
+// send sends a body, which ends the state if last is set.
+//
+// A large request fails if a frame limit was lowered, or if the link is too slow for Nimbus's frame timeout. The load then continues with
+// small ones. Repeating a request is safe, because the supervisor refuses an offset that it has passed.
+func (w *Writer) send(ctx context.Context, body []byte, last *Progress) error {
+	for {
+		part := body
+		if w.load.smallRequests.Load() {
+			part = body[:min(len(body), MaxBody)]
+		}
+		w.next.Close = nil
+		if len(part) == len(body) {
+			w.next.Close = last
+		}
+		_, _, err := WriteLoad().Exchange(ctx, w.load.caller, w.load.Scope, w.node, w.next, part, nil)
+		switch {
+		case err == nil:
+			w.next.Offset += int64(len(part))
+			body = body[len(part):]
+			if len(body) == 0 {
+				return nil
+			}
+		case len(part) > MaxBody && extension.CodeOf(err) == "" && ctx.Err() == nil:
+			w.load.smallRequests.Store(true)
+		default:
+			return fmt.Errorf("send the state of %s: %w", TaskOf(w.next.Def.Name), err)
+		}
 	}
-	w.next.Offset += int64(len(body))
-	return nil
 }

@@ -74,7 +74,9 @@ def test_a_batch_ends_by_time_and_sigterm_calls_close(start):
     assert {"command": "log", "level": 2, "msg": "it: closed"} in child.rest()
 
 
-@pytest.mark.parametrize(("at_import", "in_setup", "want"), [("", "", 20_000), ("gc.set_threshold(5)", "", 5), ("", "gc.set_threshold(700)", 700)])
+@pytest.mark.parametrize(
+    ("at_import", "in_setup", "want"), [("", "", 20_000), ("gc.set_threshold(5)", "", 5), ("", "gc.set_threshold(700)", 700)]
+)
 def test_a_component_may_choose_the_threshold_of_the_garbage_collector(start, at_import, in_setup, want):
     source = f"""
         import gc, gust
