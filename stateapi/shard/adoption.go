@@ -20,7 +20,7 @@ import (
 type Adopting struct {
 	store *Store
 	n     *namespace
-	early earlyImages // used only by InstallIn
+	early *earlyImages // used only by InstallIn
 	done  bool
 }
 
@@ -45,7 +45,7 @@ func (s *Store) BeginAdoption(def stateapi.Definition) (*Adopting, error) {
 	}
 	n := newNamespace(saved{ID: id, Def: def, Used: time.Now()})
 	n.table = t
-	return &Adopting{store: s, n: n}, nil
+	return &Adopting{store: s, n: n, early: &earlyImages{}}, nil
 }
 
 // Install adds the keys of an image that belong to the given shard.

@@ -29,7 +29,7 @@ type earlyImages struct {
 
 // beforeInstall writes the segments that end before an arriving image.
 func (a *Adopting) beforeInstall(prefix uint64, size int) error {
-	e := &a.early
+	e := a.early
 	e.arrived += int64(size)
 	if prefix < e.next {
 		a.discardEarly()
@@ -60,7 +60,7 @@ func (a *Adopting) beforeApply(batch []byte) error {
 
 // writeEarly writes the next segments while final returns true for the first hash after them, which is 0 for the last segment.
 func (a *Adopting) writeEarly(final func(end uint64) bool) error {
-	for e := &a.early; ; {
+	for e := a.early; ; {
 		s, ok := a.n.table.Segment(e.next)
 		switch {
 		case ok && s.Prefix < e.next: // It was merged with a segment that has been written.
@@ -95,7 +95,7 @@ func (e *earlyImages) add(t *table.Table) error {
 func (a *Adopting) completeEarly() error {
 	a.n.mu.Lock()
 	defer a.n.mu.Unlock()
-	e := &a.early
+	e := a.early
 	if e.file == nil {
 		return nil
 	}
@@ -115,5 +115,5 @@ func (a *Adopting) discardEarly() {
 		_, _ = f.close(), f.remove() // The next snapshot removes a file that remains.
 		a.store.retained.Delete(f.number)
 	}
-	a.early = earlyImages{discarded: true}
+	*a.early = earlyImages{discarded: true}
 }
