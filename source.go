@@ -20,7 +20,7 @@ import (
 //go:embed internal/kafkaclient/*.go internal/kerberos/*.go internal/keystore/*.go internal/lock/*.go internal/logfile/*.go
 //go:embed internal/login/*.go internal/openfiles/*.go internal/outage/*.go internal/platform/*.go internal/regular/*.go internal/reload/*.go
 //go:embed internal/regroup/*.go internal/reporting/*.go internal/reporting/spec/*.go internal/sasl/*.go internal/stateserver/*.go internal/stormver/*.go
-//go:embed internal/tlsconn/*.go internal/workerauth/*.go internal/workertoken/*.go internal/yamlfile/*.go internal/znode/*.go
+//go:embed internal/tlsconn/*.go internal/wal/*.go internal/workerauth/*.go internal/workertoken/*.go internal/yamlfile/*.go internal/znode/*.go
 //go:embed internal/zstdframe/*.go localstate/*.go messaging/frame/*.go messaging/kryo/*.go messaging/link/*.go messaging/native/*.go
 //go:embed multilang/*.go multilang/codec/*.go multilang/component/*.go multilang/component/componenttest/*.go
 //go:embed multilang/component/kafkaspout/*.go multilang/internal/frame/*.go program/*.go stateapi/*.go stateapi/arena/*.go

@@ -11,7 +11,6 @@
 // an update (seal.go), and a damaged file is repaired from a backup copy (backup.go). Access rights and the cluster state are left to
 // the caller.
 //
-// The journal is not a stateapi/journal, because it is a single file that is reset as a whole, and a Put must be able to take back a
-// record that is already durable. The backup copies differ from localstate's in that they are streamed, because a blob may not fit in
-// memory, and in that a repair keeps the file's inode.
+// The journal is a single file, written with internal/wal. Unlike a stateapi/journal, it is reset as a whole, and a Put can take back a
+// record that is already durable.
 package blobstore

@@ -15,13 +15,12 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
-	"path/filepath"
 	"sync"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/platform"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/wal"
 )
 
 const (
@@ -41,8 +40,8 @@ const (
 )
 
 type journal struct {
-	mu   sync.Mutex // held from an append until the blobs' files match it; taken before Store.mu
-	file *os.File   // nil before Load
+	mu   sync.Mutex  // held from an append until the blobs' files match it; taken before Store.mu
+	file *wal.OSFile // nil before Load
 	size int64
 	keys map[string]bool // keys with a record
 }
@@ -87,17 +86,15 @@ func decodeRecord(payload []byte) (op byte, blobs []stored, err error) {
 
 // append makes a record durable. The caller holds mu, and calls cut if it then fails to write the blobs' files.
 func (j *journal) append(record []byte) error {
-	if _, err := j.file.WriteAt(record, j.size); err != nil {
-		return errors.Join(err, j.cut(j.size))
-	}
-	if err := platform.SyncData(j.file); err != nil {
+	if err := wal.Append(j.file, record, j.size); err != nil {
 		return errors.Join(err, j.cut(j.size))
 	}
 	j.size += int64(len(record))
 	return nil
 }
 
-// cut durably truncates the journal to size.
+// cut durably truncates the journal to size. Unlike the other logs, the journal stays in use after an error, so its size must follow
+// the truncation even if the sync fails.
 func (j *journal) cut(size int64) error {
 	if err := j.file.Truncate(size); err != nil {
 		return err
@@ -108,7 +105,7 @@ func (j *journal) cut(size int64) error {
 
 // renew makes all files durable and resets the journal. The caller holds mu.
 func (j *journal) renew() error {
-	if err := platform.SyncFileSystem(j.file); err != nil {
+	if err := platform.SyncFileSystem(j.file.File); err != nil {
 		return fmt.Errorf("sync the file system of %s: %w", j.file.Name(), err)
 	}
 	if err := j.cut(int64(len(journalHead))); err != nil {
@@ -127,7 +124,7 @@ func (s *Store) Trim() error {
 	if size < longJournal {
 		return nil
 	}
-	if err := platform.SyncFileSystem(file); err != nil { // shortens the second sync, which holds the lock
+	if err := platform.SyncFileSystem(file.File); err != nil { // shortens the second sync, which holds the lock
 		return fmt.Errorf("sync the file system of %s: %w", file.Name(), err)
 	}
 	j.mu.Lock()
@@ -149,7 +146,7 @@ func (s *Store) openJournal() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.file == nil {
-		file, err := regular.OpenFile(s.dir+journalSuffix, os.O_RDWR|os.O_CREATE, 0o600)
+		file, err := wal.Open(s.dir+journalSuffix, os.O_CREATE)
 		if err != nil {
 			return err
 		}
@@ -160,11 +157,7 @@ func (s *Store) openJournal() error {
 		return err
 	}
 	if len(text) < len(journalHead) { // new, or its first write was cut short
-		if err := j.cut(0); err != nil {
-			return err
-		}
-		_, err := j.file.WriteAt([]byte(journalHead), 0)
-		return errors.Join(err, j.renew(), regular.SyncDir(filepath.Dir(s.dir)))
+		return errors.Join(wal.Begin(j.file, []byte(journalHead)), j.renew())
 	}
 	if head := text[:len(journalHead)]; string(head) != journalHead {
 		if version, ours := bytes.CutPrefix(head, []byte(journalName)); ours && version[0] > '1' && version[0] <= '9' {
@@ -243,7 +236,7 @@ func (s *Store) putJournaled(uploads []*Upload, blobs []stored) error {
 	go func() { appended <- j.append(encodeRecord(recordPut, blobs...)) }()
 	sealed := sealAll(uploads, blobs)
 	if err := <-appended; err != nil {
-		return fmt.Errorf("write %s: %w", j.file.Name(), err)
+		return err
 	}
 	if sealed != nil {
 		return errors.Join(sealed, j.cut(before))

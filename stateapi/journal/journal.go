@@ -13,10 +13,10 @@ import (
 	"sync"
 
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/wal"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -39,8 +39,8 @@ type file struct {
 	path      string
 	number    uint64
 	start     uint64
-	allocated int64    // size up to which disk space is reserved
-	f         *os.File // nil once the file is complete, synced and closed
+	allocated int64       // size up to which disk space is reserved
+	f         *wal.OSFile // nil once the file is complete, synced and closed
 }
 
 // Journal is an open journal. Its methods are safe for concurrent use.
@@ -49,7 +49,7 @@ type Journal struct {
 	fileSize  int64
 	log       *zap.Logger
 	mark      *os.File
-	fdatasync func(*os.File) error
+	fdatasync func(*os.File) error // syncs the current file; tests replace it
 
 	making sync.WaitGroup // the goroutine that creates the next file
 
@@ -124,7 +124,7 @@ func (j *Journal) write(h head, parts [][]byte) error {
 	// Use a single system call. For a small record, each call costs as much as the rest of Append.
 	j.pieces = append(append(append(j.pieces[:0], raw[:]), parts...), raw[:])
 	defer clear(j.pieces)
-	if err := writeAll(current.f, j.pieces, at); err != nil {
+	if err := writeAll(current.f.File, j.pieces, at); err != nil {
 		return fmt.Errorf("write %s at %d: %w", current.path, at, wrapNoRoom(err))
 	}
 	return nil
@@ -154,31 +154,17 @@ func (f *file) reserve(size int64) error {
 	if size <= f.allocated {
 		return nil
 	}
-	want := size + allocation
-	err := allocate(f.f, want)
-	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
-		// The disk is nearly full, but the record itself may still fit.
-		want = size
-		err = allocate(f.f, want)
-	}
+	allocated, err := wal.Reserve(f.f, size, allocation)
 	if err != nil {
-		return fmt.Errorf("extend %s to %d bytes: %w", f.path, size, wrapNoRoom(err))
+		return wrapNoRoom(err)
 	}
-	f.allocated = want
+	f.allocated = allocated
 	return nil
-}
-
-func allocate(f *os.File, size int64) error {
-	err := platform.Allocate(f, size)
-	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
-		return nil // the file system cannot preallocate, so a full disk shows up in the write
-	}
-	return err
 }
 
 // wrapNoRoom marks an error from a full disk or an exceeded quota as stateapi.ErrNoRoom.
 func wrapNoRoom(err error) error {
-	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
+	if platform.DiskFull(err) {
 		return fmt.Errorf("%w: %w", stateapi.ErrNoRoom, err)
 	}
 	return err
@@ -233,7 +219,7 @@ func (j *Journal) syncAll() {
 	var err error
 	for i, f := range old { // oldest first
 		if err == nil {
-			err = j.finish(f, starts[i])
+			err = f.finish(starts[i])
 		}
 	}
 	if err == nil {
@@ -270,21 +256,15 @@ func (j *Journal) starts(old []*file) []uint64 {
 }
 
 // finish truncates a completed file to its end position, syncs it and closes it.
-func (j *Journal) finish(f *file, end uint64) error {
-	if err := f.f.Truncate(int64(end-f.start) + headerSize); err != nil {
-		return fmt.Errorf("finish %s: %w", f.path, err)
-	}
-	if err := j.sync(f); err != nil {
+func (f *file) finish(end uint64) error {
+	if err := wal.Cut(f.f, int64(end-f.start)+headerSize); err != nil {
 		return err
 	}
-	if err := f.f.Close(); err != nil {
-		return fmt.Errorf("finish %s: %w", f.path, err)
-	}
-	return nil
+	return f.f.Close()
 }
 
 func (j *Journal) sync(f *file) error {
-	if err := j.fdatasync(f.f); err != nil {
+	if err := j.fdatasync(f.f.File); err != nil {
 		return fmt.Errorf("sync %s: %w", f.path, err)
 	}
 	return nil
@@ -315,23 +295,17 @@ func (j *Journal) createNext() {
 // create creates a journal file, and syncs it and its directory.
 func (j *Journal) create(number, start uint64) (*file, error) {
 	f := &file{path: filepath.Join(j.dir, fileName(number)), number: number, start: start}
-	opened, err := regular.OpenFile(f.path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	opened, err := wal.Open(f.path, os.O_CREATE|os.O_EXCL)
 	if err != nil {
 		return nil, fmt.Errorf("create journal: %w", wrapNoRoom(err))
 	}
 	f.f = opened
 	err = f.reserve(headerSize)
 	if err == nil {
-		_, err = opened.WriteAt(newHeader(start), 0)
-	}
-	if err == nil {
-		err = opened.Sync()
-	}
-	if err == nil {
-		err = regular.SyncDir(j.dir)
+		err = wal.Begin(opened, newHeader(start))
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("create %s: %w", f.path, wrapNoRoom(err)), opened.Close(), os.Remove(f.path))
+		return nil, errors.Join(fmt.Errorf("create %s: %w", f.path, wrapNoRoom(err)), wal.Discard(opened))
 	}
 	return f, nil
 }

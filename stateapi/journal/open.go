@@ -5,7 +5,6 @@
 package journal
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/wal"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -165,15 +165,13 @@ func readStart(path string) (uint64, error) {
 	}
 	h, ok := parseHead(b[headerSize:], 0, unused)
 	if !ok {
-		if allZero(b) {
+		if wal.Blank(b) {
 			return unused, nil
 		}
 		return 0, fmt.Errorf("%s, offset 0: %w", path, err)
 	}
 	return h.position, nil
 }
-
-func allZero(b []byte) bool { return bytes.Count(b, []byte{0}) == len(b) }
 
 // findEnd returns the position at which the journal ends. The journal is known to have been durable up to the
 // mark, and up to the highest synced position in any record's head. An unreadable range before that point is
@@ -230,7 +228,7 @@ func (j *Journal) cut(end uint64) error {
 	}
 	last := j.files[len(j.files)-1]
 	if last.f == nil {
-		f, err := regular.OpenFile(last.path, os.O_RDWR, 0)
+		f, err := wal.Open(last.path, 0)
 		if err != nil {
 			return fmt.Errorf("open journal: %w", err)
 		}
@@ -241,14 +239,9 @@ func (j *Journal) cut(end uint64) error {
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}
-	if info.Size() > size { // leftover bytes could later be mistaken for a record
-		if err := last.f.Truncate(size); err != nil {
-			return fmt.Errorf("cut journal: %w", err)
-		}
-	}
 	last.allocated = min(info.Size(), size)
 	// Records that were never synced may have survived. The caller will act on them, so make them durable.
-	if err := errors.Join(last.f.Sync(), regular.SyncDir(j.dir)); err != nil {
+	if err := errors.Join(wal.Cut(last.f, last.allocated), regular.SyncDir(j.dir)); err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}
 	for _, f := range j.files[:len(j.files)-1] {

@@ -15,6 +15,7 @@ import (
 	"os"
 
 	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/wal"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -184,7 +185,7 @@ func (r *reader) search() (head, bool, error) {
 			return head{}, false, r.failed(err)
 		}
 		last := n - headSize
-		if allZero(buf[:n]) { // preallocated space
+		if wal.Blank(buf[:n]) { // preallocated space
 			last = -1
 		}
 		for i := 0; i <= last; i++ {

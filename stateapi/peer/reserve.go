@@ -10,8 +10,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -58,7 +56,7 @@ func (k *Keeper) applyWithReserve(ctx context.Context, h head, also func()) (ite
 }
 
 func noRoom(err error) bool {
-	return errors.Is(err, stateapi.ErrNoRoom) || errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT)
+	return errors.Is(err, stateapi.ErrNoRoom) || platform.DiskFull(err)
 }
 
 // signalIfFull signals Crowded if err means that the disk is full. It returns err.

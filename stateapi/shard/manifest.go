@@ -19,8 +19,8 @@ import (
 	"path/filepath"
 
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 	"github.com/gust-stream/gust/stateapi"
 )
@@ -149,7 +149,7 @@ func (w *manifestWriter) discard() error {
 
 // wrapNoRoom marks an error from a full disk or an exceeded quota as stateapi.ErrNoRoom.
 func wrapNoRoom(err error) error {
-	if errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) {
+	if platform.DiskFull(err) {
 		return fmt.Errorf("%w: %w", stateapi.ErrNoRoom, err)
 	}
 	return err

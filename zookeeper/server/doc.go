@@ -4,14 +4,13 @@
 // tens of megabytes of memory. It accepts connections, maintains and expires sessions, and makes each change durable before it
 // responds.
 //
-// It is a single server, not an ensemble, and has no reconfig, observers or SASL. zookeeper/tree holds the state and
+// It is a single server, not an ensemble, and has no reconfig or observers. zookeeper/tree holds the state and
 // zookeeper/jute is the wire codec. This package adds the sockets, clocks, goroutines and files that those two must not use.
 //
 // The main types are Config and Server (New, Listen, Run). A Server runs within "gust dev", or alone as "gust zookeeper". It
 // corresponds to org.apache.zookeeper.server.ZooKeeperServerMain. DESIGN.md in the parent directory describes the goroutines and
 // the files.
 //
-// The log is not a stateapi/journal, because it reserves disk space before the tree changes, and because recovery must stop at
-// damage that the journal would skip. Its backup copies need no envelope like those of localstate and nimbus/blobstore: each frame
-// has its own checksum, so a copy can grow with its log and repair it frame by frame.
+// The log is built on internal/wal. It reserves disk space before the tree changes, and its recovery stops at damage that
+// stateapi/journal would skip. Each frame has its own checksum, so a backup copy can grow with its log and repair it frame by frame.
 package server

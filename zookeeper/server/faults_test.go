@@ -18,6 +18,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/wal"
 )
 
 // faultyDisk makes log files that fail when told to.
@@ -29,18 +30,18 @@ type faultyDisk struct {
 }
 
 type faultyFile struct {
-	logFile
+	wal.File
 	d    *faultyDisk
 	mu   sync.Mutex
 	size int64
 }
 
-func (d *faultyDisk) open(path string, flag int) (logFile, error) {
+func (d *faultyDisk) open(path string, flag int) (wal.File, error) {
 	f, err := openOSFile(path, flag)
 	if err != nil {
 		return nil, err
 	}
-	return &faultyFile{logFile: f, d: d}, nil
+	return &faultyFile{File: f, d: d}, nil
 }
 
 func (f *faultyFile) Allocate(size int64) error {
@@ -53,17 +54,17 @@ func (f *faultyFile) Allocate(size int64) error {
 		return syscall.ENOSPC
 	}
 	f.size = max(f.size, size)
-	return f.logFile.Allocate(size)
+	return f.File.Allocate(size)
 }
 
 func (f *faultyFile) WriteAt(b []byte, off int64) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.d.full.Load() && off+int64(len(b)) > f.size {
-		n, _ := f.logFile.WriteAt(b[:len(b)/2], off) // a full disk may take a part
+		n, _ := f.File.WriteAt(b[:len(b)/2], off) // a full disk may take a part
 		return n, syscall.ENOSPC
 	}
-	return f.logFile.WriteAt(b, off)
+	return f.File.WriteAt(b, off)
 }
 
 func (f *faultyFile) Sync() error {
@@ -71,7 +72,7 @@ func (f *faultyFile) Sync() error {
 	if f.d.badSyncs.Add(-1) >= 0 {
 		return syscall.EIO
 	}
-	return f.logFile.Sync()
+	return f.File.Sync()
 }
 
 func faulty(d *faultyDisk) func(*Server) { return func(s *Server) { s.opener = d.open } }

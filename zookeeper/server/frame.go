@@ -122,13 +122,3 @@ func findFrame(b []byte) (int, bool) {
 		}
 	}
 }
-
-// allZero reports whether b holds only zeros, as unused preallocated space does.
-func allZero(b []byte) bool {
-	for _, v := range b {
-		if v != 0 {
-			return false
-		}
-	}
-	return true
-}

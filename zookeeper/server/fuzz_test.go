@@ -51,7 +51,7 @@ func FuzzRequest(f *testing.F) {
 		near, far := net.Pipe()
 		defer func() { _, _ = near.Close(), far.Close() }()
 		c := newConn(s, near, 1)
-		e := newEngine(s, st, recovered{tree: tree.New(), log: &logWriter{f: lazyFile{}, off: fileHeader}})
+		e := newEngine(s, st, recovered{tree: tree.New(), log: &logWriter{f: lazyFile{}, off: fileHeader, allocated: 1 << 62}})
 		e.handle(request{c: c, kind: kindHello, frame: helloFrame(4000, 0, make([]byte, 16))})
 		if c.client == nil {
 			t.Fatal("no session")
@@ -97,7 +97,7 @@ func FuzzHello(f *testing.F) {
 		near, far := net.Pipe()
 		defer func() { _, _ = near.Close(), far.Close() }()
 		c := newConn(s, near, 1)
-		e := newEngine(s, st, recovered{tree: tree.New(), log: &logWriter{f: lazyFile{}, off: fileHeader}})
+		e := newEngine(s, st, recovered{tree: tree.New(), log: &logWriter{f: lazyFile{}, off: fileHeader, allocated: 1 << 62}})
 		e.handle(request{c: c, kind: kindHello, frame: frame})
 		if !c.isClosed() && len(e.cur.sends) != 1 {
 			t.Errorf("%d answers and an open connection", len(e.cur.sends))

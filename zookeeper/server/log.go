@@ -8,60 +8,38 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"sync"
-	"syscall"
 
-	"github.com/gust-stream/gust/internal/platform"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/wal"
 )
 
 // allocChunk is how far ahead of the last byte a log file is allocated.
 const allocChunk = 1 << 20
 
-// logFile is an open log file. It is an interface so that tests can inject faults.
-type logFile interface {
-	io.WriterAt
-	io.Closer
-	Sync() error
-	Truncate(size int64) error
-	// Allocate makes sure that size bytes can be written without needing space.
-	Allocate(size int64) error
-}
-
-// osFile is a logFile of the operating system.
-type osFile struct{ *os.File }
-
-// Allocate extends the file with zeros that occupy disk space.
-func (f osFile) Allocate(size int64) error { return platform.Allocate(f.File, size) }
-
-// Sync flushes the data and the size, but no other metadata.
-func (f osFile) Sync() error { return platform.SyncData(f.File) }
-
-func openOSFile(path string, flag int) (logFile, error) {
-	f, err := regular.OpenFile(path, flag, 0o600)
+func openOSFile(path string, flag int) (wal.File, error) {
+	f, err := wal.Open(path, flag)
 	if err != nil {
 		return nil, err
 	}
-	return osFile{f}, nil
+	return f, nil
 }
 
 // logWriter appends batches to the newest log file. reserve and release may be called during a write. All other methods belong to the writing
 // goroutine.
 type logWriter struct {
 	dir  string
-	open func(path string, flag int) (logFile, error)
+	open func(path string, flag int) (wal.File, error)
 	mark *os.File
 	// backup is the backup copy of f, or nil.
 	backup *os.File
 
 	mu        sync.Mutex // guards the fields below
-	f         logFile
+	f         wal.File
 	base      int64 // the zxid in the file's name; only its first frame may hold earlier changes
 	off       int64 // the end of the durable frames
-	allocated int64 // the file's size, or 0 if the file system cannot preallocate
+	allocated int64 // the size up to which disk space is reserved
 	reserved  int64 // bytes reserved for changes that are not written yet
 }
 
@@ -75,36 +53,30 @@ func (w *logWriter) create(base int64) error {
 	w.mu.Lock()
 	room := fileHeader + w.reserved + allocChunk
 	w.mu.Unlock()
-	f, err := w.open(path, os.O_RDWR|os.O_CREATE|os.O_EXCL)
+	f, err := w.open(path, os.O_CREATE|os.O_EXCL)
 	if err != nil {
 		return fmt.Errorf("create log: %w", err)
 	}
-	allocated, err := allocate(f, room)
+	allocated, err := wal.Reserve(f, room, 0)
 	if err == nil {
-		_, err = f.WriteAt(newFileHeader(logMagic, base), 0)
-	}
-	if err == nil {
-		err = f.Sync()
-	}
-	if err == nil {
-		err = regular.SyncDir(w.dir)
+		err = wal.Begin(f, newFileHeader(logMagic, base))
 	}
 	if err == nil {
 		err = w.replace(f, base, allocated)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("create log %s: %w", path, err), f.Close(), os.Remove(path))
+		return errors.Join(fmt.Errorf("create log %s: %w", path, err), wal.Discard(f))
 	}
 	return nil
 }
 
 // replace switches to f and finishes the old file. It extends f if more was reserved since f was created. After errUnfinished the store must be
 // opened again. After any other error, nothing has changed.
-func (w *logWriter) replace(f logFile, base, allocated int64) error {
+func (w *logWriter) replace(f wal.File, base, allocated int64) error {
 	w.mu.Lock()
-	if need := fileHeader + w.reserved; allocated > 0 && need > allocated {
+	if need := fileHeader + w.reserved; need > allocated {
 		var err error
-		if allocated, err = allocate(f, need); err != nil {
+		if allocated, err = wal.Reserve(f, need, 0); err != nil {
 			w.mu.Unlock()
 			return err
 		}
@@ -118,7 +90,7 @@ func (w *logWriter) replace(f logFile, base, allocated int64) error {
 		return nil
 	}
 	// The old file's changes are already durable, and the new file stays in use even if this fails. Truncating only frees unused space.
-	if err := errors.Join(old.Truncate(end), old.Sync(), old.Close()); err != nil {
+	if err := errors.Join(wal.Cut(old, end), old.Close()); err != nil {
 		return fmt.Errorf("%w: %w", errUnfinished, err)
 	}
 	return nil
@@ -126,22 +98,10 @@ func (w *logWriter) replace(f logFile, base, allocated int64) error {
 
 var errUnfinished = errors.New("old log is not finished")
 
-// allocate returns the size up to which writes cannot run out of space, or 0 if the file system cannot preallocate.
-func allocate(f logFile, size int64) (int64, error) {
-	err := f.Allocate(size)
-	if errors.Is(err, syscall.EOPNOTSUPP) || errors.Is(err, syscall.ENOSYS) {
-		return 0, nil
-	}
-	if err != nil {
-		return 0, err
-	}
-	return size, nil
-}
-
 // finish frees the unused space and closes the file.
 func (w *logWriter) finish() error {
 	_ = w.backup.Close()
-	return errors.Join(w.f.Truncate(w.off), w.f.Sync(), w.f.Close())
+	return errors.Join(wal.Cut(w.f, w.off), w.f.Close())
 }
 
 // reserve guarantees room for n more bytes, or returns an error if the disk is full.
@@ -149,13 +109,10 @@ func (w *logWriter) reserve(n int64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	need := w.off + w.reserved + n
-	if w.allocated > 0 && need > w.allocated {
-		size, err := allocate(w.f, need+allocChunk)
+	if need > w.allocated {
+		size, err := wal.Reserve(w.f, need, allocChunk)
 		if err != nil {
-			// On a nearly full disk, the bytes that are needed may fit although a whole chunk does not.
-			if size, err = allocate(w.f, need); err != nil {
-				return fmt.Errorf("extend log %s to %d bytes: %w", logName(w.base), need, err)
-			}
+			return err
 		}
 		w.allocated = size
 	}
@@ -168,11 +125,8 @@ func (w *logWriter) reserve(n int64) error {
 func (w *logWriter) write(frame []byte, zxid, reserved int64) error {
 	putFrameHeader(frame, zxid)
 	off := w.off
-	if _, err := w.f.WriteAt(frame, off); err != nil {
-		return fmt.Errorf("write log %s at %d: %w", logName(w.base), off, err)
-	}
-	if err := w.f.Sync(); err != nil {
-		return fmt.Errorf("sync log %s: %w", logName(w.base), err)
+	if err := wal.Append(w.f, frame, off); err != nil {
+		return err
 	}
 	_, _ = w.backup.WriteAt(frame, off)
 	off += int64(len(frame))

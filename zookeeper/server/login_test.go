@@ -134,7 +134,7 @@ func FuzzLogin(f *testing.F) {
 		near, far := net.Pipe()
 		defer func() { _, _ = near.Close(), far.Close() }()
 		c := newConn(s, near, 1)
-		e := newEngine(s, st, recovered{tree: tree.New(), log: &logWriter{f: lazyFile{}, off: fileHeader}})
+		e := newEngine(s, st, recovered{tree: tree.New(), log: &logWriter{f: lazyFile{}, off: fileHeader, allocated: 1 << 62}})
 		e.handle(request{c: c, kind: kindHello, frame: helloFrame(4000, 0, nil)})
 		for _, frame := range [][]byte{first, second} {
 			e.handle(request{c: c, kind: kindFrame, frame: frame, step: c.stepSASL(frame)})

@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/accept"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/wal"
 )
 
 // Server is one embedded ZooKeeper server.
@@ -41,7 +42,7 @@ type Server struct {
 	// Tests replace these.
 	wall   func() time.Time
 	mono   func() time.Duration
-	opener func(path string, flag int) (logFile, error)
+	opener func(path string, flag int) (wal.File, error)
 }
 
 // metrics holds the metrics that the engine publishes for the srvr command and for [Server.Facts].

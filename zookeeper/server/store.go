@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/wal"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
 
@@ -49,7 +50,7 @@ type store struct {
 	lock   *os.File
 	mark   *os.File
 	secret []byte // session passwords are derived from it
-	opener func(path string, flag int) (logFile, error)
+	opener func(path string, flag int) (wal.File, error)
 }
 
 // openStore locks the directory, repairs damaged files, and reads or creates the store's secret.
@@ -243,7 +244,7 @@ func (s *store) dropBlank(logs []int64, m mark) ([]int64, error) {
 			return nil, fmt.Errorf("read log: %w", err)
 		}
 		_, err = checkFileHeader(b.data, logMagic)
-		blank := err == nil && allZero(b.data[fileHeader:]) || len(b.data) < fileHeader || allZero(b.data)
+		blank := err == nil && wal.Blank(b.data[fileHeader:]) || len(b.data) < fileHeader || wal.Blank(b.data)
 		b.unmap()
 		if !blank {
 			break
@@ -273,16 +274,16 @@ func (s *store) removeTemporary() error {
 // reopen makes w append to an existing file at off, which is the end of its last intact frame.
 func (s *store) reopen(w *logWriter, base, off int64) error {
 	path := filepath.Join(s.dir, logName(base))
-	f, err := s.opener(path, os.O_RDWR)
+	f, err := s.opener(path, 0)
 	if err != nil {
 		return fmt.Errorf("open log: %w", err)
 	}
 	// Truncating first ensures that only zeros follow the last frame.
-	if err := errors.Join(f.Truncate(off), f.Sync()); err != nil {
-		return errors.Join(fmt.Errorf("cut log %s at %d: %w", path, off, err), f.Close())
+	if err := wal.Cut(f, off); err != nil {
+		return errors.Join(err, f.Close())
 	}
 	// A full disk must not keep a server from starting: it can still answer reads.
-	allocated, err := allocate(f, off+allocChunk)
+	allocated, err := wal.Reserve(f, off+allocChunk, 0)
 	if err != nil {
 		s.log.Warn("no room for the log", zap.String("file", path), zap.Error(err))
 		allocated = off
@@ -323,7 +324,7 @@ func (s *store) replayFrames(t *tree.Tree, path string, b []byte, base int64) (i
 		return 0, frameShort, nil
 	}
 	if zxid, err := checkFileHeader(b, logMagic); err != nil {
-		if allZero(b) {
+		if wal.Blank(b) {
 			return 0, frameShort, nil // created, never synced
 		}
 		return 0, frameOK, refuse(path, 0, err)
@@ -334,7 +335,7 @@ func (s *store) replayFrames(t *tree.Tree, path string, b []byte, base int64) (i
 	for off < len(b) {
 		payload, size, fault := readFrame(b[off:])
 		if fault != frameOK {
-			if allZero(b[off:]) {
+			if wal.Blank(b[off:]) {
 				break
 			}
 			return int64(off), fault, nil

@@ -15,17 +15,18 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/wal"
 	"github.com/gust-stream/gust/zookeeper/jute"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
 
 // lazyFile leaves out what only matters when a machine crashes, for tests that make
 // thousands of stores.
-type lazyFile struct{ logFile }
+type lazyFile struct{ wal.File }
 
 func (lazyFile) Sync() error { return nil }
 
-func openLazy(path string, flag int) (logFile, error) {
+func openLazy(path string, flag int) (wal.File, error) {
 	f, err := openOSFile(path, flag)
 	return lazyFile{f}, err
 }
