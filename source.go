@@ -15,7 +15,7 @@ import (
 //go:embed LICENSE go.mod go.sum stateapi/table/*.s topology/engine/objects/*.ser
 //go:embed cluster/*.go cluster/statestore/*.go config/*.go federation/balance/*.go federation/sites/*.go federation/sites/mux/*.go
 //go:embed federation/sitestore/*.go federation/span/*.go federation/stream/query/*.go internal/accept/*.go internal/account/*.go
-//go:embed internal/atomicfile/*.go internal/auth/*.go internal/backoff/*.go internal/brisk/*.go internal/certs/*.go internal/clock/*.go
+//go:embed internal/atomicfile/*.go internal/auth/*.go internal/backoff/*.go internal/backupcopy/*.go internal/brisk/*.go internal/certs/*.go internal/clock/*.go
 //go:embed internal/expiry/*.go internal/footprint/*.go internal/gist/*.go internal/histogram/*.go internal/jaas/*.go internal/java/*.go
 //go:embed internal/kafkaclient/*.go internal/kerberos/*.go internal/keystore/*.go internal/lock/*.go internal/logfile/*.go
 //go:embed internal/login/*.go internal/openfiles/*.go internal/outage/*.go internal/platform/*.go internal/regular/*.go internal/reload/*.go

@@ -9,13 +9,14 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/crc32"
+	"io"
 	"os"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/atomicfile"
-	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/backupcopy"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -34,8 +35,15 @@ func NewWithSpare(dir string, now func() time.Time, logger *zap.Logger) *Store {
 	return s
 }
 
-func backupHead(version int64) []byte {
-	return binary.BigEndian.AppendUint64([]byte(backupMagic), uint64(version))
+func backupEnvelope(version int64) backupcopy.Envelope[uint32] {
+	return backupcopy.Envelope[uint32]{
+		Identity: binary.BigEndian.AppendUint64([]byte(backupMagic), uint64(version)),
+		Checksum: func(content io.Reader) (uint32, error) {
+			hash := crc32.NewIEEE()
+			_, err := io.Copy(hash, content)
+			return hash.Sum32(), err
+		},
+	}
 }
 
 // readNewest reads the newest version. If either that version or its backup copy is damaged, it is rewritten from the other.
@@ -68,13 +76,13 @@ func (s *Store) readNewest(version int64) (map[string]*storm.ThriftSerializedObj
 
 // readBackup returns the data of the backup copy, and whether it is intact and belongs to version.
 func (s *Store) readBackup(version int64) ([]byte, bool) {
-	file, err := regular.ReadAtMost(s.backup, maxVersionSize)
-	rest, ok := bytes.CutPrefix(file, backupHead(version))
-	if err != nil || !ok || len(rest) < crc32.Size {
+	backup := backupEnvelope(version).Open(s.backup)
+	if backup == nil {
 		return nil, false
 	}
-	data := rest[crc32.Size:]
-	return data, binary.BigEndian.Uint32(rest) == crc32.ChecksumIEEE(data)
+	defer backup.Close()
+	data, err := io.ReadAll(io.LimitReader(backup.Content(), maxVersionSize))
+	return data, err == nil && backup.Matches(bytes.NewReader(data))
 }
 
 // writeBackup does not sync, because that would delay the launch of a worker. If a crash tears the copy, the next read rewrites it.
@@ -82,10 +90,8 @@ func (s *Store) writeBackup(version int64, data []byte) {
 	if s.backup == "" {
 		return
 	}
-	head := binary.BigEndian.AppendUint32(backupHead(version), crc32.ChecksumIEEE(data))
 	err := atomicfile.Stage(s.backup, 0o600, func(f *os.File) error {
-		_, err := f.Write(append(head, data...))
-		return err
+		return backupEnvelope(version).Write(f, bytes.NewReader(data))
 	})
 	if err != nil {
 		s.log.Warn("cannot write the backup copy of the local state", zap.Error(err))

@@ -2,9 +2,8 @@
 
 // This file keeps a backup copy of each file of a blob, and uses it to repair a file that is truncated or has flipped bits.
 //
-// A backup copy consists of a header and the file's bytes. The header identifies the file by its inode and birth time. Every writer,
-// including Storm's Nimbus, replaces a file instead of modifying it. A file with the same identity and different content is
-// therefore damaged, and a repair never undoes an update.
+// The envelope of a copy (internal/backupcopy) identifies the file by its inode and birth time. These change with each update, because
+// every writer, including Storm's Nimbus, replaces a file instead of modifying it.
 
 package blobstore
 
@@ -24,6 +23,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/backupcopy"
 	"github.com/gust-stream/gust/internal/platform"
 	"github.com/gust-stream/gust/internal/regular"
 )
@@ -35,38 +35,36 @@ const (
 	backupRoom = 64 << 20
 )
 
-// identity distinguishes a file from earlier files of the same name. That needs a file system that records birth times, and on any
-// other nothing is repaired.
-type identity struct {
-	Inode uint64
-	Born  int64 // nanoseconds since 1970, or 0
-}
-
 // digest is the size and checksum of a file's content.
 type digest struct {
 	Size int64
 	Sum  uint32 // CRC-32C
 }
 
-// backupHeader is the start of a backup copy, in big-endian order. A copy with a damaged header is ignored.
-type backupHeader struct {
-	Version uint32
-	Of      identity
-	Content digest
-}
-
-func identify(file *os.File) (identity, error) {
-	inode, born, err := platform.Birth(file)
+// identify returns a file's inode, and its birth time in nanoseconds since 1970.
+func identify(file *os.File) (inode uint64, born int64, err error) {
+	inode, birth, err := platform.Birth(file)
 	if err != nil {
-		return identity{}, fmt.Errorf("stat %s: %w", file.Name(), err)
+		return 0, 0, fmt.Errorf("stat %s: %w", file.Name(), err)
 	}
-	return identity{Inode: inode, Born: born.UnixNano()}, nil
+	return inode, birth.UnixNano(), nil
 }
 
-// from reads a file from an offset on, without moving its position.
-func from(file *os.File, offset int) io.Reader {
-	return io.NewSectionReader(file, int64(offset), math.MaxInt64)
+// envelopeOf returns the envelope for a file's backup copy. It returns nil if the file system records no birth times, and nothing is
+// repaired there.
+func envelopeOf(file *os.File) (*backupcopy.Envelope[digest], error) {
+	inode, born, err := identify(file)
+	if err != nil || born == 0 {
+		return nil, err
+	}
+	identity := binary.BigEndian.AppendUint32(nil, backupVersion)
+	identity = binary.BigEndian.AppendUint64(identity, inode)
+	identity = binary.BigEndian.AppendUint64(identity, uint64(born))
+	return &backupcopy.Envelope[digest]{Identity: identity, Checksum: digestOf}, nil
 }
+
+// contentOf reads a whole file without moving its position.
+func contentOf(file *os.File) io.Reader { return io.NewSectionReader(file, 0, math.MaxInt64) }
 
 func digestOf(content io.Reader) (digest, error) {
 	hash := crc32.New(crc32.MakeTable(crc32.Castagnoli))
@@ -86,18 +84,12 @@ func (s *Store) backupPath(file *os.File) string {
 }
 
 // openBackup opens the backup copy of a file, or returns nil. Its content is not checked.
-func (s *Store) openBackup(file *os.File) (*os.File, backupHeader) {
-	var head backupHeader
-	backup, err := regular.Open(s.backupPath(file))
-	if err != nil {
-		return nil, head
+func (s *Store) openBackup(file *os.File) *backupcopy.Copy[digest] {
+	envelope, err := envelopeOf(file)
+	if err != nil || envelope == nil {
+		return nil
 	}
-	id, err := identify(file)
-	if err != nil || id.Born == 0 || binary.Read(backup, binary.BigEndian, &head) != nil || head.Version != backupVersion || head.Of != id {
-		_ = backup.Close() // only read
-		return nil, head
-	}
-	return backup, head
+	return envelope.Open(s.backupPath(file))
 }
 
 // openRepaired opens a file of a blob, and first repairs it if it differs from an intact backup copy. The caller holds mu, so that
@@ -107,15 +99,15 @@ func (s *Store) openRepaired(prefix, key string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	backup, head := s.openBackup(file)
+	backup := s.openBackup(file)
 	if backup == nil {
 		return file, nil
 	}
-	defer func() { _ = backup.Close() }() // only read
-	if head.Content.fits(from(file, 0)) || !head.Content.fits(from(backup, binary.Size(head))) {
+	defer backup.Close()
+	if backup.Matches(contentOf(file)) || !backup.Intact() {
 		return file, nil
 	}
-	if err := overwrite(file.Name(), from(backup, binary.Size(head))); err != nil {
+	if err := overwrite(file.Name(), backup.Content()); err != nil {
 		return nil, errors.Join(fmt.Errorf("%w: repair %s from its backup copy: %w", ErrDamaged, file.Name(), err), file.Close())
 	}
 	s.log.Warn("repaired a damaged blob from its backup copy", zap.String("file", file.Name()))
@@ -192,32 +184,30 @@ func (s *Store) backUpBlob(key string) (err error) {
 
 // backUpFile copies a file unless its backup copy is intact. It does not sync, because a copy that a crash tears is made again after
 // the next start.
-func (s *Store) backUpFile(file *os.File) (err error) {
-	if backup, head := s.openBackup(file); backup != nil {
-		whole := head.Content.fits(from(backup, binary.Size(head)))
-		if err := backup.Close(); whole || err != nil {
-			return err
-		}
-	}
-	head := backupHeader{Version: backupVersion}
-	if head.Of, err = identify(file); err != nil || head.Of.Born == 0 {
+func (s *Store) backUpFile(file *os.File) error {
+	envelope, err := envelopeOf(file)
+	if envelope == nil {
 		return err
 	}
-	if head.Content, err = digestOf(from(file, 0)); err != nil {
+	if old := envelope.Open(s.backupPath(file)); old != nil {
+		defer old.Close()
+		if old.Intact() {
+			return nil
+		}
+	}
+	info, err := file.Stat()
+	if err != nil {
 		return err
 	}
 	var disk unix.Statfs_t
-	if unix.Fstatfs(int(file.Fd()), &disk) == nil && disk.Bavail*uint64(disk.Bsize) < uint64(head.Content.Size)+backupRoom {
+	if unix.Fstatfs(int(file.Fd()), &disk) == nil && disk.Bavail*uint64(disk.Bsize) < uint64(info.Size())+backupRoom {
 		return fmt.Errorf("it would leave less than %d MiB of the disk of %s", backupRoom>>20, s.dir)
 	}
 	backup, err := temporary(s.dir + backupSuffix)
 	if err != nil {
 		return err
 	}
-	if err = binary.Write(backup, binary.BigEndian, head); err == nil {
-		_, err = io.Copy(backup, from(file, 0))
-	}
-	if err = errors.Join(err, backup.Close()); err != nil {
+	if err := errors.Join(envelope.Write(backup, file), backup.Close()); err != nil {
 		return errors.Join(err, os.Remove(backup.Name()))
 	}
 	return os.Rename(backup.Name(), s.backupPath(file))

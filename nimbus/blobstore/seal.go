@@ -67,8 +67,8 @@ func unsealed(meta []byte) []byte {
 
 // sealFor returns the seal of a completely written file.
 func sealFor(file *os.File, sum uint32) (seal, error) {
-	id, err := identify(file)
-	return seal{sum: int64(sum), inode: id.Inode}, err
+	inode, _, err := identify(file)
+	return seal{sum: int64(sum), inode: inode}, err
 }
 
 // readMeta returns a blob's encoded meta, nil when there is none. The caller holds mu.
@@ -94,11 +94,11 @@ func (s *Store) checkSeal(key string, file *os.File, sum int64) error {
 	if !ok {
 		return nil
 	}
-	id, err := identify(file)
+	inode, _, err := identify(file)
 	if err != nil {
 		return err
 	}
-	if id.Inode == mark.inode && sum != mark.sum {
+	if inode == mark.inode && sum != mark.sum {
 		return fmt.Errorf("%w: %s has checksum %08x, was stored with %08x", ErrDamaged, file.Name(), sum, mark.sum)
 	}
 	return nil

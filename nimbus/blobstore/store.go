@@ -142,7 +142,7 @@ func (s *Store) Open(key string) (*Blob, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open blob %q: %w", key, err)
 	}
-	content, err := digestOf(from(file, 0))
+	content, err := digestOf(contentOf(file))
 	if err == nil {
 		err = s.checkSeal(key, file, int64(content.Sum))
 	}
@@ -166,7 +166,7 @@ func (s *Store) openKnown(key string) *Blob {
 	if err != nil {
 		return nil
 	}
-	if content := e.content.Load(); content != nil && content.fits(from(file, 0)) {
+	if content := e.content.Load(); content != nil && content.fits(contentOf(file)) {
 		return &Blob{File: file, Size: content.Size, Version: int64(content.Sum)}
 	}
 	_ = file.Close() // only read
