@@ -28,7 +28,7 @@ func readPage(t *testing.T, name string) *page {
 		switch block[1] {
 		case "sh":
 			p.blocks = append(p.blocks, block[2])
-		case "go", "python", "yaml", "text":
+		case "go", "python", "yaml", "ini", "text":
 		default:
 			t.Errorf("%s: mark this block as sh if it has commands, or else with its language:\n%s", name, block[2])
 		}
