@@ -7,6 +7,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"strings"
 )
 
 // FaultError is one value that a check refused. Its text is what Storm says, to the letter, so that a client cannot tell the
@@ -171,7 +172,7 @@ func (r *refuser) check(c check, name string, v any) bool {
 
 // validator runs one of Storm's validator classes by name, as the custom checks list them.
 func (r *refuser) validator(class, name string, v any) bool {
-	switch class[lastDollar(class)+1:] {
+	switch simpleName(class) {
 	case "StringValidator":
 		return r.str(name, nil, v)
 	case "IntegerValidator":
@@ -209,12 +210,5 @@ func (r *refuser) validator(class, name string, v any) bool {
 	}
 }
 
-// lastDollar finds where the simple name of a nested Java class begins; -1 if the class is not nested.
-func lastDollar(class string) int {
-	for i := len(class) - 1; i >= 0; i-- {
-		if class[i] == '$' {
-			return i
-		}
-	}
-	return -1
-}
+// simpleName returns the name of a nested Java class without that of its outer class.
+func simpleName(class string) string { return class[strings.LastIndexByte(class, '$')+1:] }

@@ -165,15 +165,9 @@ func (r *refuser) pacemakerAuth(name string, v any) bool {
 // implements checks that a value names a class of Storm that implements an interface. We load no class: the table knows those of
 // Storm's JARs, and a plug-in of the user's is unknown to it, which Storm's Nimbus without that plug-in would say as well.
 func (r *refuser) implements(name, want string, v any) bool {
-	if v == nil {
-		return true
-	}
-	if !r.simple(name, "java.lang.String", v) {
-		return false
-	}
 	class, ok := v.(string)
-	if !ok { // simple has refused it
-		return false
+	if !ok {
+		return r.simple(name, "java.lang.String", v) // only null passes
 	}
 	if slices.Contains(knownClasses[want], class) {
 		return true

@@ -60,14 +60,11 @@ func (r *refuser) mapping(name string, v any, key, value nested) bool {
 }
 
 func (r *refuser) noDuplicates(name string, v any) bool {
-	if v == nil {
-		return true
-	}
 	if !r.simple(name, "java.lang.Iterable", v) {
 		return false
 	}
 	seen := map[string]bool{}
-	list, _ := v.([]any) // simple has seen to it
+	list, _ := v.([]any) // simple has let only that or null pass
 	for _, e := range list {
 		// As JSON two values are the same text just when Java calls them equal: 1 and 1.0 and "1" differ.
 		id, err := valueJSON(name, e)
@@ -83,13 +80,10 @@ func (r *refuser) noDuplicates(name string, v any) bool {
 }
 
 func (r *refuser) listCustom(name string, validators []string, v any) bool {
-	if v == nil {
-		return true
-	}
 	if !r.simple(name, "java.lang.Iterable", v) {
 		return false
 	}
-	list, _ := v.([]any) // simple has seen to it
+	list, _ := v.([]any) // simple has let only that or null pass
 	for _, e := range list {
 		for _, class := range validators {
 			if !r.validator(class, name+" list entry", e) {
@@ -101,13 +95,10 @@ func (r *refuser) listCustom(name string, validators []string, v any) bool {
 }
 
 func (r *refuser) mapCustom(name string, keys, values []string, v any) bool {
-	if v == nil {
-		return true
-	}
 	if !r.simple(name, "java.util.Map", v) {
 		return false
 	}
-	m, _ := v.(map[string]any) // simple has seen to it
+	m, _ := v.(map[string]any) // simple has let only that or null pass
 	for _, k := range r.keys(m) {
 		for _, class := range keys {
 			if !r.validator(class, name+" Map key", k) {
@@ -132,7 +123,7 @@ func (r *refuser) exactlyOne(name string, validators []string, v any) bool {
 	faults := map[string]*FaultError{}
 	for _, class := range validators {
 		try := refuser{dialect: r.dialect, key: r.key}
-		if try.validator(class, name+" "+class[lastDollar(class)+1:]+" value", v); try.fault == nil {
+		if try.validator(class, name+" "+simpleName(class)+" value", v); try.fault == nil {
 			passed = append(passed, class)
 		} else {
 			faults[class] = try.fault
@@ -205,7 +196,7 @@ func (r *refuser) entries(name string, v any, keys ...string) (map[string]any, b
 	if !r.simple(name, "java.util.Map", v) {
 		return nil, false
 	}
-	m, _ := v.(map[string]any) // simple has seen to it
+	m, _ := v.(map[string]any) // simple has let only that or null pass
 	for _, k := range keys {
 		if _, ok := m[k]; !ok {
 			return nil, r.refuse("Field %s must have map entry with key: %s", name, k)

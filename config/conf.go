@@ -29,27 +29,15 @@ func (c Conf) Clone() Conf {
 	if c == nil {
 		return nil
 	}
-	return Conf(cloneMap(c))
-}
-
-func cloneMap(m map[string]any) map[string]any {
-	out := make(map[string]any, len(m))
-	for k, v := range m {
-		out[k] = cloneValue(v)
-	}
-	return out
+	return convertMap(c, cloneValue)
 }
 
 func cloneValue(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
-		return cloneMap(v)
+		return convertMap(v, cloneValue)
 	case []any:
-		out := make([]any, len(v))
-		for i, e := range v {
-			out[i] = cloneValue(e)
-		}
-		return out
+		return convertList(v, cloneValue)
 	default:
 		return v
 	}
@@ -68,11 +56,7 @@ func (c Conf) Keys() []string {
 // Normalize returns a copy of conf in which every value has one of the types of [Conf], so that one built by hand (with int, or
 // []string) compares and validates like one that was read. A value of another type is kept as it is; [Conf.JSON] refuses it.
 func Normalize(conf map[string]any) Conf {
-	out := make(Conf, len(conf))
-	for k, v := range conf {
-		out[k] = normalizeValue(v)
-	}
-	return out
+	return convertMap(conf, normalizeValue)
 }
 
 func normalizeValue(v any) any {
@@ -99,36 +83,36 @@ func normalizeValue(v any) any {
 		}
 		return v
 	case []string:
-		return normalizeList(v)
+		return convertList(v, normalizeValue)
 	case []int:
-		return normalizeList(v)
+		return convertList(v, normalizeValue)
 	case []int64:
-		return normalizeList(v)
+		return convertList(v, normalizeValue)
 	case []any:
-		return normalizeList(v)
+		return convertList(v, normalizeValue)
 	case map[string]string:
-		return normalizeMap(v)
+		return convertMap(v, normalizeValue)
 	case Conf:
-		return normalizeMap(v)
+		return convertMap(v, normalizeValue)
 	case map[string]any:
-		return normalizeMap(v)
+		return convertMap(v, normalizeValue)
 	default:
 		return v
 	}
 }
 
-func normalizeList[T any](in []T) []any {
+func convertList[T any](in []T, convert func(any) any) []any {
 	out := make([]any, len(in))
 	for i, e := range in {
-		out[i] = normalizeValue(e)
+		out[i] = convert(e)
 	}
 	return out
 }
 
-func normalizeMap[T any](in map[string]T) map[string]any {
+func convertMap[T any](in map[string]T, convert func(any) any) map[string]any {
 	out := make(map[string]any, len(in))
 	for k, e := range in {
-		out[k] = normalizeValue(e)
+		out[k] = convert(e)
 	}
 	return out
 }

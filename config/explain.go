@@ -85,7 +85,7 @@ func (r rule) explain(key string, conf Conf) Explanation {
 	case r.action == actionWarn:
 		return Explanation{Effect: EffectLimited, Reason: r.reason}
 	case r.action == actionRefuse:
-	case slices.Contains(conf.Strings(GustUnenforcedKeys), key):
+	case Unenforced(conf, key):
 		return Explanation{Effect: EffectUnenforced, Reason: r.reason}
 	default:
 		refusal.Effect = EffectProtection

@@ -56,6 +56,9 @@ func (d dialect) class(v any) string {
 	}
 }
 
+// JavaText returns a value of a [Conf] as Java prints it when it has been read from storm.yaml.
+func JavaText(value any) string { return fromYAML.text(value) }
+
 // text is the Java toString of a value.
 func (d dialect) text(v any) string {
 	switch v := v.(type) {

@@ -13,8 +13,7 @@ import (
 // commas may be left over, and text after a closed value is ignored. False if even that gives no value.
 func parseLenient(text string) (any, bool) {
 	p := lenient{text: text}
-	v, ok := p.value("", 0)
-	return v, ok
+	return p.value("", 0)
 }
 
 // lenient is a reader over text; at is the position of the next byte.
@@ -129,10 +128,8 @@ func (p *lenient) key(first byte) (string, bool) {
 func (p *lenient) bare(stops string) string {
 	rest := p.text[p.at:]
 	end := len(rest)
-	if stops != "" {
-		if i := strings.IndexAny(rest, stops); i >= 0 {
-			end = i
-		}
+	if i := strings.IndexAny(rest, stops); i >= 0 {
+		end = i
 	}
 	p.at += end
 	return strings.TrimRight(rest[:end], " \t\r\n")

@@ -5,6 +5,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -61,8 +62,8 @@ func Load(o Options) (Conf, Sources, error) {
 		env = func(string) string { return "" }
 	}
 	src := Sources{Of: map[string]string{}}
-	src.StormHome = firstOf(o.StormHome, env("STORM_HOME"))
-	src.ConfDir = firstOf(o.ConfDir, env("STORM_CONF_DIR"))
+	src.StormHome = cmp.Or(o.StormHome, env("STORM_HOME"))
+	src.ConfDir = cmp.Or(o.ConfDir, env("STORM_CONF_DIR"))
 	if src.ConfDir == "" && src.StormHome != "" && !o.IgnoreHomeConf {
 		src.ConfDir = filepath.Join(src.StormHome, "conf")
 	}
@@ -71,7 +72,7 @@ func Load(o Options) (Conf, Sources, error) {
 		return nil, src, err
 	}
 	defaults := conf
-	for _, path := range confFiles(firstOf(o.ConfFile, env("STORM_CONF_FILE")), src.ConfDir, o.Files) {
+	for _, path := range confFiles(cmp.Or(o.ConfFile, env("STORM_CONF_FILE")), src.ConfDir, o.Files) {
 		over, err := readYAMLFile(path, &src)
 		if err != nil {
 			return nil, src, err
@@ -186,13 +187,4 @@ func readYAMLFile(path string, src *Sources) (Conf, error) {
 		src.Warnings = append(src.Warnings, fmt.Sprintf("%s: %v", path, warning))
 	}
 	return conf, nil
-}
-
-func firstOf(values ...string) string {
-	for _, v := range values {
-		if v != "" {
-			return v
-		}
-	}
-	return ""
 }

@@ -87,11 +87,7 @@ func redactValue(v any) any {
 	case map[string]any:
 		return redactMap(v)
 	case []any:
-		out := make([]any, len(v))
-		for i, e := range v {
-			out[i] = redactValue(e)
-		}
-		return out
+		return convertList(v, redactValue)
 	case string:
 		return redactText(v)
 	default:

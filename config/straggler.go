@@ -20,15 +20,11 @@ const (
 // same.
 func ParseStragglerPolicy(value any) (StragglerPolicy, error) {
 	switch value {
-	case nil:
-		return ReportStragglers, nil
-	case false:
-		return IgnoreStragglers, nil
-	case string(ReportStragglers):
+	case nil, string(ReportStragglers):
 		return ReportStragglers, nil
 	case string(MoveStragglers):
 		return MoveStragglers, nil
-	case string(IgnoreStragglers):
+	case false, string(IgnoreStragglers):
 		return IgnoreStragglers, nil
 	default:
 		return ReportStragglers, fmt.Errorf("%s is '%v'; it must be %s, %s or %s", GustStragglerPolicy, value, ReportStragglers, MoveStragglers, IgnoreStragglers)

@@ -88,7 +88,6 @@ func Unsupported(conf Conf, daemons Daemon) error {
 
 func applyRules(conf Conf, daemons Daemon) (warnings []string, err error) {
 	var errs []error
-	unenforced := conf.Strings(GustUnenforcedKeys)
 	for _, r := range rules {
 		key := r.keyIn(conf)
 		if r.by&daemons == 0 {
@@ -96,12 +95,12 @@ func applyRules(conf Conf, daemons Daemon) (warnings []string, err error) {
 		}
 		what, applies := r.match(key, conf)
 		switch {
-		case !applies, r.action == actionEnforce && !slices.Contains(unenforced, key):
+		case !applies, r.action == actionEnforce && !Unenforced(conf, key):
 		case r.action == actionWarn:
 			warnings = append(warnings, fmt.Sprintf("%s: %s", key, r.reason))
 		case r.action == actionRefuse:
 			errs = append(errs, r.refusal(key, what))
-		case slices.Contains(unenforced, key):
+		case Unenforced(conf, key):
 			warnings = append(warnings, fmt.Sprintf("%s is not enforced, as %s allows: %s", key, GustUnenforcedKeys, r.reason))
 		default:
 			errs = append(errs, fmt.Errorf("%w. To start without it, add %s to the list %s", r.refusal(key, what), key, GustUnenforcedKeys))

@@ -5,6 +5,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 )
@@ -44,16 +45,7 @@ func (s *keySpec) is(name string) bool {
 
 // lookup finds a key's row.
 func lookup(key string) (*keySpec, bool) {
-	i, ok := sort.Find(len(keyIndex), func(i int) int {
-		switch k := keyTable[keyIndex[i]].key; {
-		case key < k:
-			return -1
-		case key > k:
-			return 1
-		default:
-			return 0
-		}
-	})
+	i, ok := sort.Find(len(keyIndex), func(i int) int { return cmp.Compare(key, keyTable[keyIndex[i]].key) })
 	if !ok {
 		return nil, false
 	}

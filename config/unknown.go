@@ -34,7 +34,7 @@ func unknownKeys(conf Conf, all bool) []string {
 	}
 	var out []string
 	for _, key := range conf.Keys() {
-		if _, known := lookup(key); known || key == StormHome {
+		if KnownKey(key) {
 			continue
 		}
 		word, _, dotted := strings.Cut(key, ".")

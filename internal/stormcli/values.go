@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file prints conf values as Storm's commands do, and reads the values that they take.
+// This file prints conf values as Storm's commands do, and reads the values that they take and the conf of a running topology.
 
 package stormcli
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -12,42 +13,30 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/java"
+	"github.com/gust-stream/gust/thrift/storm"
 )
 
 // ConfValue formats a value as "storm localconfvalue" does. The elements of a list are separated by spaces, so that a shell can
 // iterate over them. Everything else is in Java's notation.
 func ConfValue(value any) string {
-	if list, ok := value.([]any); ok {
-		return javaList(list, " ")
+	list, ok := value.([]any)
+	if !ok {
+		return config.JavaText(value)
 	}
-	return javaText(value)
-}
-
-func javaText(value any) string {
-	switch value := value.(type) {
-	case nil:
-		return "null"
-	case float64:
-		return java.Double(value)
-	case []any:
-		return "[" + javaList(value, ", ") + "]"
-	case map[string]any:
-		var entries []string
-		for _, key := range slices.Sorted(maps.Keys(value)) {
-			entries = append(entries, key+"="+javaText(value[key]))
-		}
-		return "{" + strings.Join(entries, ", ") + "}"
-	}
-	return fmt.Sprint(value)
-}
-
-func javaList(list []any, separator string) string {
 	texts := make([]string, len(list))
 	for i, element := range list {
-		texts[i] = javaText(element)
+		texts[i] = config.JavaText(element)
 	}
-	return strings.Join(texts, separator)
+	return strings.Join(texts, " ")
+}
+
+// TopologyConf asks Nimbus for the conf of the topology with an id.
+func TopologyConf(ctx context.Context, nimbus storm.Nimbus, id string) (config.Conf, error) {
+	text, err := nimbus.GetTopologyConf(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return config.ParseJSON([]byte(text))
 }
 
 // RebalanceConf returns the changes to a topology's conf that "storm rebalance" asks for: the JSON objects of -t, and over them the
