@@ -16,6 +16,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/java"
 )
 
 const allTime = ":all-time"
@@ -33,15 +34,7 @@ type object = map[string]any
 // double is a number as Java prints it, 128.0 and 1.0E7: some readers take 128 for another type.
 type double float64
 
-func (d double) String() string {
-	f := float64(d)
-	if size := math.Abs(f); size == 0 || size >= 1e-3 && size < 1e7 {
-		return withPoint(strconv.FormatFloat(f, 'f', -1, 64))
-	}
-	digits, exponent, _ := strings.Cut(strconv.FormatFloat(f, 'e', -1, 64), "e")
-	n, _ := strconv.Atoi(exponent) // there is none only where f is no number
-	return withPoint(digits) + "E" + strconv.Itoa(n)
-}
+func (d double) String() string { return java.Double(float64(d)) }
 
 // MarshalJSON writes null for what JSON has no number for.
 func (d double) MarshalJSON() ([]byte, error) {
@@ -49,13 +42,6 @@ func (d double) MarshalJSON() ([]byte, error) {
 		return []byte("null"), nil
 	}
 	return []byte(d.String()), nil
-}
-
-func withPoint(digits string) string {
-	if strings.Contains(digits, ".") {
-		return digits
-	}
-	return digits + ".0"
 }
 
 // fixed has three decimals. Java rounds the shortest decimal form, and a half away from zero.
