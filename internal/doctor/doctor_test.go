@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -104,7 +105,7 @@ func TestSmallAndFullFileSystems(t *testing.T) {
 	want(t, checkDirectories(in)[0], Blocks, "the disk is full")
 	gone := errors.New("read-only file system")
 	want(t, judgeSharedMemory(in.Conf, dir, space{}, gone), Differs, "Mount a tmpfs")
-	want(t, judgeSharedMemory(config.Conf{config.TopologyStateProvider: stateProvider}, dir, space{}, gone), Blocks, "Mount a tmpfs")
+	want(t, judgeSharedMemory(config.Conf{config.TopologyStateProvider: stormcli.GustProvider}, dir, space{}, gone), Blocks, "Mount a tmpfs")
 }
 
 func TestZookeeperNeedsAMajority(t *testing.T) {

@@ -18,11 +18,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormhome"
 )
-
-// stateProvider is the class that keeps the state of Java bolts in a supervisor.
-const stateProvider = "io.github.guststream.state.KeyValueStateProvider"
 
 // checkRuntime judges the Storm home and Java. needsJava says that a running topology has Java components.
 func checkRuntime(in Input, java stormhome.Java, noJava error, needsJava bool) []Finding {
@@ -54,7 +52,7 @@ func checkRuntime(in Input, java stormhome.Java, noJava error, needsJava bool) [
 		return []Finding{home, {Local, "Java", Unchecked, java.Path + " does not report its version", ""}}
 	}
 	runs := Finding{Area: Local, Subject: "Java", Verdict: Works, Detail: fmt.Sprintf("Java %d at %s", java.Major, java.Path)}
-	if java.Major < 17 && in.Conf.String(config.TopologyStateProvider, "") == stateProvider {
+	if java.Major < 17 && in.Conf.String(config.TopologyStateProvider, "") == stormcli.GustProvider {
 		runs.note(Blocks, "gust's state provider needs Java 17", "Install Java 17 or newer, or set JAVA_HOME to one.")
 	}
 	return []Finding{home, runs}
@@ -159,7 +157,7 @@ func judgeSharedMemory(conf config.Conf, dir string, s space, err error) Finding
 	f := Finding{Area: Local, Subject: "shared memory", Verdict: Works}
 	if err != nil {
 		verdict := Differs
-		if conf.String(config.TopologyStateProvider, "") == stateProvider {
+		if conf.String(config.TopologyStateProvider, "") == stormcli.GustProvider {
 			verdict = Blocks
 		}
 		f.note(verdict, fmt.Sprintf("keyed state cannot be kept in %s: %v", dir, err), "Mount a tmpfs there, or set "+config.GustStateDir+" to a directory on one.")

@@ -100,7 +100,7 @@ func (s snapshot) noteComponents(f *Finding, t running, in Input) (usesJava bool
 	}
 	conf := config.Merge(in.Conf, t.conf)
 	if t.system.Spouts[topology.CheckpointID] != nil && conf.String(config.TopologyStateProvider, "") == "" {
-		f.note(Works, "its stateful bolts lose their state with a worker, as in Storm; "+config.TopologyStateProvider+": "+stateProvider+" keeps it", "")
+		f.note(Works, "its stateful bolts lose their state with a worker, as in Storm; "+config.TopologyStateProvider+": "+stormcli.GustProvider+" keeps it", "")
 	}
 	plan, err := engine.Decide(engine.Input{Conf: conf, Topology: t.system, Homes: []string{in.Sources.StormVersion}})
 	if err != nil {
