@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 )
 
 // ServerClasspath returns the class path that includes storm-server. With daemon it also has the plug-ins that only daemons get:
@@ -31,12 +30,9 @@ func ServerClasspath(home string, daemon bool) ([]string, error) {
 
 // Jars lists the JARs of a directory by name. A directory that cannot be read has none, as for the JVM.
 func Jars(dir string) []string {
-	entries, _ := os.ReadDir(dir)
-	var jars []string
-	for _, entry := range entries {
-		if strings.HasSuffix(entry.Name(), ".jar") {
-			jars = append(jars, filepath.Join(dir, entry.Name()))
-		}
+	jars := jarsIn(dir)
+	for i, name := range jars {
+		jars[i] = filepath.Join(dir, name)
 	}
 	return jars
 }

@@ -162,7 +162,7 @@ func (r Request) download(ctx context.Context, work string, libraries []library,
 	if r.AnyJava {
 		user, least = "Maven", 8
 	}
-	if _, err := findJava(ctx, user, least); err != nil {
+	if _, err := javaIn(ctx, os.Getenv("JAVA_HOME"), user, least); err != nil {
 		return nil, err
 	}
 	command, err := exec.LookPath("mvn")

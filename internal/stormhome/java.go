@@ -39,16 +39,12 @@ func MinJava(stormVersion string) int {
 // FindJava returns the Java of $JAVA_HOME, or else of the PATH, as Storm chooses it. The error says why that one cannot
 // run a Storm release, and what to do.
 func FindJava(ctx context.Context, stormVersion string) (Java, error) {
-	return findJava(ctx, "Storm "+stormVersion, MinJava(stormVersion))
+	return JavaIn(ctx, os.Getenv("JAVA_HOME"), stormVersion)
 }
 
 // JavaIn is FindJava with a directory in place of $JAVA_HOME.
 func JavaIn(ctx context.Context, home, stormVersion string) (Java, error) {
 	return javaIn(ctx, home, "Storm "+stormVersion, MinJava(stormVersion))
-}
-
-func findJava(ctx context.Context, user string, least int) (Java, error) {
-	return javaIn(ctx, os.Getenv("JAVA_HOME"), user, least)
 }
 
 func javaIn(ctx context.Context, home, user string, least int) (Java, error) {
