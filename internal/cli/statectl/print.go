@@ -5,8 +5,8 @@
 package statectl
 
 import (
+	"bufio"
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -45,10 +45,11 @@ type Task struct {
 	Host   string            `json:"host,omitempty"`
 }
 
-func taskOf(i *wire.Info) Task {
+func taskOf(i *stateops.Detail) Task {
 	t := Task{
 		Topology: i.Topology, Owner: i.Owner, Component: i.Component, Task: i.Task, Tasks: i.Tasks, Shards: i.Shards, Encoder: i.Encoder,
 		Entries: i.Entries, Bytes: i.Bytes, Commit: i.Commit, Applied: i.Applied, Opened: i.Opened, Connected: i.Connected, Damage: i.Damage,
+		Copies: i.Copies, Node: i.Node, Host: i.Host,
 	}
 	if i.Prepared {
 		t.Prepared = &i.TxID
@@ -56,14 +57,15 @@ func taskOf(i *wire.Info) Task {
 	return t
 }
 
-// printf is fmt.Fprintf for arguments that users have chosen, which must not control the terminal.
-func printf(out io.Writer, format string, args ...any) (int, error) {
+// printf is fmt.Fprintf for arguments that users have chosen, which must not control the terminal. out must be a buffer
+// whose Flush reports errors.
+func printf(out io.Writer, format string, args ...any) {
 	for i := range args {
 		if text, ok := args[i].(string); ok {
 			args[i] = termtext.Harmless(text)
 		}
 	}
-	return fmt.Fprintf(out, format, args...)
+	fmt.Fprintf(out, format, args...)
 }
 
 // PrintSummary prints what the supervisors have reported, with one line for each component and supervisor.
@@ -72,7 +74,7 @@ func PrintSummary(out io.Writer, lines []stateview.Line, asJSON bool) error {
 		return termtext.PrintJSON(out, lines)
 	}
 	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	_, err := fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASKS HERE\tENTRIES\tMEMORY\tOPENED\tREPLICAS\tHOST\tNODE")
+	fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASKS HERE\tENTRIES\tMEMORY\tOPENED\tREPLICAS\tHOST\tNODE")
 	for i := range lines {
 		l := &lines[i]
 		opened := "-"
@@ -87,24 +89,19 @@ func PrintSummary(out io.Writer, lines []stateview.Line, asJSON bool) error {
 		if l.Down {
 			host += " (down)"
 		}
-		_, e := printf(table, "%s\t%s\t%s\t%d of %d\t%d\t%s\t%s\t%s\t%s\t%s\n", l.Topology, l.Owner, l.Component, len(l.Here), l.Tasks, l.Entries,
+		printf(table, "%s\t%s\t%s\t%d of %d\t%d\t%s\t%s\t%s\t%s\t%s\n", l.Topology, l.Owner, l.Component, len(l.Here), l.Tasks, l.Entries,
 			termtext.Bytes(l.Bytes), opened, replicas, host, cmp.Or(l.Node, "-"))
-		err = errors.Join(err, e)
 	}
-	return errors.Join(err, table.Flush())
+	return table.Flush()
 }
 
 // PrintTasks prints one line for each state of a state server.
 func PrintTasks(out io.Writer, infos []wire.Info, asJSON bool) error {
 	if asJSON {
-		tasks := make([]Task, 0, len(infos))
-		for i := range infos {
-			tasks = append(tasks, taskOf(&infos[i]))
-		}
-		return termtext.PrintJSON(out, tasks)
+		return Show(out, Details(infos, nil), asJSON)
 	}
 	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	_, err := fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASK\tENTRIES\tMEMORY\tCOMMIT\tOPENED\tSTATUS")
+	fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASK\tENTRIES\tMEMORY\tCOMMIT\tOPENED\tSTATUS")
 	for i := range infos {
 		n := &infos[i]
 		status := "closed"
@@ -117,11 +114,10 @@ func PrintTasks(out io.Writer, infos []wire.Info, asJSON bool) error {
 		if n.Damage != "" {
 			status = "damaged: " + n.Damage
 		}
-		_, e := printf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%d\t%s\t%s\n", n.Topology, n.Owner, n.Component, n.Task, n.Entries, termtext.Bytes(n.Bytes),
+		printf(table, "%s\t%s\t%s\t%d\t%d\t%s\t%d\t%s\t%s\n", n.Topology, n.Owner, n.Component, n.Task, n.Entries, termtext.Bytes(n.Bytes),
 			n.Commit, termtext.Time(n.Opened), status)
-		err = errors.Join(err, e)
 	}
-	return errors.Join(err, table.Flush())
+	return table.Flush()
 }
 
 // Details adds the replicas to the states that have a replica-set record.
@@ -141,45 +137,36 @@ func Show(out io.Writer, details []stateops.Detail, asJSON bool) error {
 	if asJSON {
 		tasks := make([]Task, len(details))
 		for i := range details {
-			d := &details[i]
-			tasks[i] = taskOf(&d.Info)
-			tasks[i].Copies, tasks[i].Node, tasks[i].Host = d.Copies, d.Node, d.Host
+			tasks[i] = taskOf(&details[i])
 		}
 		return termtext.PrintJSON(out, tasks)
 	}
-	var err error
+	w := bufio.NewWriter(out)
 	for i := range details {
-		d := &details[i]
-		err = errors.Join(err, showState(out, &d.Info))
-		if d.Node != "" {
-			_, e := printf(out, "  on %s, supervisor %s\n", d.Host, d.Node)
-			err = errors.Join(err, e)
-		}
-		if c := d.Copies; c != nil {
-			_, e := fmt.Fprintf(out, "  replicas: %s\n", describeReplicas(c))
-			for _, node := range slices.Sorted(maps.Keys(c.Nodes)) {
-				_, more := fmt.Fprintf(out, "    %d of %d shards on %s\n", c.Nodes[node], d.Shards, node)
-				e = errors.Join(e, more)
-			}
-			err = errors.Join(err, e)
-		}
+		showState(w, &details[i])
 	}
-	return err
+	return w.Flush()
 }
 
-func showState(out io.Writer, n *wire.Info) error {
-	_, err := printf(out, "task %d of %s, topology %s of %s\n  tasks %d, shards %d, encoder %s\n  entries %d, memory %s\n"+
+func showState(out io.Writer, n *stateops.Detail) {
+	printf(out, "task %d of %s, topology %s of %s\n  tasks %d, shards %d, encoder %s\n  entries %d, memory %s\n"+
 		"  commit %d, in the table up to %d, session %x, opened %s\n", n.Task, n.Component, n.Topology, n.Owner, n.Tasks, n.Shards, n.Encoder, n.Entries,
 		termtext.Bytes(n.Bytes), n.Commit, n.Applied, n.Session, termtext.Time(n.Opened))
 	if n.Prepared {
-		_, e := fmt.Fprintf(out, "  prepared and not committed: txid %d\n", n.TxID)
-		err = errors.Join(err, e)
+		fmt.Fprintf(out, "  prepared and not committed: txid %d\n", n.TxID)
 	}
 	if n.Damage != "" {
-		_, e := printf(out, "  damaged: %s\n", n.Damage)
-		err = errors.Join(err, e)
+		printf(out, "  damaged: %s\n", n.Damage)
 	}
-	return err
+	if n.Node != "" {
+		printf(out, "  on %s, supervisor %s\n", n.Host, n.Node)
+	}
+	if c := n.Copies; c != nil {
+		fmt.Fprintf(out, "  replicas: %s\n", describeReplicas(c))
+		for _, node := range slices.Sorted(maps.Keys(c.Nodes)) {
+			fmt.Fprintf(out, "    %d of %d shards on %s\n", c.Nodes[node], n.Shards, node)
+		}
+	}
 }
 
 // PrintConflicts prints one line for each holder of each conflicting history.
@@ -189,7 +176,7 @@ func PrintConflicts(out io.Writer, all []stateview.Conflict) error {
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	_, err := fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASK\tKEEP\tHISTORY\tROLE\tENTRIES\tOPENED\tHOST\tNODE")
+	fmt.Fprintln(table, "TOPOLOGY\tOWNER\tCOMPONENT\tTASK\tKEEP\tHISTORY\tROLE\tENTRIES\tOPENED\tHOST\tNODE")
 	for _, c := range all {
 		for _, h := range c.Holders {
 			which, entries, opened := stateview.KeepOther, "-", "-"
@@ -199,10 +186,9 @@ func PrintConflicts(out io.Writer, all []stateview.Conflict) error {
 			if h.Opened > 0 {
 				entries, opened = strconv.FormatUint(h.Entries, 10), termtext.Time(h.Opened)
 			}
-			_, e := printf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
+			printf(table, "%s\t%s\t%s\t%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n",
 				c.Topology, c.Owner, c.Component, c.Task, which, h.History, h.Role, entries, opened, h.Host, h.Node)
-			err = errors.Join(err, e)
 		}
 	}
-	return errors.Join(err, table.Flush())
+	return table.Flush()
 }
