@@ -53,8 +53,7 @@ BOLT.copies, which you can place with "gust move" and "gust slide".`,
 			return nil
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().IntVar(&r.Copies, "copies", 0, "number of helper instances for each task (default as many as were declared)")
 	cmd.Flags().StringVar((*string)(&r.By), "by", "", "how to divide tuples: range splits the key range, keys spreads hot keys (default whichever balances the measured load)")
 	cmd.Flags().Int32Var(&r.Task, "task", 0, "change only the task with this id (default all)")

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -85,11 +86,7 @@ func warn(log *zap.Logger, sources config.Sources) {
 
 // daemons returns the daemons that the command runs.
 func (d *daemonSettings) daemons() config.Daemon {
-	daemons := map[string]config.Daemon{
-		"nimbus": config.DaemonNimbus, "supervisor": config.DaemonSupervisor, "zookeeper": config.DaemonZookeeper,
-		"gateway": config.DaemonGateway, "ui": config.DaemonUI, "logviewer": config.DaemonLogviewer, "dev-zookeeper": config.DaemonZookeeper,
-		"drpc": config.DaemonDRPC,
-	}[d.name]
+	daemons := doctor.DaemonNamed(strings.TrimPrefix(d.name, "dev-")) // dev-zookeeper is a ZooKeeper server too
 	if d.viewLogs() {
 		daemons |= config.DaemonLogviewer
 	}

@@ -94,8 +94,7 @@ it is 3 if something differs.`,
 			return err
 		},
 	}
-	d.settings.register(cmd)
-	d.registerJSON(cmd)
+	d.registerWithJSON(cmd)
 	flags := cmd.Flags()
 	flags.StringSliceVar(&d.roles, "daemons", []string{"nimbus", "supervisor", "ui", "logviewer"}, "the daemons that are to run on this machine; also zookeeper, gateway and drpc, or none")
 	flags.DurationVar(&d.timeout, "timeout", 10*time.Second, "how long to wait for each connection and answer")

@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -34,25 +33,23 @@ worker tokens.
 Anyone who can reach the Thrift ports can call any function, and read and answer others' requests.`,
 		Example: "  gust drpc --config /etc/storm/storm.yaml\n  curl localhost:3774/drpc/words/cat",
 		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return d.run(cmd.Context(), config.GustMetricsDrpcPort, func(ctx context.Context, p process) error {
-				cfg, err := drpc.ConfigFrom(p.conf)
-				if err != nil {
-					return err
-				}
-				if err := cfg.Protect(p.conf, p.sources.ConfDir, p.audit, p.log); err != nil {
-					return err
-				}
-				cfg.HTTP.Plugins.Locate(p.sources)
-				listeners, err := cfg.Listen(ctx, d.bind, nil)
-				if err != nil {
-					return err
-				}
-				server := drpc.New(cfg, drpc.Deps{Listeners: listeners, Files: p.files.Share, Log: p.log.Named("drpc")})
-				p.monitor.DRPC(server)
-				return p.serve(ctx, server.Run)
-			})
-		},
+		RunE: d.runE(config.GustMetricsDrpcPort, func(ctx context.Context, p process) error {
+			cfg, err := drpc.ConfigFrom(p.conf)
+			if err != nil {
+				return err
+			}
+			if err := cfg.Protect(p.conf, p.sources.ConfDir, p.audit, p.log); err != nil {
+				return err
+			}
+			cfg.HTTP.Plugins.Locate(p.sources)
+			listeners, err := cfg.Listen(ctx, d.bind, nil)
+			if err != nil {
+				return err
+			}
+			server := drpc.New(cfg, drpc.Deps{Listeners: listeners, Files: p.files.Share, Log: p.log.Named("drpc")})
+			p.monitor.DRPC(server)
+			return p.serve(ctx, server.Run)
+		}),
 	}
 	d.register(cmd, "")
 	return cmd
@@ -105,8 +102,7 @@ func newDRPCClient() *cobra.Command {
 			return nil
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().StringVarP(&function, "function", "f", "", "function to call with each argument")
 	return cmd
 }
@@ -118,11 +114,7 @@ func (c drpcCall) print(out io.Writer, asJSON bool) error {
 	}
 	text := c.Function + ` "` + c.Args + `" => "` + c.Result + `"`
 	if file, ok := out.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
-		lines := strings.Split(text, "\n")
-		for i, line := range lines {
-			lines[i] = termtext.Harmless(line)
-		}
-		text = strings.Join(lines, "\n")
+		text = termtext.HarmlessLines(text)
 	}
 	_, err := fmt.Fprintln(out, text)
 	return err

@@ -66,8 +66,7 @@ With --json the output is an array. With --follow --json it is one object per li
 			return p.list(events)
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new events until Ctrl-C")
 	cmd.Flags().DurationVar(&since, "since", 0, "show only events newer than this, such as 90s, 15m or 24h (default all)")
 	return cmd

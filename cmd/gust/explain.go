@@ -70,11 +70,10 @@ once or at least once.`,
 				}
 				return s.explainFile(cmd, d)
 			}
-			return s.explainRunning(cmd, args[0])
+			return s.ask(cmd.Context(), func(n *leader.Nimbus) error { return s.explainRunning(cmd, n, args[0]) })
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	from.register(cmd)
 	return cmd
 }
@@ -102,35 +101,26 @@ func (s *settings) explainFile(cmd *cobra.Command, d *submit.Topology) error {
 }
 
 // explainRunning asks Nimbus for what it decided and gives the reasons for it.
-func (s *settings) explainRunning(cmd *cobra.Command, name string) error {
+func (s *settings) explainRunning(cmd *cobra.Command, nimbus *leader.Nimbus, name string) error {
 	ctx := cmd.Context()
-	nimbus, err := s.nimbus(ctx)
+	summary, err := nimbus.GetTopologySummaryByName(ctx, name)
 	if err != nil {
 		return err
 	}
-	defer hangUp(nimbus)
-	summary, err := nimbus.GetTopologySummaryByName(ctx, name)
-	if err != nil {
-		return stormcli.Explain(err)
-	}
 	defer sayUnscheduled(cmd.ErrOrStderr(), summary)
 	id := summary.ID
-	text, err := nimbus.GetTopologyConf(ctx, id)
-	if err != nil {
-		return stormcli.Explain(err)
-	}
-	conf, err := config.ParseJSON([]byte(text))
+	conf, err := stormcli.TopologyConf(ctx, nimbus, id)
 	if err != nil {
 		return err
 	}
 	system, err := nimbus.GetTopology(ctx, id)
 	if err != nil {
-		return stormcli.Explain(err)
+		return err
 	}
 	in := engine.Input{Conf: conf, Topology: system}
 	site, err := nimbus.GetClusterInfo(ctx)
 	if err != nil {
-		return stormcli.Explain(err)
+		return err
 	}
 	for _, supervisor := range site.Supervisors {
 		in.Homes = append(in.Homes, supervisor.Version)
@@ -144,7 +134,7 @@ func (s *settings) explainRunning(cmd *cobra.Command, name string) error {
 	}
 	plan, err := engine.Decide(in)
 	if err != nil {
-		return stormcli.Explain(err)
+		return err
 	}
 	decided := conf.Map(config.GustTopologyEngines)
 	for component, choice := range plan.Components {

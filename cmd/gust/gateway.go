@@ -15,7 +15,6 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/gateway"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/thrift/leader"
 )
 
 func newGateway() *cobra.Command {
@@ -31,22 +30,20 @@ standby gateway, set gust.gateway.hosts instead, and run a gateway on each of th
 the active one.`,
 		Example: "  gust gateway --config /etc/storm/storm.yaml",
 		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return d.run(cmd.Context(), config.GustMetricsGatewayPort, func(ctx context.Context, p process) error {
-				build, err := prepareGateway(p.conf, p.sources, d.bind, p.log)
-				if err != nil {
-					return err
-				}
-				state, err := connectCluster(ctx, withGatewaySession(p.conf), p.log)
-				if err != nil {
-					return told(ctx, err)
-				}
-				defer state.Close()
-				g := build(state)
-				p.monitor.Gateway(g, p.local())
-				return p.serve(ctx, g.Run)
-			})
-		},
+		RunE: d.runE(config.GustMetricsGatewayPort, func(ctx context.Context, p process) error {
+			build, err := prepareGateway(p.conf, p.sources, d.bind, p.log)
+			if err != nil {
+				return err
+			}
+			state, err := connectCluster(ctx, withGatewaySession(p.conf), p.log)
+			if err != nil {
+				return told(ctx, err)
+			}
+			defer state.Close()
+			g := build(state)
+			p.monitor.Gateway(g, p.local())
+			return p.serve(ctx, g.Run)
+		}),
 	}
 	d.register(cmd, "")
 	return cmd
@@ -70,12 +67,11 @@ func prepareGateway(conf config.Conf, sources config.Sources, bind string, log *
 	if err != nil {
 		return nil, err
 	}
-	way, err := wayToNimbus(conf, time.Minute)
+	dial, err := nimbusDialer(conf, time.Minute)
 	if err != nil {
 		return nil, err
 	}
-	nimbus := func(ctx context.Context) (*leader.Nimbus, error) { return dialLeader(ctx, way) }
 	return func(state *cluster.State) *gateway.Gateway {
-		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: nimbus, Log: log})
+		return gateway.New(cfg, gateway.Deps{Identity: identity, Cluster: state, Nimbus: dial, Log: log})
 	}, nil
 }

@@ -28,12 +28,12 @@ const (
 // as a fail-over can take.
 func awaitNimbus(ctx context.Context, conf config.Conf, timeout time.Duration) (*leader.Nimbus, error) {
 	limit := time.Duration(conf.Int(config.StormZookeeperSessionTimeout, 20_000))*time.Millisecond + takeoverTime
-	way, err := wayToNimbus(conf, timeout)
+	dial, err := nimbusDialer(conf, timeout)
 	if err != nil {
 		return nil, err
 	}
 	for began, said := time.Now(), false; ; {
-		nimbus, err := dialLeader(ctx, way)
+		nimbus, err := dial(ctx)
 		mayCome := len(conf.Strings(config.NimbusSeeds)) > 1 || errors.Is(err, leader.ErrElecting)
 		if !errors.Is(err, leader.ErrNone) || errors.Is(err, rpc.ErrLogin) || !mayCome || time.Since(began) > limit {
 			return nimbus, err

@@ -60,8 +60,7 @@ section StormClient, or else your ticket from kinit.`,
 		Args: usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error { return l.run(cmd, args[0]) },
 	}
-	l.register(cmd)
-	l.registerJSON(cmd)
+	l.registerWithJSON(cmd)
 	cmd.Flags().BoolVarP(&l.follow, "follow", "f", false, "keep printing new lines")
 	cmd.Flags().IntVarP(&l.lines, "lines", "n", 20, "number of earlier lines to print for each worker, from the last MiB of its log")
 	cmd.Flags().StringVar(&l.file, "file", "worker.log", "log file to read from each worker; worker.log.err has the errors of a JVM that does not start")

@@ -29,15 +29,13 @@ Anyone who can reach the port can read all logs and heap dumps, unless you requi
 ui.filter or logviewer.filter.`,
 		Example: "  gust logviewer --config /etc/storm/storm.yaml\n  curl localhost:8000/api/v1/listLogs",
 		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return d.run(cmd.Context(), config.GustMetricsLogviewerPort, func(ctx context.Context, p process) error {
-				viewer, err := openLogviewer(ctx, p, d.bind)
-				if err != nil {
-					return err
-				}
-				return p.serve(ctx, viewer.Run)
-			})
-		},
+		RunE: d.runE(config.GustMetricsLogviewerPort, func(ctx context.Context, p process) error {
+			viewer, err := openLogviewer(ctx, p, d.bind)
+			if err != nil {
+				return err
+			}
+			return p.serve(ctx, viewer.Run)
+		}),
 	}
 	d.register(cmd, "")
 	return cmd

@@ -86,6 +86,9 @@ func usage(check cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
+// showHelp runs when a command of gust that has subcommands is called without one.
+func showHelp(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+
 // newGust is the command tree of "gust".
 func newGust() *cobra.Command {
 	root := &cobra.Command{
@@ -108,7 +111,7 @@ commands of Storm's own client.`,
 		}
 		return usage(cobra.NoArgs)(cmd, args)
 	}
-	root.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+	root.RunE = showHelp
 	addTitled(root, "Get started", newDemo(), newProject(), newDev(), newStormHome(), newDoctor(), newCopyTransactional())
 	submit := newSubmit()
 	submit.PreRun = warnOfUserConf
@@ -124,7 +127,9 @@ commands of Storm's own client.`,
 
 // addTitled adds commands that the help lists under one title.
 func addTitled(root *cobra.Command, title string, commands ...*cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	if !root.ContainsGroup(title) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	}
 	for _, cmd := range commands {
 		cmd.GroupID = title
 	}

@@ -13,6 +13,7 @@ import (
 	"os"
 	"syscall"
 
+	"github.com/spf13/cobra"
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
@@ -101,6 +102,11 @@ type process struct {
 
 // local is storm.local.dir.
 func (p process) local() string { return config.LocalDir(p.conf, p.sources.StormHome) }
+
+// runE returns the RunE of a daemon's command.
+func (d *daemonSettings) runE(key string, daemon func(context.Context, process) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, _ []string) error { return d.run(cmd.Context(), key, daemon) }
+}
 
 // run reads the conf and runs a daemon. Its port for metrics, which key names, answers from before it waits for the cluster state until it has ended.
 func (d *daemonSettings) run(ctx context.Context, key string, daemon func(context.Context, process) error) error {

@@ -64,8 +64,7 @@ slot of the same supervisor. The tasks that leave one worker migrate together, a
 			return printMoved(cmd.OutOrStdout(), moved)
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().Int32Var(&r.Task, "task", 0, "id of the task whose executor is migrated")
 	cmd.Flags().StringVar(&r.Tasks, "task-ids", "", "ids of several such tasks, as in 5,9-12")
 	cmd.Flags().StringVar(&r.To, "to", "", "id or host of the target supervisor, optionally with :PORT (default the least loaded one that is not known to be slow)")

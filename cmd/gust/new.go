@@ -11,11 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/cli/scaffold"
-	"github.com/gust-stream/gust/internal/termtext"
 )
 
 func newProject() *cobra.Command {
-	var asJSON bool
+	var s settings
 	cmd := &cobra.Command{
 		Use:   "new python|go NAME",
 		Short: "Create a project in Python or Go, with a stateful word count and its test",
@@ -32,14 +31,11 @@ copy of gust's Python package or Go SDK, so neither has to be installed. Nothing
 			if err := project.Write("."); err != nil {
 				return fmt.Errorf("create the project: %w", err)
 			}
-			if asJSON {
-				return termtext.PrintJSON(cmd.OutOrStdout(), map[string]any{"directory": args[1], "steps": project.Steps})
-			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Created %s. To test it and run it:\n\n  cd %[1]s\n  %s\n\nIts README.md says how to submit it to a cluster.\n",
+			text := fmt.Sprintf("Created %s. To test it and run it:\n\n  cd %[1]s\n  %s\n\nIts README.md says how to submit it to a cluster.",
 				args[1], strings.Join(project.Steps, "\n  "))
-			return err
+			return s.tell(cmd, text, map[string]any{"directory": args[1], "steps": project.Steps})
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	s.registerJSON(cmd)
 	return cmd
 }

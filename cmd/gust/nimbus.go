@@ -30,22 +30,20 @@ For a standby, run it on a further machine and list both in nimbus.seeds. The Ni
 leader and replicate their blobs.`,
 		Example: "  gust nimbus --config /etc/storm/storm.yaml",
 		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return d.run(cmd.Context(), config.GustMetricsNimbusPort, func(ctx context.Context, p process) error {
-				state, err := connectCluster(ctx, p.conf, p.log)
-				if err != nil {
-					return told(ctx, err)
-				}
-				defer state.Close()
-				n, err := buildNimbus(p.conf, p.sources, d.bind, nimbus.Deps{Cluster: state, Files: p.files, Audit: p.audit, Log: p.log})
-				if err != nil {
-					return err
-				}
-				p.monitor.Nimbus(n, state, p.local())
-				footprint.Pace(ctx)
-				return p.serve(ctx, func(ctx context.Context) error { return runNimbus(ctx, n) })
-			})
-		},
+		RunE: d.runE(config.GustMetricsNimbusPort, func(ctx context.Context, p process) error {
+			state, err := connectCluster(ctx, p.conf, p.log)
+			if err != nil {
+				return told(ctx, err)
+			}
+			defer state.Close()
+			n, err := buildNimbus(p.conf, p.sources, d.bind, nimbus.Deps{Cluster: state, Files: p.files, Audit: p.audit, Log: p.log})
+			if err != nil {
+				return err
+			}
+			p.monitor.Nimbus(n, state, p.local())
+			footprint.Pace(ctx)
+			return p.serve(ctx, func(ctx context.Context) error { return runNimbus(ctx, n) })
+		}),
 	}
 	d.register(cmd, "")
 	return cmd

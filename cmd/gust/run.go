@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -90,17 +91,12 @@ func (r *runLine) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	for _, warning := range d.Warnings {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
-	}
+	termtext.PrintWarnings(cmd.ErrOrStderr(), d.Warnings)
 	if err := activatePython(cmd, d); err != nil {
 		return err
 	}
-	dir := d.Dir
-	if dir == "" {
-		dir = "."
-	}
-	if dir, err = filepath.Abs(dir); err != nil {
+	dir, err := filepath.Abs(cmp.Or(d.Dir, "."))
+	if err != nil {
 		return fmt.Errorf("resources: %w", err)
 	}
 	sum, err := local.Run(cmd.Context(), d.Name, d.Storm, d.Conf, local.Options{For: r.length, Resources: dir, StateDir: r.state, Log: log})

@@ -24,7 +24,7 @@ func newSecure() *cobra.Command {
 		Long: `Sets up a cluster in which every port is authenticated and encrypted, without Kerberos. Run "init"
 once, copy each host's and each user's directory to its machine, and run "install" there.`,
 		Example: "  gust secure init --hosts nimbus1,worker1,worker2 --admins ada --users ann,bob\n  sudo gust secure install nimbus1\n  gust secure ls",
-		Args:    usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:    usage(cobra.NoArgs), RunE: showHelp,
 	}
 	cmd.AddCommand(newSecureInit(), newSecureInstall(), newSecureAddHost(), newSecureAddUser(), newSecureRenew(), newSecureRevoke(), newSecureList())
 	return cmd

@@ -51,6 +51,12 @@ func (s *settings) registerJSON(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&s.json, "json", false, "print JSON")
 }
 
+// registerWithJSON adds the flags of a command that reads the conf and can print JSON.
+func (s *settings) registerWithJSON(cmd *cobra.Command) {
+	s.register(cmd)
+	s.registerJSON(cmd)
+}
+
 // load reads the conf.
 func (s *settings) load() (config.Conf, config.Sources, error) {
 	overrides, err := config.ParseOverrides(s.options)
@@ -113,20 +119,27 @@ func dialNimbus(ctx context.Context, conf config.Conf) (*leader.Nimbus, error) {
 
 // dialNimbusFor connects to the leading Nimbus, with a timeout for each call.
 func dialNimbusFor(ctx context.Context, conf config.Conf, timeout time.Duration) (*leader.Nimbus, error) {
+	dial, err := nimbusDialer(conf, timeout)
+	if err != nil {
+		return nil, err
+	}
+	return dial(ctx)
+}
+
+// nimbusDialer returns a function that connects to the leading Nimbus. Callers that connect repeatedly keep it, because it caches
+// Kerberos tickets.
+func nimbusDialer(conf config.Conf, timeout time.Duration) (func(context.Context) (*leader.Nimbus, error), error) {
 	cfg, err := wayToNimbus(conf, timeout)
 	if err != nil {
 		return nil, err
 	}
-	return dialLeader(ctx, cfg)
-}
-
-// dialLeader connects to the leading Nimbus. Callers that connect repeatedly keep cfg, because it caches Kerberos tickets.
-func dialLeader(ctx context.Context, cfg leader.Config) (*leader.Nimbus, error) {
-	nimbus, err := leader.Dial(ctx, cfg)
-	if errors.Is(err, leader.ErrNone) && !errors.Is(err, rpc.ErrLogin) && ctx.Err() == nil {
-		err = fmt.Errorf("%w\ncheck nimbus.seeds and nimbus.thrift.port, in storm.yaml or with -c; for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf", err)
-	}
-	return nimbus, err
+	return func(ctx context.Context) (*leader.Nimbus, error) {
+		nimbus, err := leader.Dial(ctx, cfg)
+		if errors.Is(err, leader.ErrNone) && !errors.Is(err, rpc.ErrLogin) && ctx.Err() == nil {
+			err = fmt.Errorf("%w\ncheck nimbus.seeds and nimbus.thrift.port, in storm.yaml or with -c; for gust dev --dir DIR, set STORM_CONF_DIR=DIR/conf", err)
+		}
+		return nimbus, err
+	}, nil
 }
 
 // wayToNimbus reads where Nimbus is and how it is spoken to.

@@ -28,7 +28,7 @@ func newSite() *cobra.Command {
 		Use:     "site",
 		Short:   "Set up this cluster as a site, and inspect its peers",
 		Example: "  gust site init eu --dir /etc/gust\n  gust site ls",
-		Args:    usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:    usage(cobra.NoArgs), RunE: showHelp,
 	}
 	cmd.AddCommand(newSiteInit(), newSiteList(), newSiteBalance(), newSiteForget())
 	return cmd
@@ -90,8 +90,7 @@ the site has not received its part of the topology yet.`,
 			return multisite.PrintReport(cmd.OutOrStdout(), report)
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 
@@ -110,28 +109,20 @@ one, and otherwise empty.`,
 		Example: "  gust site forget gateway1.eu.example",
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conf, _, err := s.load()
-			if err != nil {
-				return err
-			}
-			state, err := connectClusterOnce(cmd.Context(), conf)
-			if err != nil {
-				return err
-			}
-			defer state.Close()
-			tls, err := peer.TLSFrom(conf)
-			if err != nil {
-				return err
-			}
-			forgotten, err := gateway.ForgetWithTLS(cmd.Context(), state, tls, args[0])
-			if err != nil {
-				return err
-			}
-			return s.tell(cmd, "gave up "+forgotten.String(), forgotten)
+			return s.withClusterState(cmd.Context(), func(state *cluster.State, conf config.Conf, _ config.Sources) error {
+				tls, err := peer.TLSFrom(conf)
+				if err != nil {
+					return err
+				}
+				forgotten, err := gateway.ForgetWithTLS(cmd.Context(), state, tls, args[0])
+				if err != nil {
+					return err
+				}
+				return s.tell(cmd, "gave up "+forgotten.String(), forgotten)
+			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 

@@ -15,7 +15,6 @@ import (
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/cli/multisite"
 	"github.com/gust-stream/gust/internal/termtext"
-	"github.com/gust-stream/gust/thrift/leader"
 )
 
 func newSlide() *cobra.Command {
@@ -51,8 +50,7 @@ its standby site.`,
 			return slide(cmd, conf, r, s.json)
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().StringVar(&r.To, "to", "", "site that receives the tasks")
 	cmd.Flags().StringVar(&r.From, "from", "", "transfer only tasks that run in this site")
 	cmd.Flags().IntVar(&r.Tasks, "tasks", 0, "number of tasks to transfer (default all)")
@@ -91,19 +89,17 @@ gust.balance.cores and gust.balance.contracts. Set gust.balance.auto to balance 
 			return nil
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "show what would happen, without changing anything")
 	return cmd
 }
 
 // requestSlide asks Nimbus for a slide. With several Nimbuses, it outlasts a fail-over.
 func requestSlide(cmd *cobra.Command, conf config.Conf, r span.Slide) (span.Slid, error) {
-	way, err := wayToNimbus(conf, 2*multisite.FollowTimeout) // Nimbus also waits for the target site
+	dial, err := nimbusDialer(conf, 2*multisite.FollowTimeout) // Nimbus also waits for the target site
 	if err != nil {
 		return span.Slid{}, err
 	}
-	dial := func(ctx context.Context) (*leader.Nimbus, error) { return dialLeader(ctx, way) }
 	if len(conf.Strings(config.NimbusSeeds)) > 1 {
 		return multisite.RequestSlide(cmd.Context(), dial, r, cmd.ErrOrStderr())
 	}

@@ -30,7 +30,7 @@ All commands but serve work from any machine that reaches Nimbus, under the topo
 On a supervisor's machine, as its user or as root, show, verify, restore and rm cover only that
 machine unless you pass --all-machines.`,
 		Args: usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		RunE: showHelp,
 	}
 	cmd.AddCommand(newStateList(), newStateGet(), newStateScan(), newStateShow(), newStateVerify(), newStateRestore(), newStateRemove(),
 		newStateConflicts(), newStateResolve(), newStateExport(), newStateImport(), newStateExports(), newStateRescale(), newStateServe())

@@ -57,8 +57,7 @@ With access rules, you see only the states that you may change.`,
 			return statectl.PrintConflicts(cmd.OutOrStdout(), all)
 		},
 	}
-	s.settings.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	filter.register(cmd)
 	return cmd
 }
@@ -104,8 +103,7 @@ with the chosen history.`,
 				termtext.Plural(count, "state"), keep), map[string]int{"resolved": count})
 		},
 	}
-	s.settings.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	filter.register(cmd)
 	cmd.Flags().StringVar(&keep, "keep", "", "the history to keep: current, other, or the node or host that holds it (required)")
 	return cmd

@@ -31,8 +31,7 @@ type entrySettings struct {
 }
 
 func (s *entrySettings) register(cmd *cobra.Command) {
-	s.settings.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	s.filter.register(cmd)
 	cmd.Flags().StringVar(&s.keys, "key-format", "auto", "how keys are stored: "+statetext.FormatNames)
 	cmd.Flags().StringVar(&s.values, "value-format", "auto", "how values are stored: "+statetext.FormatNames)

@@ -101,8 +101,7 @@ and continues.`,
 			return e.repeat(cmd, conf)
 		},
 	}
-	e.settings.register(cmd)
-	e.registerJSON(cmd)
+	e.registerWithJSON(cmd)
 	e.locationFlags.register(cmd)
 	cmd.Flags().StringVar(&e.scope.Owner, "owner", "", "owner of the states (default that of the running topology, else you)")
 	cmd.Flags().BoolVar(&e.full, "full", false, "write all data, and use none of earlier exports")

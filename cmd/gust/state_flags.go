@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/statectl"
 	"github.com/gust-stream/gust/stateapi/server"
@@ -26,8 +25,7 @@ type stateSettings struct {
 }
 
 func (s *stateSettings) register(cmd *cobra.Command) {
-	s.settings.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().StringVar(&s.dir, "dir", "", "directory of a standalone state server (gust state serve)")
 	cmd.Flags().StringVar(&s.socket, "socket", "", "path of the state server's socket (default that of this machine's supervisor)")
 }
@@ -58,11 +56,6 @@ func (s *stateSettings) with(ctx context.Context, do func(*statectl.Client) erro
 		return err
 	}
 	return statectl.With(ctx, path, do)
-}
-
-// withCluster connects to the cluster state for the time of a call.
-func (s *stateSettings) withCluster(ctx context.Context, do func(*cluster.State) error) error {
-	return s.withClusterState(ctx, func(state *cluster.State, _ config.Conf, _ config.Sources) error { return do(state) })
 }
 
 // stateFilter holds the arguments that select states.

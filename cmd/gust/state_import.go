@@ -45,8 +45,7 @@ Either all states are imported or none. The command returns when they have their
 			return i.run(cmd, args[1])
 		},
 	}
-	i.settings.register(cmd)
-	i.registerJSON(cmd)
+	i.registerWithJSON(cmd)
 	i.locationFlags.register(cmd)
 	cmd.Flags().StringVar(&i.scope.Owner, "owner", "", "user who will submit the topology (default you)")
 	cmd.Flags().StringVar(&i.id, "export", "", "id of the export (default the newest)")

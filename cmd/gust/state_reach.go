@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
@@ -141,7 +140,7 @@ func printable(err error) error {
 	if err = stormcli.Explain(err); err == nil {
 		return nil
 	}
-	if text := strings.Join(statectl.Lines(err.Error()), "\n"); text != err.Error() {
+	if text := termtext.HarmlessLines(err.Error()); text != err.Error() {
 		return errors.New(text)
 	}
 	return err

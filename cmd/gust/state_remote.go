@@ -21,7 +21,6 @@ import (
 	"github.com/gust-stream/gust/internal/statebackup"
 	"github.com/gust-stream/gust/internal/statecall"
 	"github.com/gust-stream/gust/internal/termtext"
-	"github.com/gust-stream/gust/thrift/leader"
 )
 
 const (
@@ -43,12 +42,12 @@ func (s *settings) viaNimbus(do func(statecall.Caller) error) error {
 
 // withStateClient calls do with a client that connects to the leading Nimbus when it is first used.
 func withStateClient(conf config.Conf, do func(statecall.Caller) error) error {
-	way, err := wayToNimbus(conf, stateCallTimeout)
+	dial, err := nimbusDialer(conf, stateCallTimeout)
 	if err != nil {
 		return err
 	}
 	client := statecall.NewClient(func(ctx context.Context) (statecall.Conn, error) {
-		nimbus, err := dialLeader(ctx, way)
+		nimbus, err := dial(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -60,10 +59,8 @@ func withStateClient(conf config.Conf, do func(statecall.Caller) error) error {
 
 type nimbusConn struct {
 	thrift.TClient
-	nimbus *leader.Nimbus
+	io.Closer
 }
-
-func (c nimbusConn) Close() error { return c.nimbus.Close() }
 
 // transferReport shows the progress and the warnings of a transfer on standard error.
 type transferReport struct {

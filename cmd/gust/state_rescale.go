@@ -48,8 +48,7 @@ again. The supervisors need room for both while it runs.`,
 			return r.viaNimbus(func(nimbus statecall.Caller) error { return r.run(cmd, nimbus) })
 		},
 	}
-	r.register(cmd)
-	r.registerJSON(cmd)
+	r.registerWithJSON(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&r.options.Scope.Owner, "owner", "", "user who submitted the topology (default you)")
 	flags.StringVar(&r.options.Program, "program", "", "the new build of a dataflow, which must run on this machine")

@@ -23,27 +23,23 @@ func newStorm() *cobra.Command {
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
 	root.Args = usage(cobra.NoArgs)
 	root.RunE = needSubcommand
-	addStormGroup(root, "Topologies:", userConf, newJar(), newLocal(), newShell(), newList(), newKill(), newActivate(), newDeactivate(),
+	addStormGroup(root, "Topologies", userConf, newJar(), newLocal(), newShell(), newList(), newKill(), newActivate(), newDeactivate(),
 		newRebalance(), newGetErrors(), newSetLogLevel(), newUploadCredentials(), newStormMonitor(), newBlobstore(), newDRPCClient())
-	addStormGroup(root, "Daemons:", daemonConf, newNimbus(), newSupervisor(), newUI(), newLogviewer(), newDRPC(), newDevZookeeper())
-	addStormGroup(root, "Administration:", userConf, newAdmin(), newHeartbeats(), newKillWorkers(), newNodeHealthCheck())
-	addStormGroup(root, "Configuration:", userConf, newLocalConfValue())
-	addStormGroup(root, "Configuration:", clusterConf, newRemoteConfValue(), newVersion(), newClasspath(), newServerClasspath())
-	addStormGroup(root, "Not provided:", notProvided, newMissingCommands()...)
+	addStormGroup(root, "Daemons", daemonConf, newNimbus(), newSupervisor(), newUI(), newLogviewer(), newDRPC(), newDevZookeeper())
+	addStormGroup(root, "Administration", userConf, newAdmin(), newHeartbeats(), newKillWorkers(), newNodeHealthCheck())
+	addStormGroup(root, "Configuration", userConf, newLocalConfValue())
+	addStormGroup(root, "Configuration", clusterConf, newRemoteConfValue(), newVersion(), newClasspath(), newServerClasspath())
+	addStormGroup(root, "Not provided", notProvided, newMissingCommands()...)
 	root.AddCommand(newWorker()) // a supervisor starts its own executable, whose name is storm if that is a copy or a hard link
 	return root
 }
 
 // addStormGroup lists commands under a heading of the help, and lets them read their command line as Storm's script does.
 func addStormGroup(root *cobra.Command, title string, kind commandKind, commands ...*cobra.Command) {
-	if !root.ContainsGroup(title) {
-		root.AddGroup(&cobra.Group{ID: title, Title: title})
-	}
 	for _, cmd := range commands {
-		cmd.GroupID = title
 		parseAsStorm(cmd, kind)
-		root.AddCommand(cmd)
 	}
+	addTitled(root, title, commands...)
 }
 
 // needSubcommand runs when a command that has subcommands is called without one. The exit statuses are those of Storm's script.

@@ -79,6 +79,11 @@ func (s *settings) withClusterState(ctx context.Context, do func(*cluster.State,
 	return do(state, conf, sources)
 }
 
+// withCluster is withClusterState for a caller that needs no conf.
+func (s *settings) withCluster(ctx context.Context, do func(*cluster.State) error) error {
+	return s.withClusterState(ctx, func(state *cluster.State, _ config.Conf, _ config.Sources) error { return do(state) })
+}
+
 func newRemoveCorrupt() *cobra.Command {
 	var s settings
 	var repair admin.Repair
@@ -108,8 +113,7 @@ func newRemoveCorrupt() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().BoolVar(&repair.DryRun, "dry-run", false, "only print what would be removed")
 	return cmd
 }
@@ -151,7 +155,7 @@ func newAdminCreds() *cobra.Command {
 		Example: "  storm admin creds words-1-1767000000",
 		Args:    usage(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, ids []string) error {
-			return s.withClusterState(cmd.Context(), func(state *cluster.State, _ config.Conf, _ config.Sources) error {
+			return s.withCluster(cmd.Context(), func(state *cluster.State) error {
 				var lines []string
 				all := map[string][]string{}
 				for _, id := range ids {
@@ -165,8 +169,7 @@ func newAdminCreds() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 
@@ -177,7 +180,7 @@ func newAdminPrint(use, short string, read func(context.Context, *cluster.State,
 		Short: short,
 		Args:  cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, ids []string) error {
-			return s.withClusterState(cmd.Context(), func(state *cluster.State, _ config.Conf, _ config.Sources) error {
+			return s.withCluster(cmd.Context(), func(state *cluster.State) error {
 				found, err := read(cmd.Context(), state, ids)
 				if err != nil {
 					return err
@@ -187,8 +190,7 @@ func newAdminPrint(use, short string, read func(context.Context, *cluster.State,
 		},
 	}
 	cmd.Example = "  storm admin " + cmd.Name()
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 
@@ -211,8 +213,7 @@ func newPrintTopo() *cobra.Command {
 			return termtext.PrintJSON(cmd.OutOrStdout(), found)
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 

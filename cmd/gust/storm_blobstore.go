@@ -102,8 +102,7 @@ func newBlobList() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 
@@ -173,8 +172,7 @@ func newBlobCreate() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	fileFlag(cmd, &file, "file to read (default standard input)")
 	cmd.Flags().StringVarP(&acl, "acl", "a", "", aclHelp)
 	cmd.Flags().Int32VarP(&replicas, "replication-factor", "r", 0, "number of replicas, for a blob store that lets you choose it")
@@ -200,8 +198,7 @@ func newBlobUpdate() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	fileFlag(cmd, &file, "file to read (default standard input)")
 	return cmd
 }
@@ -227,8 +224,7 @@ func newBlobDelete() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 
@@ -261,8 +257,7 @@ func newBlobSetACL() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().StringVarP(&acl, "set", "s", "", aclHelp)
 	return cmd
 }
@@ -298,8 +293,7 @@ func newBlobReplication() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().BoolVar(&read, "read", false, "print the replication factor")
 	cmd.Flags().BoolVar(&update, "update", false, "change the replication factor")
 	cmd.Flags().Int32VarP(&replicas, "replication-factor", "r", 0, "new number of replicas")

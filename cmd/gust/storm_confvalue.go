@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "storm localconfvalue", "storm remoteconfvalue" and "storm server_classpath".
+// This file is "storm localconfvalue" and "storm remoteconfvalue".
 
 package main
 
 import (
-	"os"
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/stormcli"
-	"github.com/gust-stream/gust/internal/stormhome"
 )
 
 func newLocalConfValue() *cobra.Command {
@@ -40,34 +36,6 @@ func confValueCommand(name, short string) *cobra.Command {
 			return s.tell(cmd, key+": "+stormcli.ConfValue(conf[key]), map[string]any{key: conf[key]})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
-	return cmd
-}
-
-func newServerClasspath() *cobra.Command {
-	var s settings
-	cmd := &cobra.Command{
-		Use:     "server_classpath",
-		Short:   "Print the class path of Storm's Java daemons, which includes storm-server",
-		Example: "  javac -cp \"$(storm server_classpath)\" LocalTest.java",
-		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, sources, err := s.load()
-			if err != nil {
-				return err
-			}
-			if err := needHome(sources); err != nil {
-				return err
-			}
-			path, err := stormhome.ServerClasspath(sources.StormHome, true)
-			if err != nil {
-				return err
-			}
-			return s.tell(cmd, strings.Join(path, string(os.PathListSeparator)), path)
-		},
-	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }

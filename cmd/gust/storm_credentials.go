@@ -63,8 +63,7 @@ obtain with your login, such as a Kerberos ticket. The topology keeps its other 
 			return s.tell(cmd, "Uploaded new credentials to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file of credentials: Java properties, or a JSON object")
 	cmd.Flags().StringVarP(&user, "user", "u", "", "user that the topology must belong to (default yourself, if Nimbus authenticates you)")
 	cmd.Flags().BoolVarP(&needSome, "exception-when-empty", "e", false, "fail when there is nothing to upload")
@@ -73,15 +72,11 @@ obtain with your login, such as a Kerberos ticket. The topology keeps its other 
 
 // runningConf returns the conf of a topology, or nil if Nimbus does not show it. The upload then reports the reason.
 func runningConf(ctx context.Context, n *leader.Nimbus, name string) config.Conf {
-	id, err := topologyID(ctx, n, name)
+	summary, err := n.GetTopologySummaryByName(ctx, name)
 	if err != nil {
 		return nil
 	}
-	text, err := n.GetTopologyConf(ctx, id)
-	if err != nil {
-		return nil
-	}
-	conf, err := config.ParseJSON([]byte(text))
+	conf, err := stormcli.TopologyConf(ctx, n, summary.ID)
 	if err != nil {
 		return nil
 	}
@@ -95,16 +90,12 @@ func (s *settings) collectCredentials(ctx context.Context, topologyConf config.C
 		return nil, err
 	}
 	overrides, _ := config.ParseOverrides(s.options) // load has checked them
-	credentials, err := autocreds.Collect(ctx, pluginHostFor(conf, sources), config.Merge(topologyConf, overrides))
+	host := pluginhost.Config{Conf: conf, Home: sources.StormHome, StormVersion: sources.StormVersion, ConfDir: sources.ConfDir}
+	credentials, err := autocreds.Collect(ctx, host, config.Merge(topologyConf, overrides))
 	if err != nil {
 		err = fmt.Errorf("the credentials of %s are missing: %w", config.TopologyAutoCredentials, err)
 	}
 	return credentials, err
-}
-
-// pluginHostFor returns the settings of a plug-in host that has no plug-ins yet.
-func pluginHostFor(conf config.Conf, sources config.Sources) pluginhost.Config {
-	return pluginhost.Config{Conf: conf, Home: sources.StormHome, StormVersion: sources.StormVersion, ConfDir: sources.ConfDir}
 }
 
 func readCredentials(file string, pairs []string) (map[string]string, error) {

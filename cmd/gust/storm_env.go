@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is "storm classpath" and "storm version": what Storm's client would run with.
+// This file is "storm classpath", "storm server_classpath" and "storm version": what Storm's client and daemons would run with.
 
 package main
 
@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/stormhome"
 	"github.com/gust-stream/gust/internal/termtext"
 )
 
@@ -34,26 +35,40 @@ func clientClasspath(home string, extra ...string) string {
 }
 
 func newClasspath() *cobra.Command {
-	var s settings
-	cmd := &cobra.Command{
+	return classpathCommand(&cobra.Command{
 		Use:     "classpath",
 		Short:   "Print the class path of Storm's client",
 		Example: "  java -cp \"$(storm classpath):app.jar\" com.example.WordCount",
-		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, sources, err := s.load()
-			if err != nil {
-				return err
-			}
-			if err := needHome(sources); err != nil {
-				return err
-			}
-			path := clientClasspath(sources.StormHome)
-			return s.tell(cmd, path, filepath.SplitList(path))
-		},
+	}, func(home string) ([]string, error) { return filepath.SplitList(clientClasspath(home)), nil })
+}
+
+func newServerClasspath() *cobra.Command {
+	return classpathCommand(&cobra.Command{
+		Use:     "server_classpath",
+		Short:   "Print the class path of Storm's Java daemons, which includes storm-server",
+		Example: "  javac -cp \"$(storm server_classpath)\" LocalTest.java",
+	}, func(home string) ([]string, error) { return stormhome.ServerClasspath(home, true) })
+}
+
+// classpathCommand completes a command that prints a class path of the Storm home.
+func classpathCommand(cmd *cobra.Command, classpath func(home string) ([]string, error)) *cobra.Command {
+	var s settings
+	s.registerWithJSON(cmd)
+	cmd.Args = usage(cobra.NoArgs)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		_, sources, err := s.load()
+		if err != nil {
+			return err
+		}
+		if err := needHome(sources); err != nil {
+			return err
+		}
+		path, err := classpath(sources.StormHome)
+		if err != nil {
+			return err
+		}
+		return s.tell(cmd, strings.Join(path, string(os.PathListSeparator)), path)
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
 	return cmd
 }
 
@@ -75,10 +90,7 @@ func newVersion() *cobra.Command {
 					"gust": gust.version, "commit": gust.commit, "storm": sources.StormVersion, "stormHome": sources.StormHome,
 				})
 			}
-			warnings := cmd.ErrOrStderr()
-			for _, warning := range sources.Warnings {
-				fmt.Fprintln(warnings, "warning:", warning)
-			}
+			termtext.PrintWarnings(cmd.ErrOrStderr(), sources.Warnings)
 			storm := fmt.Sprintf("Storm %s (%s)", sources.StormVersion, sources.StormHome)
 			if err := needHome(sources); err != nil {
 				storm = fmt.Sprintf("Storm %s by gust's own table; %v", sources.StormVersion, err)
@@ -87,7 +99,6 @@ func newVersion() *cobra.Command {
 			return err
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/stormcli/artifacts"
 	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/internal/termtext"
 )
 
 // jarLine is a parsed command line of "storm jar" or "storm local".
@@ -179,9 +180,7 @@ func (l *jarLine) command(ctx context.Context, conf config.Conf, sources config.
 	if err != nil {
 		return nil, usageError{err}
 	}
-	for _, warning := range config.TopologyWarnings(overrides) {
-		fmt.Fprintln(os.Stderr, "warning:", warning)
-	}
+	termtext.PrintWarnings(os.Stderr, config.TopologyWarnings(overrides))
 	options, err := config.StormOptions(overrides)
 	if err != nil {
 		return nil, err

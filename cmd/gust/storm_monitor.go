@@ -49,8 +49,7 @@ func newStormMonitor() *cobra.Command {
 			}))
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	flags := cmd.Flags()
 	flags.Int32VarP(&seconds, "interval", "i", 4, "seconds between two lines")
 	flags.StringVarP(&q.Component, "component", "m", "", "component to measure")

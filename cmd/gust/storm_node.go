@@ -47,8 +47,7 @@ func newKillWorkers() *cobra.Command {
 			return errors.Join(err, s.tell(cmd, strings.Join(lines, "\n"), killed))
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 
@@ -91,7 +90,6 @@ func newNodeHealthCheck() *cobra.Command {
 			return nil
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }

@@ -5,7 +5,6 @@
 package main
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/cli/submit"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -74,8 +74,6 @@ func packResources(cmd *cobra.Command, dir string) (*os.File, error) {
 		_ = jar.Close() // it is given up
 		return nil, err
 	}
-	for _, warning := range content.Warnings {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
-	}
+	termtext.PrintWarnings(cmd.ErrOrStderr(), content.Warnings)
 	return jar, nil
 }

@@ -58,8 +58,7 @@ func newList() *cobra.Command {
 			return nil
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 
@@ -92,8 +91,7 @@ func newKill() *cobra.Command {
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().Int32VarP(&wait, "wait", "w", 0, "seconds between the spouts' stop and the workers' end (default the topology's message timeout)")
 	cmd.Flags().BoolVarP(&ignore, "ignore-errors", "i", false, "go on with the next topology after an error; the exit status is still 1")
 	stormcli.Alias(cmd.Flags(), "wait-time-secs", "wait")
@@ -121,8 +119,7 @@ func newSwitch(name, short, done string, call func(*storm.NimbusClient, context.
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 
@@ -168,9 +165,8 @@ func newGetErrors() *cobra.Command {
 		Args:    usage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var info *storm.TopologyInfo
-			one := storm.NumErrorsChoice_ONE
 			err := s.ask(cmd.Context(), func(n *leader.Nimbus) (err error) {
-				info, err = n.GetTopologyInfoByNameWithOpts(cmd.Context(), args[0], &storm.GetInfoOptions{NumErrChoice: &one})
+				info, err = n.GetTopologyInfoByNameWithOpts(cmd.Context(), args[0], &storm.GetInfoOptions{NumErrChoice: new(storm.NumErrorsChoice_ONE)})
 				if _, gone := errors.AsType[*storm.NotAliveException](err); gone {
 					return nil
 				}
@@ -191,7 +187,6 @@ func newGetErrors() *cobra.Command {
 			return termtext.PrintJSON(cmd.OutOrStdout(), map[string]any{"Topology Name": info.Name, "Comp-Errors": found})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }

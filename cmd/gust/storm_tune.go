@@ -68,8 +68,7 @@ func newRebalance() *cobra.Command {
 			return s.tell(cmd, "Topology "+args[0]+" is rebalancing", outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	flags := cmd.Flags()
 	flags.Int32VarP(&wait, "wait", "w", 0, "seconds for which the topology pauses first (default its message timeout)")
 	flags.Int32VarP(&workers, "num-workers", "n", 0, "new number of workers")
@@ -177,8 +176,7 @@ func newSetLogLevel() *cobra.Command {
 			return s.tell(cmd, "Log levels sent to topology "+args[0], outcome{Topology: args[0], Did: cmd.Name()})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().StringArrayVarP(&set, "log-setting", "l", nil, "logger=LEVEL[:seconds]; may be repeated")
 	cmd.Flags().StringArrayVarP(&remove, "remove-log-setting", "r", nil, "logger whose setting ends; may be repeated")
 	return cmd
@@ -202,8 +200,7 @@ func logLevels(set, remove []string) (*storm.LogConfig, error) {
 		if name == "" || !slices.Contains(known, level) || err != nil || seconds < 0 {
 			return nil, usagef("--log-setting takes logger=LEVEL[:seconds] with a level of %v, not %q", known, setting)
 		}
-		short := int32(seconds)
-		levels[name] = &storm.LogLevel{Action: storm.LogLevelAction_UPDATE, TargetLogLevel: &level, ResetLogLevelTimeoutSecs: &short}
+		levels[name] = &storm.LogLevel{Action: storm.LogLevelAction_UPDATE, TargetLogLevel: &level, ResetLogLevelTimeoutSecs: new(int32(seconds))}
 	}
 	for _, name := range remove {
 		levels[name] = &storm.LogLevel{Action: storm.LogLevelAction_REMOVE}

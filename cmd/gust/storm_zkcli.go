@@ -128,8 +128,7 @@ func heartbeatsCommand(name, short, example string, do func(*settings, *cobra.Co
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	return cmd
 }
 

@@ -26,23 +26,21 @@ func newDevZookeeper() *cobra.Command {
 			"dev.zookeeper.path, which is deleted at each start. \"gust zookeeper\" runs the same server and keeps its data.",
 		Example: "  storm dev-zookeeper -c storm.zookeeper.port=2181",
 		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return d.run(cmd.Context(), config.GustMetricsZookeeperPort, func(ctx context.Context, p process) error {
-				path := p.conf.String(config.DevZookeeperPath, "")
-				if path == "" {
-					return fmt.Errorf("%s must name a directory", config.DevZookeeperPath)
-				}
-				held, err := lock.Try(path) // the data of a server that runs must not be deleted
-				if err != nil {
-					return fmt.Errorf("%s: %w", config.DevZookeeperPath, err)
-				}
-				dir := filepath.Join(path, "gust-data")
-				if err = os.RemoveAll(dir); err == nil {
-					err = serveZookeeper(ctx, p, d.bind, dir)
-				}
-				return errors.Join(err, held.Release())
-			})
-		},
+		RunE: d.runE(config.GustMetricsZookeeperPort, func(ctx context.Context, p process) error {
+			path := p.conf.String(config.DevZookeeperPath, "")
+			if path == "" {
+				return fmt.Errorf("%s must name a directory", config.DevZookeeperPath)
+			}
+			held, err := lock.Try(path) // the data of a server that runs must not be deleted
+			if err != nil {
+				return fmt.Errorf("%s: %w", config.DevZookeeperPath, err)
+			}
+			dir := filepath.Join(path, "gust-data")
+			if err = os.RemoveAll(dir); err == nil {
+				err = serveZookeeper(ctx, p, d.bind, dir)
+			}
+			return errors.Join(err, held.Release())
+		}),
 	}
 	d.register(cmd, "")
 	return cmd

@@ -25,7 +25,7 @@ func newStream() *cobra.Command {
 common topology. Its full name is SITE/NAME, and you can leave out SITE for this site's own streams.
 These commands all go through this site's gateway.`,
 		Example: "  gust stream create trades symbol:string price:float\n  gust stream grant trades us\n  gust stream tail eu/trades",
-		Args:    usage(cobra.NoArgs), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Args:    usage(cobra.NoArgs), RunE: showHelp,
 	}
 	cmd.AddCommand(newStreamCreate(), newStreamGrant(), newStreamList(), newStreamPublish(), newStreamTail(), newStreamSpout(), newStreamBolt(),
 		streamCommand(&cobra.Command{
@@ -60,8 +60,7 @@ type streamCall struct {
 
 func streamCommand(cmd *cobra.Command, run func(c streamCall, args []string) error) *cobra.Command {
 	var s settings
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Args = usage(cmd.Args)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		conf, _, err := s.load()

@@ -14,9 +14,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/submit"
-	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/termtext"
-	"github.com/gust-stream/gust/thrift/leader"
 )
 
 func newSubmit() *cobra.Command {
@@ -49,30 +47,19 @@ can say where Nimbus is.`,
 			if err != nil {
 				return err
 			}
-			for _, warning := range d.Warnings {
-				fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
-			}
+			termtext.PrintWarnings(cmd.ErrOrStderr(), d.Warnings)
 			if dryRun {
 				return s.explainFile(cmd, d)
 			}
 			return s.submit(cmd, d, inactive)
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	from.register(cmd)
 	cmd.Flags().StringVar(&from.Describer, "describe-with", "", "a build of the same Go program that runs on this machine, if FILE does not")
 	cmd.Flags().BoolVarP(&inactive, "inactive", "i", false, "submit the topology deactivated, so that its spouts do not emit yet")
 	cmd.Flags().BoolVarP(&dryRun, "dry-run", "d", false, "check the topology and show where its components would run, but submit nothing")
 	return cmd
-}
-
-func topologyID(ctx context.Context, nimbus *leader.Nimbus, name string) (string, error) {
-	summary, err := nimbus.GetTopologySummaryByName(ctx, name)
-	if err != nil {
-		return "", stormcli.Explain(err)
-	}
-	return summary.ID, nil
 }
 
 func (s *settings) submit(cmd *cobra.Command, d *submit.Topology, inactive bool) error {
@@ -81,9 +68,7 @@ func (s *settings) submit(cmd *cobra.Command, d *submit.Topology, inactive bool)
 	if err != nil {
 		return err
 	}
-	if err := submit.AddSecret(conf, d.Conf); err != nil {
-		return err
-	}
+	submit.AddSecret(conf, d.Conf)
 	nimbus, err := awaitNimbus(ctx, conf, storeTimeout(conf))
 	if err != nil {
 		return err

@@ -27,39 +27,37 @@ func newSupervisor() *cobra.Command {
 and the next supervisor with the same storm.local.dir adopts them.`,
 		Example: "  gust supervisor --config /etc/storm/storm.yaml --logviewer",
 		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return d.run(cmd.Context(), config.GustMetricsSupervisorPort, func(ctx context.Context, p process) error {
-				obstacle, err := lookForJava(p.sources)
+		RunE: d.runE(config.GustMetricsSupervisorPort, func(ctx context.Context, p process) error {
+			obstacle, err := lookForJava(p.sources)
+			if err != nil {
+				return err
+			}
+			if obstacle != "" {
+				p.log.Warn("conf", zap.String("warning", obstacle))
+			}
+			state, err := connectClusterAs(ctx, p.conf, config.SupervisorChildopts, p.log)
+			if err != nil {
+				return told(ctx, err)
+			}
+			defer state.Close()
+			s, err := buildSupervisor(p.conf, p.sources, d.bind, supervisor.Deps{
+				Cluster: state, Files: p.files.Share(), StateFiles: p.files.Share(), Audit: p.audit, Log: p.log,
+			}, false)
+			if err != nil {
+				return err
+			}
+			p.monitor.Supervisor(s, state, p.local())
+			group, ctx := errgroup.WithContext(ctx)
+			if viewLogs {
+				viewer, err := openLogviewer(ctx, p, d.bind)
 				if err != nil {
 					return err
 				}
-				if obstacle != "" {
-					p.log.Warn("conf", zap.String("warning", obstacle))
-				}
-				state, err := connectClusterAs(ctx, p.conf, config.SupervisorChildopts, p.log)
-				if err != nil {
-					return told(ctx, err)
-				}
-				defer state.Close()
-				s, err := buildSupervisor(p.conf, p.sources, d.bind, supervisor.Deps{
-					Cluster: state, Files: p.files.Share(), StateFiles: p.files.Share(), Audit: p.audit, Log: p.log,
-				}, false)
-				if err != nil {
-					return err
-				}
-				p.monitor.Supervisor(s, state, p.local())
-				group, ctx := errgroup.WithContext(ctx)
-				if viewLogs {
-					viewer, err := openLogviewer(ctx, p, d.bind)
-					if err != nil {
-						return err
-					}
-					group.Go(func() error { return quiet(viewer.Run(ctx)) })
-				}
-				group.Go(func() error { return p.serve(ctx, s.Run) })
-				return group.Wait()
-			})
-		},
+				group.Go(func() error { return quiet(viewer.Run(ctx)) })
+			}
+			group.Go(func() error { return p.serve(ctx, s.Run) })
+			return group.Wait()
+		}),
 	}
 	d.register(cmd, "")
 	cmd.Flags().BoolVar(&viewLogs, "logviewer", false, "also run the logviewer in this process")

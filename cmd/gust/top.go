@@ -5,13 +5,11 @@
 package main
 
 import (
-	"context"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/internal/cli/top"
-	"github.com/gust-stream/gust/thrift/leader"
 )
 
 // topTimeout limits each call to Nimbus.
@@ -35,16 +33,14 @@ Press p to see the cause of each problem and what to do, s to change the sort or
 			if err != nil {
 				return err
 			}
-			way, err := wayToNimbus(conf, topTimeout)
+			dial, err := nimbusDialer(conf, topTimeout)
 			if err != nil {
 				return err
 			}
-			dial := func(ctx context.Context) (*leader.Nimbus, error) { return dialLeader(ctx, way) }
 			return top.Run(cmd.Context(), cmd.OutOrStdout(), top.Options{Dial: dial, Once: once, JSON: s.json})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().BoolVar(&once, "once", false, "print once, even on a terminal")
 	return cmd
 }

@@ -64,8 +64,7 @@ for which a task waits for later stages, and LAG is how far event time is behind
 			})
 		},
 	}
-	s.register(cmd)
-	s.registerJSON(cmd)
+	s.registerWithJSON(cmd)
 	cmd.Flags().BoolVar(&lag, "lag", false, "print only the lag of the topology's Kafka spouts, or of a dataflow's splits")
 	return cmd
 }

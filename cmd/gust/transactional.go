@@ -15,7 +15,6 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/transactional"
 	"github.com/gust-stream/gust/internal/clock"
-	"github.com/gust-stream/gust/internal/stormcli/zkshell"
 	"github.com/gust-stream/gust/internal/termtext"
 )
 
@@ -47,8 +46,7 @@ source, and can be run again. It logs in with storm.zookeeper.topology.auth.payl
 			return f.copy(cmd)
 		},
 	}
-	f.register(cmd)
-	f.registerJSON(cmd)
+	f.registerWithJSON(cmd)
 	flags := cmd.Flags()
 	flags.StringVar(&f.from, "from", "", "the `PLACE` that has the state (default that of storm.yaml)")
 	flags.StringVar(&f.to, "to", "", "the `PLACE` that gets the copy (default that of storm.yaml)")
@@ -85,7 +83,7 @@ func (f *transactionalFlags) copy(cmd *cobra.Command) error {
 		if login := conf.String(config.StormZookeeperTopologyAuthPayload, ""); login != "" {
 			cfg.Scheme, cfg.Auth = conf.String(config.StormZookeeperTopologyAuthScheme, "digest"), []byte(login)
 		}
-		if store.Conn, err = zkshell.Dial(cmd.Context(), cfg); err != nil {
+		if store.Conn, err = cluster.Dial(cmd.Context(), cfg); err != nil {
 			return err
 		}
 		defer store.Conn.Close()

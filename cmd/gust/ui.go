@@ -32,23 +32,21 @@ Anyone who can reach the port can read everything and kill any topology, unless 
 with ui.filter.`,
 		Example: "  gust ui --config /etc/storm/storm.yaml\n  curl localhost:8080/api/v1/topology/summary",
 		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return d.run(cmd.Context(), config.GustMetricsUiPort, func(ctx context.Context, p process) error {
-				cfg, deps, err := prepareUI(p.conf, p.log)
-				if err != nil {
-					return err
-				}
-				cfg.HTTP.Plugins.Locate(p.sources)
-				if deps.Listeners, err = cfg.HTTP.Listen(ctx, cmp.Or(d.bind, p.conf.String(config.UiHost, ""))); err != nil {
-					return err
-				}
-				deps.Files, cfg.HTTP.Load, cfg.HTTP.Audit = p.files.Share(), p.monitor.UI(deps.Nimbus), p.audit
-				deps.Connect = func(ctx context.Context) (*cluster.State, error) {
-					return connectClusterAs(ctx, p.conf, config.UiChildopts, p.log)
-				}
-				return p.serve(ctx, ui.New(cfg, deps).Run)
-			})
-		},
+		RunE: d.runE(config.GustMetricsUiPort, func(ctx context.Context, p process) error {
+			cfg, deps, err := prepareUI(p.conf, p.log)
+			if err != nil {
+				return err
+			}
+			cfg.HTTP.Plugins.Locate(p.sources)
+			if deps.Listeners, err = cfg.HTTP.Listen(ctx, cmp.Or(d.bind, p.conf.String(config.UiHost, ""))); err != nil {
+				return err
+			}
+			deps.Files, cfg.HTTP.Load, cfg.HTTP.Audit = p.files.Share(), p.monitor.UI(deps.Nimbus), p.audit
+			deps.Connect = func(ctx context.Context) (*cluster.State, error) {
+				return connectClusterAs(ctx, p.conf, config.UiChildopts, p.log)
+			}
+			return p.serve(ctx, ui.New(cfg, deps).Run)
+		}),
 	}
 	d.register(cmd, "")
 	cmd.Flag("bind").Usage = "address to listen on (default ui.host)"

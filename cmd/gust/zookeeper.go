@@ -34,11 +34,9 @@ It serves only TLS if storm.zookeeper.ssl.enable is true, and admits only the da
 cluster's topologies if gust.zookeeper.login.required is true.`,
 		Example: "  gust zookeeper --dir /var/lib/gust/zookeeper",
 		Args:    usage(cobra.NoArgs),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return d.run(cmd.Context(), config.GustMetricsZookeeperPort, func(ctx context.Context, p process) error {
-				return serveZookeeper(ctx, p, d.bind, cmp.Or(dir, filepath.Join(p.local(), "zookeeper")))
-			})
-		},
+		RunE: d.runE(config.GustMetricsZookeeperPort, func(ctx context.Context, p process) error {
+			return serveZookeeper(ctx, p, d.bind, cmp.Or(dir, filepath.Join(p.local(), "zookeeper")))
+		}),
 	}
 	d.register(cmd, "")
 	cmd.Flags().StringVar(&dir, "dir", "", "directory for the transaction log and snapshots (default zookeeper in storm.local.dir)")

@@ -28,6 +28,15 @@ func Harmless(text string) string {
 	}, text)
 }
 
+// HarmlessLines is like Harmless, but keeps line feeds.
+func HarmlessLines(text string) string {
+	lines := strings.Split(text, "\n")
+	for i := range lines {
+		lines[i] = Harmless(lines[i])
+	}
+	return strings.Join(lines, "\n")
+}
+
 // Linef formats one line and passes it through Harmless.
 func Linef(format string, args ...any) string { return Harmless(fmt.Sprintf(format, args...)) }
 
@@ -70,6 +79,13 @@ func Paragraphs(all ...[]string) (lines []string) {
 func PrintLines(out io.Writer, lines []string) error {
 	_, err := fmt.Fprintln(out, strings.Join(lines, "\n"))
 	return err
+}
+
+// PrintWarnings writes each warning after "warning:".
+func PrintWarnings(out io.Writer, warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintln(out, "warning:", warning)
+	}
 }
 
 // PrintJSON writes a value as indented JSON.

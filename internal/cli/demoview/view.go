@@ -122,8 +122,7 @@ func (v *View) topology(ctx context.Context) (*storm.TopologyInfo, error) {
 		return nil, err
 	}
 	defer nimbus.Close() //nolint:errcheck // the answer has been read
-	one := storm.NumErrorsChoice_ONE
-	return nimbus.GetTopologyInfoByNameWithOpts(ctx, v.demo.Name, &storm.GetInfoOptions{NumErrChoice: &one})
+	return nimbus.GetTopologyInfoByNameWithOpts(ctx, v.demo.Name, &storm.GetInfoOptions{NumErrChoice: new(storm.NumErrorsChoice_ONE)})
 }
 
 // writeTopology shows the state of the topology and, for each worker, its tasks.

@@ -14,15 +14,6 @@ import (
 	"github.com/gust-stream/gust/internal/termtext"
 )
 
-// Lines splits a text into lines that cannot control a terminal.
-func Lines(text string) []string {
-	lines := strings.Split(text, "\n")
-	for i := range lines {
-		lines[i] = termtext.Harmless(lines[i])
-	}
-	return lines
-}
-
 // Incomplete returns an error that names the supervisors which have not done their part, or nil.
 func Incomplete(o stateops.Outcome) error {
 	if len(o.Failures) == 0 {
@@ -38,7 +29,7 @@ func PrintVerified(out io.Writer, o stateops.Outcome, asJSON bool) (err error) {
 	case asJSON:
 		err = termtext.PrintJSON(out, map[string]any{"damaged": damage != "", "damage": damage})
 	case damage != "":
-		err = termtext.PrintLines(out, Lines(damage))
+		_, err = fmt.Fprintln(out, termtext.HarmlessLines(damage))
 	case len(o.Failures) == 0:
 		_, err = fmt.Fprintln(out, "all states are intact")
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/termtext"
 	"github.com/gust-stream/gust/nimbus/blobstore"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -69,9 +70,7 @@ func Send(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (R
 	if done.Packed, err = d.Pack(jar); err != nil {
 		return Result{}, err
 	}
-	for _, warning := range done.Warnings {
-		fmt.Fprintln(o.Warnings, "warning:", warning)
-	}
+	termtext.PrintWarnings(o.Warnings, done.Warnings)
 	location, err := Upload(ctx, nimbus, jar, o.Progress)
 	if err != nil {
 		return Result{}, err
@@ -127,11 +126,7 @@ func whyNotAllowed(ctx context.Context, nimbus storm.Nimbus, name string) error 
 // replicationWarning returns the warning that Nimbus records as an event when keyed state cannot be replicated as configured.
 // Thrift's submit call cannot return it. The result is empty if there is no warning or if Nimbus does not answer.
 func replicationWarning(ctx context.Context, nimbus storm.Nimbus, id string) string {
-	text, err := nimbus.GetTopologyConf(ctx, id)
-	if err != nil {
-		return ""
-	}
-	conf, err := config.ParseJSON([]byte(text))
+	conf, err := stormcli.TopologyConf(ctx, nimbus, id)
 	if err != nil {
 		return ""
 	}
@@ -187,17 +182,15 @@ func Upload(ctx context.Context, nimbus *leader.Nimbus, file *os.File, progress 
 
 // AddSecret gives a topology its credentials for ZooKeeper, as Storm's clients do. It takes those of the conf if they are usable,
 // and generates new ones otherwise.
-func AddSecret(client, topology config.Conf) error {
+func AddSecret(client, topology config.Conf) {
 	merged := config.Merge(client, topology)
 	payload := merged.String(config.StormZookeeperTopologyAuthPayload, "")
 	if !regexp.MustCompile(`^\S+:\S+$`).MatchString(payload) {
 		var random [16]byte
-		if _, err := rand.Read(random[:]); err != nil {
-			return fmt.Errorf("make the topology's secret: %w", err)
-		}
+		// Read never fails.
+		_, _ = rand.Read(random[:])
 		payload = fmt.Sprintf("%d:%d", int64(binary.BigEndian.Uint64(random[:8])), int64(binary.BigEndian.Uint64(random[8:]))) //nolint:gosec // bits
 	}
 	topology[config.StormZookeeperTopologyAuthPayload] = payload
 	topology[config.StormZookeeperTopologyAuthScheme] = "digest"
-	return nil
 }

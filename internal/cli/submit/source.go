@@ -98,9 +98,7 @@ func (s *Source) Read(ctx context.Context, conf config.Conf) (*Topology, error) 
 		return nil, err
 	}
 	d.Warnings = append(d.Warnings, config.TopologyWarnings(d.Conf)...)
-	if s.Name != "" {
-		d.Name = s.Name
-	}
+	d.Name = cmp.Or(s.Name, d.Name)
 	if d.Name == "" {
 		return nil, ArgumentError(s.File + " gives the topology no name; set one with --name")
 	}
@@ -166,7 +164,7 @@ func (s *Source) readProgram(ctx context.Context) (*Topology, error) {
 		return nil, fmt.Errorf("%s was built for %s, but workers run on Linux; build it with GOOS=linux and the GOARCH of the cluster, "+
 			"and if this machine cannot run that build, name one that it can run with --describe-with", s.File, system)
 	}
-	d, err := readBinary(ctx, describer) // an emulator may run another architecture's program
+	d, err := Describe(ctx, describer) // an emulator may run another architecture's program
 	if system := platform.SystemOf(describer); err != nil && system != "" && system != here {
 		return nil, fmt.Errorf("%s was built for %s and cannot run on this machine, which is %s; "+
 			"build it for this machine too, and name that build with --describe-with", describer, system, here)
@@ -178,8 +176,8 @@ func (s *Source) readProgram(ctx context.Context) (*Topology, error) {
 	return d, err
 }
 
-// readBinary lets a topology's own binary describe it.
-func readBinary(ctx context.Context, file string) (*Topology, error) {
+// Describe returns the topology of a Go program that runs on this machine.
+func Describe(ctx context.Context, file string) (*Topology, error) {
 	path, err := filepath.Abs(file)
 	if err != nil {
 		return nil, fmt.Errorf("topology: %w", err)

@@ -30,7 +30,7 @@ func figure(x float64) string {
 }
 
 func rateCells(r monitor.Rates) []string {
-	return []string{figure(r.Emitted), figure(r.Acked), figure(r.Failed), figure(r.Latency) + "ms", fmt.Sprintf("%.0f%%", 100*r.Capacity)}
+	return []string{figure(r.Emitted), figure(r.Acked), figure(r.Failed), figure(r.Latency) + "ms", percent(r.Capacity)}
 }
 
 func secondsText(n int32) string { return (time.Duration(n) * time.Second).String() }

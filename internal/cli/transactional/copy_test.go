@@ -20,7 +20,6 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
-	"github.com/gust-stream/gust/internal/stormcli/zkshell"
 	"github.com/gust-stream/gust/zookeeper/server"
 )
 
@@ -60,7 +59,7 @@ func dial(t *testing.T, s Store, login string) *zk.Conn {
 	if login != "" {
 		cfg.Scheme, cfg.Auth = "digest", []byte(login)
 	}
-	conn, err := zkshell.Dial(t.Context(), cfg)
+	conn, err := cluster.Dial(t.Context(), cfg)
 	must(t, err)
 	t.Cleanup(conn.Close)
 	return conn

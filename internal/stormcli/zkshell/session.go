@@ -31,15 +31,12 @@ type Shell struct {
 
 // Connect waits for a session for at most cfg.ConnectTimeout.
 func Connect(ctx context.Context, cfg cluster.Config) (*Shell, error) {
-	conn, err := Dial(ctx, cfg)
+	conn, err := cluster.Dial(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
 	return &Shell{conn: conn, root: cfg.Root, acl: cfg.ACL()}, nil
 }
-
-// Dial is like Connect, but returns the bare session, to which cfg.Root does not apply.
-func Dial(ctx context.Context, cfg cluster.Config) (*zk.Conn, error) { return cluster.Dial(ctx, cfg) }
 
 // Close ends the session.
 func (s *Shell) Close() { s.conn.Close() }
