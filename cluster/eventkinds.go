@@ -1,8 +1,59 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file declares the kinds of events that Nimbus records for critical problems.
+// This file declares the kinds of events that Nimbus records.
 
 package cluster
+
+// EventKind is the type of an event.
+type EventKind string
+
+// The kinds of events.
+const (
+	// SupervisorLost reports that a supervisor and its workers count as lost.
+	SupervisorLost EventKind = "supervisor lost"
+	// SupervisorBack reports that a lost supervisor is heard again.
+	SupervisorBack EventKind = "supervisor back"
+	// ExecutorsMoved reports that executors of a topology were assigned to other slots.
+	ExecutorsMoved EventKind = "moved"
+	// MoveAnnounced reports that a migration target is preparing, and MoveGivenUp that the migration was abandoned.
+	MoveAnnounced EventKind = "move announced"
+	MoveGivenUp   EventKind = "move given up"
+	// MoveByRecovery reports that executors have migrated without their keyed state, which is recovered as after a failure.
+	MoveByRecovery EventKind = "move recovers"
+	// TasksSlid reports that tasks of a topology have changed sites.
+	TasksSlid EventKind = "slid"
+	// TaskCopied reports that a task has started, changed or stopped its use of helper instances.
+	TaskCopied EventKind = "copied"
+	// ExecutorsWaiting reports that executors of a topology have no slot.
+	ExecutorsWaiting EventKind = "no room"
+	// StateUncopied reports that a topology was submitted with gust.state.copies 0, and so has no replicas.
+	StateUncopied EventKind = "no copies"
+	// FewCopies reports at a submit that there are too few supervisors for the requested replicas.
+	FewCopies EventKind = "few copies"
+	// StragglerFound reports a new straggler, and StragglerCured that it has recovered.
+	StragglerFound EventKind = "straggler"
+	StragglerCured EventKind = "straggler cured"
+	// TopologyEvicted reports that a topology has lost its workers to one that ranks higher.
+	TopologyEvicted EventKind = "evicted"
+	// ConfWarning reports that a topology was submitted with a misspelt key, or with one that has no effect.
+	ConfWarning EventKind = "conf warning"
+	// NewLeader reports that a Nimbus has taken over from another.
+	NewLeader EventKind = "new leader"
+	// FewBlobReplicas reports that a topology was accepted although too few Nimbuses hold its blobs.
+	FewBlobReplicas EventKind = "few blob replicas"
+	// PluginFailed reports that a Java plug-in has thrown an exception, or that the JVM which runs the plug-ins has ended.
+	PluginFailed EventKind = "plug-in failed"
+	// AssignmentRefused reports that a Java scheduler has returned an impossible assignment for a topology.
+	AssignmentRefused EventKind = "assignment refused"
+	// StateRebuilt reports that Nimbus rebuilt missing or outdated records of keyed states from what supervisors hold.
+	StateRebuilt EventKind = "state rebuilt"
+	// StateConflict reports data of a keyed state that Nimbus can neither use nor delete.
+	StateConflict EventKind = "state conflict"
+	// StateResolved reports that a topology has no such data any more.
+	StateResolved EventKind = "state resolved"
+	// StateLost reports that keyed states begin empty because their only holder is gone.
+	StateLost EventKind = "state lost"
+)
 
 // The kinds of events that report a problem. Their Why has the place and the cause.
 const (
@@ -18,4 +69,12 @@ const (
 	StateFull EventKind = "state full"
 	// StateUnreachable reports keyed state whose replicas are all on unreachable supervisors.
 	StateUnreachable EventKind = "state unreachable"
+)
+
+// The kinds of events that concern a site's gateways. Their Host is that of the active gateway.
+const (
+	// GatewayFailover reports that a standby gateway has become the active one, and what it lacks.
+	GatewayFailover EventKind = "gateway failover"
+	// GatewayHandover reports that the data of another gateway has been handed over to the active one, or has been given up.
+	GatewayHandover EventKind = "gateway handover"
 )

@@ -28,37 +28,6 @@ const MostEvents = 1000
 // maxEventBytes limits the size of the znode. The oldest events are dropped to meet it.
 const maxEventBytes = 256 << 10
 
-// EventKind is the type of an event.
-type EventKind string
-
-// The kinds of events.
-const (
-	// SupervisorLost reports that a supervisor and its workers count as lost.
-	SupervisorLost EventKind = "supervisor lost"
-	// SupervisorBack reports that a lost supervisor is heard again.
-	SupervisorBack EventKind = "supervisor back"
-	// ExecutorsMoved reports that executors of a topology were assigned to other slots.
-	ExecutorsMoved EventKind = "moved"
-	// MoveAnnounced reports that a migration target is preparing, and MoveGivenUp that the migration was abandoned.
-	MoveAnnounced EventKind = "move announced"
-	MoveGivenUp   EventKind = "move given up"
-	// MoveByRecovery reports that executors have migrated without their keyed state, which is recovered as after a failure.
-	MoveByRecovery EventKind = "move recovers"
-	// TasksSlid reports that tasks of a topology have changed sites.
-	TasksSlid EventKind = "slid"
-	// TaskCopied reports that a task has started, changed or stopped its use of helper instances.
-	TaskCopied EventKind = "copied"
-	// ExecutorsWaiting reports that executors of a topology have no slot.
-	ExecutorsWaiting EventKind = "no room"
-	// StateUncopied reports that a topology was submitted with gust.state.copies 0, and so has no replicas.
-	StateUncopied EventKind = "no copies"
-	// FewCopies reports at a submit that there are too few supervisors for the requested replicas.
-	FewCopies EventKind = "few copies"
-	// StragglerFound reports a new straggler, and StragglerCured that it has recovered.
-	StragglerFound EventKind = "straggler"
-	StragglerCured EventKind = "straggler cured"
-)
-
 // Event is something that the site detected or decided. Fields that do not apply are empty.
 type Event struct {
 	// Number counts all events of the site. A gap means that events were dropped.
