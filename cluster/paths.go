@@ -5,7 +5,6 @@
 package cluster
 
 import (
-	"fmt"
 	"net/url"
 	"strings"
 
@@ -51,12 +50,4 @@ func errorsPath(topologyID, component string) (string, error) {
 		return "", err
 	}
 	return znode.Child(dir, componentNode(component))
-}
-
-func profilePath(topologyID, host string, port int64, action fmt.Stringer) (string, error) {
-	dir, err := znode.Child(profilerDir, topologyID)
-	if err != nil {
-		return "", err
-	}
-	return znode.Child(dir, fmt.Sprintf("%s_%d_%s", host, port, action))
 }

@@ -14,10 +14,8 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-const tokenKeysDir = "/secretkeys"
-
 func tokenServiceDir(service storm.WorkerTokenServiceType) string {
-	return tokenKeysDir + "/" + service.String()
+	return secretsDir + "/" + service.String()
 }
 
 // TokenKey returns a key, or nil. Before it reports a key as missing, it lets its server catch up with the ensemble, because a worker

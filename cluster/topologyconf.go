@@ -6,6 +6,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -93,6 +94,10 @@ func (s *State) RemoveProfileRequests(ctx context.Context, topologyID string) er
 }
 
 func requestPath(topologyID string, request *storm.ProfileRequest) (string, error) {
+	dir, err := znode.Child(profilerDir, topologyID)
+	if err != nil {
+		return "", err
+	}
 	var host string
 	var port int64
 	if request.NodeInfo != nil {
@@ -101,5 +106,5 @@ func requestPath(topologyID string, request *storm.ProfileRequest) (string, erro
 			port = request.NodeInfo.Port[0]
 		}
 	}
-	return profilePath(topologyID, host, port, request.Action)
+	return znode.Child(dir, fmt.Sprintf("%s_%d_%s", host, port, request.Action))
 }

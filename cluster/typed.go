@@ -198,7 +198,7 @@ func (s *State) RemoveErrors(ctx context.Context, topologyID string) error {
 
 func (s *State) sorted(ctx context.Context, dir string) ([]string, error) {
 	names, err := s.children(ctx, dir)
-	slices.SortFunc(names, strings.Compare)
+	slices.Sort(names)
 	return names, err
 }
 

@@ -42,19 +42,7 @@ func claimName(name stateapi.Name, from replica.Peer) string { return name.Key()
 
 // SetClaim replaces a holder's claim on a task, unless an identical one is stored. The claim outlasts the holder's session.
 func (s *Store) SetClaim(ctx context.Context, claim replica.Claim) error {
-	node, err := znode.Child(claimsDir, claimName(claim.Def.Name, claim.From))
-	if err != nil {
-		return err
-	}
-	data, err := znode.PackJSON(claim)
-	if err != nil {
-		return err
-	}
-	known, err := s.nodes.Get(ctx, node)
-	if err != nil || slices.Equal(known, data) {
-		return err
-	}
-	return s.nodes.Set(ctx, node, data)
+	return s.setIfChanged(ctx, claimsDir, claimName(claim.Def.Name, claim.From), claim)
 }
 
 // RemoveClaim removes a holder's claim on a task.

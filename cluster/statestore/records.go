@@ -6,7 +6,6 @@ package statestore
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/stateapi"
@@ -26,12 +25,8 @@ func (s *Store) Record(ctx context.Context, name stateapi.Name) (Record, error) 
 	if err != nil {
 		return Record{}, err
 	}
-	err = s.nodes.Read(ctx, func() error {
-		_, err := s.nodes.ZK().Sync(s.nodes.Root() + node)
-		return err
-	})
-	if err != nil {
-		return Record{}, fmt.Errorf("read %s: %w", node, err)
+	if err := s.sync(ctx, node); err != nil {
+		return Record{}, err
 	}
 	record, changes, err := znode.ReadJSON[replica.Word](ctx, s.nodes, node)
 	if err == nil && changes == 0 {

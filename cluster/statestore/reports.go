@@ -24,11 +24,16 @@ func reportName(r replica.Report) string { return r.Def.Key() + "&" + string(r.F
 
 // SendReport sends Nimbus a report on a state. It replaces the same supervisor's pending report on that state.
 func (s *Store) SendReport(ctx context.Context, report replica.Report) error {
-	node, err := znode.Child(reportsDir, reportName(report))
+	return s.setIfChanged(ctx, reportsDir, reportName(report), report)
+}
+
+// setIfChanged stores a value in a child of dir, unless the child already holds it.
+func (s *Store) setIfChanged(ctx context.Context, dir, name string, value any) error {
+	node, err := znode.Child(dir, name)
 	if err != nil {
 		return err
 	}
-	data, err := znode.PackJSON(report)
+	data, err := znode.PackJSON(value)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file lets a supervisor report what Storm's SupervisorInfo has no field for.
+
+package cluster
+
+import (
+	"maps"
+	"strconv"
+	"time"
+
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// These are gust's keys in a supervisor's scheduler meta. Storm's schedulers ignore keys that they do not know.
+const (
+	frameMeta  = "gust.thrift.max_buffer_size"
+	beatMeta   = "gust.worker.heartbeat.frequency.secs"
+	javaMeta   = "gust.java"
+	limitsMeta = "gust.limits.fault"
+)
+
+// javaMissing is the only value of javaMeta.
+const javaMissing = "missing"
+
+// setMeta sets a key in a copy of the scheduler meta, because the original may be shared.
+func setMeta(info *storm.SupervisorInfo, key, value string) {
+	meta := map[string]string{}
+	maps.Copy(meta, info.SchedulerMeta)
+	meta[key] = value
+	info.SchedulerMeta = meta
+}
+
+// SetMaxFrame records in a supervisor's entry the size of the largest Thrift frame that it accepts, as a request or as an answer.
+func SetMaxFrame(info *storm.SupervisorInfo, size int) {
+	setMeta(info, frameMeta, strconv.Itoa(size))
+}
+
+// MaxFrame returns that size, but no less than least. The entries of Apache Storm's supervisors have none.
+func MaxFrame(info *storm.SupervisorInfo, least int) int {
+	if info == nil {
+		return least
+	}
+	size, err := strconv.Atoi(info.SchedulerMeta[frameMeta])
+	if err != nil {
+		return least
+	}
+	return max(size, least)
+}
+
+// SetWorkerBeatPeriod notes worker.heartbeat.frequency.secs in a supervisor's entry.
+func SetWorkerBeatPeriod(info *storm.SupervisorInfo, secs int64) {
+	setMeta(info, beatMeta, strconv.FormatInt(secs, 10))
+}
+
+// WorkerBeatPeriod returns the interval that SetWorkerBeatPeriod recorded, or 0. The entry may be nil.
+func WorkerBeatPeriod(info *storm.SupervisorInfo) time.Duration {
+	if info == nil {
+		return 0
+	}
+	secs, err := strconv.ParseUint(info.SchedulerMeta[beatMeta], 10, 16)
+	if err != nil {
+		return 0
+	}
+	return time.Duration(secs) * time.Second
+}
+
+// SetNoJava notes in a supervisor's entry that it has no Java or no Storm home.
+func SetNoJava(info *storm.SupervisorInfo) {
+	setMeta(info, javaMeta, javaMissing)
+}
+
+// NoJava reports whether a supervisor's entry says that it cannot start Java workers. Those of Apache Storm never do.
+func NoJava(info *storm.SupervisorInfo) bool { return info.SchedulerMeta[javaMeta] == javaMissing }
+
+// SetLimitsFault notes in a supervisor's entry why it cannot enforce resource limits.
+func SetLimitsFault(info *storm.SupervisorInfo, why string) {
+	setMeta(info, limitsMeta, why)
+}
+
+// LimitsFault returns what SetLimitsFault has noted, or "".
+func LimitsFault(info *storm.SupervisorInfo) string { return info.SchedulerMeta[limitsMeta] }
