@@ -54,8 +54,8 @@ func explainUnreachable(p thrift.TProcessor) thrift.TProcessor {
 			if text == "" {
 				return ok, err
 			}
-			told := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, method+": "+text)
-			return ok, thrift.WrapTException(errors.Join(told, err))
+			explained := thrift.NewTApplicationException(thrift.INTERNAL_ERROR, method+": "+text)
+			return ok, thrift.WrapTException(errors.Join(explained, err))
 		}
 		return thrift.WrappedTProcessorFunction{Wrapped: process}
 	})

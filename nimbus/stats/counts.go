@@ -73,8 +73,8 @@ type cell struct {
 type stream struct {
 	id    *streamID
 	cells [noWindow]cell
-	// told holds the metrics that the worker reported. Pages omit the others.
-	told [noWindow]set
+	// reported holds the metrics that the worker has sent. Pages omit the others.
+	reported [noWindow]set
 }
 
 // Counts is what one executor has counted. A nil one has counted nothing.
@@ -143,11 +143,11 @@ func (s *stream) sum(w Window, sys bool) Sum {
 
 // shown says whether a page has a line for the stream.
 func (s *stream) shown(w Window, sys bool) bool {
-	told := s.told[w]
+	reported := s.reported[w]
 	if !sys && IsSystem(s.id.name) {
-		told &^= 1<<emitted | 1<<transferred
+		reported &^= 1<<emitted | 1<<transferred
 	}
-	return told != 0
+	return reported != 0
 }
 
 // Sum adds up all streams in a window; sys says whether tuples that go out on the system's streams count.
@@ -208,7 +208,7 @@ func table[K comparable, V any](c *Counts, m metric, key func(*streamID) K, valu
 		}
 		byStream := map[K]V{}
 		for i := range c.streams {
-			if s := &c.streams[i]; s.told[w].metric(m) {
+			if s := &c.streams[i]; s.reported[w].metric(m) {
 				byStream[key(s.id)] = value(m, &s.cells[w])
 			}
 		}

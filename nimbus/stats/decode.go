@@ -208,7 +208,7 @@ func (d *decoder) table(c *Counts, m metric, input bool) {
 		c.windows[m] |= 1 << w
 		for n := d.entries(key, value); n > 0 && d.err == nil; n-- {
 			s := d.stream(c, input)
-			s.told[w] |= 1 << m
+			s.reported[w] |= 1 << m
 			if m >= ackMillis {
 				s.cells[w].means[m-ackMillis] = d.plausible()
 			} else {

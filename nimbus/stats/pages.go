@@ -74,16 +74,16 @@ func totals(spouts, bolts *windowed) *storm.TopologyStats {
 	}
 	for w := range noWindow {
 		key, s, b := w.String(), spouts.sums[w], bolts.sums[w]
-		if (spouts.told[emitted] | bolts.told[emitted]).window(w) {
+		if (spouts.reported[emitted] | bolts.reported[emitted]).window(w) {
 			out.WindowToEmitted[key] = plus(s.Emitted, b.Emitted)
 		}
-		if (spouts.told[transferred] | bolts.told[transferred]).window(w) {
+		if (spouts.reported[transferred] | bolts.reported[transferred]).window(w) {
 			out.WindowToTransferred[key] = plus(s.Transferred, b.Transferred)
 		}
-		if spouts.told[acked].window(w) {
+		if spouts.reported[acked].window(w) {
 			out.WindowToAcked[key] = s.Acked
 		}
-		if spouts.told[failed].window(w) {
+		if spouts.reported[failed].window(w) {
 			out.WindowToFailed[key] = s.Failed
 		}
 		if s.Acked > 0 {
@@ -118,7 +118,7 @@ func (t *Topology) ComponentPage(component string, spout bool, w Window, sys boo
 		page.ExecStats = append(page.ExecStats, &storm.ExecutorAggregateStats{ExecSummary: e.summary(), Stats: own.Thrift()})
 	}
 	for w := range noWindow {
-		if (all.told[emitted] | all.told[transferred] | all.told[acked] | all.told[failed] | all.told[executed]).window(w) {
+		if (all.reported[emitted] | all.reported[transferred] | all.reported[acked] | all.reported[failed] | all.reported[executed]).window(w) {
 			page.WindowToStats[w.String()] = Component{Sum: all.sums[w], Spout: spout}.Thrift()
 		}
 	}

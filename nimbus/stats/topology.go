@@ -104,8 +104,8 @@ func (t *Topology) components(w Window, sys bool, round func(float64) float64) m
 // windowed holds the sums of several executors in every window.
 type windowed struct {
 	sums [noWindow]Sum
-	// told holds, for each metric, the windows in which any executor reported it.
-	told [metrics]set
+	// reported holds, for each metric, the windows in which any executor reported it.
+	reported [metrics]set
 }
 
 func (a *windowed) add(c *Counts, sys bool) {
@@ -113,6 +113,6 @@ func (a *windowed) add(c *Counts, sys bool) {
 		a.sums[w].Add(c.Sum(w, sys))
 	}
 	for m := range metrics {
-		a.told[m] |= c.windows[m]
+		a.reported[m] |= c.windows[m]
 	}
 }

@@ -14,8 +14,8 @@ const (
 	window = 60
 	// warmUp is how many seconds of a worker's life do not count.
 	warmUp = 60
-	// looks is how many consecutive readings mark an executor as a straggler, or clear it.
-	looks = 3
+	// confirmations is how many consecutive readings mark an executor as a straggler, or clear it.
+	confirmations = 3
 	// held is the fraction of time that an executor must spend in execute to be a bottleneck. It also needs time to receive and send.
 	held = 0.6
 	// slow is the latency, relative to its siblings, at which an executor straggles. It has recovered below well.
@@ -192,9 +192,9 @@ func (h *history) assess(s *siblings, neighbours []*history) {
 		h.ill, h.fit = 0, 0
 	}
 	switch {
-	case h.ill >= looks:
+	case h.ill >= confirmations:
 		h.found = &now
-	case h.fit >= looks:
+	case h.fit >= confirmations:
 		h.found = nil
 	}
 }
