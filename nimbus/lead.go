@@ -104,7 +104,7 @@ func (n *Nimbus) readModel(ctx context.Context) error {
 // and its workers, and Nimbus can still start.
 func (n *Nimbus) readTopology(ctx context.Context, id string) (*model.Topology, error) {
 	base, err := n.cluster.Storm(ctx, id)
-	if err != nil && apierr.Damaged(ctx, err) {
+	if apierr.Damaged(ctx, err) {
 		n.log.Error("the StormBase of a topology is not readable; leaving the topology untouched", zap.String("topology_id", id), zap.Error(err))
 		n.model.Retain(id)
 		return nil, nil
@@ -113,7 +113,7 @@ func (n *Nimbus) readTopology(ctx context.Context, id string) (*model.Topology, 
 		return nil, err
 	}
 	assignment, err := n.cluster.Assignment(ctx, id)
-	if err != nil && apierr.Damaged(ctx, err) {
+	if apierr.Damaged(ctx, err) {
 		n.log.Error("an assignment is not readable; creating a new one", zap.String("topology_id", id), zap.Error(err))
 		assignment, err = nil, nil
 	}

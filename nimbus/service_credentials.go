@@ -7,7 +7,6 @@ package nimbus
 import (
 	"context"
 
-	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/credentials"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/internal/multisite"
@@ -16,12 +15,9 @@ import (
 
 // UploadNewCredentials adds credentials to those of a topology; its workers fetch them by themselves.
 func (n *Nimbus) UploadNewCredentials(ctx context.Context, name string, creds *storm.Credentials) error {
-	if err := n.election.CheckLoaded(); err != nil {
+	t, err := n.existingName(ctx, name)
+	if err != nil {
 		return err
-	}
-	t := admitted(ctx, n.model.BySiteName(name))
-	if t == nil {
-		return apierr.UnknownName(name)
 	}
 	if creds == nil {
 		creds = storm.NewCredentials()

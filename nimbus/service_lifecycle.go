@@ -107,7 +107,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 	if err := topology.CheckRebalance(t.Name(), t.Code.User, &plain); err != nil {
 		return nil, err
 	}
-	if checked.NumWorkers != nil && *checked.NumWorkers < 0 {
+	if checked.GetNumWorkers() < 0 {
 		return nil, apierr.Invalid("Number of workers must not be negative, it is %d", *checked.NumWorkers)
 	}
 	if t.MultiSite != nil {
@@ -118,7 +118,7 @@ func (n *Nimbus) checkRebalance(ctx context.Context, t *model.Topology, options 
 			return nil, err
 		}
 	}
-	if checked.TopologyConfOverrides != nil && *checked.TopologyConfOverrides != "" {
+	if checked.GetTopologyConfOverrides() != "" {
 		text, err := n.checkOverrides(ctx, t, *checked.TopologyConfOverrides)
 		if err != nil {
 			return nil, err
@@ -232,10 +232,7 @@ func (n *Nimbus) Debug(ctx context.Context, name, component string, enable bool,
 	if enable && t.IsDataflow() {
 		return apierr.Invalid("Topology %s is a dataflow, which sends no tuples to event loggers", t.Name())
 	}
-	key := component
-	if key == "" {
-		key = t.ID
-	}
+	key := cmp.Or(component, t.ID)
 	return n.model.Change(t.ID, func(t *model.Topology) error {
 		if t == nil {
 			return apierr.UnknownName(name)

@@ -59,8 +59,7 @@ func mergeLogConfig(old, change *storm.LogConfig, now time.Time) (*storm.LogConf
 			set := *level
 			set.ResetLogLevelTimeoutEpoch = nil
 			if secs := int64(level.GetResetLogLevelTimeoutSecs()); secs > 0 {
-				at := now.UnixMilli() + secs*1000
-				set.ResetLogLevelTimeoutEpoch = &at
+				set.ResetLogLevelTimeoutEpoch = new(now.UnixMilli() + secs*1000)
 			}
 			levels[name] = &set
 		case storm.LogLevelAction_REMOVE:
@@ -135,10 +134,7 @@ func (n *Nimbus) GetComponentPendingProfileActions(ctx context.Context, id, comp
 // hostPorts is where a component runs, by host name and port.
 func hostPorts(t *model.Topology, component string) map[model.Slot]bool {
 	out := map[model.Slot]bool{}
-	if t.Assignment == nil {
-		return out
-	}
-	for id, info := range t.Assignment.ExecutorNodePort {
+	for id, info := range t.LocalSlots() {
 		if t.Components[id] == component {
 			at := model.SlotOf(info)
 			at.Node = t.Assignment.NodeHost[at.Node]

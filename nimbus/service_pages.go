@@ -9,8 +9,8 @@ import (
 	"maps"
 	"net/url"
 	"slices"
-	"unicode/utf16"
 
+	"github.com/gust-stream/gust/internal/java"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 	"github.com/gust-stream/gust/nimbus/stats"
@@ -130,10 +130,7 @@ func eventLogger(now *stats.Topology, component string) *stats.Worker {
 	if len(byTask) == 0 {
 		return nil
 	}
-	var hash int32 // Java's String.hashCode; the hash of a one-element list is 31 more
-	for _, unit := range utf16.Encode([]rune(component)) {
-		hash = 31*hash + int32(unit)
-	}
+	hash := int32(java.Hash(component)) // Java's String.hashCode; the hash of a one-element list is 31 more
 	return byTask[(int(hash+31)%len(byTask)+len(byTask))%len(byTask)]
 }
 

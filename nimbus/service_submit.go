@@ -166,11 +166,9 @@ func (n *Nimbus) newTopology(ctx context.Context, sub submission, home string, c
 		ComponentExecutors: topology.ComponentExecutors(c.System), Owner: &sub.owner, Principal: &sub.principal,
 		ComponentDebug: map[string]*storm.DebugOptions{},
 	}
-	launched := int32(n.now().Unix())
-	t.Base.LaunchTimeSecs = &launched
+	t.Base.LaunchTimeSecs = new(int32(n.now().Unix()))
 	if c.Conf.Has(config.TopologyVersion) {
-		version := c.Conf.String(config.TopologyVersion, "")
-		t.Base.TopologyVersion = &version
+		t.Base.TopologyVersion = new(c.Conf.String(config.TopologyVersion, ""))
 	}
 	if err := model.CheckBase(ctx, t.Base); err != nil {
 		return nil, err

@@ -233,8 +233,8 @@ func killWait(base *storm.StormBase, r Request) int32 {
 
 // rebalanceWait is killWait for a topology that is being rebalanced.
 func rebalanceWait(base *storm.StormBase, r Request) int32 {
-	if o := base.TopologyActionOptions; o != nil && o.RebalanceOptions != nil && o.RebalanceOptions.WaitSecs != nil {
-		return *o.RebalanceOptions.WaitSecs
+	if o := RebalanceOptions(base); o != nil && o.WaitSecs != nil {
+		return *o.WaitSecs
 	}
 	return r.MessageTimeoutSecs
 }

@@ -131,9 +131,7 @@ func (m *members) assess(b *cluster.Blob, local *cluster.BlobContent) verdict {
 		return unconfirmed
 	case b.Content == nil && (trusted || holds(b, m.self)):
 		return current
-	case b.Content == nil:
-		return unconfirmed
-	case sameVersion(b.Content, local):
+	case b.Content != nil && sameVersion(b.Content, local):
 		return current
 	default:
 		return unconfirmed

@@ -15,7 +15,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/nimbus/internal/apierr"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
@@ -176,7 +175,7 @@ func (cl *Cleaner) dropDependencies(ctx context.Context, id string) {
 	if err != nil {
 		return // Only the code lists the dependencies, so they are kept.
 	}
-	owner := ended.Conf.String(config.TopologySubmitterUser, "")
+	owner := ended.Submitter()
 	for _, key := range ended.User.DependencyJars {
 		if !strings.HasPrefix(key, dependencyPrefix) || cl.Catalog.UserOf(key) != "" || !cl.MayDelete(ctx, owner, key) {
 			continue

@@ -103,7 +103,7 @@ func (ch *Chooser) runningEngines(next *model.Code) map[string]engine.Engine {
 
 // noJava reports whether some supervisor cannot start Java workers. The scheduler may choose any of them.
 func (ch *Chooser) noJava() bool {
-	infos, _ := ch.Model.SupervisorsWithTime()
+	infos := ch.Model.Supervisors()
 	for _, info := range infos {
 		if cluster.NoJava(info) {
 			return true
@@ -114,7 +114,7 @@ func (ch *Chooser) noJava() bool {
 
 // homes returns the versions of the supervisors' Storm homes, or that of Nimbus while no supervisor is registered.
 func (ch *Chooser) homes() []string {
-	infos, _ := ch.Model.SupervisorsWithTime()
+	infos := ch.Model.Supervisors()
 	if len(infos) == 0 {
 		return []string{ch.Version}
 	}

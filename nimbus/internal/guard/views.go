@@ -10,7 +10,6 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/stateview"
-	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/access"
 	"github.com/gust-stream/gust/internal/views"
@@ -75,7 +74,7 @@ func (g *Guard) States(ctx context.Context, _ struct{}) ([]stateview.Line, error
 	seen := g.Seen(ctx)
 	return slices.DeleteFunc(lines, func(l stateview.Line) bool {
 		t := g.Model.ByName(l.Topology)
-		running := t != nil && t.Code.Conf.String(config.TopologySubmitterUser, "") == l.Owner
+		running := t != nil && t.Code.Submitter() == l.Owner
 		return (l.Owner == "" || l.Owner != g.User(ctx)) && (!running || !seen(t.ID))
 	}), nil
 }

@@ -66,6 +66,9 @@ func (c *Code) Encode(ctx context.Context, format cluster.Format) (conf, user []
 	return conf, user, nil
 }
 
+// Submitter returns the user who submitted the topology, according to its conf.
+func (c *Code) Submitter() string { return c.Conf.String(config.TopologySubmitterUser, "") }
+
 // Unsupported returns the keys of the conf that have no effect on those of the topology's components that run on Go.
 func (c *Code) Unsupported() []string {
 	if len(c.Conf.Map(config.GustTopologyEngines)) == 0 {

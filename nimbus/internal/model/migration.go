@@ -7,7 +7,6 @@ package model
 import (
 	"sync/atomic"
 
-	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -35,7 +34,7 @@ type MigrationProgress struct {
 
 // TargetOf returns the migration target of a keyed state, or "" if the migration does not affect it. The receiver may be nil.
 func (h *Migration) TargetOf(d *stateapi.Definition) replica.Peer {
-	if h == nil || d.Topology != h.Before.Base.Name || d.Owner != h.Before.Code.Conf.String(config.TopologySubmitterUser, "") {
+	if h == nil || d.Topology != h.Before.Base.Name || d.Owner != h.Before.Code.Submitter() {
 		return ""
 	}
 	if to := h.After.NodeOfState(d); to != h.Before.NodeOfState(d) {

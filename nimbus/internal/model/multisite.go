@@ -7,7 +7,6 @@ package model
 import (
 	"maps"
 
-	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -83,7 +82,7 @@ func (t *Topology) CompareWithPlacement() {
 // SiteOfState returns where the task of a keyed state runs. abroad names the site, or is "" for this one, and stamp identifies the
 // task's placement epoch (see span.Span.Stamp). ok is false if t is nil or the state belongs to none of its tasks.
 func (t *Topology) SiteOfState(d stateapi.Definition) (abroad, stamp string, ok bool) {
-	if t == nil || !t.Readable() || t.Name() != d.Topology || t.Code.Conf.String(config.TopologySubmitterUser, "") != d.Owner {
+	if t == nil || !t.Readable() || t.Name() != d.Topology || t.Code.Submitter() != d.Owner {
 		return "", "", false
 	}
 	if t.MultiSite == nil {

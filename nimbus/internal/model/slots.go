@@ -73,10 +73,7 @@ func SchedulerExecutor(id storm.ExecutorID) scheduler.Executor {
 func UsedPorts(topologies []*Topology) map[string]map[int64]bool {
 	out := map[string]map[int64]bool{}
 	for _, t := range topologies {
-		if t.Assignment == nil {
-			continue
-		}
-		for _, info := range t.Assignment.ExecutorNodePort {
+		for _, info := range t.LocalSlots() {
 			slot := SlotOf(info)
 			if out[slot.Node] == nil {
 				out[slot.Node] = map[int64]bool{}

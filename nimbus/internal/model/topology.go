@@ -5,6 +5,7 @@
 package model
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -100,12 +101,8 @@ func (t *Topology) SetBroken(err error) {
 	t.Broken = err
 	t.Code = &Code{Conf: config.Conf{}, User: storm.NewStormTopology(), System: storm.NewStormTopology()}
 	t.Components = map[storm.ExecutorID]string{}
-	t.Executors, t.Stages, t.Replicas = nil, nil, 0
-	if t.Assignment != nil {
-		for id := range t.Assignment.ExecutorNodePort {
-			t.Executors = append(t.Executors, id)
-		}
-	}
+	t.Executors = slices.Collect(maps.Keys(t.LocalSlots()))
+	t.Stages, t.Replicas = nil, 0
 }
 
 // LocalSlots returns the slot of each executor that is assigned in this site.
@@ -176,10 +173,10 @@ func (t *Topology) ExecutorOfState(name stateapi.Name) (storm.ExecutorID, bool) 
 // NodeOfState returns the supervisor to which the task of a keyed state is assigned, or "".
 func (t *Topology) NodeOfState(d *stateapi.Definition) replica.Peer {
 	id, ok := t.ExecutorOfState(d.Name)
-	if !ok || t.Assignment == nil {
+	if !ok {
 		return ""
 	}
-	if slot := t.Assignment.ExecutorNodePort[id]; slot != nil {
+	if slot := t.LocalSlots()[id]; slot != nil {
 		return replica.Peer(slot.Node)
 	}
 	return ""
@@ -191,7 +188,7 @@ func (t *Topology) StateOwner() string {
 	if !t.Readable() {
 		return t.Base.GetOwner()
 	}
-	return t.Code.Conf.String(config.TopologySubmitterUser, "")
+	return t.Code.Submitter()
 }
 
 // ComponentSize is the number of executors and tasks of a component.

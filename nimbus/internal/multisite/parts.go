@@ -169,14 +169,14 @@ func (co *Coordinator) unpack(d *delivery) error {
 
 // checkBytes checks a delivery against its home site's storage quota.
 func (co *Coordinator) checkBytes(d *delivery) error {
-	all, most := d.bytes, co.cfg.Site.Peers[d.Peer].MB // A peer's site parts are delivered one at a time.
+	all, limit := d.bytes, co.cfg.Site.Peers[d.Peer].MB // A peer's site parts are delivered one at a time.
 	for _, other := range co.Model.All() {
 		if other.MultiSite != nil && other.MultiSite.Home == d.Peer && other.ID != d.ID {
 			all += other.MultiSite.Bytes
 		}
 	}
-	if mb := (all + 1<<20 - 1) >> 20; most > 0 && mb > most {
-		return fmt.Errorf("site %s would have %d MB of JARs and blobs in site %s, which grants it %d", d.Peer, mb, co.cfg.Site.Name, most)
+	if mb := (all + 1<<20 - 1) >> 20; limit > 0 && mb > limit {
+		return fmt.Errorf("site %s would have %d MB of JARs and blobs in site %s, which grants it %d", d.Peer, mb, co.cfg.Site.Name, limit)
 	}
 	return nil
 }

@@ -228,7 +228,7 @@ func (co *Coordinator) placeNext(ctx context.Context, step span.Step) error {
 	co.mu.Lock()
 	defer co.mu.Unlock()
 	t, next := co.Model.ByID(step.ID), step.Placement
-	if t == nil || t.MultiSite == nil || t.MultiSite.Home != t.MultiSite.Here {
+	if t == nil || !t.AtHome() {
 		return apierr.UnknownID(step.ID)
 	}
 	if now := t.MultiSite.Plan.Placement; next.Term != now.Term || next.Number != now.Number+1 {

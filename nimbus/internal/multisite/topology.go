@@ -42,8 +42,8 @@ func (co *Coordinator) Plan(id, name, home string, placement span.Placement, c *
 				slices.Sorted(maps.Keys(site.Peers)))
 		}
 	}
-	if workers, most := span.Workers(c.Conf, site.Name), co.cfg.Conf.Int(config.NimbusSlotsPerTopology, math.MaxInt32); int64(workers) > most {
-		return nil, apierr.Invalid("Topology %s asks for %d workers in site %s, whose %s is %d", name, workers, site.Name, config.NimbusSlotsPerTopology, most)
+	if workers, limit := span.Workers(c.Conf, site.Name), co.cfg.Conf.Int(config.NimbusSlotsPerTopology, math.MaxInt32); int64(workers) > limit {
+		return nil, apierr.Invalid("Topology %s asks for %d workers in site %s, whose %s is %d", name, workers, site.Name, config.NimbusSlotsPerTopology, limit)
 	}
 	host := cmp.Or(co.gateway.host(), co.cfg.Conf.String(config.GustGatewayHost, co.cfg.Host))
 	s := &model.MultiSite{Span: span.Span{ID: id, Home: home, Plan: plan, Host: host, Order: span.Order{Active: active}}, Here: site.Name}
@@ -127,7 +127,7 @@ func (co *Coordinator) allotPorts(s *model.MultiSite) error {
 
 // CheckQuota returns an error if this many workers for t would exceed what this site grants to t's home site.
 func (co *Coordinator) CheckQuota(t *model.Topology, workers int32) error {
-	all, most := max(int(workers), t.MinWorkers()), co.cfg.Site.Peers[t.MultiSite.Home].Workers
+	all, limit := max(int(workers), t.MinWorkers()), co.cfg.Site.Peers[t.MultiSite.Home].Workers
 	for _, other := range co.Model.All() {
 		if other.MultiSite != nil && other.MultiSite.Home == t.MultiSite.Home && other.ID != t.ID {
 			asked := other.Base.NumWorkers
@@ -137,12 +137,12 @@ func (co *Coordinator) CheckQuota(t *model.Topology, workers int32) error {
 			all += max(int(asked), other.MinWorkers())
 		}
 	}
-	return withinQuota(t.MultiSite.Home, t.MultiSite.Here, all, most)
+	return withinQuota(t.MultiSite.Home, t.MultiSite.Here, all, limit)
 }
 
-func withinQuota(home, site string, all, most int) error {
-	if most > 0 && all > most {
-		return apierr.Invalid("Site %s would have %d workers in site %s, which grants it %d", home, all, site, most)
+func withinQuota(home, site string, all, limit int) error {
+	if limit > 0 && all > limit {
+		return apierr.Invalid("Site %s would have %d workers in site %s, which grants it %d", home, all, site, limit)
 	}
 	return nil
 }

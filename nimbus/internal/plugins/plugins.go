@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -111,12 +112,7 @@ func (r *Runner) Start(ctx context.Context, group *errgroup.Group) bool {
 }
 
 func (r *Runner) has(service string) bool {
-	for i := range r.cfg.Plugins {
-		if r.cfg.Plugins[i].Service == service {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.cfg.Plugins, func(p pluginhost.Plugin) bool { return p.Service == service })
 }
 
 // call calls a plug-in, and records the outcome.

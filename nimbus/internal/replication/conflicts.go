@@ -37,7 +37,7 @@ func (s *recordSet) conflicts() map[stateapi.Name]problems.State {
 		if len(rivals) == 0 || s.heldBack[name] || s.parked[name] {
 			continue
 		}
-		key := stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: name.Component}
+		key := withoutTask(name)
 		c := all[key]
 		c.Component = name.Component
 		c.Conflicting++

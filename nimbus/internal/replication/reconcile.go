@@ -195,7 +195,7 @@ func (rc *Controller) reconcile(ctx context.Context, s *recordSet, due bool) (er
 // wanted.Copies is -1 if the topology is not running. drop is true if the submit ordered the state to be removed.
 func (rc *Controller) wantedFor(d *stateapi.Definition) (node replica.Peer, wanted replica.Redundancy, drop bool) {
 	t := rc.Migration.ForKeyedState(rc.Model.ByName(d.Topology))
-	if t == nil || !t.Readable() || t.Code.Conf.String(config.TopologySubmitterUser, "") != d.Owner {
+	if t == nil || !t.Readable() || t.Code.Submitter() != d.Owner {
 		return "", replica.Redundancy{Copies: -1}, false
 	}
 	wanted, _ = redundancyOf(t.Code.Conf) // the submit has checked it

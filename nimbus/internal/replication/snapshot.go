@@ -154,7 +154,7 @@ func (rc *Controller) AddSchedulerInput(ctx context.Context, in *scheduler.Input
 	}
 	add := func(name stateapi.Name, layout int, lostOn string, bytes uint64) {
 		i, ok := stateful[name.Topology]
-		if !ok || topologies[i].Code.Conf.String(config.TopologySubmitterUser, "") != name.Owner {
+		if !ok || topologies[i].Code.Submitter() != name.Owner {
 			return
 		}
 		id, ok := topologies[i].ExecutorOfState(name)
@@ -186,7 +186,7 @@ func (rc *Controller) sizesOn(ctx context.Context, node string) map[stateapi.Nam
 	sizes := map[stateapi.Name]uint64{}
 	for _, c := range report.Components {
 		for _, task := range c.Here {
-			sizes[stateapi.Name{Topology: c.Topology, Owner: c.Owner, Component: c.Component, Task: task}] = c.Bytes / uint64(len(c.Here))
+			sizes[c.Name(task)] = c.Bytes / uint64(len(c.Here))
 		}
 	}
 	return sizes
@@ -215,7 +215,7 @@ func (rc *Controller) StatefulComponents() func(t *model.Topology, component str
 		return nil
 	}
 	return func(t *model.Topology, component string) bool {
-		owner := t.Code.Conf.String(config.TopologySubmitterUser, "")
+		owner := t.Code.Submitter()
 		return p.components[stateapi.Name{Topology: t.Name(), Owner: owner, Component: component}]
 	}
 }
@@ -232,7 +232,7 @@ func (s *recordSet) degraded() map[stateapi.Name][]problems.State {
 		if len(k.Config.Copies) > 0 {
 			least = len(slices.MinFunc(k.Config.Copies, func(a, b []replica.Peer) int { return len(a) - len(b) }))
 		}
-		key := stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: name.Component}
+		key := withoutTask(name)
 		c := byComponent[key]
 		switch {
 		case len(k.Missing) > 0:

@@ -92,7 +92,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 	if err != nil {
 		return err
 	}
-	name, owner := c.Conf.String(config.TopologyName, ""), c.Conf.String(config.TopologySubmitterUser, "")
+	name, owner := c.Conf.String(config.TopologyName, ""), c.Submitter()
 	tasks := map[string]int32{}
 	for _, component := range c.Tasks {
 		tasks[component]++

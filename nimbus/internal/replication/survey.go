@@ -83,7 +83,7 @@ func (s *recordSet) unconfirmed() map[stateapi.Name]int {
 	tasks := map[stateapi.Name]int{}
 	for name := range s.heldBack {
 		if k := s.records[name]; k == nil || !k.Exists() {
-			tasks[stateapi.Name{Topology: name.Topology, Owner: name.Owner, Component: name.Component}]++
+			tasks[withoutTask(name)]++
 		}
 	}
 	return tasks

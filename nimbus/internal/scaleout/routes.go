@@ -200,10 +200,10 @@ func (sc *Controller) steerRoutes(ctx context.Context, t *model.Topology, known 
 		known[t.ID] = map[int32]policy.Trend{}
 	}
 	return sc.reroute(ctx, t, func(routes policy.Routes) (changes []policy.Change) {
-		for id, most := range room {
+		for id, limit := range room {
 			for _, m := range measures[id] {
 				trend := known[t.ID][m.Task]
-				if change, ok := trend.Look(m, routes[m.Task], most); ok {
+				if change, ok := trend.Look(m, routes[m.Task], limit); ok {
 					changes = append(changes, change)
 				}
 				known[t.ID][m.Task] = trend

@@ -5,6 +5,7 @@
 package scheduling
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -37,14 +38,11 @@ type placement struct {
 func slotsOf(t *model.Topology, out scheduler.Outcome, lost map[string]bool) map[storm.ExecutorID]model.Slot {
 	slots := make(map[storm.ExecutorID]model.Slot, len(out.Placements))
 	for _, p := range out.Placements {
-		slots[storm.ExecutorID{int64(p.Executor.Start), int64(p.Executor.End)}] = model.Slot{Node: p.Slot.Node, Port: int64(p.Slot.Port)}
-	}
-	if t.Assignment == nil {
-		return slots
+		slots[executorID(p.Executor)] = model.Slot{Node: p.Slot.Node, Port: int64(p.Slot.Port)}
 	}
 	for _, e := range out.Unplaced {
-		id := storm.ExecutorID{int64(e.Start), int64(e.End)}
-		if old := t.Assignment.ExecutorNodePort[id]; old != nil && lost[old.Node] {
+		id := executorID(e)
+		if old := t.LocalSlots()[id]; old != nil && lost[old.Node] {
 			slots[id] = model.SlotOf(old)
 		}
 	}
@@ -59,16 +57,12 @@ func (p placement) assignment() *storm.Assignment {
 	}
 	a := storm.NewAssignment()
 	a.MasterCodeDir = p.dir
-	owner := p.topology.Base.GetOwner()
-	a.Owner = &owner
+	a.Owner = new(p.topology.Base.GetOwner())
 	bySlot := model.ExecutorsBySlot(p.slots)
 	infos := make(map[model.Slot]*storm.NodeInfo, len(bySlot))
 	for slot, executors := range bySlot {
 		infos[slot] = slot.NodeInfo()
-		host := p.host(slot.Node)
-		if host == "" {
-			host = old.NodeHost[slot.Node]
-		}
+		host := cmp.Or(p.host(slot.Node), old.NodeHost[slot.Node])
 		if host != "" {
 			a.NodeHost[slot.Node] = host
 		}

@@ -7,6 +7,7 @@ package scheduling
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -130,15 +131,13 @@ func schedulerTopology(t *model.Topology, j model.Verdict, fromScratch bool) sch
 		ID: t.ID, Workers: int(t.Base.NumWorkers), Rebalance: fromScratch && t.Broken == nil, Engines: t.Engines,
 		Executors: make([]scheduler.Executor, len(t.Executors)), Moves: true, Dataflow: schedulerDataflow(t),
 	}
-	var assigned map[storm.ExecutorID]*storm.NodeInfo
+	assigned := t.LocalSlots()
 	if t.Assignment != nil {
-		assigned = t.Assignment.ExecutorNodePort
 		w.Current = make([]scheduler.Current, 0, len(assigned))
 	}
 	place := func(id storm.ExecutorID, info *storm.NodeInfo) {
-		slot := model.SlotOf(info)
 		w.Current = append(w.Current, scheduler.Current{
-			Placement: scheduler.Placement{Executor: model.SchedulerExecutor(id), Slot: scheduler.Slot{Node: slot.Node, Port: int32(slot.Port)}},
+			Placement: scheduler.Placement{Executor: model.SchedulerExecutor(id), Slot: schedulerSlot(model.SlotOf(info))},
 			Alive:     t.Broken != nil || !j.IsDead(t.ID, id),
 		})
 	}
@@ -201,15 +200,7 @@ func (sl *Loop) Reassign(t *model.Topology, slots map[storm.ExecutorID]model.Slo
 
 // sameSlots reports whether every executor of a topology stays on its slot.
 func sameSlots(t *model.Topology, slots map[storm.ExecutorID]model.Slot) bool {
-	if len(slots) != len(t.Assignment.ExecutorNodePort) {
-		return false
-	}
-	for id, info := range t.Assignment.ExecutorNodePort {
-		if slots[id] != model.SlotOf(info) {
-			return false
-		}
-	}
-	return true
+	return maps.EqualFunc(t.Assignment.ExecutorNodePort, slots, func(info *storm.NodeInfo, slot model.Slot) bool { return model.SlotOf(info) == slot })
 }
 
 // writeAssignments writes several assignments concurrently.

@@ -78,7 +78,7 @@ func readPools(conf config.Conf, confDir string) (scheduler.Pools, error) {
 		if err == nil && uri.Scheme != "file" {
 			return nil, nil //nolint:nilnil // Storm's scheduler loads these pools, in the plug-in host
 		}
-		if err != nil || uri.Scheme != "file" || uri.Path == "" {
+		if err != nil || uri.Path == "" {
 			return nil, fmt.Errorf("%s must have the form file:///path", config.SchedulerConfigLoaderUri)
 		}
 		if pools, err := readPoolsFile(uri.Path); pools != nil || err != nil {

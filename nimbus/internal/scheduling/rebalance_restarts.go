@@ -77,7 +77,7 @@ func (sl *Loop) endingSlots(t *model.Topology) (slots []scheduler.Slot) {
 	}
 	for slot, ends := range ending {
 		if ends {
-			slots = append(slots, scheduler.Slot{Node: slot.Node, Port: int32(slot.Port)})
+			slots = append(slots, schedulerSlot(slot))
 		}
 	}
 	return slots

@@ -59,7 +59,7 @@ const maxMissing = 10
 func missingComponents(t *model.Topology, executors []scheduler.Executor) string {
 	count := map[string]int{}
 	for _, e := range executors {
-		count[t.Components[storm.ExecutorID{int64(e.Start), int64(e.End)}]]++
+		count[t.Components[executorID(e)]]++
 	}
 	names := slices.Sorted(maps.Keys(count))
 	more := len(names) - maxMissing
@@ -86,15 +86,15 @@ func moveEvent(t *model.Topology, next *storm.Assignment, j model.Verdict, fromS
 	if t.Assignment == nil {
 		return nil
 	}
-	type way struct{ from, to model.Slot }
-	count := map[way]int{}
+	type move struct{ from, to model.Slot }
+	count := map[move]int{}
 	lost, dead, total := false, false, 0
 	for id, from := range model.SlotsByExecutor(t.Assignment) {
 		to := next.ExecutorNodePort[id]
 		if to == nil || model.SlotOf(to) == from {
 			continue
 		}
-		count[way{from, model.SlotOf(to)}]++
+		count[move{from, model.SlotOf(to)}]++
 		total++
 		lost = lost || j.Lost[from.Node]
 		dead = dead || j.IsDead(t.ID, id)

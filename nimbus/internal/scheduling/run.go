@@ -86,9 +86,7 @@ func (sl *Loop) startRound(ctx context.Context) {
 
 // periodicRound is the safety net for missed notifications. It reads the supervisors again and requests a pass.
 func (sl *Loop) periodicRound(ctx context.Context) {
-	if err := sl.readSupervisors(ctx); err != nil && ctx.Err() == nil {
-		sl.Log.Warn("cannot read the supervisors' registrations", zap.Error(err))
-	}
+	sl.readSupervisors(ctx)
 	used := model.UsedPorts(sl.Model.All())
 	supervisors := sl.Model.Supervisors()
 	sl.Detector.ForgetSupervisors(func(node string) bool { return supervisors[node] != nil || used[node] != nil })
@@ -134,18 +132,17 @@ func (sl *Loop) wake() {
 
 // followSupervisors keeps the model's supervisors up to date until ctx ends.
 func (sl *Loop) followSupervisors(ctx context.Context) error {
-	return sl.Store.WatchSupervisors(ctx, func() {
-		if err := sl.readSupervisors(ctx); err != nil && ctx.Err() == nil {
-			sl.Log.Warn("cannot read the supervisors' registrations", zap.Error(err))
-		}
-	})
+	return sl.Store.WatchSupervisors(ctx, func() { sl.readSupervisors(ctx) })
 }
 
 // readSupervisors reads the supervisors' registrations, and requests a pass if they have changed.
-func (sl *Loop) readSupervisors(ctx context.Context) error {
+func (sl *Loop) readSupervisors(ctx context.Context) {
 	infos, err := sl.Store.Supervisors(ctx)
 	if err != nil {
-		return err
+		if ctx.Err() == nil {
+			sl.Log.Warn("cannot read the supervisors' registrations", zap.Error(err))
+		}
+		return
 	}
 	for node := range sl.Model.Supervisors() {
 		if infos[node] == nil {
@@ -155,5 +152,4 @@ func (sl *Loop) readSupervisors(ctx context.Context) error {
 	if sl.Model.SetSupervisors(infos, sl.Now()) {
 		sl.Schedule()
 	}
-	return nil
 }

@@ -99,10 +99,7 @@ func refuseSharedSlots(round *model.Round, proposals map[string]model.Proposal, 
 // stored returns the current assignment of a topology in this site.
 func stored(t *model.Topology) (placements []scheduler.Placement) {
 	for id, info := range t.LocalSlots() {
-		slot := model.SlotOf(info)
-		placements = append(placements, scheduler.Placement{
-			Executor: model.SchedulerExecutor(id), Slot: scheduler.Slot{Node: slot.Node, Port: int32(slot.Port)},
-		})
+		placements = append(placements, scheduler.Placement{Executor: model.SchedulerExecutor(id), Slot: schedulerSlot(model.SlotOf(info))})
 	}
 	return placements
 }

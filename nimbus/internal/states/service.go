@@ -196,8 +196,7 @@ func (s *Service) records(ctx context.Context, scope statecall.Scope) ([]replica
 
 func (s *Service) list(ctx context.Context, scope statecall.Scope, _ struct{}) (statecall.Listing, error) {
 	records, err := s.records(ctx, scope)
-	t := s.Model.ByName(scope.Topology)
-	l := statecall.Listing{Scope: scope, Site: s.cfg.Site, Running: t != nil && t.StateOwner() == scope.Owner, States: []statecall.State{}}
+	l := statecall.Listing{Scope: scope, Site: s.cfg.Site, Running: s.running(scope) != nil, States: []statecall.State{}}
 	for _, w := range records {
 		c := w.Config
 		_, info := s.Model.SupervisorAddr(string(c.Owner))

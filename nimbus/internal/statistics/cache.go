@@ -53,4 +53,4 @@ type Cache struct {
 }
 
 // New returns an empty Cache.
-func New(cfg Config) *Cache { return &Cache{cfg: cfg} }
+func New(cfg Config) *Cache { return &Cache{cfg: cfg, entries: map[string]*entry{}} }

@@ -63,9 +63,6 @@ type slotBeat struct {
 func (st *Cache) entry(id string) *entry {
 	st.mu.Lock()
 	defer st.mu.Unlock()
-	if st.entries == nil {
-		st.entries = map[string]*entry{}
-	}
 	if st.entries[id] == nil {
 		st.entries[id] = &entry{}
 	}

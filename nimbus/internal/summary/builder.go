@@ -68,8 +68,7 @@ func (b *Builder) Supervisor(id string, info *storm.SupervisorInfo, used int, re
 	if info.Version != nil {
 		s.Version = *info.Version
 	}
-	blacklisted := b.Model.IsBlacklisted(id)
-	s.Blacklisted = &blacklisted
+	s.Blacklisted = new(b.Model.IsBlacklisted(id))
 	return s
 }
 
@@ -98,8 +97,7 @@ func (b *Builder) Topology(t *model.Topology) *storm.TopologySummary {
 	if t.Status != "" {
 		s.SchedStatus = &t.Status
 	}
-	replicas := b.Replicas(t)
-	s.ReplicationCount = &replicas
+	s.ReplicationCount = new(b.Replicas(t))
 	wanted, given := requested(t), assigned(t)
 	s.RequestedMemonheap, s.RequestedMemoffheap, s.RequestedCPU = &wanted.OnHeap, &wanted.OffHeap, &wanted.CPU
 	s.RequestedGenericResources = wanted.Other
