@@ -69,13 +69,13 @@ func (c *control) Addr(ctx context.Context, p replica.Peer) (string, error) {
 }
 
 // withdraw removes the reports of an earlier process of this supervisor that Nimbus has not acted on.
-func (c *control) withdraw(ctx context.Context) error {
-	return c.retry(ctx, func(ctx context.Context) error { return c.cluster.WithdrawCopyReports(ctx, c.node) })
+func (c *control) withdraw(ctx context.Context) {
+	retry(ctx, func(ctx context.Context) error { return c.cluster.WithdrawCopyReports(ctx, c.node) })
 }
 
 // follow passes on each replica-set record of which Nimbus notifies this supervisor, until ctx ends.
-func (c *control) follow(ctx context.Context, take func(replica.Word)) error {
-	return c.retry(ctx, func(ctx context.Context) error { return c.cluster.WatchStateLetters(ctx, c.node, take) })
+func (c *control) follow(ctx context.Context, take func(replica.Word)) {
+	retry(ctx, func(ctx context.Context) error { return c.cluster.WatchStateLetters(ctx, c.node, take) })
 }
 
 // register keeps this supervisor's entry as a replica host in the cluster state until ctx ends. It rewrites the entry when the
@@ -83,28 +83,25 @@ func (c *control) follow(ctx context.Context, take func(replica.Word)) error {
 //
 // Nimbus deletes notifications to supervisors that have no entry. So whenever the entry may have been missing, register
 // first writes it and then calls reread, which reads the records themselves. In that order no change is missed.
-func (c *control) register(ctx context.Context, me statestore.Host, full <-chan bool, answered <-chan uint64, reread func(context.Context) error) error {
+func (c *control) register(ctx context.Context, me statestore.Host, full <-chan bool, answered <-chan uint64, reread func(context.Context) error) {
 	defer func() {
 		gone, cancel := context.WithTimeout(context.WithoutCancel(ctx), callTimeout)
 		defer cancel()
 		_ = c.cluster.RemoveStatePeer(gone, c.node) // otherwise it is removed when the session ends
 	}()
 	for missed := true; ; {
-		err := c.retry(ctx, func(ctx context.Context) error {
+		retry(ctx, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, callTimeout)
 			defer cancel()
 			return c.cluster.SetStatePeer(ctx, c.node, me)
 		})
-		if err == nil && missed {
-			err = c.retry(ctx, reread)
-		}
-		if err != nil {
-			return err
+		if missed {
+			retry(ctx, reread)
 		}
 		missed = true
 		select {
 		case <-ctx.Done():
-			return nil
+			return
 		case me.Full = <-full:
 		case me.Survey = <-answered:
 			missed = false
@@ -113,15 +110,15 @@ func (c *control) register(ctx context.Context, me statestore.Host, full <-chan 
 	}
 }
 
-// retry calls do until it succeeds, ctx ends or the cluster state is closed. It always returns nil.
-func (c *control) retry(ctx context.Context, do func(context.Context) error) error {
+// retry calls do until it succeeds, ctx ends or the cluster state is closed.
+func retry(ctx context.Context, do func(context.Context) error) {
 	for {
 		err := do(ctx)
 		if err == nil || ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) {
-			return nil //nolint:nilerr // stopping is not a failure
+			return
 		}
 		if clock.Wait(ctx, minRetryPause) != nil {
-			return nil //nolint:nilerr // stopping is not a failure
+			return
 		}
 	}
 }

@@ -138,12 +138,14 @@ func (c *replication) Run(ctx context.Context) (err error) {
 		return nil
 	})
 	group.Go(func() error {
-		if err := c.control.withdraw(ctx); err != nil {
-			return err
-		}
+		c.control.withdraw(ctx)
 		group.Go(func() error { return c.Peers.Run(ctx) })
-		group.Go(func() error { return c.control.follow(ctx, c.Configure) })
-		return c.register(ctx, tcpPort(l))
+		group.Go(func() error {
+			c.control.follow(ctx, c.Configure)
+			return nil
+		})
+		c.register(ctx, tcpPort(l))
+		return nil
 	})
 	return group.Wait()
 }
@@ -156,25 +158,19 @@ func tcpPort(l net.Listener) int {
 }
 
 // register announces this supervisor as a replica host, and runs the loops that maintain its replicas.
-func (c *replication) register(ctx context.Context, port int) error {
+func (c *replication) register(ctx context.Context, port int) {
 	me := statestore.Host{Addr: net.JoinHostPort(c.host, strconv.Itoa(port)), Domain: c.domain, Version: peer.Version}
 	c.log.Info("accepting replicas of other supervisors' states", zap.String("address", me.Addr))
 	full, answered := make(chan bool), make(chan uint64)
-	group, ctx := errgroup.WithContext(ctx)
+	var group sync.WaitGroup
 	if own, ok := c.Claims.(claims); ok {
 		me.Surveys = true
-		group.Go(func() error { return c.answerSurveys(ctx, own.store, answered) })
+		group.Go(func() { c.answerSurveys(ctx, own.store, answered) })
 	}
-	group.Go(func() error { return c.control.register(ctx, me, full, answered, c.Reread) })
-	group.Go(func() error {
-		c.check(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		c.clean(ctx, full)
-		return nil
-	})
-	return group.Wait()
+	group.Go(func() { c.control.register(ctx, me, full, answered, c.Reread) })
+	group.Go(func() { c.check(ctx) })
+	group.Go(func() { c.clean(ctx, full) })
+	group.Wait()
 }
 
 // clean removes replicas that are no longer needed. It sends true to full when the disk fills up, and false when it has space again.
