@@ -120,20 +120,12 @@ func (s *Supervisor) deliver() {
 	}
 	for number, p := range s.ports {
 		want := slot.Assigned{Assignment: slots[number], Since: sinceOf(s.assignments, slots[number])}
-		if before, sent := s.given[number]; sent && before.Since == want.Since && sameAssignment(before.Assignment, want.Assignment) {
+		if before, sent := s.given[number]; sent && before.Since == want.Since && before.Assignment.Equals(want.Assignment) {
 			continue
 		}
 		s.given[number] = want
 		p.assign(want)
 	}
-}
-
-// sameAssignment reports whether two assignments are identical. Either may be nil.
-func sameAssignment(a, b *storm.LocalAssignment) bool {
-	if a == nil || b == nil {
-		return a == b
-	}
-	return a.Equals(b)
 }
 
 // maxOtherPorts is how many ports beyond those of the conf may be assigned. Assignments come from anybody who can reach the

@@ -82,11 +82,9 @@ func (s *Supervisor) adopt(ctx context.Context, id string, number int, a *storm.
 		logger.Warn("worker cannot be adopted", zap.Error(err))
 		return false
 	}
-	select {
-	case <-w.Done():
+	if closed(w.Done()) {
 		logger.Info("worker has ended while there was no supervisor")
 		return false
-	default:
 	}
 	if w.User() != s.cfg.Users[a.GetOwner()] {
 		logger.Warn("worker does not run as a listed user who owns its topology, it will be ended", zap.String("owner", a.GetOwner()))

@@ -78,12 +78,8 @@ type memory struct {
 func (c Command) memory() memory {
 	var m memory
 	if r := c.Resources; r != nil {
-		if r.MemOnHeap != nil {
-			m.heap = int64(math.Ceil(max(*r.MemOnHeap, 0)))
-		}
-		if r.MemOffHeap != nil {
-			m.offHeap = int64(math.Ceil(max(*r.MemOffHeap, 0)))
-		}
+		m.heap = int64(math.Ceil(max(r.GetMemOnHeap(), 0)))
+		m.offHeap = int64(math.Ceil(max(r.GetMemOffHeap(), 0)))
 	}
 	if m.heap == 0 {
 		m.heap = c.Topology.Conf.Int(config.WorkerHeapMemoryMb, defaultHeapMB)

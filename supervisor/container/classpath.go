@@ -40,7 +40,7 @@ func (c Command) classPath(version string, options []string) (path string, archi
 		framework = slices.Insert(framework, libs, c.StateJar)
 	}
 	if c.Archive != nil && own && len(beginning) == 0 && !sharesClassData(options) {
-		framework = append(append([]string{}, c.Archive.Jars...), framework[libs:]...)
+		framework = slices.Concat(c.Archive.Jars, framework[libs:])
 		archive = []string{"-XX:SharedArchiveFile=" + c.Archive.File}
 	}
 	entries := slices.Concat(beginning, framework)

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -92,20 +93,14 @@ func (w *Worker) signalAll(ctx context.Context, sig syscall.Signal) (int, error)
 
 // waitGone waits until all processes have ended or ctx does.
 func waitGone(ctx context.Context, handles []*handle) {
-	waiting := append([]*handle{}, handles...)
+	waiting := slices.Clone(handles)
 	for len(waiting) > 0 && ctx.Err() == nil {
 		fds := make([]unix.PollFd, 0, len(waiting))
 		for _, h := range waiting {
 			fds = append(fds, unix.PollFd{Fd: int32(h.pollFD()), Events: unix.POLLIN}) //nolint:gosec // a descriptor
 		}
 		_, _ = unix.Poll(fds, int(killStep.Milliseconds())) // exits are checked below, whatever the result
-		left := waiting[:0]
-		for _, h := range waiting {
-			if !h.gone() {
-				left = append(left, h)
-			}
-		}
-		waiting = left
+		waiting = slices.DeleteFunc(waiting, (*handle).gone)
 	}
 }
 

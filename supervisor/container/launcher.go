@@ -5,10 +5,12 @@ package container
 // This file starts workers, adopts running ones, and owns the goroutines that watch them.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -50,15 +52,9 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	if c.OutputBytes == 0 {
-		c.OutputBytes = 4 << 20
-	}
-	if c.OutputKeep == 0 {
-		c.OutputKeep = 4
-	}
-	if c.OutputEvery == 0 {
-		c.OutputEvery = time.Second
-	}
+	c.OutputBytes = cmp.Or(c.OutputBytes, 4<<20)
+	c.OutputKeep = cmp.Or(c.OutputKeep, 4)
+	c.OutputEvery = cmp.Or(c.OutputEvery, time.Second)
 	return c
 }
 
@@ -106,11 +102,7 @@ func (l *Launcher) Run(ctx context.Context) error {
 func (l *Launcher) running() []*Worker {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	workers := make([]*Worker, 0, len(l.workers))
-	for w := range l.workers {
-		workers = append(workers, w)
-	}
-	return workers
+	return slices.Collect(maps.Keys(l.workers))
 }
 
 func (l *Launcher) add(w *Worker) {
@@ -270,9 +262,7 @@ func (w *Worker) start(path string, invocation *Invocation, environ []string, ar
 	var files []*os.File
 	defer func() {
 		for _, f := range files {
-			if cerr := f.Close(); err == nil {
-				err = cerr
-			}
+			err = cmp.Or(err, f.Close())
 		}
 	}()
 	output := os.O_WRONLY | os.O_APPEND | os.O_CREATE

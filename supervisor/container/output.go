@@ -39,7 +39,7 @@ func (l *Launcher) boundOutputs(ctx context.Context) error {
 		}
 		for _, w := range l.running() {
 			for _, name := range []string{outputName, errorName} {
-				path := filepath.Join(l.cfg.Layout.Worker(w.id), "artifacts", name)
+				path := w.logPath(name)
 				if err := w.user.Do(func() error { return rotate(path, l.cfg.OutputBytes, l.cfg.OutputKeep) }); err != nil {
 					l.log.Warn("cannot limit the size of a worker's output file", zap.String("worker_id", w.id), zap.Error(err))
 				}

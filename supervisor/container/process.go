@@ -7,6 +7,7 @@ package container
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -154,9 +155,7 @@ func processes() (map[int]status, error) {
 		return nil, err
 	}
 	names, err := dir.Readdirnames(-1)
-	if cerr := dir.Close(); err == nil {
-		err = cerr
-	}
+	err = cmp.Or(err, dir.Close())
 	if err != nil {
 		return nil, err
 	}

@@ -163,7 +163,7 @@ func (t *Twin) Listen(ctx context.Context, reached func(Stage)) (ended bool) {
 		}
 	}()
 	for {
-		word, err := t.read()
+		message, err := t.read()
 		switch {
 		case errors.Is(err, net.ErrClosed):
 			return false
@@ -176,18 +176,18 @@ func (t *Twin) Listen(ctx context.Context, reached func(Stage)) (ended bool) {
 			}
 		case err != nil:
 			return true
-		case word == messageUp:
+		case message == messageUp:
 			reached(Up)
-		case word == messageWarm:
+		case message == messageWarm:
 			reached(Warm)
 		}
 	}
 }
 
 func (t *Twin) read() (byte, error) {
-	var word [1]byte
-	_, err := io.ReadFull(t.conn, word[:])
-	return word[0], err
+	var message [1]byte
+	_, err := io.ReadFull(t.conn, message[:])
+	return message[0], err
 }
 
 // interrupt makes a Listen return.
@@ -242,11 +242,11 @@ func (t *Twin) release() error {
 		return err
 	}
 	for {
-		word, err := t.read()
+		message, err := t.read()
 		if err != nil {
 			return err
 		}
-		if word == messageBegun {
+		if message == messageBegun {
 			return t.conn.Close() // From now on its input is empty, like that of any worker.
 		}
 	}

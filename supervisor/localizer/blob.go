@@ -5,6 +5,7 @@ package localizer
 // This file brings one blob to disk. Unless the right version is there already, it is downloaded to a temporary file, verified and put in place.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -194,9 +195,7 @@ func (l *Localizer) fetchOnce(ctx context.Context, b *blob) (*staged, error) {
 	}
 	s := &staged{version: remote.Version, file: localstate.TempName(l.cfg.Layout.Tmp(), "blob")}
 	err = l.save(s.file, remote)
-	if cerr := remote.Body.Close(); err == nil {
-		err = cerr
-	}
+	err = cmp.Or(err, remote.Body.Close())
 	if err == nil {
 		err = b.place.stage(s)
 	}
@@ -214,11 +213,7 @@ func (l *Localizer) save(path string, remote *Blob) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() {
-		if cerr := f.Close(); err == nil {
-			err = cerr
-		}
-	}()
+	defer func() { err = cmp.Or(err, f.Close()) }()
 	sum := crc32.New(crc32.MakeTable(crc32.Castagnoli))
 	n, err := io.Copy(io.MultiWriter(f, sum), io.LimitReader(remote.Body, max(remote.Size, 0)+1))
 	if err != nil {

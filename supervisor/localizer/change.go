@@ -68,8 +68,8 @@ func (u *update) agree(id hold) {
 	}
 }
 
-// check asks Nimbus for the version of every blob in use.
-func (l *Localizer) check(ctx context.Context) {
+// Check asks Nimbus for the version of every blob in use, even without Run. A change that it finds outlives ctx.
+func (l *Localizer) Check(ctx context.Context) {
 	l.mu.Lock()
 	var blobs []*blob
 	for _, b := range l.blobs {

@@ -163,7 +163,7 @@ func (l *Localizer) Run(ctx context.Context) error {
 			close(l.stopped)
 			return l.updates.Wait()
 		case <-check.C:
-			l.check(ctx)
+			l.Check(ctx)
 		case <-clean.C:
 			l.clean(ctx)
 		}
@@ -197,6 +197,3 @@ func (l *Localizer) Release(topologyID string, port int) {
 		l.drop(b, id)
 	}
 }
-
-// Check polls for new versions at once, even without Run. A change that it finds outlives ctx.
-func (l *Localizer) Check(ctx context.Context) { l.check(ctx) }

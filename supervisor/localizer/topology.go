@@ -217,8 +217,5 @@ func readCode(ctx context.Context, dir string) (version string, dependencies []u
 		taken[key] = key
 		dependencies = append(dependencies, userBlob{key: key, localName: key, restart: true})
 	}
-	if code.StormVersion != nil {
-		version = *code.StormVersion
-	}
-	return version, dependencies, nil
+	return code.GetStormVersion(), dependencies, nil
 }

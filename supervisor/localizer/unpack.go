@@ -130,11 +130,7 @@ func (s *sink) file(name string, mode fs.FileMode, r io.Reader) (err error) {
 	if err != nil {
 		return fmt.Errorf("entry %s: %w", name, err)
 	}
-	defer func() {
-		if cerr := f.Close(); err == nil {
-			err = cerr
-		}
-	}()
+	defer func() { err = cmp.Or(err, f.Close()) }()
 	if err := f.Chmod(perm); err != nil {
 		return err
 	}
@@ -194,10 +190,7 @@ func (s *sink) zipEntry(name string, entry *zip.File) error {
 		return fmt.Errorf("entry %s: %w", name, err)
 	}
 	err = s.file(name, entry.Mode(), r)
-	if cerr := r.Close(); err == nil {
-		err = cerr
-	}
-	return err
+	return cmp.Or(err, r.Close())
 }
 
 func unpackTar(r io.Reader, dir string, limits limits) error {

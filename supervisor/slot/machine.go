@@ -220,7 +220,7 @@ func (m *Machine) learn(ev Event) {
 		}
 	case TwinEnded:
 		if m.standby != nil && m.standby.seq == ev.Seq {
-			m.standbyFailed(orElse(ev.Reason, "ended"))
+			m.standbyFailed(cmp.Or(ev.Reason, "ended"))
 		}
 	case Heartbeat:
 		if w := m.workerOf(ev.Seq); w != nil {
@@ -229,11 +229,11 @@ func (m *Machine) learn(ev Event) {
 		}
 	case Exited:
 		if w := m.workerOf(ev.Seq); w != nil {
-			w.exited = orElse(ev.Reason, "ended")
+			w.exited = cmp.Or(ev.Reason, "ended")
 		}
 	case Restart:
 		if w := m.workerOf(ev.Seq); w != nil {
-			w.restart = orElse(ev.Reason, "restart asked for")
+			w.restart = cmp.Or(ev.Reason, "restart asked for")
 		}
 	case Gone:
 		if m.workerOf(ev.Seq) != nil {
@@ -346,11 +346,4 @@ func (m *Machine) do(a Action) { m.out = append(m.out, a) }
 
 func (m *Machine) warn(text, detail string) {
 	m.do(Note{Text: text, Detail: detail, Warn: true})
-}
-
-func orElse(s, other string) string {
-	if s == "" {
-		return other
-	}
-	return s
 }
