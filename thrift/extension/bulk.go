@@ -13,8 +13,6 @@ import (
 	"sync"
 
 	"github.com/apache/thrift/lib/go/thrift"
-
-	"github.com/gust-stream/gust/thrift/storm"
 )
 
 const (
@@ -80,14 +78,10 @@ func (h *bulkHandler) Process(ctx context.Context, seq int32, in, out thrift.TPr
 		return false, thrift.WrapTException(err)
 	}
 	answer, err := h.do(ctx, request.Payload, buffer[:0])
-	var result thrift.TStruct = &bulk{headField: answerField, Payload: answer}
 	if err != nil {
-		refusal := &reply{code: classify(err)}
-		refusal.E = &storm.NotAliveException{Msg: messageOf(err)}
-		result = refusal
+		return sendReply(ctx, out, string(h.call), seq, Refusal(err))
 	}
-	err = errors.Join(out.WriteMessageBegin(ctx, string(h.call), thrift.REPLY, seq), result.Write(ctx, out), out.WriteMessageEnd(ctx), out.Flush(ctx))
-	return err == nil, thrift.WrapTException(err)
+	return sendReply(ctx, out, string(h.call), seq, &bulk{headField: answerField, Payload: answer})
 }
 
 // bulk is the argument struct or the result struct of a call with binary data.

@@ -65,16 +65,11 @@ func (a handler[Q, A]) Process(ctx context.Context, seq int32, in, out thrift.TP
 	if err := errors.Join(args.Read(ctx, in), in.ReadMessageEnd(ctx)); err != nil {
 		return false, thrift.WrapTException(err)
 	}
-	var result reply
 	text, err := a.answer(ctx, args.ID)
 	if err != nil {
-		result.E = &storm.NotAliveException{Msg: messageOf(err)}
-		result.code = classify(err)
-	} else {
-		result.Success = new(string(text))
+		return sendReply(ctx, out, a.Name, seq, Refusal(err))
 	}
-	err = errors.Join(out.WriteMessageBegin(ctx, a.Name, thrift.REPLY, seq), result.Write(ctx, out), out.WriteMessageEnd(ctx), out.Flush(ctx))
-	return err == nil, thrift.WrapTException(err)
+	return sendReply(ctx, out, a.Name, seq, &storm.NimbusGetTopologyConfResult{Success: new(string(text))})
 }
 
 func (a handler[Q, A]) answer(ctx context.Context, text string) ([]byte, error) {

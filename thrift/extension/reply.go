@@ -71,3 +71,16 @@ func (r *reply) readField(ctx context.Context, in thrift.TProtocol, kind thrift.
 		return in.Skip(ctx, kind)
 	}
 }
+
+// Refusal returns the result struct with which any call is answered whose handler returns err.
+func Refusal(err error) thrift.TStruct {
+	result := &reply{code: classify(err)}
+	result.E = &storm.NotAliveException{Msg: messageOf(err)}
+	return result
+}
+
+// sendReply writes the result of a call, and returns what a processor function must return.
+func sendReply(ctx context.Context, out thrift.TProtocol, method string, seq int32, result thrift.TStruct) (bool, thrift.TException) {
+	err := errors.Join(out.WriteMessageBegin(ctx, method, thrift.REPLY, seq), result.Write(ctx, out), out.WriteMessageEnd(ctx), out.Flush(ctx))
+	return err == nil, thrift.WrapTException(err)
+}

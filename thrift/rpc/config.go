@@ -5,6 +5,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -130,16 +131,16 @@ type EncodedFunc func(ctx context.Context, args []byte) (result []byte, ok bool)
 
 // withDefaults fills what was left out.
 func (c Config) withDefaults() Config {
-	c.MaxFrame = orDefault(c.MaxFrame, DefaultMaxFrame)
+	c.MaxFrame = cmp.Or(c.MaxFrame, DefaultMaxFrame)
 	c.MaxRequest, c.MaxEncoded = max(c.MaxRequest, c.MaxFrame), max(c.MaxEncoded, c.MaxFrame)
-	c.Workers = orDefault(c.Workers, DefaultWorkers)
-	c.MaxConns = orDefault(c.MaxConns, DefaultMaxConns)
-	c.QueueLen = orDefault(c.QueueLen, DefaultQueueLen)
-	c.MaxBuffered = max(orDefault(c.MaxBuffered, 64*int64(c.MaxFrame)), 2*int64(c.MaxRequest))
-	c.ReadIdleTimeout = orDefault(c.ReadIdleTimeout, DefaultReadIdleTimeout)
-	c.FrameTimeout = orDefault(c.FrameTimeout, DefaultFrameTimeout)
-	c.WriteTimeout = orDefault(c.WriteTimeout, DefaultWriteTimeout)
-	c.ShutdownGrace = orDefault(c.ShutdownGrace, DefaultShutdownGrace)
+	c.Workers = cmp.Or(c.Workers, DefaultWorkers)
+	c.MaxConns = cmp.Or(c.MaxConns, DefaultMaxConns)
+	c.QueueLen = cmp.Or(c.QueueLen, DefaultQueueLen)
+	c.MaxBuffered = max(cmp.Or(c.MaxBuffered, 64*int64(c.MaxFrame)), 2*int64(c.MaxRequest))
+	c.ReadIdleTimeout = cmp.Or(c.ReadIdleTimeout, DefaultReadIdleTimeout)
+	c.FrameTimeout = cmp.Or(c.FrameTimeout, DefaultFrameTimeout)
+	c.WriteTimeout = cmp.Or(c.WriteTimeout, DefaultWriteTimeout)
+	c.ShutdownGrace = cmp.Or(c.ShutdownGrace, DefaultShutdownGrace)
 	return c
 }
 
@@ -191,16 +192,8 @@ type ClientConfig struct {
 }
 
 func (c ClientConfig) withDefaults() ClientConfig {
-	c.ConnectTimeout = orDefault(c.ConnectTimeout, DefaultConnectTimeout)
-	c.CallTimeout = orDefault(c.CallTimeout, DefaultCallTimeout)
-	c.MaxFrame = orDefault(c.MaxFrame, DefaultMaxFrame)
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, DefaultConnectTimeout)
+	c.CallTimeout = cmp.Or(c.CallTimeout, DefaultCallTimeout)
+	c.MaxFrame = cmp.Or(c.MaxFrame, DefaultMaxFrame)
 	return c
-}
-
-func orDefault[T comparable](value, fallback T) T {
-	var zero T
-	if value == zero {
-		return fallback
-	}
-	return value
 }

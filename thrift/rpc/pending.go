@@ -63,13 +63,13 @@ func (p *pending) remove(c *conn) {
 
 // victim returns the oldest connection of the host that has the most. There must be one.
 func (p *pending) victim() *conn {
-	most := &pendingHost{}
+	busiest := &pendingHost{}
 	for _, host := range p.hosts {
-		if host.count > most.count {
-			most = host
+		if host.count > busiest.count {
+			busiest = host
 		}
 	}
-	return most.first
+	return busiest.first
 }
 
 // addPending registers a connection that has yet to authenticate, and returns the one that it has closed for it, if any. The caller
