@@ -12,6 +12,6 @@
 //   - a tuple takes it at least twice as long as on other supervisors. The cause is [HeavyTuples] if the other executors on its
 //     supervisor keep up with their own siblings, or if it was also slow on another supervisor. Otherwise it is [SlowMachine].
 //
-// It takes [looks] consecutive readings to mark a straggler, and as many to clear it. A worker's first minute is ignored, because the JVM
+// It takes [confirmations] consecutive readings to mark a straggler, and as many to clear it. A worker's first minute is ignored, because the JVM
 // is still compiling. Spouts never straggle, because their statistics do not include their working time.
 package straggler

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file adds the error code to the result struct of a call.
+// This file writes the replies to calls, and adds the error code to their result struct.
 
 package extension
 
