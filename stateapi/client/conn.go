@@ -17,27 +17,11 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/stateapi"
-)
-
-// The requests of the protocol.
-const (
-	askHello = 1 + iota
-	askOpen
-	askPrepare
-	askCommit
-	askWrite
-	askRollback
-	askGet
-	askIterate
+	"github.com/gust-stream/gust/stateapi/wire"
 )
 
 const (
-	magic       = 0x54535547
-	version     = 1
-	answerOf    = 128
-	answerError = 255
-	frameHead   = 9 // length, type, request number
-	maxFrame    = 256 << 20
+	frameHead = 9 // length, type, request number
 	// keepBuffer is the largest buffer that a connection keeps for reuse.
 	keepBuffer = 1 << 20
 )
@@ -51,16 +35,6 @@ type conn struct {
 	request uint32
 	out, in []byte
 	tail    net.Buffers // the end of the request, which follows out and is not copied
-}
-
-// opened is the answer to an open.
-type opened struct {
-	Session                                uint64
-	Arena                                  string
-	ArenaID, Descriptor, Namespace, Commit uint64
-	Prepared                               bool
-	TxID                                   int64
-	Batch                                  []byte
 }
 
 // pair is an entry of an iteration.
@@ -84,17 +58,17 @@ func (c *conn) hello(deadline time.Time) error {
 	if err := c.limit(deadline); err != nil {
 		return err
 	}
-	c.begin(askHello)
-	c.u32(magic)
-	c.out = binary.LittleEndian.AppendUint16(c.out, version)
+	c.begin(wire.Hello)
+	c.u32(wire.Magic)
+	c.out = binary.LittleEndian.AppendUint16(c.out, wire.Version)
 	answer, err := c.roundTrip()
 	if err != nil {
 		return err
 	}
-	if v := answer.u16(); answer.err == nil && v != version {
-		return fmt.Errorf("the state server speaks version %d, this client %d: %w", v, version, errProtocol)
+	if v := answer.U16(); answer.Err() == nil && v != wire.Version {
+		return fmt.Errorf("the state server speaks version %d, this client %d: %w", v, wire.Version, errProtocol)
 	}
-	return answer.err
+	return decodeError(answer)
 }
 
 func (c *conn) limit(deadline time.Time) error { return c.net.SetDeadline(deadline) }
@@ -107,9 +81,9 @@ func (c *conn) close() error {
 }
 
 // begin starts building a request, which roundTrip sends.
-func (c *conn) begin(kind byte) {
+func (c *conn) begin(kind wire.Type) {
 	c.request++
-	c.out, c.tail = append(c.out[:0], 0, 0, 0, 0, kind), nil
+	c.out, c.tail = append(c.out[:0], 0, 0, 0, 0, byte(kind)), nil
 	c.u32(c.request)
 }
 
@@ -119,9 +93,9 @@ func (c *conn) bytes(b []byte) { c.out = append(binary.AppendUvarint(c.out, uint
 func (c *conn) text(s string)  { c.out = append(binary.AppendUvarint(c.out, uint64(len(s))), s...) }
 
 // roundTrip sends the request and reads its answer, which is valid until the next request.
-func (c *conn) roundTrip() (*fields, error) {
+func (c *conn) roundTrip() (*wire.Fields, error) {
 	defer c.shrink()
-	kind := c.out[4]
+	kind := wire.Type(c.out[4])
 	if err := c.send(); err != nil {
 		return nil, err
 	}
@@ -130,24 +104,24 @@ func (c *conn) roundTrip() (*fields, error) {
 		return nil, err
 	}
 	n := binary.LittleEndian.Uint32(head[:])
-	if n < frameHead-4 || n > maxFrame {
+	if n < frameHead-4 || n > wire.MaxFrame {
 		return nil, fmt.Errorf("%w: %d bytes long", errProtocol, n)
 	}
 	c.in = slices.Grow(c.in[:0], int(n)-(frameHead-4))[:int(n)-(frameHead-4)]
 	if _, err := io.ReadFull(c.net, c.in); err != nil {
 		return nil, err
 	}
-	answer := &fields{rest: c.in}
+	answer := wire.NewFields(c.in)
 	switch request := binary.LittleEndian.Uint32(head[5:]); {
 	case request != c.request:
 		return nil, fmt.Errorf("%w: for request %d, not %d", errProtocol, request, c.request)
-	case head[4] == answerError:
-		code, message := answer.u16(), answer.text()
-		if answer.err != nil {
-			return nil, answer.err
+	case wire.Type(head[4]) == wire.Error:
+		code, message := answer.U16(), answer.String()
+		if err := decodeError(answer); err != nil {
+			return nil, err
 		}
 		return nil, serverError(code, message)
-	case head[4] != answerOf+kind:
+	case wire.Type(head[4]) != wire.Answer+kind:
 		return nil, fmt.Errorf("%w: type %d to request type %d", errProtocol, head[4], kind)
 	}
 	return answer, nil
@@ -159,7 +133,7 @@ func (c *conn) send() error {
 	for _, piece := range c.tail {
 		length += len(piece)
 	}
-	if length-4 > maxFrame {
+	if length-4 > wire.MaxFrame {
 		return fmt.Errorf("request of %d bytes: %w", length, stateapi.ErrTooLarge)
 	}
 	binary.LittleEndian.PutUint32(c.out, uint32(length-4))
@@ -216,8 +190,8 @@ func isUnavailable(err error) bool {
 		errors.As(err, &network)
 }
 
-func (c *conn) open(d *stateapi.Definition, resume uint64, clock *stateClock) (opened, error) {
-	c.begin(askOpen)
+func (c *conn) open(d *stateapi.Definition, resume uint64, clock *stateClock) (wire.Opened, error) {
+	c.begin(wire.Open)
 	c.text(d.Topology)
 	c.text(d.Owner)
 	c.text(d.Component)
@@ -232,54 +206,17 @@ func (c *conn) open(d *stateapi.Definition, resume uint64, clock *stateClock) (o
 	}
 	a, err := c.roundTrip()
 	if err != nil {
-		return opened{}, err
+		return wire.Opened{}, err
 	}
-	o := opened{Session: a.u64(), Arena: a.text(), ArenaID: a.u64(), Descriptor: a.u64(), Namespace: a.u64(), Commit: a.u64()}
-	o.Prepared = a.u8() != 0
-	if o.Prepared {
-		o.TxID = int64(a.u64())
-		o.Batch = slices.Clone(a.bytes())
-	}
-	return o, a.err
+	o := wire.ReadOpened(a)
+	o.Batch = slices.Clone(o.Batch) // the next answer reuses the buffer
+	return o, decodeError(a)
 }
 
-// fields decodes the fields of an answer, and keeps the first error in err.
-type fields struct {
-	rest []byte
-	err  error
-}
-
-func (f *fields) take(n uint64) []byte {
-	if f.err == nil && n > uint64(len(f.rest)) {
-		f.err = fmt.Errorf("%w: it ends too early", errProtocol)
+// decodeError returns an errProtocol if an answer lacked a field that was read from it.
+func decodeError(answer *wire.Fields) error {
+	if answer.Err() != nil {
+		return fmt.Errorf("%w: it ends too early", errProtocol)
 	}
-	if f.err != nil {
-		return nil
-	}
-	out := f.rest[:n:n]
-	f.rest = f.rest[n:]
-	return out
+	return nil
 }
-
-func (f *fields) number(n uint64) uint64 {
-	var whole [8]byte
-	copy(whole[:], f.take(n))
-	return binary.LittleEndian.Uint64(whole[:])
-}
-
-func (f *fields) u8() uint8   { return uint8(f.number(1)) }
-func (f *fields) u16() uint16 { return uint16(f.number(2)) }
-func (f *fields) u32() uint32 { return uint32(f.number(4)) }
-func (f *fields) u64() uint64 { return f.number(8) }
-
-func (f *fields) bytes() []byte {
-	n, size := binary.Uvarint(f.rest)
-	if size <= 0 {
-		f.take(uint64(len(f.rest)) + 1)
-		return nil
-	}
-	f.take(uint64(size))
-	return f.take(n)
-}
-
-func (f *fields) text() string { return string(f.bytes()) }

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/internal/backoff"
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/stateapi"
+	"github.com/gust-stream/gust/stateapi/wire"
 )
 
 const (
@@ -42,7 +43,7 @@ type session struct {
 	id     uint64
 	conn   *conn  // nil while not connected
 	table  *table // nil if reads go through the server
-	opened opened
+	opened wire.Opened
 }
 
 func newSession(cfg Config, d stateapi.Definition) *session {

@@ -5,6 +5,7 @@ package client
 // This file implements stateapi.State on top of a session.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,12 +77,8 @@ type commit struct {
 // Open opens a state, which fences any other client that has it open, and waits until the table shows
 // everything that was committed. Cancelling ctx ends the wait.
 func Open(ctx context.Context, cfg Config, d stateapi.Definition) (*State, error) {
-	if cfg.Wait == 0 {
-		cfg.Wait = DefaultWait
-	}
-	if cfg.Log == nil {
-		cfg.Log = zap.NewNop()
-	}
+	cfg.Wait = cmp.Or(cfg.Wait, DefaultWait)
+	cfg.Log = cmp.Or(cfg.Log, zap.NewNop())
 	session, err := openSession(ctx, cfg, d)
 	if err != nil {
 		return nil, errors.Join(err, session.close())

@@ -11,6 +11,7 @@ import (
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 	tables "github.com/gust-stream/gust/stateapi/table"
+	"github.com/gust-stream/gust/stateapi/wire"
 )
 
 // table is a read-only mapping of the server's table for one state.
@@ -21,15 +22,15 @@ type table struct {
 
 // mapTable maps the table that the answer to an open refers to. If the arena has been retired since, the server
 // is restarting, and the error wraps ErrNotReady.
-func mapTable(o *opened) (*table, error) {
-	view, err := arena.Map(o.Arena, o.ArenaID)
+func mapTable(o *wire.Opened) (*table, error) {
+	view, err := arena.Map(o.ArenaPath, o.ArenaID)
 	if errors.Is(err, tables.ErrRetired) {
 		err = errors.Join(err, stateapi.ErrNotReady)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("map %s: %w", o.Arena, err)
+		return nil, fmt.Errorf("map %s: %w", o.ArenaPath, err)
 	}
-	reader, err := tables.NewReader(view, o.Descriptor, o.Namespace)
+	reader, err := tables.NewReader(view, o.Descriptor, o.NamespaceID)
 	if err != nil {
 		return nil, errors.Join(err, view.Close())
 	}
@@ -38,8 +39,7 @@ func mapTable(o *opened) (*table, error) {
 
 // Get appends the committed value of key to dst.
 func (t *table) Get(dst, key []byte) ([]byte, bool, error) {
-	value, found, err := t.reader.Get(dst, key)
-	return value, found, err
+	return t.reader.Get(dst, key)
 }
 
 // Applied returns the commit number up to which the table is complete, or 0 if the table has been retired.

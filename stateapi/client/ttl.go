@@ -16,11 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/internal/expiry"
 	"github.com/gust-stream/gust/stateapi"
-)
-
-const (
-	askSetTTL  = 11
-	askAdvance = 12
+	"github.com/gust-stream/gust/stateapi/wire"
 )
 
 // The formats of values that an open can name. A client that names none reads values without deadlines.
@@ -93,13 +89,13 @@ func setTTL(ctx context.Context, cfg Config, d stateapi.Definition) (_ *stateClo
 	}
 	c := &stateClock{clock: cfg.Clock, format: withDeadlines, ttl: cfg.TTL.Milliseconds()}
 	for done := false; !done; {
-		err := s.request(askSetTTL, func(to *conn) {
+		err := s.request(wire.SetTTL, func(to *conn) {
 			to.u32(uint32(cfg.TTL / time.Second))
 			to.u32(uint32(gap / time.Second))
 			to.u64(uint64(cfg.Clock.Wall().UnixMilli()))
-		}, func(a *fields) {
-			done, c.durable = a.u8() != 0, int64(a.u64())
-			if warning := a.text(); warning != "" {
+		}, func(a *wire.Fields) {
+			done, c.durable = a.Bool(), int64(a.U64())
+			if warning := a.String(); warning != "" {
 				cfg.Log.Warn(warning, zap.Stringer("state", s))
 			}
 		})
@@ -127,7 +123,7 @@ func (s *session) unexpired(stored []byte) ([]byte, bool, error) {
 	case deadline > c.now():
 		return value, true, nil
 	default:
-		return nil, false, s.request(askAdvance, c.appendReading, func(a *fields) { c.durable = max(c.durable, int64(a.u64())) })
+		return nil, false, s.request(wire.Advance, c.appendReading, func(a *wire.Fields) { c.durable = max(c.durable, int64(a.U64())) })
 	}
 }
 

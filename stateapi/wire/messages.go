@@ -16,10 +16,7 @@ type OpenRequest struct {
 
 // Append appends the request's body.
 func (o *OpenRequest) Append(b *Builder) {
-	b.String(o.Topology)
-	b.String(o.Owner)
-	b.String(o.Component)
-	b.U32(uint32(o.Task))
+	AppendName(b, o.Name)
 	b.U32(uint32(o.Tasks))
 	b.U32(uint32(o.Shards))
 	b.String(o.Encoder)
@@ -29,8 +26,8 @@ func (o *OpenRequest) Append(b *Builder) {
 // ReadOpenRequest reads the request's body.
 func ReadOpenRequest(f *Fields) OpenRequest {
 	var o OpenRequest
-	o.Topology, o.Owner, o.Component = f.String(), f.String(), f.String()
-	o.Task, o.Tasks, o.Shards = int32(f.U32()), int32(f.U32()), int32(f.U32())
+	o.Name = ReadName(f)
+	o.Tasks, o.Shards = int32(f.U32()), int32(f.U32())
 	o.Encoder = f.String()
 	o.Resume = f.U64()
 	return o
