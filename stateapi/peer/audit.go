@@ -93,12 +93,7 @@ func (p *Peers) requestAudit(name stateapi.Name) {
 	p.wakeAuditor()
 }
 
-func (p *Peers) wakeAuditor() {
-	select {
-	case p.auditWake <- struct{}{}:
-	default:
-	}
-}
+func (p *Peers) wakeAuditor() { signal(p.auditWake) }
 
 // runAudits audits the tasks that are disputed or for which an audit was requested, and periodically all tasks, until ctx ends.
 func (p *Peers) runAudits(ctx context.Context) {

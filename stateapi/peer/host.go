@@ -328,9 +328,4 @@ func (k *Keeper) readPart(p part) (body []byte, err error) {
 }
 
 // wakeCompactor asks Run to check for something to compact or remove.
-func (k *Keeper) wakeCompactor() {
-	select {
-	case k.dirty <- struct{}{}:
-	default:
-	}
-}
+func (k *Keeper) wakeCompactor() { signal(k.dirty) }

@@ -103,6 +103,13 @@ func (x *exchange) next(ctx context.Context) (head, []byte, error) {
 	}
 }
 
+// nextChunk is next for a transfer, in which each frame may take chunkTimeout.
+func (x *exchange) nextChunk(ctx context.Context) (head, []byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
+	defer cancel()
+	return x.next(ctx)
+}
+
 // used returns the buffer of a chunk for reuse.
 func (x *exchange) used(body []byte) {
 	if x.link.buffers != nil && cap(body) == maxChunk {

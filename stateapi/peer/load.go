@@ -8,6 +8,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/shard"
@@ -38,9 +39,5 @@ func loadedMark(epoch uint64, shards int, f shard.Finish) progressMark {
 	if f.Prepared {
 		at.Advance(replica.Record{Number: first + 1, Kind: replica.Prepare, TxID: f.TxID, Shards: ^uint64(0) >> (64 - shards)})
 	}
-	m := progressMark{Number: at.Last, Epoch: epoch, At: make([]replica.Position, shards)}
-	for i := range m.At {
-		m.At[i] = at
-	}
-	return m
+	return progressMark{Number: at.Last, Epoch: epoch, At: slices.Repeat([]replica.Position{at}, shards)}
 }

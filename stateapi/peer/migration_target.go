@@ -120,10 +120,8 @@ func (t *task) followTails(ctx context.Context, l *link, mirror *shard.Mirror, s
 // mayFollow checks that the store's data under the state's name may be replaced, and deletes it. It reads the record again because the
 // notification may be older than this process, and this machine may be the primary by now.
 func (t *task) mayFollow(ctx context.Context, h replica.Heir) error {
-	select {
-	case <-t.peers.Store.Ready():
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := t.peers.storeReady(ctx); err != nil {
+		return err
 	}
 	w, err := t.peers.Control.Word(ctx, t.def.Name)
 	if err != nil {
@@ -211,9 +209,7 @@ func askSource(ctx context.Context, l *link, request head, piece func(migrationH
 	}
 	defer x.end()
 	for {
-		waiting, cancel := context.WithTimeout(ctx, chunkTimeout)
-		h, body, err := x.next(waiting)
-		cancel()
+		h, body, err := x.nextChunk(ctx)
 		switch {
 		case err != nil:
 			return a, err

@@ -37,10 +37,8 @@ func (t *task) resume(ctx context.Context) error {
 		t.mu.Unlock()
 		return nil
 	}
-	select {
-	case <-t.peers.Store.Ready():
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := t.peers.storeReady(ctx); err != nil {
+		return err
 	}
 	if err := t.activate(ctx, c); err != nil {
 		return err

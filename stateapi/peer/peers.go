@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"go.uber.org/zap"
-	"golang.org/x/sync/errgroup"
 	"golang.org/x/time/rate"
 
 	"github.com/gust-stream/gust/internal/clock"
@@ -77,7 +76,7 @@ type Peers struct {
 
 	mu      sync.Mutex      // guards all below
 	ctx     context.Context //nolint:containedctx // Run's context; nil unless Run is active
-	group   *errgroup.Group
+	group   sync.WaitGroup  // the goroutines that Run waits for, which it does without mu
 	remotes map[replica.Peer]*remote
 	tasks   map[stateapi.Name]*task
 
@@ -97,39 +96,31 @@ func New(c Config, log *zap.Logger) *Peers {
 
 // Run runs the tasks and the audits until ctx ends.
 func (p *Peers) Run(ctx context.Context) error {
-	group, ctx := errgroup.WithContext(ctx)
+	defer p.group.Wait()
 	p.mu.Lock()
-	p.ctx, p.group = ctx, group
+	p.ctx = ctx
 	for _, t := range p.tasks {
-		p.start(t)
+		p.spawnLocked(t.run)
 	}
 	p.mu.Unlock()
-	group.Go(func() error { return p.loadLocalStates(ctx) })
-	group.Go(func() error {
-		p.runAudits(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		<-ctx.Done()
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.ctx = nil
-		for _, r := range p.remotes {
-			control, _ := r.links()
-			r.reset(control)
-		}
-		return nil
-	})
-	return group.Wait()
+	p.spawn(p.loadLocalStates)
+	p.spawn(p.runAudits)
+	<-ctx.Done()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ctx = nil
+	for _, r := range p.remotes {
+		control, _ := r.links()
+		r.reset(control)
+	}
+	return nil
 }
 
 // loadLocalStates starts a task for each state on this machine's disk. The task then reads the state's record, and either resumes as its
 // primary or relinquishes it.
-func (p *Peers) loadLocalStates(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return nil
-	case <-p.Store.Ready():
+func (p *Peers) loadLocalStates(ctx context.Context) {
+	if p.storeReady(ctx) != nil {
+		return
 	}
 	for _, n := range p.Store.Namespaces() {
 		p.task(n.Definition)
@@ -137,7 +128,6 @@ func (p *Peers) loadLocalStates(ctx context.Context) error {
 	for _, staged := range p.Store.Staged() { // an earlier process may have ended before it acted on their records
 		p.task(staged.Definition)
 	}
-	return nil
 }
 
 // Configure applies a task's replica-set record, usually from a notification.
@@ -213,7 +203,7 @@ func (p *Peers) task(def stateapi.Definition) *task {
 			busy: map[replica.Peer]bool{}, installs: map[replicaID]*install{},
 		}
 		p.tasks[def.Name] = t
-		p.start(t)
+		p.spawnLocked(t.run)
 	}
 	return t
 }
@@ -233,29 +223,18 @@ func (p *Peers) pace(ctx context.Context, bytes int) error {
 	return p.limit.WaitN(ctx, bytes)
 }
 
-// start runs a task. The caller holds mu.
-func (p *Peers) start(t *task) {
-	if p.ctx != nil {
-		ctx := p.ctx
-		p.group.Go(func() error {
-			t.run(ctx)
-			return nil
-		})
-	}
-}
-
 // spawn runs do in a goroutine that Run owns. It does nothing unless Run is active.
 func (p *Peers) spawn(do func(ctx context.Context)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.ctx == nil {
-		return
+	p.spawnLocked(do)
+}
+
+// spawnLocked is spawn for a caller that holds mu.
+func (p *Peers) spawnLocked(do func(ctx context.Context)) {
+	if ctx := p.ctx; ctx != nil {
+		p.group.Go(func() { do(ctx) })
 	}
-	ctx := p.ctx
-	p.group.Go(func() error {
-		do(ctx)
-		return nil
-	})
 }
 
 func (p *Peers) remote(peer replica.Peer) *remote {
@@ -328,4 +307,12 @@ func (p *Peers) Damaged(name stateapi.Name) {
 	t.stepDown()
 	t.adopted = 0 // the data of an earlier recovery is lost too
 	t.notify()
+}
+
+// signal wakes the receiver of c, which has room for one signal, without blocking.
+func signal(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
 }

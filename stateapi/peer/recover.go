@@ -47,10 +47,8 @@ type recovery struct {
 
 // recover fetches the state into memory, unless an earlier call for this epoch has done so, and then writes it to disk.
 func (t *task) recover(ctx context.Context, c replica.Config) error {
-	select {
-	case <-t.peers.Store.Ready():
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := t.peers.storeReady(ctx); err != nil {
+		return err
 	}
 	began := time.Now()
 	t.mu.Lock()
@@ -170,7 +168,7 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 	copies := map[int]replica.Copy{}
 	in := &incomingShard{recovery: r, shard: -1}
 	for {
-		answer, body, err := r.next(ctx, x)
+		answer, body, err := x.nextChunk(ctx)
 		if err != nil {
 			return err
 		}
@@ -205,12 +203,6 @@ func (r *recovery) stream(ctx context.Context, bulk *link, have replica.Stripe, 
 		}
 	}
 	return nil
-}
-
-func (r *recovery) next(ctx context.Context, x *exchange) (head, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
-	defer cancel()
-	return x.next(ctx)
 }
 
 func (r *recovery) have(shard int, c replica.Copy) {

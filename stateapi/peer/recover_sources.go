@@ -200,7 +200,7 @@ func (r *recovery) block(ctx context.Context, p replica.Peer, it item) (stored [
 	x, err := bulk.begin(ctx, head{Kind: kindBlock, Task: r.task.def, Items: []item{it}})
 	if err == nil {
 		defer x.end()
-		_, stored, err = r.next(ctx, x)
+		_, stored, err = x.nextChunk(ctx)
 	}
 	if err != nil && !errors.Is(err, errRefused) {
 		remote.reset(bulk)

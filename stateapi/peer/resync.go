@@ -313,9 +313,7 @@ func (t *task) sendImages(
 	if err := x.more(last, pending); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, chunkTimeout)
-	defer cancel()
-	answer, _, err := x.next(ctx)
+	answer, _, err := x.nextChunk(ctx)
 	if err == nil && verdictOf(answer, 0, at.shard) != replica.Taken {
 		err = errNotTaken
 	}

@@ -149,10 +149,7 @@ func forShard(lists [][]replica.Peer, shard int) []replica.Peer {
 // notify wakes run and all waiters. The caller holds mu.
 func (t *task) notify() {
 	t.wakeWaiters()
-	select {
-	case t.wake <- struct{}{}:
-	default:
-	}
+	signal(t.wake)
 }
 
 // wakeWaiters wakes everything that waits on changed, but not run. The caller holds mu.
