@@ -41,11 +41,6 @@ func (a *Arena) adopt() (err error) {
 		return err
 	}
 	a.adopting = true
-	a.extend(0)
-	a.used[0] = 1
-	if err := a.commit(0, 0, headerUsed/Page); err != nil {
-		return err
-	}
 	if err := a.mapHeader(); err != nil {
 		return err
 	}

@@ -76,11 +76,6 @@ func (a *Arena) initialize(capacity uint64) error {
 	if err := a.memory.file.Truncate(int64(capacity)); err != nil {
 		return err
 	}
-	a.extend(0)
-	a.used[0] = 1
-	if err := a.commit(0, 0, headerUsed/Page); err != nil {
-		return err
-	}
 	if err := a.mapHeader(); err != nil {
 		return err
 	}
@@ -89,8 +84,13 @@ func (a *Arena) initialize(capacity uint64) error {
 	return nil
 }
 
-// mapHeader makes the header and the undo records usable.
+// mapHeader reserves the first slot, and makes the header and the undo records usable.
 func (a *Arena) mapHeader() (err error) {
+	a.extend(0)
+	a.used[0] = 1
+	if err := a.commit(0, 0, headerUsed/Page); err != nil {
+		return err
+	}
 	if a.header, err = a.memory.need(0); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -64,11 +65,7 @@ func (c MachineConfig) SocketPath() string {
 	if c.Socket != "" {
 		return c.Socket
 	}
-	memory := c.Memory
-	if memory == "" {
-		memory = MemoryFolder(c.Dir)
-	}
-	return filepath.Join(memory, SocketName)
+	return filepath.Join(cmp.Or(c.Memory, MemoryFolder(c.Dir)), SocketName)
 }
 
 // Copies replicates a machine's changes to other machines; a "copy" is a replica. Run works until its context
@@ -101,9 +98,7 @@ func NewMachine(cfg MachineConfig, log *zap.Logger) (*Machine, error) {
 		*path = absolute
 	}
 	cfg.Socket = cfg.SocketPath()
-	if cfg.Memory == "" {
-		cfg.Memory = MemoryFolder(cfg.Dir)
-	}
+	cfg.Memory = cmp.Or(cfg.Memory, MemoryFolder(cfg.Dir))
 	if cfg.Dir == "" {
 		return nil, errors.New("no directory is configured for keyed state")
 	}

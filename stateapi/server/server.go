@@ -5,13 +5,16 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -109,12 +112,8 @@ type Server struct {
 
 // New makes a Server; it opens nothing.
 func New(cfg Config, store Store, log *zap.Logger) *Server {
-	if cfg.MaxClients == 0 {
-		cfg.MaxClients = DefaultMaxClients
-	}
-	if cfg.MaxPending == 0 {
-		cfg.MaxPending = DefaultMaxPending
-	}
+	cfg.MaxClients = cmp.Or(cfg.MaxClients, DefaultMaxClients)
+	cfg.MaxPending = cmp.Or(cfg.MaxPending, DefaultMaxPending)
 	return &Server{
 		cfg:     cfg,
 		limits:  limits{hello: 10 * time.Second, frame: 20 * time.Second},
@@ -251,11 +250,7 @@ func (s *Server) forget(c *client) {
 func (s *Server) all() []*client {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := make([]*client, 0, len(s.clients))
-	for c := range s.clients {
-		all = append(all, c)
-	}
-	return all
+	return slices.Collect(maps.Keys(s.clients))
 }
 
 // shutdown stops accepting clients. It closes idle connections at once, and the others after their current
