@@ -24,6 +24,11 @@ type replicaKey struct {
 
 func (h Hello) key() replicaKey { return replicaKey{h.Topology, h.Task, h.State, h.Tenure} }
 
+// sameTask reports whether two replicas belong to the same task and placement epoch.
+func (k replicaKey) sameTask(other replicaKey) bool {
+	return k.Topology == other.Topology && k.Task == other.Task && k.Tenure == other.Tenure
+}
+
 // entry describes one replica. Its exported fields are stored in the index under their names, and must not be renamed.
 type entry struct {
 	// Hello is that of the last accepted stream, without its Record.

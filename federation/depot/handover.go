@@ -27,7 +27,6 @@ import (
 
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/stateapi"
-	"github.com/gust-stream/gust/stateapi/table"
 )
 
 // These are the kinds of frames in a handover, besides keys and base.
@@ -176,12 +175,7 @@ func (d *Depot) storeOffered(ctx context.Context, l frameConn, offered *entry, f
 	if err := l.send(frameHeader{Kind: kindSend}, nil); err != nil {
 		return "", err
 	}
-	base, err := l.receiveBase(frameTimeout, func(batch []byte) error {
-		if err := table.Check(batch); err != nil {
-			return err
-		}
-		return adopting.Apply(batch)
-	})
+	base, err := l.receiveBase(frameTimeout, applyChecked(adopting))
 	if err != nil {
 		return "", fmt.Errorf("receive a replica of topology %s: %w", k.Topology, err)
 	}

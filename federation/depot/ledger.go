@@ -161,7 +161,7 @@ func (d *Depot) enter() bool {
 // unseal makes the next seal cover all states of a task again. The caller holds mu.
 func (d *Depot) unseal(k replicaKey) {
 	for other, e := range d.entries {
-		if other.State = k.State; other == k {
+		if k.sameTask(other) {
 			e.sealed = false
 		}
 	}

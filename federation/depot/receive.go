@@ -102,8 +102,7 @@ func (d *Depot) registerStream(from string, hello Hello, mine *stream) (_ *entry
 	defer d.mu.Unlock()
 	k, siblings := hello.key(), 0
 	for other := range d.entries {
-		other.State = k.State // to count all states of the same task and placement epoch
-		if other == k {
+		if k.sameTask(other) {
 			siblings++
 		}
 	}
@@ -164,12 +163,7 @@ func (d *Depot) storeStream(ctx context.Context, from string, e *entry, hello He
 		return err
 	}
 	defer adopting.Cancel()
-	base, err := l.receiveBase(0, func(batch []byte) error { // no time limit, because the sender may wait long for its turn
-		if err := table.Check(batch); err != nil {
-			return err
-		}
-		return adopting.Apply(batch)
-	})
+	base, err := l.receiveBase(0, applyChecked(adopting)) // no time limit, because the sender may wait long for its turn
 	if err != nil {
 		return err
 	}
@@ -256,4 +250,14 @@ func (d *Depot) install(e *entry, def stateapi.Definition, stamp replica.Stamp) 
 		e.completed = d.version
 	}
 	return nil
+}
+
+// applyChecked returns a function that validates a received batch and adds it to a new replica.
+func applyChecked(adopting *shard.Adopting) func(batch []byte) error {
+	return func(batch []byte) error {
+		if err := table.Check(batch); err != nil {
+			return err
+		}
+		return adopting.Apply(batch)
+	}
 }

@@ -117,13 +117,12 @@ func (d *Depot) seal(ctx context.Context, k replicaKey) error {
 	var streams []*stream
 	d.mu.Lock()
 	for other, e := range d.entries {
-		other.State = k.State // to match all states of the same task and placement epoch
-		if other == k && e.isElsewhere() {
+		if k.sameTask(other) && e.isElsewhere() {
 			err := fmt.Errorf("%w, on %s; start that gateway, or see gust site forget --help", errElsewhere, e.Elsewhere.Host)
 			d.mu.Unlock()
 			return err
 		}
-		if other == k && !e.sealed {
+		if k.sameTask(other) && !e.sealed {
 			all = append(all, e)
 			if e.stream != nil {
 				streams = append(streams, e.stream)

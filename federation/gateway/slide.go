@@ -42,6 +42,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -73,10 +74,7 @@ func (g *Gateway) driveSlides(ctx context.Context) {
 				continue
 			}
 			key := [2]string{s.ID, s.Plan.Placement.Version()}
-			seen[key] = since[key]
-			if seen[key].IsZero() {
-				seen[key] = time.Now()
-			}
+			seen[key] = cmp.Or(since[key], time.Now())
 			if views == nil {
 				views = g.reachableViews()
 			}
