@@ -5,6 +5,7 @@
 package topology
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -113,10 +114,7 @@ func checkStructure(t *storm.StormTopology) error {
 
 func sortedInputs(c *storm.ComponentCommon) []*storm.GlobalStreamId {
 	return slices.SortedFunc(maps.Keys(c.Inputs), func(a, b *storm.GlobalStreamId) int {
-		if n := java.Compare(a.ComponentId, b.ComponentId); n != 0 {
-			return n
-		}
-		return java.Compare(a.StreamId, b.StreamId)
+		return cmp.Or(java.Compare(a.ComponentId, b.ComponentId), java.Compare(a.StreamId, b.StreamId))
 	})
 }
 

@@ -141,7 +141,6 @@ func (c component) setConf(conf config.Conf) error {
 	if err != nil {
 		return fmt.Errorf("component %s: %w", c.id, err)
 	}
-	s := string(text)
-	c.common.JSONConf = &s
+	c.common.JSONConf = new(string(text))
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/tuple"
 )
 
 // Ids of the system's components and streams.
@@ -19,13 +20,7 @@ const (
 	// MetricsPrefix begins the id of each metrics consumer; its class name follows, then #2, #3 for repeats.
 	MetricsPrefix = "__metrics_"
 
-	ackInit         = "__ack_init"
-	ackAck          = "__ack_ack"
-	ackFail         = "__ack_fail"
-	ackResetTimeout = "__ack_reset_timeout"
-	eventStream     = "__eventlog"
-	metricsStream   = "__metrics"
-	systemStream    = "__system"
+	systemStream = "__system"
 )
 
 // System gives the topology as it runs: the user's components with the streams
@@ -56,7 +51,7 @@ func System(conf config.Conf, user *storm.StormTopology) (*storm.StormTopology, 
 		return nil, err
 	}
 	for _, c := range components(t) {
-		c.common.Streams[metricsStream] = fields("task-info", "data-points")
+		c.common.Streams[tuple.MetricsStream] = fields("task-info", "data-points")
 		c.common.Streams[systemStream] = fields("event")
 	}
 	if err := checkStructure(t); err != nil {
@@ -74,21 +69,21 @@ func addAcker(conf config.Conf, t *storm.StormTopology) error {
 	if count, err = integer(conf, config.TopologyAckerExecutors, count); err != nil {
 		return err
 	}
-	timeout, err := messageTimeout(conf)
+	timeout, err := conf.RequireInt(config.TopologyMessageTimeoutSecs)
 	if err != nil {
 		return err
 	}
 	inputs := map[*storm.GlobalStreamId]*storm.Grouping{}
 	for id := range t.Spouts {
-		inputs[stream(id, ackInit)] = byFields("id")
+		inputs[stream(id, tuple.InitStream)] = byFields("id")
 	}
 	for id, b := range t.Bolts {
-		for _, s := range []string{ackAck, ackFail, ackResetTimeout} {
+		for _, s := range []string{tuple.AckStream, tuple.FailStream, tuple.ResetStream} {
 			inputs[stream(id, s)] = byFields("id")
 		}
-		b.Common.Streams[ackAck] = fields("id", "ack-val")
-		b.Common.Streams[ackFail] = fields("id")
-		b.Common.Streams[ackResetTimeout] = fields("id")
+		b.Common.Streams[tuple.AckStream] = fields("id", "ack-val")
+		b.Common.Streams[tuple.FailStream] = fields("id")
+		b.Common.Streams[tuple.ResetStream] = fields("id")
 	}
 	for id, s := range t.Spouts {
 		c := component{id, s.Common}
@@ -100,8 +95,8 @@ func addAcker(conf config.Conf, t *storm.StormTopology) error {
 		if err := c.setConf(own); err != nil {
 			return err
 		}
-		c.common.Streams[ackInit] = fields("id", "init-val", "spout-task")
-		for _, out := range []string{ackAck, ackFail, ackResetTimeout} {
+		c.common.Streams[tuple.InitStream] = fields("id", "init-val", "spout-task")
+		for _, out := range []string{tuple.AckStream, tuple.FailStream, tuple.ResetStream} {
 			c.common.Inputs[stream(AckerID, out)] = &storm.Grouping{Direct: &storm.NullStruct{}}
 		}
 	}
@@ -109,7 +104,7 @@ func addAcker(conf config.Conf, t *storm.StormTopology) error {
 		return &storm.StreamInfo{OutputFields: []string{"id", "time-delta-ms"}, Direct: true}
 	}
 	return addBolt(t, AckerID, serialized(ackerObject), count, inputs,
-		map[string]*storm.StreamInfo{ackAck: direct(), ackFail: direct(), ackResetTimeout: direct()},
+		map[string]*storm.StreamInfo{tuple.AckStream: direct(), tuple.FailStream: direct(), tuple.ResetStream: direct()},
 		config.Conf{config.TopologyTickTupleFreqSecs: timeout})
 }
 
@@ -125,19 +120,19 @@ func addEventLogger(conf config.Conf, t *storm.StormTopology) error {
 	if count <= 0 {
 		return nil
 	}
-	timeout, err := messageTimeout(conf)
+	timeout, err := conf.RequireInt(config.TopologyMessageTimeoutSecs)
 	if err != nil {
 		return err
 	}
 	inputs := map[*storm.GlobalStreamId]*storm.Grouping{}
 	for id := range t.Spouts {
-		inputs[stream(id, eventStream)] = byFields("component-id")
+		inputs[stream(id, tuple.EventStream)] = byFields("component-id")
 	}
 	for id := range t.Bolts {
-		inputs[stream(id, eventStream)] = byFields("component-id")
+		inputs[stream(id, tuple.EventStream)] = byFields("component-id")
 	}
 	for _, c := range components(t) {
-		c.common.Streams[eventStream] = fields("component-id", "message-id", "ts", "values")
+		c.common.Streams[tuple.EventStream] = fields("component-id", "message-id", "ts", "values")
 	}
 	return addBolt(t, EventLoggerID, serialized(eventLoggerObject), count, inputs, map[string]*storm.StreamInfo{},
 		config.Conf{config.TopologyTickTupleFreqSecs: timeout})
@@ -175,7 +170,7 @@ func addMetricsConsumers(conf config.Conf, t *storm.StormTopology) error {
 		}
 		inputs := make(map[*storm.GlobalStreamId]*storm.Grouping, len(sources))
 		for _, from := range sources {
-			inputs[stream(from, metricsStream)] = &storm.Grouping{Shuffle: &storm.NullStruct{}}
+			inputs[stream(from, tuple.MetricsStream)] = &storm.Grouping{Shuffle: &storm.NullStruct{}}
 		}
 		if err := addBolt(t, id, metricsConsumer(class), count, inputs, map[string]*storm.StreamInfo{}, config.Conf{}); err != nil {
 			return err
@@ -195,10 +190,6 @@ func addBolt(t *storm.StormTopology, id string, object *storm.ComponentObject, c
 	}
 	t.Bolts[id] = &storm.Bolt{BoltObject: object, Common: c.common}
 	return nil
-}
-
-func messageTimeout(conf config.Conf) (int64, error) {
-	return conf.RequireInt(config.TopologyMessageTimeoutSecs)
 }
 
 func stream(id, name string) *storm.GlobalStreamId {

@@ -5,6 +5,7 @@ package engine
 // This file finds out which child process stands behind a component.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -171,10 +172,7 @@ func stringMap(v any, wrappers int) (map[string]string, error) {
 	switch o.Class.Name {
 	case "java.util.HashMap", "java.util.LinkedHashMap", "java.util.TreeMap":
 		// What these write: a block with numbers, then key and value by turns.
-		part := o.Part("java.util.HashMap")
-		if part == nil {
-			part = o.Part("java.util.TreeMap")
-		}
+		part := cmp.Or(o.Part("java.util.HashMap"), o.Part("java.util.TreeMap"))
 		if part == nil || len(part.Written) == 0 {
 			return nil, errors.New("it is a map without content")
 		}

@@ -5,9 +5,7 @@ package engine
 // This file makes the decision.
 
 import (
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -98,11 +96,7 @@ func (d *decision) gather() error {
 			}
 			c.own = own
 		}
-		c.conf = maps.Clone(d.in.Conf)
-		if c.conf == nil {
-			c.conf = config.Conf{}
-		}
-		maps.Copy(c.conf, c.own)
+		c.conf = config.Merge(d.in.Conf, c.own)
 		var err error
 		if c.setting, err = settingOf(c.conf); err != nil {
 			return fmt.Errorf("component %s: %w", c.id, err)
@@ -140,9 +134,6 @@ func (d *decision) kindOf(c *component) Choice {
 	child, known, err := readChild(c.object)
 	if err != nil {
 		reason := strings.TrimPrefix(err.Error(), ErrNoChild.Error()+": ")
-		if !errors.Is(err, ErrNoChild) {
-			reason = err.Error()
-		}
 		return Choice{Engine: Java, Kind: Class, Reason: reason}
 	}
 	choice := Choice{Engine: Go, Kind: Shell, Child: &child}

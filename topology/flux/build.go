@@ -58,8 +58,7 @@ func (v *vertex) build(spout bool) (*storm.ComponentObject, *storm.ComponentComm
 		if err != nil {
 			return nil, nil, v.at.errorf("component %s: %w", v.id, err)
 		}
-		json := string(text)
-		common.JSONConf = &json
+		common.JSONConf = new(string(text))
 	}
 	return object, common, nil
 }

@@ -169,9 +169,6 @@ func (l *loader) readBeans(a at, override bool) error {
 }
 
 func (l *loader) readVertices(a at, into *[]*vertex, spout, override bool) error {
-	if a.empty() {
-		return nil
-	}
 	list, err := a.list()
 	if err != nil {
 		return err
@@ -195,9 +192,6 @@ func (l *loader) readVertices(a at, into *[]*vertex, spout, override bool) error
 }
 
 func (l *loader) readIncludes(a at) error {
-	if a.empty() {
-		return nil
-	}
 	list, err := a.list()
 	if err != nil {
 		return err

@@ -124,6 +124,14 @@ func (a at) string() (string, error) {
 	return a.node.Value, nil
 }
 
+// stringOr returns def for a node that is missing or null.
+func (a at) stringOr(def string) (string, error) {
+	if a.empty() {
+		return def, nil
+	}
+	return a.string()
+}
+
 // need gives a string of a map that must be there.
 func (a at) need(fields map[string]at, name string) (string, error) {
 	v, ok := fields[name]

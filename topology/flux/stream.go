@@ -67,11 +67,9 @@ func (l *loader) readGrouping(a at) (*storm.Grouping, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	id := "default"
-	if s := fields["streamId"]; !s.empty() {
-		if id, err = s.string(); err != nil {
-			return nil, "", err
-		}
+	id, err := fields["streamId"].stringOr("default")
+	if err != nil {
+		return nil, "", err
 	}
 	if strings.EqualFold(kind, "custom") {
 		custom, ok := fields["customClass"]
@@ -197,14 +195,12 @@ func (l *loader) readInputs(v *vertex, a at) error {
 		if err != nil {
 			return err
 		}
-		s := stream{at: item, to: v.id, id: "default"}
+		s := stream{at: item, to: v.id}
 		if s.from, err = item.need(fields, "from"); err != nil {
 			return err
 		}
-		if id := fields["stream"]; !id.empty() {
-			if s.id, err = id.string(); err != nil {
-				return err
-			}
+		if s.id, err = fields["stream"].stringOr("default"); err != nil {
+			return err
 		}
 		names, err := fields["fields"].strings()
 		if err != nil {
@@ -214,10 +210,8 @@ func (l *loader) readInputs(v *vertex, a at) error {
 		if len(names) > 0 {
 			kind = "fields"
 		}
-		if g := fields["grouping"]; !g.empty() {
-			if kind, err = g.string(); err != nil {
-				return err
-			}
+		if kind, err = fields["grouping"].stringOr(kind); err != nil {
+			return err
 		}
 		if s.grouping, err = item.grouping(kind, names); err != nil {
 			return err

@@ -56,24 +56,15 @@ func (l *loader) readVertex(a at, spout bool) (*vertex, error) {
 	if err := v.readLoad(fields); err != nil {
 		return nil, err
 	}
-	if own, ok := fields["config"]; ok {
-		if err := v.addConf(own); err != nil {
-			return nil, err
-		}
+	own, err := fields["config"].conf()
+	if err != nil {
+		return nil, err
 	}
+	maps.Copy(v.conf, own)
 	if command, ok := fields["command"]; ok {
 		return v, l.readOwn(v, fields, command, spout)
 	}
 	return v, l.readClass(v, fields, spout)
-}
-
-func (v *vertex) addConf(a at) error {
-	conf, err := a.conf()
-	if err != nil {
-		return err
-	}
-	maps.Copy(v.conf, conf)
-	return nil
 }
 
 // readLoad puts tasks and loads into the conf, each load under both keys as Storm's builder does. A negative number says nothing.

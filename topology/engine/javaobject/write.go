@@ -58,9 +58,7 @@ func (w *writer) value(v any) {
 		}
 		w.out = append(w.out, b...)
 	case *Class:
-		if !w.known(v) {
-			w.class(x)
-		}
+		w.class(x)
 	case *Object:
 		if w.known(v) {
 			return
