@@ -109,20 +109,20 @@ func (a *ahead) more(held, over int, tell func([]int32)) {
 // hasStormPy says whether a child finds storm.py: beside its script, or where PYTHONPATH says. One that does not may write like it all the same,
 // as Storm's description of the protocol does.
 func hasStormPy(command, env []string, dir string) bool {
-	var folders []string
+	var paths []string
 	for _, word := range command {
-		folders = append(folders, filepath.Dir(word))
+		paths = append(paths, filepath.Dir(word))
 	}
 	for _, entry := range env {
 		if path, ok := strings.CutPrefix(entry, "PYTHONPATH="); ok {
-			folders = append(folders, filepath.SplitList(path)...)
+			paths = append(paths, filepath.SplitList(path)...)
 		}
 	}
-	return slices.ContainsFunc(folders, func(folder string) bool {
-		if !filepath.IsAbs(folder) {
-			folder = filepath.Join(dir, folder)
+	return slices.ContainsFunc(paths, func(path string) bool {
+		if !filepath.IsAbs(path) {
+			path = filepath.Join(dir, path)
 		}
-		_, err := os.Stat(filepath.Join(folder, "storm.py"))
+		_, err := os.Stat(filepath.Join(path, "storm.py"))
 		return err == nil
 	})
 }

@@ -46,10 +46,7 @@ func (c *child) recycle(b *Batch) {
 		b.queued = false
 		c.queued.Add(-1)
 		c.heavy.Add(-int64(b.bytes))
-		select {
-		case c.lighter <- struct{}{}:
-		default:
-		}
+		notify(c.lighter)
 	}
 	b.bytes = 0
 	select {

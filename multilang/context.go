@@ -26,14 +26,12 @@ func Context(system *storm.StormTopology, tasks map[int32]string, task int32) ma
 	if id != tasks[task] {
 		names[strconv.Itoa(int(task))] = id
 	}
-	streams := []any{}
 	fields := map[string]any{}
 	targets := map[string]any{}
 	sources := map[string]any{}
 	sourceFields := map[string]any{}
 	if own := commons[id]; own != nil {
 		for stream, info := range own.Streams {
-			streams = append(streams, stream)
 			fields[stream] = list(info.OutputFields)
 		}
 		for source, grouping := range own.Inputs {
@@ -52,12 +50,11 @@ func Context(system *storm.StormTopology, tasks map[int32]string, task int32) ma
 			}
 		}
 	}
-	slices.SortFunc(streams, compareText)
 	return map[string]any{
 		"taskid":                   task,
 		"componentid":              id,
 		"task->component":          names,
-		"streams":                  streams,
+		"streams":                  list(slices.Sorted(maps.Keys(fields))),
 		"stream->outputfields":     fields,
 		"stream->target->grouping": targets,
 		"source->stream->grouping": sources,
@@ -81,18 +78,6 @@ func list(fields []string) []any {
 		out[i] = f
 	}
 	return out
-}
-
-func compareText(a, b any) int {
-	x, _ := a.(string)
-	y, _ := b.(string)
-	switch {
-	case x < y:
-		return -1
-	case x > y:
-		return 1
-	}
-	return 0
 }
 
 // systems begins the names of what Storm adds to a topology. Storm makes a component's context from the topology as it was submitted, and
@@ -132,24 +117,10 @@ func usersOf(t *storm.StormTopology) map[string]*storm.ComponentCommon {
 // groupingOf names a grouping as Storm's handshake does: by its kind in the Thrift interface.
 func groupingOf(g *storm.Grouping) map[string]any {
 	switch {
-	case g == nil:
+	case g == nil || g.CountSetFieldsGrouping() == 0:
 		return map[string]any{}
 	case g.IsSetFields():
 		return map[string]any{"type": "FIELDS", "fields": list(g.Fields)}
-	case g.IsSetShuffle():
-		return map[string]any{"type": "SHUFFLE"}
-	case g.IsSetAll():
-		return map[string]any{"type": "ALL"}
-	case g.IsSetNone():
-		return map[string]any{"type": "NONE"}
-	case g.IsSetDirect():
-		return map[string]any{"type": "DIRECT"}
-	case g.IsSetCustomObject():
-		return map[string]any{"type": "CUSTOM_OBJECT"}
-	case g.IsSetCustomSerialized():
-		return map[string]any{"type": "CUSTOM_SERIALIZED"}
-	case g.IsSetLocalOrShuffle():
-		return map[string]any{"type": "LOCAL_OR_SHUFFLE"}
 	}
-	return map[string]any{}
+	return map[string]any{"type": strings.ToUpper(topology.GroupingName(g))}
 }

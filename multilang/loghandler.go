@@ -33,10 +33,7 @@ func (h *logHandler) take(cfg *Config, level component.Level, text string) bool 
 	}
 	line, err := json.Marshal(map[string]any{"component": cfg.Component, "task": cfg.Task, "level": int(level), "msg": text})
 	h.waiting = append(append(h.waiting, line...), '\n')
-	select {
-	case h.wake <- struct{}{}:
-	default:
-	}
+	notify(h.wake)
 	return err == nil
 }
 

@@ -53,7 +53,7 @@ func (o *outbox) put(c chunk) []byte {
 	}
 	if left := o.write(c); len(left.text) > 0 {
 		o.queue = append(o.queue, left)
-		o.notify()
+		notify(o.wake)
 		return o.buffer()
 	}
 	return c.text[:0]
@@ -75,7 +75,7 @@ func (o *outbox) putIDs(text []byte, limit int) error {
 			ErrProtocol, len(o.ids))
 	}
 	o.ids = append(o.ids, left.text...)
-	o.notify()
+	notify(o.wake)
 	return nil
 }
 
@@ -93,7 +93,7 @@ func (o *outbox) write(c chunk) chunk {
 		return chunk{}
 	}
 	o.rest = chunk{append(o.rest.text[:0], c.text[n:]...), c.tuples}
-	o.notify()
+	notify(o.wake)
 	return chunk{}
 }
 
@@ -105,13 +105,6 @@ func (o *outbox) buffer() []byte {
 	b := o.spare[last]
 	o.spare = o.spare[:last]
 	return b
-}
-
-func (o *outbox) notify() {
-	select {
-	case o.wake <- struct{}{}:
-	default:
-	}
 }
 
 // take gives the writer what to write next, in place of a buffer that was written: what was begun, then ids, then a chunk.
@@ -156,7 +149,7 @@ func (o *outbox) close() {
 	defer o.mu.Unlock()
 	o.closed = true
 	o.pipe, o.rest, o.ids, o.queue = nil, chunk{}, nil, nil
-	o.notify()
+	notify(o.wake)
 }
 
 // write gives the child its handshake, then what the executor could not write itself, and a bolt its heartbeats.
@@ -221,12 +214,10 @@ func (c *child) gone(exited <-chan struct{}, err error) {
 
 // awaitExit waits a little for the end.
 func awaitExit(exited <-chan struct{}) error {
-	timer := time.NewTimer(goneWait)
-	defer timer.Stop()
 	select {
 	case <-exited:
 		return ErrExited
-	case <-timer.C:
+	case <-time.After(goneWait):
 		return ErrProtocol
 	}
 }
@@ -245,4 +236,12 @@ func heartbeat(dst []byte, f codec.Format) []byte {
 		return dst
 	}
 	return append(dst, `{"id":"0","comp":null,"stream":"__heartbeat","task":-1,"tuple":[]}`+"\nend\n"...)
+}
+
+// notify wakes the receiver of c, which has room for one signal, without blocking.
+func notify(c chan<- struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
 }

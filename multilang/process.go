@@ -59,7 +59,7 @@ func environment(worker []string, own map[string]string, mark string) []string {
 	return append(env, markVariable+"="+mark)
 }
 
-// lookPath finds a program on the child's PATH. A name with a slash is the child's own business, relative to its folder.
+// lookPath finds a program on the child's PATH. A name with a slash is the child's own business, relative to its directory.
 func lookPath(name string, env []string, dir string) (string, error) {
 	if name == "" {
 		return "", errors.New("the command is empty")
@@ -76,11 +76,11 @@ func lookPath(name string, env []string, dir string) (string, error) {
 			path = value
 		}
 	}
-	for _, folder := range filepath.SplitList(path) {
-		if !filepath.IsAbs(folder) {
-			folder = filepath.Join(dir, folder)
+	for _, entry := range filepath.SplitList(path) {
+		if !filepath.IsAbs(entry) {
+			entry = filepath.Join(dir, entry)
 		}
-		file := filepath.Join(folder, name)
+		file := filepath.Join(entry, name)
 		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && info.Mode()&0o111 != 0 {
 			return file, nil
 		}
@@ -116,7 +116,7 @@ func start(command, env []string, dir, mark string) (*process, error) {
 	if len(command) == 0 {
 		return nil, errors.New("there is no command")
 	}
-	if dir != "" { // exec tells of a missing folder as if the program were missing
+	if dir != "" { // exec tells of a missing directory as if the program were missing
 		if info, err := os.Stat(dir); err != nil {
 			return nil, fmt.Errorf("working directory: %w", err)
 		} else if !info.IsDir() {

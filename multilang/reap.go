@@ -30,12 +30,10 @@ func (p *process) end(wait time.Duration) string {
 	default:
 		p.signal(syscall.SIGTERM)
 		p.signal(syscall.SIGCONT) // one that is stopped would not see it
-		timer := time.NewTimer(wait)
 		select {
 		case <-p.exited:
-		case <-timer.C:
+		case <-time.After(wait):
 		}
-		timer.Stop()
 	}
 	others := p.killAll()
 	<-p.exited

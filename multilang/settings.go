@@ -5,6 +5,7 @@ package multilang
 // This file reads what a topology's conf says about children.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -101,10 +102,7 @@ func ParseSettings(conf config.Conf) (Settings, error) {
 	s.MemoryMB = conf.Int(keyMemory, 0)
 	s.MaxMessage = int(conf.Int(keyMessageBytes, 0))
 	s.StartTimeout = seconds(conf, keyStartTimeout)
-	s.Timeout = seconds(conf, keyTimeout)
-	if s.Timeout == 0 {
-		s.Timeout = seconds(conf, keyWorkerTimeout)
-	}
+	s.Timeout = cmp.Or(seconds(conf, keyTimeout), seconds(conf, keyWorkerTimeout))
 	s.MaxPending = int(conf.Int(keyPending, 0))
 	s.KillWait = seconds(conf, keyShutdown)
 	return s, errors.Join(faults...)
