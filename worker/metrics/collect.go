@@ -40,7 +40,6 @@ func (t *Task) Gauge(name string, read func() any) {
 type Count struct {
 	name  string
 	total atomic.Int64
-	rate  rate
 }
 
 // Count gives the count of some name; the caller keeps it.

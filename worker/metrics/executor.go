@@ -84,6 +84,7 @@ type Task struct {
 	reads  []reading // each interval
 	gauges []reading // with the system's own metrics
 	groups []group
+	reader *Reader // of the counters, for metrics consumers; created on first use
 }
 
 // Output gives the counters for a stream that the task emits on; the caller keeps it.
@@ -121,10 +122,6 @@ type Output struct {
 
 	emitted, transferred, acked, failed counter
 	complete                            latency
-
-	// What the last data points were made of.
-	rates  [4]rate
-	recent recent
 }
 
 // Emitted counts a tuple that went to some number of tasks.
@@ -159,10 +156,6 @@ type Input struct {
 
 	executed, acked, failed counter
 	execute, process        latency
-
-	// What the last data points were made of.
-	rates   [3]rate
-	recents [2]recent
 }
 
 // Executed counts a tuple whose execution took a time.

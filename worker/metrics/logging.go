@@ -6,6 +6,7 @@ package metrics
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -93,12 +94,7 @@ func (l *Logging) point(info tuple.TaskInfo, p tuple.DataPoint) {
 		l.line(info, p.Name, p.Value)
 		return
 	}
-	var keys []string
-	for key := range parts {
-		keys = append(keys, key)
-	}
-	slices.Sort(keys)
-	for _, key := range keys {
+	for _, key := range slices.Sorted(maps.Keys(parts)) {
 		l.line(info, p.Name+l.separator+key, parts[key])
 	}
 }

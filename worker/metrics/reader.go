@@ -34,6 +34,8 @@ type Reader struct {
 
 	now     time.Time
 	samples []Sample
+
+	fromFirst bool // the history of a rate begins at its first reading, not one period earlier
 }
 
 // NewReader returns a Reader that will read each task once in a period.
@@ -46,9 +48,22 @@ func NewReader(period time.Duration) *Reader {
 
 // Read returns the metrics of a task. As in Storm, those of a stream appear with its first event. The result is valid until the next call.
 func (r *Reader) Read(t *Task, now time.Time) []Sample {
+	r.readCounters(t, now)
+	t.executor.mu.Lock()
+	users, first := t.users, t.executor.tasks[0] // these lists only grow
+	t.executor.mu.Unlock()
+	r.readGroups(t, first.groups)
+	for _, u := range users {
+		r.readUser(u)
+	}
+	return r.samples
+}
+
+// readCounters replaces samples with the task's built-in counters, latencies and capacity.
+func (r *Reader) readCounters(t *Task, now time.Time) {
 	r.now, r.samples = now, r.samples[:0]
 	t.executor.mu.Lock()
-	outputs, inputs, users, first := t.outputs, t.inputs, t.users, t.executor.tasks[0] // these lists only grow
+	outputs, inputs := t.outputs, t.inputs // these lists only grow
 	t.executor.mu.Unlock()
 	for _, o := range outputs {
 		if o.emitted.total.Load() > 0 {
@@ -73,16 +88,14 @@ func (r *Reader) Read(t *Task, now time.Time) []Sample {
 	if t.first && t.executor.config.Bolt {
 		r.samples = append(r.samples, Sample{Name: "__capacity", Stream: "default", Value: t.executor.capacity(now)})
 	}
-	r.readGroups(t, first.groups)
-	for _, u := range users {
-		r.readUser(u)
-	}
-	return r.samples
 }
 
 func (r *Reader) count(name, stream string, n *atomic.Int64) {
 	if r.rates[n] == nil {
-		r.rates[n] = &rate{past: []reached{{at: r.now.Add(-r.period)}}} // it was 0 at the previous reading
+		r.rates[n] = &rate{}
+		if !r.fromFirst {
+			r.rates[n].past = []reached{{at: r.now.Add(-r.period)}} // it was 0 at the previous reading
+		}
 	}
 	total := n.Load()
 	r.samples = append(r.samples,

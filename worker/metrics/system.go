@@ -94,54 +94,13 @@ func (q *queue) points(points []tuple.DataPoint, now time.Time) []tuple.DataPoin
 
 // system appends the points of all streams.
 func (t *Task) system(points []tuple.DataPoint, now time.Time) []tuple.DataPoint {
-	p := pointer{points, now}
-	for _, o := range t.outputs {
-		if o.emitted.total.Load() > 0 {
-			p.count("__emit-count-"+o.stream, o.emitted.total.Load(), &o.rates[0])
-			p.count("__transfer-count-"+o.stream, o.transferred.total.Load(), &o.rates[1])
-		}
-		p.used("__ack-count-"+o.stream, &o.acked, &o.rates[2])
-		p.used("__fail-count-"+o.stream, &o.failed, &o.rates[3])
-		p.latency("__complete-latency-"+o.stream, &o.complete, &o.recent)
+	if t.reader == nil {
+		t.reader = NewReader(0)
+		t.reader.fromFirst = true
 	}
-	for _, in := range t.inputs {
-		key := in.component + ":" + in.stream
-		p.used("__execute-count-"+key, &in.executed, &in.rates[0])
-		p.used("__ack-count-"+key, &in.acked, &in.rates[1])
-		p.used("__fail-count-"+key, &in.failed, &in.rates[2])
-		p.latency("__execute-latency-"+key, &in.execute, &in.recents[0])
-		p.latency("__process-latency-"+key, &in.process, &in.recents[1])
+	t.reader.readCounters(t, now)
+	for _, s := range t.reader.samples {
+		points = append(points, tuple.DataPoint{Name: s.Name, Value: s.Value})
 	}
-	for _, c := range t.counts {
-		p.count(c.name, c.total.Load(), &c.rate)
-	}
-	if t.first && t.executor.config.Bolt {
-		p.points = append(p.points, tuple.DataPoint{Name: "__capacity", Value: t.executor.capacity(now)})
-	}
-	return p.points
-}
-
-// pointer makes data points.
-type pointer struct {
-	points []tuple.DataPoint
-	now    time.Time
-}
-
-func (p *pointer) count(name string, total int64, r *rate) {
-	p.points = append(
-		p.points, tuple.DataPoint{Name: name, Value: total}, tuple.DataPoint{Name: name + ".m1_rate", Value: r.next(p.now, total)},
-	)
-}
-
-// used is count for what counted anything.
-func (p *pointer) used(name string, n *counter, r *rate) {
-	if total := n.total.Load(); total > 0 {
-		p.count(name, total, r)
-	}
-}
-
-func (p *pointer) latency(name string, l *latency, r *recent) {
-	if l.count.total.Load() > 0 {
-		p.points = append(p.points, tuple.DataPoint{Name: name, Value: r.next(l)})
-	}
+	return points
 }
