@@ -20,7 +20,7 @@ const systemExecutor = -1
 
 // beatLocally writes the heartbeat file by which the supervisor judges this worker. It stands apart from everything that could
 // wait for somebody.
-func (w *Worker) beatLocally(ctx context.Context) error {
+func (w *Worker) beatLocally(ctx context.Context) {
 	writer := localstate.NewHeartbeatWriter(w.layout.WorkerHeartbeats(w.args.WorkerID))
 	trouble := newTrouble(w.log, "heartbeat could not be written", "heartbeats are written again")
 	every(ctx, w.times.beat, nil, func() {
@@ -29,11 +29,10 @@ func (w *Worker) beatLocally(ctx context.Context) error {
 			TimeSecs: seconds(now), TopologyID: w.args.TopologyID, Executors: w.executorInfos(), Port: int32(w.args.Port), //nolint:gosec // a port
 		}))
 	})
-	return nil
 }
 
 // beatRemotely tells the supervisor.
-func (w *Worker) beatRemotely(ctx context.Context) error {
+func (w *Worker) beatRemotely(ctx context.Context) {
 	trouble := newTrouble(w.log, "heartbeat could not be sent", "heartbeats are sent again")
 	every(ctx, w.times.beat, nil, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
@@ -45,11 +44,10 @@ func (w *Worker) beatRemotely(ctx context.Context) error {
 			trouble.report(err)
 		}
 	})
-	return nil
 }
 
 // tellStats writes the statistics that Nimbus and the UI show. By them Nimbus also learns that an executor has left.
-func (w *Worker) tellStats(ctx context.Context) error {
+func (w *Worker) tellStats(ctx context.Context) {
 	trouble := newTrouble(w.log, "statistics could not be written", "statistics are written again")
 	every(ctx, w.times.stats, w.moved, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
@@ -59,7 +57,6 @@ func (w *Worker) tellStats(ctx context.Context) error {
 			trouble.report(err)
 		}
 	})
-	return nil
 }
 
 // dataflowEngine is an Engine that runs a dataflow.

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/thrift/storm"
+	"github.com/gust-stream/gust/worker/transfer"
 )
 
 // keptErrors is how many errors of a component stay, as with Storm.
@@ -81,10 +82,7 @@ func (r *reporter) report(component string, task int32, err error) {
 	r.mu.Unlock()
 	r.log(component, task).Error("component reported an error", zap.Error(err))
 	if pass {
-		select {
-		case r.wake <- struct{}{}:
-		default:
-		}
+		transfer.Wake(r.wake)
 	}
 }
 

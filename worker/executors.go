@@ -12,6 +12,7 @@ import (
 	"net"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/gust-stream/gust/config"
@@ -161,13 +162,13 @@ func (n *node) SetPeers(peers map[int32]Peer) {
 	for task, p := range peers {
 		places.Tasks[task] = grouping.Place{Node: p.Node, Port: p.Port}
 	}
-	ways := map[int32]Peer{}
-	maps.Copy(ways, peers)
+	routes := map[int32]Peer{}
+	maps.Copy(routes, peers)
 	for _, task := range tasksOf(n.executors) {
-		places.Tasks[task], ways[task] = places.Here, Peer{}
+		places.Tasks[task], routes[task] = places.Here, Peer{}
 	}
 	n.SetPlaces(places)
-	n.peers.set(ways)
+	n.peers.set(routes)
 	n.placed = true
 	n.Wake() // the link that somebody waits for may be another one now
 }
@@ -191,14 +192,11 @@ func (n *node) Run(ctx context.Context) error {
 		defer end()
 		served <- n.server.Run(beside, listener)
 	}()
-	linked := make(chan struct{})
-	go func() {
-		defer close(linked)
-		n.peers.run(beside)
-	}()
+	var linked sync.WaitGroup
+	linked.Go(func() { n.peers.run(beside) })
 	err = n.Engine.Run(ctx)
 	stop()
-	<-linked
+	linked.Wait()
 	if served := <-served; served != nil && !errors.Is(served, context.Canceled) {
 		err = errors.Join(err, fmt.Errorf("serve other workers: %w", served))
 	}

@@ -5,6 +5,7 @@ package worker
 // This file answers the supervisor's requests for profiles.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -114,8 +115,5 @@ func writeProfile(file, profile string, form int) error {
 		return err
 	}
 	err = pprof.Lookup(profile).WriteTo(f, form)
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	return err
+	return cmp.Or(err, f.Close())
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -197,29 +198,20 @@ func (w *Worker) serve(ctx context.Context) error {
 		}
 		return err
 	})
-	group.Go(func() error { return w.beatLocally(beside) })
-	group.Go(func() error { return w.beatRemotely(beside) })
-	group.Go(func() error { return w.tellStats(running) })
 	group.Go(func() error { return w.followStorm(ctx) })
 	group.Go(func() error { return w.followLevels(ctx) })
 	group.Go(func() error { return w.followRoutes(ctx) })
 	group.Go(func() error { return w.followCredentials(ctx) })
-	group.Go(func() error {
-		paceCollector(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		w.settle(ctx)
-		return nil
-	})
-	group.Go(func() error {
-		(&profiler{dir: w.layout.Worker(w.args.WorkerID), log: w.log}).run(beside, w.asked)
-		return nil
-	})
-	group.Go(func() error {
-		w.reporter.run(beside, w.writeError, w.log)
-		return nil
-	})
+	var background sync.WaitGroup // the jobs that cannot fail
+	defer background.Wait()
+	background.Go(func() { w.beatLocally(beside) })
+	background.Go(func() { w.beatRemotely(beside) })
+	background.Go(func() { w.tellStats(running) })
+	background.Go(func() { paceCollector(ctx) })
+	background.Go(func() { w.settle(ctx) })
+	profiles := &profiler{dir: w.layout.Worker(w.args.WorkerID), log: w.log}
+	background.Go(func() { profiles.run(beside, w.asked) })
+	background.Go(func() { w.reporter.run(beside, w.writeError, w.log) })
 	return group.Wait()
 }
 

@@ -56,11 +56,10 @@ type peer struct {
 type received struct{ came, allowed uint64 }
 
 func newPeer(s *Server, conn net.Conn) *peer {
-	p := &peer{
+	return &peer{
 		Server: s, conn: conn, address: conn.RemoteAddr().String(), in: frame.NewInput(conn, s.budget, s.cfg.Stall),
 		kick: make(chan struct{}, 1), sayStatus: true,
 	}
-	return p
 }
 
 func (p *peer) run(ctx context.Context) {

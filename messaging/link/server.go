@@ -160,7 +160,6 @@ func (s *Server) isBlocked(task int32) bool {
 // Run accepts peers until ctx ends, and closes the listener. It returns when all peers are gone, nil unless accepting failed.
 func (s *Server) Run(ctx context.Context, ln net.Listener) error {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer cancel()

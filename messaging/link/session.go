@@ -137,12 +137,10 @@ func (s *session) speak(ctx context.Context) error {
 
 // hear waits for the server's first word.
 func (s *session) hear(ctx context.Context) (version int, err error) {
-	timer := time.NewTimer(s.cfg.Greet)
-	defer timer.Stop()
 	select {
 	case v := <-s.version:
 		return v, nil
-	case <-timer.C:
+	case <-time.After(s.cfg.Greet):
 		return 0, nil
 	case <-s.ended:
 		return 0, s.err
@@ -158,11 +156,9 @@ func (s *session) leave() error {
 			return fmt.Errorf("end a connection: %w", err)
 		}
 	}
-	timer := time.NewTimer(s.cfg.Flush)
-	defer timer.Stop()
 	select {
 	case <-s.ended:
-	case <-timer.C:
+	case <-time.After(s.cfg.Flush):
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ package executor
 // This file makes an engine of a topology. Nothing here is opened or started.
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -47,12 +48,8 @@ type builder struct {
 
 // New makes an engine. The error says which component cannot run here, and why.
 func New(cfg Config) (*Engine, error) {
-	if cfg.Drain == 0 {
-		cfg.Drain = time.Second
-	}
-	if cfg.Log == nil {
-		cfg.Log = zap.NewNop()
-	}
+	cfg.Drain = cmp.Or(cfg.Drain, time.Second)
+	cfg.Log = cmp.Or(cfg.Log, zap.NewNop())
 	if cfg.Report == nil {
 		cfg.Report = func(string, int32, error) {}
 	}
@@ -222,10 +219,10 @@ func (b *builder) executor(e [2]int32) error {
 		tasks = append(tasks, task)
 	}
 	var notify func(bool)
-	if tell := b.config.Blocked; tell != nil {
+	if report := b.config.Blocked; report != nil {
 		notify = func(over bool) {
 			for _, task := range tasks {
-				tell(task, over)
+				report(task, over)
 			}
 			if c.adopted && !over {
 				c.engine.Wake() // senders here wait for it as for a task of another worker

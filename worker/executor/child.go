@@ -175,8 +175,8 @@ func (n *nursery) apply(batch *multilang.Batch) {
 	if err == nil {
 		return
 	}
-	var over *multilang.ChildError
-	if !errors.As(err, &over) {
+	over, ok := errors.AsType[*multilang.ChildError](err)
+	if !ok {
 		n.core.tasks[0].Report(err)
 		return
 	}

@@ -154,10 +154,10 @@ func (c *core) String() string {
 
 // drain waits until nothing is under way any more, or for too long.
 func (e *Engine) drain() {
-	const look = 2 * time.Millisecond
+	const poll = 2 * time.Millisecond
 	limit := time.NewTimer(e.config.Drain)
 	defer limit.Stop()
-	again := time.NewTicker(look)
+	again := time.NewTicker(poll)
 	defer again.Stop()
 	for quiet := 0; quiet < 2; { // twice, since something may be on its way from one that was asked later
 		quiet++

@@ -15,7 +15,6 @@ import (
 	"github.com/gust-stream/gust/multilang"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/stateapi/client"
-	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/engine"
 	"github.com/gust-stream/gust/tuple"
@@ -93,17 +92,16 @@ func (b *builder) systemBolt(c *core) (func() component.Bolt, error) {
 // nurse tells an executor of child processes what they are.
 func (b *builder) nurse(r runner) error {
 	var n *nursery
-	var object *storm.ComponentObject
 	id := r.base().component
 	switch r := r.(type) {
 	case *shellBolt:
-		n, object = &r.nursery, b.config.Topology.Bolts[id].BoltObject
+		n = &r.nursery
 	case *shellSpout:
-		n, object = &r.nursery, b.config.Topology.Spouts[id].SpoutObject
+		n = &r.nursery
 	default:
 		return nil
 	}
-	process, err := engine.ReadChild(object)
+	process, err := engine.ReadChild(b.objectOf(id))
 	if errors.Is(err, engine.ErrNoChild) {
 		return fmt.Errorf("it is not linked into this program and is not a shell component either: %w", err)
 	} else if err != nil {

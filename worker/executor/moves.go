@@ -133,8 +133,8 @@ func (c *core) forward() {
 
 func (c *core) setGone(gone bool) {
 	c.gone.Store(gone)
-	if tell := c.engine.config.Moved; tell != nil {
-		tell()
+	if report := c.engine.config.Moved; report != nil {
+		report()
 	}
 }
 

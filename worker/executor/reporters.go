@@ -9,6 +9,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"go.uber.org/zap"
@@ -41,14 +42,11 @@ func (e *Engine) startReporters(ctx context.Context) (stop func()) {
 		reporters[i] = reporting.New(settings, e.metricsSource(metrics.NewReader(settings.Period), system), env)
 	}
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // they end after the executors
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		reporting.Run(ctx, reporters...)
-	}()
+	var reports sync.WaitGroup
+	reports.Go(func() { reporting.Run(ctx, reporters...) })
 	return func() {
 		cancel()
-		<-ended
+		reports.Wait()
 	}
 }
 
