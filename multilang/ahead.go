@@ -79,8 +79,8 @@ func (a *ahead) next(patient bool) ([]int32, bool) {
 }
 
 // more chooses for what the child will emit of the tuples that it holds, by what it made of earlier ones, or for twice what it has emitted since
-// the last call. Each choice is handed to tell. over counts the tuples that the child was done with since the last call.
-func (a *ahead) more(held, over int, tell func([]int32)) {
+// the last call. Each choice is handed to answer. over counts the tuples that the child was done with since the last call.
+func (a *ahead) more(held, over int, answer func([]int32)) {
 	want := 2 * a.used
 	a.emits += a.used
 	a.tuples += over
@@ -102,7 +102,7 @@ func (a *ahead) more(held, over int, tell func([]int32)) {
 			return // a grouping does not mind a choice that is not used
 		}
 		a.told = append(a.told, tasks)
-		tell(tasks)
+		answer(tasks)
 	}
 }
 

@@ -80,13 +80,13 @@ func (b *Bolt) emit(m *message) error {
 		tasks, err = b.executorSide.emit(m, anchor, more, nil)
 	}
 	if m.want && err == nil {
-		b.tell(tasks)
+		b.answer(tasks)
 	}
 	return err
 }
 
-// tell gives the child the tasks of an emit.
-func (b *Bolt) tell(tasks []int32) { b.ids = appendTaskIDs(b.ids, b.child.out.format, tasks) }
+// answer gives the child the tasks of an emit.
+func (b *Bolt) answer(tasks []int32) { b.ids = appendTaskIDs(b.ids, b.child.out.format, tasks) }
 
 // anchors finds the tuples that an emit is anchored on. Those that were failed by us are left out.
 func (b *Bolt) anchors(m *message) (*tuple.Tuple, []*tuple.Tuple, error) {
@@ -133,7 +133,7 @@ func (b *Bolt) unsaid(m *message) {
 		return
 	}
 	if _, told := b.ahead.next(false); !told {
-		b.tell(nil)
+		b.answer(nil)
 	}
 }
 
@@ -141,7 +141,7 @@ func (b *Bolt) applied() {
 	b.child.working.Store(b.held > 0)
 	b.child.cfg.Usage.hold(b.held)
 	b.child.ample.Store(!b.waits && b.held >= max(2*b.over, ampleTuples))
-	b.ahead.more(b.held, b.over, b.tell)
+	b.ahead.more(b.held, b.over, b.answer)
 	b.over = 0
 	if len(b.ids) == 0 {
 		return

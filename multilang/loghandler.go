@@ -14,8 +14,8 @@ import (
 	"github.com/gust-stream/gust/multilang/component"
 )
 
-// mostUnhandled bounds the bytes that wait for a handler.
-const mostUnhandled = 1 << 20
+// maxUnhandled bounds the bytes that wait for a handler.
+const maxUnhandled = 1 << 20
 
 // logHandler is the way to one child's. The zero value takes nothing.
 type logHandler struct {
@@ -28,7 +28,7 @@ type logHandler struct {
 func (h *logHandler) take(cfg *Config, level component.Level, text string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.wake == nil || len(h.waiting) > mostUnhandled {
+	if h.wake == nil || len(h.waiting) > maxUnhandled {
 		return false
 	}
 	line, err := json.Marshal(map[string]any{"component": cfg.Component, "task": cfg.Task, "level": int(level), "msg": text})

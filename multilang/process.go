@@ -116,7 +116,7 @@ func start(command, env []string, dir, mark string) (*process, error) {
 	if len(command) == 0 {
 		return nil, errors.New("there is no command")
 	}
-	if dir != "" { // exec tells of a missing directory as if the program were missing
+	if dir != "" { // exec reports a missing directory as if the program were missing
 		if info, err := os.Stat(dir); err != nil {
 			return nil, fmt.Errorf("working directory: %w", err)
 		} else if !info.IsDir() {

@@ -20,7 +20,7 @@ import (
 const (
 	// killLimit bounds how long is waited for killed processes to be gone; one in the middle of a disk's trouble may take longer.
 	killLimit = 2 * time.Second
-	killLook  = 2 * time.Millisecond
+	killPoll  = 2 * time.Millisecond
 )
 
 // end asks the child to end, waits, kills what is left of it and of what it started, and reaps it. It gives how the child ended.
@@ -49,7 +49,7 @@ func (p *process) signal(s syscall.Signal) { _ = syscall.Kill(-p.pid, s) }
 func (p *process) killAll() []int {
 	p.signal(syscall.SIGKILL)
 	killed := map[int]bool{}
-	tick := time.NewTicker(killLook)
+	tick := time.NewTicker(killPoll)
 	defer tick.Stop()
 	none := 0
 	for until := time.Now().Add(killLimit); none < 2 && time.Now().Before(until); <-tick.C {

@@ -24,7 +24,7 @@ const (
 	// MergeStream leads back.
 	MergeStream = "$merge"
 
-	mostCopies = 64
+	maxCopies = 64
 )
 
 // Merge says how what a task and its copies emit becomes what the task alone would have emitted. docs/develop/hot-keys.md says for which bolts each is right.
@@ -89,8 +89,8 @@ func readCopies(entry any) (Copies, error) {
 		return c, fmt.Errorf("merge %s needs value, an output field, and key, a list of others that may be empty", c.Merge)
 	case !c.Merge.Folds() && (c.Value != "" || c.Key != nil):
 		return c, fmt.Errorf("merge %s takes neither value nor key", c.Merge)
-	case c.Most < 1 || c.Most > mostCopies:
-		return c, fmt.Errorf("most is %d; it takes 1 to %d", c.Most, mostCopies)
+	case c.Most < 1 || c.Most > maxCopies:
+		return c, fmt.Errorf("most is %d; it takes 1 to %d", c.Most, maxCopies)
 	}
 	return c, nil
 }

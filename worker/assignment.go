@@ -99,8 +99,8 @@ func (w *Worker) watchAssignment(ctx context.Context, shares chan<- *share) erro
 	}))
 }
 
-// lastLook bounds the look at the assignment of a worker that is told to end.
-const lastLook = 200 * time.Millisecond
+// lastPoll bounds the read of the assignment of a worker that is told to end.
+const lastPoll = 200 * time.Millisecond
 
 // followAssignment follows what comes; the engine runs until it returns. Where that takes a new worker it leaves the first move to the supervisor, which
 // would else take its end for a death, and returns errReassigned after task.refresh.poll.secs.
@@ -118,7 +118,7 @@ func (w *Worker) followAssignment(ctx context.Context, shares <-chan *share) err
 		case <-overdue:
 			return fmt.Errorf("%w: %w", errReassigned, fault)
 		case <-ctx.Done(): // the supervisor may have heard of the last bolt's move sooner than the watch
-			asking, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastLook)
+			asking, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastPoll)
 			a, err := w.cluster.Assignment(asking, w.args.TopologyID)
 			cancel()
 			if next := w.shareOf(a); err != nil || !next.deserted() || w.take(next) != nil {

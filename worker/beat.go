@@ -46,8 +46,8 @@ func (w *Worker) beatRemotely(ctx context.Context) {
 	})
 }
 
-// tellStats writes the statistics that Nimbus and the UI show. By them Nimbus also learns that an executor has left.
-func (w *Worker) tellStats(ctx context.Context) {
+// reportStats writes the statistics that Nimbus and the UI show. By them Nimbus also learns that an executor has left.
+func (w *Worker) reportStats(ctx context.Context) {
 	trouble := newTrouble(w.log, "statistics could not be written", "statistics are written again")
 	every(ctx, w.times.stats, w.moved, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)

@@ -67,7 +67,7 @@ type Setup struct {
 	Executors []Executor
 	// Credentials are those at the start, nil if the topology has none.
 	Credentials map[string]string
-	// Resources is the folder that children of components work in, Pids the one in which their process ids are noted.
+	// Resources is the directory that children of components work in, Pids the one in which their process ids are noted.
 	Resources, Pids string
 	// LocalDir is the absolute storm.local.dir.
 	LocalDir string

@@ -27,7 +27,7 @@ const (
 	exitForced = 20
 )
 
-// Main runs a worker in this process until ctx ends, and gives the exit code. The working directory is the worker's folder, as the
+// Main runs a worker in this process until ctx ends, and gives the exit code. The working directory is the worker's directory, as the
 // supervisor made it. It ends the process itself if the components do not close in time.
 func Main(ctx context.Context, args []string, factory Factory) int {
 	code, err := run(ctx, args, factory)

@@ -101,7 +101,7 @@ func (p *peers) set(tasks map[int32]Peer) {
 			time.AfterFunc(linger, link.stop)
 		}
 	}
-	p.look()
+	p.checkConnected()
 }
 
 // start runs a link if links run already. Callers hold mu.
@@ -137,11 +137,11 @@ func (p *peers) run(ctx context.Context) {
 func (p *peers) notice() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.look()
+	p.checkConnected()
 }
 
-// look closes connected when all links are there. Callers hold mu.
-func (p *peers) look() {
+// checkConnected closes connected when all links are there. Callers hold mu.
+func (p *peers) checkConnected() {
 	if p.was {
 		return
 	}

@@ -88,7 +88,7 @@ func (p *profiler) startCPU(file string) error {
 		return err
 	}
 	if err := pprof.StartCPUProfile(f); err != nil {
-		_ = f.Close() // the fault found is the one to tell
+		_ = f.Close() // the fault found is the one to report
 		return err
 	}
 	p.cpu = f

@@ -80,7 +80,7 @@ func isCredential(key string) bool {
 		strings.HasPrefix(key, "nimbus.thrift.tls.client.") || strings.HasPrefix(key, "supervisor.thrift.tls.client.")
 }
 
-// call makes a call to the supervisor, anew if a connection that was left open turns out to be dead.
+// call makes a call to the supervisor, again if a connection that was left open turns out to be dead.
 func (u *upstream) call(ctx context.Context, do func(context.Context, *storm.SupervisorClient) error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()

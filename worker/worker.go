@@ -206,7 +206,7 @@ func (w *Worker) serve(ctx context.Context) error {
 	defer background.Wait()
 	background.Go(func() { w.beatLocally(beside) })
 	background.Go(func() { w.beatRemotely(beside) })
-	background.Go(func() { w.tellStats(running) })
+	background.Go(func() { w.reportStats(running) })
 	background.Go(func() { paceCollector(ctx) })
 	background.Go(func() { w.settle(ctx) })
 	profiles := &profiler{dir: w.layout.Worker(w.args.WorkerID), log: w.log}

@@ -102,7 +102,7 @@ type Client struct {
 	full    atomic.Bool
 	blocked []atomic.Bool
 
-	current              atomic.Pointer[session] // whose outlet senders may use
+	current              atomic.Pointer[session] // whose outbound queue senders may use
 	ready, native        atomic.Bool
 	load                 atomic.Pointer[map[int32]float64]
 	sent, lost, connects atomic.Int64

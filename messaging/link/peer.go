@@ -244,7 +244,7 @@ func (p *peer) change(task int32, blocked bool) {
 	p.wake()
 }
 
-func (p *peer) tellLoad() {
+func (p *peer) reportLoad() {
 	p.mu.Lock()
 	p.sayLoad = true
 	p.mu.Unlock()

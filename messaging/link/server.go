@@ -96,7 +96,7 @@ type Server struct {
 // NewServer opens nothing.
 func NewServer(cfg ServerConfig) *Server {
 	cfg.setDefaults()
-	// What strangers can cause is logged a few times a minute.
+	// What unauthenticated connections can cause is logged a few times a minute.
 	few := zap.WrapCore(func(core zapcore.Core) zapcore.Core {
 		return zapcore.NewSamplerWithOptions(core, time.Minute, 20, 1000)
 	})
@@ -163,7 +163,7 @@ func (s *Server) Run(ctx context.Context, ln net.Listener) error {
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer cancel()
-	all.Go(func() { s.tellLoad(ctx) })
+	all.Go(func() { s.reportLoad(ctx) })
 	all.Go(func() {
 		<-ctx.Done()
 		_ = ln.Close()
@@ -189,7 +189,7 @@ func (s *Server) enter(conn net.Conn) *peer {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.peers) >= s.cfg.MaxPeers {
-		silent := s.mostSilent()
+		silent := s.longestIdle()
 		delete(s.peers, silent)
 		_ = silent.conn.Close()
 		s.log.Warn("too many connections, closing the one that has been idle longest", zap.String("peer", silent.address), zap.Int("most", s.cfg.MaxPeers))
@@ -199,9 +199,9 @@ func (s *Server) enter(conn net.Conn) *peer {
 	return p
 }
 
-// mostSilent picks who gives way: the oldest that never sent a tuple, so that a flood of idlers pushes out no worker and costs no
+// longestIdle picks who gives way: the oldest that never sent a tuple, so that a flood of idlers pushes out no worker and costs no
 // search; else the one whose last is oldest. Callers hold mu.
-func (s *Server) mostSilent() (silent *peer) {
+func (s *Server) longestIdle() (silent *peer) {
 	for s.newcomers.Len() > 0 {
 		if p, ok := s.newcomers.Remove(s.newcomers.Front()).(*peer); ok && p.heard.Load() == 0 {
 			return p
@@ -241,8 +241,8 @@ func (s *Server) Addresses() []string {
 	return out
 }
 
-// tellLoad tells all peers how full the inboxes are.
-func (s *Server) tellLoad(ctx context.Context) {
+// reportLoad tells all peers how full the inboxes are.
+func (s *Server) reportLoad(ctx context.Context) {
 	if s.cfg.Load == nil {
 		return
 	}
@@ -258,7 +258,7 @@ func (s *Server) tellLoad(ctx context.Context) {
 		s.load.Store(&load)
 		s.mu.Lock()
 		for p := range s.peers {
-			p.tellLoad()
+			p.reportLoad()
 		}
 		s.mu.Unlock()
 	}

@@ -81,13 +81,13 @@ type session struct {
 	ended chan struct{}
 	err   error
 
-	out *outlet
+	out *outboundQueue
 }
 
 func (c *Client) session(ctx context.Context, conn net.Conn) error {
 	s := &session{
 		Client: c, conn: conn, version: make(chan int, 1), ended: make(chan struct{}),
-		in: frame.NewInput(conn, frame.NewBudget(maxFromServer), writeLimit), out: newOutlet(conn),
+		in: frame.NewInput(conn, frame.NewBudget(maxFromServer), writeLimit), out: newOutboundQueue(conn),
 	}
 	go s.read()
 	err := s.speak(ctx)

@@ -132,8 +132,8 @@ type cell struct {
 
 const cells = 16
 
-// mostLent is as many acks as a frame of a worker has.
-const mostLent = 1024
+// maxLent is as many acks as a frame of a worker has.
+const maxLent = 1024
 
 // NewDecoder is for tuples of a table's sources.
 func NewDecoder(sources *frame.Sources) *Decoder { return &Decoder{sources: sources} }
@@ -202,7 +202,7 @@ func (d *Decoder) source() (src *tuple.Source, trees bool, err error) {
 func (d *Decoder) tuple(head byte, src *tuple.Source, trees bool) (*tuple.Tuple, error) {
 	if trees && head&(anchored|manyTrees) == 0 {
 		if len(d.lent) == cap(d.lent) {
-			d.lent = make([]tuple.Tuple, 0, min(2*cap(d.lent)+cells, mostLent))
+			d.lent = make([]tuple.Tuple, 0, min(2*cap(d.lent)+cells, maxLent))
 		}
 		d.lent = d.lent[:len(d.lent)+1]
 		t := &d.lent[len(d.lent)-1]

@@ -72,7 +72,7 @@ type Context struct {
 	Conf map[string]any
 	// Tasks are all tasks of the topology with their components.
 	Tasks map[int32]string
-	// Dir is the folder with the topology's resources.
+	// Dir is the directory with the topology's resources.
 	Dir string
 	// StateSocket is the socket of the server of keyed state, "" if the environment names it.
 	StateSocket string

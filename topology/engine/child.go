@@ -29,7 +29,7 @@ type Child struct {
 	Command []string
 	// Env is what the component adds to the worker's environment; its PATH is put behind the worker's.
 	Env map[string]string
-	// KeepDir lets the child run in the worker's folder in place of the topology's resources.
+	// KeepDir lets the child run in the worker's directory in place of the topology's resources.
 	KeepDir bool
 	// Class is the component's Java class, "" for a ShellComponent.
 	Class string

@@ -143,7 +143,7 @@ func (d *decision) kindOf(c *component) Choice {
 	case child.Class == "", len(known.own) == 0:
 		choice.Reason = "shell component: " + strings.Join(child.Command, " ")
 	default:
-		if why := judge(d.in.Jar, known); why != "" {
+		if why := inspect(d.in.Jar, known); why != "" {
 			return Choice{Engine: Java, Kind: Shell, Child: &child, Reason: fmt.Sprintf("Java class %s %s", child.Class, why)}
 		}
 		choice.Reason = fmt.Sprintf("Java class %s only names its command: %s", child.Class, strings.Join(child.Command, " "))

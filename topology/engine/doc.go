@@ -9,6 +9,6 @@
 //     extends Storm's ShellBolt or ShellSpout. Workers call it too.
 //   - [PartialKeyFields] reads the only custom grouping that Go workers support.
 //
-// A component whose class extends ShellBolt runs on Go only if the class has no code that a Java worker would run; judge.go has
+// A component whose class extends ShellBolt runs on Go only if the class has no code that a Java worker would run; inspect.go has
 // the rules. The package runs no Java and opens no file.
 package engine

@@ -34,7 +34,7 @@ type Config struct {
 	Registry component.Registry
 	// Credentials are the topology's at the start, nil if it has none.
 	Credentials map[string]string
-	// Resources is the folder that children work in, Pids the one in which they note their process ids, "" for a temporary one.
+	// Resources is the directory that children work in, Pids the one in which they note their process ids, "" for a temporary one.
 	Resources, Pids string
 	// LocalDir is the absolute storm.local.dir, which holds the default directory of CSV reporters. "" takes it from Conf.
 	LocalDir string

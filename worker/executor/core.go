@@ -111,8 +111,8 @@ func (i *ids) next() int64 {
 	}
 }
 
-// tell tells the acker of a tree. It is a tuple of the task's, and only becomes one for an acker in another worker.
-func (c *core) tell(t *task, m acker.Message) {
+// notifyAcker informs the acker of a tree. It is a tuple of the task's, and only becomes one for an acker in another worker.
+func (c *core) notifyAcker(t *task, m acker.Message) {
 	ackers := c.engine.ackers
 	to := ackers[0]
 	if len(ackers) > 1 {

@@ -159,7 +159,7 @@ func (c *core) endTurn(in *tuple.Tuple, outcome int64) bool {
 	}
 	delete(c.turns, in)
 	t.send(&t.copying.way, []int32{t.copying.original}, in, nil, nil, []any{int64(0), held.number, outcome, append([]any{}, held.emits...)})
-	t.ack(in) // a failure is the original's to tell; a gateway would bring this tuple again
+	t.ack(in) // a failure is the original's to report; a gateway would bring this tuple again
 	return true
 }
 

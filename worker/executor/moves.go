@@ -2,7 +2,7 @@
 
 package executor
 
-// This file lets executors of bolts come and go while the others run. No sender is wired anew for it, so sending costs what it did: the inbox of one
+// This file lets executors of bolts come and go while the others run. No sender is wired again for it, so sending costs what it did: the inbox of one
 // that left stays and is emptied towards its new worker, and one that came is reached through Config.Remote, which leads back to Deliver.
 
 import (

@@ -82,7 +82,7 @@ func (s *spout) track(t *task, o *out, to []int32, id any, values []any, sampled
 		edges ^= sent.Anchor.Edge
 		s.router.Send(task, sent)
 	}
-	s.tell(t, acker.Message{Root: root, Value: edges, Task: t.id, Kind: acker.Init})
+	s.notifyAcker(t, acker.Message{Root: root, Value: edges, Task: t.id, Kind: acker.Init})
 }
 
 // answers works through what ackers said.

@@ -122,14 +122,14 @@ func (e *Engine) Refuse(task int32, anchors []tuple.Anchor, err error) {
 	}
 	router := e.borrowRouter(crew)
 	for _, a := range anchors {
-		e.tellFail(router, t, a.Root)
+		e.reportFail(router, t, a.Root)
 	}
 	router.Flush()
 	crew.deliveries.Put(router)
 }
 
-// tellFail fails a tree in the name of a task, on a goroutine that is not its executor's.
-func (e *Engine) tellFail(router *transfer.Router, t *task, root int64) {
+// reportFail fails a tree in the name of a task, on a goroutine that is not its executor's.
+func (e *Engine) reportFail(router *transfer.Router, t *task, root int64) {
 	to := e.ackers[tuple.AckerIndex(root, len(e.ackers))]
 	if router.Local(to) {
 		router.Tell(to, acker.Message{Root: root, Task: t.id, Kind: acker.Fail})
@@ -167,9 +167,9 @@ func (e *Engine) refused(r *transfer.Router, m tuple.Message) {
 	c := e.crew.Load().byTask[m.Task]
 	t := c.task(m.Task)
 	if to := m.Tuple; to.Tracked() && len(e.ackers) > 0 {
-		e.tellFail(r, t, to.Anchor.Root)
+		e.reportFail(r, t, to.Anchor.Root)
 		for _, a := range to.More {
-			e.tellFail(r, t, a.Root)
+			e.reportFail(r, t, a.Root)
 		}
 	}
 	if c.reportsDrop() {
@@ -191,9 +191,9 @@ func dropped(task int32) error {
 func (c *core) refused(m tuple.Message) {
 	t := c.tasks[0]
 	if to := m.Tuple; to.Tracked() && len(c.engine.ackers) > 0 {
-		c.tell(t, acker.Message{Root: to.Anchor.Root, Kind: acker.Fail})
+		c.notifyAcker(t, acker.Message{Root: to.Anchor.Root, Kind: acker.Fail})
 		for _, a := range to.More {
-			c.tell(t, acker.Message{Root: a.Root, Kind: acker.Fail})
+			c.notifyAcker(t, acker.Message{Root: a.Root, Kind: acker.Fail})
 		}
 	}
 	if c.reportsDrop() {

@@ -224,9 +224,9 @@ func (t *task) ack(done *tuple.Tuple) {
 	}
 	t.counts.Acked++
 	if done.Tracked() && len(t.engine.ackers) > 0 {
-		t.tell(t, acker.Message{Root: done.Anchor.Root, Value: done.Anchor.Edge ^ done.Children, Kind: acker.Ack})
+		t.notifyAcker(t, acker.Message{Root: done.Anchor.Root, Value: done.Anchor.Edge ^ done.Children, Kind: acker.Ack})
 		for _, a := range done.More {
-			t.tell(t, acker.Message{Root: a.Root, Value: a.Edge ^ done.Children, Kind: acker.Ack})
+			t.notifyAcker(t, acker.Message{Root: a.Root, Value: a.Edge ^ done.Children, Kind: acker.Ack})
 		}
 	}
 	if started != 0 {
@@ -248,9 +248,9 @@ func (t *task) fail(done *tuple.Tuple) {
 	}
 	t.counts.Failed++
 	if done.Tracked() && len(t.engine.ackers) > 0 {
-		t.tell(t, acker.Message{Root: done.Anchor.Root, Kind: acker.Fail})
+		t.notifyAcker(t, acker.Message{Root: done.Anchor.Root, Kind: acker.Fail})
 		for _, a := range done.More {
-			t.tell(t, acker.Message{Root: a.Root, Kind: acker.Fail})
+			t.notifyAcker(t, acker.Message{Root: a.Root, Kind: acker.Fail})
 		}
 	}
 	if started != 0 {

@@ -67,7 +67,7 @@ func (s *loadAware) Choose(_ []any, into []int32) []int32 {
 	return append(into, task)
 }
 
-// Refresh makes the ring anew.
+// Refresh rebuilds the ring.
 func (s *loadAware) Refresh(load Load, at *Places) {
 	if load == nil {
 		load = Load{}

@@ -31,7 +31,7 @@ type Options struct {
 	For time.Duration
 	// Registry has the components that are linked into this binary, nil if there are none.
 	Registry component.Registry
-	// Resources is the folder that child processes work in.
+	// Resources is the directory that child processes work in.
 	Resources string
 	// Drain is how long tuples under way are waited for at the end; 0 is the engine's default.
 	Drain time.Duration

@@ -114,7 +114,7 @@ func (r *Route) Refresh(load grouping.Load, places *grouping.Places) {
 	}
 }
 
-// follow makes choices anew whose tasks have come to this worker or left it.
+// follow rebuilds the choices whose tasks have come to this worker or left it.
 func (r *Route) follow(places *grouping.Places) {
 	elsewhere := func(task int32) bool { return places.Tasks[task] != places.Here }
 	for i := range r.near {

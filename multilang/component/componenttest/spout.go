@@ -52,10 +52,10 @@ func (s *Spout) Fail(id any) *Step {
 	return s.acker(func(a component.Acker) { a.Fail(id) })
 }
 
-func (s *Spout) acker(tell func(component.Acker)) *Step {
+func (s *Spout) acker(call func(component.Acker)) *Step {
 	step := s.runner.begin()
 	if a, ok := s.spout.(component.Acker); ok {
-		tell(a)
+		call(a)
 	}
 	return step
 }
@@ -66,10 +66,10 @@ func (s *Spout) Activate() *Step { return s.activator(component.Activator.Activa
 // Deactivate tells the spout that its topology was deactivated.
 func (s *Spout) Deactivate() *Step { return s.activator(component.Activator.Deactivate) }
 
-func (s *Spout) activator(tell func(component.Activator)) *Step {
+func (s *Spout) activator(call func(component.Activator)) *Step {
 	step := s.runner.begin()
 	if a, ok := s.spout.(component.Activator); ok {
-		tell(a)
+		call(a)
 	}
 	return step
 }

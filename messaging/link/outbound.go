@@ -30,8 +30,8 @@ const (
 	atOnce = 32
 )
 
-// outlet encodes and writes.
-type outlet struct {
+// outboundQueue encodes and writes.
+type outboundQueue struct {
 	conn net.Conn
 	// Senders write by themselves through one of these. Both are nil if they cannot.
 	raw   syscall.RawConn
@@ -53,8 +53,8 @@ type refusal struct {
 	err error
 }
 
-func newOutlet(conn net.Conn) *outlet {
-	o := &outlet{conn: conn}
+func newOutboundQueue(conn net.Conn) *outboundQueue {
+	o := &outboundQueue{conn: conn}
 	o.trier, _ = conn.(brisk.Trier)
 	if c, ok := conn.(syscall.Conn); ok {
 		if raw, err := c.SyscallConn(); err == nil {
@@ -65,14 +65,14 @@ func newOutlet(conn net.Conn) *outlet {
 }
 
 // close keeps senders from writing any more.
-func (o *outlet) close() {
+func (o *outboundQueue) close() {
 	o.mu.Lock()
 	o.closed = true
 	o.mu.Unlock()
 }
 
 // write waits until all is written.
-func (o *outlet) write(b []byte) error {
+func (o *outboundQueue) write(b []byte) error {
 	if err := o.conn.SetWriteDeadline(time.Now().Add(writeLimit)); err != nil {
 		return fmt.Errorf("write to a worker: %w", err)
 	}
@@ -84,7 +84,7 @@ func (o *outlet) write(b []byte) error {
 }
 
 // tryWrite writes what the connection takes without waiting, and gives how much.
-func (o *outlet) tryWrite(b []byte) int {
+func (o *outboundQueue) tryWrite(b []byte) int {
 	if o.trier != nil {
 		return o.trier.TryWrite(b)
 	}
@@ -168,7 +168,7 @@ func (s *session) sendAll() error {
 }
 
 // trim gives up buffers that a large tuple needed.
-func (o *outlet) trim() {
+func (o *outboundQueue) trim() {
 	if cap(o.buf) > maxBuffer {
 		o.buf = nil
 	}
@@ -178,7 +178,7 @@ func (o *outlet) trim() {
 }
 
 // encode fills the buffer and says of how many tuples.
-func (o *outlet) encode(batch []tuple.Message) int {
+func (o *outboundQueue) encode(batch []tuple.Message) int {
 	o.buf = o.buf[:0]
 	if o.native {
 		return o.encodeNative(batch)
@@ -186,7 +186,7 @@ func (o *outlet) encode(batch []tuple.Message) int {
 	return o.encodeStorm(batch)
 }
 
-func (o *outlet) encodeStorm(batch []tuple.Message) int {
+func (o *outboundQueue) encodeStorm(batch []tuple.Message) int {
 	n := 0
 	for n < len(batch) && len(o.buf) < writeSize {
 		m := batch[n]
@@ -202,7 +202,7 @@ func (o *outlet) encodeStorm(batch []tuple.Message) int {
 	return n
 }
 
-func (o *outlet) encodeNative(batch []tuple.Message) int {
+func (o *outboundQueue) encodeNative(batch []tuple.Message) int {
 	n := 0
 	for n < len(batch) && len(o.buf) < writeSize {
 		var start int

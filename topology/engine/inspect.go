@@ -38,8 +38,8 @@ func plainInterface(name string) bool {
 	}, name)
 }
 
-// judge gives what keeps an object of these classes on Java, "" if nothing does.
-func judge(jar fs.FS, known classes) string {
+// inspect gives what keeps an object of these classes on Java, "" if nothing does.
+func inspect(jar fs.FS, known classes) string {
 	for _, name := range known.all {
 		element := strings.TrimLeft(name, "[")
 		if element != name { // an array: of primitives, or "Lclass;"
@@ -58,15 +58,15 @@ func judge(jar fs.FS, known classes) string {
 		if i+1 < len(known.own) {
 			super = known.own[i+1]
 		}
-		if why := judgeClass(jar, name, super); why != "" {
+		if why := inspectClass(jar, name, super); why != "" {
 			return why
 		}
 	}
 	return ""
 }
 
-// judgeClass looks at one class; super is "" where it must be one of Storm's.
-func judgeClass(jar fs.FS, name, super string) string {
+// inspectClass looks at one class; super is "" where it must be one of Storm's.
+func inspectClass(jar fs.FS, name, super string) string {
 	data, err := classBytes(jar, name)
 	if err != nil {
 		return fmt.Sprintf("cannot be inspected: %v", err)
