@@ -155,10 +155,10 @@ func openPipes() (p *pipes, err error) {
 		}
 	}()
 	if p.theirs[0], p.stdin, err = os.Pipe(); err != nil {
-		return nil, err
+		return p, err
 	}
 	if p.stdout, p.theirs[1], err = openOutput(); err != nil {
-		return nil, err
+		return p, err
 	}
 	p.stderr, p.theirs[2], err = os.Pipe()
 	return p, err
