@@ -86,3 +86,10 @@ func TestCycles(t *testing.T) {
 		t.Errorf("written as %q, %v", again, err)
 	}
 }
+
+func TestAnObjectWithoutAClassIsMalformed(t *testing.T) {
+	t.Parallel()
+	if class, err := javaobject.ReadClass([]byte(head + "sp")); !errors.Is(err, javaobject.ErrMalformed) {
+		t.Fatal(class, err)
+	}
+}

@@ -92,7 +92,7 @@ func ReadClass(data []byte) (*Class, error) {
 	if tag != tcObject {
 		return nil, malformed("type %#x in place of an object", tag)
 	}
-	return r.class()
+	return r.needClass()
 }
 
 func open(data []byte) (*reader, error) {
