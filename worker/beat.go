@@ -8,8 +8,7 @@ import (
 	"context"
 	"time"
 
-	"go.uber.org/zap"
-
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/monitor"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -22,10 +21,10 @@ const systemExecutor = -1
 // wait for somebody.
 func (w *Worker) beatLocally(ctx context.Context) {
 	writer := localstate.NewHeartbeatWriter(w.layout.WorkerHeartbeats(w.args.WorkerID))
-	trouble := newTrouble(w.log, "heartbeat could not be written", "heartbeats are written again")
+	trouble := outage.NewPrompt(w.log, "heartbeat could not be written", "heartbeats are written again")
 	every(ctx, w.times.beat, nil, func() {
 		now := time.Now()
-		trouble.report(writer.Write(now, &storm.LSWorkerHeartbeat{
+		trouble.Report(writer.Write(now, &storm.LSWorkerHeartbeat{
 			TimeSecs: seconds(now), TopologyID: w.args.TopologyID, Executors: w.executorInfos(), Port: int32(w.args.Port), //nolint:gosec // a port
 		}))
 	})
@@ -33,7 +32,7 @@ func (w *Worker) beatLocally(ctx context.Context) {
 
 // beatRemotely tells the supervisor.
 func (w *Worker) beatRemotely(ctx context.Context) {
-	trouble := newTrouble(w.log, "heartbeat could not be sent", "heartbeats are sent again")
+	trouble := outage.NewPrompt(w.log, "heartbeat could not be sent", "heartbeats are sent again")
 	every(ctx, w.times.beat, nil, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
@@ -41,20 +40,20 @@ func (w *Worker) beatRemotely(ctx context.Context) {
 			StormID: w.args.TopologyID, Executors: w.executorInfos(), TimeSecs: seconds(time.Now()),
 		})
 		if ctx.Err() == nil {
-			trouble.report(err)
+			trouble.Report(err)
 		}
 	})
 }
 
 // reportStats writes the statistics that Nimbus and the UI show. By them Nimbus also learns that an executor has left.
 func (w *Worker) reportStats(ctx context.Context) {
-	trouble := newTrouble(w.log, "statistics could not be written", "statistics are written again")
+	trouble := outage.NewPrompt(w.log, "statistics could not be written", "statistics are written again")
 	every(ctx, w.times.stats, w.moved, func() {
 		ctx, cancel := context.WithTimeout(ctx, callTimeout)
 		defer cancel()
 		err := w.cluster.SetWorkerGauges(ctx, w.args.TopologyID, w.args.SupervisorID, int64(w.args.Port), w.statsBeat(time.Now()), w.gauges())
 		if ctx.Err() == nil {
-			trouble.report(err)
+			trouble.Report(err)
 		}
 	})
 }
@@ -112,25 +111,4 @@ func every(ctx context.Context, pause time.Duration, sooner <-chan struct{}, do 
 		case <-sooner:
 		}
 	}
-}
-
-// trouble logs the first of several failures in a row, and their end.
-type trouble struct {
-	log         *zap.Logger
-	begin, over string
-	on          bool
-}
-
-func newTrouble(log *zap.Logger, begin, over string) *trouble {
-	return &trouble{log: log, begin: begin, over: over}
-}
-
-func (t *trouble) report(err error) {
-	switch {
-	case err != nil && !t.on:
-		t.log.Warn(t.begin, zap.Error(err))
-	case err == nil && t.on:
-		t.log.Info(t.over)
-	}
-	t.on = err != nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/worker/transfer"
 )
@@ -88,7 +89,7 @@ func (r *reporter) report(component string, task int32, err error) {
 
 // run writes what was reported until ctx ends. write is tried once: an error that cannot be written is in the log.
 func (r *reporter) run(ctx context.Context, write func(context.Context, string, *storm.ErrorInfo) error, log *zap.Logger) {
-	trouble := newTrouble(log, "reported error could not be written", "reported errors are written again")
+	trouble := outage.NewPrompt(log, "reported error could not be written", "reported errors are written again")
 	for {
 		select {
 		case <-ctx.Done():
@@ -100,14 +101,14 @@ func (r *reporter) run(ctx context.Context, write func(context.Context, string, 
 }
 
 // flush writes what is queued.
-func (r *reporter) flush(ctx context.Context, write func(context.Context, string, *storm.ErrorInfo) error, trouble *trouble) {
+func (r *reporter) flush(ctx context.Context, write func(context.Context, string, *storm.ErrorInfo) error, trouble *outage.Log) {
 	r.mu.Lock()
 	queue := r.queue
 	r.queue = nil
 	r.mu.Unlock()
 	for _, e := range queue {
 		writing, cancel := context.WithTimeout(ctx, callTimeout)
-		trouble.report(write(writing, e.component, e.info))
+		trouble.Report(write(writing, e.component, e.info))
 		cancel()
 	}
 }

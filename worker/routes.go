@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/scaleout"
 	"github.com/gust-stream/gust/worker/executor"
@@ -31,12 +32,12 @@ func (w *Worker) followRoutes(ctx context.Context) error {
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return w.cluster.WatchRoutes(ctx, w.args.TopologyID, engine.SetRoutes) })
-	trouble := newTrouble(w.log, "scale-out measurements could not be written", "scale-out measurements are written again")
+	trouble := outage.NewPrompt(w.log, "scale-out measurements could not be written", "scale-out measurements are written again")
 	every(ctx, executor.MeasureEvery, nil, func() {
 		if measures := engine.Measures(); measures != nil {
 			call, cancel := context.WithTimeout(ctx, callTimeout)
 			defer cancel()
-			trouble.report(ended(w.cluster.SetMeasures(call, w.args.TopologyID, w.args.SupervisorID, w.args.Port, measures)))
+			trouble.Report(ended(w.cluster.SetMeasures(call, w.args.TopologyID, w.args.SupervisorID, w.args.Port, measures)))
 		}
 	})
 	return ended(group.Wait())

@@ -20,6 +20,7 @@ import (
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/outage"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/worker/transfer"
@@ -223,7 +224,7 @@ func (w *Worker) writeError(ctx context.Context, component string, info *storm.E
 func (w *Worker) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
-	w.reporter.flush(ctx, w.writeError, newTrouble(w.log, "reported error could not be written", ""))
+	w.reporter.flush(ctx, w.writeError, outage.NewPrompt(w.log, "reported error could not be written", ""))
 	if err := w.cluster.RemoveWorkerBeat(ctx, w.args.TopologyID, w.args.SupervisorID, int64(w.args.Port)); err != nil {
 		w.log.Warn("statistics could not be removed", zap.Error(err))
 	}
