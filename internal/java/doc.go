@@ -5,5 +5,5 @@
 // stands in error texts and in stored confs.
 //
 // It is not a library of Java's classes: what only one package needs stays there. It stands for parts of java.lang.String,
-// java.lang.Double and java.util.HashMap. The pure packages and config call it; it depends on nothing.
+// java.lang.Double, java.util.HashMap and java.util.Properties. The pure packages and config call it; it depends on nothing.
 package java

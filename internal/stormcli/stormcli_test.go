@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/pflag"
 
+	"github.com/gust-stream/gust/internal/java"
 	"github.com/gust-stream/gust/internal/yamlfile"
 )
 
@@ -77,7 +78,7 @@ func TestCredentials(t *testing.T) {
 func FuzzCredentials(f *testing.F) {
 	f.Add("a\\\n\\u0041=\\")
 	f.Fuzz(func(t *testing.T, text string) {
-		if found, err := properties(text); err == nil && len(found) > strings.Count(text, "\n")+1 {
+		if found, err := java.Properties(text); err == nil && len(found) > strings.Count(text, "\n")+1 {
 			t.Errorf("%q has %d entries", text, len(found))
 		}
 	})

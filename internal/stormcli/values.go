@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/java"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -62,7 +63,7 @@ func RebalanceConf(objects []string, overrides config.Conf) (config.Conf, error)
 // Credentials reads the text of a credentials file: Java properties as in Storm, or a JSON object.
 func Credentials(text string) (map[string]string, error) {
 	if !strings.HasPrefix(strings.TrimSpace(text), "{") {
-		return properties(text)
+		return java.Properties(text)
 	}
 	credentials := map[string]string{}
 	if err := json.Unmarshal([]byte(text), &credentials); err != nil {

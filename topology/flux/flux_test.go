@@ -215,3 +215,10 @@ func FuzzLoad(f *testing.F) {
 		_, _ = flux.Load("f.yaml", []byte(text), flux.Options{Properties: map[string]string{"a": "b"}, Include: include})
 	})
 }
+
+func TestPropertiesJoinSurrogatePairs(t *testing.T) {
+	t.Parallel()
+	if got, err := flux.ParseProperties([]byte(`a=\uD842\uDFB7`)); err != nil || got["a"] != "\U00020BB7" {
+		t.Fatalf("%q, %v", got, err)
+	}
+}

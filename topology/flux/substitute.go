@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/gust-stream/gust/internal/java"
 	"github.com/gust-stream/gust/internal/yamlfile"
 )
 
@@ -75,85 +76,9 @@ func element(list, index string) (string, bool) {
 
 // ParseProperties reads a file of Java's properties, which may be in Latin-1, as Java expects, or in UTF-8 or UTF-16.
 func ParseProperties(data []byte) (map[string]string, error) {
-	out := map[string]string{}
-	lines := strings.Split(yamlfile.Text(data), "\n")
-	for i := 0; i < len(lines); i++ {
-		first := i
-		line := strings.TrimLeft(lines[i], " \t\f")
-		if line == "" || line[0] == '#' || line[0] == '!' {
-			continue
-		}
-		for continues(line) && i+1 < len(lines) {
-			i++
-			line = line[:len(line)-1] + strings.TrimLeft(lines[i], " \t\f")
-		}
-		key, value := splitProperty(line)
-		for _, part := range []*string{&key, &value} {
-			text, err := unescape(*part)
-			if err != nil {
-				return nil, fmt.Errorf("properties: line %d: %w", first+1, err)
-			}
-			*part = text
-		}
-		out[key] = value
+	properties, err := java.Properties(yamlfile.Text(data))
+	if err != nil {
+		return nil, fmt.Errorf("properties: %w", err)
 	}
-	return out, nil
-}
-
-// continues says whether a line ends in an odd number of backslashes.
-func continues(line string) bool {
-	return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1
-}
-
-func splitProperty(line string) (key, value string) {
-	end := len(line)
-	for i := 0; i < len(line); i++ {
-		if line[i] == '\\' {
-			i++
-			continue
-		}
-		if strings.IndexByte("=: \t\f", line[i]) >= 0 {
-			end = i
-			break
-		}
-	}
-	value = strings.TrimLeft(line[end:], " \t\f")
-	if value != "" && (value[0] == '=' || value[0] == ':') {
-		value = strings.TrimLeft(value[1:], " \t\f")
-	}
-	return line[:end], value
-}
-
-func unescape(s string) (string, error) {
-	var out strings.Builder
-	for i := 0; i < len(s); i++ {
-		if s[i] != '\\' || i+1 == len(s) {
-			out.WriteByte(s[i])
-			continue
-		}
-		i++
-		switch s[i] {
-		case 't':
-			out.WriteByte('\t')
-		case 'n':
-			out.WriteByte('\n')
-		case 'r':
-			out.WriteByte('\r')
-		case 'f':
-			out.WriteByte('\f')
-		case 'u':
-			if i+5 > len(s) {
-				return "", fmt.Errorf("%q ends too early", s[i-1:])
-			}
-			n, err := strconv.ParseUint(s[i+1:i+5], 16, 16)
-			if err != nil {
-				return "", fmt.Errorf("%q is not a valid character", s[i-1:i+5])
-			}
-			out.WriteRune(rune(n))
-			i += 4
-		default:
-			out.WriteByte(s[i])
-		}
-	}
-	return out.String(), nil
+	return properties, nil
 }

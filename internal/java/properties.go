@@ -2,7 +2,7 @@
 
 // This file reads the format of java.util.Properties.
 
-package stormcli
+package java
 
 import (
 	"errors"
@@ -14,11 +14,12 @@ import (
 
 const blanks = " \t\f"
 
-// properties parses text whose lines end in line feeds. An error names the line but not its content, which may be a secret.
-func properties(text string) (map[string]string, error) {
+// Properties parses text whose lines end in line feeds. An error names the line but not its content, which may be a secret.
+func Properties(text string) (map[string]string, error) {
 	found := map[string]string{}
 	lines := strings.Split(text, "\n")
 	for i := 0; i < len(lines); i++ {
+		first := i + 1
 		line := strings.TrimLeft(lines[i], blanks)
 		if line == "" || line[0] == '#' || line[0] == '!' {
 			continue
@@ -34,7 +35,7 @@ func properties(text string) (map[string]string, error) {
 		key, keyErr := unescape(rawKey)
 		value, valueErr := unescape(rawValue)
 		if err := errors.Join(keyErr, valueErr); err != nil {
-			return nil, fmt.Errorf("line %d: %w", i+1, err)
+			return nil, fmt.Errorf("line %d: %w", first, err)
 		}
 		found[key] = value
 	}
@@ -72,7 +73,7 @@ func unescape(text string) (string, error) {
 				digits := string(utf16.Decode(in[i+1 : min(i+5, len(in))]))
 				code, err := strconv.ParseUint(digits, 16, 16)
 				if err != nil || len(digits) != 4 {
-					return "", errors.New(`\u must be followed by four hexadecimal digits`)
+					return "", errors.New(`not a valid character: \u must be followed by four hexadecimal digits`)
 				}
 				unit, i = uint16(code), i+4
 			}
