@@ -107,7 +107,7 @@ func run(ctx context.Context, o options, out, progress io.Writer) error {
 			return fmt.Errorf("make a folder: %w", err)
 		}
 		if !o.keep {
-			defer func() { _ = os.RemoveAll(o.dir) }() // a rest in the temporary folder harms nobody
+			defer func() { _ = os.RemoveAll(o.dir) }() // a rest in the temporary directory harms nobody
 		}
 	}
 	lock, err := measure.OpenLock(o.lock)

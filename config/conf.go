@@ -53,7 +53,7 @@ func (c Conf) Keys() []string {
 	return slices.Sorted(maps.Keys(c))
 }
 
-// Normalize returns a copy of conf in which every value has one of the types of [Conf], so that one built by hand (with int, or
+// Normalize returns a copy of conf in which every value has one of the types of [Conf], so that one built in code (with int, or
 // []string) compares and validates like one that was read. A value of another type is kept as it is; [Conf.JSON] refuses it.
 func Normalize(conf map[string]any) Conf {
 	return convertMap(conf, normalizeValue)

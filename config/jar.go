@@ -26,7 +26,7 @@ const (
 	versionMember  = "storm-client-version-info.properties"
 )
 
-// ClientJar finds the storm-client JAR of a Storm home, be it an Apache Storm installation or a folder with only lib-worker. If a
+// ClientJar finds the storm-client JAR of a Storm home, be it an Apache Storm installation or a directory with only lib-worker. If a
 // folder has several, the highest version is taken, since that is what a mixed folder is left with after an upgrade. The error is
 // an [fs.ErrNotExist] if there is none.
 func ClientJar(stormHome string) (string, error) {

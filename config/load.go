@@ -40,7 +40,7 @@ type Sources struct {
 	Warnings     []string          // keys that nothing knows, and what else is odd; each once, for the caller to log
 }
 
-// Names of the files that Storm looks for in the conf folder.
+// Names of the files that Storm looks for in the conf directory.
 const (
 	stormYAML = "storm.yaml"
 	authYAML  = "storm-cluster-auth.yaml" // ZooKeeper credentials of the daemons, in a file that only they may read

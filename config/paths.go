@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Where a cluster's files lie, by Storm's rules for relative folders, and what the machine is called.
+// Where a cluster's files lie, by Storm's rules for relative directories, and what the machine is called.
 
 package config
 
@@ -12,13 +12,13 @@ import (
 	"strings"
 )
 
-// LocalDir is the folder of a daemon's state, storm.local.dir. A relative one lies in the Storm home, not in the working
+// LocalDir is the directory of a daemon's state, storm.local.dir. A relative one lies in the Storm home, not in the working
 // directory; unset, it is storm-local there.
 func LocalDir(conf Conf, stormHome string) string {
 	return within(stormHome, conf.String(StormLocalDir, "storm-local"))
 }
 
-// BlobRoot is the folder in which Nimbus keeps its blobs/: blobstore.dir, else the local dir.
+// BlobRoot is the directory in which Nimbus keeps its blobs/: blobstore.dir, else the local dir.
 func BlobRoot(conf Conf, stormHome string) string {
 	if dir := conf.String(BlobstoreDir, ""); dir != "" {
 		return within(stormHome, dir)
@@ -26,7 +26,7 @@ func BlobRoot(conf Conf, stormHome string) string {
 	return LocalDir(conf, stormHome)
 }
 
-// LogDir is the folder of the log files, storm.log.dir; a relative one lies in the working directory of the daemon, as in Storm.
+// LogDir is the directory of the log files, storm.log.dir; a relative one lies in the working directory of the daemon, as in Storm.
 // Unset, it is logs in the Storm home, or without one in the working directory.
 func LogDir(conf Conf, stormHome string) string {
 	if dir := conf.String(StormLogDir, ""); dir != "" {
@@ -35,8 +35,8 @@ func LogDir(conf Conf, stormHome string) string {
 	return absolute(filepath.Join(stormHome, "logs"))
 }
 
-// ArtifactsDir is the folder of the workers' artifacts, <topology id>/<port>/ below it: storm.workers.artifacts.dir, relative to
-// the log folder.
+// ArtifactsDir is the directory of the workers' artifacts, <topology id>/<port>/ below it: storm.workers.artifacts.dir, relative to
+// the log directory.
 func ArtifactsDir(conf Conf, stormHome string) string {
 	return within(LogDir(conf, stormHome), conf.String(StormWorkersArtifactsDir, "workers-artifacts"))
 }

@@ -29,7 +29,7 @@ type notes struct {
 	Groups   []string `yaml:"logs.groups"`
 }
 
-func (f folder) notes() (n notes, err error) {
+func (f directory) notes() (n notes, err error) {
 	file, _, err := f.open("worker.yaml")
 	if err != nil {
 		return notes{}, err
@@ -48,7 +48,7 @@ func (s *Server) isAdmin(ctx context.Context) bool {
 }
 
 // admit refuses who may not read a slot's files. Without notes there is, as in Storm, no such slot for him.
-func (s *Server) admit(ctx context.Context, f folder) error {
+func (s *Server) admit(ctx context.Context, f directory) error {
 	conf, caller := s.cfg.conf, httpd.CallerOf(ctx)
 	if s.isAdmin(ctx) || caller.Among(conf.Strings(config.LogsUsers), conf.Strings(config.LogsGroups)) {
 		return nil
@@ -82,13 +82,13 @@ func placeOf(query url.Values, daemon bool) place {
 // open opens a file for the caller. That he may not is found before whether it is there.
 func (s *Server) open(ctx context.Context, p place) (*logFile, error) {
 	names := strings.Split(p.file, "/")
-	var top folder
+	var top directory
 	var err error
 	switch {
 	case p.daemon && !s.isAdmin(ctx):
 		return nil, forbidden(ctx)
 	case p.daemon && len(names) == 1:
-		top, err = openFolder(s.cfg.daemons)
+		top, err = openDirectory(s.cfg.daemons)
 	case !p.daemon && len(names) >= 3:
 		top, err = s.openSlot(ctx, names[0], names[1])
 		names = names[2:]
@@ -107,14 +107,14 @@ func (s *Server) open(ctx context.Context, p place) (*logFile, error) {
 	return s.openIn(dir, p)
 }
 
-func (s *Server) openSlot(ctx context.Context, topology, port string) (folder, error) {
-	f, err := openFolder(s.cfg.layout.Artifacts, topology, port)
+func (s *Server) openSlot(ctx context.Context, topology, port string) (directory, error) {
+	f, err := openDirectory(s.cfg.layout.Artifacts, topology, port)
 	if err != nil {
-		return folder{}, fmt.Errorf("open the worker's log directory: %w", err)
+		return directory{}, fmt.Errorf("open the worker's log directory: %w", err)
 	}
 	if err := s.admit(ctx, f); err != nil {
 		f.close()
-		return folder{}, err
+		return directory{}, err
 	}
 	return f, nil
 }
@@ -122,7 +122,7 @@ func (s *Server) openSlot(ctx context.Context, topology, port string) (folder, e
 // eachAllowed is eachSlot for those that the caller may read.
 func (s *Server) eachAllowed(ctx context.Context, topology, port string, visit func(slot) error) error {
 	return eachSlot(s.cfg.layout.Artifacts, topology, port, func(one slot) error {
-		if s.admit(ctx, one.folder) != nil {
+		if s.admit(ctx, one.directory) != nil {
 			return ctx.Err()
 		}
 		return visit(one)

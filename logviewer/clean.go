@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file removes old logs of workers, by Storm's three rules: age, the size of a slot's folder, the size of all.
+// This file removes old logs of workers, by Storm's three rules: age, the size of a slot's directory, the size of all.
 
 package logviewer
 
@@ -125,7 +125,7 @@ func (c cleaner) survey(one slot) (files []stored, changed time.Time, err error)
 	return files, changed, err
 }
 
-// alive says whether the slot's worker still has its folder, which a supervisor removes when it has ended. In doubt it has.
+// alive says whether the slot's worker still has its directory, which a supervisor removes when it has ended. In doubt it has.
 func (c cleaner) alive(one slot) bool {
 	n, err := one.notes()
 	if err != nil || localstate.CheckName("worker id", n.WorkerID) != nil {
@@ -136,7 +136,7 @@ func (c cleaner) alive(one slot) bool {
 }
 
 func (c cleaner) removeSlot(one slot) error {
-	top, err := openFolder(c.layout.Artifacts)
+	top, err := openDirectory(c.layout.Artifacts)
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (c cleaner) removeSlot(one slot) error {
 }
 
 func (c cleaner) remove(f stored) error {
-	dir, err := openFolder(c.layout.Artifacts, f.topology, f.port)
+	dir, err := openDirectory(c.layout.Artifacts, f.topology, f.port)
 	if err != nil {
 		return err
 	}

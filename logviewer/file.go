@@ -41,7 +41,7 @@ type logFile struct {
 	packed bool
 }
 
-func (s *Server) openIn(dir folder, p place) (*logFile, error) {
+func (s *Server) openIn(dir directory, p place) (*logFile, error) {
 	handle, info, err := dir.open(p.file[strings.LastIndexByte(p.file, '/')+1:])
 	if err != nil {
 		return nil, err

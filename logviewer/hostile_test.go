@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file tries who may read what, and what a worker can put into its folder.
+// This file tries who may read what, and what a worker can put into its directory.
 
 package logviewer
 
@@ -119,7 +119,7 @@ func TestVouchers(t *testing.T) {
 	}
 }
 
-// traps puts into ann's folders what leads to bob's files, or would hold a reader up, and gives the names.
+// traps puts into ann's directories what leads to bob's files, or would hold a reader up, and gives the names.
 func (b *bed) traps() []string {
 	b.tb.Helper()
 	b.write("../../outside.log", "hidden", "ann/3/worker.log", "hidden", "ann/4/worker.log", "hidden", "ann/5/worker.log", "hidden")
@@ -186,7 +186,7 @@ func TestFileThatTurnsIntoALink(t *testing.T) {
 			}
 		}
 	})
-	dir, err := openFolder(b.cfg.layout.Artifacts, "ann", "1")
+	dir, err := openDirectory(b.cfg.layout.Artifacts, "ann", "1")
 	must(t, err)
 	defer dir.close()
 	for opened := 0; opened < 200 && !t.Failed(); {

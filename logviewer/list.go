@@ -26,8 +26,8 @@ type entry struct {
 	Text     bool   `json:"text"`
 }
 
-// entries are the newest files of a folder, by name.
-func (f folder) entries(prefix string) ([]entry, error) {
+// entries are the newest files of a directory, by name.
+func (f directory) entries(prefix string) ([]entry, error) {
 	files, err := f.list(0)
 	slices.SortFunc(files, newestFirst)
 	list := []entry{}
@@ -46,7 +46,7 @@ func (s *Server) workerFiles(ctx context.Context, topology, port string) ([]entr
 		return nil, err
 	}
 	err = s.eachAllowed(ctx, topology, port, func(one slot) error {
-		if err := s.reading.take(ctx); err != nil { // a folder may have very many
+		if err := s.reading.take(ctx); err != nil { // a directory may have very many
 			return err
 		}
 		defer s.reading.give()
@@ -61,7 +61,7 @@ func (s *Server) daemonFiles(ctx context.Context) ([]entry, error) {
 	if !s.isAdmin(ctx) {
 		return nil, forbidden(ctx)
 	}
-	dir, err := openFolder(s.cfg.daemons)
+	dir, err := openDirectory(s.cfg.daemons)
 	if errors.Is(err, fs.ErrNotExist) {
 		return []entry{}, nil
 	}

@@ -140,7 +140,7 @@ func number(query url.Values, name string, otherwise int64) (int64, error) {
 	return n, nil
 }
 
-// portOf gives the name of a port's folder, or "" for "".
+// portOf gives the name of a port's directory, or "" for "".
 func portOf(text string) (string, error) {
 	if text == "" {
 		return "", nil

@@ -41,7 +41,7 @@ type bed struct {
 	changed time.Time // of the file that was written last
 }
 
-// start runs a logviewer over empty folders. tune may be nil.
+// start runs a logviewer over empty directories. tune may be nil.
 func start(tb testing.TB, own config.Conf, tune func(*Config)) *bed {
 	tb.Helper()
 	cfg, err := ConfigFrom(config.Merge(config.Conf{config.StormLocalHostname: "node7"}, own), tb.TempDir())
@@ -61,7 +61,7 @@ func start(tb testing.TB, own config.Conf, tune func(*Config)) *bed {
 	return &bed{s, tb, time.Unix(1000, 0)}
 }
 
-// path is that of a worker's file, and makes its folder; "../x" is a daemon's.
+// path is that of a worker's file, and makes its directory; "../x" is a daemon's.
 func (b *bed) path(file string) string {
 	b.tb.Helper()
 	path := filepath.Join(b.cfg.layout.Artifacts, file)

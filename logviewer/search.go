@@ -181,7 +181,7 @@ func (s *Server) deepSearch(r *http.Request) (any, error) {
 }
 
 // logs are the names of a slot's worker.log*, the newest first; or only that of its current log.
-func (f folder) logs(archived bool) (names []string, err error) {
+func (f directory) logs(archived bool) (names []string, err error) {
 	const current = "worker.log"
 	files, err := f.list(0)
 	slices.SortFunc(files, newestFirst)
@@ -205,7 +205,7 @@ func (s *Server) searchLogs(ctx context.Context, one slot, logs []string, first 
 	for ; out.FileOffset < int64(len(logs)) && ctx.Err() == nil; out.FileOffset++ {
 		p := place{file: one.topology + "/" + one.port + "/" + logs[out.FileOffset]}
 		var result found
-		f, err := s.openIn(one.folder, p)
+		f, err := s.openIn(one.directory, p)
 		if err == nil {
 			result, err = s.searchFile(ctx, f, w)
 			f.close()

@@ -30,7 +30,7 @@ type Config struct {
 	conf    config.Conf
 	secret  httpd.Secret
 	host    string
-	daemons string // the folder of their logs
+	daemons string // the directory of their logs
 	layout  localstate.Layout
 }
 

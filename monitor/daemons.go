@@ -27,7 +27,7 @@ const noNimbus = "no Nimbus: no host in nimbus.seeds answers with a reachable le
 // Zookeeper adds the cluster state's server, whose files are in dir.
 func (s *Server) Zookeeper(zk *server.Server, dir string) {
 	s.add(daemon{
-		name: "zookeeper", folders: map[string]string{"zookeeper": dir},
+		name: "zookeeper", directories: map[string]string{"zookeeper": dir},
 		checks: func(context.Context) []check {
 			f := zk.Facts()
 			return []check{
@@ -47,12 +47,12 @@ func (s *Server) Zookeeper(zk *server.Server, dir string) {
 
 // Supervisor adds a supervisor with its state server; local is storm.local.dir.
 func (s *Server) Supervisor(super *supervisor.Supervisor, state *cluster.State, local string) {
-	folders := map[string]string{"local": local}
+	directories := map[string]string{"local": local}
 	if memory := super.Facts().StateMemory; memory != "" {
-		folders["state_memory"] = memory
+		directories["state_memory"] = memory
 	}
 	s.add(daemon{
-		name: "supervisor", folders: folders,
+		name: "supervisor", directories: directories,
 		report: func() []reporting.Metric { return reportSupervisor(super.Facts()) },
 		checks: func(context.Context) []check {
 			f := super.Facts()
@@ -108,7 +108,7 @@ func (c componentNames) of(topology, component string) string {
 // Gateway adds a site's gateway; local is storm.local.dir. Another site that is away does not make it less ready: it buffers.
 func (s *Server) Gateway(g *gateway.Gateway, local string) {
 	s.add(daemon{
-		name: "gateway", folders: map[string]string{"local": local},
+		name: "gateway", directories: map[string]string{"local": local},
 		checks: func(context.Context) []check {
 			return []check{connected(g.Cluster), holds("started", g.Started(), "the gateway has not loaded the multi-site topologies yet")}
 		},
@@ -169,7 +169,7 @@ func (s *Server) UI(nimbus leader.Config) *httpd.Load {
 
 // Logviewer adds the logviewer of the logs in dir. The result goes into its httpd.Config. It is ready on a full disk too, when logs are wanted most.
 func (s *Server) Logviewer(dir string) *httpd.Load {
-	return s.web(daemon{name: "logviewer", folders: map[string]string{"logs": dir}, readsOnly: true})
+	return s.web(daemon{name: "logviewer", directories: map[string]string{"logs": dir}, readsOnly: true})
 }
 
 func (s *Server) web(d daemon) *httpd.Load {

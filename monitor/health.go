@@ -75,8 +75,8 @@ func (s *Server) checks(ctx context.Context) []check {
 		if d.checks != nil {
 			own = d.checks(ctx)
 		}
-		if len(d.folders) > 0 && !d.readsOnly {
-			own = append(own, checkDisks(d.folders))
+		if len(d.directories) > 0 && !d.readsOnly {
+			own = append(own, checkDisks(d.directories))
 		}
 		for _, c := range own {
 			c.Daemon = d.name
@@ -106,9 +106,9 @@ func (s *Server) tellHealth(w http.ResponseWriter, r *http.Request, ready bool) 
 	_ = json.NewEncoder(w).Encode(answer) // a peer that is gone needs no answer
 }
 
-func checkDisks(folders map[string]string) check {
-	for _, label := range slices.Sorted(maps.Keys(folders)) {
-		switch room, err := roomIn(folders[label]); {
+func checkDisks(directories map[string]string) check {
+	for _, label := range slices.Sorted(maps.Keys(directories)) {
+		switch room, err := roomIn(directories[label]); {
 		case err != nil:
 			return holds("disk", false, "the directory "+label+" cannot be checked for free space")
 		case room.readOnly:
@@ -126,7 +126,7 @@ type room struct {
 	noInodes, readOnly bool
 }
 
-// roomIn looks at the file system that a folder is on, or will be on once it is made.
+// roomIn looks at the file system that a directory is on, or will be on once it is made.
 func roomIn(dir string) (room, error) {
 	var stat unix.Statfs_t
 	err := unix.Statfs(dir, &stat)

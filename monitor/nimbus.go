@@ -32,7 +32,7 @@ const (
 func (s *Server) Nimbus(n *nimbus.Nimbus, state *cluster.State, local string) {
 	var counted tallies
 	s.add(daemon{
-		name: "nimbus", folders: map[string]string{"local": local},
+		name: "nimbus", directories: map[string]string{"local": local},
 		checks: func(context.Context) []check {
 			checks := []check{connected(state), holds("leading", n.Ready(), "not leading: another Nimbus is the leader, or this one has not read the cluster state yet")}
 			if n.Standby() {

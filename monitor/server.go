@@ -75,9 +75,9 @@ type daemon struct {
 	collect func(context.Context, *scrape)
 	// report returns its metrics for Storm's reporters. It may be nil, and may be called by several goroutines.
 	report func() []reporting.Metric
-	// folders are those that it needs room in, by the value of their label.
-	folders map[string]string
-	// readsOnly says that it works with full folders too.
+	// directories are those that it needs room in, by the value of their label.
+	directories map[string]string
+	// readsOnly says that it works with full directories too.
 	readsOnly bool
 }
 
@@ -218,7 +218,7 @@ func (s *Server) collect(ctx context.Context) *scrape {
 	for _, d := range daemons {
 		out.add("gust_build_info", 1, d.name, version)
 		d.collect(ctx, out)
-		for label, dir := range d.folders {
+		for label, dir := range d.directories {
 			if room, err := roomIn(dir); err == nil && !seen[label] { // an error fails the check of the disk
 				seen[label] = true
 				out.add("gust_disk_available_bytes", room.available, label)

@@ -11,7 +11,7 @@ import (
 	"github.com/gust-stream/gust/nimbus/stats"
 )
 
-// tally adds up what the executors of a topology have counted. Their own counts begin anew with each worker, so a plain sum falls when one of
+// tally adds up what the executors of a topology have counted. Their own counts restart with each worker, so a plain sum falls when one of
 // several restarts; Prometheus would take that for a reset, and all that the others ever counted for a rise. The zero value is ready.
 type tally struct {
 	executors  map[int32]seen // by first task

@@ -26,7 +26,7 @@ func (s *Server) events(ctx context.Context, r *http.Request) (any, error) {
 		return nil, err
 	}
 	if n := len(all); n > 0 && all[n-1].Number < after {
-		after = 0 // the log was begun anew
+		after = 0 // the log was restarted
 	}
 	id, list := r.PathValue("id"), []cluster.Event{}
 	if strings.Contains(id, "/") {

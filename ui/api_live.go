@@ -122,7 +122,7 @@ type stream struct {
 	// only is the id of the topology that it is about, or "".
 	only string
 	last poll
-	// rights gives seen. That remembers its answers, so it is made anew when Nimbus returns.
+	// rights gives seen. That remembers its answers, so it is rebuilt when Nimbus returns.
 	rights func() func(id string) bool
 	seen   func(id string) bool
 }

@@ -122,7 +122,7 @@ func (r *Run) lose(ctx context.Context, l loss, rep int) error {
 }
 
 // moveAway kills the supervisor that has the worker, and the worker, and gives
-// the time until the other supervisor's worker acks, by the ledgers in that folder.
+// the time until the other supervisor's worker acks, by the ledgers in that directory.
 func moveAway(ctx context.Context, c *rig.Cluster, ledgers string, before rig.Stamp) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(ctx, takeOver)
 	defer cancel()

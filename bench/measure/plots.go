@@ -13,7 +13,7 @@ import (
 	"github.com/gust-stream/gust/bench/report"
 )
 
-// WritePlots draws into a folder those plots for which something was measured, and leaves the others as they are. None at all is an error.
+// WritePlots draws into a directory those plots for which something was measured, and leaves the others as they are. None at all is an error.
 func (r *Run) WritePlots(dir string) error {
 	recoveries := recoveryCurves(r.Samples)
 	if len(r.Curves)+len(recoveries) == 0 {

@@ -61,7 +61,7 @@ func stateRestart(ctx context.Context, r *Run, p *rig.StatePrograms) error {
 	return nil
 }
 
-// journaled takes the figures of a program that needs a folder on the disk.
+// journaled takes the figures of a program that needs a directory on the disk.
 func (r *Run) journaled(ctx context.Context, what string, entries int, p *rig.StatePrograms, more ...string) error {
 	return r.Lock.Hold(ctx, func() error {
 		dir := filepath.Join(r.Site.Dir, what)

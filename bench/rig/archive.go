@@ -13,7 +13,7 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// AwaitArchive waits until a class-data archive lies in the cluster's folder.
+// AwaitArchive waits until a class-data archive lies in the cluster's directory.
 func (c *Cluster) AwaitArchive(ctx context.Context) error {
 	return testbed.Await(ctx, "a class-data archive", 200*time.Millisecond, func() (bool, error) {
 		found := false
@@ -22,7 +22,7 @@ func (c *Cluster) AwaitArchive(ctx context.Context) error {
 				found = true
 				return fs.SkipAll
 			}
-			return nil // a folder that went away meanwhile is no fault
+			return nil // a directory that went away meanwhile is no fault
 		})
 		return found, err
 	})

@@ -79,7 +79,7 @@ type Cluster struct {
 	began   time.Time
 }
 
-// NewCluster prepares a cluster that keeps all it writes in a folder of its
+// NewCluster prepares a cluster that keeps all it writes in a directory of its
 // own below the site's. It starts nothing.
 func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error) {
 	if shape.Hosts == nil {
@@ -333,7 +333,7 @@ func (c *Cluster) Stop() error {
 		p.Stop()
 	}
 	c.running = nil
-	workers, err := goWorkers(c.dir) // their command lines do not name the folder
+	workers, err := goWorkers(c.dir) // their command lines do not name the directory
 	for _, pid := range workers {
 		if fault := testbed.Kill(pid); !errors.Is(fault, syscall.ESRCH) {
 			err = errors.Join(err, fault)

@@ -2,7 +2,7 @@
 
 // Package rig starts and ends what is measured: stock Storm, with bare java
 // commands or in the steps of Storm's own script, and gust, as one process or
-// as one process a part, on ports and folders of their own.
+// as one process a part, on ports and directories of their own.
 //
 // Unlike the harness of the compatibility tests it changes no interval, heap
 // or compiler setting of Storm: both sides get Storm's defaults, since those

@@ -37,7 +37,7 @@ type Times struct {
 }
 
 // Ledgers reads what the incarnations of a component's tasks have written, in no order. Component "" is a topology that writes into
-// one folder.
+// one directory.
 func (c *Cluster) Ledgers(topology, component string) ([]Ledger, error) {
 	files, err := filepath.Glob(filepath.Join(c.Out(), topology, component, "*.tsv"))
 	if err != nil {

@@ -159,7 +159,7 @@ func (m *Machines) start(ctx context.Context, name, address, command string, arg
 	})
 }
 
-// memory is the folder of a machine's states in memory.
+// memory is the directory of a machine's states in memory.
 func (m *Machines) memory(name string) string { return filepath.Join(m.dir, name, "memory") }
 
 // Kill is kill -9 of a machine's supervisor; the machine is cut off and its memory is lost.

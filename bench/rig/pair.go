@@ -78,7 +78,7 @@ func (h *Half) StopNimbus() {
 // Pair is the sites near and far.
 type Pair struct {
 	Near, Far Half
-	// Identities is the folder with their certificates.
+	// Identities is the directory with their certificates.
 	Identities string
 }
 

@@ -51,7 +51,7 @@ func (c *Cluster) gust(name string, node, port int, args ...string) part {
 
 // stock is a daemon as Storm's script runs it. The script asks for each value
 // that it needs with a JVM: the log configuration, the daemon's own options
-// (but for ZooKeeper), the log folder and the library path.
+// (but for ZooKeeper), the log directory and the library path.
 func (c *Cluster) stock(name string, node, port int, childopts, class string) part {
 	argv := func(ctx context.Context) ([]string, error) {
 		options := c.site.childopts[childopts]

@@ -103,7 +103,7 @@ func StartedAt(pid int) (time.Time, error) {
 	return time.Now().Add(since[0] - time.Duration(up.Nano())), nil
 }
 
-// goWorkers are the pids of processes below a folder that a supervisor started as Go workers.
+// goWorkers are the pids of processes below a directory that a supervisor started as Go workers.
 func goWorkers(dir string) (pids []int, err error) {
 	all, err := testbed.Running()
 	if err != nil {

@@ -38,7 +38,7 @@ type Ends struct {
 	near, far  worker
 	running    *errgroup.Group
 	began      time.Time
-	identities string // a folder
+	identities string // a directory
 	progress   chan struct{}
 	delays     chan time.Duration
 	bolts      []int32 // that are not blocked

@@ -42,7 +42,7 @@ type Peers struct {
 	sites []sites.Config
 }
 
-// NewPeers writes the identities of Hub and n peers into an empty folder.
+// NewPeers writes the identities of Hub and n peers into an empty directory.
 func NewPeers(dir string, n int) (*Peers, error) {
 	ports, err := testbed.Ports(1)
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 // RelayCommand is the first argument with which this program is to call [Relay] with the others.
 const RelayCommand = "relay"
 
-// Relay prints where it listens and passes one connection on. Its arguments are an address and, for the far end, a folder with the identity "far".
+// Relay prints where it listens and passes one connection on. Its arguments are an address and, for the far end, a directory with the identity "far".
 func Relay(ctx context.Context, args []string, out io.Writer) error {
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {

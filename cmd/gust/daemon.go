@@ -47,8 +47,8 @@ func (d *daemonSettings) register(cmd *cobra.Command, bind string) {
 	cmd.Flags().StringVar(&d.level, "log-level", "info", "debug, info, warn or error")
 }
 
-// load reads the conf. A file of --config that the working directory has is that one: Storm's own commands look into the conf folder
-// first, where nearly always there is a storm.yaml too, and a daemon would run on other ports and in another folder than its user wrote.
+// load reads the conf. A file of --config that the working directory has is that one: Storm's own commands look into the conf directory
+// first, where nearly always there is a storm.yaml too, and a daemon would run on other ports and in another directory than its user wrote.
 func (d *daemonSettings) load() (config.Conf, config.Sources, error) {
 	if _, err := os.Stat(d.confFile); d.confFile != "" && err == nil {
 		if d.confFile, err = filepath.Abs(d.confFile); err != nil {

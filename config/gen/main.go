@@ -15,7 +15,7 @@ import (
 
 func main() {
 	check := flag.Bool("check", false, "compare, do not write")
-	root := flag.String("root", ".", "root folder of the module")
+	root := flag.String("root", ".", "root directory of the module")
 	flag.Parse()
 	if err := run(*root, *check); err != nil {
 		fmt.Fprintln(os.Stderr, "gen:", err)
@@ -65,7 +65,7 @@ func run(root string, check bool) error {
 			return fmt.Errorf("%s is out of date: run go run ./config/gen", out.path)
 		}
 		if err := os.MkdirAll(filepath.Dir(out.path), 0o755); err != nil {
-			return fmt.Errorf("make folder: %w", err)
+			return fmt.Errorf("make directory: %w", err)
 		}
 		if err := os.WriteFile(out.path, out.data, 0o644); err != nil {
 			return fmt.Errorf("write: %w", err)

@@ -17,7 +17,7 @@ import (
 	"strings"
 )
 
-// readers names the parts of gust by the folder that their source lies in.
+// readers names the parts of gust by the directory that their source lies in.
 func readers() map[string]string {
 	return map[string]string{
 		"nimbus": "nimbus", "topology": "nimbus", "supervisor": "supervisor", "cmd": "commands", "ui": "ui", "internal/httpd": "ui", "federation": "sites",
@@ -36,8 +36,8 @@ func findReaders(root string, keys []key) error {
 		byConst[constName(k.Key)] = k.Key
 		byName[k.Key] = map[string]bool{}
 	}
-	for folder, part := range readers() {
-		err := filepath.WalkDir(filepath.Join(root, folder), func(path string, d fs.DirEntry, err error) error {
+	for directory, part := range readers() {
+		err := filepath.WalkDir(filepath.Join(root, directory), func(path string, d fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
 				return err
@@ -45,7 +45,7 @@ func findReaders(root string, keys []key) error {
 				return filepath.SkipDir
 			case d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go"):
 				return nil
-			case folder == "config" && d.Name() != "paths.go": // the others know all keys
+			case directory == "config" && d.Name() != "paths.go": // the others know all keys
 				return nil
 			}
 			names, err := namesIn(path)
@@ -57,7 +57,7 @@ func findReaders(root string, keys []key) error {
 					name = key
 				}
 				// internal/httpd reads the HTTP keys of the DRPC server too.
-				if parts, ok := byName[name]; ok && folder == "internal/httpd" && strings.HasPrefix(name, "drpc.") {
+				if parts, ok := byName[name]; ok && directory == "internal/httpd" && strings.HasPrefix(name, "drpc.") {
 					parts["drpc"] = true
 				} else if ok {
 					parts[part] = true

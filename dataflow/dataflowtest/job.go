@@ -108,7 +108,7 @@ func (j *Job) Advance(d time.Duration) {
 	j.Drain()
 }
 
-// Restart ends the job as a crash would. The next [Job.Drain] creates all operators anew from the checkpoint of the last one.
+// Restart ends the job as a crash would. The next [Job.Drain] creates all operators again from the checkpoint of the last one.
 func (j *Job) Restart() {
 	if j.engine != nil {
 		j.stop()

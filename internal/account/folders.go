@@ -2,7 +2,7 @@
 
 package account
 
-// This file makes the three kinds of folders: root's, root's that one user may read, and a user's own.
+// This file makes the three kinds of directories: root's, root's that one user may read, and a user's own.
 
 import (
 	"encoding/binary"
@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// RootFolder makes a folder unless it is there, and refuses one that an untrusted account could write into or exchange.
+// RootFolder makes a directory unless it is there, and refuses one that an untrusted account could write into or exchange.
 func (t Trust) RootFolder(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -63,7 +63,7 @@ func (t Trust) onlyRoots(path string, passed bool) error {
 	return nil
 }
 
-// Give makes a folder that is the user's alone, in one of root's. From then on its inside is for Do, and for os.RemoveAll, which follows no link.
+// Give makes a directory that is the user's alone, in one of root's. From then on its inside is for Do, and for os.RemoveAll, which follows no link.
 func (a *Account) Give(dir string) error {
 	if a == nil {
 		return os.MkdirAll(dir, 0o755)
@@ -88,7 +88,7 @@ func (a *Account) Give(dir string) error {
 	return errors.Join(os.Chmod(dir, 0o700), os.Lchown(dir, a.UID, a.GID))
 }
 
-// Admit lets the user, and nobody else, read in a folder that stays root's. That takes an access control list: his group may be that of others too.
+// Admit lets the user, and nobody else, read in a directory that stays root's. That takes an access control list: his group may be that of others too.
 func (a *Account) Admit(dir string) error {
 	if a == nil {
 		return nil

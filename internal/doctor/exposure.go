@@ -21,7 +21,7 @@ type OpenPort struct {
 	// Key is the conf key that sets the port, and Ports are its values.
 	Key   string
 	Ports []int64
-	// Risk says what a stranger can do there.
+	// Risk says what an unauthenticated client can do there.
 	Risk string
 }
 

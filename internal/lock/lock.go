@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file takes and releases the lock of a folder.
+// This file takes and releases the lock of a directory.
 
 package lock
 
@@ -28,13 +28,13 @@ type Lock struct{ file *os.File }
 
 // BusyError tells that another process holds a lock.
 type BusyError struct {
-	// Dir is the folder that the lock is for.
+	// Dir is the directory that the lock is for.
 	Dir string
 	// PID is the process that holds it, 0 if it does not say.
 	PID int
 }
 
-// Error names folder and process.
+// Error names directory and process.
 func (e *BusyError) Error() string {
 	if e.PID == 0 {
 		return e.Dir + " is in use by another process"
@@ -42,7 +42,7 @@ func (e *BusyError) Error() string {
 	return fmt.Sprintf("%s is in use by process %d", e.Dir, e.PID)
 }
 
-// Try takes the lock of a folder, which is made where it is missing, or fails with a *BusyError.
+// Try takes the lock of a directory, which is made where it is missing, or fails with a *BusyError.
 func Try(dir string) (*Lock, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("lock: %w", err)
@@ -79,7 +79,7 @@ func holder(file *os.File) int {
 	return pid
 }
 
-// Take takes the lock of a folder, and waits for it as long as another process holds it. waits is told whom it waits for, once for
+// Take takes the lock of a directory, and waits for it as long as another process holds it. waits is told whom it waits for, once for
 // each process.
 func Take(ctx context.Context, dir string, waits func(*BusyError)) (*Lock, error) {
 	told := -1

@@ -34,7 +34,7 @@ func Open(path string, mode fs.FileMode, maxBytes int64, keep int) (*File, error
 	return l, l.open()
 }
 
-// Beside opens another log in the same folder, with the same bounds.
+// Beside opens another log in the same directory, with the same bounds.
 func (l *File) Beside(name string) (*File, error) {
 	return Open(filepath.Join(filepath.Dir(l.path), name), l.mode, l.maxBytes, l.keep)
 }

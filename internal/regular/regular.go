@@ -65,12 +65,12 @@ func ReadAtMost(path string, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// OpenDir opens a folder, and does not wait for a pipe in its place.
+// OpenDir opens a directory, and does not wait for a pipe in its place.
 func OpenDir(dir string) (*os.File, error) {
 	return os.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 }
 
-// SyncDir makes the names in a folder durable: of new files, of renamed ones, and that others are gone.
+// SyncDir makes the names in a directory durable: of new files, of renamed ones, and that others are gone.
 func SyncDir(dir string) error {
 	d, err := OpenDir(dir)
 	if err != nil {

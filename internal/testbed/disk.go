@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// SmallDisk mounts a tmpfs of a size such as "8m" on a folder, which it makes, until the test ends. That takes root.
+// SmallDisk mounts a tmpfs of a size such as "8m" on a directory, which it makes, until the test ends. That takes root.
 func SmallDisk(tb testing.TB, dir, size string) {
 	tb.Helper()
 	if err := errors.Join(os.MkdirAll(dir, 0o700), syscall.Mount("gust-test", dir, "tmpfs", 0, "size="+size)); err != nil {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes folders for tests with other users.
+// This file makes directories for tests with other users.
 
 package testbed
 

@@ -111,7 +111,7 @@ type place struct {
 
 func placeOf(e stats.Executor) place { return place{keyOf(e.Worker), e.First, e.Last} }
 
-// reorder puts m.executors into the order of t's executors. One that has changed its slot starts afresh.
+// reorder puts m.executors into the order of t's executors. One that has changed its slot starts from scratch.
 func (m *Meter) reorder(t *stats.Topology) {
 	samePlace := func(a, b stats.Executor) bool { return placeOf(a) == placeOf(b) }
 	if m.last != nil && slices.EqualFunc(m.last.Executors, t.Executors, samePlace) {

@@ -39,7 +39,7 @@ func wideSeconds() [][2]string {
 
 func main() {
 	idl := flag.String("idl", "thrift/storm.thrift", "the IDL to read")
-	out := flag.String("out", "thrift/storm", "the package folder to write")
+	out := flag.String("out", "thrift/storm", "the package directory to write")
 	flag.Parse()
 	if err := run(context.Background(), *idl, *out); err != nil {
 		fmt.Fprintln(os.Stderr, "thriftgen:", err)
@@ -56,7 +56,7 @@ func run(ctx context.Context, idl, out string) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.RemoveAll(work) }() // a folder in the system's own place for temporary files
+	defer func() { _ = os.RemoveAll(work) }() // a directory in the system's own place for temporary files
 	prepared := filepath.Join(work, "storm.thrift")
 	if err := os.WriteFile(prepared, prepare(source), 0o600); err != nil {
 		return err
@@ -82,7 +82,7 @@ func prepare(source []byte) []byte {
 	return regexp.MustCompile(` = (\{\}|\[\]);`).ReplaceAll(source, []byte(";"))
 }
 
-// mend drops the hand-written struct from the compiler's output and widens the readers and writers of heartbeat times.
+// mend drops the replaced struct from the compiler's output and widens the readers and writers of heartbeat times.
 func mend(code []byte) ([]byte, error) {
 	code, err := dropStruct(code, handWritten)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // ExecutorID names an executor by its first and its last task. On the wire it is a list of two i64.
 type ExecutorID [2]int64
 
-// Assignment says where the executors of one topology run: Storm's struct of that name, written by hand because two of
+// Assignment says where the executors of one topology run: Storm's struct of that name, not generated because two of
 // its maps have list keys. A nil map is not written; a map that is empty but not nil is.
 type Assignment struct {
 	// MasterCodeDir is the local directory of the Nimbus that made the assignment.

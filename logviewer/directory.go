@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file is the only door to the disk. A slot's folder belongs to a worker, who may mean harm.
+// This file is the only door to the disk. A slot's directory belongs to a worker, who may mean harm.
 
 package logviewer
 
@@ -18,49 +18,49 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// mostFiles is how many of a folder are listed, as in Storm. mostEntries is how many are looked at.
+// mostFiles is how many of a directory are listed, as in Storm. mostEntries is how many are looked at.
 const mostFiles, mostEntries = 1024, 1 << 16
 
-// folder follows no link at all. os.Root alone keeps a link from leading out, but not from leading to the logs of another topology.
-type folder struct{ root *os.Root }
+// directory follows no link at all. os.Root alone keeps a link from leading out, but not from leading to the logs of another topology.
+type directory struct{ root *os.Root }
 
-// openFolder opens top, which the conf names and which may be a link, and then goes down by names.
-func openFolder(top string, names ...string) (folder, error) {
+// openDirectory opens top, which the conf names and which may be a link, and then goes down by names.
+func openDirectory(top string, names ...string) (directory, error) {
 	root, err := os.OpenRoot(top)
 	if err != nil {
-		return folder{}, err
+		return directory{}, err
 	}
-	f := folder{root}
+	f := directory{root}
 	defer f.close()
 	return f.below(names...)
 }
 
-func (f folder) close() { _ = f.root.Close() } // only read from
+func (f directory) close() { _ = f.root.Close() } // only read from
 
-// below opens a folder inside f; without names, f once more.
-func (f folder) below(names ...string) (folder, error) {
+// below opens a directory inside f; without names, f once more.
+func (f directory) below(names ...string) (directory, error) {
 	if len(names) == 0 {
 		root, err := f.root.OpenRoot(".")
-		return folder{root}, err
+		return directory{root}, err
 	}
 	seen, err := f.look(names[0], fs.ModeDir)
 	if err != nil {
-		return folder{}, err
+		return directory{}, err
 	}
-	root, err := f.root.OpenRoot(names[0] + "/.") // what is no folder by now is not opened
+	root, err := f.root.OpenRoot(names[0] + "/.") // what is no directory by now is not opened
 	if err != nil {
-		return folder{}, err
+		return directory{}, err
 	}
-	next := folder{root}
+	next := directory{root}
 	defer next.close()
 	if got, err := root.Stat("."); err != nil || !os.SameFile(seen, got) {
-		return folder{}, fs.ErrNotExist
+		return directory{}, fs.ErrNotExist
 	}
 	return next.below(names[1:]...)
 }
 
 // look takes all that is not of the type for missing. It comes before an open, which may have an effect on a device.
-func (f folder) look(name string, kind fs.FileMode) (fs.FileInfo, error) {
+func (f directory) look(name string, kind fs.FileMode) (fs.FileInfo, error) {
 	if localstate.CheckName("name", name) != nil {
 		return nil, fs.ErrNotExist
 	}
@@ -72,7 +72,7 @@ func (f folder) look(name string, kind fs.FileMode) (fs.FileInfo, error) {
 }
 
 // open opens a regular file, and only the very one that had the name a moment before.
-func (f folder) open(name string) (*os.File, fs.FileInfo, error) {
+func (f directory) open(name string) (*os.File, fs.FileInfo, error) {
 	seen, err := f.look(name, 0)
 	if err != nil {
 		return nil, nil, err
@@ -92,7 +92,7 @@ func (f folder) open(name string) (*os.File, fs.FileInfo, error) {
 	return file, info, nil
 }
 
-// borrowed says whether a file may be a hard link to what the folder's owner cannot read himself.
+// borrowed says whether a file may be a hard link to what the directory's owner cannot read himself.
 func borrowed(file, dir fs.FileInfo) bool {
 	return stat(file).Nlink != 1 && stat(file).Uid != stat(dir).Uid
 }
@@ -100,7 +100,7 @@ func borrowed(file, dir fs.FileInfo) bool {
 func stat(info fs.FileInfo) *syscall.Stat_t { return info.Sys().(*syscall.Stat_t) } //nolint:forcetypeassert,errcheck // so it is on Unix
 
 // list gives what is of a type (0 for regular files), by name.
-func (f folder) list(kind fs.FileMode) ([]fs.FileInfo, error) {
+func (f directory) list(kind fs.FileMode) ([]fs.FileInfo, error) {
 	dir, err := f.root.Open(".")
 	if err != nil {
 		return nil, err
@@ -120,15 +120,15 @@ func (f folder) list(kind fs.FileMode) ([]fs.FileInfo, error) {
 	return found, nil
 }
 
-// slot is the folder of one topology at one port.
+// slot is the directory of one topology at one port.
 type slot struct {
-	folder
+	directory
 	topology, port string
 }
 
 // eachSlot visits the slots of a topology and a port, where "" is all, until visit fails. What cannot be opened is left out.
 func eachSlot(artifacts, topology, port string, visit func(slot) error) error {
-	top, err := openFolder(artifacts)
+	top, err := openDirectory(artifacts)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // no worker has run yet
 	}
@@ -136,12 +136,12 @@ func eachSlot(artifacts, topology, port string, visit func(slot) error) error {
 		return err
 	}
 	defer top.close()
-	return top.each(topology, func(ports folder, topology string) error {
-		return ports.each(port, func(f folder, port string) error { return visit(slot{f, topology, port}) })
+	return top.each(topology, func(ports directory, topology string) error {
+		return ports.each(port, func(f directory, port string) error { return visit(slot{f, topology, port}) })
 	})
 }
 
-func (f folder) each(only string, visit func(folder, string) error) error {
+func (f directory) each(only string, visit func(directory, string) error) error {
 	names := []string{only}
 	if only == "" {
 		all, err := f.list(fs.ModeDir)
