@@ -36,8 +36,8 @@ const (
 	// cleanInterval is the pause between two searches for replicas that are no longer needed. A replica about which a peer
 	// has asked within that time is kept.
 	cleanInterval = time.Minute
-	// auditInterval is how often a primary asks its replica hosts about their replicas.
-	auditInterval = 10 * time.Minute
+	// replicaCheckInterval is how often a primary asks its replica hosts about their replicas.
+	replicaCheckInterval = 10 * time.Minute
 	// scrubInterval is how often all replicas on this machine are read to find damage.
 	scrubInterval = 6 * time.Hour
 	// minFreeBytes is how much space a disk that was full needs before it accepts replicas again.
@@ -207,7 +207,7 @@ func (c *replication) clean(ctx context.Context, full chan<- bool) {
 
 // check searches for damaged replicas until ctx ends.
 func (c *replication) check(ctx context.Context) {
-	for passed := time.Duration(0); clock.Wait(ctx, auditInterval) == nil; passed += auditInterval {
+	for passed := time.Duration(0); clock.Wait(ctx, replicaCheckInterval) == nil; passed += replicaCheckInterval {
 		if passed%scrubInterval == 0 {
 			c.replicas.Scrub(ctx)
 		}
