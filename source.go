@@ -17,7 +17,7 @@ import (
 //go:embed federation/sitestore/*.go federation/span/*.go federation/stream/query/*.go internal/accept/*.go internal/account/*.go
 //go:embed internal/atomicfile/*.go internal/auth/*.go internal/backoff/*.go internal/backupcopy/*.go internal/brisk/*.go internal/certs/*.go internal/clock/*.go
 //go:embed internal/expiry/*.go internal/footprint/*.go internal/gist/*.go internal/histogram/*.go internal/jaas/*.go internal/java/*.go
-//go:embed internal/kafkaclient/*.go internal/kerberos/*.go internal/keystore/*.go internal/lock/*.go internal/logfile/*.go
+//go:embed internal/javastream/*.go internal/kafkaclient/*.go internal/kerberos/*.go internal/keystore/*.go internal/lock/*.go internal/logfile/*.go
 //go:embed internal/login/*.go internal/openfiles/*.go internal/outage/*.go internal/platform/*.go internal/regular/*.go internal/reload/*.go
 //go:embed internal/regroup/*.go internal/reporting/*.go internal/reporting/spec/*.go internal/sasl/*.go internal/stateserver/*.go internal/stormver/*.go
 //go:embed internal/tlsconn/*.go internal/wal/*.go internal/workerauth/*.go internal/workertoken/*.go internal/yamlfile/*.go internal/znode/*.go

@@ -73,7 +73,10 @@ func TestJavaReadsObjectsCompat(t *testing.T) {
 		questions = append(questions, []byte("read "+base64.StdEncoding.EncodeToString(object.SerializedJava)))
 		want = append(want, test.want)
 	}
-	for fields, answer := range map[string]string{"": "null -1", "word": "[word] 0", "a b grüße": "[a, b, grüße] 2"} {
+	long := strings.Repeat("x", 1<<16)
+	for fields, answer := range map[string]string{
+		"": "null -1", "word": "[word] 0", "a b grüße": "[a, b, grüße] 2", "a 𠮷": "[a, 𠮷] 1", long: "[" + long + "] 0",
+	} {
 		object, err := engine.PartialKeyGrouping(strings.Fields(fields))
 		if err != nil {
 			t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/javastream"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 	"github.com/gust-stream/gust/topology/engine"
@@ -54,7 +55,7 @@ func TestTopologyAsStormHasIt(t *testing.T) {
 	want := map[string]*storm.Grouping{
 		"split in default": {LocalOrShuffle: null}, "split in to": {Direct: null}, "count split default": {Fields: []string{"word"}},
 		"count split late": {All: null}, "all split default": {Fields: []string{}}, "all split late": {None: null},
-		"all in default": {CustomSerialized: partialKey([]string{"sentence"})},
+		"all in default": {CustomSerialized: javastream.PartialKeyGrouping([]string{"sentence"})},
 	}
 	groupings := map[string]*storm.Grouping{}
 	for id, bolt := range got.Bolts {
@@ -110,8 +111,8 @@ func TestFaultsOfATopology(t *testing.T) {
 func TestPartialKey(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
-		want := rapid.SliceOfNDistinct(rapid.StringMatching(`[a-zA-Z_][a-zA-Z0-9_.-]{0,20}`), 1, 12, rapid.ID[string]).Draw(t, "fields")
-		got, err := engine.PartialKeyFields(partialKey(want))
+		want := rapid.SliceOfNDistinct(rapid.String(), 1, 12, rapid.ID[string]).Draw(t, "fields")
+		got, err := engine.PartialKeyFields(javastream.PartialKeyGrouping(want))
 		if err != nil {
 			t.Fatal(err)
 		}

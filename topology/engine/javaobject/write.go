@@ -8,7 +8,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"unicode/utf16"
+
+	"github.com/gust-stream/gust/internal/javastream"
 )
 
 type writer struct {
@@ -50,7 +51,7 @@ func (w *writer) value(v any) {
 			return
 		}
 		w.remember(v)
-		b := modified(x)
+		b := javastream.ModifiedUTF8(x)
 		if len(b) > math.MaxUint16 {
 			w.out = binary.BigEndian.AppendUint64(append(w.out, tcLongString), uint64(len(b)))
 		} else {
@@ -126,7 +127,7 @@ func (w *writer) class(c *Class) {
 }
 
 func (w *writer) name(s string) {
-	b := modified(s)
+	b := javastream.ModifiedUTF8(s)
 	if len(b) > math.MaxUint16 {
 		w.fail("a name of %d bytes", len(b))
 		return
@@ -188,20 +189,4 @@ func (w *writer) written(values []any) {
 		}
 	}
 	w.out = append(w.out, tcEndBlock)
-}
-
-// modified encodes a string in Java's own form of UTF-8.
-func modified(s string) []byte {
-	var out []byte
-	for _, unit := range utf16.Encode([]rune(s)) {
-		switch {
-		case unit != 0 && unit < 0x80:
-			out = append(out, byte(unit))
-		case unit < 0x800:
-			out = append(out, 0xc0|byte(unit>>6), 0x80|byte(unit&0x3f))
-		default:
-			out = append(out, 0xe0|byte(unit>>12), 0x80|byte(unit>>6&0x3f), 0x80|byte(unit&0x3f))
-		}
-	}
-	return out
 }
