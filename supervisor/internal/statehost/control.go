@@ -30,8 +30,8 @@ type control struct {
 	addrs map[replica.Peer]string // the last known addresses; guarded by mu
 }
 
-func newControl(state Cluster, node string) *control {
-	return &control{node: node, cluster: state, sessions: state.Sessions(), addrs: map[replica.Peer]string{}}
+func newControl(state Cluster, node string, sessions <-chan struct{}) *control {
+	return &control{node: node, cluster: state, sessions: sessions, addrs: map[replica.Peer]string{}}
 }
 
 // Word reads the current replica-set record of a state.

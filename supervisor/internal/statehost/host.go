@@ -79,6 +79,8 @@ type Host struct {
 	cluster Cluster
 	log     *zap.Logger
 	calls   calls
+	// sessions returns the Host's subscription to new sessions. It cannot be cancelled, so successive state servers share it.
+	sessions func() <-chan struct{}
 
 	// mu guards the fields below. No I/O happens while it is held.
 	mu sync.Mutex
@@ -91,6 +93,7 @@ type Host struct {
 // New returns a Host. It opens nothing and starts nothing.
 func New(cfg Config, state Cluster, log *zap.Logger) *Host {
 	h := &Host{cfg: cfg, cluster: state, log: log}
+	h.sessions = sync.OnceValue(func() <-chan struct{} { return h.cluster.Sessions() })
 	h.cfg.Server.Opened = h.noteOpened
 	return h
 }

@@ -81,7 +81,7 @@ func (c siteReplication) Run(ctx context.Context) error {
 func (h *Host) newReplication(node string, key []byte, m *server.Machine) server.Copies {
 	dir := filepath.Join(h.cfg.Server.Dir, replicasDir)
 	c := &replication{
-		dir: dir, replicas: peer.NewKeeper(dir, h.log), control: newControl(h.cluster, node), key: key, domain: h.cfg.Domain,
+		dir: dir, replicas: peer.NewKeeper(dir, h.log), control: newControl(h.cluster, node, h.sessions()), key: key, domain: h.cfg.Domain,
 		listen: net.JoinHostPort(h.cfg.BindHost, strconv.Itoa(h.cfg.Port)), host: h.cfg.Hostname, merge: filepath.Join(m.Memory(), mergeDir), log: h.log,
 	}
 	c.replicas.Table, c.replicas.TLS = h.cfg.Server.Table, h.cfg.TLS
