@@ -89,6 +89,7 @@ func (h *host) quickstart() {
 func TestReadme(t *testing.T) {
 	l, p := newLab(t, "laptop", "go"), readPage(t, "README.md")
 	p.leaveOut("make test", "these commands run this test")
+	p.leaveOut("cd dist", "make test-dist has built the packages with the same script")
 
 	h := l.boot("laptop")
 	h.run(p.take("apt install"))
