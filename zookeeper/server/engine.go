@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/zookeeper/jute"
 	"github.com/gust-stream/gust/zookeeper/tree"
 )
@@ -130,11 +131,11 @@ func (e *engine) run(ctx context.Context) error {
 	e.s.metrics.serving.Store(true)
 	defer e.s.metrics.serving.Store(false)
 	g.Go(func() error { return e.syncBatches() })
-	g.Go(func() error {
+	g.Go(footprint.Steady(ctx, func(ctx context.Context) error {
 		defer close(e.sync)
 		e.loop(ctx)
 		return nil
-	})
+	}))
 	err := g.Wait()
 	if err != nil {
 		// The file may end in a partial frame, which recovery truncates.

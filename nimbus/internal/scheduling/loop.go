@@ -134,8 +134,6 @@ type Loop struct {
 	// wakeup makes the loop check what is due, and needPass tells it that a pass is wanted.
 	wakeup   chan struct{}
 	needPass atomic.Bool
-	// inRound is true while periodicRound runs in background.
-	inRound atomic.Bool
 	// rebalances holds the *rebalance in progress of each topology id, and background runs their slow steps.
 	rebalances sync.Map
 	background sync.WaitGroup
@@ -164,6 +162,7 @@ func (sl *Loop) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return sl.followSupervisors(ctx) })
 	group.Go(footprint.Steady(ctx, sl.loop))
+	group.Go(footprint.Steady(ctx, sl.repeatRounds))
 	if sl.Plugin != nil {
 		group.Go(footprint.Steady(ctx, sl.consult))
 	}

@@ -10,7 +10,6 @@ import (
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/nimbus/internal/model"
 )
 
@@ -25,8 +24,6 @@ const (
 func (sl *Loop) loop(ctx context.Context) error {
 	poll := time.NewTicker(sl.Detector.PollInterval())
 	defer poll.Stop()
-	monitor := time.NewTicker(max(sl.cfg.MonitorEvery, time.Second))
-	defer monitor.Stop()
 	delay := time.NewTimer(time.Hour)
 	defer delay.Stop()
 	sl.Detector.StartPolling()
@@ -41,8 +38,6 @@ func (sl *Loop) loop(ctx context.Context) error {
 		case <-delay.C:
 		case <-poll.C:
 			sl.poll()
-		case <-monitor.C:
-			sl.startRound(ctx)
 		}
 		if !sl.Leader.Ready() {
 			continue
@@ -70,18 +65,22 @@ func (sl *Loop) nextDue() (wait time.Duration, ok bool) {
 	return wait, ok
 }
 
-// startRound runs periodicRound beside the loop, unless the last one has not ended. Reading thousands of registrations can take seconds. The
-// failure detector would take that wait for a pause of this process and restart its timeouts each time, so it would never find a failure.
-func (sl *Loop) startRound(ctx context.Context) {
-	if !sl.Leader.Ready() || sl.inRound.Swap(true) {
-		return
+// repeatRounds runs periodicRound until ctx ends. It has a goroutine of its own, because reading thousands of registrations can take
+// seconds. In loop, the failure detector would take that wait for a pause of this process and restart its timeouts each time, so it
+// would never find a failure.
+func (sl *Loop) repeatRounds(ctx context.Context) error {
+	tick := time.NewTicker(max(sl.cfg.MonitorEvery, time.Second))
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-tick.C:
+		}
+		if ctx.Err() == nil && sl.Leader.Ready() {
+			sl.periodicRound(ctx)
+		}
 	}
-	round := footprint.Steady(ctx, func(ctx context.Context) error {
-		defer sl.inRound.Store(false)
-		sl.periodicRound(ctx)
-		return nil
-	})
-	sl.background.Go(func() { _ = round() }) // it logs its errors
 }
 
 // periodicRound is the safety net for missed notifications. It reads the supervisors again and requests a pass.

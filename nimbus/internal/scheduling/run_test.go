@@ -31,6 +31,11 @@ func (s *stalledStore) Supervisors(ctx context.Context) (map[string]*storm.Super
 	return nil, ctx.Err()
 }
 
+func (*stalledStore) WatchSupervisors(ctx context.Context, _ func()) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
 // countingDetector counts its polls, and finds no failure.
 type countingDetector struct {
 	Detector
@@ -55,8 +60,7 @@ func TestASlowReadOfTheSupervisorsDelaysNoPoll(t *testing.T) {
 		sl.restUntil = time.Now().Add(time.Hour) // no pass runs
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+time.Second/2)
 		defer cancel()
-		_ = sl.loop(ctx)
-		sl.background.Wait()
+		_ = sl.Run(ctx)
 		if polls, reads := detector.polls.Load(), store.reads.Load(); polls != 60 || reads != 1 {
 			t.Errorf("a minute had %d polls and %d reads, want 60 and 1", polls, reads)
 		}

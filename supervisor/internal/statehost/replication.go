@@ -23,6 +23,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/depot"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/footprint"
 	"github.com/gust-stream/gust/stateapi/peer"
 	"github.com/gust-stream/gust/stateapi/replica"
 	"github.com/gust-stream/gust/stateapi/server"
@@ -129,14 +130,7 @@ func (c *replication) Run(ctx context.Context) (err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.replicas.Serve(ctx, l, c.key) })
 	group.Go(func() error { return c.replicas.Run(ctx, c.merge) })
-	group.Go(func() error { // after a restart without its replicas, their primaries send them again
-		for clock.Wait(ctx, time.Second) == nil {
-			if c.replicas.Removed() {
-				return fmt.Errorf("%s was %w", c.dir, server.ErrVanished)
-			}
-		}
-		return nil
-	})
+	group.Go(footprint.Steady(ctx, c.failIfRemoved))
 	group.Go(func() error {
 		c.control.withdraw(ctx)
 		group.Go(func() error { return c.Peers.Run(ctx) })
@@ -148,6 +142,17 @@ func (c *replication) Run(ctx context.Context) (err error) {
 		return nil
 	})
 	return group.Wait()
+}
+
+// failIfRemoved returns an error once the replicas' files have been removed. The state server then restarts without them, and their
+// primaries send them again.
+func (c *replication) failIfRemoved(ctx context.Context) error {
+	for clock.Wait(ctx, time.Second) == nil {
+		if c.replicas.Removed() {
+			return fmt.Errorf("%s was %w", c.dir, server.ErrVanished)
+		}
+	}
+	return nil
 }
 
 func tcpPort(l net.Listener) int {
