@@ -58,7 +58,7 @@ type wish struct {
 type asked struct {
 	id          string
 	workers     int
-	current     []Current // sorted copy of the input's
+	current     []Current // sorted and read-only, because it may be the input's own slice
 	engines     []Engine  // of the wishes
 	first, last int32
 }
@@ -134,9 +134,10 @@ func (p *pass) addTopology(a *asked, t *Topology) {
 		slices.SortFunc(executors, compareExecutors)
 	}
 	executors = slices.Compact(executors)
-	a.current = slices.Clone(t.Current)
+	a.current = t.Current
 	byExecutor := func(a, b Current) int { return compareExecutors(a.Executor, b.Executor) }
 	if !slices.IsSortedFunc(a.current, byExecutor) {
+		a.current = slices.Clone(a.current)
 		slices.SortStableFunc(a.current, byExecutor)
 	}
 	if t.Dataflow != nil {

@@ -7,6 +7,7 @@ package scheduler
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -165,6 +166,24 @@ func TestMoreSlotsThanAskedForIsNoFault(t *testing.T) {
 	out := mustSchedule(t, Input{Kind: Even, Supervisors: []Supervisor{supervisor("a", "h", 6700, 6701, 6702)}, Topologies: []Topology{topo}})
 	if len(out.Topologies[0].Unplaced) != 1 {
 		t.Errorf("%+v", out.Topologies[0])
+	}
+}
+
+func TestAPassLeavesAnUnsortedAssignmentUnchanged(t *testing.T) {
+	t.Parallel()
+	in := Input{
+		Supervisors: []Supervisor{supervisor("a", "h1", 1, 2)},
+		Topologies:  []Topology{{ID: "t", Workers: 2, Executors: executors(4)}},
+	}
+	topology := &in.Topologies[0]
+	keep(topology, mustSchedule(t, in).Topologies[0])
+	slices.Reverse(topology.Current)
+	before := slices.Clone(topology.Current)
+	if mustSchedule(t, in).Topologies[0].Changed {
+		t.Error("the order of the assignment caused a reassignment")
+	}
+	if diff := cmp.Diff(before, topology.Current); diff != "" {
+		t.Errorf("the pass modified its input (-before +after):\n%s", diff)
 	}
 }
 
