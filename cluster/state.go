@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 	"go.uber.org/zap"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/internal/clock"
 	"github.com/gust-stream/gust/internal/znode"
@@ -136,14 +137,17 @@ func (s *State) open(ctx context.Context, c client) error {
 	return s.makeRoots(ctx)
 }
 
-// makeRoots creates the znodes that every Storm process expects.
+// makeRoots creates the znodes that every Storm process expects. The requests run concurrently, so that the server can write several of
+// them with one disk sync.
 func (s *State) makeRoots(ctx context.Context) error {
-	for _, dir := range roots() {
-		if err := s.mkdir(ctx, dir); err != nil {
-			return err
-		}
+	if err := s.mkdir(ctx, "/"); err != nil {
+		return err
 	}
-	return nil
+	var group errgroup.Group
+	for _, dir := range roots() {
+		group.Go(func() error { return s.mkdir(ctx, dir) })
+	}
+	return group.Wait()
 }
 
 // Close ends the session; its ephemeral nodes vanish at once. Calls that are under way return an error.
