@@ -160,9 +160,10 @@ func New(cfg Config, started time.Time, log *zap.Logger) *Loop {
 func (sl *Loop) Run(ctx context.Context) error {
 	defer sl.background.Wait()
 	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return sl.followSupervisors(ctx) })
+	changed := make(chan struct{}, 1)
+	group.Go(func() error { return sl.watchSupervisors(ctx, changed) })
 	group.Go(footprint.Steady(ctx, sl.loop))
-	group.Go(footprint.Steady(ctx, sl.repeatRounds))
+	group.Go(footprint.Steady(ctx, func(ctx context.Context) error { return sl.followSupervisors(ctx, changed) }))
 	if sl.Plugin != nil {
 		group.Go(footprint.Steady(ctx, sl.consult))
 	}

@@ -65,20 +65,26 @@ func (sl *Loop) nextDue() (wait time.Duration, ok bool) {
 	return wait, ok
 }
 
-// repeatRounds runs periodicRound until ctx ends. It has a goroutine of its own, because reading thousands of registrations can take
-// seconds. In loop, the failure detector would take that wait for a pause of this process and restart its timeouts each time, so it
-// would never find a failure.
-func (sl *Loop) repeatRounds(ctx context.Context) error {
-	tick := time.NewTicker(max(sl.cfg.MonitorEvery, time.Second))
-	defer tick.Stop()
+// followSupervisors keeps the model's supervisors up to date until ctx ends. It reads them after each signal on changed, and in a
+// periodic round. It is their only reader, so an older result never replaces a newer one.
+//
+// It has a goroutine of its own, because reading thousands of registrations can take seconds. In loop, the failure detector would take
+// that wait for a pause of this process and restart its timeouts each time, so it would never find a failure.
+func (sl *Loop) followSupervisors(ctx context.Context, changed <-chan struct{}) error {
+	pause := max(sl.cfg.MonitorEvery, time.Second)
+	round := time.NewTimer(pause)
+	defer round.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-tick.C:
-		}
-		if ctx.Err() == nil && sl.Leader.Ready() {
-			sl.periodicRound(ctx)
+		case <-changed:
+			sl.readSupervisors(ctx)
+		case <-round.C:
+			if sl.Leader.Ready() {
+				sl.periodicRound(ctx)
+			}
+			round.Reset(pause)
 		}
 	}
 }
@@ -129,9 +135,14 @@ func (sl *Loop) wake() {
 	}
 }
 
-// followSupervisors keeps the model's supervisors up to date until ctx ends.
-func (sl *Loop) followSupervisors(ctx context.Context) error {
-	return sl.Store.WatchSupervisors(ctx, func() { sl.readSupervisors(ctx) })
+// watchSupervisors signals on changed at once and whenever a supervisor joins or leaves, until ctx ends.
+func (sl *Loop) watchSupervisors(ctx context.Context, changed chan<- struct{}) error {
+	return sl.Store.WatchSupervisors(ctx, func() {
+		select {
+		case changed <- struct{}{}:
+		default: // A read is already pending.
+		}
+	})
 }
 
 // readSupervisors reads the supervisors' registrations, and requests a pass if they have changed.
