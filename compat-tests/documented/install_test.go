@@ -114,6 +114,6 @@ func TestReadme(t *testing.T) {
 	interrupt()
 
 	h = l.bootDeveloper("go")
-	h.run(p.take("go install") + "PATH=~/go/bin:$PATH")
+	h.run(p.take("go install"))
 	h.foreground(demo, demoCounts)()
 }
