@@ -212,6 +212,7 @@ func FuzzAdopt(f *testing.F) {
 	}
 	f.Add([]byte{0, 0, 1})
 	f.Add([]byte{1, 5, 0xff, 0, 64, 8})
+	f.Add([]byte{0, 0xbb, 0x1b}) // A segment cannot be split.
 	f.Fuzz(func(t *testing.T, changes []byte) {
 		path := dir + "/fuzzed"
 		b := bytes.Clone(whole)
@@ -257,11 +258,20 @@ func use(t *testing.T, path string) {
 			}
 			_ = v.Close()
 		}
-		for n := range uint64(300) {
-			_ = table.Put(number(n), number(n))
-			_ = table.Delete(number(n * 7))
-		}
+		putAndDelete(table)
 		table.Free()
 		return
+	}
+}
+
+// putAndDelete changes a table that may be damaged. It stops after a few refused writes, because each can rebuild a segment
+// several times, and the fuzzer reports a slow input as a hang.
+func putAndDelete(table *Table) {
+	refused := 0
+	for n := uint64(0); n < 300 && refused < 10; n++ {
+		if err := table.Put(number(n), number(n)); err != nil {
+			refused++
+		}
+		_ = table.Delete(number(n * 7))
 	}
 }
