@@ -93,6 +93,17 @@ func awaitFile(t *testing.T, localDir, key, content string) {
 	})
 }
 
+// awaitRegistered waits until the cluster state lists two replicas of each blob.
+func awaitRegistered(t *testing.T, leader *storm.NimbusClient, keys ...string) {
+	t.Helper()
+	for _, key := range keys {
+		nimbustest.Until(t, "both replicas of "+key+" are registered", func() bool {
+			n, err := leader.GetBlobReplication(t.Context(), key)
+			return err == nil && n == 2
+		})
+	}
+}
+
 // upload creates or updates a blob with the calls of Storm's client.
 func upload(t *testing.T, c *storm.NimbusClient, key, content string) {
 	t.Helper()
@@ -113,10 +124,7 @@ func lead(t *testing.T, leader *storm.NimbusClient, standbyDir, name string) (id
 	for _, content := range []string{name + " first", name + " second"} {
 		upload(t, leader, "words", content)
 		awaitFile(t, standbyDir, "words", content)
-		nimbustest.Until(t, "both are registered", func() bool {
-			n, err := leader.GetBlobReplication(t.Context(), "words")
-			return err == nil && n == 2
-		})
+		awaitRegistered(t, leader, "words")
 	}
 	upload(t, leader, "brief", name)
 	awaitFile(t, standbyDir, "brief", name)
@@ -169,6 +177,11 @@ func TestStormAndGustShareAnElection(t *testing.T) {
 	other.process.Kill()
 	awaitLeading(t, gust.Client(t), first, second) // after the expiry of its session
 	client = other.start(t)
+	// A new blob would start a second synchronization beside the one at start-up. Storm's Nimbus halts if registering a blob fails.
+	awaitRegistered(t, gust.Client(t), "words")
+	for _, id := range []string{first, second} {
+		awaitRegistered(t, gust.Client(t), id+"-stormjar.jar", id+"-stormcode.ser", id+"-stormconf.ser")
+	}
 	lead(t, gust.Client(t), other.dir, "from-gust-again")
 	gust.StopNimbus()
 	awaitLeading(t, client, first, second)
