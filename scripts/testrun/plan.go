@@ -66,10 +66,13 @@ func drivesStockCluster(dir string) bool {
 	return slices.Contains([]string{"compat-tests", "compat-tests/client", "compat-tests/documented", "compat-tests/nimbuses", "compat-tests/secure"}, dir)
 }
 
-// fillsTheMachine reports whether a test of the second tier keeps workers busy in three sites. They start so late that the load would admit
-// further clusters first, and the sites then miss each other's heartbeats.
+// fillsTheMachine reports whether a test of the second tier needs all processors. Its load comes so late that further clusters would be
+// admitted first. The tests of federation keep workers busy in three sites, which would then miss each other's heartbeats.
+// TestJavaWorkersOfAUser runs four JVMs: a worker, its warm standby, and one on each supervisor that makes a class-data archive.
 func fillsTheMachine(j job) bool {
-	return strings.HasPrefix(j.name, "compat-tests/federation TestWordCount") || j.name == "compat-tests/federation TestSlidesOutlastTheLeaders"
+	return strings.HasPrefix(j.name, "compat-tests/federation TestWordCount") || slices.Contains([]string{
+		"compat-tests/federation TestSlidesOutlastTheLeaders", "compat-tests/state TestJavaWorkersOfAUser",
+	}, j.name)
 }
 
 // job is the unit that is run, timed, recorded and skipped.
