@@ -61,9 +61,12 @@ func leftToSecondTier(j job) bool {
 }
 
 // drivesStockCluster reports whether a package of the second tier plays long scripts on Storm's own daemons. Those are as many busy JVMs as
-// the machine can bear, and miss their deadlines beside another cluster.
+// the machine can bear, and miss their deadlines beside another cluster. So does Apache's ZooKeeper, which must restart before the sessions
+// of its clients expire.
 func drivesStockCluster(dir string) bool {
-	return slices.Contains([]string{"compat-tests", "compat-tests/client", "compat-tests/documented", "compat-tests/nimbuses", "compat-tests/secure"}, dir)
+	return slices.Contains([]string{
+		"compat-tests", "compat-tests/client", "compat-tests/documented", "compat-tests/nimbuses", "compat-tests/secure", "compat-tests/zookeeper",
+	}, dir)
 }
 
 // fillsTheMachine reports whether a test of the second tier needs all processors. Its load comes so late that further clusters would be
