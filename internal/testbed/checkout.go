@@ -58,7 +58,11 @@ func Find(env, inside, what, maker string) (string, error) {
 		}
 		path = filepath.Join(root, inside)
 	}
+	Input(path)
 	if _, err := os.Stat(filepath.Join(path, what)); err != nil {
+		if env == "" {
+			return "", fmt.Errorf("%s is missing (%s makes it): %w", inside, maker, err)
+		}
 		return "", fmt.Errorf("%s is missing (%s makes it, %s names another): %w", inside, maker, env, err)
 	}
 	return filepath.Abs(path)

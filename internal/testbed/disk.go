@@ -15,8 +15,13 @@ import (
 // SmallDisk mounts a tmpfs of a size such as "8m" on a directory, which it makes, until the test ends. That takes root.
 func SmallDisk(tb testing.TB, dir, size string) {
 	tb.Helper()
-	if err := errors.Join(os.MkdirAll(dir, 0o700), syscall.Mount("gust-test", dir, "tmpfs", 0, "size="+size)); err != nil {
-		tb.Fatalf("mount a small disk, which takes root: %v", err)
+	NeedRoot(tb, "to mount a disk")
+	err := errors.Join(os.MkdirAll(dir, 0o700), syscall.Mount("gust-test", dir, "tmpfs", 0, "size="+size))
+	if errors.Is(err, os.ErrPermission) {
+		Missing(tb, "needs the right to mount a disk, which root lacks in an unprivileged container")
+	}
+	if err != nil {
+		tb.Fatalf("mount a small disk: %v", err)
 	}
 	tb.Cleanup(func() {
 		if err := syscall.Unmount(dir, syscall.MNT_DETACH); err != nil {

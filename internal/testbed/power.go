@@ -37,6 +37,8 @@ type PowerDisk struct {
 // NewPowerDisk mounts an empty file system until the test ends. It needs root and mkfs.ext4.
 func NewPowerDisk(tb testing.TB) *PowerDisk {
 	tb.Helper()
+	SmallDisk(tb, tb.TempDir(), "4k") // skips the test where nothing can be mounted
+	NeedProgram(tb, "mkfs.ext4", "make setup")
 	base := tb.TempDir()
 	d := &PowerDisk{Dir: filepath.Join(base, "disk"), tb: tb, image: filepath.Join(base, "image")}
 	d.must(errors.Join(os.Mkdir(d.Dir, 0o700), os.WriteFile(d.image, nil, 0o600), os.Truncate(d.image, powerDiskBytes)))

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file lets a test state what it needs beyond Go.
+
+package testbed
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"testing"
+)
+
+// LeftOut begins the message of a test that lacks something. "make test" lists these messages.
+const LeftOut = "left out: "
+
+// Missing skips the test, for a reason that says what it needs and how to get that. If CI is set, it fails the test instead.
+func Missing(tb testing.TB, reason string) {
+	tb.Helper()
+	if os.Getenv("CI") != "" {
+		tb.Fatalf("%s (CI is set, so no test may be skipped)", reason)
+	}
+	tb.Skip(LeftOut + reason)
+}
+
+// MissingMain is [Missing] for a TestMain. It returns the exit code.
+func MissingMain(reason string) int {
+	if os.Getenv("CI") != "" {
+		fmt.Fprintf(os.Stdout, "FAIL: %s (CI is set, so no test may be skipped)\n", reason)
+		return 1
+	}
+	fmt.Fprintln(os.Stdout, LeftOut+reason)
+	return 0
+}
+
+// NeedRoot states that the test needs root for a purpose such as "to mount a disk".
+func NeedRoot(tb testing.TB, purpose string) {
+	tb.Helper()
+	if os.Geteuid() != 0 {
+		Missing(tb, "needs root "+purpose)
+	}
+}
+
+// NeedProgram returns the path of a program that the test needs. maker is the command that installs it, such as "make setup".
+func NeedProgram(tb testing.TB, name, maker string) string {
+	tb.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil {
+		Missing(tb, fmt.Sprintf("needs the program %s (%s installs it)", name, maker))
+	}
+	return path
+}
+
+// NeedJava states that the test needs a JDK.
+func NeedJava(tb testing.TB) {
+	tb.Helper()
+	NeedProgram(tb, "java", "make setup")
+	NeedProgram(tb, "javac", "make setup")
+}
+
+// Need returns the path of a downloaded part. find is [Home], [Stock], or another function that calls [Find].
+func Need(tb testing.TB, find func() (string, error)) string {
+	tb.Helper()
+	path, err := find()
+	if errors.Is(err, fs.ErrNotExist) {
+		Missing(tb, err.Error())
+	}
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return path
+}
+
+// NeedPart returns the absolute path of a part such as "build/kafka". maker is the command that lays it out.
+func NeedPart(tb testing.TB, inside, maker string) string {
+	tb.Helper()
+	return Need(tb, func() (string, error) { return Find("", inside, "", maker) })
+}
