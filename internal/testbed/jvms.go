@@ -35,9 +35,10 @@ var machine = &budget{prefix: "/tmp/gust-test-jvms-", covered: os.Getenv(covered
 // until the test ends. A test that bears no other cluster beside it declares [JVMBudget].
 //
 // Call it after t.Parallel, and before starting a JVM or a timer. A declaration covers subtests and child processes. A nested call
-// does not add to it, but raises it to n if it is lower.
+// does not add to it, but raises it to n if it is lower. Such a test is [Long].
 func JVMs(tb testing.TB, n int) {
 	tb.Helper()
+	Long(tb)
 	release, err := machine.declare(tb.Name()+"/", n, parallelTests())
 	if err != nil {
 		tb.Fatal(err)

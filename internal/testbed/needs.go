@@ -73,6 +73,29 @@ func Need(tb testing.TB, find func() (string, error)) string {
 	return path
 }
 
+// NeedPython states that the test needs Python.
+func NeedPython(tb testing.TB) {
+	tb.Helper()
+	NeedProgram(tb, "python3", "make setup")
+}
+
+// NeedMultilang returns the directory with storm.py, storm.js and a Python environment that has pystorm and streamparse.
+func NeedMultilang(tb testing.TB) string {
+	tb.Helper()
+	NeedPython(tb)
+	return Need(tb, func() (string, error) {
+		return Find("GUST_MULTILANG_CHILDREN", "build/multilang", "storm.py", "make multilang-children")
+	})
+}
+
+// Long leaves a test that takes many seconds out of "go test -short", which "make check" runs.
+func Long(tb testing.TB) {
+	tb.Helper()
+	if testing.Short() {
+		tb.Skip("takes too long for -short")
+	}
+}
+
 // NeedPart returns the absolute path of a part such as "build/kafka". maker is the command that lays it out.
 func NeedPart(tb testing.TB, inside, maker string) string {
 	tb.Helper()

@@ -20,6 +20,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -65,7 +66,7 @@ type Broker struct {
 
 // Start starts a broker that ends with this process at the latest, and waits until it answers.
 func Start(ctx context.Context, o Options) (*Broker, error) {
-	jars, err := testbed.Find("GUST_KAFKA", "build/kafka", "broker", "make kafka")
+	jars, err := Jars()
 	if err != nil {
 		return nil, err
 	}
@@ -182,4 +183,16 @@ func writeKeys(dir, host string) error {
 	trust := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 	both := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private}), trust...)
 	return errors.Join(os.WriteFile(dir+"/trust.pem", trust, 0o600), os.WriteFile(dir+"/key.pem", both, 0o600), os.WriteFile(dir+"/key.p12", store, 0o600))
+}
+
+// Jars returns the directory in which Kafka is laid out.
+func Jars() (string, error) {
+	return testbed.Find("GUST_KAFKA", "build/kafka", "broker", "make kafka")
+}
+
+// Need states that the test needs Kafka.
+func Need(tb testing.TB) {
+	tb.Helper()
+	testbed.NeedJava(tb)
+	testbed.Need(tb, Jars)
 }

@@ -78,6 +78,7 @@ func Start(tb testing.TB) *KDC {
 // StartRealm is [Start] for another realm.
 func StartRealm(tb testing.TB, realm string) *KDC {
 	tb.Helper()
+	testbed.NeedProgram(tb, program("krb5kdc"), "make kdc")
 	dir, err := os.MkdirTemp("/tmp", "gust-kdc-") //nolint:usetesting // other users cannot enter tb.TempDir
 	check(tb, err)
 	tb.Cleanup(func() { check(tb, os.RemoveAll(dir)) })

@@ -45,9 +45,10 @@ func NewHome(tb testing.TB) *Home {
 	dir, work := tb.TempDir(), tb.TempDir()
 	h := &Home{Dir: dir, Jar: filepath.Join(dir, "extlib-daemon", "example.jar"), calls: filepath.Join(work, "calls")}
 	h.Childopts = "-Xmx96m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dexample.calls=" + h.calls
-	stock, err := testbed.Stock()
+	testbed.NeedJava(tb)
+	stock := testbed.Need(tb, testbed.Stock)
 	file, classes := filepath.Join(work, "Secure.java"), filepath.Join(work, "classes")
-	if err := errors.Join(err, os.WriteFile(file, source, 0o600)); err != nil {
+	if err := os.WriteFile(file, source, 0o600); err != nil {
 		tb.Fatal(err)
 	}
 	javac := exec.CommandContext(tb.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", //nolint:gosec // a test's own files

@@ -29,8 +29,9 @@ func Start(tb testing.TB) map[string]string {
 			tb.Fatal(err)
 		}
 	}
-	home, err := testbed.Find("GUST_SEAWEEDFS", "build/seaweedfs", "bin/weed", "make s3")
-	must(err)
+	home := testbed.Need(tb, func() (string, error) {
+		return testbed.Find("GUST_SEAWEEDFS", "build/seaweedfs", "bin/weed", "make s3")
+	})
 	ports, err := testbed.Ports(8)
 	must(err)
 	dir, secret := tb.TempDir(), rand.Text()

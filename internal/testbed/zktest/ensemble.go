@@ -54,7 +54,7 @@ func StartEnsemble(ctx context.Context, dir string) (*Ensemble, error) {
 
 // StartEnsembleAt is StartEnsemble on the given hosts, with the given ports for clients, followers and elections.
 func StartEnsembleAt(ctx context.Context, dir string, places [Members]Place, ports [3]int) (*Ensemble, error) {
-	jars, err := testbed.Find("GUST_ZOOKEEPER", filepath.Join("build", "zookeeper"), "", "make zookeeper")
+	jars, err := Jars()
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"testing"
 	"time"
 
 	"github.com/gust-stream/gust/internal/testbed"
@@ -37,7 +38,7 @@ type Server struct {
 
 // Java returns the beginning of the command line of a small JVM that has ZooKeeper on its class path.
 func Java() ([]string, error) {
-	jars, err := testbed.Find("GUST_ZOOKEEPER", filepath.Join("build", "zookeeper"), "", "make zookeeper")
+	jars, err := Jars()
 	return []string{"java", "-Xmx96m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", filepath.Join(jars, "*")}, err
 }
 
@@ -101,4 +102,16 @@ func (s *Server) Stop() {
 		s.process.Kill()
 		s.process = nil
 	}
+}
+
+// Jars returns the directory in which Apache ZooKeeper is laid out.
+func Jars() (string, error) {
+	return testbed.Find("GUST_ZOOKEEPER", filepath.Join("build", "zookeeper"), "", "make zookeeper")
+}
+
+// Need states that the test needs Apache ZooKeeper.
+func Need(tb testing.TB) {
+	tb.Helper()
+	testbed.NeedJava(tb)
+	testbed.Need(tb, Jars)
 }
