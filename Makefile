@@ -17,9 +17,17 @@ STORM_REDIS_DIR := build/storm-redis/$(STORM_VERSION)
 
 export GUST_STORM_HOME := $(CURDIR)/$(STORM_HOME_DIR)
 export GUST_STORM_STOCK := $(CURDIR)/$(STORM_STOCK_DIR)
+# An ordinary user's PATH lacks the directories of mkfs.ext4 and others, which would then seem not to be installed.
+export PATH := $(PATH):/usr/sbin:/sbin
+# Maven runs for seconds at a time, which is too short for the optimizing compiler to pay off.
+export MAVEN_OPTS ?= -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
+
+# Only the area "manual" installs packages on a Debian root, and two areas need no part beyond those of the first tier.
+MANUAL_PARTS := $(if $(filter-out manual,$(AREA)),,debian-root test-dist)
+LIVE_PARTS := $(if $(filter checks fuzz,$(AREA)),,storm-older storm-redis storm-hdfs zookeeper kdc s3 jres)
 
 .DEFAULT_GOAL := help
-.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc s3 flink topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root test test-all test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
+.PHONY: help setup build released state-jar storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc s3 flink topologies multilang-children jres ui ui-modules ui-test demo dist test-dist debian-root check test test-all test-packages test-go-parts test-other-parts unit lint gen gen-check compat compat-record bench soak fmt tidy clean
 
 help: ## list the tasks
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -112,27 +120,33 @@ debian-root: ## install Debian into build/debian, for the tests of the manual
 	@scripts/setup --debootstrap
 	@scripts/debian-root build/debian
 
-# What the tests need is made in two lanes, since one mostly compiles and the other mostly downloads.
+# What the tests need is made in three lanes: one compiles, one waits for Maven and one for npm. The linters are built later by their own
+# job, while tests of clusters wait.
+test-packages: setup
+	@scripts/setup --shellcheck
+
 test-go-parts:
-	@$(MAKE) -s -j1 build released
-	@scripts/lint --tools
+	@GOGC=400 $(MAKE) -s -j1 build released
 
-test-other-parts:
-	@$(MAKE) -s -j1 storm-home storm-stock topologies multilang-children ui-modules $(MORE_PARTS)
+test-other-parts: test-packages
+	@$(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka $(MORE_PARTS)
 
-test: ## what CI runs: the checks and all tests but the slow ones
-	@$(MAKE) -s -j2 test-go-parts test-other-parts
-	@scripts/test $(ARGS)
+check: ## the short tests and the linters of what has changed; needs only Go and git
+	@go run ./scripts/testrun -check $(ARGS)
 
-test-all: ## every check, test and fuzz target; skips what has passed on this source (ARGS=-resume: on any)
-	@$(MAKE) -s -j2 test-go-parts test-other-parts MORE_PARTS="storm-older storm-redis storm-hdfs zookeeper kafka kdc s3 jres debian-root"
-	@$(MAKE) -s test-dist
-	@scripts/test -all $(ARGS)
+test: ## what CI runs: the checks and all tests but the slow ones; skips what has passed with the same inputs
+	@$(MAKE) -s -j3 test-go-parts test-other-parts ui-modules
+	@scripts/test -area=$(AREA) $(ARGS)
+
+test-all: ## every check, test and fuzz target, or those of one area (AREA=state)
+	@scripts/test -all -area=$(AREA) -list $(ARGS) >/dev/null # refuses a wrong argument before the downloads
+	@$(MAKE) -s -j3 test-go-parts test-other-parts ui-modules MORE_PARTS="$(LIVE_PARTS) $(MANUAL_PARTS)"
+	@scripts/test -all -area=$(AREA) $(ARGS)
 
 unit: ## the Go tests alone, without set-up
 	go test -race ./...
 
-lint: ## formatting and linters, of the three Go modules and of new Python files
+lint: ## formatting and linters, of the three Go modules, of new Python and shell files and of the workflow
 	@scripts/lint
 
 gen: setup ## regenerate thrift/storm.thrift, its Go code and the tables

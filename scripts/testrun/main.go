@@ -15,26 +15,35 @@ import (
 	"regexp"
 	"runtime"
 	"slices"
+	"strings"
 	"syscall"
+	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 type options struct {
-	all, resume, again, list bool
-	only                     string
-	jobs                     int
+	all, check, resume, again, list bool
+	only, area, since               string
+	jobs                            int
+	within                          time.Duration
 }
 
 func main() {
 	var o options
-	flag.BoolVar(&o.all, "all", false, "run the second tier too, and skip the jobs that have passed on exactly this source")
-	flag.BoolVar(&o.resume, "resume", false, "with -all, also skip the jobs that have passed on another commit")
-	flag.BoolVar(&o.again, "again", false, "with -all, skip nothing")
+	flag.BoolVar(&o.all, "all", false, "run the second tier too")
+	flag.BoolVar(&o.check, "check", false, "run only the short tests and the linters of what has changed")
+	flag.StringVar(&o.since, "since", "", "with -check, the commit to compare with (default: where the branch left its upstream or main)")
+	flag.DurationVar(&o.within, "within", 90*time.Second, "with -check, the time after which no more importers are tested")
+	flag.BoolVar(&o.resume, "resume", false, "also skip the jobs that have passed with other inputs")
+	flag.BoolVar(&o.again, "again", false, "skip nothing")
 	flag.BoolVar(&o.list, "list", false, "print the names of the jobs and run nothing")
 	flag.StringVar(&o.only, "only", "", "run only the jobs whose names match this regular expression")
+	flag.StringVar(&o.area, "area", "", "run only the jobs of one area: "+strings.Join(areas(), ", "))
 	flag.IntVar(&o.jobs, "jobs", 2*runtime.NumCPU(), "the most jobs that run at a time")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := runTier(ctx, o)
+	err := run(ctx, o)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "testrun:", err)
@@ -42,7 +51,41 @@ func main() {
 	}
 }
 
-func runTier(ctx context.Context, o options) error {
+func (o options) validate() (err error) {
+	flag.Visit(func(f *flag.Flag) {
+		if o.check && slices.Contains([]string{"all", "resume", "again", "only", "area"}, f.Name) {
+			err = fmt.Errorf("-%s does not apply to make check", f.Name)
+		} else if !o.check && (f.Name == "since" || f.Name == "within") {
+			err = fmt.Errorf("-%s applies only to make check", f.Name)
+		}
+	})
+	switch {
+	case flag.NArg() > 0:
+		return fmt.Errorf("unexpected argument %q; -only selects jobs", flag.Arg(0))
+	case o.jobs < 1:
+		return errors.New("-jobs must be at least 1")
+	case o.area != "" && !slices.Contains(areas(), o.area):
+		return fmt.Errorf("unknown area %q; the areas are %s", o.area, strings.Join(areas(), ", "))
+	default:
+		return err
+	}
+}
+
+func run(ctx context.Context, o options) error {
+	name, runJobs := "quick", runTier
+	if o.check {
+		name, runJobs = "check", runCheck
+	} else if o.all {
+		name = "all"
+	}
+	logs, err := filepath.Abs(filepath.Join("build", "test", name))
+	if err := errors.Join(err, o.validate(), os.MkdirAll(logs, 0o755)); err != nil {
+		return err
+	}
+	return runJobs(ctx, o, logs)
+}
+
+func runTier(ctx context.Context, o options, logs string) error {
 	only, err := regexp.Compile(o.only)
 	if err != nil {
 		return fmt.Errorf("-only: %w", err)
@@ -52,40 +95,55 @@ func runTier(ctx context.Context, o options) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(binaries) }() // it is in the temporary directory
-	jobs, err := plan(ctx, o.all, binaries)
+	all, err := listPackages(ctx, tierTags(o.all))
 	if err != nil {
 		return err
 	}
-	if jobs = slices.DeleteFunc(jobs, func(j job) bool { return !only.MatchString(j.name) }); len(jobs) == 0 {
-		return fmt.Errorf("no job matches %q", o.only)
+	jobs := slices.DeleteFunc(plan(all, o.all, binaries), func(j job) bool { return !only.MatchString(j.name) || o.area != "" && j.area != o.area })
+	if len(jobs) == 0 {
+		return fmt.Errorf("no job matches -only %q and -area %q", o.only, o.area)
 	}
 	if o.list {
-		for _, j := range jobs {
-			fmt.Fprintln(os.Stdout, j.name)
-		}
+		printNames(jobs)
 		return nil
 	}
-	dir := filepath.Join("build", "test", "quick")
-	if o.all {
-		dir = filepath.Join("build", "test", "all")
+	files, err := git(ctx, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+	if err := errors.Join(err, buildGust()); err != nil {
+		return err
 	}
-	records, err := openRecords(dir, sourceVersion(ctx))
+	records, err := openRecords(logs, newCheckout(files, all))
 	if err != nil {
 		return err
 	}
-	report := newReport(os.Stdout, records.version)
+	report := newReport(os.Stdout)
 	jobs = slices.DeleteFunc(jobs, func(j job) bool {
-		pass, skip := records.passed(j.name, o.resume)
-		if skip = skip && o.all && !o.again; skip {
-			report.skipped(j.name, pass)
+		last, current := records.last(j)
+		skip := last.Passed && !o.again && (current || o.resume)
+		if skip {
+			report.skipped(j.name, last, current)
 		}
 		return skip
 	})
 	records.longestFirst(jobs)
 	var faults error
-	runAll(ctx, jobs, dir, max(o.jobs, 1), new(meter).read, func(r result) {
+	runAll(ctx, jobs, logs, o.jobs, testLimit, func(r result) {
 		report.ended(r)
 		faults = errors.Join(faults, records.note(r))
 	})
-	return errors.Join(faults, report.summary(dir, ctx.Err() != nil))
+	return errors.Join(faults, report.slowest(logs), report.verdict(ctx.Err() != nil))
+}
+
+// buildGust builds the working tree once for all jobs.
+func buildGust() error {
+	if err := os.Unsetenv("GUST_BINARY"); err != nil {
+		return err
+	}
+	binary, err := testbed.Binary()
+	return errors.Join(err, os.Setenv("GUST_BINARY", binary))
+}
+
+func printNames(jobs []job) {
+	for _, j := range jobs {
+		fmt.Fprintln(os.Stdout, j.name)
+	}
 }

@@ -1,67 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file remembers which jobs have passed, on which source, and how long they took.
+// This file remembers which jobs have passed, with which inputs, and how long they took.
 
 package main
 
 import (
 	"cmp"
-	"context"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 )
 
-// unknownVersion is the version of a source that is not in git. It is never taken for the same as another.
-const unknownVersion = "an unknown commit"
-
 // record is the last run of a job.
 type record struct {
-	Passed  bool          `json:"passed"`
-	Version string        `json:"version"`
-	Took    time.Duration `json:"took_ns"`
+	Passed bool          `json:"passed"`
+	Took   time.Duration `json:"took_ns"`
+	// Digest covers the job's own inputs and those that were observed.
+	Digest   string     `json:"digest"`
+	Observed []string   `json:"observed,omitempty"`
+	LeftOut  []omission `json:"left_out,omitempty"`
 }
 
 // records are those of one tier.
 type records struct {
-	file    string
-	version string // of the source that is being tested
-	byName  map[string]record
+	file   string
+	source *checkout
+	byName map[string]record
 }
 
-// sourceVersion returns the commit, followed by a hash of the uncommitted changes if there are any.
-func sourceVersion(ctx context.Context) string {
-	var faults error
-	git := func(args ...string) string {
-		out, err := exec.CommandContext(ctx, "git", args...).Output()
-		faults = errors.Join(faults, err)
-		return string(out)
-	}
-	version, changes := strings.TrimSpace(git("rev-parse", "--short", "HEAD")), []byte(git("diff", "--binary", "HEAD"))
-	for name := range strings.FieldsFuncSeq(git("ls-files", "-z", "--others", "--exclude-standard"), func(r rune) bool { return r == 0 }) {
-		content, _ := os.ReadFile(name) // of a link to a directory, only the name counts
-		changes = append(append(changes, name...), content...)
-	}
-	switch {
-	case faults != nil:
-		return unknownVersion
-	case len(changes) > 0:
-		return fmt.Sprintf("%s+changes-%.3x", version, sha256.Sum256(changes))
-	default:
-		return version
-	}
-}
-
-func openRecords(dir, version string) (*records, error) {
-	r := &records{file: filepath.Join(dir, "records.json"), version: version, byName: map[string]record{}}
+func openRecords(dir string, source *checkout) (*records, error) {
+	r := &records{file: filepath.Join(dir, "records.json"), source: source, byName: map[string]record{}}
 	data, err := os.ReadFile(r.file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return r, os.MkdirAll(dir, 0o755)
@@ -75,10 +48,10 @@ func openRecords(dir, version string) (*records, error) {
 	return r, nil
 }
 
-// passed reports whether a job's last run passed, and was of this source unless any version will do.
-func (r *records) passed(name string, anyVersion bool) (record, bool) {
-	last := r.byName[name]
-	return last, last.Passed && (anyVersion || last.Version == r.version && r.version != unknownVersion)
+// last returns a job's last run, and whether its inputs are still the same.
+func (r *records) last(j job) (last record, current bool) {
+	last = r.byName[j.name]
+	return last, last.Digest != "" && last.Digest == r.source.digest(j, last.Observed)
 }
 
 // longestFirst orders jobs by their last times, so that no long one is left for the end. Those without a record keep their order.
@@ -89,8 +62,11 @@ func (r *records) longestFirst(jobs []job) {
 
 // note stores a result at once, so that it outlasts an interruption.
 func (r *records) note(result result) error {
-	r.byName[result.name] = record{Passed: result.err == nil, Version: r.version, Took: result.took}
-	data, err := json.MarshalIndent(r.byName, "", "  ")
+	r.byName[result.name] = record{
+		Passed: result.err == nil, Took: result.took, LeftOut: result.leftOut,
+		Digest: r.source.digest(result.job, result.observed), Observed: result.observed,
+	}
+	data, err := json.Marshal(r.byName)
 	if err == nil {
 		err = os.WriteFile(r.file+".new", data, 0o644)
 	}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,6 +17,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -33,29 +36,56 @@ type testTime struct {
 }
 
 type report struct {
-	out     io.Writer
-	version string
-	began   time.Time
+	out   io.Writer
+	began time.Time
 
 	passes, stale int
 	failures      []string
 	times         []testTime
+	cpu, buildCPU time.Duration
+	leftOut       map[string][]string // the tests, by the reason
 }
 
-func newReport(out io.Writer, version string) *report {
-	fmt.Fprintf(out, "== testing %s\n", version)
-	return &report{out: out, version: version, began: time.Now()}
+func newReport(out io.Writer) *report {
+	return &report{out: out, began: time.Now(), leftOut: map[string][]string{}}
+}
+
+// omission is a test that was skipped because it lacks something. Test is empty for a whole package.
+type omission struct {
+	Test   string `json:"test"`
+	Reason string `json:"reason"`
+}
+
+// omissions finds them in a job's verbose output.
+func omissions(output string) (found []omission) {
+	message, test := regexp.MustCompile(`^(?:\s+\S+\.go:\d+: )?`+testbed.LeftOut+`(.*)`), ""
+	for line := range strings.Lines(output) {
+		if fields := strings.Fields(line); len(fields) == 3 && fields[0] == "===" {
+			test, _, _ = strings.Cut(fields[2], "/")
+		} else if match := message.FindStringSubmatch(line); match != nil {
+			reason, _, _ := strings.Cut(match[1], ": stat ")
+			found = append(found, omission{test, reason})
+		}
+	}
+	return found
+}
+
+func (r *report) omit(job string, found []omission) {
+	for _, o := range found {
+		r.leftOut[o.Reason] = append(r.leftOut[o.Reason], strings.TrimSuffix(job, " "+o.Test)+" "+o.Test)
+	}
 }
 
 // skipped reports a job that is not run again.
-func (r *report) skipped(name string, pass record) {
+func (r *report) skipped(name string, pass record, current bool) {
 	r.passes++
-	note := ""
-	if pass.Version != r.version {
+	r.omit(name, pass.LeftOut)
+	note := "cached"
+	if !current {
 		r.stale++
-		note = ", NOT on this source"
+		note = "passed earlier, NOT with these inputs"
 	}
-	fmt.Fprintf(r.out, "done %6.1fs  %s (passed on %s%s)\n", pass.Took.Seconds(), name, pass.Version, note)
+	fmt.Fprintf(r.out, "done %6.1fs  %s (%s)\n", pass.Took.Seconds(), name, note)
 }
 
 // ended reports a job that was run.
@@ -72,8 +102,20 @@ func (r *report) ended(result result) {
 	if result.err != nil {
 		verdict = "FAIL"
 	}
-	fmt.Fprintf(r.out, "%s %6.1fs  %s (processor %.0fs; at %s)\n", verdict, result.took.Seconds(), result.name, result.cpu.Seconds(), r.elapsed())
+	r.omit(result.name, result.leftOut)
+	r.cpu, r.buildCPU = r.cpu+result.cpu, r.buildCPU+result.buildCPU
+	details := fmt.Sprintf("processor %.0fs", result.cpu.Seconds())
+	if result.buildCPU >= time.Second {
+		details += fmt.Sprintf(" and %.0fs to build", result.buildCPU.Seconds())
+	}
+	if result.waited >= time.Second {
+		details += fmt.Sprintf("; waited %.0fs for JVMs", result.waited.Seconds())
+	}
+	fmt.Fprintf(r.out, "%s %6.1fs  %s (%s; at %s)\n", verdict, result.took.Seconds(), result.name, details, r.elapsed())
 	if result.err == nil {
+		if result.notes {
+			fmt.Fprint(r.out, string(data))
+		}
 		r.passes++
 		return
 	}
@@ -132,8 +174,8 @@ func causes(lines []string) []string {
 	return picked[max(0, len(picked)-causeLines):]
 }
 
-// summary prints the slowest tests and the verdict, and writes the times of all tests into a directory. It fails unless all passed.
-func (r *report) summary(dir string, interrupted bool) error {
+// slowest prints the slowest tests, and writes the times of all tests into a directory.
+func (r *report) slowest(dir string) error {
 	slices.SortFunc(r.times, func(a, b testTime) int { return cmp.Compare(b.seconds, a.seconds) })
 	var lines []string
 	for _, t := range r.times {
@@ -142,9 +184,19 @@ func (r *report) summary(dir string, interrupted bool) error {
 	file := filepath.Join(dir, "times.txt")
 	err := os.WriteFile(file, []byte(strings.Join(lines, "")), 0o644)
 	fmt.Fprintf(r.out, "== the slowest tests of this run (%s has all)\n%s", file, strings.Join(lines[:min(len(lines), slowestShown)], ""))
+	fmt.Fprintf(r.out, "== processor time: %s in jobs and %s to build them\n", r.cpu.Round(time.Second), r.buildCPU.Round(time.Second))
+	return err
+}
+
+// verdict prints what was left out and how many jobs passed. It fails unless all did.
+func (r *report) verdict(interrupted bool) (err error) {
+	for _, reason := range slices.Sorted(maps.Keys(r.leftOut)) {
+		tests := slices.Compact(slices.Sorted(slices.Values(r.leftOut[reason])))
+		fmt.Fprintf(r.out, "== LEFT OUT: %s\n     %s\n", reason, strings.Join(tests, "\n     "))
+	}
 	fmt.Fprintf(r.out, "== %d jobs passed and %d failed, in %s\n", r.passes, len(r.failures), r.elapsed())
 	if r.stale > 0 {
-		fmt.Fprintf(r.out, "== %d of the passes are from earlier runs on another source than %s\n", r.stale, r.version)
+		fmt.Fprintf(r.out, "== %d of the passes are from earlier runs with other inputs\n", r.stale)
 	}
 	if interrupted {
 		err = errors.Join(err, errors.New("the run was interrupted"))

@@ -5,9 +5,13 @@ package main
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestARunGoesOnAfterAFailureAndSaysWhy(t *testing.T) {
@@ -15,9 +19,9 @@ func TestARunGoesOnAfterAFailureAndSaysWhy(t *testing.T) {
 	const failing = `printf '=== RUN   TestGood\n    noise\n--- PASS: TestGood (2.50s)\n=== RUN   TestBad\n    the cause\n--- FAIL: TestBad (0.10s)\n'; exit 1`
 	jobs := []job{{name: "bad", argv: []string{"sh", "-c", failing}}, {name: "good", argv: []string{"true"}}}
 	var out strings.Builder
-	dir, report := t.TempDir(), newReport(&out, "abc")
-	runAll(t.Context(), jobs, dir, 1, new(meter).read, report.ended)
-	if err := report.summary(dir, false); err == nil || !strings.Contains(err.Error(), "bad: exit status 1") ||
+	dir, report := t.TempDir(), newReport(&out)
+	runAll(t.Context(), jobs, dir, 1, testLimit, report.ended)
+	if err := errors.Join(report.slowest(dir), report.verdict(false)); err == nil || !strings.Contains(err.Error(), "bad: exit status 1") ||
 		!strings.HasSuffix(err.Error(), "| --- FAIL: TestBad (0.10s)") {
 		t.Errorf("the run ends with %v", err)
 	}
@@ -28,61 +32,132 @@ func TestARunGoesOnAfterAFailureAndSaysWhy(t *testing.T) {
 	}
 }
 
-func TestAPassOfAnotherCommitIsNotHidden(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	open := func(version string) *records {
-		r, err := openRecords(dir, version)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return r
-	}
-	old := open("old")
-	if err := errors.Join(old.note(result{name: "a"}), old.note(result{name: "b"}), old.note(result{name: "b", err: os.ErrInvalid})); err != nil {
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
-	}
-	_, same := open("old").passed("a", false)
-	_, other := open("new").passed("a", false)
-	_, failed := open("old").passed("b", true)
-	pass, resumed := open("new").passed("a", true)
-	if !same || other || failed || !resumed {
-		t.Errorf("skipped on the same commit: %t, on another: %t, after a failure: %t, when resumed: %t", same, other, failed, resumed)
-	}
-	var out strings.Builder
-	report := newReport(&out, "new")
-	report.skipped("a", pass)
-	if err := report.summary(dir, false); err != nil || !strings.Contains(out.String(), "passed on old, NOT on this source") {
-		t.Errorf("%v\n%s", err, &out)
 	}
 }
 
-func TestAdmission(t *testing.T) {
+// A real test binary runs once. Then each file is changed in turn.
+func TestAPassLastsUntilAnInputChanges(t *testing.T) {
+	t.Chdir(t.TempDir())
+	files := map[string]string{
+		"go.mod": "module " + modulePath, "compat-tests/go.mod": "module c", "bench/go.mod": "module b",
+		"used/a.go": "package used", "used/a_test.go": "package used", "other/a.go": "package other",
+		"README.md": "", "docs/read.md": "", "p/DESIGN.md": "", "p/testdata/data": "", "part/lib/a.jar": "",
+		"p/p_test.go": `package p
+			import ("os"; "testing"; _ "` + modulePath + `/used")
+			func TestP(t *testing.T) {
+				os.ReadFile("../docs/read.md")
+				os.Getenv("SETTING")
+				os.WriteFile(os.Getenv("` + testbed.EventsVariable + `"), []byte("input part"), 0)
+				t.Skip("` + testbed.LeftOut + `needs root")
+			}`,
+	}
+	var names []string
+	for name, text := range files {
+		must(t, os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(text), 0o600))
+		names = append(names, name)
+	}
+	all, err := listPackages(t.Context(), nil)
+	must(t, err)
+	j, logs := all["p"].testJobs(false, t.TempDir())[0], t.TempDir()
+	open := func() *records {
+		r, err := openRecords(logs, newCheckout(names, all))
+		must(t, err)
+		return r
+	}
+	first, passed := open(), j.run(t.Context(), logs)
+	must(t, passed.err, first.note(passed))
+	for name, text := range files {
+		must(t, os.WriteFile(name, []byte(text+"\n"), 0o600))
+		matters := slices.Contains([]string{"go.mod", "used/a.go", "docs/read.md", "p/testdata/data", "p/p_test.go", "part/lib/a.jar"}, name)
+		if _, current := open().last(j); current == matters {
+			t.Errorf("after a change of %s, the pass is current: %t", name, current)
+		}
+		must(t, os.WriteFile(name, []byte(text), 0o600))
+	}
+	t.Setenv("SETTING", "other")
+	var out strings.Builder
+	report := newReport(&out)
+	last, current := open().last(j)
+	report.skipped(j.name, last, current)
+	must(t, report.verdict(false))
+	if !strings.Contains(out.String(), "NOT with these inputs") || !strings.Contains(out.String(), "LEFT OUT: needs root\n     p TestP\n") {
+		t.Errorf("a resumed run prints:\n%s", &out)
+	}
+	must(t, first.note(passed))
+	if _, current := open().last(j); current {
+		t.Error("a pass is kept although its inputs were written during the run")
+	}
+	must(t, open().note(result{job: j, err: os.ErrInvalid}))
+	if last, _ := open().last(j); last.Passed {
+		t.Error("a failure does not replace a pass")
+	}
+}
+
+func TestPick(t *testing.T) {
 	t.Parallel()
-	unit, cluster, idle, busy := job{}, job{clusters: true}, load{share: 0.3}, load{share: 0.95}
+	unit, cluster := &running{}, &running{clusters: true}
+	queued := &running{clusters: true, jvms: countJVMs("wait 1\nhold 1\nfree 1\nwait 2\n")}
+	whole := &running{clusters: true, jvms: countJVMs("wait 4\nhold 4\n")}
+	const none, nextCluster, nextUnit = -1, 0, 1
 	for name, c := range map[string]struct {
-		running running
-		job     job
-		load    load
-		want    bool
+		under []*running
+		want  int
 	}{
-		"the first job on a busy machine":    {running{}, cluster, busy, true},
-		"a job for each processor":           {running{jobs: 1, clusters: 1}, unit, busy, true},
-		"a third job while the others wait":  {running{jobs: 2, clusters: 2}, cluster, idle, true},
-		"a third job on a busy machine":      {running{jobs: 2, clusters: 0}, unit, busy, false},
-		"a second cluster on a busy machine": {running{jobs: 1, clusters: 1}, cluster, busy, false},
-		"a cluster beside three busy JVMs":   {running{jobs: 1, clusters: 1}, cluster, load{share: 0.5, busyJVMs: 3}, false},
-		"a fourth cluster":                   {running{jobs: 3, clusters: 3}, cluster, idle, false},
-		"a cluster beside stock Storm's":     {running{jobs: 1, clusters: 1, alone: 1}, cluster, idle, false},
-		"stock Storm's beside a cluster":     {running{jobs: 1, clusters: 1}, job{clusters: true, alone: true}, idle, false},
-		"beyond the limit":                   {running{jobs: 4, clusters: 0}, unit, idle, false},
+		"at the start":                 {nil, nextCluster},
+		"beside two clusters":          {[]*running{cluster, cluster}, nextUnit},
+		"at the limit":                 {[]*running{cluster, cluster, unit, unit}, none},
+		"in place of a job that waits": {[]*running{cluster, queued, unit, unit}, nextCluster},
+		"with a full queue":            {[]*running{cluster, queued, queued, unit, unit}, nextUnit},
+		"beside a test with all JVMs":  {[]*running{whole}, nextUnit},
 	} {
-		if got := c.running.admits(c.job, c.load, true, 2, 4); got != c.want {
-			t.Errorf("%s is admitted: %t", name, got)
+		if got := pick([]job{{clusters: true}, {}}, c.under, 4); got != c.want {
+			t.Errorf("%s, job %d starts, want %d", name, got, c.want)
 		}
 	}
-	if used, java := parseStat("7 (java) S 1 7 7 0 -1 0 0 0 0 0 150 50 0 0 20 0"); used.Seconds() != 2 || !java {
-		t.Errorf("the process has used %v, and is a JVM: %t", used, java)
+}
+
+func TestOnlyRunningCountsTowardsTheTimeout(t *testing.T) {
+	t.Parallel()
+	var cause error
+	r := running{events: filepath.Join(t.TempDir(), "events"), began: time.Now(), expire: func(err error) { cause = err }}
+	must(t, os.WriteFile(r.events, []byte("wait 2\n"), 0o600))
+	r.update(r.began, r.began.Add(time.Hour), time.Minute)
+	must(t, cause)
+	runAll(t.Context(), []job{{name: "hangs", argv: []string{"sleep", "600"}}}, t.TempDir(), 1, 0, func(r result) { cause = r.err })
+	if !errors.Is(cause, errHangs) {
+		t.Errorf("a job that hangs ends with %v", cause)
+	}
+}
+
+func TestCheckTestsTheNearestImportersFirst(t *testing.T) {
+	t.Parallel()
+	all := packages{}
+	for dir, imports := range map[string][]string{"leaf": nil, "near": {"leaf"}, "far": {"near"}, "apart": nil} {
+		all[dir] = goPackage{module: ".", dir: dir, imports: imports, testFiles: []string{"a_test.go"}}
+	}
+	for file, want := range map[string]string{
+		"leaf/a.go": "lint leaf | near far", "leaf/testdata/a": "lint leaf |", "README.md": "lint | apart far leaf near",
+	} {
+		required, further := planCheck(all, []string{file})
+		var got []string
+		for _, j := range slices.Concat(required, []job{{name: "|"}}, further) {
+			got = append(got, j.name)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("a change of %s runs %v, want %s", file, got, want)
+		}
+	}
+}
+
+func TestTheWorkflowRunsEveryArea(t *testing.T) {
+	t.Parallel()
+	workflow, err := os.ReadFile("../../.github/workflows/test.yml")
+	if want := "area: [" + strings.Join(areas(), ", ") + "]"; !strings.Contains(string(workflow), want) {
+		t.Errorf("the workflow lacks %q: %v", want, err)
 	}
 }
 
@@ -90,11 +165,14 @@ func TestAdmission(t *testing.T) {
 func TestTiers(t *testing.T) {
 	t.Chdir("../..")
 	names := func(all bool) (names []string) {
-		jobs, err := plan(t.Context(), all, t.TempDir())
+		listed, err := listPackages(t.Context(), tierTags(all))
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, j := range jobs {
+		for _, j := range plan(listed, all, t.TempDir()) {
+			if !slices.Contains(areas(), j.area) {
+				t.Errorf("%s is in the unknown area %q", j.name, j.area)
+			}
 			names = append(names, j.name)
 		}
 		return names

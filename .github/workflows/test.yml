@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# Runs the first tier on every change, and the second tier by area every week and on request.
+name: test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  # A new contributor has neither root nor the downloaded parts. Without CI, the tests that need them skip.
+  go-test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: env -u CI go test ./...
+
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    # The generated code is that of Debian 12's Thrift compiler and JDK. The tests mount file systems and create namespaces.
+    container: &debian
+      image: golang:1.26-bookworm
+      options: --privileged --init --shm-size=4g --volume /dev:/dev --volume /tmp
+    steps:
+      - &clone
+        uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the releases are built from the history
+      - &trust
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make test
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs
+          path: build/test/quick
+
+  test-all:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container: *debian
+    strategy:
+      fail-fast: false
+      matrix:
+        area: [checks, core, dataflow, faults, fuzz, manual, parity, security, sites, state, takeover, workers]
+    steps:
+      - *clone
+      - *trust
+      - uses: mamba-org/setup-micromamba@v2 # installs the S3 server
+        with:
+          init-shell: none
+      - run: make test-all AREA=${{ matrix.area }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-${{ matrix.area }}
+          path: build/test/all
