@@ -14,7 +14,7 @@ func TestReleasedRoutes(t *testing.T) {
 	unknown := b.get("/api/v1/no-such-route")
 	for _, path := range released.List(t, "logviewer-paths") {
 		if answer := b.get(path); answer == unknown {
-			t.Errorf("the last release served %s, and now it is: %s", path, answer)
+			t.Errorf("a release served %s, and now it is: %s", path, answer)
 		}
 	}
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file makes one of gust's own Thrift calls between the last release and this source, in both directions.
+// This file makes one of gust's own Thrift calls between the first release and this source, in both directions.
 
 package upgrade
 
@@ -10,44 +10,23 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"go.uber.org/zap"
 
-	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/released"
 	"github.com/gust-stream/gust/thrift/extension"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
-// buildCaller compiles testdata/caller against the source of the last release.
-func buildCaller(t *testing.T) string {
-	t.Helper()
-	src, err := testbed.Find("GUST_RELEASED_SOURCE", filepath.Join("build", "released", "src"), "go.mod", "make released")
-	if err != nil {
-		t.Fatal(err)
-	}
-	main, err := filepath.Abs(filepath.Join("testdata", "caller", "main.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	binary := filepath.Join(t.TempDir(), "caller")
-	build := exec.CommandContext(t.Context(), "go", "build", "-C", src, "-trimpath", "-buildvcs=false", "-o", binary, main)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0") // as in scripts/released, to share its build cache
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the caller: %v\n%s", err, out)
-	}
-	return binary
-}
-
 func TestOwnCallsAcrossReleases(t *testing.T) {
-	caller := buildCaller(t)
+	caller := buildProgram(t, released.Source(t, released.First), "caller")
 	t.Run("released client", func(t *testing.T) { releasedClient(t, caller) })
 	t.Run("released server", func(t *testing.T) { releasedServer(t, caller) })
 }
 
-// releasedClient checks that error codes change nothing for the last release, including the calls that follow on the connection.
+// releasedClient checks that error codes change nothing for the first release, including the calls that follow on the connection.
 func releasedClient(t *testing.T, caller string) {
 	addr := serveCall(t, func(_ context.Context, request string) (string, error) {
 		switch request {
@@ -68,7 +47,7 @@ func releasedClient(t *testing.T, caller string) {
 	}
 }
 
-// releasedServer checks that a refusal of the last release arrives with its text and the empty code.
+// releasedServer checks that a refusal of the first release arrives with its text and the empty code.
 func releasedServer(t *testing.T, caller string) {
 	server := exec.CommandContext(t.Context(), caller, "serve")
 	server.Stderr = os.Stderr

@@ -3,7 +3,8 @@
 // Package upgrade tests that users can move from a release of gust to today's build: the data that a release has stored opens, and the
 // daemons can be replaced one by one while workers run.
 //
-// Each testdata/COMMIT.tar.gz holds the local directories of three sites as the binary of that commit left them. The function record
+// Each testdata/COMMIT.tar.gz holds the local directories of three sites as the binary of that commit left them. From 0.2.0 on, it also
+// holds the checkpoint of a dataflow, a site with keyed state from Java bolts, some of it with expiry, and exports of that. The function record
 // in record_test.go says how they came about, and scripts/record-release runs it. An archive is never written again or removed.
 //
 // It holds tests only.

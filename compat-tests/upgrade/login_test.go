@@ -12,18 +12,17 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/released"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // The first release gave its topologies the daemons' login. They go on, also with new workers, beside topologies with their own.
 func TestUpgradeUnderAZooKeeperLogin(t *testing.T) {
-	released, err := testbed.Released()
-	today, err2 := harness.Binary()
-	check(t, err, err2)
+	first := released.Binary(t, released.First)
+	today := testbed.Gust(t)
 	ctx, out := t.Context(), newNotes(t)
-	s := open(t, site.Options{Dir: t.TempDir(), Binary: released, Slots: 3, Supervisors: map[string]string{"one": "localhost"}, More: []string{
+	s := open(t, site.Options{Dir: t.TempDir(), Binary: first, Slots: 3, Supervisors: map[string]string{"one": "localhost"}, More: []string{
 		"storm.zookeeper.auth.scheme: digest", `storm.zookeeper.auth.payload: "daemons:sesame"`,
 		"gust.zookeeper.login.required: true", // which the release ignores
 	}})

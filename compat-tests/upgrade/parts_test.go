@@ -5,7 +5,6 @@
 package upgrade
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -32,14 +31,13 @@ func check(t *testing.T, errs ...error) {
 
 func await(t *testing.T, what string, holds func() (bool, error)) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
-	check(t, testbed.Await(ctx, what, 100*time.Millisecond, holds))
+	testbed.Poll{Limit: limit, Every: 100 * time.Millisecond}.Check(t, what, holds)
 }
 
 // open lays out a site, with a directory in memory for each supervisor's keyed state, and ends it with the test.
 func open(t *testing.T, o site.Options) *site.Site {
 	t.Helper()
+	testbed.Need(t, testbed.Home)
 	o.MoreOf = map[string][]string{}
 	for name := range o.Supervisors {
 		memory, err := os.MkdirTemp("/dev/shm", "gust-upgrade-") //nolint:usetesting // it must be on a tmpfs
@@ -97,6 +95,15 @@ func awaitOutput(t *testing.T, s *site.Site, text string, args ...string) {
 	})
 }
 
+// buildProgram compiles a program in testdata against a source of gust.
+func buildProgram(t *testing.T, source, name string) string {
+	t.Helper()
+	binary, main := filepath.Join(t.TempDir(), name), absolute(t, filepath.Join("testdata", name, "main.go"))
+	// The settings are those of scripts/released, to share its build cache.
+	execute(t, "env", "CGO_ENABLED=0", "go", "build", "-C", source, "-trimpath", "-buildvcs=false", "-ldflags=-w", "-o", binary, main)
+	return binary
+}
+
 // notes is the directory in which the components meet the test.
 type notes string
 
@@ -104,8 +111,9 @@ type notes string
 func newNotes(t *testing.T) notes {
 	t.Helper()
 	root, err := testbed.Root()
-	children, err2 := testbed.Find("GUST_MULTILANG_CHILDREN", filepath.Join("build", "multilang"), "storm.py", "make multilang-children")
-	check(t, err, err2)
+	check(t, err)
+	testbed.Input(root + "/stateapi/python")
+	children := testbed.NeedMultilang(t)
 	dir := t.TempDir()
 	t.Setenv("UPGRADE_OUT", dir)
 	t.Setenv("PYTHONPATH", strings.Join([]string{root + "/compat-tests/upgrade/testdata", root + "/stateapi/python", children}, ":"))

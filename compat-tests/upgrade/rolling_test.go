@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file replaces the daemons of the last release one by one, under running workers.
+// This file replaces the daemons of a release one by one, under running workers.
 
 package upgrade
 
@@ -12,17 +12,21 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-// TestRollingUpgrade has one topology on a Java worker, and one with keyed state on a Go worker of the release. No worker is restarted
-// and nothing is lost. In the end the Go worker is killed, and today's finds the state.
 func TestRollingUpgrade(t *testing.T) {
-	released, err := testbed.Released()
-	today, err2 := harness.Binary()
-	check(t, err, err2)
+	rollFrom(t, testbed.Need(t, testbed.Released))
+}
+
+// rollFrom has one topology on a Java worker, and one with keyed state on a Go worker of the release. No worker is restarted
+// and nothing is lost. In the end the Go worker is killed, and today's finds the state.
+func rollFrom(t *testing.T, released string) {
+	t.Helper()
+	testbed.NeedJava(t)
+	testbed.JVMs(t, 1)
+	today := testbed.Gust(t)
 	ctx, out := t.Context(), newNotes(t)
 	s := open(t, site.Options{Dir: t.TempDir(), Binary: released, Slots: 1, Supervisors: map[string]string{"one": "localhost", "two": "127.0.0.2"}})
 	check(t, s.Start(ctx))

@@ -12,12 +12,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/released"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -63,19 +65,31 @@ func TestStoredReplicaInTheStandbySite(t *testing.T) {
 // eachArchive unpacks each archive into sites of today's build, which are not started yet.
 func eachArchive(t *testing.T, test func(*testing.T, world, manifest)) {
 	t.Helper()
-	today, err := harness.Binary()
-	archives, err2 := filepath.Glob("testdata/*.tar.gz")
-	if check(t, err, err2); len(archives) == 0 {
-		t.Fatal("testdata has no archive")
-	}
-	for _, archive := range archives {
-		t.Run(filepath.Base(archive), func(t *testing.T) {
+	today := testbed.Gust(t)
+	unpackEach(t, released.List(t, "releases"), func(t *testing.T, dir string) {
+		t.Helper()
+		var m manifest
+		text, err := os.ReadFile(filepath.Join(dir, "manifest.json"))
+		check(t, err, json.Unmarshal(text, &m))
+		test(t, newWorld(t, dir, today), m)
+	})
+}
+
+// eachLaterArchive unpacks each archive but that of the first release, which holds only the three sites.
+func eachLaterArchive(t *testing.T, test func(t *testing.T, dir string)) {
+	t.Helper()
+	unpackEach(t, released.List(t, "releases")[1:], test)
+}
+
+// unpackEach runs a test on the archive of each release, and fails if one has none.
+func unpackEach(t *testing.T, releases []string, test func(t *testing.T, dir string)) {
+	t.Helper()
+	for _, release := range releases {
+		version, commit, _ := strings.Cut(release, " ")
+		t.Run(version, func(t *testing.T) {
 			dir := t.TempDir()
-			execute(t, "tar", "-xz", "--no-same-owner", "-f", archive, "-C", dir)
-			var m manifest
-			text, err := os.ReadFile(filepath.Join(dir, "manifest.json"))
-			check(t, err, json.Unmarshal(text, &m))
-			test(t, newWorld(t, dir, today), m)
+			execute(t, "tar", "-xz", "--no-same-owner", "-f", filepath.Join("testdata", commit[:7]+".tar.gz"), "-C", dir)
+			test(t, dir)
 		})
 	}
 }

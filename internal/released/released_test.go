@@ -3,6 +3,7 @@
 package released_test
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -35,13 +36,12 @@ func glob(t *testing.T, pattern string) []string {
 
 func TestReleasedJavaNames(t *testing.T) {
 	t.Parallel()
-	home, err := testbed.Home()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testbed.NeedJava(t)
+	home := testbed.Need(t, testbed.Home)
 	classes := t.TempDir()
 	javac := []string{"javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", home + "/lib-worker/*", "-d", classes}
 	for _, module := range []string{"stateapi", "federation/stream"} {
+		testbed.Input("../../" + module + "/java/src")
 		javac = append(javac, glob(t, "../../"+module+"/java/src/main/java/io/github/guststream/*/*.java")...)
 	}
 	output(t, javac...)
@@ -64,7 +64,11 @@ func TestReleasedJavaNames(t *testing.T) {
 
 func TestReleasedPythonNames(t *testing.T) {
 	t.Parallel()
+	testbed.NeedPython(t)
+	testbed.Input("../../stateapi/python")
+	testbed.Input("../../python/gust")
 	released.Keeps(t, "python-names", output(t, "python3", "-B", "testdata/names.py", "../../stateapi/python"))
+	released.Keeps(t, "python-gust-names", output(t, "python3", "-B", "testdata/names.py", "../../python", "gust", "gust.testing"))
 }
 
 // failures is a test that only counts its failures.
@@ -82,5 +86,15 @@ func TestOnlyRemovalsFail(t *testing.T) {
 	released.Keeps(f, "metrics", append(released.List(t, "metrics")[2:], "a new one"))
 	if f.count != 2 {
 		t.Errorf("%d failures for two removals and an addition", f.count)
+	}
+}
+
+func TestRecordingKeepsEarlierLines(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("GUST_RECORD_RELEASE", dir)
+	released.Keeps(t, "names", []string{"old name", "both"})
+	released.Keeps(t, "names", []string{"both", "new name"})
+	if text, err := os.ReadFile(filepath.Join(dir, "names.txt")); string(text) != "both\nnew name\nold name\n" {
+		t.Errorf("the list is %q, %v", text, err)
 	}
 }

@@ -39,11 +39,12 @@ func (m module) api() *apidiff.Module {
 }
 
 func compare(oldDir, newDir string) error {
-	before, err := load(oldDir)
+	// With NeedDeps, the types come from the source. That is much cheaper than compiling a version that nothing else builds.
+	before, err := load(oldDir, packages.NeedImports|packages.NeedDeps)
 	if err != nil {
 		return err
 	}
-	after, err := load(newDir)
+	after, err := load(newDir, 0)
 	if err != nil {
 		return err
 	}
@@ -58,13 +59,13 @@ func compare(oldDir, newDir string) error {
 		}
 	}
 	if len(breaks) > 0 {
-		return errors.New("these changes break programs that were written for the last release:\n" + strings.Join(breaks, "\n"))
+		return errors.New("these changes break programs that were written for the old version:\n" + strings.Join(breaks, "\n"))
 	}
 	return nil
 }
 
-func load(dir string) (module, error) {
-	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedModule}, "./...")
+func load(dir string, mode packages.LoadMode) (module, error) {
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: mode | packages.NeedName | packages.NeedTypes | packages.NeedModule}, "./...")
 	if err != nil {
 		return module{}, fmt.Errorf("load %s: %w", dir, err)
 	}
