@@ -18,7 +18,7 @@ import (
 // Nimbus is asked, and checks that nothing stays behind.
 func (r rig) badSubmits(ctx context.Context) (record, error) {
 	var rec record
-	out, err := harness.Submit(ctx, r.cluster, harness.Submission{Main: "org.gust.compat.BadSubmits"})
+	out, err := harness.Submit(ctx, r.cluster.Dir, harness.Submission{Main: "org.gust.compat.BadSubmits"})
 	if err != nil {
 		return rec, err
 	}
@@ -43,7 +43,7 @@ func (r rig) badSubmits(ctx context.Context) (record, error) {
 				return rec, err
 			}
 		}
-		out, err := harness.Submit(ctx, r.cluster, sub)
+		out, err := harness.Submit(ctx, r.cluster.Dir, sub)
 		if err == nil {
 			return rec, fmt.Errorf("%s: it was taken:\n%s", name, out)
 		}

@@ -17,6 +17,8 @@ import (
 	"github.com/gust-stream/gust/compat-tests/diffs"
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // limit bounds a scenario; workers of a busy machine take their time.
@@ -26,25 +28,17 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // rig is a running cluster with a client.
 type rig struct {
-	cluster harness.Cluster
+	cluster *site.Site
 	client  *harness.Client
 }
 
 // start brings a cluster up for the length of the test.
-func start(t *testing.T, cluster harness.Cluster, err error) rig {
+func start(t *testing.T, cluster *site.Site) rig {
 	t.Helper()
-	if err != nil {
-		t.Fatalf("prepare cluster: %v", err)
-	}
-	t.Cleanup(func() {
-		if err := cluster.Stop(); err != nil {
-			t.Errorf("stop %s: %v", cluster.Kind(), err)
-		}
-	})
 	if err := cluster.Start(t.Context()); err != nil {
 		t.Fatalf("start %s: %v", cluster.Kind(), err)
 	}
-	client, err := harness.NewClient(cluster)
+	client, err := harness.NewClient(cluster.Dir)
 	if err != nil {
 		t.Fatalf("start client: %v", err)
 	}
@@ -64,7 +58,7 @@ func start(t *testing.T, cluster harness.Cluster, err error) rig {
 func (r rig) idle(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	return harness.Await(ctx, r.cluster.Kind()+" to have all slots free", func() (bool, error) {
+	return testbed.Await(ctx, r.cluster.Kind()+" to have all slots free", 50*time.Millisecond, func() (bool, error) {
 		var cluster struct {
 			Supervisors []struct {
 				Slots int `json:"slots"`
@@ -74,17 +68,19 @@ func (r rig) idle(ctx context.Context) error {
 		if err := r.client.Get(ctx, &cluster, "cluster"); err != nil {
 			return false, err
 		}
-		pids, err := r.cluster.Workers()
+		pids, err := r.cluster.JavaWorkers()
 		if err != nil {
 			return false, err
 		}
 		return len(pids) == 0 && len(cluster.Supervisors) == 1 &&
-			cluster.Supervisors[0].Slots == harness.Slots && cluster.Supervisors[0].Used == 0, nil
+			cluster.Supervisors[0].Slots == r.cluster.Slots && cluster.Supervisors[0].Used == 0, nil
 	})
 }
 
 // TestCompat runs every scenario on gust, on stock, or on both, as GUST_COMPAT says.
 func TestCompat(t *testing.T) {
+	testbed.NeedPython(t)
+	testbed.NeedProgram(t, "node", "make setup")
 	mode := os.Getenv("GUST_COMPAT")
 	var stock, gust rig
 	switch mode {
@@ -93,12 +89,12 @@ func TestCompat(t *testing.T) {
 		t.Fatalf("GUST_COMPAT is %q: not record, live or empty", mode)
 	}
 	if mode != "" {
-		cluster, err := harness.NewStock(t.TempDir())
-		stock = start(t, cluster, err)
+		cluster := site.NewStock(t)
+		stock = start(t, cluster)
 	}
 	if mode != "record" {
-		cluster, err := harness.NewGust(t.TempDir())
-		gust = start(t, cluster, err)
+		cluster := site.NewDev(t)
+		gust = start(t, cluster)
 	}
 	run := func(name string, ask func(context.Context, rig) (record, error)) {
 		t.Run(name, func(t *testing.T) {
@@ -136,13 +132,13 @@ func TestCompat(t *testing.T) {
 // topology submits a scenario's topology, waits for its results, asks the
 // cluster about it and takes it away again.
 func (r rig) topology(ctx context.Context, s scenario) (record, error) {
-	out := filepath.Join(r.cluster.Settings().Dir, "results", s.name)
-	_, err := harness.Submit(ctx, r.cluster, harness.Submission{Main: "org.gust.compat." + s.main, Args: []string{s.name, out}})
+	out := filepath.Join(r.cluster.Dir, "results", s.name)
+	_, err := harness.Submit(ctx, r.cluster.Dir, harness.Submission{Main: "org.gust.compat." + s.main, Args: []string{s.name, out}})
 	if err != nil {
 		return record{}, err
 	}
 	var book ledger.Book
-	err = harness.Await(ctx, "results of "+s.name, func() (bool, error) {
+	err = testbed.Await(ctx, "results of "+s.name, 50*time.Millisecond, func() (bool, error) {
 		var err error
 		book, err = ledger.Read(out)
 		return err == nil && s.done(book), err
@@ -176,7 +172,7 @@ func (r rig) topology(ctx context.Context, s scenario) (record, error) {
 
 // explain adds the ends of the worker logs to an error.
 func (r rig) explain(err error) error {
-	logs, globErr := filepath.Glob(filepath.Join(r.cluster.Settings().Dir, "*", "workers-artifacts", "*", "*", "worker.log*"))
+	logs, globErr := filepath.Glob(filepath.Join(r.cluster.Dir, "*", "workers-artifacts", "*", "*", "worker.log*"))
 	if globErr != nil {
 		return err
 	}

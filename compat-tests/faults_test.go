@@ -13,18 +13,22 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"time"
 
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestFaults kills what runs a word count, in the middle of it. Whatever is
 // killed, every row must be acked and every word of it counted at least once.
 func TestFaults(t *testing.T) {
-	cluster, err := harness.NewGust(t.TempDir())
-	gust := start(t, cluster, err)
+	site.Need(t, testbed.JVMBudget)
+	cluster := site.NewDev(t)
+	gust := start(t, cluster)
 	for _, fault := range []struct {
 		name string
 		// keeps says that workers must outlive the fault under their own pid.
@@ -33,28 +37,28 @@ func TestFaults(t *testing.T) {
 	}{
 		{"Worker", false, func(_ context.Context, _ rig, workers []int) error { return killAll(workers) }},
 		{"Daemon", true, func(ctx context.Context, r rig, _ []int) error {
-			if err := r.cluster.Kill(harness.Nimbus); err != nil {
+			if err := r.cluster.Kill(site.Dev); err != nil {
 				return err
 			}
-			return r.cluster.Restart(ctx, harness.Nimbus)
+			return r.cluster.StartDaemon(ctx, site.Dev)
 		}},
 		{"All", false, func(ctx context.Context, r rig, workers []int) error {
-			if err := r.cluster.Kill(harness.Nimbus); err != nil {
+			if err := r.cluster.Kill(site.Dev); err != nil {
 				return err
 			}
 			if err := killAll(workers); err != nil {
 				return err
 			}
-			return r.cluster.Restart(ctx, harness.Nimbus)
+			return r.cluster.StartDaemon(ctx, site.Dev)
 		}},
 	} {
 		t.Run(fault.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			defer cancel()
 			name := "fault-" + fault.name
-			out := filepath.Join(gust.cluster.Settings().Dir, "results", name)
+			out := filepath.Join(gust.cluster.Dir, "results", name)
 			// 250 rows a task, 20 ms apart: the fault comes long before the end.
-			_, err := harness.Submit(ctx, gust.cluster, harness.Submission{
+			_, err := harness.Submit(ctx, gust.cluster.Dir, harness.Submission{
 				Main: "org.gust.compat.WordCount", Args: []string{name, out, "compat.pause.ms=20"},
 			})
 			if err != nil {
@@ -66,20 +70,20 @@ func TestFaults(t *testing.T) {
 					return ledger.Distinct(book.Verb("sentences", "acked"), 0) >= rows, err
 				}
 			}
-			if err := harness.Await(ctx, "some acks", acks(20)); err != nil {
+			if err := testbed.Await(ctx, "some acks", 50*time.Millisecond, acks(20)); err != nil {
 				t.Fatal(gust.explain(err))
 			}
-			before, err := gust.cluster.Workers()
+			before, err := gust.cluster.JavaWorkers()
 			if err != nil || len(before) == 0 {
 				t.Fatalf("workers %v, %v", before, err)
 			}
 			if err := fault.strike(ctx, gust, before); err != nil {
 				t.Fatal(err)
 			}
-			if err := harness.Await(ctx, "all acks", acks(500)); err != nil {
+			if err := testbed.Await(ctx, "all acks", 50*time.Millisecond, acks(500)); err != nil {
 				t.Fatal(gust.explain(err))
 			}
-			after, err := gust.cluster.Workers()
+			after, err := gust.cluster.JavaWorkers()
 			if err != nil {
 				t.Fatal(err)
 			}

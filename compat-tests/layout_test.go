@@ -13,7 +13,7 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 )
 
 func TestLayoutReadsBackAndBreaksLongValues(t *testing.T) {
@@ -50,7 +50,7 @@ func TestNormalizeHidesOnlyWhatDiffersBetweenRuns(t *testing.T) {
 		"topology.users": []any{me.Username, "other"}, "nimbus.thrift.port": 4001.0, "drpc.port": 3772.0,
 		"topology.workers": 4001.0, "supervisor.slots.ports": []any{1.0, 2.0}, "null": nil,
 	}
-	if err := normalize(conf, harness.Settings{Dir: "/tmp/x", Nimbus: 4001}, "fs-1-1700000000"); err != nil {
+	if err := normalize(conf, &site.Site{Options: site.Options{Dir: "/tmp/x"}, NimbusPort: 4001}, "fs-1-1700000000"); err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]any{

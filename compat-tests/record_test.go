@@ -22,6 +22,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/diffs"
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 )
 
 // record is all of a scenario that must be the same on stock and on gust.
@@ -75,7 +76,7 @@ func placement(executors []executor) [][]string {
 }
 
 // observe asks a cluster for what it knows of a running topology.
-func observe(ctx context.Context, cluster harness.Cluster, client *harness.Client, id string) (record, error) {
+func observe(ctx context.Context, cluster *site.Site, client *harness.Client, id string) (record, error) {
 	var rec record
 	var info struct {
 		Version   string                     `json:"version"`
@@ -102,7 +103,7 @@ func observe(ctx context.Context, cluster harness.Cluster, client *harness.Clien
 	}
 	rec.Storm = info.Version
 	rec.Workers = placement(info.Executors)
-	if err := normalize(rec.Conf, cluster.Settings(), id); err != nil {
+	if err := normalize(rec.Conf, cluster, id); err != nil {
 		return rec, err
 	}
 	return rec, nil
@@ -110,10 +111,14 @@ func observe(ctx context.Context, cluster harness.Cluster, client *harness.Clien
 
 // normalize replaces what differs from one run to the next by a word that says
 // what stood there.
-func normalize(conf map[string]any, s harness.Settings, id string) error {
+func normalize(conf map[string]any, s *site.Site, id string) error {
 	me, err := user.Current()
 	if err != nil {
 		return fmt.Errorf("who am I: %w", err)
+	}
+	ports := map[string]int{"nimbus": s.NimbusPort, "zookeeper": s.ZooKeeperPort}
+	for name := range s.Supervisors {
+		ports["supervisor"] = s.SupervisorPort(name)
 	}
 	for key, value := range conf {
 		switch text := value.(type) {
@@ -131,9 +136,7 @@ func normalize(conf map[string]any, s harness.Settings, id string) error {
 				}
 			}
 		case float64:
-			for name, port := range map[string]int{
-				"nimbus": s.Nimbus, "supervisor": s.Supervisor, "zookeeper": s.ZooKeeper,
-			} {
+			for name, port := range ports {
 				if text == float64(port) && strings.HasSuffix(key, ".port") {
 					conf[key] = "<" + name + " port>"
 				}

@@ -20,8 +20,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/dataflow/rig"
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/segment"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -41,7 +41,7 @@ func start(t *testing.T, more []string, supervisors ...string) cluster {
 // command returns "gust state" with arguments.
 func (c cluster) command(args ...string) *exec.Cmd {
 	c.t.Helper()
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	c.Must(err)
 	cmd := exec.CommandContext(c.t.Context(), gust, append([]string{"state"}, args...)...)
 	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(c.Dir, "conf"))

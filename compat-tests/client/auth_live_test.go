@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/certtest"
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
@@ -42,6 +43,7 @@ func writeFile(t *testing.T, name, text string) string {
 // withEachTransport runs a test with digest and with Kerberos.
 func withEachTransport(t *testing.T, test func(*testing.T, secured)) {
 	t.Helper()
+	site.Need(t, testbed.JVMBudget)
 	entries := func(t *testing.T, class, jaas string) []string {
 		t.Helper()
 		return []string{"storm.thrift.transport: org.apache.storm.security.auth." + class, "java.security.auth.login.config: " + writeFile(t, "jaas.conf", jaas)}
@@ -75,20 +77,7 @@ func withEachTransport(t *testing.T, test func(*testing.T, secured)) {
 // operator runs commands with a cluster's storm.yaml.
 type operator struct {
 	*testing.T
-	cluster harness.Cluster
-}
-
-func operatorOf(t *testing.T, cluster harness.Cluster, err error) operator {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := cluster.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	return operator{t, cluster}
+	cluster *site.Site
 }
 
 func (o operator) must(err error) {
@@ -103,7 +92,7 @@ func (o operator) storm(succeeds bool, want string, args ...string) {
 	o.Helper()
 	ctx, cancel := context.WithTimeout(o.Context(), limit)
 	defer cancel()
-	said, err := storm(ctx, o.T, append(args, "--config", filepath.Join(o.cluster.Settings().Conf(), "storm.yaml"))...)
+	said, err := storm(ctx, o.T, append(args, "--config", filepath.Join(o.cluster.ClientConf(), "storm.yaml"))...)
 	if (err == nil) != succeeds || !strings.Contains(said, want) {
 		o.Fatalf("storm %v: %v; want %q in:\n%s", args, err, want, said)
 	}
@@ -114,14 +103,14 @@ func (o operator) logs(text string) {
 	o.Helper()
 	ctx, cancel := context.WithTimeout(o.Context(), limit)
 	defer cancel()
-	if err := harness.Await(ctx, text, func() (bool, error) { return strings.Contains(o.logged(), text), nil }); err != nil {
+	if err := testbed.Await(ctx, text, 50*time.Millisecond, func() (bool, error) { return strings.Contains(o.logged(), text), nil }); err != nil {
 		o.Fatalf("%v\n%s", err, o.logged())
 	}
 }
 
 func (o operator) logged() string {
 	var all strings.Builder
-	o.must(filepath.WalkDir(o.cluster.Settings().Dir, func(path string, _ os.DirEntry, _ error) error {
+	o.must(filepath.WalkDir(o.cluster.Dir, func(path string, _ os.DirEntry, _ error) error {
 		if strings.HasSuffix(path, ".log") || strings.HasSuffix(path, ".out") {
 			text, _ := os.ReadFile(path) // it may have been removed
 			all.Write(text)
@@ -135,8 +124,8 @@ func (o operator) logged() string {
 func TestJavaLogsInToGust(t *testing.T) {
 	withEachTransport(t, func(t *testing.T, s secured) {
 		t.Helper()
-		cluster, err := harness.NewGust(t.TempDir(), s.yaml...)
-		o := operatorOf(t, cluster, err)
+		cluster := site.NewDev(t, s.yaml...)
+		o := operator{t, cluster}
 		o.must(cluster.Start(t.Context()))
 		jar, err := harness.Jar()
 		o.must(err)
@@ -165,11 +154,10 @@ func TestGustLogsInToStock(t *testing.T) {
 		if conf := os.Getenv("KRB5_CONFIG"); conf != "" {
 			t.Setenv("JAVA_TOOL_OPTIONS", "-Djava.security.krb5.conf="+conf)
 		}
-		cluster, err := harness.NewStock(t.TempDir(), s.yaml...)
-		o := operatorOf(t, cluster, err)
-		o.must(cluster.WriteConf())
-		o.must(cluster.Restart(t.Context(), harness.ZooKeeper))
-		o.must(cluster.Restart(t.Context(), harness.Nimbus))
+		cluster := site.NewStock(t, s.yaml...)
+		o := operator{t, cluster}
+		o.must(cluster.StartDaemon(t.Context(), site.ZooKeeper))
+		o.must(cluster.StartDaemon(t.Context(), site.Nimbus))
 		o.logs("gained leadership")
 		o.storm(true, "No topologies running", "list")
 		o.storm(true, "No topologies running", "list", "-c", "storm.doAsUser=bob")
@@ -179,6 +167,7 @@ func TestGustLogsInToStock(t *testing.T) {
 
 // TestClusterWithOnlyTLS runs a Go worker on a cluster whose Nimbus and supervisor accept nothing but certificates.
 func TestClusterWithOnlyTLS(t *testing.T) {
+	site.Need(t, testbed.JVMBudget)
 	ca := certtest.New(t)
 	yaml := []string{
 		fmt.Sprint("nimbus.thrift.tls.port: ", testbed.Port(t)), "nimbus.thrift.tls.server.only: true", "topology.worker.nimbus.thrift.client.use.tls: true",
@@ -191,17 +180,17 @@ func TestClusterWithOnlyTLS(t *testing.T) {
 			yaml = append(yaml, keys+".keystore.path: "+ca.Issue(t, side, time.Hour), keys+".truststore.path: "+ca.Trust)
 		}
 	}
-	cluster, err := harness.NewGust(t.TempDir(), yaml...)
-	o := operatorOf(t, cluster, err)
+	cluster := site.NewDev(t, yaml...)
+	o := operator{t, cluster}
 	o.must(cluster.Start(t.Context()))
-	if conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", fmt.Sprint("localhost:", cluster.Settings().Nimbus)); err == nil {
+	if conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", fmt.Sprint("localhost:", cluster.NimbusPort)); err == nil {
 		t.Errorf("the non-TLS port is open (%v)", conn.Close())
 	}
-	binary, err := harness.Binary()
+	binary, err := testbed.Binary()
 	o.must(err)
 	words := writeFile(t, "words.yaml", "name: words\nspouts:\n  - {id: words, command: sleep 600, fields: [word]}\n")
 	submit, err := testbed.Start(testbed.Command{Name: "submit", Log: filepath.Join(t.TempDir(), "submit.out"), Argv: []string{
-		binary, "submit", words, "--config", filepath.Join(cluster.Settings().Conf(), "storm.yaml"),
+		binary, "submit", words, "--config", filepath.Join(cluster.ClientConf(), "storm.yaml"),
 	}})
 	o.must(err)
 	if status, err := submit.Wait(t.Context()); status != 0 || err != nil {

@@ -22,11 +22,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // limit bounds what a test waits for; workers of a busy machine take their time.
@@ -103,86 +104,10 @@ func steps(dir string) []step {
 	}
 }
 
-// TestCommands compares what Storm's commands print on gust with what they print on stock.
-func TestCommands(t *testing.T) {
-	mode := os.Getenv("GUST_COMPAT")
-	path := filepath.Join("testdata", harness.Version+".txt")
-	var want string
-	switch mode {
-	case "":
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want = string(text)
-	case "live", "record":
-		cluster, err := harness.NewStock(t.TempDir())
-		want = operate(t, cluster, err)
-	default:
-		t.Fatalf("GUST_COMPAT is %q: not record, live or empty", mode)
-	}
-	if mode == "record" {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	// Where Storm says "Internal error", gust names the cause.
-	want = strings.NewReplacer(
-		"Internal error processing updateBlobReplication", `change the replication of blob "one": every Nimbus holds one replica`,
-		"Internal error processing activate", "No transition for event: ACTIVATE, status: KILLED storm-id: python-<id>",
-	).Replace(want)
-	cluster, err := harness.NewGust(t.TempDir())
-	if diff := cmp.Diff(want, operate(t, cluster, err)); diff != "" {
-		t.Errorf("(-stock +gust):\n%s", diff)
-	}
-}
-
-// operate plays the session on a cluster and gives its transcript.
-func operate(t *testing.T, cluster harness.Cluster, err error) string {
-	t.Helper()
-	if err != nil {
-		t.Fatalf("prepare cluster: %v", err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
-	defer func() {
-		if err := cluster.Stop(); err != nil {
-			t.Errorf("stop %s: %v", cluster.Kind(), err)
-		}
-	}()
-	if err := cluster.Start(ctx); err != nil {
-		t.Fatalf("start %s: %v", cluster.Kind(), err)
-	}
-	work := t.TempDir()
-	for name, main := range map[string]string{"words": "WordCount", "python": "PythonWordCount"} {
-		if err := submit(ctx, cluster, main, name, filepath.Join(work, name)); err != nil {
-			t.Fatalf("%s: %v", cluster.Kind(), err)
-		}
-	}
-	for _, name := range []string{"one", "two"} {
-		if err := os.WriteFile(filepath.Join(work, name), []byte("this is "+name+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	on, err := openSession(ctx, t, cluster)
-	if err != nil {
-		t.Fatal(err)
-	}
-	transcript, err := on.play(steps(work))
-	if err := on.close(); err != nil {
-		t.Errorf("end of the session: %v", err)
-	}
-	if err != nil {
-		t.Fatalf("%s: %v\n%s", cluster.Kind(), err, transcript)
-	}
-	return strings.ReplaceAll(transcript, work, "<dir>")
-}
-
 // submit submits a topology that takes minutes and waits for its first ack. All of it runs on Java, as with stock: what differs where it
 // does not is known by diffs.
-func submit(ctx context.Context, cluster harness.Cluster, main, name, out string) error {
-	_, err := harness.Submit(ctx, cluster, harness.Submission{
+func submit(ctx context.Context, cluster *site.Site, main, name, out string) error {
+	_, err := harness.Submit(ctx, cluster.Dir, harness.Submission{
 		Main: "org.gust.compat." + main,
 		Args: []string{name, out, "compat.rows=60000", "compat.pause.ms=5", "gust.topology.worker.engine=java"},
 	})
@@ -193,7 +118,7 @@ func submit(ctx context.Context, cluster harness.Cluster, main, name, out string
 }
 
 func awaitAck(ctx context.Context, out string) error {
-	return harness.Await(ctx, "an ack", func() (bool, error) {
+	return testbed.Await(ctx, "an ack", 50*time.Millisecond, func() (bool, error) {
 		book, err := ledger.Read(out)
 		return len(book.Verb("sentences", "acked")) > 0, err
 	})
@@ -210,14 +135,14 @@ type session struct {
 }
 
 // openSession starts it over a storm.yaml that says where Nimbus is and nothing else.
-func openSession(ctx context.Context, t *testing.T, cluster harness.Cluster) (*session, error) {
+func openSession(ctx context.Context, t *testing.T, cluster *site.Site) (*session, error) {
 	t.Helper()
-	home, err := harness.StockHome()
+	home, err := testbed.Stock()
 	if err != nil {
 		return nil, err
 	}
 	conf, classes := t.TempDir(), t.TempDir()
-	yaml := fmt.Sprintf("nimbus.seeds: [\"localhost\"]\nnimbus.thrift.port: %d\n", cluster.Settings().Nimbus)
+	yaml := fmt.Sprintf("nimbus.seeds: [\"localhost\"]\nnimbus.thrift.port: %d\n", cluster.NimbusPort)
 	if err := os.WriteFile(filepath.Join(conf, "storm.yaml"), []byte(yaml), 0o644); err != nil {
 		return nil, err
 	}
@@ -228,7 +153,7 @@ func openSession(ctx context.Context, t *testing.T, cluster harness.Cluster) (*s
 	if err != nil {
 		return nil, err
 	}
-	s := &session{ctx: ctx, user: me.Username, local: cluster.Settings().Local()}
+	s := &session{ctx: ctx, user: me.Username, local: cluster.LocalDir(site.Nimbus)}
 	s.cmd = exec.CommandContext(ctx, "java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dstorm.home="+home,
 		"-Dlog4j.configurationFile="+filepath.Join("java", "log4j2.xml"),
 		"-cp", strings.Join([]string{filepath.Join(home, "lib", "*"), conf, classes}, ":"), "Commands")
@@ -289,7 +214,7 @@ func (s *session) play(steps []step) (string, error) {
 
 // status waits until a topology has a status, "" for being gone.
 func (s *session) status(topology, want string) error {
-	return harness.Await(s.ctx, topology+" to be "+want, func() (bool, error) {
+	return testbed.Await(s.ctx, topology+" to be "+want, 50*time.Millisecond, func() (bool, error) {
 		list, err := s.say([]string{"ListTopologies"})
 		if err != nil {
 			return false, err
@@ -326,7 +251,7 @@ func (s *session) harm() error {
 	if children == 0 {
 		return fmt.Errorf("no Python child among %v", pids)
 	}
-	return harness.Await(s.ctx, "the error of a child", func() (bool, error) {
+	return testbed.Await(s.ctx, "the error of a child", 50*time.Millisecond, func() (bool, error) {
 		said, err := s.say([]string{"GetErrors", "python"})
 		return strings.Contains(said, `"split"`), err
 	})

@@ -19,23 +19,25 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestDemo watches until words are counted, and presses Ctrl-C.
 func TestDemo(t *testing.T) {
-	binary, noBinary := harness.Binary()
+	site.Need(t, 2)
+	binary, noBinary := testbed.Binary()
 	jar, noJar := harness.Jar()
-	home, noHome := harness.Home()
-	cluster, noPorts := harness.NewGust(t.TempDir())
-	if err := errors.Join(noBinary, noJar, noHome, noPorts); err != nil {
+	home, noHome := testbed.Home()
+	if err := errors.Join(noBinary, noJar, noHome); err != nil {
 		t.Fatal(err)
 	}
-	ports, tmp := cluster.Settings(), t.TempDir()
+	tmp := t.TempDir()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, "demo", "--jar", jar, "--main", "org.gust.compat.Demo", "--seconds", "3600", "--storm-home", home,
-		"-c", fmt.Sprint("nimbus.thrift.port=", ports.Nimbus), "-c", fmt.Sprint("storm.zookeeper.port=", ports.ZooKeeper),
-		"-c", fmt.Sprint("supervisor.thrift.port=", ports.Supervisor), "-c", fmt.Sprint("supervisor.slots.ports=", ports.Slots[:1]))
+		"-c", fmt.Sprint("nimbus.thrift.port=", testbed.Port(t)), "-c", fmt.Sprint("storm.zookeeper.port=", testbed.Port(t)),
+		"-c", fmt.Sprint("supervisor.thrift.port=", testbed.Port(t)), "-c", fmt.Sprint("supervisor.slots.ports=", []int{testbed.Port(t)}))
 	mark := "TMPDIR=" + tmp // all that the demo starts inherits it
 	cmd.Env, cmd.Stderr = append(os.Environ(), mark), t.Output()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}

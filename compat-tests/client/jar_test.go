@@ -2,6 +2,8 @@
 
 // This file tests gust's own storm jar.
 
+//testrun:divide
+
 package client
 
 import (
@@ -16,40 +18,33 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/compat-tests/versions/facts"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestJar submits by storm jar with all its options: a file in place of storm.yaml, a value over it, and a further JAR, which
 // must be on the worker's class path.
 func TestJar(t *testing.T) {
+	site.Need(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	cluster, err := harness.NewGust(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := cluster.Stop(); err != nil {
-			t.Errorf("stop gust: %v", err)
-		}
-	})
+	cluster := site.NewDev(t)
 	if err := cluster.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	jar, err := harness.Jar()
-	if err != nil {
-		t.Fatal(err)
-	}
+	jar := testbed.Need(t, harness.Jar)
 	hook, err := facts.Compile(ctx, dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	// The file has the ports; the value on the line must win over the one in it.
 	conf := filepath.Join(dir, "other.yaml")
-	text := fmt.Sprintf("nimbus.seeds: [\"localhost\"]\nnimbus.thrift.port: %d\ntopology.workers: 3\n", cluster.Settings().Nimbus)
+	text := fmt.Sprintf("nimbus.seeds: [\"localhost\"]\nnimbus.thrift.port: %d\ntopology.workers: 3\n", cluster.NimbusPort)
 	if err := os.WriteFile(conf, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -70,8 +65,8 @@ func TestJar(t *testing.T) {
 	}
 
 	var pids []int
-	err = harness.Await(ctx, "facts of both workers", func() (bool, error) {
-		if pids, err = cluster.Workers(); err != nil {
+	err = testbed.Await(ctx, "facts of both workers", 50*time.Millisecond, func() (bool, error) {
+		if pids, err = cluster.JavaWorkers(); err != nil {
 			return false, err
 		}
 		for _, pid := range pids {
@@ -102,10 +97,8 @@ func TestJar(t *testing.T) {
 // TestJarRefuses checks what storm jar says about lines that cannot work.
 func TestJarRefuses(t *testing.T) {
 	t.Parallel()
-	jar, err := harness.Jar()
-	if err != nil {
-		t.Fatal(err)
-	}
+	site.Need(t, 1)
+	jar := testbed.Need(t, harness.Jar)
 	for _, c := range []struct {
 		name string
 		args []string
@@ -161,14 +154,8 @@ func marked(t *testing.T, dir string) string {
 // storm runs gust under the name of Storm's own script, with the Storm home of the harness.
 func storm(ctx context.Context, t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	binary, err := harness.Binary()
-	if err != nil {
-		t.Fatal(err)
-	}
-	home, err := harness.Home()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := testbed.Gust(t)
+	home := testbed.Need(t, testbed.Home)
 	cmd := exec.CommandContext(ctx, binary, args...)
 	cmd.Args[0] = "storm"
 	cmd.Env = append(os.Environ(), "STORM_HOME="+home, "STORM_CONF_DIR=", "STORM_JAR_JVM_OPTS=-Xmx128m")

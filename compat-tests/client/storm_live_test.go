@@ -17,28 +17,21 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestStormOnStock runs gust's storm command against Apache Storm's Nimbus, supervisor and ZooKeeper.
 func TestStormOnStock(t *testing.T) {
+	testbed.Need(t, testbed.Stock)
+	site.Need(t, testbed.JVMBudget)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
 	defer cancel()
-	cluster, err := harness.NewStock(t.TempDir(), "executor.metrics.frequency.secs: 1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := cluster.Stop(); err != nil {
-			t.Errorf("stop stock: %v", err)
-		}
-	})
+	cluster := site.NewStock(t, "executor.metrics.frequency.secs: 1")
 	if err := cluster.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
-	jar, err := harness.Jar()
-	if err != nil {
-		t.Fatal(err)
-	}
+	jar := testbed.Need(t, harness.Jar)
 	dir := t.TempDir()
 	file, out := filepath.Join(dir, "blob"), filepath.Join(dir, "out")
 	if err := os.WriteFile(file, []byte(strings.Repeat("line\n", 100_000)), 0o644); err != nil {
@@ -46,7 +39,7 @@ func TestStormOnStock(t *testing.T) {
 	}
 	expect := func(succeeds bool, pattern string, args ...string) {
 		t.Helper()
-		said, err := storm(ctx, t, append([]string{"--config", cluster.Settings().Conf()}, args...)...)
+		said, err := storm(ctx, t, append([]string{"--config", cluster.ClientConf()}, args...)...)
 		if (err == nil) != succeeds || !regexp.MustCompile(pattern).MatchString(said) {
 			t.Fatalf("storm %q: %v; want a match of %s in:\n%.3000s", args, err, pattern, said)
 		}
@@ -61,7 +54,7 @@ func TestStormOnStock(t *testing.T) {
 	expect(true, "Current replication factor 1", "blobstore", "replication", "--read", "one")
 	expect(true, "deleted one", "blobstore", "delete", "one")
 	expect(false, `blob "one" does not exist`, "blobstore", "cat", "one")
-	expect(true, fmt.Sprintf(`^localhost %d /.*\.jar\n$`, cluster.Settings().Nimbus), "shell", dir, "echo")
+	expect(true, fmt.Sprintf(`^localhost %d /.*\.jar\n$`, cluster.NimbusPort), "shell", dir, "echo")
 
 	// commons-text depends on commons-lang3, and commons-csv on commons-io and commons-codec.
 	expect(true, "", "jar", jar, "org.gust.compat.WordCount", "words", out, "compat.rows=60000", "compat.pause.ms=5", "-c", "topology.workers=1",
@@ -81,16 +74,12 @@ func TestStormOnStock(t *testing.T) {
 
 // TestLocal runs a topology in Storm's LocalCluster.
 func TestLocal(t *testing.T) {
+	testbed.Need(t, testbed.Stock)
+	site.Need(t, testbed.JVMBudget)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	home, err := harness.StockHome()
-	if err != nil {
-		t.Fatal(err)
-	}
-	jar, err := harness.Jar()
-	if err != nil {
-		t.Fatal(err)
-	}
+	home := testbed.Need(t, testbed.Stock)
+	jar := testbed.Need(t, harness.Jar)
 	dir := t.TempDir()
 	out := filepath.Join(dir, "out")
 	said, err := storm(ctx, t, "local", jar, "org.gust.compat.WordCount", "words", out, "--local-ttl", "20", "--storm-home", home, "-c", "storm.log.dir="+dir)

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -23,6 +24,8 @@ const password = "sesame"
 
 // TestTLS does what storm list and storm jar do, over TLS alone, with key stores of both of Java's kinds.
 func TestTLS(t *testing.T) {
+	testbed.Need(t, testbed.Stock)
+	site.Need(t, testbed.JVMBudget)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	dir := t.TempDir()
@@ -32,25 +35,14 @@ func TestTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cluster, err := harness.NewGust(filepath.Join(dir, "cluster"),
+	cluster := site.NewDev(t,
 		fmt.Sprintf("nimbus.thrift.tls.port: %d", ports[0]),
 		"nimbus.thrift.tls.server.keystore.path: "+nimbus, "nimbus.thrift.tls.server.keystore.password: "+password,
 		"nimbus.thrift.tls.server.truststore.path: "+nimbusTrust, "nimbus.thrift.tls.server.truststore.password: "+password)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := cluster.Stop(); err != nil {
-			t.Errorf("stop gust: %v", err)
-		}
-	})
 	if err := cluster.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
-	stock, err := harness.StockHome()
-	if err != nil {
-		t.Fatal(err)
-	}
+	stock := testbed.Need(t, testbed.Stock)
 	commands := filepath.Join(stock, "lib", "storm-core-"+harness.Version+".jar")
 	conf := func(keys string) map[string]string {
 		return map[string]string{
@@ -68,7 +60,7 @@ func TestTLS(t *testing.T) {
 		if strings.HasPrefix(main, "org.apache.storm.command.") {
 			path = commands
 		}
-		return harness.Submit(ctx, cluster, harness.Submission{Main: main, Args: args, Path: path, Conf: conf(keys)})
+		return harness.Submit(ctx, cluster.Dir, harness.Submission{Main: main, Args: args, Path: path, Conf: conf(keys)})
 	}
 	if said, err := run(user, "org.apache.storm.command.ListTopologies"); err != nil || !strings.Contains(said, "No topologies running") {
 		t.Fatalf("list: %v\n%s", err, said)
@@ -84,7 +76,7 @@ func TestTLS(t *testing.T) {
 		t.Errorf("list: %v\n%s", err, said)
 	}
 	// gust's own commands do the same.
-	ours := []string{"--config", filepath.Join(cluster.Settings().Conf(), "storm.yaml")}
+	ours := []string{"--config", filepath.Join(cluster.ClientConf(), "storm.yaml")}
 	for key, value := range conf(user) {
 		ours = append(ours, "-c", key+"="+value)
 	}

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // Tests that ask Storm's ConfigValidation, Utils and ConfigUtils, and gust, the same.
 
 package config_test

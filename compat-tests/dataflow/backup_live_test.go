@@ -15,13 +15,13 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/dataflow/rig"
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/statebackup"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func (j *job) state(args ...string) {
 	j.t.Helper()
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	j.Must(err)
 	cmd := exec.CommandContext(j.t.Context(), gust, append([]string{"state"}, args...)...)
 	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(j.Dir, "conf"))

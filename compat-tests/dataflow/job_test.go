@@ -2,6 +2,8 @@
 
 // This file has the dataflow under test, with its source and its sink.
 
+//testrun:divide
+
 package dataflow
 
 import (

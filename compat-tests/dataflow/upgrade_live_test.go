@@ -14,7 +14,7 @@ import (
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/dataflow/rig"
 	"github.com/gust-stream/gust/compat-tests/site"
-	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/released"
 )
 
 // awaitLabel waits until some supervisor reports that an operator has a checkpoint, or until none does.
@@ -61,20 +61,14 @@ func TestUpgrade(t *testing.T) {
 }
 
 func TestClustersWithoutDataflowsRefuse(t *testing.T) {
-	released, err := testbed.Released()
-	if err != nil {
-		t.Fatal(err)
-	}
+	oldest := released.Binary(t, released.First)
 	for want, o := range map[string]site.Options{
-		"a release of gust that has no dataflows": {Binary: released},
+		"a release of gust that has no dataflows": {Binary: oldest},
 		"this cluster runs Apache Storm":          {Stock: map[string]bool{site.Nimbus: true}},
 	} {
 		t.Run(want, func(t *testing.T) {
 			o.Dir = t.TempDir()
-			s, err := site.New(o)
-			if err != nil {
-				t.Fatal(err)
-			}
+			s := site.Prepare(t, o)
 			t.Cleanup(func() { _ = s.Stop() }) // it has no workers
 			if err := s.Start(t.Context()); err != nil {
 				t.Fatal(err)

@@ -16,7 +16,9 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/doctor"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func must(t *testing.T, errs ...error) {
@@ -27,13 +29,12 @@ func must(t *testing.T, errs ...error) {
 }
 
 // start runs a cluster with topologies; each is a main class, a name and entries of its conf.
-func start(t *testing.T, cluster harness.Cluster, topologies ...[]string) {
+func start(t *testing.T, cluster *site.Site, topologies ...[]string) {
 	t.Helper()
-	t.Cleanup(func() { must(t, cluster.Stop()) })
 	must(t, cluster.Start(t.Context()))
 	for _, args := range topologies {
-		_, err := harness.Submit(t.Context(), cluster, harness.Submission{
-			Main: "org.gust.compat." + args[0], Args: append([]string{args[1], filepath.Join(cluster.Settings().Dir, "out")}, args[2:]...),
+		_, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{
+			Main: "org.gust.compat." + args[0], Args: append([]string{args[1], filepath.Join(cluster.Dir, "out")}, args[2:]...),
 		})
 		must(t, err)
 	}
@@ -44,12 +45,12 @@ type report struct {
 	status int
 }
 
-func examine(t *testing.T, cluster harness.Cluster) (r report) {
+func examine(t *testing.T, cluster *site.Site) (r report) {
 	t.Helper()
-	binary, noBinary := harness.Binary()
-	home, noHome := harness.Home()
+	binary, noBinary := testbed.Binary()
+	home, noHome := testbed.Home()
 	must(t, noBinary, noHome)
-	cmd := exec.CommandContext(t.Context(), binary, "doctor", filepath.Join(cluster.Settings().Conf(), "storm.yaml"),
+	cmd := exec.CommandContext(t.Context(), binary, "doctor", filepath.Join(cluster.ClientConf(), "storm.yaml"),
 		"--daemons", "nimbus,supervisor", "--timeout", "1m", "--json")
 	cmd.Env, cmd.Stderr = append(os.Environ(), "STORM_HOME="+home), t.Output()
 	out, _ := cmd.Output() // the status is part of the result
@@ -72,7 +73,7 @@ func (r report) want(t *testing.T, verdict doctor.Verdict, subject, detail strin
 }
 
 // examineRunning waits until the worker of the topology "plain" listens, and prints the report if the test fails.
-func examineRunning(t *testing.T, cluster harness.Cluster) (r report) {
+func examineRunning(t *testing.T, cluster *site.Site) (r report) {
 	t.Helper()
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -81,7 +82,7 @@ func examineRunning(t *testing.T, cluster harness.Cluster) (r report) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	must(t, harness.Await(ctx, "a worker on its port", func() (bool, error) {
+	must(t, testbed.Await(ctx, "a worker on its port", 50*time.Millisecond, func() (bool, error) {
 		r = examine(t, cluster)
 		return r.has(doctor.Works, "port", "in use by a worker") && !r.has(doctor.Differs, "", "it has no workers"), nil
 	}))
@@ -89,8 +90,7 @@ func examineRunning(t *testing.T, cluster harness.Cluster) (r report) {
 }
 
 func TestGustCluster(t *testing.T) {
-	cluster, err := harness.NewGust(t.TempDir(), "gust.worker.cds.enabled: false")
-	must(t, err)
+	cluster := site.NewDev(t, "gust.worker.cds.enabled: false")
 	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"})
 	r := examineRunning(t, cluster)
 	r.want(t, doctor.Works, "Nimbus", "gust at ")
@@ -99,7 +99,7 @@ func TestGustCluster(t *testing.T) {
 	r.want(t, doctor.Works, "plain", "ACTIVE")
 	r.want(t, doctor.Works, "ZooKeeper", "1 of 1")
 	r.want(t, doctor.Works, "Java", "Java ")
-	r.want(t, doctor.Works, fmt.Sprint("port ", cluster.Settings().Nimbus), "in use by gust")
+	r.want(t, doctor.Works, fmt.Sprint("port ", cluster.NimbusPort), "in use by gust")
 	r.want(t, doctor.Differs, "supervisor.monitor.frequency.secs", "no effect")
 	if r.status != 0 {
 		t.Errorf("exit status %d", r.status)

@@ -8,14 +8,13 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/doctor"
 )
 
 func TestStockCluster(t *testing.T) {
-	cluster, err := harness.NewStock(t.TempDir(), "storm.scheduler: org.apache.storm.scheduler.resource.ResourceAwareScheduler",
+	cluster := site.NewStock(t, "storm.scheduler: org.apache.storm.scheduler.resource.ResourceAwareScheduler",
 		"supervisor.memory.capacity.mb: 20000.0", "supervisor.cpu.capacity: 2000.0", "topology.component.resources.onheap.memory.mb: 16.0")
-	must(t, err)
 	start(t, cluster, []string{"WordCount", "plain", "topology.workers=1"}, []string{"PythonWordCount", "python", "topology.workers=1", "topology.worker.receiver.thread.count=3"})
 	r := examineRunning(t, cluster)
 	r.want(t, doctor.Works, "Nimbus", "Apache Storm at ")
@@ -24,7 +23,7 @@ func TestStockCluster(t *testing.T) {
 	r.want(t, doctor.Works, "plain", "ACTIVE")
 	r.want(t, doctor.Differs, "python", "without effect in gust: topology.worker.receiver.thread.count")
 	r.want(t, doctor.Works, "ZooKeeper", "1 of 1")
-	r.want(t, doctor.Differs, fmt.Sprint("port ", cluster.Settings().Nimbus), "a daemon of Apache Storm")
+	r.want(t, doctor.Differs, fmt.Sprint("port ", cluster.NimbusPort), "a daemon of Apache Storm")
 	if r.status != 0 || r.Counts[doctor.Blocks] != 0 {
 		t.Errorf("exit status %d with %d findings that block", r.status, r.Counts[doctor.Blocks])
 	}

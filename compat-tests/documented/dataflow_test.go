@@ -22,7 +22,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kafkatest"
@@ -49,10 +48,10 @@ type workspace struct {
 // newWorkspace returns a directory that has the files which the pages show.
 func newWorkspace(t *testing.T, pages ...string) *workspace {
 	t.Helper()
-	root, err := harness.Root()
+	testbed.Input("../../dataflow")
+	root, err := testbed.Root()
 	check(t, err)
-	binary, err := harness.Binary()
-	check(t, err)
+	binary := testbed.Gust(t)
 	bin := t.TempDir()
 	check(t, os.Symlink(binary, filepath.Join(bin, "gust")))
 	check(t, os.Symlink(binary, filepath.Join(bin, "storm")))
@@ -87,16 +86,11 @@ func (w *workspace) run(commands string) string {
 // await repeats a query until its answer matches, and returns that answer.
 func (w *workspace) await(pattern string, ask func() string) (last string) {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
-	defer cancel()
 	want := regexp.MustCompile(pattern)
-	err := testbed.Await(ctx, pattern, 250*time.Millisecond, func() (bool, error) {
+	testbed.Poll{Limit: patience, Every: 250 * time.Millisecond, Explain: func() string { return last }}.Until(w.t, pattern, func() bool {
 		last = ask()
-		return want.MatchString(last), nil
+		return want.MatchString(last)
 	})
-	if err != nil {
-		w.t.Fatalf("%v; the last answer was:\n%s", err, last)
-	}
 	return last
 }
 
@@ -113,6 +107,8 @@ func (w *workspace) get(port int, path string) string {
 }
 
 func TestDataflowTutorial(t *testing.T) {
+	kafkatest.Need(t)
+	site.Need(t, testbed.JVMBudget)
 	p := readPage(t, "docs/develop/dataflow.md")
 	w, text := newWorkspace(t, p.name), string(checkout(t, p.name))
 	shown := regexp.MustCompile(`(?m)^\{"operator".*\n`).FindAllString(text, -1)
@@ -129,9 +125,7 @@ func TestDataflowTutorial(t *testing.T) {
 	broker, err := kafkatest.Start(ctx, kafkatest.Options{Dir: t.TempDir()})
 	check(t, err)
 	t.Cleanup(broker.Close)
-	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"executor.metrics.frequency.secs: 1"}})
-	check(t, err)
-	t.Cleanup(func() { check(t, s.Stop()) })
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"executor.metrics.frequency.secs: 1"}})
 	check(t, s.Start(ctx))
 	w.env = append(w.env, "BROKERS="+broker.Plain, "STORM_CONF_DIR="+filepath.Join(s.Dir, "conf"))
 	p.leaveOut("kafka-topics.sh", "the test's client creates the topics")

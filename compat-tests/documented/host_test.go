@@ -20,8 +20,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/netns"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 )
@@ -41,12 +41,15 @@ type lab struct {
 
 func newLab(t *testing.T, names ...string) *lab {
 	t.Helper()
+	testbed.NeedRoot(t, "to boot hosts in namespaces")
+	site.Need(t, testbed.JVMBudget)
 	l := &lab{t: t, network: netns.New(t, names...), hostsFile: filepath.Join(t.TempDir(), "hosts"), jar: buildApp(t)}
-	var err error
-	l.debian, err = testbed.Find("GUST_DEBIAN", filepath.Join("build", "debian"), "", "make debian-root")
-	check(t, err)
-	l.dist, err = testbed.Find("GUST_DIST", filepath.Join("build", "dist"), "SHA256SUMS", "make test-dist")
-	check(t, err)
+	l.debian = testbed.Need(t, func() (string, error) {
+		return testbed.Find("GUST_DEBIAN", filepath.Join("build", "debian"), "", "make debian-root")
+	})
+	l.dist = testbed.Need(t, func() (string, error) {
+		return testbed.Find("GUST_DIST", filepath.Join("build", "dist"), "SHA256SUMS", "make test-dist")
+	})
 	hosts := "127.0.0.1 localhost\n"
 	for name, address := range l.network.Hosts {
 		hosts += address + " " + name + "\n"
@@ -68,8 +71,7 @@ func outside(t *testing.T, argv ...string) string {
 // buildApp builds the manual's app.jar against Storm's client library.
 func buildApp(t *testing.T) string {
 	t.Helper()
-	home, err := harness.Home()
-	check(t, err)
+	home := testbed.Need(t, testbed.Home)
 	classes, jar := t.TempDir(), filepath.Join(t.TempDir(), "app.jar")
 	outside(t, "javac", "--release", "17", "-proc:none", "-cp", filepath.Join(home, "lib-worker", "*"), "-d", classes, "testdata/WordCount.java")
 	outside(t, "jar", "cf", jar, "-C", classes, ".")
@@ -79,6 +81,7 @@ func buildApp(t *testing.T) string {
 // startEnsemble runs Apache ZooKeeper on the hosts zk1, zk2 and zk3.
 func (l *lab) startEnsemble() {
 	l.t.Helper()
+	zktest.Need(l.t)
 	var places [zktest.Members]zktest.Place
 	for i := range places {
 		name := fmt.Sprint("zk", i+1)
@@ -235,7 +238,7 @@ func newCgroup(t *testing.T) string {
 func (l *lab) bootDeveloper(name string) *host {
 	t := l.t
 	t.Helper()
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	check(t, err)
 	home, err := os.UserHomeDir()
 	check(t, err)

@@ -17,7 +17,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -33,7 +32,7 @@ type image struct {
 func (l *lab) buildImage() *image {
 	t := l.t
 	t.Helper()
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	check(t, err)
 	im := &image{lab: l, layers: l.debian, env: []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}, workdir: "/"}
 	step := func(script string, mounts ...string) {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // demoCounts matches a word with its count in the demo's view.
@@ -46,7 +47,7 @@ func TestInstallPageAndQuickstart(t *testing.T) {
 
 	h = l.bootDeveloper("go")
 	h.run(p.take("go install"))
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	check(t, err)
 	expect(t, h.run("gust --version"), `commit `+outside(t, "git", "-C", root, "rev-parse", "--short=12", "HEAD"))
 	h.quickstart()

@@ -13,14 +13,14 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // The trial runs beside a stock Nimbus and a stock supervisor, on their hosts and their ensemble, and from their read-only installation.
 func TestMigrationPage(t *testing.T) {
 	l, p := newLab(t, "zk1", "zk2", "zk3", "nimbus-host", "worker1"), readPage(t, "docs/start/migrate-from-storm.md")
 	l.startEnsemble()
-	stock, err := harness.StockHome()
-	check(t, err)
+	stock := testbed.Need(t, testbed.Stock)
 	conf := filepath.Join(t.TempDir(), "storm.yaml")
 	check(t, os.WriteFile(conf, []byte("storm.zookeeper.servers:\n  - zk1\n  - zk2\n  - zk3\nnimbus.seeds: [nimbus-host]\n"+
 		"storm.local.dir: /home/ada/old\nstorm.log.dir: /home/ada/old\nstorm.metricstore.rocksdb.location: /home/ada/rocks\nsupervisor.slots.ports:\n  - 6700"), 0o644))
@@ -51,8 +51,7 @@ func TestMigrationPage(t *testing.T) {
 	nimbus.awaitOutput("gust top --json", `"used_slots": 0`)
 
 	// A topology of a Java spout, a shell bolt and a Java bolt gets the workers that it asks for. With two, the shell bolt runs on a Go worker.
-	jar, err := harness.Jar()
-	check(t, err)
+	jar := testbed.Need(t, harness.Jar)
 	nimbus.write("words.jar", read(t, jar))
 	for _, workers := range []string{"1", "2"} {
 		name := "words" + workers

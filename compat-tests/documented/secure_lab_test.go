@@ -24,7 +24,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/netns"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -44,10 +43,8 @@ type machine struct {
 // newMachines makes the machines. Each has gust, a Storm home and app.jar below dir, and resolves the names of the others.
 func newMachines(t *testing.T, dir string, names ...string) map[string]*machine {
 	t.Helper()
-	binary, err := harness.Binary()
-	check(t, err)
-	home, err := harness.Home()
-	check(t, err)
+	binary := testbed.Gust(t)
+	home := testbed.Need(t, testbed.Home)
 	network := netns.New(t, names...)
 	shm, err := os.MkdirTemp("/dev/shm", "secure-") //nolint:usetesting // keyed state needs a tmpfs
 	check(t, err)

@@ -16,8 +16,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -81,6 +83,8 @@ func TestSecurityPageWithWorkersAsTheirOwners(t *testing.T) {
 
 // newSecureCluster sets the cluster up and starts it. With asOwners, the supervisors run as root.
 func newSecureCluster(t *testing.T, asOwners bool) *secureCluster {
+	testbed.NeedRoot(t, "to run programs as other users")
+	site.Need(t, testbed.JVMBudget)
 	c := &secureCluster{page: readPage(t, "docs/operate/security.md"), dir: testbed.OpenDir(t), daemons: map[string]*testbed.Process{}}
 	c.page.leaveOut("sudo gust secure install", "the hosts have no systemd; TestInstallGivesTheFilesToTheDaemonsAccount covers the packaged account")
 	all := newMachines(t, c.dir, "nimbus1", "worker1", "worker2", "ada", "ann", "bob")
@@ -104,7 +108,7 @@ func newSecureCluster(t *testing.T, asOwners bool) *secureCluster {
 		}
 	}
 	c.ann.receive(t, buildApp(t))
-	outside(t, "go", "build", "-o", filepath.Join(c.dir, "counting"), "../goworker/counting")
+	harness.Build(t, filepath.Join(c.dir, "counting"), "../goworker/counting")
 	for _, user := range []*machine{c.ada, c.ann, c.bob} {
 		user.receive(t, filepath.Join(c.ada.home, "gust-secure/users", user.name))
 		user.run(t, "gust secure install "+user.name)
@@ -225,7 +229,7 @@ func (c *secureCluster) renew(t *testing.T) {
 	c.ada.run(t, c.page.take("gust secure renew"))
 	expect(t, c.installHosts(t), "need no restart")
 	var old []string
-	err := harness.Await(withinMinutes(t, 1), "new certificates", func() (bool, error) {
+	err := testbed.Await(withinMinutes(t, 1), "new certificates", 50*time.Millisecond, func() (bool, error) {
 		now := serials()
 		old = nil
 		for address, serial := range before {
@@ -242,8 +246,7 @@ func (c *secureCluster) renew(t *testing.T) {
 }
 
 func (c *secureCluster) drpc(t *testing.T) {
-	jar, err := harness.Jar()
-	check(t, err)
+	jar := testbed.Need(t, harness.Jar)
 	c.ann.receive(t, jar)
 	c.ann.run(t, "storm kill words -w 0")
 	c.nimbus.run(t, `echo 'drpc.authorizer.acl: {echo: {client.users: [ann], invocation.user: ann}}' >> .storm/drpc-auth-acl.yaml`)

@@ -2,6 +2,8 @@
 
 // This file holds what the tests share: a user's machine with an installed gust.
 
+//testrun:divide
+
 package documented
 
 import (
@@ -17,7 +19,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -44,9 +45,11 @@ type user struct {
 
 func newUser(t *testing.T, uid int) *user {
 	t.Helper()
+	testbed.NeedRoot(t, "to run programs as other users")
+	testbed.NeedPython(t)
+	testbed.JVMs(t, 1) // It stands for the load of a cluster without Java.
 	u := &user{t: t, uid: uid, dir: testbed.OpenDir(t)}
-	binary, err := harness.Binary()
-	check(t, err)
+	binary := testbed.Gust(t)
 	u.write("bin/gust", nil)
 	check(t, testbed.WriteProgram(u.path("bin/gust"), read(t, binary)))
 	check(t, os.Symlink("gust", u.path("bin/storm")))
@@ -136,9 +139,7 @@ func (u *user) await(what string, holds func() bool) {
 
 func (u *user) awaitWithin(limit time.Duration, what string, holds func() bool) {
 	u.t.Helper()
-	ctx, cancel := context.WithTimeout(u.t.Context(), limit)
-	defer cancel()
-	err := testbed.Await(ctx, what, 250*time.Millisecond, func() (bool, error) {
+	testbed.Poll{Limit: limit, Every: 250 * time.Millisecond, Explain: u.logs}.Check(u.t, what, func() (bool, error) {
 		for _, d := range u.daemons {
 			if err := d.Ended(); err != nil {
 				return false, err
@@ -146,9 +147,6 @@ func (u *user) awaitWithin(limit time.Duration, what string, holds func() bool) 
 		}
 		return holds(), nil
 	})
-	if err != nil {
-		u.t.Fatalf("%v\n%s", err, u.logs())
-	}
 }
 
 func (u *user) logs() string {
@@ -168,7 +166,7 @@ func (u *user) logs() string {
 // checkout returns the content of a file of the repository.
 func checkout(t *testing.T, name string) []byte {
 	t.Helper()
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	check(t, err)
 	return read(t, filepath.Join(root, name))
 }

@@ -18,7 +18,9 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // limit is how long anything may take, including the start of a worker on a busy machine.
@@ -31,18 +33,16 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-func startDev(t *testing.T, conf ...string) *harness.Gust {
+func startDev(t *testing.T, conf ...string) *site.Site {
 	t.Helper()
-	dev, err := harness.NewGust(t.TempDir(), conf...)
-	must(t, err)
-	t.Cleanup(func() { must(t, dev.Stop()) })
+	dev := site.NewDev(t, conf...)
 	must(t, dev.Start(t.Context()))
 	return dev
 }
 
-func submit(t *testing.T, dev *harness.Gust, main, name string) {
+func submit(t *testing.T, dev *site.Site, main, name string) {
 	t.Helper()
-	_, err := harness.Submit(t.Context(), dev, harness.Submission{Main: "org.gust.compat." + main, Args: []string{name, dev.Settings().Dir}})
+	_, err := harness.Submit(t.Context(), dev.Dir, harness.Submission{Main: "org.gust.compat." + main, Args: []string{name, dev.Dir}})
 	must(t, err)
 }
 
@@ -61,14 +61,13 @@ func get(t *testing.T, host string, port int, path string) string {
 }
 
 // client runs "storm drpc-client" with the conf that gust dev has written, and returns its output.
-func client(t *testing.T, dev *harness.Gust, args ...string) string {
+func client(t *testing.T, dev *site.Site, args ...string) string {
 	t.Helper()
-	binary, err := harness.Binary()
-	must(t, err)
+	binary := testbed.Gust(t)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, append([]string{"storm", "drpc-client"}, args...)...)
-	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+filepath.Join(dev.Settings().Dir, "dev", "conf"))
+	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+filepath.Join(dev.Dir, "dev", "conf"))
 	out, _ := cmd.CombinedOutput() // the status is part of the result
 	return fmt.Sprint(cmd.ProcessState.ExitCode(), " ", string(out))
 }
@@ -88,7 +87,7 @@ func TestLinearTopologyNeedsNoConf(t *testing.T) {
 	want(t, client(t, dev, "-f", "shout", "a", "ä b"), "0 shout \"a\" => \"a!\"\nshout \"ä b\" => \"ä b!\"\n")
 	want(t, client(t, dev, "shout", "a", "shout", "", "--json"), `{"function":"shout","args":"","result":"!"}`)
 	want(t, client(t, dev, "shout", "fail"), "1 ", "FAILED_REQUEST: Request failed")
-	text, err := os.ReadFile(filepath.Join(dev.Settings().Dir, "dev", "conf", "storm.yaml"))
+	text, err := os.ReadFile(filepath.Join(dev.Dir, "dev", "conf", "storm.yaml"))
 	must(t, err)
 	conf, err := config.ParseYAML(text)
 	must(t, err)

@@ -10,8 +10,9 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -20,11 +21,11 @@ func awaitCounts(t *testing.T, host string, port int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	must(t, harness.Await(ctx, "the counts", func() (bool, error) { return get(t, host, port, "words/red%20blue%20none") == "200 [[4]]", nil }))
+	must(t, testbed.Await(ctx, "the counts", 50*time.Millisecond, func() (bool, error) { return get(t, host, port, "words/red%20blue%20none") == "200 [[4]]", nil }))
 }
 
 func TestTridentTopology(t *testing.T) {
-	ports, err := harness.NewDRPCPorts()
+	ports, err := site.NewDRPCPorts()
 	must(t, err)
 	dev := startDev(t, ports.Conf("localhost")...)
 	submit(t, dev, "DrpcTrident", "words")
@@ -33,12 +34,13 @@ func TestTridentTopology(t *testing.T) {
 }
 
 func TestTwoServers(t *testing.T) {
-	ports, err := harness.NewDRPCPorts()
+	site.Need(t, 2)
+	ports, err := site.NewDRPCPorts()
 	must(t, err)
 	hosts := []string{"127.0.0.2", "127.0.0.3"}
 	conf := append(ports.Conf(hosts...), "gust.drpc.lost.worker.secs: 1")
 	start := func(host string) *testbed.Process {
-		server, err := harness.StartGustDRPC(t.Context(), t.TempDir(), host, conf...)
+		server, err := site.StartGustDRPC(t.Context(), t.TempDir(), host, conf...)
 		must(t, err)
 		t.Cleanup(server.Stop)
 		return server

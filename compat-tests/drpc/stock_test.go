@@ -13,11 +13,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/apache/thrift/lib/go/thrift"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -41,7 +43,7 @@ func describe(result string, err error) string {
 }
 
 // transcript returns a server's answers, by the name of the case.
-func transcript(t *testing.T, ports harness.DRPCPorts) map[string]string {
+func transcript(t *testing.T, ports site.DRPCPorts) map[string]string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
@@ -52,7 +54,7 @@ func transcript(t *testing.T, ports harness.DRPCPorts) map[string]string {
 		answered := make(chan string, 1)
 		go func() { answered <- describe(caller.Execute(ctx, function, args)) }()
 		var r *storm.DRPCRequest
-		must(t, harness.Await(ctx, name, func() (_ bool, err error) {
+		must(t, testbed.Await(ctx, name, 50*time.Millisecond, func() (_ bool, err error) {
 			r, err = topology.FetchRequest(ctx, function)
 			return err == nil && r.RequestID != "", err
 		}))
@@ -85,14 +87,16 @@ func transcript(t *testing.T, ports harness.DRPCPorts) map[string]string {
 }
 
 func TestAnswersAreStorms(t *testing.T) {
+	testbed.Need(t, testbed.Stock)
+	site.Need(t, 2)
 	const timeout = "drpc.request.timeout.secs: 10"
-	theirs, err := harness.NewDRPCPorts()
-	ours, err2 := harness.NewDRPCPorts()
+	theirs, err := site.NewDRPCPorts()
+	ours, err2 := site.NewDRPCPorts()
 	must(t, err, err2)
-	stock, err := harness.StartStockDRPC(t.Context(), t.TempDir(), theirs.Calls, append(theirs.Conf("localhost"), timeout)...)
+	stock, err := site.StartStockDRPC(t.Context(), t.TempDir(), theirs.Calls, append(theirs.Conf("localhost"), timeout)...)
 	must(t, err)
 	t.Cleanup(stock.Kill)
-	gust, err := harness.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(ours.Conf("localhost"), timeout)...)
+	gust, err := site.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(ours.Conf("localhost"), timeout)...)
 	must(t, err)
 	t.Cleanup(gust.Stop)
 	expected := transcript(t, theirs)

@@ -23,27 +23,11 @@ import (
 
 // TestProgramIsSubmitted builds the example, submits it and waits until its spout hears of acks.
 func TestProgramIsSubmitted(t *testing.T) {
-	binary, err := harness.Binary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	site.Need(t, 0)
+	binary := testbed.Gust(t)
 	program := filepath.Join(t.TempDir(), "words")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./examples/go-wordcount")
-	if build.Dir, err = testbed.Root(); err != nil {
-		t.Fatal(err)
-	}
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the example: %v\n%s", err, out)
-	}
-	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 1, More: []string{"executor.metrics.frequency.secs: 1"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
+	harness.Build(t, program, "../../examples/go-wordcount")
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 1, More: []string{"executor.metrics.frequency.secs: 1"}})
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +55,7 @@ func TestProgramIsSubmitted(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	err = harness.Await(ctx, "the spout to hear of acks", func() (bool, error) { return acked(ctx, s, submitted.ID) })
+	err := testbed.Await(ctx, "the spout to hear of acks", 50*time.Millisecond, func() (bool, error) { return acked(ctx, s, submitted.ID) })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,10 +14,13 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestClock has short limits for silence, so that who counts it by the wrong clock is found out soon.
 func TestClock(t *testing.T) {
+	testbed.NeedProgram(t, "cc", "make setup")
+	site.Need(t, 2)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // it builds gust
 	defer cancel()
 	clock, err := site.NewClock(ctx, t.TempDir())

@@ -24,6 +24,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -80,9 +81,8 @@ func (r *rig) submitUploaded(ctx context.Context, name, location string) error {
 // upload sends the JAR of the topologies.
 func (r *rig) upload(t *testing.T) (location string) {
 	t.Helper()
-	jar, err := harness.Jar()
-	check(t, err)
-	check(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) error {
+	jar := testbed.Need(t, harness.Jar)
+	check(t, r.Ask(t.Context(), func(ctx context.Context, nimbus *leader.Nimbus) (err error) {
 		location, err = site.Upload(ctx, nimbus, jar)
 		return err
 	}))

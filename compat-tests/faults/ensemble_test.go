@@ -11,10 +11,13 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 )
 
 func TestOnAnEnsemble(t *testing.T) {
+	zktest.Need(t)
+	site.Need(t, testbed.JVMBudget)
 	e, err := zktest.StartEnsemble(t.Context(), t.TempDir())
 	check(t, err)
 	t.Cleanup(e.Stop)

@@ -2,6 +2,8 @@
 
 // This file holds what the tests of this package share: limits, checks, file systems.
 
+//testrun:divide
+
 package faults
 
 import (
@@ -15,8 +17,8 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // Limits of single steps on a busy machine of two cores.
@@ -34,10 +36,7 @@ const (
 // open lays out a site and ends it with the test.
 func open(t *testing.T, o site.Options) *site.Site {
 	t.Helper()
-	s, err := site.New(o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := site.Prepare(t, o)
 	t.Cleanup(func() {
 		if err := s.Stop(); err != nil {
 			t.Error(err)
@@ -81,12 +80,13 @@ func await(t *testing.T, limit time.Duration, what string, holds func(ctx contex
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	check(t, harness.Await(ctx, what, func() (bool, error) { return holds(ctx) }))
+	check(t, testbed.Await(ctx, what, 50*time.Millisecond, func() (bool, error) { return holds(ctx) }))
 }
 
 // smallDisk mounts a file system of so many bytes and gives its folder.
 func smallDisk(t *testing.T, size string) string {
 	t.Helper()
+	testbed.NeedRoot(t, "to mount a disk")
 	dir := t.TempDir()
 	unmount, err := site.MountDisk(dir, size)
 	check(t, err)

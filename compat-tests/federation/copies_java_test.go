@@ -16,26 +16,24 @@ import (
 )
 
 func TestCopiesBetweenJavaNeighbours(t *testing.T) {
-	s, err := site.New(site.Options{
+	s := site.Prepare(t, site.Options{
 		Dir: t.TempDir(), Supervisors: map[string]string{"one": "localhost"}, Slots: 2,
 		More: []string{"gust.topology.copies: {split: {merge: ordered, most: 1}}"},
 	})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Stop()) })
 	must(t, s.Start(t.Context()))
 	out := books(t.TempDir())
 	if err := s.JavaSubmit(t.Context(), "org.gust.compat.WordCount", "java", string(out)); err == nil || !strings.Contains(err.Error(), "do not support scale-out") {
 		t.Errorf("a Java bolt with copies: %v", err)
 	}
 	must(t, s.JavaSubmit(t.Context(), "org.gust.compat.PythonWordCount", "words", string(out), "compat.rows=1000", "topology.message.timeout.secs=120"))
-	until(t, "a route", func() (bool, error) {
+	poll().Check(t, "a route", func() (bool, error) {
 		_, err := try(t, s, "copy words split")
 		return err == nil, nil
 	})
 	if text, err := try(t, s, "copy words count"); err == nil || !strings.Contains(text, "runs on Java workers") {
 		t.Errorf("gust copy of a Java bolt: %v: %s", err, text)
 	}
-	until(t, "all acks", func() (bool, error) {
+	poll().Check(t, "all acks", func() (bool, error) {
 		book, err := ledger.Read(string(out))
 		return ledger.Distinct(book.Verb("sentences", "acked"), 0) == 1000, err
 	})

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // This file has Python bolts on Go workers, whose copies and whose receiver are in a second site.
 
 package federation
@@ -16,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/topology/scaleout"
 )
 
@@ -55,11 +58,11 @@ func (r *rows) acked() int64 {
 // flow keeps the spout emitting until something holds, and then waits until all rows are acked.
 func (r *rows) flow(what string, holds func() bool) {
 	r.Helper()
-	until(r.T, what, func() (bool, error) {
+	poll().Check(r.T, what, func() (bool, error) {
 		r.limit = max(r.limit, r.acked()+300)
 		return holds(), os.Truncate(filepath.Join(r.dir, "limit"), r.limit)
 	})
-	until(r.T, "all rows to be acked", func() (bool, error) { return r.acked() == r.limit, nil })
+	poll().Check(r.T, "all rows to be acked", func() (bool, error) { return r.acked() == r.limit, nil })
 }
 
 // results are the last total of each key, and all numbers of the bolts that have no totals.
@@ -115,7 +118,7 @@ func (r *rows) await(allow func(got, want results)) {
 	r.Helper()
 	want, diff := r.alone(), ""
 	defer func() { r.Log(r.limit, "rows", diff) }()
-	until(r.T, "the results of bolts without copies", func() (bool, error) {
+	poll().Check(r.T, "the results of bolts without copies", func() (bool, error) {
 		got := r.seen()
 		allow(got, want)
 		diff = cmp.Diff(want, got)
@@ -131,6 +134,7 @@ func (r *rows) ran(bolt string) int {
 
 func submitRows(t *testing.T, s *site.Site) *rows {
 	t.Helper()
+	testbed.NeedPart(t, "build/multilang", "make multilang-children")
 	r, text := &rows{T: t, dir: t.TempDir()}, copied
 	for _, id := range []string{"sum", "min", "max", "concat", "ordered"} {
 		text += "  - {id: " + id + ", command: python3 bolt.py, inputs: [{from: rows, fields: [key]}], fields: [key, value]}\n"
@@ -147,7 +151,7 @@ func submitRows(t *testing.T, s *site.Site) *rows {
 // another waits for a site's one worker, if that is not the old one.
 func another(t *testing.T, s *site.Site, old site.Worker) (w site.Worker) {
 	t.Helper()
-	until(t, "a new worker in "+filepath.Base(s.Dir), func() (bool, error) {
+	poll().Check(t, "a new worker in "+filepath.Base(s.Dir), func() (bool, error) {
 		workers, err := s.Workers()
 		if len(workers) == 1 {
 			w = workers[0]
@@ -162,7 +166,7 @@ func TestCopiesInASecondSite(t *testing.T) {
 	eu, us := all[0], all[1]
 	r := submitRows(t, eu)
 	near, far := another(t, eu, site.Worker{}), another(t, us, site.Worker{})
-	until(t, "a slide, which needs the gateway's report", func() (bool, error) {
+	poll().Check(t, "a slide, which needs the gateway's report", func() (bool, error) {
 		_, err := try(t, eu, "slide rows sum.copies --tasks 1 --to us --dry-run")
 		return err == nil, nil
 	})

@@ -17,14 +17,16 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
 func TestThreeSitesOnOneMachine(t *testing.T) {
+	site.Need(t, 3)
 	dir, out, ctx := t.TempDir(), books(t.TempDir()), t.Context()
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	jar, err2 := harness.Jar()
 	home, err3 := testbed.Home()
 	ports, err4 := testbed.Ports(4)
@@ -43,7 +45,7 @@ func TestThreeSitesOnOneMachine(t *testing.T) {
 			t.Log(testbed.Tail(dev.Log))
 		}
 	})
-	until(t, "gust ready", func() (bool, error) { return strings.Contains(dev.Output(), "gust ready"), dev.Ended() })
+	poll().Check(t, "gust ready", func() (bool, error) { return strings.Contains(dev.Output(), "gust ready"), dev.Ended() })
 	in := func(site, program string, args ...string) string {
 		t.Helper()
 		cmd := exec.CommandContext(ctx, program, args...)
@@ -76,10 +78,10 @@ func TestThreeSitesOnOneMachine(t *testing.T) {
 		"--jars", jar, "-c", `gust.topology.sites={"*": ["eu", "us"], "count": "asia"}`, "-c", `topology.blobstore.map={"model": {}}`)
 	out.acked(t)
 	out.counted(t)
-	until(t, "the blob in the folder of asia's worker", first)
+	poll().Check(t, "the blob in the folder of asia's worker", first)
 	session, err = nimbus.BeginUpdateBlob(ctx, "model")
 	must(t, err)
-	until(t, "its update", reaches(session, "second"))
+	poll().Check(t, "its update", reaches(session, "second"))
 
 	t.Log(in("eu", gust, "slide", "eu/words", "asia/count", "--to", "us"))
 	out.acked(t)

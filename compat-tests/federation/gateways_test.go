@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/released"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -30,7 +31,7 @@ func withTwoGateways(t *testing.T, s *site.Site) *pair {
 // awaitRoles waits until gust site ls shows the active gateway, and the other one in a role.
 func awaitRoles(t *testing.T, s *site.Site, active int, other string) {
 	t.Helper()
-	until(t, hostOf(active)+" to be active, and the other gateway "+other, func() (bool, error) {
+	poll().Check(t, hostOf(active)+" to be active, and the other gateway "+other, func() (bool, error) {
 		text := strings.Join(strings.Fields(command(t, s, "site ls")), " ")
 		return strings.Contains(text, hostOf(active)+" active") && strings.Contains(text, hostOf(1-active)+" "+other), nil
 	})
@@ -62,12 +63,12 @@ func workerPIDs(t *testing.T, sites ...*site.Site) (pids []int) {
 // The site asia runs the gateway of the last release.
 func TestWordCountOverTheFailoversOfAGateway(t *testing.T) {
 	t.Parallel()
+	site.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	all := start(t, `gust.topology.sites: {"*": [eu, us], count: asia}`, "eu", "us", "asia")
 	eu, us, asia, ctx := all[0], all[1], all[2], t.Context()
-	released, err := testbed.Released()
-	must(t, err)
+	oldest := released.Binary(t, released.First)
 	asia.Daemon(site.Gateway).Stop()
-	asia.Binary = released
+	asia.Binary = oldest
 	listBothAddresses(t, us, "eu")
 	configure(t, us, "")
 	configure(t, eu, "gust.site.standby: us\n")
@@ -120,7 +121,7 @@ func TestStateIsReplicatedOverTheFailoversOfGateways(t *testing.T) {
 	counts()
 	commits := func() {
 		var counted []string
-		until(t, "further commits with new tuples", func() (bool, error) {
+		poll().Check(t, "further commits with new tuples", func() (bool, error) {
 			notes, err := os.ReadFile(filepath.Join(out, "linked"))
 			lines := strings.Split(strings.TrimSpace(string(notes)), "\n")
 			counted = slices.Compact(append(counted, lines[len(lines)-1]))

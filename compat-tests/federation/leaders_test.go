@@ -45,7 +45,7 @@ func withTwoNimbuses(t *testing.T, s *site.Site) *pair {
 // It returns the leader's index.
 func awaitLeader(t *testing.T, s *site.Site, other string) (leader int) {
 	t.Helper()
-	until(t, "the UI to show a leader", func() (bool, error) {
+	poll().Check(t, "the UI to show a leader", func() (bool, error) {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://127.0.0.1:%d/api/v1/nimbus/summary", s.UIPort), nil)
 		must(t, err)
 		response, err := http.DefaultClient.Do(request)
@@ -104,6 +104,7 @@ func awaitStep(t *testing.T, s *site.Site, to string, step int) {
 }
 
 func TestSlidesOutlastTheLeaders(t *testing.T) {
+	site.Need(t, testbed.JVMBudget)
 	program := buildCounting(t)
 	for _, role := range []string{"home", "source", "target"} {
 		for _, fault := range []string{"killed", "paused"} {
@@ -128,7 +129,7 @@ func slideUnderFaults(t *testing.T, program, role, fault string) {
 	}
 	_, counts := submitCounting(t, sites["eu"], program)
 	counts()
-	until(t, "the home to be ready for the slide", func() (bool, error) {
+	poll().Check(t, "the home to be ready for the slide", func() (bool, error) {
 		text, _ := try(t, sites["eu"], "slide counting linked --to asia --dry-run")
 		return strings.Contains(text, "keyed state is replicated"), nil
 	})

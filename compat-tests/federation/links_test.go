@@ -54,7 +54,7 @@ func startApart(t *testing.T, terms string) apart {
 	for _, name := range names {
 		certificate, key := sites.Files(dir, name)
 		host, under := network.Hosts[name], network.Under()[name]
-		s, err := site.New(site.Options{
+		s := site.Prepare(t, site.Options{
 			Dir: filepath.Join(dir, name), Center: host, Supervisors: map[string]string{"one": host}, Slots: 1,
 			Under: map[string][]string{site.ZooKeeper: under, site.Nimbus: under, site.Gateway: under, site.UI: under, "one": under},
 			More: append([]string{
@@ -62,7 +62,6 @@ func startApart(t *testing.T, terms string) apart {
 				"gust.site.name: " + name, "gust.site.certificate: " + certificate, "gust.site.key: " + key, "gust.federation.peers:",
 			}, peers[name]...),
 		})
-		must(t, err)
 		t.Cleanup(func() {
 			if must(t, s.Stop()); t.Failed() {
 				t.Log(name, testbed.Tail(filepath.Join(s.Dir, site.Gateway+".out")))
@@ -91,7 +90,7 @@ func (a apart) asiaIs(t *testing.T, what string, holds func(sites.Status) bool) 
 	state, err := a.sites["eu"].State(ctx)
 	must(t, err)
 	defer state.Close()
-	until(t, "asia to be "+what, func() (bool, error) {
+	poll().Check(t, "asia to be "+what, func() (bool, error) {
 		r, err := sitestore.New(state).Report(ctx)
 		return slices.ContainsFunc(r.Peers, func(s sites.Status) bool { return s.Name == "asia" && holds(s) }), err
 	})
@@ -111,7 +110,7 @@ func (a apart) shown(t *testing.T, stale string, above int64) (counted int64) {
 	eu := a.sites["eu"]
 	id, err := eu.TopologyID(t.Context(), "words")
 	must(t, err)
-	until(t, fmt.Sprintf("more than %d counts, with %q stale", above, stale), func() (bool, error) {
+	poll().Check(t, fmt.Sprintf("more than %d counts, with %q stale", above, stale), func() (bool, error) {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, fmt.Sprintf("http://%s:%d/api/v1/topology/%s", eu.Center, eu.UIPort, id), http.NoBody)
 		must(t, err)
 		answer, err := http.DefaultClient.Do(r)
@@ -156,6 +155,7 @@ func seenAway(s sites.Status) bool     { return !s.Up }
 func seenDirectly(s sites.Status) bool { return s.Up && len(s.Via) == 0 }
 
 func TestWordCountOverBadLines(t *testing.T) {
+	site.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	a := startApart(t, "may: [run]")
 	must(t, a.sites["eu"].StartDaemon(t.Context(), site.UI))
 	shown := a.shown(t, "", 0)
@@ -190,6 +190,7 @@ func TestWordCountOverBadLines(t *testing.T) {
 }
 
 func TestWordCountThroughARelayAndOverTheLossOfDaemonsAndOfASite(t *testing.T) {
+	site.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	a := startApart(t, "may: [run, relay], compress: true")
 	line := a.lines[[2]string{"eu", "asia"}]
 	line.Set(cutLine, cutLine)

@@ -2,6 +2,8 @@
 
 // This file does what a site's operator would.
 
+//testrun:divide
+
 package federation
 
 import (
@@ -11,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func command(t *testing.T, s *site.Site, line string) string {
@@ -26,8 +28,7 @@ func command(t *testing.T, s *site.Site, line string) string {
 
 func try(t *testing.T, s *site.Site, line string) (string, error) {
 	t.Helper()
-	binary, err := harness.Binary()
-	must(t, err)
+	binary := testbed.Gust(t)
 	cmd := exec.CommandContext(t.Context(), binary, strings.Fields(line)...)
 	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+filepath.Join(s.Dir, "conf"))
 	out, err := cmd.CombinedOutput()
@@ -47,7 +48,7 @@ func configure(t *testing.T, s *site.Site, lines string) {
 
 func awaitWorkers(t *testing.T, s *site.Site, want int) {
 	t.Helper()
-	until(t, "the workers of "+filepath.Base(s.Dir), func() (bool, error) {
+	poll().Check(t, "the workers of "+filepath.Base(s.Dir), func() (bool, error) {
 		workers, err := s.Workers()
 		return len(workers) == want, err
 	})

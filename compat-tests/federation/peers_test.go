@@ -22,6 +22,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // reconfigure starts a site's gateway again with texts of its conf replaced, in pairs of old and new.
@@ -52,6 +53,7 @@ func callAsMars(t *testing.T, s *site.Site, newest int) (net.Conn, error) {
 }
 
 func TestWordCountAmongBadPeers(t *testing.T) {
+	site.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	a := startApart(t, "may: [run]")
 	eu, us, asia, ctx, out := a.sites["eu"], a.sites["us"], a.sites["asia"], t.Context(), a.books
 	goesOn := func() {

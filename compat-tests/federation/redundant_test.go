@@ -9,12 +9,12 @@ package federation
 import (
 	"bytes"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -70,8 +70,8 @@ func (p *pair) dir(i int) string { return filepath.Join(p.site.Dir, p.daemon+"-"
 
 func (p *pair) start(t *testing.T, i int) {
 	t.Helper()
-	home, err := testbed.Home()
-	must(t, err)
+	home := testbed.Need(t, testbed.Home)
+	var err error
 	p.processes[i], err = testbed.Start(testbed.Command{
 		Name: p.daemon, Log: filepath.Join(p.dir(i), "out"), Env: []string{"STORM_HOME=" + home, "STORM_CONF_DIR=" + p.dir(i)},
 		Argv: []string{p.site.Binary, p.daemon, "--bind", hostOf(i)},
@@ -83,11 +83,7 @@ func (p *pair) start(t *testing.T, i int) {
 func buildCounting(t *testing.T) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "counting")
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../goworker/counting")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if text, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
+	harness.Build(t, program, "../goworker/counting")
 	return program
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/pkitest"
 )
 
@@ -27,6 +28,7 @@ func protected(t *testing.T) string {
 }
 
 func TestWordCountThroughProtectedGateways(t *testing.T) {
+	site.Need(t, testbed.JVMBudget) // Busy sites beside other clusters would miss each other's heartbeats.
 	all := start(t, protected(t)+"\n"+`gust.topology.sites: {"*": [eu, us], count: us}`, "eu", "us")
 	ctx, out := t.Context(), books(t.TempDir())
 	must(t, all[0].JavaSubmit(ctx, "org.gust.compat.WordCount", "words", string(out), "compat.rows=1000000", "compat.pause.ms=2",

@@ -44,20 +44,20 @@ func TestSlidesAndFailOvers(t *testing.T) {
 	t.Log("the site that counts is lost, and comes back with an old placement")
 	lost := time.Now()
 	must(t, asia.Crash())
-	until(t, "the fail-over", func() (bool, error) { return strings.Contains(command(t, us, "events"), "both miss site asia"), nil })
+	poll().Check(t, "the fail-over", func() (bool, error) { return strings.Contains(command(t, us, "events"), "both miss site asia"), nil })
 	t.Logf("its standby follows after %v", time.Since(lost))
 	out.acked(t)
 	out.counted(t)
 	must(t, asia.Start(ctx))
 	must(t, asia.StartDaemon(ctx, site.Gateway))
-	until(t, "asia to hear of it", func() (bool, error) { return strings.Contains(command(t, asia, "events"), "both miss site asia"), nil })
+	poll().Check(t, "asia to hear of it", func() (bool, error) { return strings.Contains(command(t, asia, "events"), "both miss site asia"), nil })
 	awaitWorkers(t, asia, 0)
 
 	t.Log("the home is lost; what it had acked and not sent comes with its return")
 	must(t, eu.Crash())
 	out.acked(t)
 	must(t, eu.Start(ctx), eu.StartDaemon(ctx, site.Gateway))
-	until(t, "eu to hear of it", func() (bool, error) { return strings.Contains(command(t, eu, "events"), "both miss site eu"), nil })
+	poll().Check(t, "eu to hear of it", func() (bool, error) { return strings.Contains(command(t, eu, "events"), "both miss site eu"), nil })
 	awaitWorkers(t, eu, 0)
 	out.counted(t)
 	t.Log(command(t, us, "site ls"))
@@ -69,7 +69,7 @@ func TestAnOverloadedSiteGivesWorkAway(t *testing.T) {
 	configure(t, eu, "gust.balance.cores: 0.0001\ngust.balance.auto: true\ngust.balance.contracts: {us: {pay: 2}}")
 	configure(t, us, "gust.balance.cores: 20\ngust.balance.contracts: {eu: {cores: 10, price: 2}}")
 	out := submitWords(t, eu)
-	until(t, "advice", func() (bool, error) {
+	poll().Check(t, "advice", func() (bool, error) {
 		return strings.Contains(command(t, eu, "site balance --dry-run"), "site us accepts"), nil
 	})
 	awaitWorkers(t, us, 1)
@@ -84,7 +84,7 @@ func TestEachSiteMakesItsOwnCheckpoints(t *testing.T) {
 	const rows = 3000
 	var book ledger.Book
 	await := func(what string, holds func() bool) {
-		until(t, what, func() (_ bool, err error) {
+		poll().Check(t, what, func() (_ bool, err error) {
 			book, err = ledger.Read(out)
 			return holds(), err
 		})
@@ -136,7 +136,7 @@ func TestASpoutGoesOnWhileItsBoltSlides(t *testing.T) {
 		"topology.max.spout.pending=20"))
 	goesOn := func() {
 		first := -1
-		until(t, "more acks", func() (bool, error) {
+		poll().Check(t, "more acks", func() (bool, error) {
 			book, err := ledger.Read(string(out))
 			acked := book.Verb("sentences", "acked")
 			if first < 0 {

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const keptInPython = `name: rows
@@ -39,6 +40,7 @@ bolts:
 // submitKeeper runs a script as the bolt keep in us. Its spout emits what allow allows.
 func submitKeeper(t *testing.T, eu *site.Site, script string) *rows {
 	t.Helper()
+	testbed.NeedPart(t, "build/multilang", "make multilang-children")
 	r := &rows{T: t, dir: t.TempDir()}
 	resources := filepath.Join(r.dir, "resources")
 	must(t, os.CopyFS(filepath.Join(resources, "gust_state"), os.DirFS("../../stateapi/python/gust_state")))
@@ -89,7 +91,7 @@ func TestEachHomeFindsItsOwnStates(t *testing.T) {
 	}{{eu, 20, "0"}, {asia, 7, "0"}, {us, 3, "0"}, {eu, 21, "20"}} {
 		r, notes := submitKeeper(t, c.home, "testdata/once.py"), ""
 		noted := func(prefix string) {
-			until(t, "a count of "+prefix, func() (bool, error) {
+			poll().Check(t, "a count of "+prefix, func() (bool, error) {
 				text, _ := os.ReadFile(filepath.Join(r.dir, "once"))
 				notes = "\n" + string(text)
 				return len(text) > 0 && strings.Contains(notes, "\n"+prefix), nil
@@ -111,7 +113,7 @@ func TestASinkThatStoresIdsCountsExactlyOnce(t *testing.T) {
 	r := submitKeeper(t, eu, "testdata/once.py")
 	var count, again int64
 	await := func(least int64) {
-		until(t, fmt.Sprint(least, " rows to be counted"), func() (bool, error) {
+		poll().Check(t, fmt.Sprint(least, " rows to be counted"), func() (bool, error) {
 			notes, _ := os.ReadFile(filepath.Join(r.dir, "once"))
 			for line := range strings.Lines(string(notes)) {
 				_, _ = fmt.Sscanf(line, "%d %d\n", &count, &again) // the last may be half written
@@ -154,12 +156,12 @@ func TestStateOfAWindowSlidesAndFailsOver(t *testing.T) {
 	// settled waits for so many windows, and until all that the spout has emitted is committed.
 	settled := func(windows int) (book ledger.Book) {
 		t.Helper()
-		until(t, fmt.Sprint(windows, " windows"), func() (_ bool, err error) {
+		poll().Check(t, fmt.Sprint(windows, " windows"), func() (_ bool, err error) {
 			book, err = ledger.Read(out)
 			return len(book.Verb("recent", "window")) >= windows && len(book.Verb("numbers", "acked")) >= 10*windows+5, err
 		})
 		now := time.Now().UnixMilli()
-		until(t, "no tuple to wait", func() (bool, error) {
+		poll().Check(t, "no tuple to wait", func() (bool, error) {
 			r, err := sitestore.New(state).Report(ctx)
 			return r.Time > now && !slices.ContainsFunc(r.Flows, func(f span.Flow) bool { return f.Waiting > 0 }), err
 		})

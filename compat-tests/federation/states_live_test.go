@@ -11,7 +11,6 @@ import (
 	"cmp"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sitestore"
 )
@@ -97,7 +97,7 @@ func TestTheStandbyEndsTheSlideOfALostHome(t *testing.T) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	asking.Go(func() { _, _ = try(t, eu, "slide sums sum --to asia") }) // it fails with its site
-	until(t, "the standby to hear of the decision", func() (bool, error) {
+	poll().Check(t, "the standby to hear of the decision", func() (bool, error) {
 		spans, err := sitestore.New(state).Spans(ctx)
 		return len(spans) == 1 && spans[0].Plan.Placement.Decided(), err
 	})
@@ -123,7 +123,7 @@ func counter(t *testing.T, path string, acked func() int) func() {
 	return func() {
 		t.Helper()
 		old, acks := worker, 0
-		until(t, "the bolt to count all", func() (bool, error) {
+		poll().Check(t, "the bolt to count all", func() (bool, error) {
 			acks = cmp.Or(acks, acked())
 			notes, _ := os.ReadFile(path)
 			failed, _ := os.ReadFile(path + ".failed")
@@ -159,11 +159,7 @@ func counter(t *testing.T, path string, acked func() int) func() {
 
 func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 	program, out := filepath.Join(t.TempDir(), "counting"), t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../goworker/counting")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if text, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
+	harness.Build(t, program, "../goworker/counting")
 	all := startWith(t, map[string]string{"one": "localhost", "two": "127.0.0.1"},
 		"gust.topology.sites: {linked: us}\ntopology.tick.tuple.freq.secs: 1\ntopology.message.timeout.secs: 10\ngust.state.standby: wait", "eu", "us", "asia")
 	eu, us, asia := all[0], all[1], all[2]
@@ -183,7 +179,7 @@ func TestStateOfAGoBoltSlidesAndFailsOver(t *testing.T) {
 	state, err := us.State(t.Context())
 	must(t, err)
 	defer state.Close()
-	until(t, "a copy inside the site", func() (bool, error) {
+	poll().Check(t, "a copy inside the site", func() (bool, error) {
 		words, _, err := statestore.New(state).Records(t.Context())
 		return len(words) == 1 && len(slices.Concat(words[0].Config.Copies...)) == int(words[0].Def.Shards), err
 	})

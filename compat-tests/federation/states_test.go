@@ -63,14 +63,14 @@ func (s sums) whole(t *testing.T) {
 	t.Helper()
 	var acked []ledger.Line
 	first := -1
-	until(t, "more acks", func() (bool, error) {
+	poll().Check(t, "more acks", func() (bool, error) {
 		book, err := ledger.Read(string(s))
 		if acked = book.Verb("words", "acked"); first < 0 {
 			first = len(acked)
 		}
 		return len(acked) > first+300, err
 	})
-	until(t, "all acked rows to be in the state", func() (bool, error) {
+	poll().Check(t, "all acked rows to be in the state", func() (bool, error) {
 		rows := s.rows(t)
 		return !slices.ContainsFunc(acked, func(l ledger.Line) bool { return !rows[l.Cells[0]] }), nil
 	})
@@ -79,7 +79,7 @@ func (s sums) whole(t *testing.T) {
 
 func awaitText(t *testing.T, s *site.Site, line, text string) {
 	t.Helper()
-	until(t, fmt.Sprintf("gust %s to say %q", line, text), func() (bool, error) { return strings.Contains(command(t, s, line), text), nil })
+	poll().Check(t, fmt.Sprintf("gust %s to say %q", line, text), func() (bool, error) { return strings.Contains(command(t, s, line), text), nil })
 }
 
 func TestStateSlidesAndFailsOver(t *testing.T) {

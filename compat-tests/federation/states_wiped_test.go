@@ -24,7 +24,7 @@ func comeBackEmpty(t *testing.T, s *site.Site, daemons ...string) {
 		must(t, os.RemoveAll(s.LocalDir(daemon)))
 	}
 	must(t, s.Start(t.Context()), s.StartDaemon(t.Context(), site.Gateway))
-	until(t, "the gateway's first report", func() (bool, error) {
+	poll().Check(t, "the gateway's first report", func() (bool, error) {
 		_, err := try(t, s, "site ls")
 		return err == nil, nil
 	})
@@ -46,7 +46,7 @@ func (r *rows) countsTo(total int64) {
 	r.Helper()
 	r.limit = total
 	must(r.T, os.Truncate(filepath.Join(r.dir, "limit"), total))
-	until(r.T, fmt.Sprint("a count of ", total), func() (bool, error) {
+	poll().Check(r.T, fmt.Sprint("a count of ", total), func() (bool, error) {
 		return strings.Contains(r.notes(), fmt.Sprintf("\n%d ", total)), nil
 	})
 }
@@ -54,7 +54,7 @@ func (r *rows) countsTo(total int64) {
 // beginsWith checks the count that a new topology finds in its state.
 func (r *rows) beginsWith(count string) {
 	r.Helper()
-	until(r.T, "the first count", func() (bool, error) { return len(strings.Fields(r.notes())) > 0, nil })
+	poll().Check(r.T, "the first count", func() (bool, error) { return len(strings.Fields(r.notes())) > 0, nil })
 	if first := strings.Fields(r.notes())[0]; first != count {
 		r.Fatalf("the state begins with a count of %s, not %s", first, count)
 	}

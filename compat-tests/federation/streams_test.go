@@ -24,7 +24,7 @@ func streamsOf(t *testing.T, s *site.Site) *stream.Client {
 	conf, _, err := config.Load(config.Options{ConfFile: filepath.Join(s.Dir, "confs", site.Gateway, "storm.yaml")})
 	must(t, err)
 	c := stream.NewClient(conf)
-	until(t, "named streams", func() (bool, error) {
+	poll().Check(t, "named streams", func() (bool, error) {
 		_, err := c.List(t.Context(), "")
 		return err == nil, nil
 	})
@@ -34,9 +34,10 @@ func streamsOf(t *testing.T, s *site.Site) *stream.Client {
 func submitDoubler(t *testing.T, s *site.Site) {
 	t.Helper()
 	home, err := testbed.Home()
-	gust, err2 := testbed.Find("GUST_BINARY", filepath.Join("bin", "gust"), "", "make build")
+	gust, err2 := testbed.Binary()
 	must(t, err, err2)
 	const sources = "../../federation/stream/java/src/main/java"
+	testbed.Input(sources)
 	classes, jar := t.TempDir(), filepath.Join(t.TempDir(), "doubler.jar")
 	for _, argv := range [][]string{
 		{"javac", "-proc:none", "-cp", home + "/lib-worker/*", "-sourcepath", sources, "-d", classes, "testdata/Doubler.java"},
@@ -73,7 +74,7 @@ func TestNamedStreamsUnderAJavaWorker(t *testing.T) {
 	results, seen, came := us.Subscribe("doubled", stream.Subscription{}), map[int64]bool{}, 0
 	defer results.Close()
 	reach := func(count int) {
-		until(t, "more results", func() (bool, error) {
+		poll().Check(t, "more results", func() (bool, error) {
 			d, _ := results.Next(ctx, rows) // its gateway dies too
 			for _, row := range d.Rows {
 				n, ok := row[0].(int64)
@@ -96,7 +97,7 @@ func TestNamedStreamsUnderAJavaWorker(t *testing.T) {
 	}
 	must(t, workers[0].Kill())
 	reach(rows)
-	until(t, "the owner to know that both tasks are done", func() (bool, error) {
+	poll().Check(t, "the owner to know that both tasks are done", func() (bool, error) {
 		s, err := us.List(ctx, "eu")
 		return len(s) == 1 && len(s[0].Subscribers) == 2 && min(s[0].Subscribers[0].Done, s[0].Subscribers[1].Done) == s[0].Published, err
 	})

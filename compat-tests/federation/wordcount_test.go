@@ -5,7 +5,6 @@
 package federation
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -16,9 +15,7 @@ import (
 	"github.com/gust-stream/gust/compat-tests/ledger"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sites"
-	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/internal/testbed"
-	"github.com/gust-stream/gust/thrift/leader"
 )
 
 func must(t *testing.T, errs ...error) {
@@ -28,12 +25,8 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-func until(t *testing.T, what string, holds func() (bool, error)) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	must(t, testbed.Await(ctx, what, 250*time.Millisecond, holds))
-}
+// poll has the settings of this package's waits.
+func poll() testbed.Poll { return testbed.Poll{Limit: 2 * time.Minute, Every: 250 * time.Millisecond} }
 
 // start brings up sites that let each other run topologies.
 func start(t *testing.T, conf string, names ...string) []*site.Site {
@@ -61,8 +54,7 @@ func startWith(t *testing.T, supervisors map[string]string, conf string, names .
 				lines = append(lines, fmt.Sprintf(`  - {name: %s, address: "localhost:%d", certificate: %q, may: [run]}`, peer, ports[j], certificate))
 			}
 		}
-		s, err := site.New(site.Options{Dir: filepath.Join(dir, name), Supervisors: supervisors, Slots: 1, More: lines})
-		must(t, err)
+		s := site.Prepare(t, site.Options{Dir: filepath.Join(dir, name), Supervisors: supervisors, Slots: 1, More: lines})
 		t.Cleanup(func() {
 			if must(t, s.Stop()); t.Failed() {
 				t.Log(name, testbed.Tail(filepath.Join(s.Dir, site.Gateway+".out")))
@@ -88,7 +80,7 @@ type books string
 func (b books) acked(t *testing.T) {
 	t.Helper()
 	var before map[int]int
-	until(t, "more acks in both sites", func() (bool, error) {
+	poll().Check(t, "more acks in both sites", func() (bool, error) {
 		book, err := ledger.Read(string(b))
 		now, grown := map[int]int{}, 0
 		for _, line := range book.Verb("sentences", "acked") {
@@ -112,7 +104,7 @@ func (b books) counted(t *testing.T) (twice int) {
 	then, err := ledger.Read(string(b))
 	must(t, err)
 	acked := then.Verb("sentences", "acked")
-	until(t, "all acked words to be counted", func() (bool, error) {
+	poll().Check(t, "all acked words to be counted", func() (bool, error) {
 		book, err := ledger.Read(string(b))
 		seen := map[[2]string]bool{}
 		for _, line := range book["count"] {
@@ -132,62 +124,4 @@ func (b books) counted(t *testing.T) (twice int) {
 	})
 	t.Logf("%d sentences acked and counted, %d words twice", len(acked), twice)
 	return twice
-}
-
-func TestWordCountOverThreeSites(t *testing.T) {
-	all := start(t, `gust.topology.sites: {"*": [eu, us], count: asia}`, "eu", "us", "asia")
-	eu, us, asia, ctx, out := all[0], all[1], all[2], t.Context(), books(t.TempDir())
-
-	t.Log("spouts open and trees complete while the far site has never been there")
-	asia.Daemon(site.Gateway).Kill()
-	must(t, eu.JavaSubmit(ctx, "org.gust.compat.WordCount", "words", string(out), "compat.rows=1000000", "compat.pause.ms=1", "topology.acker.executors=2",
-		"topology.message.timeout.secs=15"))
-	out.acked(t)
-
-	t.Log("the buffer fills until it holds the spout back")
-	state, err := eu.State(ctx)
-	must(t, err)
-	defer state.Close()
-	sent, reported := int64(-1), int64(0)
-	until(t, "two reports of a full buffer with no tuple between them", func() (bool, error) {
-		r, err := sitestore.New(state).Report(ctx)
-		if len(r.Flows) == 0 || !r.Flows[0].Blocked || r.Time == reported {
-			return false, err
-		}
-		still := r.Flows[0].Sent == sent && r.Flows[0].Dropped == 0
-		sent, reported = r.Flows[0].Sent, r.Time
-		return still, err
-	})
-
-	t.Log("what waits outlives its gateway, which needs no Nimbus")
-	us.Daemon(site.Nimbus).Kill()
-	us.Daemon(site.Gateway).Kill()
-	must(t, us.StartDaemon(ctx, site.Gateway), asia.StartDaemon(ctx, site.Gateway))
-	out.acked(t)
-	out.counted(t)
-	must(t, us.StartDaemon(ctx, site.Nimbus))
-
-	t.Log("the far gateway dies, then the far worker")
-	asia.Daemon(site.Gateway).Kill()
-	must(t, asia.StartDaemon(ctx, site.Gateway))
-	out.counted(t)
-	workers, err := asia.Workers()
-	if must(t, err); len(workers) != 1 {
-		t.Fatalf("workers of asia: %v", workers)
-	}
-	must(t, workers[0].Kill())
-	out.acked(t)
-	out.counted(t) // not only below: a stock worker that starts into an inactive topology prepares no bolt
-	must(t, eu.Ask(ctx, func(ctx context.Context, n *leader.Nimbus) error { return n.Deactivate(ctx, "eu/words") }))
-	out.counted(t)
-
-	t.Log("a kill reaches all sites")
-	must(t, eu.KillTopology(ctx, "words"))
-	for _, s := range all {
-		until(t, "no worker and no buffer", func() (bool, error) {
-			workers, err := s.Workers()
-			buffers, _ := filepath.Glob(filepath.Join(s.LocalDir(site.Gateway), "gateway", "words*"))
-			return len(workers)+len(buffers) == 0, err
-		})
-	}
 }

@@ -55,9 +55,7 @@ func must[T any](t *testing.T) func(v T, err error) T {
 func built(t *testing.T, out string) (string, program.Description) {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "numbers")
-	if text, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "./numbers").CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, text)
-	}
+	harness.Build(t, binary, "./numbers")
 	cmd := exec.CommandContext(t.Context(), binary, "--describe")
 	cmd.Env = append(os.Environ(), "COMPAT_OUT="+out)
 	cmd.Stderr = os.Stderr
@@ -113,7 +111,7 @@ func try(t *testing.T, engine string, sinks []string, change func(program.Descri
 	t.Helper()
 	out := t.TempDir()
 	binary, d := built(t, out)
-	s := must[*site.Site](t)(site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 1}))
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 1})
 	t.Cleanup(func() {
 		if err := s.Stop(); err != nil {
 			t.Error(err)
@@ -143,7 +141,7 @@ func try(t *testing.T, engine string, sinks []string, change func(program.Descri
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	if err := harness.Await(ctx, "all numbers to be acked and written down", func() (bool, error) { return done(t, out, sinks) }); err != nil {
+	if err := testbed.Await(ctx, "all numbers to be acked and written down", 50*time.Millisecond, func() (bool, error) { return done(t, out, sinks) }); err != nil {
 		tails(t, s)
 		for _, sink := range sinks {
 			all, _ := numbersOf(t, out, sink)

@@ -29,10 +29,10 @@ type ailing struct {
 
 func newAiling(t *testing.T, conf ...string) *ailing {
 	t.Helper()
+	testbed.NeedPython(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	check(t, err)
-	s, err := site.New(site.Options{Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 1, More: append(quick(), conf...)})
-	check(t, err)
+	s := site.Prepare(t, site.Options{Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 1, More: append(quick(), conf...)})
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(s.Stop) })
 	check(t, s.Start(t.Context()))

@@ -20,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -194,12 +195,12 @@ func (r *rig) profile(id string) {
 }
 
 // supervisorDies kills all of gust but the workers, which are adopted.
-func (r *rig) supervisorDies(gust *harness.Gust) {
+func (r *rig) supervisorDies(gust *site.Site) {
 	t := r.t
 	worker := r.workers()
-	check(t, gust.Kill(harness.Supervisor))
+	check(t, gust.Kill(site.Dev))
 	r.goesOn()
-	check(t, gust.Restart(t.Context(), harness.Supervisor))
+	check(t, gust.StartDaemon(t.Context(), site.Dev))
 	r.goesOn()
 	if now := r.workers(); !slices.Equal(worker, now) {
 		t.Errorf("worker %v was replaced by %v", worker, now)
@@ -270,11 +271,7 @@ func TestTwoSupervisors(t *testing.T) {
 func buildProgram(t *testing.T, folder string) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), folder)
-	build := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./"+folder)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if text, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, text)
-	}
+	harness.Build(t, program, "./"+folder)
 	return program
 }
 
@@ -303,13 +300,12 @@ func TestGoTopology(t *testing.T) {
 }
 
 // submitProgram submits the program of a topology.
-func (r *rig) submitProgram(gust *harness.Gust, program string, workers int) {
+func (r *rig) submitProgram(gust *site.Site, program string, workers int) {
 	r.t.Helper()
-	binary, err := harness.Binary()
-	check(r.t, err)
+	binary := testbed.Gust(r.t)
 	cmd := exec.CommandContext(r.t.Context(), binary, "submit", program, "--name", name,
 		"-c", "test.out="+r.out, "-c", "topology.workers="+strconv.Itoa(workers), "-c", "topology.message.timeout.secs=5")
-	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+filepath.Join(gust.Settings().Dir, "dev", "conf"))
+	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+filepath.Join(gust.Dir, "dev", "conf"))
 	if text, err := cmd.CombinedOutput(); err != nil {
 		r.t.Fatalf("%v\n%s", err, text)
 	}

@@ -11,11 +11,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -33,11 +34,10 @@ type sight struct {
 func TestAComponentSeesTheSameOnBothEngines(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	check(t, err)
-	s, err := site.New(site.Options{
+	s := site.Prepare(t, site.Options{
 		Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 2, More: quick(),
 		MoreOf: map[string][]string{"one": {"machine.scratch: /mnt/fast", "machine.or.topology: machine", "topology.subprocess.timeout.secs: 77"}},
 	})
-	check(t, err)
 	check(t, os.WriteFile(filepath.Join(dir, "confs", "one", "storm-cluster-auth.yaml"), []byte("daemons.only: true\n"), 0o600))
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(s.Stop) })
@@ -83,7 +83,7 @@ func (r *rig) observe(s *site.Site, engine string) (seen sight) {
 	check(r.t, json.Unmarshal([]byte(strings.ReplaceAll(r.notes(id), id, "ID")), &seen))
 	seen.Slots = r.summary().NumWorkers
 	check(r.t, s.KillTopology(r.t.Context(), name))
-	check(r.t, harness.Await(r.t.Context(), "the name to be free", func() (free bool, err error) {
+	check(r.t, testbed.Await(r.t.Context(), "the name to be free", 50*time.Millisecond, func() (free bool, err error) {
 		err = r.ask(func(ctx context.Context, n *leader.Nimbus) (err error) {
 			free, err = n.IsTopologyNameAllowed(ctx, name)
 			return err

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/move"
@@ -78,8 +78,7 @@ func (r *rig) submitCounting(program string) {
 // move runs gust move.
 func (r *rig) move(bolt string) {
 	r.t.Helper()
-	binary, err := harness.Binary()
-	check(r.t, err)
+	binary := testbed.Gust(r.t)
 	text, err := exec.CommandContext(r.t.Context(), binary, "move", name, bolt, "--json", "-c", fmt.Sprint("nimbus.thrift.port=", r.port)).CombinedOutput()
 	var moved []move.Moved
 	if err != nil || json.Unmarshal(text, &moved) != nil || len(moved) != 1 || len(moved[0].Executors) != 1 {

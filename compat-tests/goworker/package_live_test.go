@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -57,9 +57,8 @@ func (r *rig) stopSpout() {
 }
 
 func TestPackageOnStockStorm(t *testing.T) {
-	stock, err := harness.NewStock(t.TempDir())
-	check(t, err)
-	r := &rig{t: t, dir: stock.Settings().Dir, port: stock.Settings().Nimbus, out: t.TempDir()}
+	stock := site.NewStock(t)
+	r := &rig{t: t, dir: stock.Dir, port: stock.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(stock.Stop) })
 	check(t, stock.Start(t.Context()))
 	r.submitPackage("Sink")

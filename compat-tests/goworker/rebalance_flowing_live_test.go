@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -54,8 +54,7 @@ func (r *rig) losesNothing(what string) {
 // rebalanceDuringMove rebalances as soon as a move of the linked bolt is announced. The move is then abandoned, unless it has just switched.
 func (r *rig) rebalanceDuringMove(s *site.Site, options storm.RebalanceOptions) {
 	r.t.Helper()
-	binary, err := harness.Binary()
-	check(r.t, err)
+	binary := testbed.Gust(r.t)
 	state, err := s.State(r.t.Context())
 	check(r.t, err)
 	defer state.Close()

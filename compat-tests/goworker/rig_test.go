@@ -48,11 +48,11 @@ func quick() []string {
 }
 
 // newRig is a gust dev.
-func newRig(t *testing.T) (*rig, *harness.Gust) {
+func newRig(t *testing.T) (*rig, *site.Site) {
 	t.Helper()
-	gust, err := harness.NewGust(t.TempDir(), quick()...)
-	check(t, err)
-	r := &rig{t: t, dir: gust.Settings().Dir, port: gust.Settings().Nimbus, out: t.TempDir()}
+	testbed.NeedPython(t)
+	gust := site.NewDev(t, quick()...)
+	r := &rig{t: t, dir: gust.Dir, port: gust.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(gust.Stop) })
 	check(t, gust.Start(t.Context()))
 	return r, gust
@@ -61,12 +61,12 @@ func newRig(t *testing.T) (*rig, *harness.Gust) {
 // newSiteRig is a gust of several processes, with two supervisors.
 func newSiteRig(t *testing.T, conf ...string) (*rig, *site.Site) {
 	t.Helper()
+	testbed.NeedPython(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	check(t, err)
-	s, err := site.New(site.Options{
+	s := site.Prepare(t, site.Options{
 		Dir: dir, Supervisors: map[string]string{"one": "localhost", "two": "localhost"}, Slots: 4, More: append(quick(), conf...),
 	})
-	check(t, err)
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(s.Stop) })
 	check(t, s.Start(t.Context()))
@@ -86,7 +86,7 @@ func (r *rig) end(stop func() error) {
 	// Children of a worker that was killed end when they find their pipes closed.
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	err := harness.Await(ctx, "no process to be left", func() (bool, error) { return len(r.processes()) == 0, nil })
+	err := testbed.Await(ctx, "no process to be left", 50*time.Millisecond, func() (bool, error) { return len(r.processes()) == 0, nil })
 	check(r.t, err)
 }
 
@@ -265,11 +265,7 @@ func (r *rig) notes(pattern string) string {
 
 func (r *rig) await(what string, holds func() bool) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
-	defer cancel()
-	if err := harness.Await(ctx, what, func() (bool, error) { return holds(), nil }); err != nil {
-		r.t.Fatalf("%v\n%s", err, r.logs())
-	}
+	testbed.Poll{Limit: patience, Every: 50 * time.Millisecond, Explain: r.logs}.Until(r.t, what, holds)
 }
 
 // artifacts are the paths of files of workers, by a pattern below workers-artifacts.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // This file runs the comparison of groupings and, with -record, keeps it for the unit test.
 
 package grouping

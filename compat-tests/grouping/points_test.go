@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // This file compares the data points of a task: names, classes and values of Storm's TaskMetrics and of gust's.
 
 package grouping

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // This file compares executor statistics: the same events at the same times, rendered by Storm's classes and by gust's.
 
 package grouping

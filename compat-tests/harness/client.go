@@ -48,9 +48,9 @@ type Client struct {
 	errors string
 }
 
-// NewClient starts a client of the cluster.
-func NewClient(cluster Cluster) (*Client, error) {
-	home, err := Home()
+// NewClient starts a client of the cluster whose directory, dir, has conf/storm.yaml.
+func NewClient(dir string) (*Client, error) {
+	home, err := testbed.Home()
 	if err != nil {
 		return nil, err
 	}
@@ -58,12 +58,8 @@ func NewClient(cluster Cluster) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := cluster.Settings()
-	argv, err := java(home, s, "96m", "lib-worker", jar, "-Dorg.apache.logging.log4j.level=ERROR", "org.gust.compat.Client")
-	if err != nil {
-		return nil, err
-	}
-	c := &Client{lines: make(chan []byte), errors: filepath.Join(s.Dir, "client.err")}
+	argv := command(home, dir, "96m", jar, "-Dorg.apache.logging.log4j.level=ERROR", "org.gust.compat.Client")
+	c := &Client{lines: make(chan []byte), errors: filepath.Join(dir, "client.err")}
 	c.cmd = exec.Command(argv[0], argv[1:]...) //nolint:noctx // it outlives this call; Close ends it
 	log, err := os.Create(c.errors)
 	if err != nil {
@@ -161,9 +157,9 @@ type Submission struct {
 }
 
 // Submit runs a main class in a JVM of its own and gives what it printed. A
-// JVM that ends with another status than 0 is an error with its output.
-func Submit(ctx context.Context, cluster Cluster, sub Submission) (string, error) {
-	home, err := Home()
+// JVM that ends with another status than 0 is an error with its output. dir is as for NewClient.
+func Submit(ctx context.Context, dir string, sub Submission) (string, error) {
+	home, err := testbed.Home()
 	if err != nil {
 		return "", err
 	}
@@ -185,10 +181,7 @@ func Submit(ctx context.Context, cluster Cluster, sub Submission) (string, error
 		"-Dstorm.jar=" + sub.Jar, "-Dstorm.options=" + strings.Join(options, ","), "-Dstorm.conf.file=",
 		"-Dstorm.dependency.jars=", "-Dstorm.dependency.artifacts={}", sub.Main,
 	}, sub.Args...)
-	argv, err := java(home, cluster.Settings(), "128m", "lib-worker", sub.Path, more...)
-	if err != nil {
-		return "", err
-	}
+	argv := command(home, dir, "128m", sub.Path, more...)
 	ctx, cancel := context.WithTimeout(ctx, answerLimit)
 	defer cancel()
 	var out bytes.Buffer
@@ -198,4 +191,13 @@ func Submit(ctx context.Context, cluster Cluster, sub Submission) (string, error
 		return out.String(), fmt.Errorf("run %s: %w\n%s", sub.Main, errors.Join(err, ctx.Err()), out.String())
 	}
 	return out.String(), nil
+}
+
+// command returns the command line of a JVM with a worker's class path, a cluster's storm.yaml and a JAR.
+func command(home, dir, heap, jar string, more ...string) []string {
+	path := []string{filepath.Join(home, "lib-worker", "*"), filepath.Join(home, "extlib", "*"), filepath.Join(dir, "conf"), jar}
+	return append([]string{
+		Java(), "-Xmx" + heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dstorm.home=" + home,
+		"-Dstorm.log.dir=" + filepath.Join(dir, "logs"), "-cp", strings.Join(path, ":"),
+	}, more...)
 }

@@ -16,21 +16,6 @@ import (
 // Version is the Storm release that gust is compared with.
 const Version = testbed.Version
 
-// Root is the checkout.
-func Root() (string, error) { return testbed.Root() }
-
-// Home is the Storm home that workers and clients are started from:
-// $GUST_STORM_HOME, else build/storm-home/Version.
-func Home() (string, error) {
-	return testbed.Home()
-}
-
-// StockHome is a Storm home with the server side of stock Storm:
-// $GUST_STORM_STOCK, else build/storm-stock/Version.
-func StockHome() (string, error) {
-	return testbed.Stock()
-}
-
 // Jar is the JAR of the topologies: $GUST_TOPOLOGIES, else the one that Maven
 // made in compat-tests/topologies/target.
 func Jar() (string, error) {
@@ -38,9 +23,12 @@ func Jar() (string, error) {
 		"make topologies")
 }
 
-// Binary is the gust binary: $GUST_BINARY, else bin/gust.
-func Binary() (string, error) {
-	return testbed.Find("GUST_BINARY", filepath.Join("bin", "gust"), "", "make build")
+// Java returns the java command, which is that of JAVA_HOME if it is set.
+func Java() string {
+	if dir := os.Getenv("JAVA_HOME"); dir != "" {
+		return filepath.Join(dir, "bin", "java")
+	}
+	return "java"
 }
 
 // Release is the version of the Storm home.

@@ -40,23 +40,14 @@ func run(t *testing.T, argv ...string) {
 	}
 }
 
-// client shows a site to the harness's submitter, which asks only for settings.
-type client struct {
-	harness.Cluster
-	dir string
-}
-
-func (c client) Settings() harness.Settings { return harness.Settings{Dir: c.dir} }
-
 func submit(t *testing.T, s *site.Site, jars, dir string, listeners []string) {
 	t.Helper()
-	home, err := testbed.Home()
-	must(t, err)
+	home := testbed.Need(t, testbed.Home)
 	jar, spout := dir+"/lag.jar", jars+"/spout/*"
 	run(t, "javac", "-nowarn", "-proc:none", "-d", dir+"/classes", "-cp", home+"/lib-worker/*:"+spout, "java/Lag.java")
 	run(t, "jar", "cf", jar, "-C", dir+"/classes", ".")
 	args := append(append([]string{dir, password}, listeners...), spout)
-	_, err = harness.Submit(t.Context(), client{dir: s.Dir}, harness.Submission{Jar: jar, Path: jar + ":" + spout, Main: "Lag", Args: args})
+	_, err := harness.Submit(t.Context(), s.Dir, harness.Submission{Jar: jar, Path: jar + ":" + spout, Main: "Lag", Args: args})
 	must(t, err)
 }
 
@@ -86,15 +77,15 @@ func offsets(committed, head int) string {
 }
 
 func TestLagOfRealSpouts(t *testing.T) {
+	kafkatest.Need(t)
+	site.Need(t, 3)
 	dir := t.TempDir()
 	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: dir})
 	must(t, err)
 	t.Cleanup(broker.Close)
 	stores := fmt.Sprintf("gust.ui.lag.stores: [%s/key.p12, %[1]s/trust.pem]", dir)
 	// The second topology gets no slot, so its offsets stand still.
-	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 1, More: []string{"ui.disable.spout.lag.monitoring: false", stores}})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Stop()) })
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 1, More: []string{"ui.disable.spout.lag.monitoring: false", stores}})
 	must(t, s.Start(t.Context()))
 	submit(t, s, broker.Jars, dir, []string{broker.Plain, broker.SASL, broker.TLS})
 
@@ -122,8 +113,7 @@ func TestLagOfRealSpouts(t *testing.T) {
 		}
 	}
 
-	gust, err := harness.Binary()
-	must(t, err)
+	gust := testbed.Gust(t)
 	text, err := exec.CommandContext(ctx, gust, "topology", "waiting", "--lag", "-c", fmt.Sprint("nimbus.thrift.port=", s.NimbusPort)).CombinedOutput()
 	words := strings.Join(strings.Fields(string(text)), " ")
 	if err == nil || !strings.Contains(words, "SCRAM-SHA-512 orders 0 10 4 6") || !strings.Contains(words, "not listed in gust.ui.lag.stores") {

@@ -5,7 +5,6 @@
 package logs
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -61,30 +60,22 @@ func TestActionsReachWorkers(t *testing.T) {
 func start(t *testing.T) *site.Site {
 	t.Helper()
 	b, ctx, dir := &bed{T: t}, t.Context(), t.TempDir()
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	b.must(err)
-	s, err := site.New(site.Options{
+	s := site.Prepare(t, site.Options{
 		Dir: dir, Supervisors: map[string]string{supervisor: "localhost"}, Slots: 2,
 		Under: map[string][]string{supervisor: {"sh", "-c", `exec "$@" --logviewer`, "sh"}},
 		More:  []string{"gust.worker.cds.enabled: false"},
 	})
-	b.must(err)
-	t.Cleanup(func() { b.must(s.Stop()) })
 	b.must(s.Start(ctx), s.StartDaemon(ctx, site.UI))
 	var submits errgroup.Group
 	submits.Go(func() error { return s.NewSteady("java", 1).Submit(ctx) })
-	submits.Go(func() error {
-		words := filepath.Join(dir, "words")
-		for _, argv := range [][]string{
-			{"go", "build", "-o", words, "../rest/words"},
-			{gust, "submit", words, "--name", "go", "-c", fmt.Sprint("nimbus.thrift.port=", s.NimbusPort), "-c", "topology.workers=1"},
-		} {
-			if text, err := exec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput(); err != nil {
-				return fmt.Errorf("%q: %w\n%s", argv, err, text)
-			}
-		}
-		return nil
-	})
+	words := filepath.Join(dir, "words")
+	harness.Build(t, words, "../rest/words")
+	submit := exec.CommandContext(ctx, gust, "submit", words, "--name", "go", "-c", fmt.Sprint("nimbus.thrift.port=", s.NimbusPort), "-c", "topology.workers=1")
+	if text, err := submit.CombinedOutput(); err != nil {
+		t.Fatalf("gust submit: %v\n%s", err, text)
+	}
 	b.must(submits.Wait())
 	return s
 }
@@ -194,11 +185,7 @@ func (b *bed) get(address string) string {
 
 func (b *bed) await(what string, holds func() bool) {
 	b.Helper()
-	ctx, cancel := context.WithTimeout(b.Context(), 2*time.Minute)
-	defer cancel()
-	if err := testbed.Await(ctx, what, 200*time.Millisecond, func() (bool, error) { return holds(), nil }); err != nil {
-		b.Fatalf("%v\n%s", err, b.site.Daemon(supervisor).Output())
-	}
+	testbed.Poll{Limit: 2 * time.Minute, Every: 200 * time.Millisecond, Explain: b.site.Daemon(supervisor).Output}.Until(b, what, holds)
 }
 
 func (b *bed) must(errs ...error) {

@@ -20,6 +20,8 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/prometheus"
 	"github.com/grafana/grafana-foundation-sdk/go/timeseries"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const docs = "../../docs/monitoring"
@@ -51,7 +53,7 @@ func promtool(t *testing.T, input string, args ...string) {
 	t.Helper()
 	program, err := exec.LookPath("promtool")
 	if err != nil {
-		program = "../../build/promtool"
+		program = testbed.NeedPart(t, "build/promtool", "make setup")
 	}
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Stdin = strings.NewReader(input)
@@ -145,6 +147,7 @@ func queries(t *testing.T) (all []string) {
 
 func TestAlerts(t *testing.T) {
 	t.Parallel()
+	testbed.Input(docs)
 	promtool(t, "", "check", "rules", filepath.Join(docs, "alerts.yml"))
 	promtool(t, "", "test", "rules", filepath.Join(docs, "alerts_test.yml"))
 	tests := string(read(t, "alerts_test.yml"))

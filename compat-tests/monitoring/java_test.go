@@ -62,9 +62,7 @@ func awaitFlow(t *testing.T, s *site.Site, name, what string, holds func(*flow) 
 
 func TestJavaWorkersThatAil(t *testing.T) {
 	ctx := t.Context()
-	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 3, More: []string{"gust.worker.cds.enabled: false"}})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Stop()) })
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 3, More: []string{"gust.worker.cds.enabled: false"}})
 	must(t, s.Start(ctx), s.JavaSubmit(ctx, "org.gust.compat.Ailing", "ailing", t.TempDir(), "topology.workers=2", "topology.max.spout.pending=500"))
 	id, err := s.TopologyID(ctx, "ailing")
 	must(t, err)

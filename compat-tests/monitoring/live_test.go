@@ -5,7 +5,6 @@
 package monitoring
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -27,18 +26,13 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
-func until(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	must(t, testbed.Await(ctx, what, 200*time.Millisecond, func() (bool, error) { return holds(), nil }))
-}
+// poll has the settings of this package's waits.
+func poll() testbed.Poll { return testbed.Poll{Limit: 2 * time.Minute, Every: 200 * time.Millisecond} }
 
 // start runs gust; ports are by conf key.
 func start(t *testing.T, dir string, ports map[string]int, args ...string) *testbed.Process {
 	t.Helper()
-	gust, err := harness.Binary()
-	must(t, err)
+	gust := testbed.Gust(t)
 	for key, port := range ports {
 		args = append(args, "-c", fmt.Sprint(key, "=", port))
 	}
@@ -55,7 +49,7 @@ func start(t *testing.T, dir string, ports map[string]int, args ...string) *test
 // served waits until a process has named n addresses of metrics in its log.
 func served(t *testing.T, p *testbed.Process, pattern string, n int) (urls []string) {
 	t.Helper()
-	until(t, "the address of metrics", func() bool {
+	poll().Until(t, "the address of metrics", func() bool {
 		must(t, p.Ended())
 		urls = nil
 		for _, found := range regexp.MustCompile(pattern+`(http://127\.0\.0\.1:\d+)`).FindAllStringSubmatch(p.Output(), -1) {
@@ -89,12 +83,9 @@ func value(text, series string) float64 {
 
 func TestTwoSites(t *testing.T) {
 	t.Parallel()
+	testbed.JVMs(t, 1) // It stands for the load of a cluster without Java.
 	dir, program := t.TempDir(), filepath.Join(t.TempDir(), "counting")
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-o", program, "../goworker/counting")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	harness.Build(t, program, "../goworker/counting")
 	ports := map[string]int{}
 	for _, key := range []string{"nimbus.thrift.port", "storm.zookeeper.port", "supervisor.thrift.port", "gust.federation.port"} {
 		ports[key] = testbed.SitesPort(t, 2)
@@ -112,7 +103,7 @@ func TestTwoSites(t *testing.T) {
 	var text string
 	scraped := func(what string, holds func() bool) {
 		t.Helper()
-		until(t, what, func() bool {
+		poll().Until(t, what, func() bool {
 			_, eu := get(t, urls[0]+"/metrics")
 			_, us := get(t, urls[1]+"/metrics")
 			text = eu + us
@@ -126,8 +117,7 @@ func TestTwoSites(t *testing.T) {
 	})
 	scraped("the link", func() bool { return value(text, `gust_peer_up{peer="us",site="eu"}`) == 1 })
 	scraped("the gateway's role", func() bool { return value(text, `gust_gateway_active{site="eu"}`) == 1 })
-	gust, err := harness.Binary()
-	must(t, err)
+	gust := testbed.Gust(t)
 	notes := t.TempDir()
 	submit := exec.CommandContext(t.Context(), gust, "submit", program, "-c", "test.out="+notes, "-c", "topology.tick.tuple.freq.secs=1",
 		"-c", `gust.topology.sites={"*": "eu", "linked": "us"}`, "-c", `gust.shed={"numbers": "oldest"}`, "-c", "topology.stats.sample.rate=1.0")
@@ -161,7 +151,7 @@ func TestTwoSites(t *testing.T) {
 
 	// The counter goes on where the killed worker has left it, though its successor counts from zero.
 	var pid int
-	until(t, "the bolt's note of its worker", func() bool {
+	poll().Until(t, "the bolt's note of its worker", func() bool {
 		noted, _ := os.ReadFile(filepath.Join(notes, "linked")) // it comes with the first tick
 		_, err := fmt.Sscan(string(noted), &pid)
 		return err == nil
@@ -228,7 +218,7 @@ func TestEachDaemonSaysWhatItLacks(t *testing.T) {
 	says := func(want string, names ...string) {
 		t.Helper()
 		for _, name := range names {
-			until(t, name+" says "+want, func() bool {
+			poll().Until(t, name+" says "+want, func() bool {
 				status, body := get(t, urls[name]+"/health/ready")
 				return strings.Contains(body, want) && (status == http.StatusOK) == (want == `"ready"`)
 			})
@@ -265,8 +255,8 @@ func TestEachDaemonSaysWhatItLacks(t *testing.T) {
 
 func TestADaemonRunsWithoutItsDefaultPortOfMetrics(t *testing.T) {
 	t.Parallel()
-	gust, err := harness.Binary()
-	must(t, err)
+	testbed.NeedRoot(t, "to make a network namespace")
+	gust := testbed.Gust(t)
 	// A new network namespace lacks 127.0.0.1. It gets another address, since a kernel without any lets everything be bound.
 	for want, more := range map[string][]string{"logs are served": nil, "gust: open gust.metrics.logviewer.port": {"-c", "gust.metrics.logviewer.port=9000"}} {
 		dir := t.TempDir()
@@ -276,7 +266,7 @@ func TestADaemonRunsWithoutItsDefaultPortOfMetrics(t *testing.T) {
 		}, more...)})
 		must(t, err)
 		t.Cleanup(p.Stop)
-		until(t, want, func() bool { return p.Ended() != nil || strings.Contains(p.Output(), want) })
+		poll().Until(t, want, func() bool { return p.Ended() != nil || strings.Contains(p.Output(), want) })
 		if out := p.Output(); !strings.Contains(out, want) || strings.Contains(out, "metrics and health are not served") != (more == nil) {
 			t.Error(out)
 		}

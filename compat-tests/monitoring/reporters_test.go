@@ -21,7 +21,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/monitor"
@@ -129,13 +128,11 @@ func missing(have, other map[string]bool, except string) []string {
 func TestReportersOfBothEngines(t *testing.T) {
 	ctx, dir, port := t.Context(), t.TempDir(), testbed.Port(t)
 	graphite := listenAsCarbon(t, port)
-	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"gust.worker.cds.enabled: false", fmt.Sprintf(
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 2, More: []string{"gust.worker.cds.enabled: false", fmt.Sprintf(
 		"storm.metrics.reporters: [{class: org.apache.storm.metrics2.reporters.GraphiteStormReporter, daemons: [nimbus, supervisor, worker], "+
 			"report.period: 1, report.period.units: SECONDS, graphite.host: localhost, graphite.port: %d}]", port,
 	)}})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Stop()) })
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	must(t, err, s.Start(ctx), os.Mkdir(filepath.Join(dir, "resources"), 0o755),
 		os.WriteFile(filepath.Join(dir, "resources", "child.py"), []byte(reportedChild), 0o600),
 		os.WriteFile(filepath.Join(dir, "t.yaml"), []byte(reportedTopology), 0o600))
@@ -161,18 +158,18 @@ func TestReportersOfBothEngines(t *testing.T) {
 			t.Logf("the Go worker lacks\n%s\nand adds\n%s", strings.Join(lacks, "\n"), strings.Join(adds, "\n"))
 		}
 	})
-	until(t, "both workers to send the same names", func() bool {
+	poll().Until(t, "both workers to send the same names", func() bool {
 		java, golang := graphite.of(ids["java"]), graphite.of(ids["auto"])
 		lacks, adds = missing(java, golang, onlyJava), missing(golang, java, onlyGo)
 		return len(lacks)+len(adds) == 0 && graphite.has(`\.auto-.*GC\.Go\.count`) &&
 			graphite.has(`\.java-.*the_numbers.*__ack-count-default\.count [1-9]\d`) && graphite.has(`\.java-.*the_numbers.*__fail-count-default\.count [1-9]\d`)
 	})
-	until(t, "the metrics of the daemons", func() bool {
+	poll().Until(t, "the metrics of the daemons", func() bool {
 		return graphite.has(`^storm\.daemon\.[^.]+\.nimbus\.nimbus:num-submitTopologyWithOpts-calls\.count 2$`) &&
 			graphite.has(`\.nimbus\.summary\.cluster:num-topologies 2$`) && graphite.has(`\.supervisor\.supervisor:num-slots-used-gauge 2$`)
 	})
 	for engine, id := range ids {
-		until(t, "the usage of the worker on "+engine+" and its three children", func() bool {
+		poll().Until(t, "the usage of the worker on "+engine+" and its three children", func() bool {
 			var usages monitor.Usages
 			_, text := get(t, fmt.Sprintf("http://127.0.0.1:%d/api/v1/topology/%s/usage", s.UIPort, id))
 			must(t, json.Unmarshal([]byte(text), &usages))

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/link"
 )
 
@@ -51,6 +52,8 @@ func addBridge(t *testing.T) int {
 // New makes a machine for each name. They go with the test.
 func New(t *testing.T, names ...string) *Network {
 	t.Helper()
+	testbed.NeedRoot(t, "to make network namespaces")
+	testbed.NeedProgram(t, "ip", "make setup")
 	id := addBridge(t)
 	address := func(i int) string { return fmt.Sprintf("10.213.%d.%d", id, i) }
 	bridge := fmt.Sprintf("gust%d", id)

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -49,8 +48,7 @@ func newStock(t *testing.T, site *nimbustest.Site) *stock {
 // start starts the Nimbus and returns a client once it knows a leader.
 func (s *stock) start(t *testing.T) *storm.NimbusClient {
 	t.Helper()
-	home, err := harness.StockHome()
-	must(t, err)
+	home := testbed.Need(t, testbed.Stock)
 	process, err := testbed.Start(testbed.Command{Name: "Storm's Nimbus", Log: filepath.Join(s.dir, "out"), Dir: s.dir, Argv: []string{
 		"java", "-Xmx200m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dstorm.home=" + home, "-Dstorm.log.dir=" + s.dir,
 		"-Dlogfile.name=nimbus.log", "-Dlog4j.configurationFile=" + filepath.Join(home, "log4j2", "cluster.xml"),
@@ -147,6 +145,9 @@ func awaitLeading(t *testing.T, c *storm.NimbusClient, ids ...string) {
 }
 
 func TestStormAndGustShareAnElection(t *testing.T) {
+	testbed.Need(t, testbed.Stock)
+	testbed.NeedJava(t)
+	testbed.JVMs(t, testbed.JVMBudget)
 	conf := config.Conf{config.NimbusSeeds: []any{nimbustest.Host, "localhost"}, config.NimbusCodeSyncFreqSecs: int64(2)}
 	gust := nimbustest.Start(t, nimbustest.Options{Conf: conf})
 	other := newStock(t, gust)

@@ -17,7 +17,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
@@ -36,20 +35,23 @@ const (
 // production is a cluster with two Nimbuses on an ensemble, the resource-aware scheduler, DRPC and two topologies.
 type production struct {
 	*site.Site
-	ports  harness.DRPCPorts
+	ports  site.DRPCPorts
 	server *testbed.Process // of DRPC
 	steady *site.Steady
 }
 
 func startProduction(t *testing.T) *production {
 	t.Helper()
+	testbed.Need(t, testbed.Stock)
+	zktest.Need(t)
+	site.Need(t, testbed.JVMBudget)
 	ensemble, err := zktest.StartEnsemble(t.Context(), t.TempDir())
 	must(t, err)
 	t.Cleanup(ensemble.Stop)
 	p := &production{}
-	p.ports, err = harness.NewDRPCPorts()
+	p.ports, err = site.NewDRPCPorts()
 	must(t, err)
-	p.Site, err = site.New(site.Options{
+	p.Site = site.Prepare(t, site.Options{
 		Dir: t.TempDir(), Ensemble: ensemble, Center: "127.0.0.21", Standbys: map[string]string{second: "127.0.0.22"},
 		Supervisors: map[string]string{supervisor: "localhost"}, Slots: 4,
 		Stock: map[string]bool{site.Nimbus: true, second: true, supervisor: true, drpc: true},
@@ -59,7 +61,6 @@ func startProduction(t *testing.T) *production {
 		// Storm's Nimbus listens on all addresses, so two on one machine need two ports. Clients learn this one from the first Nimbus.
 		MoreOf: map[string][]string{second: {fmt.Sprint("nimbus.thrift.port: ", testbed.Port(t))}},
 	})
-	must(t, err)
 	t.Cleanup(func() {
 		if t.Failed() {
 			logs, _ := filepath.Glob(filepath.Join(p.Dir, "logs", "*", "*.log"))
@@ -81,9 +82,9 @@ func (p *production) startDRPC(t *testing.T) {
 	t.Helper()
 	var err error
 	if p.Stock[drpc] {
-		p.server, err = harness.StartStockDRPC(t.Context(), t.TempDir(), p.ports.Calls, p.ports.Conf("localhost")...)
+		p.server, err = site.StartStockDRPC(t.Context(), t.TempDir(), p.ports.Calls, p.ports.Conf("localhost")...)
 	} else {
-		p.server, err = harness.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", p.ports.Conf("localhost")...)
+		p.server, err = site.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", p.ports.Conf("localhost")...)
 	}
 	must(t, err)
 	t.Cleanup(p.server.Kill)
@@ -105,12 +106,9 @@ func (p *production) swap(t *testing.T, name string) {
 // await retries a step while daemons are still finding each other.
 func await(t *testing.T, what string, try func(context.Context) error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
+	ctx, cancel := context.WithTimeout(t.Context(), limit) // It ends a call that hangs.
 	defer cancel()
-	var last error
-	if err := testbed.Await(ctx, what, time.Second, func() (bool, error) { last = try(ctx); return last == nil, nil }); err != nil {
-		t.Fatalf("%v: %v", err, last)
-	}
+	testbed.Poll{Limit: limit, Every: time.Second}.Retry(t, what, func() error { return try(ctx) })
 }
 
 // works checks that both topologies serve, that both Nimbuses have their code, and that the scheduler reports them as placed.

@@ -58,6 +58,7 @@ func TestWrongJava(t *testing.T) {
 
 func TestNoMaven(t *testing.T) {
 	t.Parallel()
+	testbed.NeedJava(t)
 	u := newUser(t).withBinary()
 	java, err := exec.LookPath("java")
 	must(t, err, os.Symlink(java, u.path("gust/bin/java")))
@@ -70,6 +71,9 @@ func TestNoMaven(t *testing.T) {
 // TestNoNetwork runs the real Maven.
 func TestNoNetwork(t *testing.T) {
 	t.Parallel()
+	testbed.NeedProgram(t, "mvn", "make setup")
+	testbed.NeedJava(t)
+	testbed.JVMs(t, 1)
 	u := newUser(t).withBinary()
 	u.offline = true
 	u.refuses(`cannot download Storm 2.8.3, because Maven does not reach its repository .*; check the network`, "gust", "storm-home")
@@ -77,6 +81,9 @@ func TestNoNetwork(t *testing.T) {
 
 func TestReadOnlyHomeDirectory(t *testing.T) {
 	t.Parallel()
+	testbed.NeedProgram(t, "mvn", "make setup")
+	testbed.NeedJava(t)
+	testbed.JVMs(t, 1)
 	u := newUser(t).withBinary()
 	must(t, os.Chmod(u.home, 0o555))
 	for _, command := range []string{"storm-home", "demo"} {
@@ -89,6 +96,7 @@ func TestReadOnlyHomeDirectory(t *testing.T) {
 // TestHalfUnpackedHome has Apache's layout, of which gust has no list of JARs. Package stormhome tests the homes that gust lays out.
 func TestHalfUnpackedHome(t *testing.T) {
 	t.Parallel()
+	testbed.NeedJava(t)
 	u := newUser(t).withBinary().withHome()
 	client := u.path("gust/storm/lib-worker/storm-client-" + testbed.Version + ".jar")
 	shaded := u.path("gust/storm/lib-worker/storm-shaded-deps-" + testbed.Version + ".jar")
@@ -104,6 +112,7 @@ func TestHalfUnpackedHome(t *testing.T) {
 
 func TestPortInUse(t *testing.T) {
 	t.Parallel()
+	testbed.NeedJava(t)
 	u := newUser(t).withBinary().withHome()
 	port := testbed.Port(t)
 	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", fmt.Sprint("127.0.0.1:", port))

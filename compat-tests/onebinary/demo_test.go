@@ -6,10 +6,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestDemoWithoutArguments(t *testing.T) {
 	t.Parallel()
+	testbed.NeedJava(t)
+	testbed.JVMs(t, 2)
 	u := newUser(t).withBinary().withHome()
 	u.offline = true
 	// The installation's storm.yaml is that of a real cluster, which gust dev would refuse.

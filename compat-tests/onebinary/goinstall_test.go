@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -36,8 +37,9 @@ rm -rf "$WORK/repository" "$WORK/modules"
 `
 
 func TestGoInstallRunsAStatefulJar(t *testing.T) {
+	site.Need(t, 2)
 	u := newUser(t)
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	jar, noJar := harness.Jar()
 	must(t, err, noJar, exec.CommandContext(t.Context(), "install", "-m644", jar, filepath.Join(u.home, "app.jar")).Run())
 	install := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", goInstallScript)
@@ -81,7 +83,7 @@ func TestGoInstallRunsAStatefulJar(t *testing.T) {
 	succeeds("", "storm", "jar", "app.jar", "org.gust.compat.Stateful", "sums", "out", "compat.rows=400")
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	err = harness.Await(ctx, "400 tuples to be acked after a commit", func() (bool, error) {
+	err = testbed.Await(ctx, "400 tuples to be acked after a commit", 50*time.Millisecond, func() (bool, error) {
 		book, err := ledger.Read(filepath.Join(u.home, "out"))
 		return len(book.Verb("words", "acked")) >= 400, err
 	})

@@ -17,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -40,6 +39,7 @@ type user struct {
 
 func newUser(t *testing.T) *user {
 	t.Helper()
+	testbed.NeedRoot(t, "to run programs as other users")
 	dir := testbed.OpenDir(t)
 	u := &user{t: t, dir: dir, home: filepath.Join(dir, "home")}
 	must(t, os.MkdirAll(u.path("gust/bin"), 0o755), os.Symlink("gust", u.path("gust/bin/storm")))
@@ -52,17 +52,16 @@ func newUser(t *testing.T) *user {
 	return u
 }
 
-// withBinary gives the user the binary of "make build".
+// withBinary gives the user today's binary.
 func (u *user) withBinary() *user {
-	binary, err := harness.Binary()
+	binary, err := testbed.Binary()
 	must(u.t, err, exec.CommandContext(u.t.Context(), "install", binary, u.path("gust/bin/gust")).Run())
 	return u
 }
 
 // withHome puts a Storm home beside the binary, as the archive does. It belongs to root and has no plug-ins.
 func (u *user) withHome() *user {
-	home, err := harness.Home()
-	must(u.t, err)
+	home := testbed.Need(u.t, testbed.Home)
 	for _, part := range []string{"lib-worker", "conf", "log4j2"} {
 		must(u.t, os.CopyFS(u.path("gust/storm/"+part), os.DirFS(filepath.Join(home, part))))
 	}
@@ -105,7 +104,7 @@ func (u *user) await(p *testbed.Process, text string) {
 	u.t.Helper()
 	ctx, cancel := context.WithTimeout(u.t.Context(), 10*time.Minute)
 	defer cancel()
-	if err := harness.Await(ctx, text, func() (bool, error) { return strings.Contains(p.Output(), text), p.Ended() }); err != nil {
+	if err := testbed.Await(ctx, text, 50*time.Millisecond, func() (bool, error) { return strings.Contains(p.Output(), text), p.Ended() }); err != nil {
 		u.t.Fatalf("%v:\n%s", err, p.Output())
 	}
 }

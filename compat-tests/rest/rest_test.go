@@ -5,7 +5,6 @@
 package rest
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -81,21 +80,19 @@ func start(t *testing.T) *bed {
 		b.routes.Handle(pattern, http.NotFoundHandler())
 		b.unasked[pattern] = true
 	}
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	b.must(err)
-	b.site, err = site.New(site.Options{Dir: dir, Dev: true, Slots: 3, More: []string{"site.password: " + secret, "worker.profiler.enabled: true"}})
-	b.must(err)
-	t.Cleanup(func() { b.must(b.site.Stop()) })
+	b.site = site.Prepare(t, site.Options{Dir: dir, Dev: true, Slots: 3, More: []string{"site.password: " + secret, "worker.profiler.enabled: true"}})
 	b.must(b.site.Start(t.Context()))
 	words := filepath.Join(dir, "words")
-	for _, argv := range [][]string{{"go", "build", "-o", words, "./words"}, {
+	harness.Build(t, words, "words")
+	argv := []string{
 		gust, "submit", words, "--name", name, "-c", fmt.Sprint("nimbus.thrift.port=", b.site.NimbusPort), "-c", "compat.trigger=" + b.trigger,
 		"-c", "own.token=" + secret, "-c", "topology.stats.sample.rate=1.0", "-c", "executor.metrics.frequency.secs=1",
 		"-c", "topology.eventlogger.executors=0",
-	}} {
-		if text, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput(); err != nil {
-			t.Fatalf("%q: %v\n%s", argv, err, text)
-		}
+	}
+	if text, err := exec.CommandContext(t.Context(), argv[0], argv[1:]...).CombinedOutput(); err != nil {
+		t.Fatalf("%q: %v\n%s", argv, err, text)
 	}
 	b.id, err = b.site.TopologyID(t.Context(), name)
 	b.must(err)
@@ -115,9 +112,7 @@ func start(t *testing.T) *bed {
 
 func (b *bed) await(what string, holds func() bool) {
 	b.Helper()
-	ctx, cancel := context.WithTimeout(b.Context(), limit)
-	defer cancel()
-	b.must(testbed.Await(ctx, what, 100*time.Millisecond, func() (bool, error) { return holds(), nil }))
+	testbed.Poll{Limit: limit, Every: 100 * time.Millisecond}.Until(b, what, holds)
 }
 
 // call asks as a script does. Numbers stay as they were written.

@@ -24,18 +24,16 @@ import (
 func TestWithStormsNimbus(t *testing.T) {
 	ctx, dir := t.Context(), t.TempDir()
 	b := &bed{T: t, site: &site.Site{UIPort: testbed.Port(t)}, routes: http.NewServeMux()}
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	b.must(err)
-	stock, err := harness.NewStock(dir, fmt.Sprint("ui.port: ", b.site.UIPort), "site.password: "+secret, "executor.metrics.frequency.secs: 1")
-	b.must(err)
-	t.Cleanup(func() { b.must(stock.Stop()) })
+	stock := site.NewStock(t, fmt.Sprint("ui.port: ", b.site.UIPort), "site.password: "+secret, "executor.metrics.frequency.secs: 1")
 	b.must(stock.Start(ctx))
 	server, err := testbed.Start(testbed.Command{
-		Name: "ui", Log: filepath.Join(dir, "ui.out"), Env: []string{"STORM_CONF_DIR=" + stock.Settings().Conf()}, Argv: []string{gust, "ui", "--bind", "127.0.0.1"},
+		Name: "ui", Log: filepath.Join(dir, "ui.out"), Env: []string{"STORM_CONF_DIR=" + stock.ClientConf()}, Argv: []string{gust, "ui", "--bind", "127.0.0.1"},
 	})
 	b.must(err)
 	t.Cleanup(server.Stop)
-	_, err = harness.Submit(ctx, stock, harness.Submission{Main: "org.gust.compat.Steady", Args: []string{"steady", t.TempDir(), "compat.pause.ms=10"}})
+	_, err = harness.Submit(ctx, stock.Dir, harness.Submission{Main: "org.gust.compat.Steady", Args: []string{"steady", t.TempDir(), "compat.pause.ms=10"}})
 	b.must(err)
 	b.await("the UI", func() bool { return strings.Contains(server.Output(), "REST API is served") })
 	b.path = "topology/" + url.PathEscape(text(b.get("topology/summary"), "topologies", 0, "id"))
@@ -61,7 +59,7 @@ func TestWithStormsNimbus(t *testing.T) {
 	b.ok(http.MethodPost, b.path+"/deactivate", "")
 	b.await("the action's effect", func() bool { return text(b.get(b.path), "status") == "INACTIVE" })
 
-	b.must(stock.Kill(harness.Nimbus))
+	b.must(stock.Kill(site.Nimbus))
 	if status, answer := b.status("cluster/summary"); status != "503" {
 		t.Errorf("without Nimbus: %s %v", status, answer)
 	}
@@ -76,7 +74,7 @@ func TestWithStormsNimbus(t *testing.T) {
 		}
 		return stream.StatusCode == http.StatusOK
 	})
-	b.must(stock.Restart(ctx, harness.Nimbus))
+	b.must(stock.StartDaemon(ctx, site.Nimbus))
 	_, err = io.Copy(io.Discard, stream.Body)
 	b.must(err, stream.Body.Close())
 	b.await("the same UI to show acks again", acks)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -22,7 +23,7 @@ import (
 
 // resourceCluster has one supervisor with room for two of the test's topologies.
 type resourceCluster struct {
-	*harness.Mixed
+	*site.Site
 	t *testing.T
 }
 
@@ -36,8 +37,8 @@ func (c resourceCluster) must(errs ...error) {
 // submit adds a word count whose executors each request 20 MB of heap, and whose acker requests most of a core.
 func (c resourceCluster) submit(name string, priority int) {
 	c.t.Helper()
-	_, err := harness.Submit(c.t.Context(), c, harness.Submission{Main: "org.gust.compat.WordCount", Args: []string{
-		name, filepath.Join(c.Settings().Dir, "out"), "topology.workers=1", "topology.acker.executors=1", fmt.Sprint("topology.priority=", priority),
+	_, err := harness.Submit(c.t.Context(), c.Dir, harness.Submission{Main: "org.gust.compat.WordCount", Args: []string{
+		name, filepath.Join(c.Dir, "out"), "topology.workers=1", "topology.acker.executors=1", fmt.Sprint("topology.priority=", priority),
 	}})
 	c.must(err)
 }
@@ -47,14 +48,14 @@ func (c resourceCluster) await(workers int, statuses map[string]string, not ...i
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
 	defer cancel()
-	c.must(harness.Await(ctx, fmt.Sprint(workers, " workers and ", statuses), func() (bool, error) {
-		client, err := rpc.Dial(ctx, fmt.Sprint("localhost:", c.Settings().Nimbus), rpc.ClientConfig{CallTimeout: time.Minute})
+	c.must(testbed.Await(ctx, fmt.Sprint(workers, " workers and ", statuses), 50*time.Millisecond, func() (bool, error) {
+		client, err := rpc.Dial(ctx, fmt.Sprint("localhost:", c.NimbusPort), rpc.ClientConfig{CallTimeout: time.Minute})
 		if err != nil {
 			return false, err
 		}
 		defer func() { _ = client.Close() }()
 		summaries, _ = storm.NewNimbusClient(client).GetTopologySummaries(ctx) // Nimbus refuses this until it leads.
-		pids, err = c.Workers()
+		pids, err = c.JavaWorkers()
 		return len(pids) == workers && !slices.Equal(pids, not) && len(summaries) == len(statuses) && !slices.ContainsFunc(summaries, func(s *storm.TopologySummary) bool {
 			return !strings.HasPrefix(s.GetSchedStatus(), statuses[s.Name])
 		}), err
@@ -64,22 +65,18 @@ func (c resourceCluster) await(workers int, statuses map[string]string, not ...i
 
 // TestResourceAwareTakeover replaces the Nimbus of a stock cluster, has gust place and evict real workers, and hands the cluster back.
 func TestResourceAwareTakeover(t *testing.T) {
-	dir := t.TempDir()
-	mixed, err := harness.NewMixed(dir)
-	c := resourceCluster{mixed, t}
-	c.must(err)
-	mixed.Stock, err = harness.NewStock(dir, "storm.scheduler: org.apache.storm.scheduler.resource.ResourceAwareScheduler",
+	stock := site.NewStock(t, "storm.scheduler: org.apache.storm.scheduler.resource.ResourceAwareScheduler",
 		"supervisor.cpu.capacity: 200.0", "supervisor.resources.map: {gpu.count: 1}", "topology.component.cpu.pcore.percent: 1.0",
 		"topology.acker.cpu.pcore.percent: 80.0", "topology.component.resources.onheap.memory.mb: 20.0",
 		`topology.worker.childopts: "-Xmx%HEAP-MEM%m"`)
-	c.must(err)
+	c := resourceCluster{stock, t}
 	t.Cleanup(func() { c.must(c.Stop()) })
 	c.must(c.Start(t.Context()))
 	const placed = "Running - Fully Scheduled by DefaultResourceAwareStrategy"
 
 	c.submit("first", 10)
 	first, _ := c.await(1, map[string]string{"first": placed})
-	c.must(c.Swap(t.Context(), harness.Nimbus))
+	c.must(c.Swap(t.Context(), site.Nimbus))
 	c.await(1, map[string]string{"first": "Fully Scheduled"})
 
 	c.submit("minor", 20)
@@ -94,7 +91,7 @@ func TestResourceAwareTakeover(t *testing.T) {
 	c.submit("major", 0)
 	statuses := map[string]string{"first": "Fully Scheduled", "minor": "Not enough resources to schedule", "major": placed}
 	after, _ := c.await(2, statuses, both...)
-	c.must(c.Swap(t.Context(), harness.Nimbus))
+	c.must(c.Swap(t.Context(), site.Nimbus))
 	statuses["major"] = "Fully Scheduled"
 	if last, _ := c.await(2, statuses); !slices.Equal(last, after) || !slices.Contains(last, first[0]) {
 		t.Errorf("the workers were %v, %v and %v, and are now %v", first, both, after, last)

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/account"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
@@ -102,6 +103,10 @@ func (c *cluster) path(names ...string) string { return filepath.Join(c.dir, fil
 
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
+	testbed.NeedRoot(t, "to run programs as other users")
+	testbed.Need(t, testbed.Stock)
+	zktest.Need(t)
+	site.Need(t, testbed.JVMBudget)
 	defer syscall.Umask(syscall.Umask(0o022))
 	c := &cluster{t: t, dir: testbed.OpenDir(t), kdc: kdctest.Start(t), daemons: map[string]*testbed.Process{}, tickets: map[string]string{}}
 	t.Cleanup(c.stop)
@@ -138,8 +143,8 @@ func (c *cluster) write(text string, names ...string) {
 // install copies Storm and gust to where all users can reach them, and makes the directories of the service account.
 func (c *cluster) install() {
 	c.t.Helper()
-	home, err := harness.StockHome()
-	binary, err2 := harness.Binary()
+	home, err := testbed.Stock()
+	binary, err2 := testbed.Binary()
 	must(c.t, err, err2)
 	launcher := os.Getenv("GUST_WORKER_LAUNCHER")
 	if launcher == "" {
@@ -153,7 +158,7 @@ func (c *cluster) install() {
 func (c *cluster) build(pkg string) string {
 	c.t.Helper()
 	program := filepath.Join(c.t.TempDir(), filepath.Base(pkg))
-	c.ok(c.run(nil, "go", "build", "-ldflags=-s -w", "-o", program, pkg))
+	harness.Build(c.t, program, pkg)
 	return program
 }
 
@@ -273,9 +278,7 @@ func (c *cluster) ok(out string, err error) string {
 
 func (c *cluster) await(what string, holds func() bool) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), limit)
-	defer cancel()
-	must(c.t, testbed.Await(ctx, what, 250*time.Millisecond, func() (bool, error) { return holds(), nil }))
+	testbed.Poll{Limit: limit, Every: 250 * time.Millisecond}.Until(c.t, what, holds)
 	c.t.Log(time.Now().Format(time.TimeOnly), "seen:", what)
 }
 

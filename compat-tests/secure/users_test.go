@@ -38,8 +38,7 @@ func (c *cluster) storm(user string, args ...string) (string, error) {
 // java runs a program of Storm's client with a user's ticket. conf is added to the topologies that it submits.
 func (c *cluster) java(user string, conf map[string]any, args ...string) string {
 	c.t.Helper()
-	jar, err := harness.Jar()
-	must(c.t, err)
+	jar := testbed.Need(c.t, harness.Jar)
 	var options []string
 	for key, value := range conf {
 		text, err := json.Marshal(value)

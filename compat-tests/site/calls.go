@@ -19,6 +19,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -52,7 +53,7 @@ func (s *Site) Info(ctx context.Context) (info *storm.ClusterSummary, err error)
 
 // answering waits until a Nimbus that was just started leads.
 func (s *Site) answering(ctx context.Context, d *Daemon) error {
-	return within(ctx, startLimit, d.Name+" to answer", func() (bool, error) {
+	return testbed.Poll{Limit: startLimit, Every: askEvery}.Wait(ctx, d.Name+" to answer", func() (bool, error) {
 		if err := d.Ended(); err != nil {
 			return false, err
 		}
@@ -64,7 +65,7 @@ func (s *Site) answering(ctx context.Context, d *Daemon) error {
 // registered waits until Nimbus lists a supervisor that was just started.
 func (s *Site) registered(ctx context.Context, d *Daemon) error {
 	began := time.Now()
-	return within(ctx, startLimit, d.Name+" to be listed", func() (bool, error) {
+	return testbed.Poll{Limit: startLimit, Every: askEvery}.Wait(ctx, d.Name+" to be listed", func() (bool, error) {
 		if err := d.Ended(); err != nil {
 			return false, err
 		}
@@ -101,17 +102,9 @@ func (s *Site) State(ctx context.Context) (*cluster.State, error) {
 
 // JavaSubmit runs a main class of the test topologies as `storm jar` runs it.
 func (s *Site) JavaSubmit(ctx context.Context, main string, args ...string) error {
-	_, err := harness.Submit(ctx, javaSite{s: s}, harness.Submission{Main: main, Args: args})
+	_, err := harness.Submit(ctx, s.Dir, harness.Submission{Main: main, Args: args})
 	return err
 }
-
-// javaSite shows a site to the harness's submitter, which asks only for settings.
-type javaSite struct {
-	harness.Cluster
-	s *Site
-}
-
-func (j javaSite) Settings() harness.Settings { return harness.Settings{Dir: j.s.Dir} }
 
 // Upload sends a file into Nimbus's inbox and gives its place there.
 func Upload(ctx context.Context, nimbus *leader.Nimbus, path string) (string, error) {
@@ -179,7 +172,7 @@ func (s *Site) KillTopology(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return within(ctx, startLimit, name+" to be gone", func() (bool, error) {
+	return testbed.Poll{Limit: startLimit, Every: askEvery}.Wait(ctx, name+" to be gone", func() (bool, error) {
 		id, err := s.TopologyID(ctx, name)
 		return id == "", err
 	})

@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 //go:embed clock/clock.c
@@ -49,7 +49,7 @@ func NewClock(ctx context.Context, dir string) (*Clock, error) {
 	if err != nil {
 		return nil, err
 	}
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	if err != nil {
 		return nil, err
 	}

@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Package site runs gust's daemons for tests that do harm to them: the cluster
-// state, Nimbus and any number of supervisors, each a process of its own with a
-// storm.yaml, a storm.local.dir and a log of its own, or all in one process
-// (gust dev).
+// Package site is the cluster launcher of the tests and benchmarks. It runs ZooKeeper, Nimbuses and any number of supervisors on this
+// machine, each either gust's or Apache Storm's, or all of them as one gust dev.
 //
-// The main types are Site (settings, folders, ports), Daemon (one process: start,
-// kill -9, log, memory), Worker (a JVM that a supervisor started) and Steady (a
-// topology that counts, and what is known about its counts). Package harness is
-// its neighbour: it puts gust and stock Storm behind one interface; this package
-// knows only gust and can address each of its parts. The packages faults and
-// soak use it. It judges nothing.
+// A test gets a [Site] from [Prepare], which also declares its JVMs and stops it afterwards. [NewDev], [NewStock] and [NewMixed] prepare
+// sites that have the same storm.yaml except for ports and directories, so that a difference between them is not one of settings.
+// A [Daemon] is one process, a [Worker] is what a supervisor has started, and [Steady] is a topology that counts.
 package site

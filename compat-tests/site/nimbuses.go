@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file has what a site with several Nimbuses, or with daemons of Apache Storm, needs in addition.
+// This file has what a site with several Nimbuses needs in addition.
 
 package site
 
@@ -8,11 +8,10 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -32,7 +31,7 @@ func (s *Site) seeds() (hosts []string) {
 
 // Leader waits until the cluster's summary names exactly one leader, and returns its name.
 func (s *Site) Leader(ctx context.Context) (leader string, err error) {
-	err = within(ctx, 2*startLimit, "one leader", func() (bool, error) {
+	err = testbed.Poll{Limit: 2 * startLimit, Every: askEvery}.Wait(ctx, "one leader", func() (bool, error) {
 		info, err := s.Info(ctx)
 		if err != nil {
 			return false, nil //nolint:nilerr // a failover is what is waited out
@@ -51,25 +50,11 @@ func (s *Site) Leader(ctx context.Context) (leader string, err error) {
 // listed waits until the leader lists a Nimbus that was just started, which may be the leader itself.
 func (s *Site) listed(ctx context.Context, d *Daemon) error {
 	began := time.Now()
-	return within(ctx, 2*startLimit, d.Name+" to be listed", func() (bool, error) {
+	return testbed.Poll{Limit: 2 * startLimit, Every: askEvery}.Wait(ctx, d.Name+" to be listed", func() (bool, error) {
 		info, err := s.Info(ctx)
 		// The entry of the one before it may still be there.
 		return err == nil && slices.ContainsFunc(info.Nimbuses, func(n *storm.NimbusSummary) bool {
 			return n.Host == s.nimbusHost(d.Name) && time.Duration(n.UptimeSecs)*time.Second <= time.Since(began)+time.Second
 		}), d.Ended()
 	})
-}
-
-// stockCommand returns the command line of Apache Storm's Nimbus or supervisor.
-func (s *Site) stockCommand(name string) ([]string, error) {
-	home, err := harness.StockHome()
-	class := "org.apache.storm.daemon.supervisor.Supervisor"
-	if slices.Contains(s.Nimbuses(), name) {
-		class = "org.apache.storm.daemon.nimbus.Nimbus"
-	}
-	return []string{
-		"java", "-Xmx192m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dstorm.home=" + home, "-Dstorm.log.dir=" + filepath.Join(s.Dir, "logs", name),
-		"-Dlogfile.name=" + name + ".log", "-Dlog4j.configurationFile=" + filepath.Join(home, "log4j2", "cluster.xml"),
-		"-cp", filepath.Join(home, "lib", "*") + ":" + s.conf(name), class,
-	}, err
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file lays out a site: folders, ports, and a storm.yaml for each daemon.
+// This file has the options of a site, gives it ports, and starts and stops it as a whole.
 
 package site
 
@@ -10,14 +10,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
-	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 )
@@ -28,6 +24,10 @@ const (
 	Nimbus    = "nimbus"
 	Gateway   = "gateway" // only by StartDaemon
 	Dev       = "dev"
+	// DRPC is started by StartGustDRPC and StartStockDRPC.
+	DRPC = "drpc"
+	// Supervisor is the only supervisor of NewStock and NewMixed.
+	Supervisor = "supervisor"
 	// UI is started only by who asks for it.
 	UI = "ui"
 )
@@ -38,6 +38,20 @@ type Options struct {
 	Dir string
 	// Binary is the gust that daemons are started from; "" is today's build. It may be changed between starts.
 	Binary string
+	// Home is the Storm home of the workers. The default is testbed.Home.
+	Home string
+	// JVMs is how many JVMs Prepare declares. The default is one more than the daemons in Stock, and at least two.
+	JVMs int
+	// HostDir, if set, returns a daemon's working directory, which holds conf, local and logs. Daemons with the same directory share
+	// these, as they do on one host. Clients have the name "". By default no two daemons share anything.
+	HostDir func(daemon string) string
+	// Plain makes the site comparable with Apache Storm. Its storm.yaml has only the addresses and directories of ZooKeeper, Nimbus
+	// and the supervisors, and these count as started once they listen, so they may require a login.
+	Plain bool
+	// DevDir is where gust dev writes the storm.yaml for its clients and workers. The default is Dir.
+	DevDir string
+	// Env is added to the environment of the daemons.
+	Env []string
 	// FirstPort, where not 0, begins the consecutive ports that the site takes instead of free ones.
 	FirstPort int
 	// Dev runs everything in one process; its only supervisor is Dev itself.
@@ -54,7 +68,7 @@ type Options struct {
 	Center string
 	// Standbys are further Nimbuses by name, each with a loopback address of its own. Center must then be such an address too.
 	Standbys map[string]string
-	// Stock are the Nimbuses and supervisors that are Apache Storm's. It may be changed between starts.
+	// Stock are the daemons that are Apache Storm's. It may be changed between starts.
 	Stock map[string]bool
 	// Ensemble, where not nil, holds the cluster state instead of a daemon of the site.
 	Ensemble *zktest.Ensemble
@@ -64,12 +78,12 @@ type Options struct {
 	Umask *int
 	// Clock, where not nil, is what all processes take for the time of day.
 	Clock *Clock
-	// More are further lines of every storm.yaml, MoreOf of one daemon's.
+	// More are further lines of every storm.yaml, MoreOf of one daemon's. They replace the launcher's own lines for the same keys.
 	More   []string
 	MoreOf map[string][]string
 }
 
-// Site is a gust of several processes on this machine.
+// Site is a cluster on this machine.
 type Site struct {
 	Options
 	// NimbusPort, ZooKeeperPort and UIPort are where clients connect.
@@ -77,19 +91,21 @@ type Site struct {
 	// MetricsPort and LogviewerPort are those of a gust dev.
 	MetricsPort, LogviewerPort int
 
-	home    string
 	ports   map[string][]int // of each supervisor: Thrift, then slots
 	daemons map[string]*Daemon
+	order   []string // of the daemons, by their latest start
 }
 
-// New lays out a site and writes its confs. It starts nothing.
+// New lays out a site and writes its confs. It starts nothing. Tests call Prepare instead.
 func New(o Options) (*Site, error) {
-	home, err := harness.Home()
-	if err != nil {
-		return nil, err
+	var err error
+	if o.Home == "" {
+		if o.Home, err = testbed.Home(); err != nil {
+			return nil, err
+		}
 	}
 	if o.Binary == "" {
-		if o.Binary, err = harness.Binary(); err != nil {
+		if o.Binary, err = testbed.Binary(); err != nil {
 			return nil, err
 		}
 	}
@@ -110,7 +126,6 @@ func New(o Options) (*Site, error) {
 	}
 	s := &Site{
 		Options: o, NimbusPort: ports[0], ZooKeeperPort: ports[1], UIPort: ports[2], MetricsPort: ports[3], LogviewerPort: ports[4],
-		home:  home,
 		ports: map[string][]int{}, daemons: map[string]*Daemon{},
 	}
 	if o.Ensemble != nil {
@@ -120,7 +135,16 @@ func New(o Options) (*Site, error) {
 	for _, name := range slices.Sorted(maps.Keys(o.Supervisors)) {
 		s.ports[name], ports = ports[:2+o.Slots], ports[2+o.Slots:]
 	}
-	return s, s.write()
+	return s, s.WriteConf()
+}
+
+// AddSupervisor lays out one more supervisor, and does not start it.
+func (s *Site) AddSupervisor(name, host string) (err error) {
+	if s.ports[name], err = testbed.Ports(2 + s.Slots); err != nil {
+		return err
+	}
+	s.Supervisors[name] = host
+	return s.WriteConfOf(name)
 }
 
 // names are the site's daemons in the order in which they start.
@@ -152,22 +176,6 @@ func (s *Site) ZooKeeperServers() []string {
 	return servers
 }
 
-// LocalDir is a daemon's storm.local.dir.
-func (s *Site) LocalDir(daemon string) string {
-	if dir := s.Local[daemon]; dir != "" {
-		return dir
-	}
-	return filepath.Join(s.Dir, "local", daemon)
-}
-
-// StateDir is the folder of the cluster state's files.
-func (s *Site) StateDir() string {
-	if s.Dev {
-		return filepath.Join(s.LocalDir(Dev), "zookeeper")
-	}
-	return s.LocalDir(ZooKeeper)
-}
-
 // SlotPorts are the worker ports of a supervisor.
 func (s *Site) SlotPorts(supervisor string) []int { return s.ports[supervisor][2:] }
 
@@ -176,59 +184,6 @@ func (s *Site) SupervisorPort(supervisor string) int { return s.ports[supervisor
 
 // PeersPort is where a supervisor takes in copies of keyed states.
 func (s *Site) PeersPort(supervisor string) int { return s.ports[supervisor][1] }
-
-// conf is the folder of a daemon's storm.yaml; that of clients is named "".
-func (s *Site) conf(daemon string) string {
-	if daemon == "" {
-		return filepath.Join(s.Dir, "conf")
-	}
-	return filepath.Join(s.Dir, "confs", daemon)
-}
-
-// write makes the folders and confs.
-func (s *Site) write() error {
-	for _, daemon := range append(s.names(), Gateway, UI, "") {
-		for _, dir := range []string{s.conf(daemon), s.LocalDir(daemon)} {
-			if err := os.MkdirAll(dir, 0o755); err != nil {
-				return fmt.Errorf("lay out a site: %w", err)
-			}
-		}
-		text := strings.Join(s.lines(daemon), "\n") + "\n"
-		if err := os.WriteFile(filepath.Join(s.conf(daemon), "storm.yaml"), []byte(text), 0o600); err != nil {
-			return fmt.Errorf("lay out a site: %w", err)
-		}
-	}
-	return nil
-}
-
-// lines are the entries of one daemon's storm.yaml.
-func (s *Site) lines(daemon string) []string {
-	host, ports := s.nimbusHost(daemon), ""
-	if own, ok := s.Supervisors[daemon]; ok {
-		host = own
-		ports = strings.Join(strings.Fields(fmt.Sprint(s.SlotPorts(daemon))), ", ")
-	}
-	lines := []string{
-		`storm.local.hostname: "` + host + `"`,
-		`storm.local.dir: "` + s.LocalDir(daemon) + `"`,
-		`storm.log.dir: "` + filepath.Join(s.Dir, "logs", daemon) + `"`,
-		`nimbus.seeds: ["` + strings.Join(s.seeds(), `", "`) + `"]`,
-		fmt.Sprintf("nimbus.thrift.port: %d", s.NimbusPort),
-		`storm.zookeeper.servers: ["` + strings.Join(s.zooKeeperHosts(), `", "`) + `"]`,
-		fmt.Sprintf("storm.zookeeper.port: %d", s.ZooKeeperPort),
-		fmt.Sprintf("ui.port: %d", s.UIPort),
-		fmt.Sprintf("logviewer.port: %d", s.LogviewerPort),
-		fmt.Sprintf("gust.metrics.dev.port: %d", s.MetricsPort),
-		`worker.childopts: "-Xmx96m -XX:+UseSerialGC -XX:TieredStopAtLevel=1"`,
-	}
-	if ports != "" {
-		lines = append(lines, "supervisor.slots.ports: "+ports, fmt.Sprintf("supervisor.thrift.port: %d", s.SupervisorPort(daemon)),
-			fmt.Sprintf("gust.state.peers.port: %d", s.PeersPort(daemon)),
-			// As many JVMs are quick to end.
-			"supervisor.worker.shutdown.sleep.secs: 1")
-	}
-	return append(append(lines, s.More...), s.MoreOf[daemon]...)
-}
 
 // Start brings all daemons up, each when the one before it answers.
 func (s *Site) Start(ctx context.Context) error {
@@ -243,18 +198,31 @@ func (s *Site) Start(ctx context.Context) error {
 // Daemon gives a daemon that was started, nil if it never was.
 func (s *Site) Daemon(name string) *Daemon { return s.daemons[name] }
 
+// Daemons returns the latest process of each daemon that neither Kill nor Stop has ended, in the order of their starts.
+func (s *Site) Daemons() (all []*Daemon) {
+	for _, name := range s.order {
+		all = append(all, s.daemons[name])
+	}
+	return all
+}
+
 // Stop ends all daemons and then every worker, and leaves no process behind.
 func (s *Site) Stop() error {
-	for _, name := range slices.Backward(append(s.names(), Gateway, UI)) {
+	others := slices.DeleteFunc(slices.Clone(s.order), func(name string) bool { return slices.Contains(s.names(), name) })
+	for _, name := range slices.Backward(slices.Concat(s.names(), others)) {
 		if d := s.daemons[name]; d != nil {
 			d.Stop()
 		}
 	}
+	s.order = nil
 	workers, err := s.Workers()
 	for _, w := range workers {
 		if killed := w.Kill(); killed != nil {
 			err = errors.Join(err, killed)
 		}
+	}
+	if s.HostDir != nil { // Storm's log writers and the children of workers run there too.
+		err = errors.Join(err, testbed.Sweep(s.Dir))
 	}
 	return err
 }
@@ -278,13 +246,6 @@ func (s *Site) Crash() error {
 		d.Kill()
 	}
 	return nil
-}
-
-// within bounds one step of a test.
-func within(ctx context.Context, limit time.Duration, what string, holds func() (bool, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	return harness.Await(ctx, what, holds)
 }
 
 // RunState runs a cluster state alone over a folder. The site that it gives has

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // MessageTimeout is after how long a number that got lost is sent again.
@@ -99,7 +100,7 @@ func (y *Steady) Flow(ctx context.Context, more int64, limit time.Duration) erro
 	if err != nil {
 		return err
 	}
-	return within(ctx, limit, fmt.Sprintf("%s to ack %d numbers behind %d", y.Name, more, from), func() (bool, error) {
+	return testbed.Poll{Limit: limit, Every: askEvery}.Wait(ctx, fmt.Sprintf("%s to ack %d numbers behind %d", y.Name, more, from), func() (bool, error) {
 		acked, err := y.Acked()
 		return acked >= from+more, err
 	})
@@ -108,7 +109,7 @@ func (y *Steady) Flow(ctx context.Context, more int64, limit time.Duration) erro
 // Await waits until the topology has its number of workers, none of them among
 // the given ones, and gives them.
 func (y *Steady) Await(ctx context.Context, limit time.Duration, not ...Worker) (workers []Worker, err error) {
-	err = within(ctx, limit, fmt.Sprintf("%s to have %d workers", y.Name, y.Workers), func() (bool, error) {
+	err = testbed.Poll{Limit: limit, Every: askEvery}.Wait(ctx, fmt.Sprintf("%s to have %d workers", y.Name, y.Workers), func() (bool, error) {
 		workers, err = y.site.WorkersOf(y.ID)
 		if err != nil || len(workers) != y.Workers {
 			return false, err

@@ -66,6 +66,9 @@ func (s *Site) Workers() ([]Worker, error) {
 	return found, nil
 }
 
+// JavaWorkers returns the pids of the worker JVMs, without Storm's log writers.
+func (s *Site) JavaWorkers() ([]int, error) { return testbed.Workers(s.Dir) }
+
 // WorkersOf are the workers of one topology.
 func (s *Site) WorkersOf(topology string) ([]Worker, error) {
 	all, err := s.Workers()

@@ -15,7 +15,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -24,10 +24,9 @@ const strategy = "example.Plugins$Strategy"
 // compilePlugins returns the conf for an action notifier and a scheduling strategy.
 func compilePlugins(t *testing.T) []string {
 	t.Helper()
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	must(t, err)
-	home, err := harness.StockHome()
-	must(t, err)
+	home := testbed.Need(t, testbed.Stock)
 	classes := t.TempDir()
 	out, err := exec.CommandContext(t.Context(), "javac", "-proc:none", "-cp", filepath.Join(home, "lib", "*"), "-d", classes,
 		filepath.Join(root, "nimbus", "testdata", "plugins", "Plugins.java")).CombinedOutput()

@@ -40,9 +40,7 @@ func (f *fleet) startPeer(t *testing.T) []string {
 			fmt.Sprintf(`gust.federation.peers: [{name: %s, address: "localhost:%d", certificate: %q, may: [run]}]`, names[1-i], ports[1-i], peers),
 		}
 	}
-	f.peer, err = site.New(site.Options{Dir: filepath.Join(dir, "us"), Supervisors: map[string]string{"one": "localhost"}, Slots: 2, More: confs[1]})
-	must(t, err)
-	t.Cleanup(func() { must(t, f.peer.Stop()) })
+	f.peer = site.Prepare(t, site.Options{Dir: filepath.Join(dir, "us"), Supervisors: map[string]string{"one": "localhost"}, Slots: 2, More: confs[1]})
 	must(t, f.peer.Start(t.Context()))
 	must(t, f.peer.StartDaemon(t.Context(), site.Gateway))
 	return confs[0]

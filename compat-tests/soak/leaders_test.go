@@ -20,7 +20,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
@@ -41,7 +40,7 @@ type fleet struct {
 	links    map[string]*zktest.Proxy // from each Nimbus to the ensemble
 	peer     *site.Site               // the other site of the slides
 	drpc     *testbed.Process
-	ports    harness.DRPCPorts
+	ports    site.DRPCPorts
 	out      string // where the spouts count their acks
 	project  string // the topology's files
 
@@ -113,14 +112,16 @@ func must(t *testing.T, err error) {
 
 func newFleet(t *testing.T, seed uint64) *fleet {
 	t.Helper()
+	zktest.Need(t)
+	site.Need(t, testbed.JVMBudget)
 	f := &fleet{random: rand.New(rand.NewPCG(seed, 0)), links: map[string]*zktest.Proxy{}, out: t.TempDir(), project: t.TempDir()} //nolint:gosec // repeatable
 	var err error
 	f.ensemble, err = zktest.StartEnsemble(t.Context(), t.TempDir())
 	must(t, err)
 	t.Cleanup(f.ensemble.Stop)
-	f.ports, err = harness.NewDRPCPorts()
+	f.ports, err = site.NewDRPCPorts()
 	must(t, err)
-	f.drpc, err = harness.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(f.ports.Conf("localhost"), "drpc.request.timeout.secs: 2")...)
+	f.drpc, err = site.StartGustDRPC(t.Context(), t.TempDir(), "127.0.0.1", append(f.ports.Conf("localhost"), "drpc.request.timeout.secs: 2")...)
 	must(t, err)
 	t.Cleanup(f.drpc.Stop)
 	plugin, federation := compilePlugins(t), f.startPeer(t)
@@ -130,13 +131,12 @@ func newFleet(t *testing.T, seed uint64) *fleet {
 		host, port, _ := strings.Cut(f.links[name].Addr, ":")
 		own[name] = append([]string{"storm.zookeeper.servers: [" + host + "]", "storm.zookeeper.port: " + port}, plugin...)
 	}
-	f.Site, err = site.New(site.Options{
+	f.Site = site.Prepare(t, site.Options{
 		Dir: t.TempDir(), Ensemble: f.ensemble, Center: "127.0.0.21", Standbys: map[string]string{"nimbus-2": "127.0.0.22", "nimbus-3": "127.0.0.23"},
 		Supervisors: map[string]string{supA: "localhost", supB: "127.0.0.2"}, Slots: topologies, MoreOf: own,
 		More: append(federation, "storm.zookeeper.session.timeout: 10000", "nimbus.topology.blobstore.deletion.delay.ms: 5000",
 			"gust.gateway.host: 127.0.0.21", "supervisor.memory.capacity.mb: 65536", "supervisor.cpu.capacity: 6400"),
 	})
-	must(t, err)
 	t.Cleanup(func() {
 		for _, name := range append(f.Nimbuses(), supA, supB, site.Gateway) {
 			if t.Failed() {

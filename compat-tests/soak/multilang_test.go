@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -33,7 +34,7 @@ const children, workers = 6, 2
 
 // ledger is the topology of testdata under faults.
 type ledger struct {
-	gust   *harness.Gust
+	gust   *site.Site
 	dir    string // of all that gust writes
 	out    string // of what the components note
 	random *rand.Rand
@@ -75,11 +76,8 @@ func TestMultilang(t *testing.T) {
 
 func newLedger(t *testing.T, seed uint64) *ledger {
 	t.Helper()
-	dir, err := filepath.EvalSymlinks(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	gust, err := harness.NewGust(dir)
+	gust := site.NewDev(t)
+	dir, err := filepath.EvalSymlinks(gust.Dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +88,7 @@ func newLedger(t *testing.T, seed uint64) *ledger {
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), limit)
 		defer cancel()
-		if err := harness.Await(ctx, "no process to be left", func() (bool, error) { return len(l.processes()) == 0, nil }); err != nil {
+		if err := testbed.Await(ctx, "no process to be left", 50*time.Millisecond, func() (bool, error) { return len(l.processes()) == 0, nil }); err != nil {
 			t.Error(err)
 		}
 	})
@@ -139,7 +137,7 @@ func (l *ledger) submit(ctx context.Context, dir string) error {
 	if err := copyProject(dir); err != nil {
 		return err
 	}
-	binary, err := harness.Binary()
+	binary, err := testbed.Binary()
 	if err != nil {
 		return err
 	}
@@ -155,7 +153,7 @@ func (l *ledger) submit(ctx context.Context, dir string) error {
 func (l *ledger) well(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := harness.Await(ctx, "all processes", func() (bool, error) {
+	err := testbed.Await(ctx, "all processes", 50*time.Millisecond, func() (bool, error) {
 		return len(l.children()) == children && len(l.workers()) == workers && len(l.processes()) == children+workers, nil
 	})
 	if err != nil {
@@ -165,7 +163,7 @@ func (l *ledger) well(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = harness.Await(ctx, "acks", func() (bool, error) {
+	err = testbed.Await(ctx, "acks", 50*time.Millisecond, func() (bool, error) {
 		now, err := l.notes("acked")
 		return len(now) > len(before)+300, err
 	})
@@ -173,7 +171,7 @@ func (l *ledger) well(ctx context.Context) error {
 		return err
 	}
 	var left []string
-	err = harness.Await(ctx, "nothing to be left of the dead", func() (bool, error) {
+	err = testbed.Await(ctx, "nothing to be left of the dead", 50*time.Millisecond, func() (bool, error) {
 		left, err = l.leftovers()
 		return len(left) == 0, err
 	})
@@ -214,7 +212,7 @@ func (l *ledger) settle(ctx context.Context) (acked, times int, err error) {
 		return 0, 0, fmt.Errorf("say the limit: %w", err)
 	}
 	var left []int
-	err = harness.Await(ctx, "all numbers to be acked", func() (bool, error) {
+	err = testbed.Await(ctx, "all numbers to be acked", 50*time.Millisecond, func() (bool, error) {
 		now, err := l.notes("acked")
 		left = missing(end, now)
 		return len(left) == 0, err
@@ -338,13 +336,13 @@ func (l *ledger) killSome(context.Context) (string, error) {
 // killGust ends all daemons, kills a child meanwhile, and lets gust adopt the workers.
 func (l *ledger) killGust(ctx context.Context) (string, error) {
 	const name = "kill gust"
-	if err := l.gust.Kill(harness.Supervisor); err != nil {
+	if err := l.gust.Kill(site.Dev); err != nil {
 		return name, err
 	}
 	if err := l.signal(l.children(), syscall.SIGKILL); err != nil {
 		return name, err
 	}
-	return name, l.gust.Restart(ctx, harness.Supervisor)
+	return name, l.gust.StartDaemon(ctx, site.Dev)
 }
 
 // logs are the ends of the workers' logs.

@@ -22,8 +22,8 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -91,6 +91,7 @@ func TestSoak(t *testing.T) {
 // start brings the site and its topology up.
 func start(t *testing.T, seed uint64) *rig {
 	t.Helper()
+	testbed.NeedRoot(t, "to mount disks")
 	disks := map[string]string{}
 	for daemon, size := range map[string]string{site.ZooKeeper: "128m", site.Nimbus: "64m", supA: "256m", supB: "256m"} {
 		disks[daemon] = t.TempDir()
@@ -104,22 +105,14 @@ func start(t *testing.T, seed uint64) *rig {
 			}
 		})
 	}
-	s, err := site.New(site.Options{
+	s := site.Prepare(t, site.Options{
 		Dir: t.TempDir(), Supervisors: map[string]string{supA: "localhost", supB: "127.0.0.2"}, Slots: 3, Local: disks,
 		More: []string{"nimbus.cleanup.inbox.freq.secs: 10", "nimbus.inbox.jar.expiration.secs: 30", "nimbus.topology.blobstore.deletion.delay.ms: 5000"},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Stop(); err != nil {
-			t.Error(err)
-		}
 	})
 	r := &rig{Site: s, steady: s.NewSteady("steady", 2), random: rand.New(rand.NewPCG(seed, 0))} //nolint:gosec // repeatable
 	ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
 	defer cancel()
-	err = s.Start(ctx)
+	err := s.Start(ctx)
 	if err == nil {
 		err = r.steady.Submit(ctx)
 	}
@@ -294,7 +287,7 @@ func (r *rig) submitAndKill(ctx context.Context) error {
 	if err := r.KillTopology(ctx, brief.Name); err != nil {
 		return err
 	}
-	return harness.Await(ctx, "its worker to be gone", func() (bool, error) {
+	return testbed.Await(ctx, "its worker to be gone", 50*time.Millisecond, func() (bool, error) {
 		left, err := r.WorkersOf(brief.ID)
 		return len(left) == 0, err
 	})

@@ -2,6 +2,8 @@
 
 // This file runs stateful bolts in stock workers, ends workers and state server while they work, and looks at what the states have then.
 
+//testrun:divide
+
 package state
 
 import (
@@ -18,7 +20,8 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
-	"github.com/gust-stream/gust/stateapi/statetest"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -33,27 +36,10 @@ const (
 type bolts struct {
 	t       *testing.T
 	ctx     context.Context
-	cluster harness.Cluster
+	cluster *site.Site
 	conf    string                // the folder of clients' storm.yaml
 	workers func() ([]int, error) // the pids of its workers
 	out     string
-}
-
-func TestBoltsUnderFaults(t *testing.T) {
-	server := newServed(t, nil, false)
-	t.Setenv("GUST_STATE_SOCKET", server.socket)
-	b := startBolts(t, "gust.state.enabled: false")
-	b.acked(numbers / 6)
-	b.killWorkers()
-	b.acked(numbers * 2 / 6)
-	b.restart(server, statetest.Kill)
-	b.acked(numbers * 3 / 6)
-	b.restart(server, statetest.Retire)
-	b.acked(numbers * 4 / 6)
-	b.killWorkers()
-	b.restart(server, statetest.Retire)
-	b.acked(numbers)
-	b.replaysExplain(b.judge(b.killWorkers))
 }
 
 // TestBoltsUnderGust has the state server where users have it, and kills that with all of gust but the workers.
@@ -77,34 +63,26 @@ func TestBoltsUnderGust(t *testing.T) {
 // startBolts submits the topology to a gust of its own.
 func startBolts(t *testing.T, more ...string) *bolts {
 	t.Helper()
-	cluster, err := harness.NewGust(t.TempDir(), append(more, `topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`)...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	cluster := site.NewDev(t, append(more, `topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`)...)
 	b := boltsOn(t, cluster)
 	b.submit()
 	return b
 }
 
 // boltsOn starts a cluster, which ends with the test.
-func boltsOn(t *testing.T, cluster harness.Cluster) *bolts {
+func boltsOn(t *testing.T, cluster *site.Site) *bolts {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), boltsLimit)
 	t.Cleanup(cancel)
-	t.Cleanup(func() {
-		if err := cluster.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
 	if err := cluster.Start(ctx); err != nil {
 		t.Fatal(err)
 	}
-	return &bolts{t: t, ctx: ctx, cluster: cluster, conf: cluster.Settings().Conf(), workers: cluster.Workers, out: t.TempDir()}
+	return &bolts{t: t, ctx: ctx, cluster: cluster, conf: cluster.ClientConf(), workers: cluster.JavaWorkers, out: t.TempDir()}
 }
 
 func (b *bolts) submit(conf ...string) {
 	b.t.Helper()
-	if _, err := harness.Submit(b.ctx, b.cluster, harness.Submission{Main: keyedState, Args: b.args(conf...)}); err != nil {
+	if _, err := harness.Submit(b.ctx, b.cluster.Dir, harness.Submission{Main: keyedState, Args: b.args(conf...)}); err != nil {
 		b.t.Fatal(err)
 	}
 }
@@ -128,10 +106,7 @@ func (b *bolts) storm(args ...string) string {
 // gust runs a command of gust's and gives its output.
 func (b *bolts) gust(args ...string) string {
 	b.t.Helper()
-	binary, err := harness.Binary()
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	binary := testbed.Gust(b.t)
 	cmd := exec.CommandContext(b.ctx, binary, args...)
 	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+b.conf)
 	var out, news strings.Builder
@@ -153,7 +128,7 @@ func (b *bolts) book() ledger.Book {
 
 func (b *bolts) await(what string, holds func() bool) {
 	b.t.Helper()
-	if err := harness.Await(b.ctx, what, func() (bool, error) { return holds(), nil }); err != nil {
+	if err := testbed.Await(b.ctx, what, 50*time.Millisecond, func() (bool, error) { return holds(), nil }); err != nil {
 		logs, _ := os.ReadDir(b.out) // a look at what there is
 		b.t.Fatalf("%v; components that wrote: %v", err, logs)
 	}
@@ -184,18 +159,11 @@ func (b *bolts) killWorkers() {
 // killGust kills the process with Nimbus, supervisor and state server, and starts it again. Workers live on.
 func (b *bolts) killGust() {
 	b.t.Helper()
-	if err := b.cluster.Kill(harness.Nimbus); err != nil {
+	if err := b.cluster.Kill(site.Dev); err != nil {
 		b.t.Fatal(err)
 	}
 	//nolint:errcheck // a value of another type is a mistake in this test, and the panic fails it
-	if err := b.cluster.(*harness.Gust).Restart(b.ctx, harness.Nimbus); err != nil {
-		b.t.Fatal(err)
-	}
-}
-
-func (b *bolts) restart(server *bed, how statetest.Restart) {
-	b.t.Helper()
-	if err := server.Restart(how); err != nil {
+	if err := b.cluster.StartDaemon(b.ctx, site.Dev); err != nil {
 		b.t.Fatal(err)
 	}
 }

@@ -13,16 +13,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/stateapi"
-	"github.com/gust-stream/gust/stateapi/statetest"
 )
-
-func TestContract(t *testing.T) {
-	d := startDriver(t)
-	t.Run("in place", func(t *testing.T) { statetest.Run(t, newServed(t, d, false)) })
-	t.Run("expiry", func(t *testing.T) { expiry(t, d) })
-	t.Run("in place, the table late", func(t *testing.T) { statetest.Run(t, newBed(t, d, false)) })
-	t.Run("through the server", func(t *testing.T) { statetest.Run(t, newServed(t, d, true)) })
-}
 
 // TestServerAway ends the server: what is in the table is still read, and calls that need the server fail after their time, until it is back.
 func TestServerAway(t *testing.T) {

@@ -60,24 +60,24 @@ var errNothing = errors.New("there is none")
 // libs is the class path of a stock worker.
 func libs(tb testing.TB) string {
 	tb.Helper()
-	home, err := testbed.Home()
-	if err != nil {
-		tb.Fatal(err)
-	}
+	home := testbed.Need(tb, testbed.Home)
 	return filepath.Join(home, "lib-worker", "*")
 }
 
 // compile compiles the plug-in with the Java files of this folder and another one, and gives the class path.
 func compile(tb testing.TB, folder string, more ...string) string {
 	tb.Helper()
+	testbed.NeedJava(tb)
+	testbed.JVMs(tb, 1)
 	root, err := testbed.Root()
 	if err != nil {
 		tb.Fatal(err)
 	}
 	path := strings.Join(append([]string{libs(tb)}, more...), ":")
 	classes := tb.TempDir()
-	args := []string{"-nowarn", "-d", classes, "-cp", path}
+	args := []string{"-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, "-cp", path}
 	for _, sources := range []string{filepath.Join(root, "stateapi", "java", "src", "main"), "java", folder} {
+		testbed.Input(sources)
 		err := filepath.WalkDir(sources, func(path string, d fs.DirEntry, err error) error {
 			if err == nil && !d.IsDir() && strings.HasSuffix(path, ".java") && !slices.Contains(args, path) {
 				args = append(args, path)

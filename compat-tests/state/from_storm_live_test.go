@@ -18,7 +18,9 @@ import (
 
 	"github.com/gust-stream/gust/cluster/statestore"
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/statecall"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // Each round counts each of the movedKeys keys of MovedCount movedRepeats times.
@@ -33,10 +35,7 @@ type movedCount struct {
 
 func newMovedCount(t *testing.T, redisPort int) *movedCount {
 	t.Helper()
-	topologies, err := harness.Jar()
-	if err != nil {
-		t.Fatal(err)
-	}
+	topologies := testbed.Need(t, harness.Jar)
 	classes, jar := t.TempDir(), filepath.Join(t.TempDir(), "moved.jar")
 	for _, argv := range [][]string{
 		{"javac", "-Xlint:all,-path,-processing", "-Werror", "-d", classes, "-cp", libs(t) + ":" + topologies, "moved/org/gust/compat/MovedCount.java"},
@@ -53,17 +52,9 @@ func newMovedCount(t *testing.T, redisPort int) *movedCount {
 	}}
 }
 
-// confOnly is a cluster of which the submitter needs only the settings.
-type confOnly struct {
-	harness.Cluster
-	conf string
-}
-
-func (c confOnly) Settings() harness.Settings { return harness.Settings{Dir: filepath.Dir(c.conf)} }
-
 func (m *movedCount) submit(b *bolts, tasks int) error {
 	args := []string{strconv.Itoa(tasks), "moved", m.out, "compat.numbers=" + strconv.Itoa((m.rounds+1)*movedKeys*movedRepeats)}
-	_, err := harness.Submit(b.ctx, confOnly{conf: b.conf}, harness.Submission{Jar: m.jar, Main: "org.gust.compat.MovedCount", Args: append(args, m.conf...)})
+	_, err := harness.Submit(b.ctx, filepath.Dir(b.conf), harness.Submission{Jar: m.jar, Main: "org.gust.compat.MovedCount", Args: append(args, m.conf...)})
 	return err
 }
 
@@ -98,10 +89,7 @@ func (m *movedCount) kill(b *bolts) {
 // refuses runs a command of gust that must fail with a message.
 func (b *bolts) refuses(want string, args ...string) {
 	b.t.Helper()
-	binary, err := harness.Binary()
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	binary := testbed.Gust(b.t)
 	cmd := exec.CommandContext(b.ctx, binary, args...)
 	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+b.conf)
 	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), want) {
@@ -128,15 +116,13 @@ func (m *machines) leaveInventoryOfLostMachine(topology, component string, tasks
 }
 
 func TestFromStormWithRedisThroughRescaleToRestore(t *testing.T) {
+	site.Need(t, testbed.JVMBudget)
 	const override = "gust.state.provider.override: true"
 	port := redis(t)
 	m, fromRedis := newMovedCount(t, port), []string{"state", "import", "moved", "--redis", "127.0.0.1:" + strconv.Itoa(port)}
 	first := newMachinesWith(t, []string{override}, "one", "two")
 	t.Run("on Storm", func(t *testing.T) {
-		stock, err := harness.NewStock(t.TempDir())
-		if err != nil {
-			t.Fatal(err)
-		}
+		stock := site.NewStock(t)
 		storm := boltsOn(t, stock)
 		m.round(storm, 3)
 		onGust := *first.bolts
@@ -168,10 +154,7 @@ func TestFromStormWithRedisThroughRescaleToRestore(t *testing.T) {
 	if err := first.site.Crash(); err != nil {
 		t.Fatal(err)
 	}
-	cluster, err := harness.NewGust(t.TempDir(), override, `topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`)
-	if err != nil {
-		t.Fatal(err)
-	}
+	cluster := site.NewDev(t, override, `topology.state.provider: "io.github.guststream.state.KeyValueStateProvider"`)
 	second := boltsOn(t, cluster)
 	second.gust("state", "import", "moved", backups)
 	m.round(second, 5)

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/site"
-	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/released"
 )
 
 func TestStateOutlivesAWipedMasterUnderRunningSupervisors(t *testing.T) {
@@ -78,16 +78,15 @@ func TestASupervisorReturnsAfterItsStateWasGivenUp(t *testing.T) {
 	}
 }
 
-// restartAs restarts daemons with the last release's binary, or with today's.
-func (w *writer) restartAs(released bool, names ...string) {
+// restartAs restarts daemons with the binary of 0.1.0, or with today's.
+func (w *writer) restartAs(old bool, names ...string) {
 	w.t.Helper()
-	binary, err := testbed.Released()
-	w.must(err)
+	binary := released.Binary(w.t, released.First)
 	if w.site.Under == nil {
 		w.site.Under = map[string][]string{}
 	}
 	for _, name := range names {
-		if w.site.Under[name] = nil; released {
+		if w.site.Under[name] = nil; old {
 			w.site.Under[name] = []string{"sh", "-c", `shift; exec "$0" "$@"`, binary}
 		}
 		w.stop(name)

@@ -62,10 +62,7 @@ func newMachinesIn(t *testing.T, dir string, network *netns.Network, more []stri
 	if network != nil {
 		o.Supervisors, o.Center, o.Under = network.Hosts, network.Center, network.Under()
 	}
-	s, err := site.New(o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := site.Prepare(t, o)
 	ctx, cancel := context.WithTimeout(t.Context(), boltsLimit)
 	t.Cleanup(cancel)
 	t.Cleanup(func() {

@@ -17,7 +17,6 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -25,8 +24,8 @@ import (
 // startStandby starts a second Nimbus with the conf of the clients, and a directory and a port of its own.
 func (m *machines) startStandby(port int) *testbed.Process {
 	m.t.Helper()
-	binary, err := harness.Binary()
-	home, err2 := harness.Home()
+	binary, err := testbed.Binary()
+	home, err2 := testbed.Home()
 	if err := errors.Join(err, err2); err != nil {
 		m.t.Fatal(err)
 	}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/netns"
 	"github.com/gust-stream/gust/compat-tests/site"
 )
@@ -28,20 +27,17 @@ func underFaults() []string {
 func TestProofsOnStockAndGust(t *testing.T) {
 	var truth, ours kept
 	t.Run("StockWithRedis", func(t *testing.T) {
-		stock, err := harness.NewStock(t.TempDir(),
+		stock := site.NewStock(t,
 			`topology.state.provider: "org.apache.storm.redis.state.RedisKeyValueStateProvider"`,
 			fmt.Sprintf(`topology.state.provider.config: '{"jedisPoolConfig": {"host": "127.0.0.1", "port": %d, "timeout": 60000}}'`, redis(t)),
 			fmt.Sprintf("topology.classpath: %q", redisJars(t)),
 			`topology.kryo.register: ["org.apache.storm.spout.CheckPointState$Action"]`)
-		if err != nil {
-			t.Fatal(err)
-		}
 		b := boltsOn(t, stock)
 		b.submit(underFaults()...)
 		b.acked(numbers / 6)
-		err = stock.Kill(harness.Supervisor)
+		err := stock.Kill(site.Supervisor)
 		b.killWorkers()
-		if err := errors.Join(err, stock.Restart(b.ctx, harness.Supervisor)); err != nil {
+		if err := errors.Join(err, stock.StartDaemon(b.ctx, site.Supervisor)); err != nil {
 			t.Fatal(err)
 		}
 		b.acked(numbers)

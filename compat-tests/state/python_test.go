@@ -11,15 +11,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestPython(t *testing.T) {
-	binary, err := harness.Binary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testbed.NeedPython(t)
+	testbed.Input("../../stateapi/python")
+	binary := testbed.Gust(t)
 	root, err := testbed.Root()
 	if err != nil {
 		t.Fatal(err)

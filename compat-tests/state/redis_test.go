@@ -31,6 +31,7 @@ const differences = `1 commit of a txid that nobody prepared: Redis accepted, in
 // redis starts a server that keeps nothing, and gives its port.
 func redis(tb testing.TB) int {
 	tb.Helper()
+	testbed.NeedProgram(tb, "redis-server", "make storm-redis")
 	ports, err := testbed.Ports(1)
 	if err != nil {
 		tb.Fatal(err)
@@ -62,9 +63,8 @@ func redis(tb testing.TB) int {
 // redisJars is the class path of Storm's Redis state.
 func redisJars(tb testing.TB) string {
 	tb.Helper()
-	dir, err := testbed.Find("GUST_STORM_REDIS", filepath.Join("build", "storm-redis", testbed.Version), "storm-redis-"+testbed.Version+".jar", "make storm-redis")
-	if err != nil {
-		tb.Fatal(err)
-	}
+	dir := testbed.Need(tb, func() (string, error) {
+		return testbed.Find("GUST_STORM_REDIS", filepath.Join("build", "storm-redis", testbed.Version), "storm-redis-"+testbed.Version+".jar", "make storm-redis")
+	})
 	return filepath.Join(dir, "*")
 }

@@ -10,17 +10,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // newServed starts gust state serve with nothing in it.
 func newServed(tb testing.TB, d *driver, remote bool) *bed {
 	tb.Helper()
-	binary, err := harness.Binary()
-	if err != nil {
-		tb.Fatal(err)
-	}
+	binary := testbed.Gust(tb)
 	memory, err := os.MkdirTemp("/dev/shm", "gust-java-") //nolint:usetesting // it must be on a tmpfs
 	if err != nil {
 		tb.Fatal(err)

@@ -16,12 +16,14 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestJavaWorkersOfAUser(t *testing.T) {
-	home, err := harness.Home()
+	// It runs a worker, its warm standby, and one JVM on each supervisor that makes a class-data archive.
+	site.Need(t, testbed.JVMBudget)
+	home, err := testbed.Home()
 	open := filepath.Join(testbed.OpenDir(t), "home") // the checkout may be closed to others
 	noFault(t, err, exec.Command("cp", "-rL", home, open).Run(), exec.Command("chmod", "-R", "a+rX", open).Run())
 	noFault(t, os.RemoveAll(filepath.Join(open, "extlib"))) // the provider must come from the supervisor, for twins and with archives too

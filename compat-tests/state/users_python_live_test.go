@@ -17,14 +17,12 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestPythonEnvironmentsOfTwoUsers(t *testing.T) {
-	binary, err := harness.Binary()
-	noFault(t, err)
+	binary := testbed.Gust(t)
 	create := exec.CommandContext(t.Context(), binary, "new", "python", "words")
 	create.Dir = t.TempDir()
 	noFault(t, create.Run())

@@ -52,6 +52,7 @@ func noFault(t *testing.T, errs ...error) {
 
 func newShared(t *testing.T, more []string, names ...string) *shared {
 	t.Helper()
+	testbed.NeedRoot(t, "to run programs as other users")
 	keys, dir := t.TempDir(), testbed.OpenDir(t)
 	var trusted []byte
 	for _, name := range []string{"nimbus", "user-nobody", "user-daemon", "user-root", "user-unknown"} {
@@ -169,8 +170,7 @@ func (s *shared) dumpThreads(w site.Worker) {
 
 // submitAs submits a program with a certificate, and with a conf that claims another owner.
 func (s *shared) submitAs(certificate, program string) (string, error) {
-	binary, err := harness.Binary()
-	noFault(s.t, err)
+	binary := testbed.Gust(s.t)
 	cmd := exec.CommandContext(s.ctx, binary, "submit", program, "--name", certificate)
 	for _, setting := range []string{
 		"nimbus.thrift.client.use.tls=true", "nimbus.thrift.tls.client.truststore.path=" + s.keys + "/all.pem",
@@ -202,10 +202,9 @@ func (s *shared) commits(workers []site.Worker) {
 }
 
 func TestGoWorkersOfTwoUsers(t *testing.T) {
+	testbed.NeedRoot(t, "to run programs as other users")
 	program := filepath.Join(t.TempDir(), "counting")
-	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, "../goworker/counting").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	harness.Build(t, program, "../goworker/counting")
 	s := newShared(t, nil, "one")
 	noFault(t, s.site.PutBlob(s.ctx, "words", []byte("a blob"), false))
 	refusals := map[string]string{"user-nobody": "", "user-daemon": "", "user-root": "belong to root", "nimbus": "no user's name"}

@@ -21,10 +21,9 @@ func TestStormReleases(t *testing.T) {
 	b := newServed(t, nil, false)
 	for _, c := range []struct{ release, kryo string }{{"2.4.0", "3"}, {"2.6.4", "5"}, {testbed.Version, "5"}} {
 		t.Run(c.release, func(t *testing.T) {
-			home, err := testbed.Find("", filepath.Join("build", "storm-home", c.release), "lib-worker", "make storm-home storm-older")
-			if err != nil {
-				t.Fatal(err)
-			}
+			home := testbed.Need(t, func() (string, error) {
+				return testbed.Find("", filepath.Join("build", "storm-home", c.release), "lib-worker", "make storm-home storm-older")
+			})
 			path := filepath.Join(home, "lib-worker", "*")
 			classes, _, _ := strings.Cut(compile(t, "java"), ":")
 			run := func(topology string) string {

@@ -28,10 +28,10 @@ var record = flag.Bool("record", false, "write "+recordedFile)
 
 func TestRealWorkers(t *testing.T) {
 	ctx, program := t.Context(), filepath.Join(t.TempDir(), "words")
-	binary, err := harness.Binary()
+	binary, err := testbed.Binary()
 	root, err2 := testbed.Root()
-	s, err3 := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 4})
-	must(t, err, err2, err3)
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 4})
+	must(t, err, err2)
 	t.Cleanup(func() { must(t, s.Stop()) })
 	run := func(name string, args ...string) {
 		cmd := exec.CommandContext(ctx, name, args...)
@@ -40,7 +40,7 @@ func TestRealWorkers(t *testing.T) {
 			t.Fatalf("%s %v: %v\n%s", name, args, err, out)
 		}
 	}
-	run("go", "build", "-o", program, "./examples/go-wordcount")
+	harness.Build(t, program, "../../examples/go-wordcount")
 	must(t, s.Start(ctx))
 	var moments []moment
 	for _, name := range []string{"Go", "Failing", "Groupings"} {
@@ -68,7 +68,7 @@ func observe(t *testing.T, s *site.Site, name string) moment {
 	must(t, err)
 	var page *storm.TopologyPageInfo
 	var info *storm.TopologyInfo
-	must(t, harness.Await(ctx, "numbers on the page of "+name, func() (bool, error) {
+	must(t, testbed.Await(ctx, "numbers on the page of "+name, 50*time.Millisecond, func() (bool, error) {
 		if err := s.Ask(ctx, func(ctx context.Context, n *leader.Nimbus) (err error) {
 			if page, err = n.GetTopologyPageInfo(ctx, id, "600", false); err == nil {
 				info, err = n.GetTopologyInfo(ctx, id)

@@ -25,10 +25,7 @@ const limit = 8 * time.Minute
 // when there is none.
 func Lib(tb testing.TB) string {
 	tb.Helper()
-	home, err := testbed.Stock()
-	if err != nil {
-		tb.Fatal(err)
-	}
+	home := testbed.Need(tb, testbed.Stock)
 	return filepath.Join(home, "lib")
 }
 
@@ -37,6 +34,9 @@ func Lib(tb testing.TB) string {
 func Ask(tb testing.TB, sources, main string, questions [][]byte) [][]byte {
 	tb.Helper()
 	lib := filepath.Join(Lib(tb), "*")
+	testbed.Input(sources)
+	testbed.NeedJava(tb)
+	testbed.JVMs(tb, 1)
 	classes := tb.TempDir()
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
@@ -67,7 +67,7 @@ func Ask(tb testing.TB, sources, main string, questions [][]byte) [][]byte {
 
 func compile(ctx context.Context, tb testing.TB, sources, lib, classes string) {
 	tb.Helper()
-	args := []string{"-nowarn", "-d", classes, "-cp", lib}
+	args := []string{"-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, "-cp", lib}
 	err := filepath.WalkDir(sources, func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() && strings.HasSuffix(path, ".java") {
 			args = append(args, path)

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // Driver is a running one.
@@ -30,6 +32,9 @@ type Driver struct {
 func Start(tb testing.TB, sources, main string) *Driver {
 	tb.Helper()
 	lib := filepath.Join(Lib(tb), "*")
+	testbed.Input(sources)
+	testbed.NeedJava(tb)
+	testbed.JVMs(tb, 1)
 	classes := tb.TempDir()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(tb.Context()), limit)
 	compile(ctx, tb, sources, lib, classes)

@@ -13,12 +13,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestMakeDemoInstallsOnlyJavaAndMaven(t *testing.T) {
 	t.Parallel()
-	root, err := harness.Root()
+	testbed.NeedProgram(t, "make", "make setup")
+	testbed.Input("../../Makefile")
+	root, err := testbed.Root()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -51,7 +50,8 @@ func machine(t *testing.T, tools map[string]string) (path string) {
 // setup runs the script and gives its status, what it said, and what the package manager was asked for.
 func setup(t *testing.T, path string, env ...string) (status int, said, asked string) {
 	t.Helper()
-	root, err := harness.Root()
+	testbed.Input("../../scripts/setup")
+	root, err := testbed.Root()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
@@ -49,7 +48,10 @@ type bench struct {
 
 func newBench(t *testing.T) bench {
 	t.Helper()
-	root, err := harness.Root()
+	testbed.NeedJava(t)
+	testbed.Input("../../scripts")
+	testbed.Input("../../internal/stormhome")
+	root, err := testbed.Root()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -54,10 +53,9 @@ func (p project) sparse(t *testing.T, args ...string) string {
 // given. Its virtual environment is one that is there already.
 func quickstart(t *testing.T, nimbus int, serializer, logs string) project {
 	t.Helper()
-	children, err := testbed.Find("GUST_MULTILANG_CHILDREN", filepath.Join("build", "multilang"), "venv", "make multilang-children")
-	if err != nil {
-		t.Fatal(err)
-	}
+	children := testbed.Need(t, func() (string, error) {
+		return testbed.Find("GUST_MULTILANG_CHILDREN", filepath.Join("build", "multilang"), "venv", "make multilang-children")
+	})
 	p := project{dir: t.TempDir(), children: children}
 	p.sparse(t, "quickstart", "wordcount")
 	p.dir = filepath.Join(p.dir, "wordcount")
@@ -159,15 +157,7 @@ func TestQuickstartOnGoWorkers(t *testing.T) { quickstartRuns(t, "") }
 // quickstartRuns expects Go workers unless there are options: the engine is auto.
 func quickstartRuns(t *testing.T, serializer string, options ...string) {
 	t.Helper()
-	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 2})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 2})
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -182,7 +172,7 @@ func quickstartRuns(t *testing.T, serializer string, options ...string) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	err = harness.Await(ctx, "both tasks of the bolt to count words", func() (bool, error) { return len(counters(t, logs)) == 2, nil })
+	err := testbed.Await(ctx, "both tasks of the bolt to count words", 50*time.Millisecond, func() (bool, error) { return len(counters(t, logs)) == 2, nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +188,7 @@ func quickstartRuns(t *testing.T, serializer string, options ...string) {
 		t.Errorf("%d Java workers", len(workers))
 	}
 	p.sparse(t, "kill", "--wait", "1")
-	err = harness.Await(ctx, "the topology to be gone, with its children", func() (bool, error) {
+	err = testbed.Await(ctx, "the topology to be gone, with its children", 50*time.Millisecond, func() (bool, error) {
 		for pid := range counters(t, logs) {
 			if _, err := os.Stat("/proc/" + pid); err == nil {
 				return false, nil

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // Compiling and starting the Java programs of this folder.
 
 package thrift
@@ -23,12 +25,11 @@ const patience = 60 * time.Second
 // caller closes.
 func java(tb testing.TB, program string, args ...string) *exec.Cmd {
 	tb.Helper()
-	home, err := testbed.Home()
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testbed.NeedJava(tb)
+	testbed.JVMs(tb, 1)
+	home := testbed.Need(tb, testbed.Home)
 	jars, classes := filepath.Join(home, "lib-worker", "*"), tb.TempDir()
-	javac := exec.CommandContext(tb.Context(), "javac", "-nowarn", "-d", classes, "-cp", jars, filepath.Join("java", program+".java"))
+	javac := exec.CommandContext(tb.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "-d", classes, "-cp", jars, filepath.Join("java", program+".java"))
 	if out, err := javac.CombinedOutput(); err != nil {
 		tb.Fatalf("compile %s: %v\n%s", program, err, out)
 	}

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // Random instances of Go's structs, by reflection.
 
 package thrift

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // Every struct goes from Java to Go and back, and from Go to Java and back.
 
 package thrift

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // Storm's client against our server, our client against Storm's server, and
 // both servers against the same bytes.
 

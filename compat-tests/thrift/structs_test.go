@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // The Go type for each of Storm's generated classes. The test fails when a class is not here.
 
 package thrift

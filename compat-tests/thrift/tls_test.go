@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // TLS between Thrift's Java client and our server, and the other way round,
 // with key stores that Java's keytool has made.
 
@@ -25,6 +27,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -156,6 +159,8 @@ func TestStormClientWithTLS(t *testing.T) {
 
 func TestOurClientAgainstJavaServerWithTLS(t *testing.T) {
 	t.Parallel()
+	testbed.NeedJava(t)
+	testbed.JVMs(t, 1)
 	p := newParty(t)
 	addr := serveStock(t, p.keys, p.trusted, password)
 	dial := func(cfg *tls.Config) (string, error) {

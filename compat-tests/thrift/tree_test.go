@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+//go:build live
+
 // Encoded structs as trees, so that two encodings can be compared without
 // regard to what has no order, and without trusting any generated code.
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/pkitest"
 	"github.com/gust-stream/gust/internal/testbed/plugintest"
 )
@@ -36,8 +37,7 @@ func TestWorkersUseTokensWithoutKerberos(t *testing.T) {
 		"-c", config.NimbusThriftTlsClientKeystorePath + "=" + alice.Key, "-c", config.NimbusThriftTlsClientKeystorePassword + "=" + pkitest.Password,
 		"-c", config.NimbusThriftTlsClientTruststorePath + "=" + alice.Trust, "-c", config.NimbusThriftTlsClientTruststorePassword + "=" + pkitest.Password,
 	}
-	jar, err := harness.Jar()
-	check(t, err)
+	jar := testbed.Need(t, harness.Jar)
 	r.run(append([]string{"submit", "testdata/idle/idle.yaml"}, asAlice...)...)
 	r.run(append([]string{"storm", "jar", jar, "org.gust.compat.Steady", "steady", filepath.Join(r.dir, "out"), "topology.workers=1"}, asAlice...)...)
 	for _, name := range []string{"idle", "steady"} {

@@ -17,7 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -45,11 +45,10 @@ func check(t *testing.T, err error) {
 
 func newRig(t *testing.T, more config.Conf) *rig {
 	t.Helper()
+	site.Need(t, 2)
 	r := &rig{t: t, dir: t.TempDir()}
-	home, err := testbed.Stock()
-	check(t, err)
-	r.binary, err = harness.Binary()
-	check(t, err)
+	home := testbed.Need(t, testbed.Stock)
+	r.binary = testbed.Gust(t)
 	conf := config.Conf{
 		config.StormLocalHostname: "localhost", config.NimbusSeeds: []any{"localhost"}, config.DrpcServers: []any{"localhost"},
 		config.StormZookeeperServers: []any{"localhost"}, config.StormZookeeperAuthScheme: "digest", config.StormZookeeperAuthPayload: zooKeeperLogin,
@@ -140,7 +139,5 @@ func (r *rig) run(args ...string) string {
 
 func (r *rig) await(what string, holds func() bool) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
-	defer cancel()
-	check(r.t, testbed.Await(ctx, what, 100*time.Millisecond, func() (bool, error) { return holds(), nil }))
+	testbed.Poll{Limit: patience}.Until(r.t, what, holds)
 }

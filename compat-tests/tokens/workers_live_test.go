@@ -14,8 +14,10 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/auth"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kdctest"
 	"github.com/gust-stream/gust/internal/testbed/plugintest"
 	"github.com/gust-stream/gust/internal/workertoken"
@@ -31,6 +33,7 @@ const (
 // TestWorkersUseTokens runs a stock Java worker and a Go worker under Kerberos. The daemons' authorizer records its callers. A token
 // names "alice", whereas her own login is "alice@GUST.TEST" and that of the daemons is "storm/localhost@GUST.TEST".
 func TestWorkersUseTokens(t *testing.T) {
+	site.Need(t, 2)
 	kdc, home := kdctest.Start(t), plugintest.NewHome(t)
 	jaas, krb5 := filepath.Join(t.TempDir(), "jaas.conf"), "-Djava.security.krb5.conf="+kdc.Conf
 	r := newRig(t, config.Conf{
@@ -49,8 +52,7 @@ func TestWorkersUseTokens(t *testing.T) {
 	supervisor := r.start("supervisor", config.SupervisorThriftPort)
 	r.start("drpc", config.DrpcInvocationsPort)
 
-	jar, err := harness.Jar()
-	check(t, err)
+	jar := testbed.Need(t, harness.Jar)
 	r.run("submit", "testdata/idle/idle.yaml", "-c", asAlice)
 	r.run("storm", "jar", jar, "org.gust.compat.DrpcEcho", "echo", filepath.Join(r.dir, "out"), "-c", asAlice,
 		"-c", config.TopologyAutoCredentials+`=["`+authPackage+`kerberos.AutoTGT"]`)

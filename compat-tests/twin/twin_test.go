@@ -8,7 +8,6 @@ package twin
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -20,6 +19,8 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // patience bounds each wait; a healthy machine needs some seconds.
@@ -27,25 +28,24 @@ const patience = 2 * time.Minute
 
 // rig is a gust dev with a topology of one worker, whose spout writes down acks.
 type rig struct {
-	*harness.Gust
+	*site.Site
 	t   *testing.T
 	out string
 }
 
 func TestTwin(t *testing.T) {
-	gust, err := harness.NewGust(t.TempDir(), "gust.worker.twin.enabled: true")
-	check(t, err)
+	gust := site.NewDev(t, "gust.worker.twin.enabled: true")
 	t.Cleanup(func() {
 		check(t, gust.Stop())
-		left, err := gust.Workers()
+		left, err := gust.JavaWorkers()
 		check(t, err)
 		if len(left) > 0 {
 			t.Errorf("processes %v are left", left)
 		}
 	})
 	check(t, gust.Start(t.Context()))
-	r := &rig{Gust: gust, t: t, out: filepath.Join(gust.Settings().Dir, "out")}
-	_, err = harness.Submit(t.Context(), gust, harness.Submission{
+	r := &rig{Site: gust, t: t, out: filepath.Join(gust.Dir, "out")}
+	_, err := harness.Submit(t.Context(), gust.Dir, harness.Submission{
 		Main: "org.gust.compat.Bench", Args: []string{"bench", r.out, "topology.workers=1"},
 	})
 	check(t, err)
@@ -62,9 +62,9 @@ func TestTwin(t *testing.T) {
 
 	// A gust that is killed leaves the worker alone, and its twin ends with it.
 	twin := r.twinOf(worker)
-	check(t, gust.Kill(harness.Supervisor))
+	check(t, gust.Kill(site.Dev))
 	r.await("the twin's end", func() (bool, error) { return !alive(twin), nil })
-	check(t, gust.Restart(t.Context(), harness.Supervisor))
+	check(t, gust.StartDaemon(t.Context(), site.Dev))
 	if again := r.twinOf(worker); again == twin {
 		t.Errorf("twin %d is there again", twin)
 	}
@@ -95,7 +95,7 @@ func (r *rig) workerOtherThan(old int) (pid int) {
 func (r *rig) twinOf(worker int) (twin int) {
 	r.t.Helper()
 	r.await("a twin", func() (bool, error) {
-		pids, err := r.Workers()
+		pids, err := r.JavaWorkers()
 		pids = slices.DeleteFunc(pids, func(pid int) bool { return pid == worker || !r.standsBy(pid) })
 		if len(pids) == 1 {
 			twin = pids[0]
@@ -126,9 +126,7 @@ func (r *rig) acks() map[int]int {
 
 func (r *rig) await(what string, holds func() (bool, error)) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
-	defer cancel()
-	check(r.t, harness.Await(ctx, what, holds))
+	testbed.Poll{Limit: patience}.Check(r.t, what, holds)
 }
 
 // standsBy says whether the supervisor has said so of a twin. How busy the process is would not tell: on a busy machine one that starts is idle too.
@@ -140,7 +138,7 @@ func (r *rig) standsBy(pid int) bool {
 	}
 	_, id, _ := strings.Cut(string(args), "-Dworker.id=")
 	id, _, _ = strings.Cut(id, "\x00")
-	text, err := os.ReadFile(filepath.Join(r.Settings().Dir, "gust.out"))
+	text, err := os.ReadFile(filepath.Join(r.Dir, "dev.out"))
 	check(r.t, err)
 	for line := range strings.Lines(string(text)) {
 		if strings.Contains(line, "warm standby JVM is ready") && strings.Contains(line, id) {

@@ -37,16 +37,14 @@ func await(t *testing.T, what string, holds func() (bool, error)) {
 // open lays out a site, with a directory in memory for each supervisor's keyed state, and ends it with the test.
 func open(t *testing.T, o site.Options) *site.Site {
 	t.Helper()
-	testbed.Need(t, testbed.Home)
-	o.MoreOf = map[string][]string{}
+	o.JVMs, o.MoreOf = 1, map[string][]string{}
 	for name := range o.Supervisors {
 		memory, err := os.MkdirTemp("/dev/shm", "gust-upgrade-") //nolint:usetesting // it must be on a tmpfs
 		check(t, err)
 		t.Cleanup(func() { check(t, os.RemoveAll(memory)) })
 		o.MoreOf[name] = []string{"gust.state.dir: " + memory}
 	}
-	s, err := site.New(o)
-	check(t, err)
+	s := site.Prepare(t, o)
 	t.Cleanup(func() {
 		if err := s.Stop(); err != nil {
 			t.Error(err)

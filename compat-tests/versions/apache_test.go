@@ -16,16 +16,20 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestApacheHome runs gust over an existing installation, which is named by the environment or by storm.home in a storm.yaml
 // elsewhere, and submits with gust's storm. The installation stays as it is.
 func TestApacheHome(t *testing.T) {
+	site.Need(t, 2)
 	for _, c := range []struct {
 		name string
 		// start gives arguments and environment of gust dev, the conf's folder and those of storm.
@@ -49,10 +53,7 @@ func TestApacheHome(t *testing.T) {
 			before := tree(t, home)
 
 			dir := t.TempDir()
-			jar, err := harness.Jar()
-			if err != nil {
-				t.Fatal(err)
-			}
+			jar := testbed.Need(t, harness.Jar)
 			dev(t, env, append([]string{"dev", "--dir", dir}, args...)...)
 			out := filepath.Join(dir, "results")
 			said, err := storm(t, env, "jar", jar, "org.gust.compat.WordCount", "words", out, "compat.rows=60000", "compat.pause.ms=5")
@@ -61,7 +62,7 @@ func TestApacheHome(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), limit)
 			defer cancel()
-			err = harness.Await(ctx, "an ack", func() (bool, error) {
+			err = testbed.Await(ctx, "an ack", 50*time.Millisecond, func() (bool, error) {
 				book, err := ledger.Read(out)
 				return len(book.Verb("sentences", "acked")) > 0, err
 			})
@@ -81,10 +82,7 @@ func TestApacheHome(t *testing.T) {
 // installation lays out the folders of a distribution, from what stock Storm is made of.
 func installation(t *testing.T) string {
 	t.Helper()
-	stock, err := harness.StockHome()
-	if err != nil {
-		t.Fatal(err)
-	}
+	stock := testbed.Need(t, testbed.Stock)
 	home := filepath.Join(t.TempDir(), "apache-storm-"+harness.Version)
 	for _, dir := range []string{"bin", "conf", "extlib", "extlib-daemon", "lib-tools", "lib-webapp", "public"} {
 		if err := os.MkdirAll(filepath.Join(home, dir), 0o755); err != nil {
@@ -106,23 +104,15 @@ func installation(t *testing.T) string {
 // settings are a storm.yaml with free ports and small workers.
 func settings(t *testing.T) string {
 	t.Helper()
-	ports, err := harness.NewGust(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := ports.Settings()
 	return fmt.Sprintf("nimbus.seeds: [\"localhost\"]\nnimbus.thrift.port: %d\nstorm.zookeeper.servers: [\"localhost\"]\nstorm.zookeeper.port: %d\n"+
 		"supervisor.thrift.port: %d\nsupervisor.slots.ports: [%d]\nworker.childopts: \"-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1\"\n",
-		s.Nimbus, s.ZooKeeper, s.Supervisor, s.Slots[0])
+		testbed.Port(t), testbed.Port(t), testbed.Port(t), testbed.Port(t))
 }
 
 // dev runs gust until the test ends.
 func dev(t *testing.T, env []string, args ...string) {
 	t.Helper()
-	binary, err := harness.Binary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := testbed.Gust(t)
 	said, err := os.Create(filepath.Join(t.TempDir(), "gust.out"))
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +135,7 @@ func dev(t *testing.T, env []string, args ...string) {
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	err = harness.Await(ctx, "gust to be ready", func() (bool, error) {
+	err = testbed.Await(ctx, "gust to be ready", 50*time.Millisecond, func() (bool, error) {
 		text, err := os.ReadFile(said.Name())
 		if err == nil && cmd.Process.Signal(syscall.Signal(0)) != nil {
 			err = fmt.Errorf("gust has ended:\n%s", text)
@@ -160,10 +150,7 @@ func dev(t *testing.T, env []string, args ...string) {
 // storm runs gust under the name of Storm's own script.
 func storm(t *testing.T, env []string, args ...string) (string, error) {
 	t.Helper()
-	binary, err := harness.Binary()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := testbed.Gust(t)
 	cmd := exec.CommandContext(t.Context(), binary, args...)
 	cmd.Args[0] = "storm"
 	cmd.Env = append(append(without(os.Environ(), "STORM_HOME", "STORM_CONF_DIR"), env...), "STORM_JAR_JVM_OPTS=-Xmx128m")

@@ -17,7 +17,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestClassData has gust make an archive for each JDK of this machine, and looks at what workers do with it: one that starts
@@ -27,10 +28,7 @@ func TestClassData(t *testing.T) {
 	found := jdks(t)
 	cache := t.TempDir() // the user's own one may hold archives already
 	t.Setenv("XDG_CACHE_HOME", cache)
-	cluster, err := harness.NewGust(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
+	cluster := site.NewDev(t)
 	var before []string
 	for _, feature := range supported {
 		home := found[feature]
@@ -39,7 +37,7 @@ func TestClassData(t *testing.T) {
 		}
 		ok := t.Run("Java"+feature, func(t *testing.T) {
 			t.Setenv("JAVA_HOME", home)
-			s := open(t, cluster, nil)
+			s := open(t, cluster)
 			before = append(before, s.share(t, feature, cache, before))
 		})
 		if !ok {
@@ -49,7 +47,7 @@ func TestClassData(t *testing.T) {
 }
 
 // share does this with the JDK that gust runs with, and gives the archive. There are others from before.
-func (s site) share(t *testing.T, feature, cache string, before []string) string {
+func (s running) share(t *testing.T, feature, cache string, before []string) string {
 	t.Helper()
 	loads := t.TempDir()
 	w := s.submit(t, "WordCount", "shared-"+feature, map[string]string{
@@ -82,18 +80,15 @@ func (s site) share(t *testing.T, feature, cache string, before []string) string
 	if used := usedBy(own.acking(t)); used != "" {
 		t.Errorf("a worker with a -Xshare option of its own was told to use %s", used)
 	}
-	home, err := harness.Home()
-	if err != nil {
-		t.Fatal(err)
-	}
+	home := testbed.Need(t, testbed.Home)
 	for _, name := range []string{w.name, own.name} {
-		said, err := storm(t, []string{"STORM_HOME=" + home, "STORM_CONF_DIR=" + s.cluster.Settings().Conf()}, "kill", name, "-w", "0")
+		said, err := storm(t, []string{"STORM_HOME=" + home, "STORM_CONF_DIR=" + s.cluster.ClientConf()}, "kill", name, "-w", "0")
 		if err != nil {
 			t.Errorf("kill %s: %v\n%s", name, err, said)
 		}
 	}
 	for _, name := range []string{"worker.log.out", "worker.log.err"} {
-		outputs, err := filepath.Glob(filepath.Join(s.cluster.Settings().Logs(), "workers-artifacts", "*", "*", name))
+		outputs, err := filepath.Glob(filepath.Join(s.cluster.LogDir(site.Dev), "workers-artifacts", "*", "*", name))
 		if err != nil {
 			t.Fatal(err)
 		}

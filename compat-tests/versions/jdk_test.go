@@ -13,7 +13,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // supported are the JDKs that workers run with, by feature release; the first one must be on this machine.
@@ -22,11 +23,14 @@ var supported = []string{"17", "21", "25"}
 // jdks finds the JDKs of this machine: folder by feature release.
 func jdks(t *testing.T) map[string]string {
 	t.Helper()
+	for _, feature := range []string{"21", "25"} {
+		testbed.NeedPart(t, "build/jre-"+feature, "make jres")
+	}
 	folders, err := filepath.Glob("/usr/lib/jvm/*")
 	if err != nil {
 		t.Fatal(err)
 	}
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,8 +70,8 @@ func TestJDK(t *testing.T) {
 		t.Run("Java"+feature, func(t *testing.T) {
 			home := found[feature]
 			t.Setenv("JAVA_HOME", home)
-			cluster, err := harness.NewGust(t.TempDir())
-			s := open(t, cluster, err)
+			cluster := site.NewDev(t)
+			s := open(t, cluster)
 			w := s.submit(t, "WordCount", "words", nil)
 			first := w.acking(t)
 			if got := w.facts(t, first); got.Java != feature {

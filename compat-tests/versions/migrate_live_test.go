@@ -8,7 +8,6 @@ package versions
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,8 +18,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	api "github.com/gust-stream/gust/thrift/storm"
@@ -34,19 +33,17 @@ func noFault(t *testing.T, err error) {
 }
 
 // command runs gust with a cluster's storm.yaml.
-func (s site) command(t *testing.T, args ...string) (string, error) {
+func (s running) command(t *testing.T, args ...string) (string, error) {
 	t.Helper()
-	binary, err := harness.Binary()
-	noFault(t, err)
-	home, err := harness.Home()
-	noFault(t, err)
+	binary := testbed.Gust(t)
+	home := testbed.Need(t, testbed.Home)
 	cmd := exec.CommandContext(t.Context(), binary, args...)
-	cmd.Env = append(os.Environ(), "STORM_HOME="+home, "STORM_CONF_DIR="+s.cluster.Settings().Conf())
+	cmd.Env = append(os.Environ(), "STORM_HOME="+home, "STORM_CONF_DIR="+s.cluster.ClientConf())
 	out, err := cmd.CombinedOutput()
 	return string(out), err
 }
 
-func (s site) mustRun(t *testing.T, args ...string) string {
+func (s running) mustRun(t *testing.T, args ...string) string {
 	t.Helper()
 	out, err := s.command(t, args...)
 	if err != nil {
@@ -58,10 +55,10 @@ func (s site) mustRun(t *testing.T, args ...string) string {
 // useStockWithHDFS makes the harness run a stock Storm whose extlib has Storm's HDFS blob store.
 func useStockWithHDFS(t *testing.T) {
 	t.Helper()
-	root, err := harness.Root()
+	testbed.NeedPart(t, "build/storm-hdfs", "make storm-hdfs")
+	root, err := testbed.Root()
 	noFault(t, err)
-	stock, err := harness.StockHome()
-	noFault(t, err)
+	stock := testbed.Need(t, testbed.Stock)
 	jars := filepath.Join(root, "build", "storm-hdfs")
 	if _, err := os.Stat(jars); err != nil {
 		t.Fatalf("%v; make storm-hdfs downloads it", err)
@@ -78,34 +75,16 @@ func useStockWithHDFS(t *testing.T) {
 	t.Setenv("GUST_STORM_STOCK", home)
 }
 
-// pacemakerCluster starts Pacemaker before the other daemons.
-type pacemakerCluster struct {
-	*harness.Mixed
-	port int
-}
-
-func (c pacemakerCluster) Start(ctx context.Context) error {
-	if err := c.WriteConf(); err != nil {
-		return err
-	}
-	if err := c.StartClass(ctx, "pacemaker", "org.apache.storm.pacemaker.Pacemaker", c.port); err != nil {
-		return err
-	}
-	return c.Mixed.Start(ctx)
-}
-
 // TestLeavingPacemakerAndHDFS takes over a stock cluster that uses both. Storm's HdfsBlobStore runs on Hadoop's local file system.
 func TestLeavingPacemakerAndHDFS(t *testing.T) {
 	useStockWithHDFS(t)
 	hdfs, port := t.TempDir(), testbed.Port(t)
-	stock, err := harness.NewStock(t.TempDir(),
+	cluster := site.NewStock(t,
 		"storm.cluster.state.store: org.apache.storm.cluster.PaceMakerStateStorageFactory", "pacemaker.servers: [localhost]", fmt.Sprint("pacemaker.port: ", port),
 		"nimbus.blobstore.class: org.apache.storm.hdfs.blobstore.HdfsBlobStore", "blobstore.dir: file://"+hdfs,
 		"supervisor.blobstore.class: org.apache.storm.hdfs.blobstore.HdfsClientBlobStore", "executor.metrics.frequency.secs: 2")
-	noFault(t, err)
-	cluster, err := stock.Mixed()
-	noFault(t, err)
-	s := open(t, pacemakerCluster{cluster, port}, nil)
+	noFault(t, cluster.StartClass(t.Context(), "pacemaker", "org.apache.storm.pacemaker.Pacemaker", port))
+	s := open(t, cluster)
 	file := filepath.Join(t.TempDir(), "table")
 	noFault(t, os.WriteFile(file, []byte("a user's blob"), 0o600))
 	w := s.submit(t, "WordCount", "words", nil)
@@ -115,17 +94,17 @@ func TestLeavingPacemakerAndHDFS(t *testing.T) {
 		t.Errorf("gust doctor does not name both:\n%s", out)
 	}
 
-	settings := cluster.Settings()
-	noFault(t, cluster.Kill(harness.Nimbus))
-	if out, err := exec.CommandContext(t.Context(), "cp", "-rp", filepath.Join(hdfs, "blobs"), settings.Local()).CombinedOutput(); err != nil {
+	noFault(t, cluster.Kill(site.Nimbus))
+	if out, err := exec.CommandContext(t.Context(), "cp", "-rp", filepath.Join(hdfs, "blobs"), cluster.LocalDir(site.Nimbus)).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	yaml := filepath.Join(settings.Conf(), "storm.yaml")
+	yaml := filepath.Join(cluster.ClientConf(), "storm.yaml")
 	text, err := os.ReadFile(yaml)
 	noFault(t, err)
 	noFault(t, os.WriteFile(yaml, regexp.MustCompile(`(?m)^(storm.cluster.state.store|pacemaker\.|\w+.blobstore.class|blobstore.dir).*\n`).ReplaceAll(text, nil), 0o600))
-	noFault(t, cluster.Become(t.Context(), harness.Nimbus))
-	noFault(t, cluster.Swap(t.Context(), harness.Supervisor))
+	cluster.Stock[site.Nimbus] = false
+	noFault(t, cluster.StartDaemon(t.Context(), site.Nimbus))
+	noFault(t, cluster.Swap(t.Context(), site.Supervisor))
 	noFault(t, os.RemoveAll(filepath.Join(hdfs, "blobs")))
 	w.await(t, "gust's Nimbus to serve the user's blob", func() (bool, error) {
 		out, _ := s.command(t, "storm", "blobstore", "cat", "table")
@@ -137,14 +116,14 @@ func TestLeavingPacemakerAndHDFS(t *testing.T) {
 	w.gone(t, first)
 	noFault(t, cluster.Kill("pacemaker"))
 	w.acking(t, first)
-	nimbus, err := leader.Dial(t.Context(), leader.Config{Seeds: []string{"localhost"}, Port: settings.Nimbus})
+	nimbus, err := leader.Dial(t.Context(), leader.Config{Seeds: []string{"localhost"}, Port: cluster.NimbusPort})
 	noFault(t, err)
 	defer func() { _ = nimbus.Close() }()
 	w.await(t, "statistics without Pacemaker", func() (bool, error) {
 		info, err := nimbus.GetTopologyInfoByName(t.Context(), "words")
 		return err == nil && slices.ContainsFunc(info.Executors, func(e *api.ExecutorSummary) bool { return e.Stats != nil }), err
 	})
-	jars, err := filepath.Glob(filepath.Join(settings.Local(), "supervisor", "stormdist", "*", "stormjar.jar"))
+	jars, err := filepath.Glob(filepath.Join(cluster.LocalDir(site.Nimbus), "supervisor", "stormdist", "*", "stormjar.jar"))
 	noFault(t, err)
 	jar, err := os.ReadFile(jars[0])
 	noFault(t, err)
@@ -176,14 +155,14 @@ func (w work) batches(t *testing.T, atLeast int) (numbers []int) {
 
 // TestTridentContinuesOnAnotherZooKeeper runs a Trident topology on stock Storm and Apache ZooKeeper, and then on gust dev with its own server.
 func TestTridentContinuesOnAnotherZooKeeper(t *testing.T) {
-	stock, err := harness.NewStock(t.TempDir())
-	old := open(t, stock, err)
-	gust, err := harness.NewGust(t.TempDir())
-	next := open(t, gust, err)
+	stock := site.NewStock(t)
+	old := open(t, stock)
+	gust := site.NewDev(t)
+	next := open(t, gust)
 	before := old.submit(t, "TridentWordCount", "counts", nil)
 	before.batches(t, 10)
-	from := fmt.Sprint("localhost:", stock.Settings().ZooKeeper)
-	out, _ := next.command(t, "doctor", "-c", fmt.Sprint("nimbus.thrift.port=", stock.Settings().Nimbus))
+	from := fmt.Sprint("localhost:", stock.ZooKeeperPort)
+	out, _ := next.command(t, "doctor", "-c", fmt.Sprint("nimbus.thrift.port=", stock.NimbusPort))
 	if !strings.Contains(out, "gust copy-transactional --from "+from+"/transactional") {
 		t.Errorf("gust doctor does not warn:\n%s", out)
 	}
@@ -192,7 +171,7 @@ func TestTridentContinuesOnAnotherZooKeeper(t *testing.T) {
 	}
 	old.mustRun(t, "storm", "kill", "counts", "-w", "0")
 	before.await(t, "the workers to stop", func() (bool, error) {
-		pids, err := stock.Workers()
+		pids, err := stock.JavaWorkers()
 		return len(pids) == 0, err
 	})
 	last := slices.Max(before.batches(t, 10))

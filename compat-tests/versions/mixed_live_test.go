@@ -10,31 +10,31 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 )
 
 // TestMixedCluster runs a word count on clusters that are partly stock's and partly gust's, with the kill of a worker, a
 // rebalance and the end of the topology. The cut is a stock Supervisor that takes orders from gust.
 func TestMixedCluster(t *testing.T) {
-	zk, nimbus, supervisor := harness.ZooKeeper, harness.Nimbus, harness.Supervisor
+	zk, nimbus, supervisor := site.ZooKeeper, site.Nimbus, site.Supervisor
 	for _, c := range []struct {
 		name string
-		ours []harness.Part
+		ours []string
 		cut  bool
 	}{
-		{"StockSupervisor", []harness.Part{zk, nimbus}, true},
-		{"StockNimbus", []harness.Part{zk, supervisor}, false},
-		{"StockZooKeeper", []harness.Part{nimbus, supervisor}, false},
-		{"StockNimbusAndZooKeeper", []harness.Part{supervisor}, false},
-		{"StockZooKeeperAndSupervisor", []harness.Part{nimbus}, false},
-		{"StockBeyondZooKeeper", []harness.Part{zk}, false},
+		{"StockSupervisor", []string{zk, nimbus}, true},
+		{"StockNimbus", []string{zk, supervisor}, false},
+		{"StockZooKeeper", []string{nimbus, supervisor}, false},
+		{"StockNimbusAndZooKeeper", []string{supervisor}, false},
+		{"StockZooKeeperAndSupervisor", []string{nimbus}, false},
+		{"StockBeyondZooKeeper", []string{zk}, false},
 	} {
 		if !c.cut && !live() {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
-			cluster, err := harness.NewMixed(t.TempDir(), c.ours...)
-			s := open(t, cluster, err)
+			cluster := site.NewMixed(t, c.ours)
+			s := open(t, cluster)
 			w := s.submit(t, "WordCount", "words", nil)
 			first := w.acking(t)
 			want := "10" // stock hands nothing of its own to workers

@@ -10,29 +10,30 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 )
 
 // TestTakeOver starts the other kind of Nimbus or Supervisor on the disk of one that was killed: the worker runs on under its
 // pid, a dead one is started anew, a rebalance and the end of the topology work. The cut is a gust supervisor after stock's.
 func TestTakeOver(t *testing.T) {
-	zk, nimbus, supervisor := harness.ZooKeeper, harness.Nimbus, harness.Supervisor
+	zk, nimbus, supervisor := site.ZooKeeper, site.Nimbus, site.Supervisor
 	for _, c := range []struct {
 		name string
-		ours []harness.Part // at first
-		swap harness.Part
+		ours []string // at first
+		swap string
 		cut  bool
 	}{
-		{"SupervisorGustAfterStock", []harness.Part{zk, nimbus}, supervisor, true},
-		{"SupervisorStockAfterGust", []harness.Part{zk, nimbus, supervisor}, supervisor, false},
+		{"SupervisorGustAfterStock", []string{zk, nimbus}, supervisor, true},
+		{"SupervisorStockAfterGust", []string{zk, nimbus, supervisor}, supervisor, false},
 		{"NimbusGustAfterStock", nil, nimbus, false},
-		{"NimbusStockAfterGust", []harness.Part{zk, nimbus, supervisor}, nimbus, false},
+		{"NimbusStockAfterGust", []string{zk, nimbus, supervisor}, nimbus, false},
 	} {
 		if !c.cut && !live() {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
-			cluster, err := harness.NewMixed(t.TempDir(), c.ours...)
-			s := open(t, cluster, err)
+			cluster := site.NewMixed(t, c.ours)
+			s := open(t, cluster)
 			w := s.submit(t, "WordCount", "words", nil)
 			first := w.acking(t)
 			if err := cluster.Swap(t.Context(), c.swap); err != nil {
@@ -46,7 +47,7 @@ func TestTakeOver(t *testing.T) {
 				return !free, err
 			})
 			w.goingOn(t, first)
-			if pids, err := cluster.Workers(); err != nil || !slices.Equal(pids, []int{first}) {
+			if pids, err := cluster.JavaWorkers(); err != nil || !slices.Equal(pids, []int{first}) {
 				t.Errorf("workers %v (%v), want %d alone", pids, err, first)
 			}
 			kill(t, first)
@@ -66,7 +67,7 @@ func TestTakeOver(t *testing.T) {
 }
 
 // used waits until Nimbus says that so many slots are in use.
-func (s site) used(t *testing.T, client *harness.Client, w work, slots int) {
+func (s running) used(t *testing.T, client *harness.Client, w work, slots int) {
 	t.Helper()
 	w.await(t, fmt.Sprintf("%d slots in use", slots), func() (bool, error) {
 		var state struct {

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/compat-tests/versions/facts"
 )
 
@@ -22,8 +23,8 @@ func TestOlderHome(t *testing.T) {
 	for _, version := range []string{"2.4.0", "2.6.4"} {
 		t.Run(version, func(t *testing.T) {
 			useHome(t, version)
-			cluster, err := harness.NewGust(t.TempDir())
-			s := open(t, cluster, err)
+			cluster := site.NewDev(t)
+			s := open(t, cluster)
 			client := s.ask(t)
 			w := s.submit(t, "WordCount", "words", nil)
 			python := s.submit(t, "PythonWordCount", "python", nil)
@@ -49,7 +50,7 @@ func TestOlderHome(t *testing.T) {
 				}
 			}
 			w.await(t, "the end of all workers", func() (bool, error) {
-				pids, err := s.cluster.Workers()
+				pids, err := s.cluster.JavaWorkers()
 				return len(pids) == 0, err
 			})
 		})
@@ -59,8 +60,8 @@ func TestOlderHome(t *testing.T) {
 // TestOlderClient submits with the client of an older release to a gust whose Storm home is the reference release. The cut
 // is the oldest.
 func TestOlderClient(t *testing.T) {
-	cluster, err := harness.NewGust(t.TempDir())
-	s := open(t, cluster, err)
+	cluster := site.NewDev(t)
+	s := open(t, cluster)
 	for _, version := range []string{"2.4.0", "2.6.4"} {
 		if version != "2.4.0" && !live() {
 			continue

@@ -2,10 +2,11 @@
 
 // This file holds what the tests share: a running cluster with a topology, and what its workers are seen to do.
 
+//testrun:divide
+
 package versions
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -21,7 +22,9 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/ledger"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/compat-tests/versions/facts"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // limit bounds what one test waits for; workers of a busy machine take their time.
@@ -32,37 +35,26 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // live tells whether all tests are asked for and not just the cut.
 func live() bool { return os.Getenv("GUST_COMPAT") == "live" }
 
-// site is a running cluster with a hook for its workers.
-type site struct {
-	cluster harness.Cluster
+// running is a running cluster with a hook for its workers.
+type running struct {
+	cluster *site.Site
 	hook    *facts.Hook
 }
 
 // useHome makes the harness take workers and clients from the Storm home of an older release.
 func useHome(t *testing.T, version string) {
 	t.Helper()
-	root, err := harness.Root()
-	if err != nil {
-		t.Fatal(err)
-	}
-	home := filepath.Join(root, "build", "storm-home", version)
-	if _, err := os.Stat(filepath.Join(home, "lib-worker")); err != nil {
-		t.Fatalf("no Storm %s (make storm-older lays it out): %v", version, err)
-	}
-	t.Setenv("GUST_STORM_HOME", home)
+	t.Setenv("GUST_STORM_HOME", testbed.NeedPart(t, "build/storm-home/"+version, "make storm-older"))
 }
 
 // open brings a cluster up for the length of the test.
-func open(t *testing.T, cluster harness.Cluster, err error) site {
+func open(t *testing.T, cluster *site.Site) running {
 	t.Helper()
-	if err != nil {
-		t.Fatalf("prepare cluster: %v", err)
-	}
 	hook, err := facts.Compile(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
+	t.Cleanup(func() { // Several subtests may open the same cluster in turn.
 		if err := cluster.Stop(); err != nil {
 			t.Errorf("stop %s: %v", cluster.Kind(), err)
 		}
@@ -70,13 +62,13 @@ func open(t *testing.T, cluster harness.Cluster, err error) site {
 	if err := cluster.Start(t.Context()); err != nil {
 		t.Fatalf("start %s: %v", cluster.Kind(), err)
 	}
-	return site{cluster, hook}
+	return running{cluster, hook}
 }
 
 // ask starts a client of the cluster, for the length of the test.
-func (s site) ask(t *testing.T) *harness.Client {
+func (s running) ask(t *testing.T) *harness.Client {
 	t.Helper()
-	client, err := harness.NewClient(s.cluster)
+	client, err := harness.NewClient(s.cluster.Dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,17 +82,17 @@ func (s site) ask(t *testing.T) *harness.Client {
 
 // work is a topology that was submitted.
 type work struct {
-	site
+	running
 	name, spout, out string
 }
 
 // submit submits a word count that takes minutes, by the client of the Storm home that is set.
-func (s site) submit(t *testing.T, main, name string, conf map[string]string) work {
+func (s running) submit(t *testing.T, main, name string, conf map[string]string) work {
 	t.Helper()
-	w := work{site: s, name: name, spout: "sentences", out: filepath.Join(s.cluster.Settings().Dir, "results", name)}
+	w := work{running: s, name: name, spout: "sentences", out: filepath.Join(s.cluster.Dir, "results", name)}
 	all := s.hook.Conf("")
 	maps.Copy(all, conf)
-	_, err := harness.Submit(t.Context(), s.cluster, harness.Submission{
+	_, err := harness.Submit(t.Context(), s.cluster.Dir, harness.Submission{
 		Main: "org.gust.compat." + main, Args: []string{name, w.out, "compat.rows=60000", "compat.pause.ms=5"}, Conf: all,
 	})
 	if err != nil {
@@ -112,9 +104,7 @@ func (s site) submit(t *testing.T, main, name string, conf map[string]string) wo
 // await waits for a condition and shows the workers' logs if it does not come.
 func (w work) await(t *testing.T, what string, holds func() (bool, error)) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
-	if err := harness.Await(ctx, what, holds); err != nil {
+	if err := (testbed.Poll{Limit: limit, Every: 50 * time.Millisecond}).Wait(t.Context(), what, holds); err != nil {
 		t.Fatal(w.explain(err))
 	}
 }
@@ -192,7 +182,7 @@ func (w work) gone(t *testing.T, pid int) {
 
 // explain adds the ends of what workers and daemons logged to an error.
 func (w work) explain(err error) error {
-	dir := w.cluster.Settings().Dir
+	dir := w.cluster.Dir
 	for _, pattern := range []string{"*.out", "*/workers-artifacts/*/*/worker.log*", "*/*/workers-artifacts/*/*/worker.log*"} {
 		logs, globErr := filepath.Glob(filepath.Join(dir, pattern))
 		if globErr != nil {

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // ackingJar compiles testdata/Acking.java against a Storm home.
@@ -34,7 +36,10 @@ func ackingJar(t *testing.T, home string) string {
 
 // TestReleasesInOneCluster submits a topology with the client of each release, and waits until a worker of that release has acked.
 func TestReleasesInOneCluster(t *testing.T) {
-	root, err := harness.Root()
+	testbed.NeedPart(t, "build/jre-11", "make jres")
+	testbed.NeedPart(t, "build/storm-home/1.2.4", "make storm-older")
+	site.Need(t, testbed.JVMBudget)
+	root, err := testbed.Root()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,12 +53,12 @@ func TestReleasesInOneCluster(t *testing.T) {
 		more = append(more, fmt.Sprintf("  %s: %q", version, filepath.Join(homes, version, "lib-worker", "*")))
 	}
 	jar := ackingJar(t, filepath.Join(homes, harness.Version))
-	cluster, err := harness.NewGust(t.TempDir(), more...)
-	w, results := work{site: open(t, cluster, err)}, t.TempDir()
+	cluster := site.NewDev(t, more...)
+	w, results := work{running: open(t, cluster)}, t.TempDir()
 	for _, version := range versions {
 		useHome(t, version)
 		args := []string{"storm-" + strings.ReplaceAll(version, ".", "-"), filepath.Join(results, version)}
-		if _, err := harness.Submit(t.Context(), cluster, harness.Submission{Main: "Acking", Jar: jar, Args: args}); err != nil {
+		if _, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{Main: "Acking", Jar: jar, Args: args}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/compat-tests/stockjava"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 )
@@ -52,11 +53,11 @@ func TestJavaClientIgnores(t *testing.T) {
 	say(status(t, "0b9d6b0e gust/1 and more"))
 	say(frame.AppendControl(frame.AppendControl(nil, frame.OK), frame.EndOfBatch))
 	say(frame.Append(nil, frame.Load, kryo.AppendLoad(nil, map[int32]float64{1: 0.5, -1000: 1})))
-	await(t, d, "the load", func() bool { return d.Ask(t, "loads") == "1=0.5" && d.Ask(t, "blocked") == "2" })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the load", func() bool { return d.Ask(t, "loads") == "1=0.5" && d.Ask(t, "blocked") == "2" })
 	clean(t, d)
 	// A code of our own is taken for a task's and logged as an error, so a server says none before it knows its client.
 	say(frame.Append(nil, frame.Upgrade, []byte{1}))
-	await(t, d, "an error", func() bool { return strings.Contains(d.Log(), "Metrics messages are sent to the system task") })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "an error", func() bool { return strings.Contains(d.Log(), "Metrics messages are sent to the system task") })
 }
 
 // TestJavaServerLosesTuples proves why a client of ours sends no control frame but the end of a batch.
@@ -82,9 +83,9 @@ func TestJavaServerLosesTuples(t *testing.T) {
 		}
 	}
 	say(frame.AppendControl(batch(0), frame.OK))
-	await(t, d, "an error about the control frame", func() bool { return strings.Contains(d.Log(), "other than the expected class") })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "an error about the control frame", func() bool { return strings.Contains(d.Log(), "other than the expected class") })
 	say(frame.AppendControl(batch(10), frame.EndOfBatch))
-	await(t, d, "the second batch", func() bool { return d.Ask(t, "count") != "0" })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the second batch", func() bool { return d.Ask(t, "count") != "0" })
 	if got := d.Ask(t, "take"); strings.Contains(got, text("word 0")) || !strings.Contains(got, text("word 10")) {
 		t.Errorf("storm took %q", got)
 	}

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"github.com/gust-stream/gust/compat-tests/stockjava"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/workerauth"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
@@ -30,21 +31,6 @@ import (
 
 // limit is how long a test waits for what must come.
 const limit = time.Minute
-
-func await(t *testing.T, d *stockjava.Driver, what string, cond func() bool) {
-	t.Helper()
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	ticker := time.NewTicker(10 * time.Millisecond)
-	defer ticker.Stop()
-	for !cond() {
-		select {
-		case <-ticker.C:
-		case <-timer.C:
-			t.Fatalf("%s did not come\n%s", what, d.Log())
-		}
-	}
-}
 
 // start runs something until the test ends.
 func start(t *testing.T, run func(ctx context.Context) error) (stop func()) {
@@ -94,7 +80,7 @@ func sendToStorm(t *testing.T, secure workerauth.Secure) {
 	d.Ask(t, "status 3 1,2")
 	c := link.NewClient(link.ClientConfig{Address: "127.0.0.1:" + port, Sources: sources, Log: zaptest.NewLogger(t), Greet: limit, Secure: secure})
 	stop := start(t, c.Run)
-	await(t, d, "a connection", c.Ready)
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "a connection", c.Ready)
 	if !c.Blocked(3) || c.Blocked(2) {
 		t.Error("the first status was not heeded")
 	}
@@ -106,24 +92,24 @@ func sendToStorm(t *testing.T, secure workerauth.Secure) {
 		c.Send(batch)
 		want = append(want, messageTexts(batch)...)
 	}
-	await(t, d, "the tuples", func() bool { return d.Ask(t, "count") == strconv.Itoa(n) })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the tuples", func() bool { return d.Ask(t, "count") == strconv.Itoa(n) })
 	got := strings.Split(d.Ask(t, "take"), ";")
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff[:min(len(diff), 2000)])
 	}
 
 	d.Ask(t, "status 1,2 3")
-	await(t, d, "back-pressure", func() bool { return c.Blocked(1) && c.Blocked(2) && !c.Blocked(3) })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "back-pressure", func() bool { return c.Blocked(1) && c.Blocked(2) && !c.Blocked(3) })
 	d.Ask(t, "status - 1,2,3")
-	await(t, d, "the end of it", func() bool { return !c.Blocked(1) && !c.Blocked(2) })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the end of it", func() bool { return !c.Blocked(1) && !c.Blocked(2) })
 	d.Ask(t, "load 1=0.25,2=1.0")
-	await(t, d, "the load", func() bool { l, ok := c.Load(1); return ok && l == 0.25 })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the load", func() bool { l, ok := c.Load(1); return ok && l == 0.25 })
 
 	// The last tuples come too, though the client ends at once and the server speaks meanwhile.
 	c.Send(words(sources, 0, 3000))
 	d.Ask(t, "load 1=0.5")
 	stop()
-	await(t, d, "the last tuples", func() bool { return d.Ask(t, "count") == "3000" })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the last tuples", func() bool { return d.Ask(t, "count") == "3000" })
 	clean(t, d)
 }
 
@@ -185,9 +171,9 @@ func receiveFromStorm(t *testing.T, secure workerauth.Secure) {
 		t.Fatal(err)
 	}
 	d.Ask(t, "connect %s %s", host, port)
-	await(t, d, "a connection", func() bool { return d.Ask(t, "ready") == "true" })
-	await(t, d, "the first status", func() bool { return d.Ask(t, "blocked") == "2" })
-	await(t, d, "the load", func() bool { return d.Ask(t, "loads") == "1=0.0,2=0.5,3=1.0" })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "a connection", func() bool { return d.Ask(t, "ready") == "true" })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the first status", func() bool { return d.Ask(t, "blocked") == "2" })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the load", func() bool { return d.Ask(t, "loads") == "1=0.0,2=0.5,3=1.0" })
 
 	const n = 20_000
 	var want []tuple.Message
@@ -199,13 +185,13 @@ func receiveFromStorm(t *testing.T, secure workerauth.Secure) {
 		}
 		want = append(want, batch...)
 	}
-	await(t, d, "the tuples", func() bool { return len(s.all()) == n })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the tuples", func() bool { return len(s.all()) == n })
 	if diff := cmp.Diff(messageTexts(want), messageTexts(s.all())); diff != "" {
 		t.Error(diff[:min(len(diff), 2000)])
 	}
 	server.SetBlocked(1, true)
 	server.SetBlocked(2, false)
-	await(t, d, "another status", func() bool { return d.Ask(t, "blocked") == "1" })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "another status", func() bool { return d.Ask(t, "blocked") == "1" })
 
 	d.Ask(t, "alien")
 	if err := <-refused; !strings.Contains(err.Error(), "task 2 from 4") || !strings.Contains(err.Error(), "java.util.TreeMap") {
@@ -213,8 +199,8 @@ func receiveFromStorm(t *testing.T, secure workerauth.Secure) {
 	}
 	// The connection lives on after a tuple that cannot be read.
 	d.Ask(t, "send 0 10 3")
-	await(t, d, "more tuples", func() bool { return len(s.all()) == n+10 })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "more tuples", func() bool { return len(s.all()) == n+10 })
 	d.Ask(t, "close client")
-	await(t, d, "the end of the connection", func() bool { return server.Peers() == 0 })
+	testbed.Poll{Limit: limit, Explain: d.Log}.Until(t, "the end of the connection", func() bool { return server.Peers() == 0 })
 	clean(t, d)
 }

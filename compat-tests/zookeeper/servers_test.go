@@ -116,19 +116,7 @@ func (c *contender) up(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), wait)
 	defer cancel()
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		err := c.ready(ctx)
-		if err == nil {
-			return
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			t.Fatalf("%s does not listen: %v\n%s", c.name, err, c.out)
-		}
-	}
+	testbed.Poll{Limit: wait, Explain: c.out.String}.Retry(t, c.name+" to listen", func() error { return c.ready(ctx) })
 }
 
 func (c *contender) ready(ctx context.Context) error {

@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // buildSuite builds the Java program if a source is newer than it, and returns its
@@ -110,6 +112,10 @@ func ask(t *testing.T, c *contender, classPath string, sections ...string) []str
 // TestSuite asks both servers everything.
 func TestSuite(t *testing.T) {
 	t.Parallel()
+	testbed.NeedProgram(t, "mvn", "make setup")
+	// Apache's ZooKeeper must restart before the sessions of its clients expire, so no cluster may run beside it.
+	testbed.NeedJava(t)
+	testbed.JVMs(t, testbed.JVMBudget)
 	classPath := buildSuite(t)
 	var sections []string
 	if s := os.Getenv("GUST_ZOOKEEPER_SECTIONS"); s != "" { // for work on one of them

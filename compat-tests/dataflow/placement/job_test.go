@@ -4,6 +4,8 @@
 
 // This file has the dataflows under test.
 
+//testrun:divide
+
 package placement
 
 import (

@@ -165,8 +165,7 @@ class Store(storm.BasicBolt):
 
 func TestASpoutAndABoltInPython(t *testing.T) {
 	j, resources := newJob(t, "mixed", 1), t.TempDir()
-	library, err := testbed.Find("GUST_MULTILANG_CHILDREN", filepath.Join("build", "multilang"), "storm.py", "make multilang-children")
-	j.Must(err)
+	library := testbed.NeedMultilang(t)
 	text, err := os.ReadFile(filepath.Join(library, "storm.py"))
 	j.Must(err)
 	j.Must(os.WriteFile(filepath.Join(resources, "storm.py"), text, 0o600))

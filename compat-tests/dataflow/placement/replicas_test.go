@@ -26,6 +26,7 @@ import (
 // submitTwice submits the job with two replicas, and returns a connection to its Redis server.
 func (j *job) submitTwice() (conn redigo.Conn) {
 	j.t.Helper()
+	testbed.NeedProgram(j.t, "redis-server", "make storm-redis")
 	address, dir := testbed.Addr(j.t), j.t.TempDir()
 	host, port, err := net.SplitHostPort(address)
 	j.Must(err)

@@ -21,6 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow"
 	"github.com/gust-stream/gust/internal/clock"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/kafkatest"
 )
 
@@ -97,6 +98,8 @@ func read[T any](j *job, broker *kafkatest.Broker, topic string) []T {
 }
 
 func TestTheTutorialsJobIsExactAfterEverything(t *testing.T) {
+	kafkatest.Need(t)
+	testbed.Input("../../../dataflow")
 	type count = dataflow.Result[string, int64]
 	j := newJob(t, "views", 3)
 	first := j.buildTutorial("")

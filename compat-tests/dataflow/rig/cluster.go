@@ -20,7 +20,6 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster/statestore"
-	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/replica"
@@ -76,9 +75,7 @@ func Start(t *testing.T, o Options) *Cluster {
 			options.Local[name] = filepath.Join(c.disk.Dir, name)
 		}
 	}
-	var err error
-	c.Site, err = site.New(options)
-	c.Must(err)
+	c.Site = site.Prepare(t, options)
 	t.Cleanup(func() {
 		if t.Failed() {
 			c.printLogs()
@@ -123,9 +120,7 @@ func (c *Cluster) Await(what string, holds func() bool) {
 // AwaitEvery is Await for a condition that is too costly to check often.
 func (c *Cluster) AwaitEvery(period time.Duration, what string, holds func() bool) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
-	defer cancel()
-	c.Must(testbed.Await(ctx, what, period, func() (bool, error) { return holds(), nil }))
+	testbed.Poll{Limit: patience, Every: period}.Until(c.t, what, holds)
 }
 
 // Submit submits the test binary to the cluster, with settings for Setting and further arguments for "gust submit".
@@ -141,7 +136,7 @@ func Submit(ctx context.Context, s *site.Site, name string, settings map[string]
 	if err != nil {
 		return err
 	}
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 )
 
@@ -33,7 +33,7 @@ func (c *Cluster) Rescale(name string, settings map[string]string) (string, erro
 	c.t.Helper()
 	self, err := os.Executable()
 	c.Must(err)
-	gust, err := harness.Binary()
+	gust, err := testbed.Binary()
 	c.Must(err)
 	cmd := exec.CommandContext(c.t.Context(), gust, "state", "rescale", name, "--program", self)
 	cmd.Env = append(cmd.Environ(), "STORM_CONF_DIR="+filepath.Join(c.Dir, "conf"))

@@ -24,6 +24,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const limit = 3 * time.Minute
@@ -42,10 +43,7 @@ func uber(t *testing.T, lib string) string {
 	for _, artifact := range []string{"flux-core", "flux-wrappers", "multilang-javascript", "multilang-python"} {
 		jars = append(jars, filepath.Join(lib, artifact+"-2.8.3.jar"))
 	}
-	topologies, err := harness.Jar()
-	if err != nil {
-		t.Fatal(err)
-	}
+	topologies := testbed.Need(t, harness.Jar)
 	for _, file := range append(jars, topologies) {
 		jar, err := zip.OpenReader(file)
 		if err != nil {
@@ -87,14 +85,8 @@ func uber(t *testing.T, lib string) string {
 // gust runs a command of gust's against a site.
 func gust(t *testing.T, s *site.Site, args ...string) []byte {
 	t.Helper()
-	binary, err := harness.Binary()
-	if err != nil {
-		t.Fatal(err)
-	}
-	home, err := harness.Home()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := testbed.Gust(t)
+	home := testbed.Need(t, testbed.Home)
 	cmd := exec.CommandContext(t.Context(), binary, args...)
 	cmd.Env = append(os.Environ(), "STORM_HOME="+home, "STORM_CONF_DIR="+filepath.Join(s.Dir, "conf"), "STORM_JAR_JVM_OPTS=-Xmx128m")
 	var said strings.Builder
@@ -109,15 +101,7 @@ func gust(t *testing.T, s *site.Site, args ...string) []byte {
 // TestMixedFileOnCluster runs JavaScript and Python on a Go worker beside Java bolts on a Java worker.
 func TestMixedFileOnCluster(t *testing.T) {
 	jar := uber(t, fetched(t))
-	s, err := site.New(site.Options{Dir: t.TempDir(), Dev: true, Slots: 2})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
+	s := site.Prepare(t, site.Options{Dir: t.TempDir(), Dev: true, Slots: 2})
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +145,7 @@ func await(t *testing.T, s *site.Site, what string, line *regexp.Regexp) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	if err := harness.Await(ctx, what, func() (bool, error) { return logged(t, s.Dir, line), nil }); err != nil {
+	if err := testbed.Await(ctx, what, 50*time.Millisecond, func() (bool, error) { return logged(t, s.Dir, line), nil }); err != nil {
 		t.Fatal(err)
 	}
 }

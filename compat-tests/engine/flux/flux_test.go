@@ -22,6 +22,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/stockjava"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology/engine"
 	"github.com/gust-stream/gust/topology/flux"
@@ -35,6 +36,7 @@ const (
 // fetched is a folder with Flux's JARs.
 func fetched(t *testing.T) string {
 	t.Helper()
+	testbed.NeedProgram(t, "mvn", "make setup")
 	lib := filepath.Join("target", "lib")
 	for _, artifact := range []string{"flux-core", "flux-wrappers", "multilang-javascript", "multilang-python"} {
 		if _, err := os.Stat(filepath.Join(lib, artifact+"-2.8.3.jar")); err == nil {
@@ -51,6 +53,8 @@ func fetched(t *testing.T) string {
 // stock lets Flux read files; it prints a line for each.
 func stock(t *testing.T, files []string) []string {
 	t.Helper()
+	testbed.NeedJava(t)
+	testbed.JVMs(t, 1)
 	lib := fetched(t)
 	classes := t.TempDir()
 	path := classes + ":" + lib + "/*:" + stockjava.Lib(t) + "/*"

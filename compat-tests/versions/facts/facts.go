@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/gust-stream/gust/compat-tests/harness"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // Facts are what a worker says of itself. A fact that it does not know is
@@ -30,18 +30,19 @@ type Hook struct{ classes, out string }
 
 // Compile makes the hook in dir, against the Storm home of the harness.
 func Compile(ctx context.Context, dir string) (*Hook, error) {
-	home, err := harness.Home()
+	home, err := testbed.Home()
 	if err != nil {
 		return nil, err
 	}
-	root, err := harness.Root()
+	root, err := testbed.Root()
 	if err != nil {
 		return nil, err
 	}
 	h := &Hook{classes: filepath.Join(dir, "classes"), out: filepath.Join(dir, "facts")}
 	source := filepath.Join(root, "compat-tests", "versions", "facts", "java", "org", "gust", "facts", "Report.java")
 	// Release 11 is what the topologies are compiled for.
-	cmd := exec.CommandContext(ctx, "javac", "-nowarn", "--release", "11", "-d", h.classes, "-cp", filepath.Join(home, "lib-worker", "*"), source)
+	testbed.Input(source)
+	cmd := exec.CommandContext(ctx, "javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "--release", "11", "-d", h.classes, "-cp", filepath.Join(home, "lib-worker", "*"), source)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("compile the hook: %w\n%s", err, out)
 	}

@@ -2,10 +2,11 @@
 
 // This file runs DRPC servers, stock's and gust's.
 
-package harness
+package site
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -36,61 +37,28 @@ func (p DRPCPorts) Conf(hosts ...string) []string {
 // StartStockDRPC starts Storm's DRPC classes with the entries of storm.yaml in conf, and waits until port is open. The caller stops
 // the process, which keeps its files in dir.
 func StartStockDRPC(ctx context.Context, dir string, port int, conf ...string) (*testbed.Process, error) {
-	home, err := StockHome()
+	root, err := testbed.Root()
 	if err != nil {
 		return nil, err
 	}
-	root, err := Root()
-	if err != nil {
-		return nil, err
-	}
-	b, err := aloneIn(dir, conf)
-	if err != nil {
-		return nil, err
-	}
-	argv, err := java(home, b.settings, "160m", "lib", "", filepath.Join(root, "compat-tests", "harness", "StockDrpc.java"))
-	if err != nil {
-		return nil, err
-	}
-	p, err := b.launch("stock-drpc", []string{"STORM_CONF_DIR=" + b.settings.Conf()}, argv)
-	if err != nil {
-		return nil, err
-	}
-	if err := b.listening(ctx, p, port); err != nil {
-		p.Kill()
-		return nil, err
-	}
-	return p, nil
+	source := filepath.Join(root, "compat-tests", "harness", "StockDrpc.java")
+	testbed.Input(source)
+	return startDRPC(dir, conf, func(s *Site) error { return s.StartClass(ctx, DRPC, source, port) })
 }
 
 // StartGustDRPC is StartStockDRPC for "gust drpc", which listens on the loopback address host.
 func StartGustDRPC(ctx context.Context, dir, host string, conf ...string) (*testbed.Process, error) {
-	binary, err := Binary()
-	if err != nil {
-		return nil, err
-	}
-	b, err := aloneIn(dir, conf)
-	if err != nil {
-		return nil, err
-	}
-	p, err := b.launch("gust-drpc", []string{"STORM_CONF_DIR=" + b.settings.Conf()}, []string{binary, "drpc", "--bind", host})
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
-	defer cancel()
-	if err := Await(ctx, "gust drpc", func() (bool, error) { return strings.Contains(p.Output(), "DRPC is served"), p.Ended() }); err != nil {
-		p.Kill()
-		return nil, err
-	}
-	return p, nil
+	return startDRPC(dir, conf, func(s *Site) error { return s.StartDaemon(ctx, DRPC, "--bind", host) })
 }
 
-// aloneIn prepares the directory of a daemon that belongs to no cluster.
-func aloneIn(dir string, conf []string) (*base, error) {
-	settings, err := newSettings(dir, conf)
+// startDRPC starts a server in a site that has no other daemon.
+func startDRPC(dir string, conf []string, start func(*Site) error) (*Daemon, error) {
+	s, err := New(oneHost(dir, conf))
 	if err != nil {
 		return nil, err
 	}
-	return &base{settings: settings}, settings.write()
+	if err := start(s); err != nil {
+		return nil, errors.Join(err, s.Stop())
+	}
+	return s.Daemon(DRPC), nil
 }
