@@ -43,7 +43,7 @@ func simulates(dir string) bool {
 type job struct {
 	name, area string
 	// clusters says that it starts whole clusters, and so waits more than it computes.
-	clusters, alone bool
+	clusters bool
 	// notes says that its output is shown even if it passes.
 	notes bool
 	// binary is the program of a job that runs Go tests, built with flags. argv then has only its arguments.
@@ -104,10 +104,6 @@ func plan(all packages, second bool, binaries string) []job {
 			fuzzing = append(fuzzing, p.fuzzJobs(binaries)...)
 		}
 	}
-	for i, j := range jobs {
-		jobs[i].alone = second && (drivesStockCluster(j.dir) || fillsTheMachine(j))
-	}
-	jobs = slices.DeleteFunc(jobs, func(j job) bool { return !second && leftToSecondTier(j) })
 	return append(jobs, fuzzing...)
 }
 
@@ -130,7 +126,7 @@ func (p goPackage) testJobs(second bool, binaries string) []job {
 		plain := p.compiled(filepath.Join(binaries, "schedules"), tierTags(second))
 		return []job{j, plain.part("schedules", "-test.run=^TestMany", "-test.v")}
 	}
-	if !p.divided && !dividedByTest(p.dir) {
+	if !p.divided {
 		return []job{j}
 	}
 	var jobs []job

@@ -48,7 +48,6 @@ type running struct {
 	jvms
 
 	clusters bool
-	alone    bool
 	events   string // the path of its file of events
 	began    time.Time
 	waited   time.Duration // for JVMs
@@ -62,7 +61,7 @@ type running struct {
 func pick(jobs []job, under []*running, limit int) int {
 	active, queued, exclusive := map[bool]int{}, 0, false
 	for _, r := range under {
-		if exclusive = exclusive || r.alone || r.held >= testbed.JVMBudget; r.queued() {
+		if exclusive = exclusive || r.held >= testbed.JVMBudget; r.queued() {
 			queued++
 		} else {
 			active[r.clusters]++
@@ -77,7 +76,7 @@ func pick(jobs []job, under []*running, limit int) int {
 	}
 	for _, share := range shares {
 		if i := slices.IndexFunc(jobs, func(j job) bool {
-			return active[j.clusters] < share && (!j.alone || active[true] == 0) && (!j.clusters || !exclusive && queued < maxQueued)
+			return active[j.clusters] < share && (!j.clusters || !exclusive && queued < maxQueued)
 		}); i >= 0 {
 			return i
 		}
@@ -110,7 +109,7 @@ func runAll(ctx context.Context, jobs []job, logs string, limit int, timeout tim
 		}
 		j := jobs[next]
 		ctx, cancel := context.WithCancelCause(ctx)
-		r := &running{clusters: j.clusters, alone: j.alone, events: j.file(logs, ".events"), began: time.Now(), expire: cancel}
+		r := &running{clusters: j.clusters, events: j.file(logs, ".events"), began: time.Now(), expire: cancel}
 		jobs, under = slices.Delete(jobs, next, next+1), append(under, r)
 		go func() {
 			defer cancel(nil)

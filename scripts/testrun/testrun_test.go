@@ -180,6 +180,7 @@ func TestTiers(t *testing.T) {
 	quick, all := names(false), names(true)
 	for _, name := range []string{
 		"compat-tests/versions TestTakeOver", "compat-tests/federation TestStateSlidesAndFailsOver", "compat-tests/state TestBoltsLoseMachines",
+		"compat-tests/dataflow/kafka",
 	} {
 		if !slices.Contains(quick, name) {
 			t.Errorf("make test lacks %s", name)
