@@ -118,21 +118,6 @@ func (z *zk) connect() *cluster.State {
 	return s
 }
 
-// await polls until a condition holds. No test depends on the length of the pause between polls.
-func await(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ticker := time.NewTicker(10 * time.Millisecond)
-	defer ticker.Stop()
-	deadline := time.After(limit)
-	for !holds() {
-		select {
-		case <-ticker.C:
-		case <-deadline:
-			t.Fatalf("%s: not within %s", what, limit)
-		}
-	}
-}
-
 func must[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
@@ -351,7 +336,7 @@ func TestSupervisorEntryIsTakenOver(t *testing.T) {
 		t.Fatalf("Supervisors = %v", got)
 	}
 	young.Close()
-	await(t, "the entry to vanish with its session", func() bool { return len(must(watcher.Supervisors(ctx))(t)) == 0 })
+	testbed.Until(t, "the entry to vanish with its session", func() bool { return len(must(watcher.Supervisors(ctx))(t)) == 0 })
 }
 
 func TestWatchOutlivesTheServer(t *testing.T) {
@@ -362,15 +347,15 @@ func TestWatchOutlivesTheServer(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- s.WatchSupervisors(ctx, func() { seen.Add(1) }) }()
-	await(t, "the first look", func() bool { return seen.Load() >= 1 })
+	testbed.Until(t, "the first look", func() bool { return seen.Load() >= 1 })
 	before := seen.Load()
 	z.stop()
 	z.start()
 	// Changes during the disconnection may have been missed, so the watch fires even without one.
-	await(t, "a look after the restart", func() bool { return seen.Load() > before })
+	testbed.Until(t, "a look after the restart", func() bool { return seen.Load() > before })
 	other := z.connect()
 	before = seen.Load()
-	await(t, "a change after the restart", func() bool {
+	testbed.Until(t, "a change after the restart", func() bool {
 		if err := other.SetSupervisor(t.Context(), "node", &storm.SupervisorInfo{Hostname: "h"}); err != nil {
 			t.Fatal(err)
 		}
@@ -415,7 +400,7 @@ func TestElection(t *testing.T) {
 		t.Fatalf("leader %s, want %s: the entry of a dead process still counts", got, b)
 	}
 	second.Close()
-	await(t, "the next leader", func() bool { return leader(again) == a.String() })
+	testbed.Until(t, "the next leader", func() bool { return leader(again) == a.String() })
 }
 
 // TestMuteServerKeepsNobody checks that the wait for a server that never answers ends with the context.

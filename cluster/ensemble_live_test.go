@@ -8,10 +8,15 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/internal/testbed/zktest"
 )
 
 // TestOnAnEnsemble runs all other tests of this package again, on three servers of Apache ZooKeeper.
 func TestOnAnEnsemble(t *testing.T) {
+	zktest.Need(t)
+	testbed.JVMs(t, zktest.Members)
 	cmd := exec.CommandContext(t.Context(), must(os.Executable())(t), "-test.skip", t.Name(), "-test.timeout", "10m")
 	cmd.Env = append(os.Environ(), ensembleEnv+"="+t.TempDir())
 	if out, err := cmd.CombinedOutput(); err != nil {

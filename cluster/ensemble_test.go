@@ -15,6 +15,7 @@ import (
 	gozk "github.com/go-zookeeper/zk"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 )
 
@@ -56,7 +57,7 @@ func takeEnsemble(t *testing.T) *zktest.Ensemble {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	await(t, "the ensemble is empty", func() bool { return removeAll(conn, "/storm") == nil })
+	testbed.Until(t, "the ensemble is empty", func() bool { return removeAll(conn, "/storm") == nil })
 	return e
 }
 

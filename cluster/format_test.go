@@ -16,6 +16,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/znode"
 	"github.com/gust-stream/gust/internal/zstdframe/zstdtest"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -92,7 +93,7 @@ func TestStateWritesWhatTheDelegateReads(t *testing.T) {
 		}
 		for _, node := range []string{"/storms/" + id, "/workerbeats/" + id + "/n-1", "/errors/" + id + "/c-last-error"} {
 			var data []byte
-			await(t, "reading "+node, func() bool { data, _, err = raw.Get("/storm" + node); return err == nil })
+			testbed.Until(t, "reading "+node, func() bool { data, _, err = raw.Get("/storm" + node); return err == nil })
 			if !bytes.HasPrefix(data, []byte(magic)) {
 				t.Errorf("%s holds % x, want it to begin with % x", node, data, magic)
 			}

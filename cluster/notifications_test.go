@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -32,7 +33,7 @@ func TestNotificationsThatNobodyCollectsGo(t *testing.T) {
 	}
 	write(1)
 	cut := watch("cut")
-	until(t, "the first notification comes", func() bool { return len(cut.epochs()) == 1 })
+	testbed.Until(t, "the first notification comes", func() bool { return len(cut.epochs()) == 1 })
 	if err := statestore.New(s).SetHost(ctx, "slow", statestore.Host{}); err != nil {
 		t.Fatal(err)
 	}
@@ -45,6 +46,6 @@ func TestNotificationsThatNobodyCollectsGo(t *testing.T) {
 	}
 	write(2)
 	for p, want := range map[*post][]uint64{cut: {1, 2}, watch("gone"): {2}, watch("slow"): {1, 2}} {
-		until(t, "the notifications that are left come", func() bool { return slices.Equal(p.epochs(), want) })
+		testbed.Until(t, "the notifications that are left come", func() bool { return slices.Equal(p.epochs(), want) })
 	}
 }

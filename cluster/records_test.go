@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -51,16 +52,6 @@ func (p *post) epochs() (list []uint64) {
 	return list
 }
 
-func until(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(limit); !holds(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", limit, what)
-		}
-		time.Sleep(time.Millisecond) //nolint:forbidigo // the pause of a wait for a condition
-	}
-}
-
 func TestRecordsAnswerReports(t *testing.T) {
 	t.Parallel()
 	z := startZK(t)
@@ -83,7 +74,7 @@ func TestRecordsAnswerReports(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- statestore.New(supervisor).WatchNotifications(ctx, "s1", p.take) }()
-	until(t, "the notification comes", func() bool { return slices.Equal(p.epochs(), []uint64{5}) })
+	testbed.Until(t, "the notification comes", func() bool { return slices.Equal(p.epochs(), []uint64{5}) })
 	record, err := statestore.New(supervisor).Record(t.Context(), stateOf(1).Name)
 	if err != nil || !record.Same(step.New) {
 		t.Fatalf("got %+v, %v", record, err)
@@ -115,7 +106,7 @@ func TestRecordsAnswerReports(t *testing.T) {
 	if err := statestore.New(nimbus).Apply(t.Context(), []statestore.Update{removal}); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the second notification comes", func() bool { return slices.Equal(p.epochs(), []uint64{5, 7}) })
+	testbed.Until(t, "the second notification comes", func() bool { return slices.Equal(p.epochs(), []uint64{5, 7}) })
 	if records, after, err := statestore.New(nimbus).Records(t.Context()); err != nil || len(records) != 0 || after != 7 {
 		t.Errorf("after the removal: %v, after %d, %v", records, after, err)
 	}
@@ -201,7 +192,7 @@ func TestDamagedNodesAboutCopies(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- statestore.New(s).WatchNotifications(ctx, "s1", p.take) }()
-	until(t, "all notifications are taken", func() bool { return len(p.epochs()) == 1+len(bad) })
+	testbed.Until(t, "all notifications are taken", func() bool { return len(p.epochs()) == 1+len(bad) })
 	cancel()
 	if err := <-ended; !errors.Is(err, context.Canceled) {
 		t.Errorf("the watch ended with %v", err)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/zookeeper/jute"
@@ -25,7 +26,7 @@ func (z *zk) behindProxy(conf config.Conf) (*cluster.State, *zktest.Proxy) {
 	cfg := cluster.ConfigFrom(conf)
 	cfg.Servers = []string{proxy.Addr, proxy.Addr}
 	var s *cluster.State
-	await(z.t, "a session", func() bool { // a short connection timeout may not be enough on a busy machine
+	testbed.Until(z.t, "a session", func() bool { // a short connection timeout may not be enough on a busy machine
 		s, _ = cluster.Connect(z.t.Context(), cfg, zap.NewNop())
 		return s != nil
 	})
@@ -88,7 +89,7 @@ func TestErrorsTellWhatHappened(t *testing.T) {
 		t.Errorf("a read without a connection says %v", err)
 	}
 	proxy.Block(false)
-	await(t, "only the first write is there", func() bool {
+	testbed.Until(t, "only the first write is there", func() bool {
 		ids, _ := s.Storms(t.Context())
 		return fmt.Sprint(ids) == "[wc-1]"
 	})
@@ -110,6 +111,6 @@ func TestNewSessionAfterZooKeeperLostItsData(t *testing.T) {
 	s, _ := z.behindProxy(config.Conf{config.StormZookeeperSessionTimeout: int64(4000)})
 	epoch := s.Epoch()
 	z.wipe()
-	await(t, "a new session", func() bool { return s.Epoch() > epoch })
+	testbed.Until(t, "a new session", func() bool { return s.Epoch() > epoch })
 	must(s.JoinElection(t.Context(), cluster.NimbusID{Host: "a", Port: 1}))(t)
 }

@@ -30,6 +30,7 @@ const allowMD5 = "-Dzookeeper.fips-mode=false"
 
 func startApache(t *testing.T, o zktest.Options) *zktest.Server {
 	t.Helper()
+	zktest.Need(t)
 	s, err := zktest.StartServer(t.Context(), t.TempDir(), o)
 	succeed(t, err)
 	t.Cleanup(s.Stop)
@@ -73,7 +74,7 @@ func TestApacheServerWithKerberos(t *testing.T) {
 	nimbus := session(t, cluster.ConfigFrom(conf))
 	s.Stop()
 	succeed(t, s.Start(t.Context()))
-	await(t, "a write after the reconnect", func() bool { return nimbus.SetStorm(t.Context(), "ann-1", &storm.StormBase{}) == nil })
+	testbed.Until(t, "a write after the reconnect", func() bool { return nimbus.SetStorm(t.Context(), "ann-1", &storm.StormBase{}) == nil })
 	kdc.Stop()
 	succeed(t, nimbus.SetStorm(t.Context(), "ann-1", &storm.StormBase{}))
 	_, err := cluster.Dial(t.Context(), cluster.ConfigFrom(config.Merge(conf, config.Conf{config.StormZookeeperConnectionTimeout: int64(5000)})))
@@ -86,6 +87,7 @@ func TestApacheServerWithKerberos(t *testing.T) {
 }
 
 func TestApacheClientOfTheEmbeddedServer(t *testing.T) {
+	zktest.Need(t)
 	kdc, stores, port := kdctest.Start(t), zktest.NewStores(t), testbed.Port(t)
 	acceptor, err := kerberos.NewAcceptor(kdc.Keytab(t, "zookeeper/localhost"), "zookeeper/localhost@GUST.TEST")
 	java, err2 := zktest.Java()

@@ -171,9 +171,9 @@ func TestRenewedStoresAreUsedOnReconnect(t *testing.T) {
 	stop()
 
 	serve(t, serverTLS(t, cfg, renewed))
-	await(t, "the failed handshake is logged", func() bool { return logs.FilterMessageSnippet("cannot authenticate").Len() > 0 })
+	testbed.Until(t, "the failed handshake is logged", func() bool { return logs.FilterMessageSnippet("cannot authenticate").Len() > 0 })
 	succeed(t, os.Rename(renewed.Client, stores.Client), os.Remove(stores.Trust), os.Link(renewed.Trust, stores.Trust))
-	await(t, "a write on a new connection", func() bool { return s.SetStorm(t.Context(), "t-1", &storm.StormBase{}) == nil })
+	testbed.Until(t, "a write on a new connection", func() bool { return s.SetStorm(t.Context(), "t-1", &storm.StormBase{}) == nil })
 }
 
 func TestCertificatesInACLs(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -51,7 +52,7 @@ func TestWatchOfANode(t *testing.T) {
 	go func() { ended <- s.WatchStorm(ctx, "t", w.changed) }()
 	sees := func(name string) {
 		t.Helper()
-		await(t, fmt.Sprintf("%q", name), func() bool { return w.last() == name })
+		testbed.Until(t, fmt.Sprintf("%q", name), func() bool { return w.last() == name })
 	}
 	set := func(name string) {
 		t.Helper()
@@ -109,7 +110,7 @@ func TestErrorsOfAComponent(t *testing.T) {
 	// Errors vanish with the session that wrote them, except for the last one.
 	add(reader, 5)
 	writer.Close()
-	await(t, "the errors of the session that ended to go", func() bool { return cmp.Equal([]string{"e5"}, texts()) })
+	testbed.Until(t, "the errors of the session that ended to go", func() bool { return cmp.Equal([]string{"e5"}, texts()) })
 	reader.Close()
 	third := z.connect()
 	if faulty := must(third.Faulty(t.Context(), "t"))(t); len(faulty) == 0 || !faulty["a b/c"] {

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestValidateRecorded(t *testing.T) {
@@ -147,6 +149,7 @@ func TestEveryCheckIsKnown(t *testing.T) {
 
 func TestGeneratedFilesAreFresh(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	out, err := exec.CommandContext(t.Context(), "go", "run", "./gen", "-check", "-root", "..").CombinedOutput()
 	if err != nil {
 		t.Errorf("%v: %s", err, out)

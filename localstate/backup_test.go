@@ -12,6 +12,7 @@ import (
 
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -33,6 +34,7 @@ func hasID(t *testing.T, s *localstate.Store, want string) {
 
 func TestDamageAtEveryByteIsMended(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	s := backedUp(t)
 	for _, path := range []string{filepath.Join(s.Dir(), "1001"), s.Dir() + localstate.SpareSuffix} {
 		whole, err := os.ReadFile(path)

@@ -20,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/internal/regular"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -252,6 +253,7 @@ func TestStoreKeepsForeignRecords(t *testing.T) {
 // TestStoreConcurrentReaders reads from a second store, as another process would, while versions come and go.
 func TestStoreConcurrentReaders(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	writer, _ := newStore(filepath.Join(t.TempDir(), "state"), at(1))
 	must(t, writer.SetSupervisorID("0"))
 	stop := make(chan struct{})

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func (b *bed) left() (names []string) {
@@ -69,7 +70,7 @@ func TestRunCleans(t *testing.T) {
 		file = early.path("a/1/worker.log")
 		must(t, os.Chtimes(early.path("a/1"), early.changed, early.changed))
 	})
-	await(t, "an old log to go", func() bool {
+	testbed.Until(t, "an old log to go", func() bool {
 		_, err := os.Stat(file)
 		return os.IsNotExist(err)
 	})

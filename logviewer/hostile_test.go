@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -136,9 +137,10 @@ func (b *bed) traps() []string {
 
 func TestNothingLeadsOutOfASlot(t *testing.T) {
 	t.Parallel()
+	testbed.NeedRoot(t, "to give files to another user")
 	b := guarded(t)
 	files := b.traps()
-	// Run as root, as CI is: a hard link to another user's file.
+	// This is a hard link to another user's file.
 	must(t, os.Link(b.path("bob/2/worker.log"), b.path("ann/1/worker.log.6")), os.Chown(b.path("bob/2/worker.log"), 4711, 4711))
 	for _, file := range append(files, "ann/1/worker.log.6") {
 		for _, route := range []string{"log?", "page?", "download?", "search?search-string=h&"} {

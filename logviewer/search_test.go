@@ -66,6 +66,7 @@ func inMemory(tb testing.TB) func(*Config) {
 
 // TestFiveGiB counts the memory of the whole process, so it runs alone.
 func TestFiveGiB(t *testing.T) { //nolint:paralleltest // see above
+	testbed.Long(t)
 	b := start(t, nil, inMemory(t))
 	b.sparse("a/1/worker.log", 5<<30, "at last\n")
 	b.write("a/2/worker.log.1.gz", strings.Repeat(packed(strings.Repeat("x", 1<<20)), 64)+packed("at last\n"))
@@ -111,14 +112,7 @@ func TestASearchEndsWithItsClientAndHoldsNobodyUp(t *testing.T) {
 		t.Errorf("beside %d searches a page is %s", searches-len(ended), got)
 	}
 	hangUp()
-	await(t, "the searches to end", func() bool { return len(ended) == searches })
-}
-
-func await(tb testing.TB, what string, holds func() bool) {
-	tb.Helper()
-	ctx, cancel := context.WithTimeout(tb.Context(), time.Minute)
-	defer cancel()
-	must(tb, testbed.Await(ctx, what, 10*time.Millisecond, func() (bool, error) { return holds(), nil }))
+	testbed.Until(t, "the searches to end", func() bool { return len(ended) == searches })
 }
 
 func TestASearchMayOutlastTheTimeOfAnAnswer(t *testing.T) {

@@ -129,11 +129,7 @@ type bed struct {
 // installed is the folder with the children that a script installs.
 func installed(tb testing.TB) string {
 	tb.Helper()
-	dir, err := testbed.Find("GUST_MULTILANG_CHILDREN", filepath.Join("build", "multilang"), "storm.py", "make multilang-children")
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return dir
+	return testbed.NeedMultilang(tb)
 }
 
 // python is the interpreter with pystorm and streamparse.

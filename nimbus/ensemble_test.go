@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/zookeeper/jute"
@@ -20,6 +21,8 @@ import (
 
 // TestOnAnEnsemble puts Nimbus on three servers of Apache ZooKeeper.
 func TestOnAnEnsemble(t *testing.T) {
+	zktest.Need(t)
+	testbed.JVMs(t, zktest.Members)
 	e, err := zktest.StartEnsemble(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)

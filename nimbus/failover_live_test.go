@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
@@ -46,6 +47,8 @@ func TestTheLeaderFailsAtEveryWrite(t *testing.T) {
 }
 
 func TestTwoNimbusesOnAnEnsemble(t *testing.T) {
+	zktest.Need(t)
+	testbed.JVMs(t, zktest.Members)
 	e, err := zktest.StartEnsemble(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)

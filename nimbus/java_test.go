@@ -25,10 +25,8 @@ func java(t *testing.T, site *nimbustest.Site, class string, args ...string) str
 	if err := os.WriteFile(filepath.Join(conf, "storm.yaml"), []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	home, err := testbed.Stock()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testbed.NeedJava(t)
+	home := testbed.Need(t, testbed.Stock)
 	ctx, cancel := context.WithTimeout(t.Context(), nimbustest.Limit)
 	defer cancel()
 	line := append([]string{

@@ -49,6 +49,8 @@ var examplePlugins = sync.OnceValues(func() ([]byte, error) {
 // pluginHome returns a Storm home with the libraries of another one, or of the reference release for "", and with the example plug-ins.
 func pluginHome(t *testing.T, libraries string) string {
 	t.Helper()
+	testbed.NeedJava(t)
+	testbed.Need(t, testbed.Stock)
 	jar, err := examplePlugins()
 	if err == nil && libraries == "" {
 		libraries, err = testbed.Stock()

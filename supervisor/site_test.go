@@ -226,13 +226,7 @@ func (s *site) kill(process *os.Process) {
 // until waits for a condition; what says in the failure what it was.
 func (s *site) until(what string, condition func() bool) {
 	s.t.Helper()
-	deadline := time.Now().Add(patience)
-	for !condition() {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("did not happen within %s: %s", patience, what)
-		}
-		time.Sleep(10 * time.Millisecond) //nolint:forbidigo // the pause of a wait for a condition
-	}
+	testbed.Poll{Every: 10 * time.Millisecond}.Until(s.t, what, condition)
 }
 
 func (s *site) layout() localstate.Layout {

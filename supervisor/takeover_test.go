@@ -37,6 +37,7 @@ chmod 6550 bin/worker-launcher
 
 func leftByStorm(t *testing.T, more string) (Config, string) {
 	t.Helper()
+	testbed.NeedRoot(t, "to give files to another user")
 	dir := testbed.OpenDir(t)
 	script := exec.CommandContext(t.Context(), "sh", "-ec", stormsDisk+more)
 	script.Dir = dir

@@ -32,6 +32,7 @@ func TestUsersThatCannotWork(t *testing.T) {
 
 func TestFoldersOfOthersAreRefused(t *testing.T) {
 	t.Parallel()
+	testbed.NeedRoot(t, "to give files to another user")
 	for want, trap := range map[string]func(dir string) error{
 		"/logs belongs to user 1":   func(dir string) error { return os.Chown(dir+"/logs", 1, 1) },
 		"/memory belongs to user 1": func(dir string) error { return os.Chown(dir+"/memory", 1, 1) },
@@ -56,6 +57,7 @@ func TestFoldersOfOthersAreRefused(t *testing.T) {
 
 func TestDirectoriesAreCheckedWithoutChanges(t *testing.T) {
 	t.Parallel()
+	testbed.NeedRoot(t, "to give files to another user")
 	dir := testbed.OpenDir(t)
 	cfg := Config{Users: account.Users{}, Layout: localstate.Layout{Local: dir + "/storm/local", Artifacts: dir + "/logs"}}
 	if err := cfg.CheckDirectories(); err != nil {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/thrift/rpc"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -210,14 +211,7 @@ func (s *site) heartbeat() *localstate.Heartbeat {
 
 func (s *site) await(what string, holds func() bool) {
 	s.t.Helper()
-	deadline := time.After(patience)
-	for !holds() {
-		select {
-		case <-deadline:
-			s.t.Fatalf("waited %v for %s; log:\n%s", patience, what, s.log())
-		case <-time.After(2 * time.Millisecond):
-		}
-	}
+	testbed.Poll{Every: 2 * time.Millisecond, Explain: s.log}.Until(s.t, what, holds)
 }
 
 func (s *site) log() string {

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // TestPythonBoltPage does what docs/develop/python.md says, with the files that it shows.
@@ -48,6 +50,7 @@ func TestPythonBoltPage(t *testing.T) {
 		}
 	}
 
+	testbed.NeedPython(t)
 	unit := exec.CommandContext(t.Context(), "python3", "-m", "unittest", "test_split")
 	unit.Dir = filepath.Join(dir, "resources")
 	if out, err := unit.CombinedOutput(); err != nil {
@@ -77,6 +80,7 @@ func TestPythonBoltPage(t *testing.T) {
 // TestGoBoltPage compiles the files that docs/develop/go.md shows and runs their test.
 func TestGoBoltPage(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	page, err := os.ReadFile(filepath.Join("..", "..", "docs", "develop", "go.md"))
 	if err != nil {
 		t.Fatal(err)

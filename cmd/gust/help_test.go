@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/reference/cli.md")
@@ -18,6 +20,7 @@ var update = flag.Bool("update", false, "rewrite docs/reference/cli.md")
 // TestCommandReference fails if docs/reference/cli.md is not what the help texts generate.
 func TestCommandReference(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	const page = "../../docs/reference/cli.md"
 	generate := exec.CommandContext(t.Context(), "go", "run", "../../scripts/manpages", "--markdown", "gust")
 	generate.Stderr = t.Output()

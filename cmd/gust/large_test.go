@@ -37,10 +37,7 @@ func TestFortyThousandExecutors(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	home, err := testbed.Home()
-	if err != nil {
-		t.Fatal(err)
-	}
+	home := testbed.Need(t, testbed.Home)
 	local := t.TempDir()
 	conf, sources, err := config.Load(config.Options{StormHome: home, Overrides: config.Conf{
 		config.StormLocalDir: local, config.StormLogDir: t.TempDir(), config.StormLocalHostname: "localhost",

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -29,6 +30,8 @@ func TestMain(m *testing.M) {
 // TestScripts runs the command lines in testdata/script, each against a gust of its own where it starts one.
 func TestScripts(t *testing.T) {
 	t.Parallel()
+	testbed.Need(t, testbed.Home)
+	testbed.JVMs(t, 1)
 	testscript.Run(t, testscript.Params{
 		Dir:                 filepath.Join("testdata", "script"),
 		RequireExplicitExec: true,
@@ -64,19 +67,15 @@ func setupScript(env *testscript.Env) error {
 	if err != nil {
 		return err
 	}
-	home := os.Getenv("GUST_STORM_HOME")
-	if home == "" {
-		home = filepath.Join(root, "build", "storm-home", referenceStorm)
+	t, ok := env.T().(testing.TB)
+	if !ok {
+		return fmt.Errorf("a script is run by a %T", env.T())
 	}
-	jar := filepath.Join(root, "build", "topologies.jar")
-	for _, needed := range []string{home, jar} {
-		if _, err := os.Stat(needed); err != nil {
-			return fmt.Errorf("%w; make storm-home topologies makes it", err)
-		}
-	}
-	env.Setenv("STORM_HOME", home)
-	env.Setenv("JAR", jar)
-	env.Setenv("MULTILANG", filepath.Join(root, "build", "multilang"))
+	testbed.Long(t)
+	testbed.NeedJava(t)
+	env.Setenv("STORM_HOME", testbed.Need(t, testbed.Home))
+	env.Setenv("JAR", testbed.NeedPart(t, "build/topologies.jar", "make topologies"))
+	env.Setenv("MULTILANG", testbed.NeedMultilang(t))
 	env.Setenv("STATE_PYTHON", filepath.Join(root, "stateapi", "python"))
 	env.Setenv("HOME", env.WorkDir)
 	if cache, err := os.UserCacheDir(); err == nil {
@@ -103,24 +102,16 @@ func await(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	pattern, err := regexp.Compile(args[1])
 	ts.Check(err)
-	deadline := time.After(2 * time.Minute)
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	for {
+	poll := testbed.Poll{Limit: 2 * time.Minute, Every: 20 * time.Millisecond, Explain: func() string { return testbed.Tail(ts.MkAbs(args[0])) }}
+	ts.Check(poll.Wait(context.Background(), fmt.Sprintf("%q in %s", args[1], args[0]), func() (bool, error) {
 		files, err := filepath.Glob(ts.MkAbs(args[0]))
-		ts.Check(err)
 		for _, name := range files {
 			if text, err := os.ReadFile(name); err == nil && pattern.Match(text) {
-				return
+				return true, nil
 			}
 		}
-		select {
-		case <-ticker.C:
-		case <-deadline:
-			text, _ := os.ReadFile(ts.MkAbs(args[0])) // shown as it is, if it is there at all
-			ts.Fatalf("await: no %q in %s:\n%s", args[1], args[0], text)
-		}
-	}
+		return false, err
+	}))
 }
 
 // nothere PATTERN fails when a file below the script's folder has a match: for secrets that must not lie about.
@@ -145,20 +136,8 @@ func pidsgone(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: pidsgone TEXT")
 	}
-	deadline := time.After(time.Minute)
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		found := processes(args[0])
-		if len(found) == 0 {
-			return
-		}
-		select {
-		case <-ticker.C:
-		case <-deadline:
-			ts.Fatalf("processes left: %v", found)
-		}
-	}
+	poll := testbed.Poll{Explain: func() string { return fmt.Sprint("left: ", processes(args[0])) }}
+	ts.Check(poll.Wait(context.Background(), "the end of the processes", func() (bool, error) { return len(processes(args[0])) == 0, nil }))
 }
 
 func processes(text string) []string {

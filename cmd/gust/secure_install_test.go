@@ -10,13 +10,12 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/internal/cli/secure"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestRenewedCertificatesKeepTheirOwner(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() != 0 {
-		t.Skip("only root gives files away")
-	}
+	testbed.NeedRoot(t, "to give files to another user")
 	dir := t.TempDir()
 	installed := dir + "/secure/ca.crt"
 	if err := errors.Join(os.Mkdir(dir+"/secure", 0o755), os.WriteFile(installed, nil, 0o600), os.Chown(installed, 1, 1)); err != nil {

@@ -185,6 +185,7 @@ func (s *ailingSite) awaitProblems(kinds ...string) {
 
 func TestAnAilingTopology(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	s := startAiling(t)
 	s.awaitProblems("no-slots", "overloaded", "failing", "errors")
 	var f monitor.Flow

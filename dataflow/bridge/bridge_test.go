@@ -154,10 +154,7 @@ func TestBoltsThatCannotFinish(t *testing.T) {
 // python returns the command of a program that can import Storm's library, and can append to a file with note.
 func python(t *testing.T, program string) (command []string, notes func() string) {
 	t.Helper()
-	library, err := testbed.Find("GUST_MULTILANG_CHILDREN", filepath.Join("build", "multilang"), "storm.py", "make multilang-children")
-	if err != nil {
-		t.Fatal(err)
-	}
+	library := testbed.NeedMultilang(t)
 	path := filepath.Join(t.TempDir(), "notes")
 	const prelude = "import os, sys\nsys.path.insert(0, sys.argv[1])\nimport storm\n" +
 		"def note(text):\n  with open(sys.argv[2], 'a') as f: f.write(text + ';')\n"

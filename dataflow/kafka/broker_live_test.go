@@ -30,6 +30,14 @@ var (
 )
 
 func TestMain(m *testing.M) {
+	if _, err := kafkatest.Jars(); err != nil {
+		os.Exit(testbed.MissingMain(err.Error())) //nolint:forbidigo // TestMain sets the exit code
+	}
+	release, held := testbed.HoldJVMs(1)
+	if held != nil {
+		panic(held)
+	}
+	defer release()
 	dir, err := os.MkdirTemp("", "gust-kafka-")
 	if err != nil {
 		panic(err)

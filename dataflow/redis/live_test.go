@@ -28,6 +28,7 @@ var must = jobtest.Must
 // start returns a server, and a connection to its database.
 func start(t *testing.T) (Server, redigo.Conn) {
 	t.Helper()
+	testbed.NeedProgram(t, "redis-server", "make storm-redis")
 	address, dir := testbed.Addr(t), t.TempDir()
 	host, port, err := net.SplitHostPort(address)
 	must(t, err)

@@ -20,6 +20,8 @@ import (
 )
 
 func TestViewsAreCounted(t *testing.T) {
+	kafkatest.Need(t)
+	testbed.JVMs(t, 1)
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	broker, err := kafkatest.Start(ctx, kafkatest.Options{Dir: t.TempDir()})

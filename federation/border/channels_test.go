@@ -27,14 +27,10 @@ import (
 	"github.com/gust-stream/gust/messaging/kryo"
 )
 
-const smallBuffer = 64 << 10
+// often does not slow down, because some conditions drive the test or hold only for a moment.
+var often = testbed.Poll{Every: time.Millisecond}
 
-func until(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	must(t, testbed.Await(ctx, what, time.Millisecond, func() (bool, error) { return holds(), nil }))
-}
+const smallBuffer = 64 << 10
 
 // near is the border of eu and a worker's connection to it. The site us is unreachable until far is set.
 type near struct {
@@ -75,7 +71,7 @@ func runEU(t *testing.T, dir string, s span.Span) *near {
 
 func (n *near) dial(t *testing.T) (conn net.Conn) {
 	t.Helper()
-	until(t, "the port", func() bool {
+	often.Until(t, "the port", func() bool {
 		conn, _ = net.Dial("tcp", fmt.Sprint("127.0.0.1:", n.cfg.Span.Ports["us"]))
 		return conn != nil
 	})
@@ -96,7 +92,7 @@ func (n *near) emit(t *testing.T, task uint64, from, to int) {
 // arrived waits for count tuples, marks them as done, and returns their numbers.
 func arrived(t *testing.T, b *Border, count int64) (numbers []int) {
 	t.Helper()
-	until(t, fmt.Sprint(count, " tuples"), func() bool {
+	often.Until(t, fmt.Sprint(count, " tuples"), func() bool {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.trees.deliver(0, func(r ref) stage {
@@ -184,7 +180,7 @@ func TestShedding(t *testing.T) {
 			acks = eu.tasks.appendAck(acks, 2, anchor{int64(i), 1, 3})
 			eu.emit(t, 3, i, i+1)
 			if i%10 == 9 {
-				until(t, "acks, also of what is shed", func() bool {
+				often.Until(t, "acks, also of what is shed", func() bool {
 					eu.mu.Lock()
 					defer eu.mu.Unlock()
 					return slices.Equal(acker.out, acks)
@@ -207,8 +203,8 @@ func TestTheOldestAreShedBeyondTheCredit(t *testing.T) {
 	eu.far.Store(us)
 	const all = window/1000 + 2000
 	eu.emit(t, 3, 0, all)
-	until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == all })
-	until(t, "the last one", func() bool { return slices.Contains(arrived(t, us, 1), all-1) })
+	often.Until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == all })
+	often.Until(t, "the last one", func() bool { return slices.Contains(arrived(t, us, 1), all-1) })
 }
 
 func TestWindowsAreShedWhole(t *testing.T) {
@@ -242,7 +238,7 @@ func TestAWorkerKeepsItsConnectionOverASlide(t *testing.T) {
 	second := c.appendFrame(nil, 0, 0)
 	c.values = make([]byte, 1004)
 	must(t, write(eu.conn, append(c.appendFrame(nil, 0, 0), second[:500]...)))
-	until(t, "the first tuple", func() bool { return eu.Flow("us").Sent == 1 })
+	often.Until(t, "the first tuple", func() bool { return eu.Flow("us").Sent == 1 })
 
 	slid, err := s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
 	must(t, err)
@@ -265,7 +261,7 @@ func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 	eu := runEU(t, dir, s)
 	eu.emit(t, 3, 0, 200)
 	eu.emit(t, 5, 0, 7)
-	until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == 207 })
+	often.Until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == 207 })
 	eu.end()
 
 	next, err := s.Slide("eu", span.Slide{Component: "bolt", To: "eu"})
@@ -277,7 +273,7 @@ func TestWaitingTuplesFollowTheirTask(t *testing.T) {
 		t.Errorf("these came: %v", got)
 	}
 	eu.far.Store(inUS())
-	until(t, "a site of the old placement to refuse", func() bool { return strings.Contains(eu.Flow("us").Why, "follows placement 0.0") })
+	often.Until(t, "a site of the old placement to refuse", func() bool { return strings.Contains(eu.Flow("us").Why, "follows placement 0.0") })
 	eu.far.Store(New(Config{Site: "us", Span: s}, zap.NewNop()))
 	arrived(t, eu.far.Load(), 7)
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
@@ -302,7 +298,7 @@ func TestASiteSendsOnlyForTasksThatItHasOrHad(t *testing.T) {
 func TestIdleAndMalformedConnectionsAtAPort(t *testing.T) {
 	eu := runEU(t, t.TempDir(), words())
 	eu.emit(t, 3, 0, 1)
-	until(t, "the first", func() bool { return eu.Flow("us").Sent == 1 })
+	often.Until(t, "the first", func() bool { return eu.Flow("us").Sent == 1 })
 	whole := good.appendFrame(nil, 1, 1)
 	malformed := [][]byte{nil, []byte(rand.Text()), whole[:9], {0, 3, 0x7f, 0xff, 0xff, 0xff}, (&wireTuple{99, 4, 2, nil}).appendFrame(nil, 0, 0)}
 	for i := range 3 * maxIdleConns {
@@ -310,5 +306,5 @@ func TestIdleAndMalformedConnectionsAtAPort(t *testing.T) {
 	}
 	eu.emit(t, 3, 1, 2)
 	must(t, write(eu.dial(t), whole))
-	until(t, "an old and a new worker to be heard", func() bool { return eu.Flow("us").Sent == 3 })
+	often.Until(t, "an old and a new worker to be heard", func() bool { return eu.Flow("us").Sent == 3 })
 }

@@ -28,11 +28,11 @@ func TestAFullDiskAcksNothingThatItDoesNotHave(t *testing.T) {
 	eu.routes[2].worker, eu.unconfirmed = acker, nil
 	eu.mu.Unlock()
 	eu.emit(t, 3, 0, 1)
-	until(t, "the first", func() bool { return eu.Flow("us").Sent == 1 })
+	often.Until(t, "the first", func() bool { return eu.Flow("us").Sent == 1 })
 	filler := testbed.Fill(t, disk)
 	eu.emit(t, 3, 1, 50)
 	eu.emit(t, 5, 50, 60) // The buffer of this channel cannot even be created.
-	until(t, "all to be taken or dropped", func() bool { f := eu.Flow("us"); return f.Sent+f.Dropped == 60 })
+	often.Until(t, "all to be taken or dropped", func() bool { f := eu.Flow("us"); return f.Sent+f.Dropped == 60 })
 	statuses, kept := framesOf(eu.conn), eu.Flow("us").Sent
 	awaitBlocked(t, statuses, 3, 5)
 
@@ -46,7 +46,7 @@ func TestAFullDiskAcksNothingThatItDoesNotHave(t *testing.T) {
 	}
 	eu.emit(t, 5, 60, 61)
 	acks = eu.tasks.appendAck(acks, 2, anchor{60, 1, 5})
-	until(t, "acks of just those that have come", func() bool {
+	often.Until(t, "acks of just those that have come", func() bool {
 		eu.mu.Lock()
 		defer eu.mu.Unlock()
 		return slices.Equal(acker.out, acks)
@@ -71,7 +71,7 @@ func TestADiskThatLacksTheRoomItPromisedEndsNoBorder(t *testing.T) {
 		return int64(len(acker.out) / len(eu.tasks.appendAck(nil, 2, anchor{1, 1, 3})))
 	}
 	eu.emit(t, 3, 1, 2)
-	until(t, "the first ack", func() bool { return acked() == 1 })
+	often.Until(t, "the first ack", func() bool { return acked() == 1 })
 	files, err := filepath.Glob(filepath.Join(disk, "words", "0.0", "3.0.us", "*-0*"))
 	must(t, err)
 	file, err := os.OpenFile(files[0], os.O_RDWR, 0)
@@ -79,14 +79,14 @@ func TestADiskThatLacksTheRoomItPromisedEndsNoBorder(t *testing.T) {
 	must(t, unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, 2<<10, 8<<20), file.Close())
 	filler := testbed.Fill(t, disk)
 	must(t, write(eu.conn, (&wireTuple{3, 4, 2, make([]byte, 8<<10)}).appendFrame(nil, 2, 1)))
-	until(t, "the second to be taken", func() bool { return eu.Flow("us").Sent == 2 })
+	often.Until(t, "the second to be taken", func() bool { return eu.Flow("us").Sent == 2 })
 	eu.emit(t, 3, 3, 4)
-	until(t, "the third to be dropped", func() bool { return eu.Flow("us").Dropped == 1 })
+	often.Until(t, "the third to be dropped", func() bool { return eu.Flow("us").Dropped == 1 })
 	if acked() != 1 {
 		t.Error("a tuple is acked that the disk does not have")
 	}
 	must(t, os.Remove(filler))
-	until(t, "the second ack", func() bool { return acked() == 2 })
+	often.Until(t, "the second ack", func() bool { return acked() == 2 })
 }
 
 func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
@@ -99,7 +99,7 @@ func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
 		eu := runEU(t, dir, s)
 		eu.emit(t, 3, 0, all)
 		eu.emit(t, 5, 0, 7)
-		until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == all+7 })
+		often.Until(t, "all to be taken", func() bool { return eu.Flow("us").Sent == all+7 })
 		eu.end()
 		for _, name := range []string{"3.0.us", "5.0.us"} { // Reopening frees their preallocated space.
 			b, err := openBuffer(t.Context(), filepath.Join(dir, "0.0", name), zap.NewNop())
@@ -121,7 +121,7 @@ func TestASlideNeedsNoRoomOnTheDisk(t *testing.T) {
 		}
 		eu.far.Store(New(Config{Site: "us", Span: s}, zap.NewNop()))
 		arrived(t, eu.far.Load(), 7)
-		until(t, "the old buffers to go", func() bool {
+		often.Until(t, "the old buffers to go", func() bool {
 			_, err := os.Stat(filepath.Join(dir, "0.0"))
 			return err != nil && eu.Flow("eu").Waiting == 0
 		})
@@ -139,7 +139,7 @@ func TestATupleWithoutAnAnchorGetsARootUnlessThereAreNoAckers(t *testing.T) {
 		us.handleAnswers([]answer{{root: us.probe, acker: 2}})
 		eu.far.Store(us)
 		must(t, write(eu.conn, good.appendFrame(nil, 0, 0)))
-		until(t, "the tuple", func() bool { return us.Flow("eu").Received == 1 })
+		often.Until(t, "the tuple", func() bool { return us.Flow("eu").Received == 1 })
 		us.reprobe() // as when its worker dies
 		us.handleAnswers([]answer{{root: us.probe, acker: 2}})
 		us.mu.Lock()

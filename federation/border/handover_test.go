@@ -19,7 +19,7 @@ func TestBuffersAreDeletedOnlyAfterTheirHandover(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "words")
 	former := runEU(t, dir, words())
 	former.emit(t, 3, 0, 20)
-	until(t, "the tuples to be buffered", func() bool { return former.Flow("us").Sent == 20 })
+	often.Until(t, "the tuples to be buffered", func() bool { return former.Flow("us").Sent == 20 })
 	former.end()
 
 	lost := errors.New("the answer was lost")

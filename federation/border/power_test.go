@@ -43,7 +43,7 @@ func TestAdoptedTuplesSurvivePowerLoss(t *testing.T) {
 	disk, standby := testbed.NewPowerDisk(t), filepath.Join(t.TempDir(), "words")
 	former := runEU(t, standby, words())
 	former.emit(t, 3, 0, 20)
-	until(t, "the tuples to be buffered", func() bool { return former.Flow("us").Sent == 20 })
+	often.Until(t, "the tuples to be buffered", func() bool { return former.Flow("us").Sent == 20 })
 	former.end()
 
 	dir := filepath.Join(disk.Dir, "words")

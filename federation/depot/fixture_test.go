@@ -28,6 +28,9 @@ import (
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
+// often does not slow down, because some conditions drive the test or hold only for a moment.
+var often = testbed.Poll{Every: 10 * time.Millisecond}
+
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func must(t *testing.T, errs ...error) {
@@ -35,13 +38,6 @@ func must(t *testing.T, errs ...error) {
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
-}
-
-func until(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	must(t, testbed.Await(ctx, what, 10*time.Millisecond, func() (bool, error) { return holds(), nil }))
 }
 
 // countsTopology returns a topology whose only task, number 1, has keyed state and runs in eu.
@@ -137,7 +133,7 @@ func (s *site) startDepot(t *testing.T, limit uint64) {
 			t.Error(err)
 		}
 	})
-	until(t, "the depot", func() bool { return d.Keeping(s.topology()).Copies != nil })
+	often.Until(t, "the depot", func() bool { return d.Keeping(s.topology()).Copies != nil })
 }
 
 // call opens a stream to the other site's Depot.
@@ -181,7 +177,7 @@ func definition(state string) stateapi.Definition {
 // open opens a state as a client would, retrying until it is ready, and returns the session.
 func (s *site) open(t *testing.T, state string) (session uint64) {
 	t.Helper()
-	until(t, "the state to open", func() bool {
+	often.Until(t, "the state to open", func() bool {
 		opened, err := s.store.Open(t.Context(), definition(state), 0)
 		if session = opened.Session; !errors.Is(err, stateapi.ErrNotReady) {
 			must(t, err)

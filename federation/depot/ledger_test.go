@@ -183,7 +183,7 @@ func TestAReplacedGatewayCompletesNoReplica(t *testing.T) {
 	l := us.elect(t, "b")
 	l.fenced.Store(true)
 	eu.startDepot(t, 1<<28)
-	until(t, "the replica to be on the disk", func() bool {
+	often.Until(t, "the replica to be on the disk", func() bool {
 		e := us.depot.Load().entryOf(countKey())
 		return e.complete()
 	})

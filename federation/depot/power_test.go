@@ -24,7 +24,7 @@ func TestAStandbysReplicaSurvivesPowerLoss(t *testing.T) {
 	us.dir = disk.Dir
 	stop := us.runDoomed(t)
 	session := eu.open(t, "count")
-	until(t, "a whole replica", func() bool { return us.replicaStatus().Whole })
+	often.Until(t, "a whole replica", func() bool { return us.replicaStatus().Whole })
 	must(t, eu.write(t.Context(), session, put("a", "1")))
 	reported := us.replicaStatus()
 	disk.Cut()
@@ -51,7 +51,7 @@ func TestAHandedOverReplicaSurvivesPowerLoss(t *testing.T) {
 	us.elect(t, "b")
 	us.stopDepot()
 	stop := us.runDoomed(t)
-	until(t, "the store to be open", func() bool {
+	often.Until(t, "the store to be open", func() bool {
 		d := us.depot.Load()
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -65,7 +65,7 @@ func TestAHandedOverReplicaSurvivesPowerLoss(t *testing.T) {
 	disk.Reboot()
 
 	us.startDepot(t, 1<<28)
-	until(t, "a whole replica", func() bool { return us.replicaStatus().Whole })
+	often.Until(t, "a whole replica", func() bool { return us.replicaStatus().Whole })
 	takeOver(t, us)
 	if got := us.get(t, us.open(t, "count"), "a"); got != "1" {
 		t.Errorf("the committed value is %q after the power loss", got)

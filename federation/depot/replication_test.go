@@ -49,7 +49,7 @@ func advanceSlide(t *testing.T, from, to *site, announced span.Placement) (next 
 	t.Helper()
 	from.setPlacement(announced)
 	to.setPlacement(announced)
-	until(t, "the end of the step", func() (due bool) {
+	often.Until(t, "the end of the step", func() (due bool) {
 		next, due = from.topology().Next(map[string]span.View{from.name: from.view(), to.name: to.view()}, 0)
 		return due
 	})
@@ -92,7 +92,7 @@ func TestASlideUnderLoadAndBack(t *testing.T) {
 	}()
 	next := prepareSlide(t, eu, us)
 	then := answered.Load()
-	until(t, "commits during the announcement", func() bool { return answered.Load() > then+5 })
+	often.Until(t, "commits during the announcement", func() bool { return answered.Load() > then+5 })
 	us.setPlacement(next)
 	successor, then := us.open(t, "count"), answered.Load()
 	if _, err := us.store.Commit(t.Context(), successor, 17); err != nil {
@@ -173,7 +173,7 @@ func TestAStateArrivesBeforeItsWorkerAsks(t *testing.T) {
 	us.mu.Lock()
 	us.assignment = &storm.Assignment{ExecutorNodePort: map[storm.ExecutorID]*storm.NodeInfo{{1, 1}: {Node: "m"}}}
 	us.mu.Unlock()
-	until(t, "the arrival", func() bool {
+	often.Until(t, "the arrival", func() bool {
 		w, _ := us.StateWord(t.Context(), definition("count").Name)
 		return w.Came != ""
 	})
@@ -187,7 +187,7 @@ func TestCommitsWaitForAStandbyOrLeaveItBehind(t *testing.T) {
 	for mode, goesOn := range map[span.CopyMode]bool{span.Wait: false, span.Lag: true} {
 		eu, us := startPair(t, withStandby(mode))
 		session := eu.open(t, "count")
-		until(t, "a complete replica", func() bool { return us.replicaStatus().Whole })
+		often.Until(t, "a complete replica", func() bool { return us.replicaStatus().Whole })
 		us.stopDepot()
 		ctx := t.Context()
 		if !goesOn {
@@ -198,7 +198,7 @@ func TestCommitsWaitForAStandbyOrLeaveItBehind(t *testing.T) {
 		}
 		back := time.Now()
 		us.startDepot(t, 1<<28)
-		until(t, "the replica to catch up", func() bool {
+		often.Until(t, "the replica to catch up", func() bool {
 			since := time.Since(back) // measured first, or a pause between the two calls would make an old replica seem new
 			c := us.replicaStatus()
 			return c.BehindMs < since.Milliseconds()-1 && c.Whole
@@ -231,7 +231,7 @@ func TestTheStatesOfATaskAreOfOneCheckpointAlsoAfterARestart(t *testing.T) {
 			t.Errorf("%s has %q", state, got)
 		}
 	}
-	until(t, "the replicas to go", func() bool { return len(us.depot.Load().store.Namespaces()) == 0 })
+	often.Until(t, "the replicas to go", func() bool { return len(us.depot.Load().store.Namespaces()) == 0 })
 }
 
 func TestNoTaskBeginsWithoutItsCopy(t *testing.T) {
@@ -252,7 +252,7 @@ func TestNoTaskBeginsWithoutItsCopy(t *testing.T) {
 	}
 	must(t, os.RemoveAll(filepath.Dir(path)))
 	us.startDepot(t, 1<<28)
-	until(t, "the reason", func() bool {
+	often.Until(t, "the reason", func() bool {
 		_, err := us.store.Open(t.Context(), definition("count"), 0)
 		if err == nil {
 			t.Fatal("the state is open, and empty")
@@ -305,7 +305,7 @@ func TestOnlyATasksOwnerIsHeard(t *testing.T) {
 		}
 	}
 
-	until(t, "the port", func() bool { port, _ := us.DepotPort(t.Context()); return port != 0 })
+	often.Until(t, "the port", func() bool { port, _ := us.DepotPort(t.Context()); return port != 0 })
 	port, _ := us.DepotPort(t.Context())
 	unauthenticated, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
 	must(t, err)

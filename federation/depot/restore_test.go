@@ -76,7 +76,7 @@ func TestAnUnrelatedStateReplacesNoReplica(t *testing.T) {
 	eu, us := replicated(t, span.Lag)
 	eu.wipe(t, "")
 	must(t, eu.write(t.Context(), eu.open(t, "count"), put("a", "other")))
-	until(t, "the conflict", func() bool {
+	often.Until(t, "the conflict", func() bool {
 		return len(us.replicaStatus().Rivals) == 1 && strings.Contains(us.replicaStatus().Why, "gust state conflicts")
 	})
 	takeOver(t, us)
@@ -90,7 +90,7 @@ func TestAReplicaOutlivesItsTopology(t *testing.T) {
 	eu, us := replicated(t, span.Wait)
 	eu.wipe(t, "us")
 	resubmit("counts-2", eu, us)
-	until(t, "the orphan", func() bool { return us.orphans() == 1 })
+	often.Until(t, "the orphan", func() bool { return us.orphans() == 1 })
 	us.stopDepot()
 	us.startDepot(t, 1<<28)
 	if h := us.depot.Load().Holdings(); len(h) != 1 || h[0].For != "eu" || !h[0].Has("eu", definition("count")) {
@@ -99,7 +99,7 @@ func TestAReplicaOutlivesItsTopology(t *testing.T) {
 	if got := eu.get(t, eu.open(t, "count"), "a"); got != "1" {
 		t.Fatalf("a is %q", got)
 	}
-	until(t, "the new replica to supersede the orphan", func() bool { return us.replicaStatus().Whole && us.orphans() == 0 })
+	often.Until(t, "the new replica to supersede the orphan", func() bool { return us.replicaStatus().Whole && us.orphans() == 0 })
 }
 
 func TestAnOrphanGoesOnlyWhenItsSiteAccountsForIt(t *testing.T) {
@@ -123,7 +123,7 @@ func TestAnOrphanGoesOnlyWhenItsSiteAccountsForIt(t *testing.T) {
 		reported := Reported{Holdings: []span.Holding{h}, Time: time.Now()}
 		us.change(func() { us.span.Ended = true })
 		d := us.depot.Load()
-		until(t, "an orphan without a stream", func() bool {
+		often.Until(t, "an orphan without a stream", func() bool {
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			e := d.entries[replicaKey{Topology: "counts-1", Task: 1, State: "count"}]

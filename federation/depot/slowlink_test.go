@@ -79,7 +79,7 @@ func TestStatesTakeTurnsWithTuplesOnASlowLine(t *testing.T) {
 	tuples, sink := ends()
 	eu.parts.Go(func() { _, _ = io.Copy(io.Discard, sink) })
 	eu.parts.Go(func() { _, _ = tuples.Write(make([]byte, 1<<26)) })
-	until(t, "tuples", func() bool { return linkBytes.Load() > runUp })
+	often.Until(t, "tuples", func() bool { return linkBytes.Load() > runUp })
 	eu.ends = func() (near, far net.Conn) {
 		near, far = ends()
 		return hookedConn{near, func(conn net.Conn, b []byte) (int, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/move"
 	"github.com/gust-stream/gust/thrift/storm"
@@ -21,6 +22,7 @@ import (
 
 func TestNoTaskStopsBeforeItsTargetCanRunIt(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	eu, us := startPair(t, "run")
 	ctx, inEU := t.Context(), eu.Supervisor(t, "e", 6700)
 	nimbustest.Submit(t, us.Client(t), "words", nil, nimbustest.WordCount(1, 1, 1))

@@ -16,6 +16,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/stateapi"
@@ -90,6 +91,7 @@ func TestASlideWaitsForTheNewsOfAState(t *testing.T) {
 
 func TestAStateThatWasLeftBehindIsNotFoundInSilence(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	eu, us := startPair(t, "run")
 	ctx, home := t.Context(), eu.Client(t)
 	id := eu.submit(t, 1)

@@ -12,7 +12,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 
@@ -44,13 +43,6 @@ func runElected(t *testing.T, dir, address string, term uint64, peer Peer) *elec
 	return e
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	must(t, testbed.Await(ctx, what, 5*time.Millisecond, func() (bool, error) { return holds(), nil }))
-}
-
 func termSeenBy(t *testing.T, m *Mesh) (term uint64) {
 	t.Helper()
 	if stream, err := m.Open(t.Context(), "eu", "term", nil, &term); err == nil {
@@ -74,11 +66,11 @@ func TestAReplacedGatewayIsNotAcceptedAgain(t *testing.T) {
 	us, address := run(t, dir, "us", Peer{Name: "eu", Certificate: ofEU})
 	peer := Peer{Name: "us", Certificate: ofUS, Address: address}
 	runElected(t, dir, "127.0.0.1:0", 1, peer) // it never learns that it has been replaced, and keeps dialing
-	eventually(t, "the first gateway", func() bool { return termSeenBy(t, us) == 1 })
+	testbed.Until(t, "the first gateway", func() bool { return termSeenBy(t, us) == 1 })
 	second := runElected(t, dir, "127.0.0.1:0", 2, peer)
-	eventually(t, "the second gateway", func() bool { return termSeenBy(t, us) == 2 })
+	testbed.Until(t, "the second gateway", func() bool { return termSeenBy(t, us) == 2 })
 	second.stop()
-	eventually(t, "a refusal", func() bool {
+	testbed.Until(t, "a refusal", func() bool {
 		if termSeenBy(t, us) == 1 {
 			t.Fatal("the first gateway was accepted again")
 		}
@@ -92,13 +84,13 @@ func TestAPeerFindsTheGatewayThatListens(t *testing.T) {
 	addresses, peer := []string{testbed.Addr(t), testbed.Addr(t)}, Peer{Name: "us", Certificate: ofUS}
 	first := runElected(t, dir, addresses[0], 1, peer)
 	us, _ := run(t, dir, "us", Peer{Name: "eu", Certificate: ofEU, Addresses: addresses})
-	eventually(t, "the first gateway", func() bool { return termSeenBy(t, us) == 1 })
+	testbed.Until(t, "the first gateway", func() bool { return termSeenBy(t, us) == 1 })
 	first.over.Store(true)
 	if _, err := first.Open(t.Context(), "us", "who", nil, new(string)); err == nil || termSeenBy(t, us) != 0 {
 		t.Errorf("a gateway whose term is over still opens or serves streams: %v", err)
 	}
 	runElected(t, dir, addresses[1], 2, peer)
-	eventually(t, "the second gateway", func() bool { return termSeenBy(t, us) == 2 })
+	testbed.Until(t, "the second gateway", func() bool { return termSeenBy(t, us) == 2 })
 }
 
 func TestAReleaseWithoutTermsIsSentNone(t *testing.T) {
@@ -114,7 +106,7 @@ func TestAReleaseWithoutTermsIsSentNone(t *testing.T) {
 	var serving sync.WaitGroup
 	t.Cleanup(serving.Wait)
 	serving.Go(func() { us.serveSession(t.Context(), us.links["eu"], conn, "us", nil) })
-	eventually(t, "an answer", func() bool { return termSeenBy(t, us) == 7 && eu.Status()[0].Up })
+	testbed.Until(t, "an answer", func() bool { return termSeenBy(t, us) == 7 && eu.Status()[0].Up })
 }
 
 func TestBadAddressesAreRefused(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -46,9 +47,17 @@ func sources(t *testing.T) []source {
 	return sourcesBut(t, "compat-tests", "bench")
 }
 
+// parsedFiles has each file by its path, so that the tests parse it only once between them.
+var (
+	parsing     sync.Mutex
+	parsedFiles = map[string]source{}
+)
+
 // sourcesBut parses the repository's Go files outside the folders of these names.
 func sourcesBut(t *testing.T, skipped ...string) []source {
 	t.Helper()
+	parsing.Lock()
+	defer parsing.Unlock()
 	skipped = append(skipped, "build", "bin", "testdata", "node_modules")
 	root := filepath.Join("..", "..")
 	var found []source
@@ -69,16 +78,21 @@ func sourcesBut(t *testing.T, skipped ...string) []source {
 		if !strings.HasSuffix(file, ".go") || relative == filepath.Join("thrift", "storm", "storm.go") {
 			return nil
 		}
+		if s, ok := parsedFiles[file]; ok {
+			found = append(found, s)
+			return nil
+		}
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return err
 		}
 		set := token.NewFileSet()
-		parsed, err := parser.ParseFile(set, file, text, parser.ParseComments)
+		parsed, err := parser.ParseFile(set, file, text, parser.ParseComments|parser.SkipObjectResolution)
 		if err != nil {
 			return err
 		}
-		found = append(found, source{path: filepath.ToSlash(relative), lines: strings.Count(string(text), "\n"), text: string(text), file: parsed, set: set})
+		parsedFiles[file] = source{path: filepath.ToSlash(relative), lines: strings.Count(string(text), "\n"), text: string(text), file: parsed, set: set}
+		found = append(found, parsedFiles[file])
 		return nil
 	})
 	if err != nil {

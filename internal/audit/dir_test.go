@@ -16,10 +16,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func TestRootLeavesTheDirectoryToTheOtherDaemons(t *testing.T) {
 	t.Parallel()
+	testbed.NeedRoot(t, "to give files to another user")
 	const uid, gid = 61001, 61002
 	for parent, want := range map[fs.FileMode]fs.FileMode{0o755: 0o700, 0o775: 0o770, 0o777 | fs.ModeSticky: 0o777 | fs.ModeSticky} {
 		logs := t.TempDir()

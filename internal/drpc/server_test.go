@@ -146,9 +146,7 @@ func (b *bed) request(method, path, kind, body string) string {
 
 func (b *bed) until(what string, holds func(Facts) bool) {
 	b.tb.Helper()
-	ctx, cancel := context.WithTimeout(b.tb.Context(), 2*time.Minute)
-	defer cancel()
-	must(b.tb, testbed.Await(ctx, what, time.Millisecond, func() (bool, error) { return holds(b.Facts()), nil }))
+	testbed.Poll{Limit: 2 * time.Minute, Every: time.Millisecond}.Until(b.tb, what, func() bool { return holds(b.Facts()) })
 }
 
 // works checks both ways to call the function f, which the test serves.

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const limit = time.Minute
@@ -124,6 +125,7 @@ func TestHalfRequestsAreGivenUp(t *testing.T) {
 
 func TestIdlePeersKeepNobodyOut(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	for peers, files := range map[int]*openfiles.Share{10_000: nil, 2 * MostConns: openfiles.New(16).Share()} {
 		b, most := start(t, time.Hour, files), MostConns
 		if files != nil {

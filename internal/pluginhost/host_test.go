@@ -176,10 +176,8 @@ func TestFailedRestartIsExplainedAndRepeated(t *testing.T) {
 
 func TestCheckFindsMissingClasses(t *testing.T) {
 	t.Parallel()
-	home, err := testbed.Stock()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testbed.NeedJava(t)
+	home := testbed.Need(t, testbed.Stock)
 	cfg := Config{Home: home, StormVersion: testbed.Version, Plugins: []Plugin{
 		{Key: "present", Class: "org.apache.storm.scheduler.IsolationScheduler"}, {Key: "absent", Class: "example.Absent"},
 	}}

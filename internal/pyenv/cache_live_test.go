@@ -92,6 +92,7 @@ func TestAFailureHasPipsWordsAndIsNotRetriedAtOnce(t *testing.T) {
 
 func TestEachOwnerBuildsItsOwnEnvironment(t *testing.T) {
 	t.Parallel()
+	testbed.NeedRoot(t, "to run a process as another user")
 	var builds atomic.Int32
 	cache, r := Cache{Dir: filepath.Join(testbed.OpenDir(t), "python")}, request(t, &builds, "greeting")
 	r.Interpreter = "/usr/bin/python3"

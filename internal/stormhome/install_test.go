@@ -58,6 +58,7 @@ func smallJar(t *testing.T, entry string) []byte {
 // withMaven puts the stand-in on the PATH, and returns a request for a home that does not exist yet.
 func withMaven(t *testing.T) Request {
 	t.Helper()
+	testbed.NeedProgram(t, "java", "make setup")
 	tools := t.TempDir()
 	must(t, testbed.WriteProgram(filepath.Join(tools, "mvn"), []byte(standInMaven)), os.WriteFile(filepath.Join(tools, "a.jar"), smallJar(t, "A"), 0o600))
 	t.Setenv("PATH", tools+":"+os.Getenv("PATH"))

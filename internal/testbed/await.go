@@ -47,6 +47,7 @@ type Poll struct {
 	// Limit ends the wait. The default is [Patience].
 	Limit time.Duration
 	// Every is the pause between two evaluations. By default it is a twentieth of the time waited so far, between 1 and 100 ms.
+	// Set it if the condition also does work, such as sending a message.
 	Every time.Duration
 	// Explain, if set, returns what a failure should show, such as a log.
 	Explain func() string

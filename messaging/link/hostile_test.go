@@ -23,6 +23,7 @@ import (
 	"go.uber.org/zap/zapcore"
 	"go.uber.org/zap/zaptest/observer"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/kryo"
 	"github.com/gust-stream/gust/messaging/link"
@@ -73,7 +74,7 @@ func cutOff(t *testing.T, conn net.Conn, logs *observer.ObservedLogs, text strin
 		}
 		return false
 	}
-	await(t, "a line about "+conn.LocalAddr().String()+": "+text, named)
+	often.Until(t, "a line about "+conn.LocalAddr().String()+": "+text, named)
 }
 
 func upgrade() []byte { return frame.Append(nil, frame.Upgrade, []byte{1}) }
@@ -154,7 +155,7 @@ func TestRandomBytes(t *testing.T) {
 	c, _ := dial(t, link.ClientConfig{Address: address})
 	want := words(0, 10)
 	c.Send(want)
-	await(t, "good tuples after bad", func() bool {
+	often.Until(t, "good tuples after bad", func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		for _, m := range s.got {
@@ -192,7 +193,7 @@ func TestHalfFrame(t *testing.T) {
 			t.Fatal(err)
 		}
 		cutOff(t, conn, logs, "unexpected EOF")
-		await(t, "the end", func() bool { return server.Peers() == 0 })
+		often.Until(t, "the end", func() bool { return server.Peers() == 0 })
 	})
 }
 
@@ -206,16 +207,17 @@ func heap() uint64 {
 
 // Peers that say nothing cost a few KiB each, and there is a most of them.
 func TestIdlePeers(t *testing.T) { //nolint:paralleltest // it measures memory
+	testbed.Long(t)
 	const most, idlers = 2000, 10_000
 	s := newSink()
 	server, address, logs := observed(t, link.ServerConfig{Deliver: s.deliver, MaxPeers: most})
 	c, _ := dial(t, link.ClientConfig{Address: address})
-	await(t, "a connection", c.Ready)
+	often.Until(t, "a connection", c.Ready)
 	before := heap()
 	for range most - 1 {
 		raw(t, address)
 	}
-	await(t, "the peers", func() bool { return server.Peers() == most })
+	often.Until(t, "the peers", func() bool { return server.Peers() == most })
 	// The other ends are in this process too.
 	if took := int64(heap()) - int64(before); took > most*32<<10 {
 		t.Errorf("%d idle peers take %d bytes", most, took)
@@ -226,18 +228,18 @@ func TestIdlePeers(t *testing.T) { //nolint:paralleltest // it measures memory
 	for range 3 {
 		raw(t, address)
 	}
-	await(t, "lines", func() bool {
+	often.Until(t, "lines", func() bool {
 		return logs.FilterMessage("too many connections, closing the one that has been idle longest").Len() == 3
 	})
 	for i := most + 1; i <= idlers; i++ {
 		newest := raw(t, address).LocalAddr().String()
 		if i%100 == 0 { // before the listener's backlog is full
-			await(t, "the newest", func() bool { return slices.Contains(server.Addresses(), newest) })
+			often.Until(t, "the newest", func() bool { return slices.Contains(server.Addresses(), newest) })
 		}
 	}
-	await(t, "the others to go", func() bool { return server.Peers() == most })
+	often.Until(t, "the others to go", func() bool { return server.Peers() == most })
 	// Those that were cut off end in their own time, and this test keeps its ends of them, 2 KiB each.
-	await(t, "their memory", func() bool { return int64(heap())-int64(before) <= most*32<<10+(idlers-most)*2<<10 })
+	often.Until(t, "their memory", func() bool { return int64(heap())-int64(before) <= most*32<<10+(idlers-most)*2<<10 })
 	c.Send(words(0, 100))
 	s.wait(t, 200)
 	if st := c.Stats(); st.Connects != 1 {
@@ -257,7 +259,7 @@ func TestLargeFrames(t *testing.T) { //nolint:paralleltest // it measures memory
 		_, _ = conn.Write(head)
 		_, _ = conn.Write(part) // fails where the peer is cut off before the end
 	}
-	await(t, "peers for whom no memory is left", func() bool {
+	often.Until(t, "peers for whom no memory is left", func() bool {
 		refused = 0
 		for _, e := range logs.All() {
 			if strings.Contains(fmt.Sprint(e.ContextMap()["error"]), "no memory left") {
@@ -288,11 +290,11 @@ func TestSlowReader(t *testing.T) {
 	}
 	c, _ := dial(t, link.ClientConfig{Address: address})
 	// Again until they come: on a busy machine this client may be cut off too.
-	await(t, "tuples of another peer", func() bool {
+	often.Until(t, "tuples of another peer", func() bool {
 		c.Send(words(0, 1))
 		return s.count() > 10
 	})
-	await(t, "a line about the peer", func() bool {
+	often.Until(t, "a line about the peer", func() bool {
 		return logs.FilterMessage("cannot write to a peer").FilterField(zap.String("peer", conn.LocalAddr().String())).Len() == 1
 	})
 }
@@ -305,12 +307,12 @@ func TestIgnoredBackPressure(t *testing.T) {
 		s := newSink()
 		server, address, logs := observed(t, link.ServerConfig{Deliver: s.deliver, StormOnly: stormOnly, MaxOver: 10_000})
 		c, _ := dial(t, link.ClientConfig{Address: address})
-		await(t, "a connection", c.Ready)
+		often.Until(t, "a connection", c.Ready)
 		server.SetBlocked(2, true)
 		c.Send(words(0, 19_000)) // half of them for task 2
 		s.wait(t, 19_000)
 		c.Send(words(0, 4_000))
-		await(t, "the cut", func() bool { return c.Stats().Connects > 1 })
+		often.Until(t, "the cut", func() bool { return c.Stats().Connects > 1 })
 		if logs.FilterMessage("closing the connection of a peer").Len() == 0 {
 			t.Error("nothing in the log")
 		}
@@ -336,12 +338,12 @@ func TestServerThatDoesNotRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the client's own mind", c.Ready)
+	often.Until(t, "the client's own mind", c.Ready)
 	text := strings.Repeat("x", 1<<16)
 	m := words(0, 1)
 	m[0].Tuple.Values = []any{text}
-	await(t, "a full link", func() bool { c.Send(m); return c.Blocked(2) })
-	await(t, "a loss", func() bool { c.Send(m); return c.Stats().Lost > 0 })
+	often.Until(t, "a full link", func() bool { c.Send(m); return c.Blocked(2) })
+	often.Until(t, "a loss", func() bool { c.Send(m); return c.Stats().Lost > 0 })
 	if st := c.Stats(); st.Pending > 1000 || !c.Blocked(3) || refused.Load() != st.Lost || strange.Load() > 0 {
 		t.Errorf("%+v, %d refused, %d strangely", st, refused.Load(), strange.Load())
 	}
@@ -403,9 +405,9 @@ func TestHostileServers(t *testing.T) {
 				t.Fatal(err)
 			}
 			if says.lives {
-				await(t, "a connection", c.Ready)
+				often.Until(t, "a connection", c.Ready)
 				c.Send(words(0, 1))
-				await(t, "a tuple", func() bool { return c.Stats().Sent == 1 })
+				often.Until(t, "a tuple", func() bool { return c.Stats().Sent == 1 })
 				if _, err := io.ReadFull(conn, make([]byte, 10)); err != nil {
 					t.Error(err)
 				}
@@ -413,7 +415,7 @@ func TestHostileServers(t *testing.T) {
 				if _, err := io.Copy(io.Discard, conn); err != nil && !strings.Contains(err.Error(), "reset by peer") {
 					t.Error(err)
 				}
-				await(t, "the end", func() bool { return !c.Ready() })
+				often.Until(t, "the end", func() bool { return !c.Ready() })
 			}
 			if c.Blocked(2) {
 				t.Error("blocked")
@@ -436,7 +438,7 @@ func TestStopWithPeers(t *testing.T) {
 	if _, err := half.Write([]byte{0, 1, 0}); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the peers", func() bool { return s.Peers() == 2 })
+	often.Until(t, "the peers", func() bool { return s.Peers() == 2 })
 	cancel()
 	select {
 	case err := <-done:

@@ -18,11 +18,15 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/messaging/frame"
 	"github.com/gust-stream/gust/messaging/link"
 	"github.com/gust-stream/gust/messaging/native"
 	"github.com/gust-stream/gust/tuple"
 )
+
+// often does not slow down, because some conditions drive the test or hold only for a moment.
+var often = testbed.Poll{Every: time.Millisecond}
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
@@ -79,22 +83,6 @@ func (s *sink) wait(t *testing.T, n int) []tuple.Message {
 		case <-news:
 		case <-timer.C:
 			t.Fatalf("%d messages came, not %d", len(got), n)
-		}
-	}
-}
-
-// await waits for a condition that no channel tells of.
-func await(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	ticker := time.NewTicker(time.Millisecond)
-	defer ticker.Stop()
-	for !cond() {
-		select {
-		case <-ticker.C:
-		case <-timer.C:
-			t.Fatalf("%s did not come", what)
 		}
 	}
 }
@@ -185,7 +173,7 @@ func TestTuplesInOrder(t *testing.T) {
 		// What is sent before there is a connection is kept.
 		for i := 0; i < len(want); i += 100 {
 			c.Send(want[i : i+100])
-			await(t, "room", func() bool { return c.Stats().Pending < 8_000 })
+			often.Until(t, "room", func() bool { return c.Stats().Pending < 8_000 })
 		}
 		got := s.wait(t, len(want))
 		if diff := cmp.Diff(want, got); diff != "" {
@@ -225,8 +213,8 @@ func TestBackPressure(t *testing.T) {
 			default:
 			}
 		}})
-		await(t, "the first status", func() bool { return c.Blocked(2) })
-		await(t, "a connection", c.Ready)
+		often.Until(t, "the first status", func() bool { return c.Blocked(2) })
+		often.Until(t, "a connection", c.Ready)
 		if c.Blocked(3) || c.Blocked(1) || c.Blocked(-1) || c.Blocked(99) {
 			t.Error("a task is blocked that is not")
 		}
@@ -237,7 +225,7 @@ func TestBackPressure(t *testing.T) {
 			<-notes
 		}
 		server.SetBlocked(2, false)
-		await(t, "the end of back-pressure", func() bool { return !c.Blocked(2) })
+		often.Until(t, "the end of back-pressure", func() bool { return !c.Blocked(2) })
 		select {
 		case <-notes:
 		case <-time.After(limit):
@@ -245,7 +233,7 @@ func TestBackPressure(t *testing.T) {
 		}
 		if stormOnly {
 			server.SetBlocked(3, true)
-			await(t, "a change", func() bool { return c.Blocked(3) && !c.Blocked(2) })
+			often.Until(t, "a change", func() bool { return c.Blocked(3) && !c.Blocked(2) })
 		}
 	})
 }
@@ -275,7 +263,7 @@ func TestCredit(t *testing.T) {
 		t.Errorf("%d tuples went to a blocked task, the window has %d", sent, native.Window)
 	}
 	for range 3 * native.Window {
-		await(t, "credit for a task that is not blocked", func() bool { return !c.Blocked(3) })
+		often.Until(t, "credit for a task that is not blocked", func() bool { return !c.Blocked(3) })
 		to(3, 1)
 	}
 	s.wait(t, 1+sent+3*native.Window)
@@ -283,9 +271,9 @@ func TestCredit(t *testing.T) {
 		t.Error("credit came while the task is blocked")
 	}
 	server.SetBlocked(2, false)
-	await(t, "credit", func() bool { return !c.Blocked(2) })
+	often.Until(t, "credit", func() bool { return !c.Blocked(2) })
 	for range 3 * native.Window {
-		await(t, "credit", func() bool { return !c.Blocked(2) })
+		often.Until(t, "credit", func() bool { return !c.Blocked(2) })
 		to(2, 1)
 	}
 	s.wait(t, 1+sent+6*native.Window)
@@ -308,11 +296,11 @@ func TestLoad(t *testing.T) {
 		is := func(task int32, want float64) func() bool {
 			return func() bool { l, ok := c.Load(task); return ok && l == want }
 		}
-		await(t, "the load", is(2, 0.5))
+		often.Until(t, "the load", is(2, 0.5))
 		mu.Lock()
 		load = map[int32]float64{2: 1}
 		mu.Unlock()
-		await(t, "another load", is(2, 1))
+		often.Until(t, "another load", is(2, 1))
 		if _, ok := c.Load(1); ok {
 			t.Error("the load of a task that went away")
 		}
@@ -329,7 +317,7 @@ func TestReconnect(t *testing.T) {
 		c.Send(words(0, 50))
 		first.wait(t, 50)
 		stop()
-		await(t, "the loss", func() bool { return !c.Ready() })
+		often.Until(t, "the loss", func() bool { return !c.Ready() })
 		if c.Blocked(2) {
 			t.Error("blocked without a connection")
 		}
@@ -341,7 +329,7 @@ func TestReconnect(t *testing.T) {
 			t.Errorf("%+v", st)
 		}
 		var ln net.Listener
-		await(t, "the port", func() bool { // somebody's connection may have it for a moment
+		often.Until(t, "the port", func() bool { // somebody's connection may have it for a moment
 			var err error
 			ln, err = (&net.ListenConfig{}).Listen(t.Context(), "tcp", address)
 			return err == nil
@@ -370,7 +358,7 @@ func TestFlushAtTheEnd(t *testing.T) {
 			Deliver: s.deliver, StormOnly: stormOnly, LoadEvery: time.Millisecond, Load: func() map[int32]float64 { return map[int32]float64{1: 1} },
 		})
 		c, stop := dial(t, link.ClientConfig{Address: address, Flush: limit})
-		await(t, "a connection", c.Ready)
+		often.Until(t, "a connection", c.Ready)
 		c.Send(words(0, 5000))
 		stop()
 		s.wait(t, 5000)
@@ -402,7 +390,7 @@ func TestRefusedAtTheClient(t *testing.T) {
 				t.Errorf("refused %+v", m)
 			}
 		}
-		await(t, "the count", func() bool { st := c.Stats(); return st.Sent == 2 && st.Lost == 2 })
+		often.Until(t, "the count", func() bool { st := c.Stats(); return st.Sent == 2 && st.Lost == 2 })
 	})
 }
 
@@ -441,5 +429,5 @@ func TestExpectedServer(t *testing.T) {
 	client(time.Hour, address)
 	got.wait(t, 100)
 	vain := client(time.Millisecond, "127.0.0.1:1")
-	await(t, "the end of the wait", func() bool { return !vain.Blocked(2) })
+	often.Until(t, "the end of the wait", func() bool { return !vain.Blocked(2) })
 }

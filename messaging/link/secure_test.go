@@ -45,7 +45,7 @@ func TestOnlyAuthenticatedTuplesArrive(t *testing.T) {
 		core, warnings := observer.New(zap.WarnLevel)
 		intruder, stop := dial(t, link.ClientConfig{Address: address, Secure: guard(t, tls, "a:c").Client, Log: zap.New(core)})
 		intruder.Send(words(-10, 5))
-		await(t, "a warning", func() bool { return warnings.Len() > 0 })
+		often.Until(t, "a warning", func() bool { return warnings.Len() > 0 })
 		stop()
 		plain, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 		if err != nil {
@@ -60,7 +60,7 @@ func TestOnlyAuthenticatedTuplesArrive(t *testing.T) {
 		}
 
 		c, stop := dial(t, link.ClientConfig{Address: address, Secure: g.Client})
-		await(t, "a connection", c.Ready)
+		often.Until(t, "a connection", c.Ready)
 		want := words(0, 3000)
 		for i := range 1000 { // senders write these themselves
 			c.Send(want[i : i+1])

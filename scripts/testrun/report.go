@@ -176,6 +176,9 @@ func causes(lines []string) []string {
 
 // slowest prints the slowest tests, and writes the times of all tests into a directory.
 func (r *report) slowest(dir string) error {
+	if len(r.times) == 0 {
+		return nil
+	}
 	slices.SortFunc(r.times, func(a, b testTime) int { return cmp.Compare(b.seconds, a.seconds) })
 	var lines []string
 	for _, t := range r.times {

@@ -20,6 +20,8 @@ const (
 	pollEvery = 250 * time.Millisecond
 	// maxQueued is the number of jobs waiting for JVMs at which no further job with clusters starts.
 	maxQueued = 2
+	// maxWait ends a job that waits for JVMs which nobody returns.
+	maxWait = 2 * testLimit
 )
 
 // jvms counts the JVMs that a job has asked for and not yet received, and those that it holds.
@@ -128,7 +130,7 @@ func (r *running) update(last, now time.Time, timeout time.Duration) {
 	if r.jvms = countJVMs(string(events)); r.queued() {
 		r.waited += now.Sub(last)
 	}
-	if now.Sub(r.began)-r.waited > timeout {
+	if now.Sub(r.began)-r.waited > timeout || r.waited > maxWait {
 		r.expire(errHangs)
 	}
 }

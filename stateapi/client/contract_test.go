@@ -23,6 +23,7 @@ import (
 
 	"go.uber.org/zap/zaptest"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/client"
 	"github.com/gust-stream/gust/stateapi/statetest"
@@ -30,10 +31,7 @@ import (
 
 func TestContract(t *testing.T) {
 	t.Parallel()
-	program := filepath.Join(t.TempDir(), "gust")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "github.com/gust-stream/gust/cmd/gust").CombinedOutput(); err != nil {
-		t.Fatalf("build gust: %v\n%s", err, out)
-	}
+	program := testbed.Gust(t)
 	t.Run("only written", func(t *testing.T) { onlyWritten(t, newBed(t, program)) }) // alone, for it looks at the heap
 	t.Run("expiring", func(t *testing.T) { expiring(t, newBed(t, program)) })
 	for _, way := range []struct {

@@ -19,6 +19,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/gust-stream/gust/internal/platform"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -177,14 +178,7 @@ func TestFailedSyncStays(t *testing.T) {
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := t.TempDir()
-	if err := unix.Mount("tmpfs", disk, "tmpfs", 0, "size=1m"); err != nil {
-		t.Fatalf("mount a disk of 1 MiB, which takes root: %v", err)
-	}
-	t.Cleanup(func() {
-		if err := unix.Unmount(disk, unix.MNT_DETACH); err != nil {
-			t.Error(err)
-		}
-	})
+	testbed.SmallDisk(t, disk, "1m")
 	dir := filepath.Join(disk, "journal")
 	j := open(t, dir, Options{FileSize: 128 << 10})
 	var want []string

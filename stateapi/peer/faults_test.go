@@ -13,8 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -128,10 +127,7 @@ func TestADiskWithoutRoomForReplicas(t *testing.T) {
 	if err := os.Mkdir(small, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := unix.Mount("gust-test", small, "tmpfs", 0, "size=12m"); err != nil {
-		t.Fatalf("mount a tmpfs (tests of full disks need the right to; run them as root): %v", err)
-	}
-	t.Cleanup(func() { _ = unix.Unmount(small, unix.MNT_DETACH) })
+	testbed.SmallDisk(t, small, "12m")
 	s.lose("m1")
 	s.mu.Lock()
 	s.machines["m1"] = &machine{dir: small, memory: t.TempDir()}

@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -167,10 +167,7 @@ func TestCheckpointsOfEachLayout(t *testing.T) {
 func TestAFullDiskSealsAndForgets(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := unix.Mount("gust-test", dir, "tmpfs", 0, "size=8m"); err != nil {
-		t.Fatalf("mount a tmpfs (tests of full disks need the right to; run them as root): %v", err)
-	}
-	defer func() { _ = unix.Unmount(dir, unix.MNT_DETACH) }()
+	testbed.SmallDisk(t, dir, "8m")
 	k := NewKeeper(dir, zap.NewNop())
 	noError(t, k.Open())
 	defer func() { noError(t, k.Close(t.Context())) }()

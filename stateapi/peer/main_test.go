@@ -211,18 +211,11 @@ func (s *site) awaitReplicated(def stateapi.Definition) {
 
 func (s *site) until(what string, done func() bool) {
 	s.t.Helper()
-	deadline := time.After(patience)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-deadline:
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			s.t.Fatalf("not within %v: %s; %+v", patience, what, s.records)
-		case <-tick.C:
-		}
-	}
+	testbed.Poll{Every: 20 * time.Millisecond, Explain: func() string {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return fmt.Sprintf("%+v", s.records)
+	}}.Until(s.t, what, done)
 }
 
 // control implements peer.Control on the site's Nimbus.

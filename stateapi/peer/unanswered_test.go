@@ -12,8 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -64,10 +63,7 @@ func TestAnUnansweredWriteIsNotTorn(t *testing.T) {
 func TestAWriteWithoutRoomReachesNoReplica(t *testing.T) {
 	t.Parallel()
 	small := t.TempDir()
-	if err := unix.Mount("gust-test", small, "tmpfs", 0, "size=8m"); err != nil {
-		t.Fatalf("mount a tmpfs (tests of full disks need the right to; run them as root): %v", err)
-	}
-	t.Cleanup(func() { _ = unix.Unmount(small, unix.MNT_DETACH) })
+	testbed.SmallDisk(t, small, "8m")
 	s := newSite(t, 1, 1)
 	s.machines["m1"] = &machine{dir: small, memory: t.TempDir()}
 	s.start("m1")

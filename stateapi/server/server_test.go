@@ -427,9 +427,7 @@ func TestAStrangerOpensItsOwnStatesOnly(t *testing.T) {
 		return
 	}
 	t.Parallel()
-	if os.Getuid() != 0 {
-		t.Fatal("run as root: another user is played here")
-	}
+	testbed.NeedRoot(t, "to run a process as another user")
 	dir := testbed.OpenDir(t)
 	socket := start(t, newFake(), func(cfg *server.Config, _ *server.Server) {
 		cfg.Shared, cfg.Socket = true, filepath.Join(dir, "state.sock")

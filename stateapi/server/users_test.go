@@ -56,6 +56,7 @@ func TestUsersOfOneMachine(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	testbed.NeedRoot(t, "to run a process as another user")
 	dir := testbed.OpenDir(t)
 	m, err := server.NewMachine(server.MachineConfig{Dir: filepath.Join(dir, "state"), Shared: true, FreeOnStop: true}, zap.NewNop())
 	must(err)

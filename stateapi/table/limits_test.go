@@ -12,12 +12,14 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 )
 
 func TestFullMemory(t *testing.T) {
 	t.Parallel()
+	testbed.NeedRoot(t, "to mount a disk")
 	dir := t.TempDir()
 	if err := syscall.Mount("none", dir, "tmpfs", 0, "size=8m"); err != nil {
 		t.Fatal(err)

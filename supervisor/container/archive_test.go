@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 )
 
@@ -75,7 +76,7 @@ func TestArchiveIsMadeOnce(t *testing.T) {
 	s.run(t)
 	second.run(t)
 	var found *Archive
-	await(t, "an archive", func() bool { found = s.archives.find(s.host); return found != nil })
+	often.Until(t, "an archive", func() bool { found = s.archives.find(s.host); return found != nil })
 	lib := filepath.Join(s.host.StormHome, "lib-worker")
 	if len(found.Jars) != 2 || found.Jars[0] != filepath.Join(lib, "a.jar") || content(t, found.File) != "archive\n" {
 		t.Errorf("found %+v", found)
@@ -154,6 +155,7 @@ func TestArchiveFolder(t *testing.T) {
 				must(t, os.Symlink(last, filepath.Join(dir, test.link)))
 			}
 			if test.owner != 0 {
+				testbed.NeedRoot(t, "to give files to another user")
 				must(t, os.Chown(last, test.owner, test.owner))
 			}
 			cache := filepath.Join(dir, test.cache)
@@ -191,7 +193,7 @@ func TestArchiveFailureIsRemembered(t *testing.T) {
 			s.run(t)
 			s.archives.find(s.host)
 			spec := s.spec(t)
-			await(t, "the failure", func() bool { return exists(s.archives.failed(spec)) })
+			often.Until(t, "the failure", func() bool { return exists(s.archives.failed(spec)) })
 			calls := len(s.calls(t))
 			must(t, s.archives.provide(t.Context(), spec))
 			if a := s.archives.find(s.host); a != nil || len(s.archives.wanted) != 0 || len(s.calls(t)) != calls {
@@ -203,7 +205,7 @@ func TestArchiveFailureIsRemembered(t *testing.T) {
 			// The failure expires, because a full disk may have caused it.
 			must(t, os.Chtimes(s.archives.failed(spec), time.Time{}, time.Now().Add(-archiveRetry)))
 			s.archives.find(s.host)
-			await(t, "another try", func() bool { return len(s.calls(t)) > calls })
+			often.Until(t, "another try", func() bool { return len(s.calls(t)) > calls })
 		})
 	}
 }
@@ -238,7 +240,7 @@ func TestArchiveInterrupted(t *testing.T) {
 	s.storm(t)
 	stop := s.run(t)
 	s.archives.find(s.host)
-	await(t, "java", func() bool { return exists(filepath.Join(s.host.JavaHome, "bin", "calls")) })
+	often.Until(t, "java", func() bool { return exists(filepath.Join(s.host.JavaHome, "bin", "calls")) })
 	stop()
 	spec := s.spec(t)
 	if exists(s.archives.failed(spec)) || exists(s.archives.file(spec)) {
@@ -261,16 +263,8 @@ func TestArchiveIsNotPossible(t *testing.T) {
 // stormHome finds the Storm home of the reference version.
 func stormHome(t *testing.T) string {
 	t.Helper()
-	home := os.Getenv("GUST_STORM_HOME")
-	for dir, _ := os.Getwd(); home == "" && dir != "/"; dir = filepath.Dir(dir) {
-		if candidate := filepath.Join(dir, "build", "storm-home", "2.8.3"); exists(candidate) {
-			home = candidate
-		}
-	}
-	if !exists(filepath.Join(home, "lib-worker")) {
-		t.Fatal("no Storm home: make storm-home lays one out, or set GUST_STORM_HOME")
-	}
-	return home
+	testbed.NeedJava(t)
+	return testbed.Need(t, testbed.Home)
 }
 
 // TestArchiveOfStorm makes a real archive and has a JVM take Storm's classes from it, with more behind it on the class path.

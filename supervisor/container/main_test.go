@@ -24,6 +24,9 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
+// often does not slow down, because some conditions drive the test or hold only for a moment.
+var often = testbed.Poll{Every: 2 * time.Millisecond}
+
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // patience bounds every wait for a process; a healthy machine needs a fraction of it.
@@ -120,18 +123,6 @@ func kill(t *testing.T, w *Worker, grace time.Duration) time.Duration {
 	return time.Since(start)
 }
 
-func await(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	deadline := time.After(patience)
-	for !condition() {
-		select {
-		case <-deadline:
-			t.Fatalf("waited %v for %s", patience, what)
-		case <-time.After(2 * time.Millisecond):
-		}
-	}
-}
-
 func awaitDone(t *testing.T, w *Worker) {
 	t.Helper()
 	select {
@@ -145,7 +136,7 @@ func awaitDone(t *testing.T, w *Worker) {
 func (s *site) awaitPid(t *testing.T, w *Worker, name string) int {
 	t.Helper()
 	pid := 0
-	await(t, "a pid in "+name, func() bool {
+	often.Until(t, "a pid in "+name, func() bool {
 		text, _ := os.ReadFile(filepath.Join(s.layout.Worker(w.ID()), name))
 		pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 		return pid > 0 && strings.HasSuffix(string(text), "\n")

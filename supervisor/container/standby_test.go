@@ -99,7 +99,7 @@ func TestTwinBecomesWorker(t *testing.T) {
 	if w.Pid() != standby.Pid() || w.ID() != cmd.WorkerID || !runs(w.Pid()) {
 		t.Errorf("worker %s has the pid %d, the twin %s has %d", w.ID(), w.Pid(), standby.ID(), standby.Pid())
 	}
-	await(t, "the worker's output", func() bool {
+	often.Until(t, "the worker's output", func() bool {
 		return exists(filepath.Join(artifacts, "later.log")) && content(t, artifacts, "later.log") == "more\n" &&
 			content(t, artifacts, outputName) == "works\n"
 	})
@@ -149,7 +149,7 @@ func TestTwinEndsByItself(t *testing.T) {
 		}, "ended by signal killed"},
 		"Killed, with a child": {"sleep 1000 & printf uw >&0; wait", func(t *testing.T, standby *Twin) {
 			t.Helper()
-			await(t, "a child", func() bool {
+			often.Until(t, "a child", func() bool {
 				members, err := standby.w.members()
 				must(t, err)
 				return len(members) == 2
@@ -336,6 +336,7 @@ func TestTwinJarIsWrittenOnce(t *testing.T) {
 // TestTwinClassIsOfItsSource compiles the source and compares what the classes do, since compilers number things differently.
 func TestTwinClassIsOfItsSource(t *testing.T) {
 	t.Parallel()
+	testbed.NeedJava(t)
 	out := t.TempDir()
 	source, class := filepath.Join("launcher", "Twin.java"), filepath.Join("launcher", "Twin.class")
 	if text, err := exec.CommandContext(t.Context(), "javac", "--release", "11", "-g:none", "-d", out, source).CombinedOutput(); err != nil {
@@ -355,14 +356,14 @@ func TestTwinClassIsOfItsSource(t *testing.T) {
 // TestTwinOfStorm has a real JVM load Storm's classes and become a worker, which finds no topology and ends.
 func TestTwinOfStorm(t *testing.T) {
 	t.Parallel()
+	home := stormHome(t)
 	s := newSite(t, "")
 	java, err := exec.LookPath("java")
 	must(t, err)
 	java, err = filepath.EvalSymlinks(java)
 	must(t, err)
 	s.host.JavaHome = filepath.Dir(filepath.Dir(java))
-	s.host.StormHome, err = testbed.Home()
-	must(t, err)
+	s.host.StormHome = home
 	must(t, os.MkdirAll(s.host.ConfDir, 0o755))
 	must(t, os.WriteFile(filepath.Join(s.host.ConfDir, "storm.yaml"), []byte("{}\n"), 0o600))
 	s.run(t)

@@ -25,6 +25,7 @@ import (
 // usersSite runs a site for nobody and daemon. These tests change the umask and so do not run in parallel.
 func usersSite(t *testing.T, script string) *site {
 	t.Helper()
+	testbed.NeedRoot(t, "to run a process as another user")
 	before := syscall.Umask(0o022) // as the supervisor does
 	t.Cleanup(func() { syscall.Umask(before) })
 	s := newSiteIn(t, testbed.OpenDir(t), script, func(cfg *Config) {
@@ -57,7 +58,7 @@ func TestTwinOfAUser(t *testing.T) {
 	if !strings.HasPrefix(seen, "daemon\n"+strconv.Itoa(w.user.GID)+"\n") || strings.Contains(seen, "hush") || !strings.Contains(seen, "theirs") {
 		t.Errorf("the twin saw:\n%s", seen)
 	}
-	await(t, "a log in the slot's folder", func() bool { return exists(s.layout.WorkerArtifacts("wc-1-1", 6700) + "/later.log") })
+	often.Until(t, "a log in the slot's folder", func() bool { return exists(s.layout.WorkerArtifacts("wc-1-1", 6700) + "/later.log") })
 }
 
 func TestLaunchesThatNoUserGets(t *testing.T) {
@@ -113,7 +114,7 @@ func TestProcessesOfOthersAreNoWorkers(t *testing.T) {
 	input, err := other.StdinPipe()
 	must(t, errors.Join(err, other.Start()))
 	defer func() { _, _ = input.Close(), other.Wait() }()
-	await(t, "its arguments", func() bool { return hasWorkerID(argv(other.Process.Pid), w.ID()) })
+	often.Until(t, "its arguments", func() bool { return hasWorkerID(argv(other.Process.Pid), w.ID()) })
 	must(t, os.WriteFile(filepath.Join(s.layout.WorkerPids(w.ID()), strconv.Itoa(other.Process.Pid)), nil, 0o600))
 	for _, want := range []int{w.Pid(), 0} {
 		adopted, err := s.again(t).Adopt(w.ID())

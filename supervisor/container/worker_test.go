@@ -273,7 +273,7 @@ func TestAdopt(t *testing.T) {
 	}
 	var gone *Worker
 	// A child that the worker's shell has forked and that is not sleep yet still looks like the worker.
-	await(t, "nobody to look like the worker", func() bool {
+	often.Until(t, "nobody to look like the worker", func() bool {
 		gone, err = again.Adopt(w.ID())
 		must(t, err)
 		return gone.Pid() == 0
@@ -387,7 +387,7 @@ done; echo $$ > pid; exec sleep 1000`,
 	w := s.launch(t, s.command())
 	s.awaitPid(t, w, "pid")
 	artifacts := s.layout.WorkerArtifacts("wc-1-1", 6700)
-	await(t, "a small output file", func() bool {
+	often.Until(t, "a small output file", func() bool {
 		info, err := os.Stat(filepath.Join(artifacts, "worker.log.out"))
 		return err == nil && info.Size() < 4096
 	})

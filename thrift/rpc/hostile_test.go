@@ -19,6 +19,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 
 	"github.com/gust-stream/gust/internal/openfiles"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -57,7 +58,7 @@ func TestImpossibleLengths(t *testing.T) {
 			t.Fatal(err)
 		}
 		closedBy(t, c)
-		eventually(t, "log entry", func() bool { return s.logs.FilterMessage("frame refused").Len() == 1 })
+		testbed.Until(t, "log entry", func() bool { return s.logs.FilterMessage("frame refused").Len() == 1 })
 		entry := s.logs.FilterMessage("frame refused").All()[0].ContextMap()
 		if entry["peer"] != c.LocalAddr().String() {
 			t.Errorf("%d bytes announced: log names %v, want %s", n, entry["peer"], c.LocalAddr())
@@ -77,7 +78,7 @@ func TestAnnouncementsTakeNoMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "peers are in their frames", func() bool { return s.idleCount() == 0 && s.conns.len() == peers })
+	testbed.Until(t, "peers are in their frames", func() bool { return s.idleCount() == 0 && s.conns.len() == peers })
 	alive(t, s.addr)
 	if grown := heap() - before; grown > peers*32<<10 {
 		t.Errorf("%d peers announced a gigabyte each: heap grew by %d bytes", peers, grown)
@@ -272,7 +273,7 @@ func TestSlowReaderLeavesItsPlace(t *testing.T) {
 			if cfg.WriteTimeout == time.Hour {
 				return
 			}
-			eventually(t, "slow readers are given up", func() bool { return s.conns.len() <= 1 })
+			testbed.Until(t, "slow readers are given up", func() bool { return s.conns.len() <= 1 })
 			for _, c := range slow {
 				closedBy(t, c)
 			}
@@ -303,12 +304,12 @@ func TestManyShortConnections(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		eventually(t, "connections are gone", func() bool { return s.conns.len() == 0 })
+		testbed.Until(t, "connections are gone", func() bool { return s.conns.len() == 0 })
 	}
 	round(500)
 	goroutines, files, bytes := runtime.NumGoroutine(), openFiles(t), heap()
 	round(20_000)
-	eventually(t, "goroutines are gone", func() bool { return runtime.NumGoroutine() <= goroutines })
+	testbed.Until(t, "goroutines are gone", func() bool { return runtime.NumGoroutine() <= goroutines })
 	if now := openFiles(t); now > files {
 		t.Errorf("open files: %d, before %d", now, files)
 	}
@@ -341,7 +342,7 @@ func TestAllPlacesTaken(t *testing.T) {
 	}
 	within(t, entered)
 	within(t, entered)
-	eventually(t, "three calls wait", func() bool { return s.waiting.Load() == 3 })
+	testbed.Until(t, "three calls wait", func() bool { return s.waiting.Load() == 3 })
 	_, nimbus := dialTest(t, s.addr, ClientConfig{})
 	_, err := nimbus.GetTopologyConf(t.Context(), "x")
 	want := "6 getTopologyConf: server is busy, 3 calls are waiting already"
@@ -390,7 +391,7 @@ func newPeerTakesThePlaceOfTheLongestIdle(t *testing.T, cfg Config) {
 		if _, err := n.GetTopologyConf(t.Context(), "x"); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "connections are idle", func() bool { return s.idleCount() == s.conns.len() })
+		testbed.Until(t, "connections are idle", func() bool { return s.idleCount() == s.conns.len() })
 	}
 	alive(t, s.addr)
 	if _, err := first.GetTopologyConf(t.Context(), "x"); err != nil {
@@ -413,10 +414,10 @@ func peerIsRefusedWhenNoneIsIdle(t *testing.T, cfg Config) {
 	if _, err := half.Write([]byte{0, 0}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "peer is in its frame", func() bool { return s.conns.len() == 1 && s.idleCount() == 0 })
+	testbed.Until(t, "peer is in its frame", func() bool { return s.conns.len() == 1 && s.idleCount() == 0 })
 	closedBy(t, plain(t, s.addr))
 	_ = half.Close()
-	eventually(t, "the place is free", func() bool { return s.conns.len() == 0 })
+	testbed.Until(t, "the place is free", func() bool { return s.conns.len() == 0 })
 	alive(t, s.addr)
 }
 

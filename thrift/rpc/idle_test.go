@@ -20,6 +20,8 @@ import (
 	"go.uber.org/goleak"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // idlePeersOf is the environment variable that turns the test binary into the
@@ -89,7 +91,7 @@ func TestTenThousandIdleConnections(t *testing.T) {
 	if err != nil || line != "open\n" {
 		t.Fatalf("peers said %q, %v", line, err)
 	}
-	eventually(t, "all peers are in", func() bool { return s.conns.len() == idlePeers })
+	testbed.Until(t, "all peers are in", func() bool { return s.conns.len() == idlePeers })
 
 	each := (memory0() - before) / idlePeers
 	t.Logf("%d bytes for an idle connection", each)
@@ -104,7 +106,7 @@ func TestTenThousandIdleConnections(t *testing.T) {
 	if err := cmd.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "all peers are gone", func() bool { return s.conns.len() <= 1 })
+	testbed.Until(t, "all peers are gone", func() bool { return s.conns.len() <= 1 })
 }
 
 // memory0 returns the bytes in use for heap objects and stacks.

@@ -106,20 +106,6 @@ func within[T any](tb testing.TB, ch <-chan T) T {
 	panic("unreachable")
 }
 
-// eventually waits until ok is true.
-func eventually(tb testing.TB, what string, ok func() bool) {
-	tb.Helper()
-	deadline := time.Now().Add(patience)
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		if time.Now().After(deadline) {
-			tb.Fatalf("%s: not within %s", what, patience)
-		}
-		<-tick.C
-	}
-}
-
 // dialTest connects a client for the length of the test.
 func dialTest(tb testing.TB, addr string, cfg ClientConfig) (*Client, *storm.NimbusClient) {
 	tb.Helper()

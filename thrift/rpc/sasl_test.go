@@ -19,6 +19,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/internal/sasl"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -136,7 +137,7 @@ func TestUnauthenticatedConnectionsDisplaceNobody(t *testing.T) {
 	if n := s.conns.len(); n > 2+maxExtra {
 		t.Errorf("%d connections are open", n)
 	}
-	eventually(t, "both rest", func() bool { return s.idleCount() == 2 })
+	testbed.Until(t, "both rest", func() bool { return s.idleCount() == 2 })
 	_, third := dialTest(t, s.addr, asAnn()) // It takes the place of an idle one.
 	servesAnn(t, third)
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -69,7 +70,7 @@ func TestStopEndsContextsAfterTheGrace(t *testing.T) {
 	first := callIn(t, s.addr)
 	within(t, entered)
 	second := callIn(t, s.addr)
-	eventually(t, "the second call waits for a place", func() bool { return s.waiting.Load() == 1 })
+	testbed.Until(t, "the second call waits for a place", func() bool { return s.waiting.Load() == 1 })
 	s.stop()
 	if err := within(t, s.done); err != nil {
 		t.Errorf("the server: %v", err)

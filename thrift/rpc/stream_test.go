@@ -20,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -140,7 +141,7 @@ func TestHostileMessagesWithoutFrames(t *testing.T) {
 		refused := func() bool {
 			return s.logs.FilterMessage("frame refused").Len()+s.logs.FilterMessage("message refused").Len() == 1
 		}
-		eventually(t, name+" in the log", refused)
+		testbed.Until(t, name+" in the log", refused)
 		if entry := s.logs.All()[0].ContextMap(); entry["peer"] != c.LocalAddr().String() {
 			t.Errorf("%s: log names %v, want %s", name, entry["peer"], c.LocalAddr())
 		}
@@ -189,7 +190,7 @@ func TestAnnouncedStringsTakeNoMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, "peers are in their messages", func() bool { return s.idleCount() == 0 && s.conns.len() == peers })
+	testbed.Until(t, "peers are in their messages", func() bool { return s.idleCount() == 0 && s.conns.len() == peers })
 	aliveUnframed(t, s.addr)
 	if grown := heap() - before; grown > peers*32<<10 {
 		t.Errorf("%d peers announced half a gigabyte each: heap grew by %d bytes", peers, grown)

@@ -25,6 +25,7 @@ import (
 	"github.com/apache/thrift/lib/go/thrift"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -263,7 +264,7 @@ func TestTLS(t *testing.T) {
 	if _, err := Dial(t.Context(), s.addr, ClientConfig{TLS: &tls.Config{}}); err == nil { //nolint:gosec // versions do not matter here
 		t.Error("the client trusts anybody")
 	}
-	eventually(t, "refusals are logged", func() bool {
+	testbed.Until(t, "refusals are logged", func() bool {
 		return s.logs.FilterMessage("TLS handshake refused").Len() >= 3 && hasty.logs.Len() == 0
 	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/worker/executor"
 	"github.com/gust-stream/gust/worker/local"
@@ -180,17 +181,9 @@ func (b *bed) stop() {
 // eventually waits for something.
 func (b *bed) eventually(what string, is func() bool) {
 	b.t.Helper()
-	limit := time.NewTimer(b.limit)
-	defer limit.Stop()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for !is() {
-		select {
-		case <-tick.C:
-		case <-limit.C:
-			b.t.Fatalf("it never came that %s; errors: %.2000q, counts: %+v", what, b.errors.all(), b.Counts())
-		}
-	}
+	testbed.Poll{Limit: b.limit, Every: time.Millisecond, Explain: func() string {
+		return fmt.Sprintf("errors: %.2000q, counts: %+v", b.errors.all(), b.Counts())
+	}}.Until(b.t, what, is)
 }
 
 // number is an int of a test's own tuples.

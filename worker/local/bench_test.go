@@ -217,10 +217,7 @@ func BenchmarkUnacked(b *testing.B) { throughput(b, false) }
 // BenchmarkPython gives sentences a second through a splitter in Python that asks for task ids, between a linked spout and a linked bolt. What
 // the same child does in a bare pipe is measured beside package multilang's drivers.
 func BenchmarkPython(b *testing.B) {
-	children, err := testbed.Find("GUST_MULTILANG_CHILDREN", filepath.Join("build", "multilang"), "storm.py", "make multilang-children")
-	if err != nil {
-		b.Fatal(err)
-	}
+	children := testbed.NeedMultilang(b)
 	b.Setenv("PYTHONPATH", children)
 	resources, err := filepath.Abs(filepath.Join("..", "..", "multilang", "testdata"))
 	if err != nil {

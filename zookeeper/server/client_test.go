@@ -233,7 +233,7 @@ func TestContainersGo(t *testing.T) {
 	if err := c.Delete("/old/x", -1); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the container that was emptied is deleted", func() bool {
+	often.Until(t, "the container that was emptied is deleted", func() bool {
 		ok, _, err := c.Exists("/old")
 		return err == nil && !ok
 	})

@@ -77,21 +77,6 @@ func (f *faultyFile) Sync() error {
 
 func faulty(d *faultyDisk) func(*Server) { return func(s *Server) { s.opener = d.open } }
 
-// eventually waits for f to hold.
-func eventually(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	deadline := time.After(wait)
-	ticker := time.NewTicker(5 * time.Millisecond)
-	defer ticker.Stop()
-	for !f() {
-		select {
-		case <-ticker.C:
-		case <-deadline:
-			t.Fatalf("never: %s", what)
-		}
-	}
-}
-
 // fill creates znodes until one is refused, and returns those acknowledged.
 func fill(t *testing.T, c *zk.Conn, prefix string) []string {
 	t.Helper()
@@ -168,7 +153,7 @@ func TestFullDiskWithoutPreallocation(t *testing.T) {
 	if _, err := c.Create("/lost", nil, 0, open); err == nil {
 		t.Error("acknowledged")
 	}
-	eventually(t, "reads are answered though the disk is full", func() bool {
+	often.Until(t, "reads are answered though the disk is full", func() bool {
 		ok, _, err := c.Exists("/before")
 		return ok && err == nil
 	})
@@ -176,7 +161,7 @@ func TestFullDiskWithoutPreallocation(t *testing.T) {
 		t.Error("a write that was not acknowledged is visible though it is not durable")
 	}
 	d.full.Store(false)
-	eventually(t, "writes work again", func() bool {
+	often.Until(t, "writes work again", func() bool {
 		_, err := c.Create("/after", nil, 0, open)
 		return err == nil || errors.Is(err, zk.ErrNodeExists)
 	})
@@ -204,7 +189,7 @@ func TestFailedSync(t *testing.T) {
 	if _, err := c.Create("/b", nil, 0, open); err == nil {
 		t.Error("acknowledged without a sync")
 	}
-	eventually(t, "the server is back", func() bool {
+	often.Until(t, "the server is back", func() bool {
 		_, err := c.Set("/a", nil, -1)
 		return err == nil
 	})
@@ -255,7 +240,7 @@ func TestSnapshotsUnderLoad(t *testing.T) {
 			acked = acked[1:]
 		}
 	}
-	eventually(t, "old logs are deleted", func() bool {
+	often.Until(t, "old logs are deleted", func() bool {
 		logs, _ := filepath.Glob(filepath.Join(dir, "log.*"))
 		snaps, _ := filepath.Glob(filepath.Join(dir, "snap.*"))
 		return len(logs) <= 2 && len(snaps) == 1
@@ -289,7 +274,7 @@ func TestClockSetBack(t *testing.T) {
 	if ok, _, err := watcher.Exists("/e"); err != nil || !ok {
 		t.Fatalf("a step of the clock expired a session: %v %v", ok, err)
 	}
-	eventually(t, "time passes and the session expires", func() bool {
+	often.Until(t, "time passes and the session expires", func() bool {
 		passed.Add(int64(20 * time.Millisecond))
 		ok, _, err := watcher.Exists("/e")
 		return err == nil && !ok

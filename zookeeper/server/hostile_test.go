@@ -175,7 +175,7 @@ func tooManyConnections(t *testing.T, bound func(*Config)) {
 	good := dialRaw(t, s.addr)
 	good.hello(20000)
 	first := dialRaw(t, s.addr)
-	eventually(t, "two connections", func() bool { return s.connCount() == 2 })
+	often.Until(t, "two connections", func() bool { return s.connCount() == 2 })
 	for range 4 {
 		dialRaw(t, s.addr)
 	}
@@ -279,7 +279,7 @@ func TestManyConnectionsComeAndGo(t *testing.T) {
 		}
 		_ = r.nc.Close()
 	}
-	eventually(t, "all are forgotten", func() bool { return s.connCount() == 0 })
+	often.Until(t, "all are forgotten", func() bool { return s.connCount() == 0 })
 	stillServes(t, s)
 }
 

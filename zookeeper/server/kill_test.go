@@ -44,12 +44,12 @@ func TestKillNine(t *testing.T) {
 	}
 	for range kills {
 		before := total.Load()
-		eventually(t, "writes are acknowledged", func() bool { return total.Load() > before+50 })
+		often.Until(t, "writes are acknowledged", func() bool { return total.Load() > before+50 })
 		p.kill()
 		p = spawn(t, p.addr, p.dir)
 	}
 	before := total.Load()
-	eventually(t, "writes are acknowledged", func() bool { return total.Load() > before+50 })
+	often.Until(t, "writes are acknowledged", func() bool { return total.Load() > before+50 })
 	stop.Store(true)
 	wg.Wait()
 	p.kill()

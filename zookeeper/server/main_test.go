@@ -22,6 +22,9 @@ import (
 	"github.com/gust-stream/gust/internal/testbed"
 )
 
+// often does not slow down, because some conditions drive the test or hold only for a moment.
+var often = testbed.Poll{Every: 5 * time.Millisecond}
+
 // wait is far beyond what anything here takes.
 const wait = 60 * time.Second
 
@@ -64,7 +67,7 @@ func spawn(t *testing.T, addr, dir string) *process {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.kill)
-	eventually(t, "the server listens", func() bool {
+	often.Until(t, "the server listens", func() bool {
 		nc, err := net.Dial("tcp", addr)
 		if err == nil {
 			_ = nc.Close()

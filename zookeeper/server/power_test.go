@@ -23,7 +23,7 @@ func TestPowerLoss(t *testing.T) {
 			s := start(t, dir, func(c *Config) { c.SnapshotBytes = snapshotBytes })
 			c, _ := connect(t, s.addr, wait)
 			acknowledged := 0
-			eventually(t, "enough is written, and with snapshots the first log is deleted", func() bool {
+			often.Until(t, "enough is written, and with snapshots the first log is deleted", func() bool {
 				if _, err := c.Create(fmt.Sprint("/n", acknowledged), []byte(data), 0, zk.WorldACL(zk.PermAll)); err != nil {
 					t.Fatal(err)
 				}

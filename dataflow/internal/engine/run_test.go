@@ -18,6 +18,7 @@ import (
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/graph"
 	"github.com/gust-stream/gust/dataflow/internal/progress"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -216,6 +217,7 @@ func (l late) Prepare(txid int64, batch []byte) error {
 
 func TestABurstIntoASlowSinkIsNoTimeout(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		j := newJob(1, 1, time.Microsecond)
 		j.graph.Stages[stageClicks].New = func(c graph.Context) graph.Operator { return &burst{source: source{base: j.base(c)}} }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/dataflow/internal/engine"
 	"github.com/gust-stream/gust/dataflow/internal/sim"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 const (
@@ -87,6 +88,7 @@ func withoutReplay(t *testing.T, from, to uint64) {
 
 func TestExactlyOnce(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	exactlyOnce(t, 0, 216)
 }
 

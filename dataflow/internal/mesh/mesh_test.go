@@ -92,15 +92,11 @@ func (n *node) Receive(from engine.Worker, frame []byte) error {
 
 func (n *node) await(what string, holds func() bool) {
 	n.t.Helper()
-	ctx, cancel := context.WithTimeout(n.t.Context(), time.Minute)
-	defer cancel()
-	if err := testbed.Await(ctx, what, time.Millisecond, func() (bool, error) {
+	testbed.Until(n.t, what, func() bool {
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		return holds(), nil
-	}); err != nil {
-		n.t.Fatal(err)
-	}
+		return holds()
+	})
 }
 
 func (n *node) awaitPeer(peer engine.Worker, up bool) {

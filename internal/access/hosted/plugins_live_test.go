@@ -19,6 +19,8 @@ import (
 	"github.com/gust-stream/gust/internal/testbed/plugintest"
 )
 
+var patient = testbed.Poll{Limit: 3 * time.Minute}
+
 func newPlugins(t *testing.T, home *plugintest.Home) *Plugins {
 	t.Helper()
 	conf, _, err := config.Load(config.Options{Overrides: config.Conf{
@@ -28,15 +30,6 @@ func newPlugins(t *testing.T, home *plugintest.Home) *Plugins {
 		t.Fatal(err)
 	}
 	return New(conf).Locate(config.Sources{StormHome: home.Dir, StormVersion: config.TableVersion})
-}
-
-func await(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
-	defer cancel()
-	if err := testbed.Await(ctx, what, 50*time.Millisecond, func() (bool, error) { return holds(), nil }); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func around(t *testing.T, p *Plugins, test func(ctx context.Context)) {
@@ -70,7 +63,7 @@ func TestAuthorizers(t *testing.T) {
 			if ok, err := own.Permit(ctx, access.Caller{Principal: user}, "getLeader", nil); ok || err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("an authorizer that %s yields %v, %v", user, ok, err)
 			}
-			await(t, "the authorizer to answer again", func() bool { return permits(own, alice) })
+			patient.Until(t, "the authorizer to answer again", func() bool { return permits(own, alice) })
 		}
 	})
 	if ok, err := own.Permit(t.Context(), access.Caller{Principal: "alice"}, "getLeader", nil); ok || err == nil {
@@ -99,7 +92,7 @@ func TestMappings(t *testing.T) {
 		recovers := func() {
 			now = now.Add(2 * time.Minute)
 			before := home.Calls("toLocal ALICE")
-			if await(t, "the mappings to answer again", works); home.Calls("toLocal ALICE") == before {
+			if patient.Until(t, "the mappings to answer again", works); home.Calls("toLocal ALICE") == before {
 				t.Error("an answer does not expire")
 			}
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/doctor"
 	"github.com/gust-stream/gust/internal/keystore"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func check(t *testing.T, errs ...error) {
@@ -143,6 +144,7 @@ func TestAConflictChangesNothing(t *testing.T) {
 
 func TestInstallGivesTheFilesToTheDaemonsAccount(t *testing.T) {
 	t.Parallel()
+	testbed.NeedRoot(t, "to give files to another user")
 	dir := t.TempDir()
 	check(t, os.WriteFile(filepath.Join(dir, stormYAML), []byte("supervisor.run.worker.as.user: true"), 0o644))
 	_, err := Install(create(t).hostDir(), dir, &user.User{Uid: "61000", Gid: "61000"})

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -20,6 +21,7 @@ var (
 )
 
 func TestSchedules(t *testing.T) {
+	testbed.Long(t)
 	seen := map[string]int{}
 	for i := range uint64(*schedules) {
 		w := run(*first+i, false)

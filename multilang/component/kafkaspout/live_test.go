@@ -27,18 +27,13 @@ import (
 	"github.com/gust-stream/gust/worker/local"
 )
 
+var patient = testbed.Poll{Limit: 2 * time.Minute}
+
 func must(t *testing.T, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}
-}
-
-func await(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	must(t, testbed.Await(ctx, what, 5*time.Millisecond, func() (bool, error) { return holds(), nil }))
 }
 
 // task is a spout with what it has done.
@@ -69,7 +64,7 @@ func (k *task) poll() {
 // expect requires the next tuples to have the given values, and returns their IDs.
 func (k *task) expect(want ...string) (ids []any) {
 	k.t.Helper()
-	await(k.t, fmt.Sprint(want), func() bool { k.poll(); return len(k.emitted) >= len(want) })
+	patient.Until(k.t, fmt.Sprint(want), func() bool { k.poll(); return len(k.emitted) >= len(want) })
 	var got []string
 	for _, e := range k.emitted {
 		got, ids = append(got, fmt.Sprint(e.Values[len(e.Values)-1])), append(ids, e.ID)
@@ -82,7 +77,7 @@ func (k *task) expect(want ...string) (ids []any) {
 
 func (k *task) expectError(want string) {
 	k.t.Helper()
-	await(k.t, want, func() bool { k.poll(); return strings.Contains(fmt.Sprint(k.errors), want) })
+	patient.Until(k.t, want, func() bool { k.poll(); return strings.Contains(fmt.Sprint(k.errors), want) })
 }
 
 // fixture is a topic with one partition, and a group of the same name.
@@ -101,7 +96,7 @@ func (f *fixture) produce(partition int32, values ...string) {
 func (f *fixture) awaitOffset(want int64) {
 	f.t.Helper()
 	p := kafkaclient.Partition{Topic: f.Topics}
-	await(f.t, fmt.Sprint("the offset ", want), func() bool {
+	patient.Until(f.t, fmt.Sprint("the offset ", want), func() bool {
 		offsets, err := kafkaclient.Committed(f.t.Context(), f.Client, f.Group, []kafkaclient.Partition{p})
 		must(f.t, err)
 		return offsets[p] == want
@@ -109,6 +104,8 @@ func (f *fixture) awaitOffset(want int64) {
 }
 
 func TestSpout(t *testing.T) {
+	kafkatest.Need(t)
+	testbed.JVMs(t, 1)
 	broker, err := kafkatest.Start(t.Context(), kafkatest.Options{Dir: t.TempDir()})
 	must(t, err)
 	t.Cleanup(broker.Close)
@@ -237,7 +234,7 @@ func inAWorker(f *fixture) {
 		done <- err
 	}()
 	monitor := kafka.New(config.Conf{config.GustUiLagStores: []any{f.Cluster.CAFile, f.Cluster.KeyFile}})
-	await(t, "a lag of 0", func() bool {
+	patient.Until(t, "a lag of 0", func() bool {
 		lag, want := monitor.Lags(ctx, described)["in"], kafka.Offsets{Committed: 2, Head: 2}
 		return lag.Result[f.Topics][0] == want && lag.Result[f.Topics][1] == want && lag.Result[f.Topics][2] == want
 	})

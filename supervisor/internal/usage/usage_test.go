@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/monitor"
 )
 
@@ -60,6 +61,7 @@ func TestAWorkerCountsWithItsChildren(t *testing.T) {
 	}
 	life, end, err := os.Pipe() // the children exit when it is closed
 	must(err)
+	testbed.NeedPython(t)
 	cmd := exec.CommandContext(t.Context(), "python3", "-c", family, "3")
 	cmd.SysProcAttr, cmd.ExtraFiles = &syscall.SysProcAttr{Setsid: true}, []*os.File{life}
 	in, err := cmd.StdinPipe()
