@@ -6,6 +6,7 @@ require (
 	github.com/apache/thrift v0.25.0
 	github.com/google/go-cmp v0.7.0
 	github.com/gust-stream/gust v0.0.0
+	github.com/gust-stream/gust/compat-tests v0.0.0
 	github.com/twmb/franz-go v1.22.3
 	go.uber.org/zap v1.28.0
 	golang.org/x/sync v0.25.0
@@ -35,3 +36,5 @@ require (
 )
 
 replace github.com/gust-stream/gust => ../
+
+replace github.com/gust-stream/gust/compat-tests => ../compat-tests

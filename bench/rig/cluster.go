@@ -6,21 +6,18 @@ package rig
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/auth"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/server"
@@ -70,13 +67,9 @@ type Cluster struct {
 	dir   string
 	shape Shape
 
-	nimbus, zookeeper int   // ports
-	standby           int   // the port of the second Nimbus, or 0
-	supervisors       []int // ports
-	slots             [][]int
-
-	running []*testbed.Process
-	began   time.Time
+	launcher *site.Site
+	standby  int // the port of the second Nimbus, or 0
+	began    time.Time
 }
 
 // NewCluster prepares a cluster that keeps all it writes in a directory of its
@@ -86,26 +79,25 @@ func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error)
 		shape.Hosts = []string{"localhost"}
 	}
 	c := &Cluster{Kind: kind, site: s, dir: filepath.Join(s.Dir, name), shape: shape}
-	ports, err := testbed.Ports(3 + len(shape.Hosts)*(1+shape.Slots))
-	if err != nil {
+	if err := errors.Join(os.RemoveAll(c.dir), os.MkdirAll(c.Out(), 0o755)); err != nil {
+		return nil, fmt.Errorf("prepare cluster: %w", err)
+	}
+	nodes := map[string]int{standbyName: len(shape.Hosts) + 1}
+	o := site.Options{
+		Dir: c.dir, Binary: s.Gust, Home: s.Home, Plain: true, Dev: kind == Gust, DevDir: c.folder(0),
+		HostDir:     func(daemon string) string { return c.folder(nodes[daemon]) },
+		Supervisors: map[string]string{}, Slots: shape.Slots, Center: shape.Center, More: shape.Conf,
+		Env: append([]string{"XDG_CACHE_HOME=" + filepath.Join(c.dir, "cache")}, shape.Env...), // where AwaitArchive finds what this cluster has made
+	}
+	for i, host := range shape.Hosts {
+		o.Supervisors[supervisorName(i)], nodes[supervisorName(i)] = host, i
+	}
+	var err error
+	if c.launcher, err = site.New(o); err != nil {
 		return nil, err
 	}
 	if shape.Standby {
-		c.standby = ports[2]
-	}
-	c.nimbus, c.zookeeper, ports = ports[0], ports[1], ports[3:]
-	for range shape.Hosts {
-		c.supervisors = append(c.supervisors, ports[0])
-		c.slots = append(c.slots, ports[1:1+shape.Slots])
-		ports = ports[1+shape.Slots:]
-	}
-	if err := os.RemoveAll(c.dir); err != nil {
-		return nil, fmt.Errorf("prepare cluster: %w", err)
-	}
-	for i := range max(1, len(shape.Hosts)) {
-		if err := c.writeConf(i); err != nil {
-			return nil, err
-		}
+		return c, c.prepareStandby()
 	}
 	return c, nil
 }
@@ -113,51 +105,11 @@ func (s *Site) NewCluster(kind Kind, name string, shape Shape) (*Cluster, error)
 // folder is what supervisor i, and with i = 0 also all other parts, writes to.
 func (c *Cluster) folder(i int) string { return filepath.Join(c.dir, fmt.Sprintf("node%d", i)) }
 
-func (c *Cluster) conf(i int) string { return filepath.Join(c.folder(i), "conf") }
-
-func (c *Cluster) logs(i int) string { return filepath.Join(c.folder(i), "logs") }
-
 // Supervisors is how many the cluster has.
 func (c *Cluster) Supervisors() int { return len(c.shape.Hosts) }
 
 // Out is where the spouts of the bench topology write.
 func (c *Cluster) Out() string { return filepath.Join(c.dir, "out") }
-
-func (c *Cluster) writeConf(i int) error {
-	for _, dir := range []string{c.conf(i), c.logs(i), filepath.Join(c.folder(i), "local"), c.Out()} {
-		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return fmt.Errorf("prepare cluster: %w", err)
-		}
-	}
-	center := cmp.Or(c.shape.Center, "localhost")
-	host, nimbus := center, c.nimbus
-	if c.standby != 0 && i == c.standbyNode() {
-		host, nimbus = standbyHost, c.standby
-	}
-	var supervisor []string
-	if i < len(c.shape.Hosts) {
-		host = c.shape.Hosts[i]
-		slots := strings.Trim(strings.ReplaceAll(fmt.Sprint(c.slots[i]), " ", ", "), "[]")
-		supervisor = []string{
-			fmt.Sprintf("supervisor.thrift.port: %d", c.supervisors[i]),
-			"supervisor.slots.ports: [" + slots + "]",
-		}
-	}
-	lines := append([]string{
-		fmt.Sprintf("storm.local.hostname: %q", host),
-		fmt.Sprintf("storm.local.dir: %q", filepath.Join(c.folder(i), "local")),
-		fmt.Sprintf("storm.log.dir: %q", c.logs(i)),
-		"nimbus.seeds: [" + c.seeds(center) + "]",
-		fmt.Sprintf("nimbus.thrift.port: %d", nimbus),
-		fmt.Sprintf("storm.zookeeper.servers: [%q]", center),
-		fmt.Sprintf("storm.zookeeper.port: %d", c.zookeeper),
-		fmt.Sprintf("dev.zookeeper.path: %q", filepath.Join(c.dir, "zookeeper")),
-	}, append(supervisor, c.shape.Conf...)...)
-	if err := os.WriteFile(filepath.Join(c.conf(i), "storm.yaml"), []byte(strings.Join(lines, "\n")+"\n"), 0o644); err != nil {
-		return fmt.Errorf("prepare cluster: %w", err)
-	}
-	return nil
-}
 
 // Start brings the cluster up, each part when the one before it listens, and
 // gives the time from the first exec until getClusterInfo names every supervisor.
@@ -166,8 +118,8 @@ func (c *Cluster) Start(ctx context.Context) (time.Duration, error) {
 	defer cancel()
 	began := time.Now()
 	c.began = began
-	for _, p := range c.parts() {
-		if err := c.startPart(ctx, p); err != nil {
+	for _, name := range c.parts() {
+		if err := c.startPart(ctx, name, c.launcher.Port(name)); err != nil {
 			return 0, fmt.Errorf("start %s: %w", c.Kind, err)
 		}
 	}
@@ -175,35 +127,6 @@ func (c *Cluster) Start(ctx context.Context) (time.Duration, error) {
 		return 0, fmt.Errorf("start %s: %w", c.Kind, err)
 	}
 	return time.Since(began), nil
-}
-
-func (c *Cluster) startPart(ctx context.Context, p part) error {
-	argv, err := p.argv(ctx)
-	if err != nil {
-		return err
-	}
-	env := []string{
-		"STORM_CONF_DIR=" + c.conf(p.node), "STORM_HOME=" + c.site.Home,
-		"XDG_CACHE_HOME=" + filepath.Join(c.dir, "cache"), // where AwaitArchive finds what this cluster has made
-	}
-	proc, err := testbed.Start(testbed.Command{
-		Name: p.name, Log: filepath.Join(c.folder(p.node), p.name+".out"), Dir: c.folder(p.node), Env: append(env, c.shape.Env...), Argv: argv,
-	})
-	if err != nil {
-		return err
-	}
-	c.running = append(c.running, proc)
-	dialer := net.Dialer{Timeout: time.Second}
-	return testbed.Await(ctx, p.name+" to listen", poll, func() (bool, error) {
-		if err := proc.Ended(); err != nil {
-			return false, err
-		}
-		conn, err := dialer.DialContext(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", p.port))
-		if err != nil {
-			return false, nil //nolint:nilerr // refused is what is waited out
-		}
-		return true, conn.Close()
-	})
 }
 
 func (c *Cluster) awaitSupervisors(ctx context.Context) error {
@@ -214,7 +137,7 @@ func (c *Cluster) awaitSupervisors(ctx context.Context) error {
 		}
 	}()
 	return testbed.Await(ctx, "getClusterInfo with its supervisors", poll, func() (bool, error) {
-		for _, p := range c.running {
+		for _, p := range c.launcher.Daemons() {
 			if err := p.Ended(); err != nil {
 				return false, err
 			}
@@ -238,12 +161,12 @@ func (c *Cluster) awaitSupervisors(ctx context.Context) error {
 
 // Client connects to Nimbus.
 func (c *Cluster) Client(ctx context.Context) (*leader.Nimbus, error) {
-	return leader.Dial(ctx, leader.Config{Seeds: []string{"localhost"}, Port: c.nimbus, RPC: c.clientConfig()})
+	return leader.Dial(ctx, leader.Config{Seeds: []string{"localhost"}, Port: c.launcher.NimbusPort, RPC: c.clientConfig()})
 }
 
 // Dial connects to Nimbus without asking for the leader.
 func (c *Cluster) Dial(ctx context.Context) (*rpc.Client, error) {
-	return rpc.Dial(ctx, fmt.Sprint("localhost:", c.nimbus), c.clientConfig())
+	return rpc.Dial(ctx, fmt.Sprint("localhost:", c.launcher.NimbusPort), c.clientConfig())
 }
 
 func (c *Cluster) clientConfig() rpc.ClientConfig {
@@ -253,7 +176,7 @@ func (c *Cluster) clientConfig() rpc.ClientConfig {
 // State connects to the cluster state.
 func (c *Cluster) State(ctx context.Context) (*cluster.State, error) {
 	return cluster.Connect(ctx, cluster.Config{
-		Servers: []string{fmt.Sprint("localhost:", c.zookeeper)}, Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit,
+		Servers: []string{fmt.Sprint("localhost:", c.launcher.ZooKeeperPort)}, Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit,
 	}, zap.NewNop())
 }
 
@@ -287,7 +210,7 @@ func (c *Cluster) DropStateMemory() (err error) {
 // Daemons are the pids of the control plane.
 func (c *Cluster) Daemons() []int {
 	var pids []int
-	for _, p := range c.running {
+	for _, p := range c.launcher.Daemons() {
 		pids = append(pids, p.PID())
 	}
 	return pids
@@ -295,9 +218,10 @@ func (c *Cluster) Daemons() []int {
 
 // Logged counts how often the cluster's first daemon has said something.
 func (c *Cluster) Logged(what string) (int, error) {
-	text, err := os.ReadFile(c.running[0].Log)
+	first := c.launcher.Daemons()[0]
+	text, err := os.ReadFile(first.Log)
 	if err != nil {
-		return 0, fmt.Errorf("read what %s said: %w", c.running[0].Name, err)
+		return 0, fmt.Errorf("read what %s said: %w", first.Name, err)
 	}
 	return bytes.Count(text, []byte(what)), nil
 }
@@ -317,27 +241,10 @@ func (c *Cluster) WorkersOf(i int) ([]int, error) { return testbed.Workers(c.fol
 
 // KillSupervisor is kill -9 of supervisor i, which runs as a process of its own.
 func (c *Cluster) KillSupervisor(i int) error {
-	name := supervisorName(i)
-	at := slices.IndexFunc(c.running, func(p *testbed.Process) bool { return p.Name == name })
-	if at < 0 {
-		return fmt.Errorf("kill %s: it does not run", name)
-	}
-	c.running[at].Kill()
-	c.running = slices.Delete(c.running, at, at+1)
-	return nil
+	return c.launcher.Kill(supervisorName(i))
 }
 
 // Stop ends the daemons in the reverse order of their start, then the workers.
 func (c *Cluster) Stop() error {
-	for _, p := range slices.Backward(c.running) {
-		p.Stop()
-	}
-	c.running = nil
-	workers, err := goWorkers(c.dir) // their command lines do not name the directory
-	for _, pid := range workers {
-		if fault := testbed.Kill(pid); !errors.Is(fault, syscall.ESRCH) {
-			err = errors.Join(err, fault)
-		}
-	}
-	return errors.Join(err, testbed.Sweep(c.dir))
+	return c.launcher.Stop()
 }

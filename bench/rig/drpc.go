@@ -7,6 +7,8 @@ package rig
 import (
 	"context"
 	"path/filepath"
+
+	"github.com/gust-stream/gust/compat-tests/site"
 )
 
 // StartDRPC starts a DRPC server that ends with the cluster, and waits until it listens on port, the drpc.port of the cluster's conf.
@@ -14,7 +16,7 @@ func (c *Cluster) StartDRPC(ctx context.Context, stock bool, port int) error {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	if stock {
-		return c.startPart(ctx, c.stock("drpc", 0, port, "drpc.childopts", filepath.Join(c.site.Root, "compat-tests", "harness", "StockDrpc.java")))
+		return c.startStock(ctx, site.DRPC, port, "drpc.childopts", filepath.Join(c.site.Root, "compat-tests", "harness", "StockDrpc.java"))
 	}
-	return c.startPart(ctx, c.gust("drpc", 0, port, "drpc"))
+	return c.launcher.StartDaemon(ctx, site.DRPC)
 }

@@ -23,8 +23,8 @@ func (c *Cluster) GoWorkersOf(i int) ([]int, error) { return goWorkers(c.folder(
 // WorkerTraffic returns the bytes that the open TCP connections between the workers have carried in both directions, without headers.
 func (c *Cluster) WorkerTraffic(ctx context.Context) (sum int64, err error) {
 	var ports []string
-	for _, slots := range c.slots {
-		for _, port := range slots {
+	for name := range c.launcher.Supervisors {
+		for _, port := range c.launcher.SlotPorts(name) {
 			ports = append(ports, fmt.Sprint("sport = :", port))
 		}
 	}

@@ -24,16 +24,16 @@ func (c *Cluster) SubmitByJar(ctx context.Context, main, name string, more ...st
 		argv := append([]string{c.site.Storm, "jar", c.site.Jar}, args...)
 		return c.client(ctx, c.site.Home, argv)
 	}
-	extra := []string{c.site.Jar, c.conf(0)}
+	extra := []string{c.site.Jar, c.launcher.ClientConf()}
 	for _, key := range []string{"storm.log.dir", "java.library.path"} {
-		if _, err := c.site.confValue(ctx, c.conf(0), key); err != nil {
+		if _, err := c.site.confValue(ctx, c.launcher.ClientConf(), key); err != nil {
 			return err
 		}
 	}
 	home := c.site.Stock
 	path := append([]string{filepath.Join(home, "lib-worker", "*"), filepath.Join(home, "extlib", "*")}, extra...)
 	argv := []string{
-		c.site.Java, "-client", "-Ddaemon.name=", "-Dstorm.options=", "-Dstorm.home=" + home, "-Dstorm.log.dir=" + c.logs(0),
+		c.site.Java, "-client", "-Ddaemon.name=", "-Dstorm.options=", "-Dstorm.home=" + home, "-Dstorm.log.dir=" + c.launcher.LogDir(""),
 		"-Dstorm.conf.file=", "-cp", strings.Join(path, ":"), "-Dstorm.jar=" + c.site.Jar, "-Dstorm.dependency.jars=",
 		"-Dstorm.dependency.artifacts={}",
 	}
@@ -47,7 +47,7 @@ func (c *Cluster) RemoveState(ctx context.Context, topology string) error {
 
 func (c *Cluster) client(ctx context.Context, home string, argv []string) error {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+c.conf(0), "STORM_HOME="+home)
+	cmd.Env = append(os.Environ(), "STORM_CONF_DIR="+c.launcher.ClientConf(), "STORM_HOME="+home)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("run %s: %w\n%s", filepath.Base(argv[0]), err, out)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/cluster/statestore"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/client"
 )
@@ -39,10 +40,7 @@ type Machines struct {
 
 	site      *Site
 	dir       string
-	nimbus    int // ports
-	zookeeper int
-	running   map[string]*testbed.Process
-	order     []string
+	launcher  *site.Site
 	addresses int
 }
 
@@ -51,22 +49,23 @@ func (s *Site) NewMachines(ctx context.Context, dir string) (*Machines, error) {
 	if err := removeSpaces(); err != nil {
 		return nil, err
 	}
-	m := &Machines{site: s, dir: dir, running: map[string]*testbed.Process{}, addresses: 1}
-	ports, err := testbed.Ports(2)
+	launcher, err := site.New(site.Options{
+		Dir: dir, Binary: s.Gust, Home: s.Home, Plain: true, Center: network + "1", Slots: 1,
+		HostDir:     func(daemon string) string { return filepath.Join(dir, daemon) },
+		More:        []string{"gust.worker.cds.enabled: false"}, // no worker starts
+		Supervisors: map[string]string{}, MoreOf: map[string][]string{}, Under: map[string][]string{},
+	})
 	if err != nil {
 		return nil, err
 	}
-	m.nimbus, m.zookeeper = ports[0], ports[1]
+	m := &Machines{site: s, dir: dir, launcher: launcher, addresses: 1}
 	err = commands(
 		"ip link add "+bridge+" type bridge",
 		"ip addr add "+network+"1/24 dev "+bridge,
 		"ip link set "+bridge+" up",
 	)
 	if err == nil {
-		err = m.start(ctx, "zookeeper", "", "zookeeper", "--dir", filepath.Join(dir, "zookeeper"))
-	}
-	if err == nil {
-		err = m.start(ctx, "nimbus", "", "nimbus")
+		err = launcher.Start(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(err, m.Stop())
@@ -97,7 +96,7 @@ func (m *Machines) Add(ctx context.Context, egress string, names ...string) erro
 		if err := commands(lines...); err != nil {
 			return err
 		}
-		if err := m.start(ctx, name, fmt.Sprint(network, m.addresses), "supervisor"); err != nil {
+		if err := m.launch(name, fmt.Sprint(network, m.addresses)); err != nil {
 			return err
 		}
 	}
@@ -120,43 +119,15 @@ func (m *Machines) Add(ctx context.Context, egress string, names ...string) erro
 	})
 }
 
-// start starts a part, one with an address in the namespace of its name.
-func (m *Machines) start(ctx context.Context, name, address, command string, args ...string) error {
-	folder := filepath.Join(m.dir, name)
-	host := network + "1"
-	lines := []string{
-		fmt.Sprintf("storm.local.dir: %q", filepath.Join(folder, "local")),
-		fmt.Sprintf("storm.log.dir: %q", filepath.Join(folder, "logs")),
-		fmt.Sprintf("nimbus.seeds: [%q]", host), fmt.Sprintf("nimbus.thrift.port: %d", m.nimbus),
-		fmt.Sprintf("storm.zookeeper.servers: [%q]", host), fmt.Sprintf("storm.zookeeper.port: %d", m.zookeeper),
-		fmt.Sprintf("gust.state.dir: %q", m.memory(name)),
-		"supervisor.slots.ports: [6700]", "gust.worker.cds.enabled: false", // no worker starts
-	}
-	lines = append(lines, m.Conf...)
-	argv := []string{m.site.Gust, command, "--config", filepath.Join(folder, "storm.yaml"), "--storm-home", m.site.Home}
-	if address != "" {
-		host = address
-		argv = append([]string{"ip", "netns", "exec", spacePrefix + name}, argv...)
-	}
-	lines = append(lines, fmt.Sprintf("storm.local.hostname: %q", host), "")
-	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return fmt.Errorf("prepare %s: %w", name, err)
-	}
-	if err := os.WriteFile(filepath.Join(folder, "storm.yaml"), []byte(strings.Join(lines, "\n")), 0o600); err != nil {
-		return fmt.Errorf("prepare %s: %w", name, err)
-	}
-	p, err := testbed.Start(testbed.Command{Name: name, Log: filepath.Join(folder, "out"), Dir: folder, Argv: append(argv, args...)})
-	if err != nil {
+// launch starts a supervisor in the namespace of its name.
+func (m *Machines) launch(name, address string) error {
+	m.launcher.MoreOf[name] = append([]string{fmt.Sprintf("gust.state.dir: %q", m.memory(name))}, m.Conf...)
+	m.launcher.Under[name] = []string{"ip", "netns", "exec", spacePrefix + name}
+	if err := m.launcher.AddSupervisor(name, address); err != nil {
 		return err
 	}
-	m.running[name] = p
-	m.order = append(m.order, name)
-	if command != "zookeeper" {
-		return nil
-	}
-	return testbed.Await(ctx, "the cluster state", poll, func() (bool, error) {
-		return strings.Contains(p.Output(), "\tserving\t"), p.Ended()
-	})
+	_, err := m.launcher.Launch(name)
+	return err
 }
 
 // memory is the directory of a machine's states in memory.
@@ -164,14 +135,14 @@ func (m *Machines) memory(name string) string { return filepath.Join(m.dir, name
 
 // Kill is kill -9 of a machine's supervisor; the machine is cut off and its memory is lost.
 func (m *Machines) Kill(name string) error {
-	m.running[name].Kill()
+	m.launcher.Daemon(name).Kill()
 	return errors.Join(commands("ip netns del "+spacePrefix+name), os.RemoveAll(m.memory(name)))
 }
 
 // CPU is the processor time that all machines have used that still run.
 func (m *Machines) CPU() (time.Duration, error) {
 	var pids []int
-	for _, p := range m.running {
+	for _, p := range m.launcher.Daemons() {
 		if p.Ended() == nil {
 			pids = append(pids, p.PID())
 		}
@@ -182,7 +153,7 @@ func (m *Machines) CPU() (time.Duration, error) {
 // State connects to the cluster state.
 func (m *Machines) State(ctx context.Context) (*cluster.State, error) {
 	return cluster.Connect(ctx, cluster.Config{
-		Servers: []string{fmt.Sprintf("%s1:%d", network, m.zookeeper)}, Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit,
+		Servers: m.launcher.ZooKeeperServers(), Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit,
 	}, zap.NewNop())
 }
 
@@ -193,10 +164,7 @@ func (m *Machines) Client(name string) client.Config {
 
 // Stop ends everything and removes the namespaces.
 func (m *Machines) Stop() error {
-	for _, name := range m.order {
-		m.running[name].Kill() // their disks go too
-	}
-	return removeSpaces()
+	return errors.Join(m.launcher.Crash(), removeSpaces()) // their disks go too
 }
 
 // removeSpaces removes the namespaces of this run or an earlier one, and their links.

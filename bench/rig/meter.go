@@ -30,9 +30,9 @@ func (c *Cluster) NewMeter(ctx context.Context) (*Meter, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := &Meter{port: ports[0], nimbus: c.nimbus}
-	c.nimbus = m.port
-	if err := c.writeConf(0); err != nil {
+	m := &Meter{port: ports[0], nimbus: c.launcher.NimbusPort}
+	c.launcher.NimbusPort = m.port
+	if err := c.launcher.WriteConf(); err != nil {
 		return nil, err
 	}
 	m.ln, err = new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprint("127.0.0.1:", m.port))

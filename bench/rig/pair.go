@@ -12,11 +12,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"go.uber.org/zap"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -46,15 +46,11 @@ func (s *Site) SiteConf(name string, port int, peer, address string) ([]string, 
 
 // StartGateway gives the pid of a gateway that ends with the cluster. under is the command that it is started under.
 func (c *Cluster) StartGateway(ctx context.Context, under ...string) (int, error) {
-	p, err := testbed.Start(testbed.Command{
-		Name: "gateway", Log: filepath.Join(c.folder(0), "gateway.out"), Dir: c.folder(0),
-		Argv: append(under, c.site.Gust, "gateway", "--config", filepath.Join(c.conf(0), "storm.yaml"), "--storm-home", c.site.Home),
-	})
-	if err != nil {
+	c.launcher.Under = map[string][]string{site.Gateway: under}
+	if err := c.launcher.StartDaemon(ctx, site.Gateway); err != nil {
 		return 0, err
 	}
-	c.running = append(c.running, p)
-	return p.PID(), testbed.Await(ctx, "the gateway", poll, func() (bool, error) { return strings.Contains(p.Output(), "gateway listens"), p.Ended() })
+	return c.launcher.Daemon(site.Gateway).PID(), nil
 }
 
 // Half is one site of a Pair.
@@ -68,11 +64,7 @@ type Half struct {
 
 // StopNimbus leaves the assignments to the caller.
 func (h *Half) StopNimbus() {
-	for _, p := range h.running {
-		if p.Name == "nimbus" {
-			p.Stop()
-		}
-	}
+	h.launcher.Daemon(site.Nimbus).Stop()
 }
 
 // Pair is the sites near and far.
@@ -124,7 +116,7 @@ func (h *Half) start(ctx context.Context, s *Site, name string, conf, under []st
 
 // Connect opens a session with the cluster state.
 func (c *Cluster) Connect(ctx context.Context) (*cluster.State, error) {
-	server := fmt.Sprint(cmp.Or(c.shape.Center, "127.0.0.1"), ":", c.zookeeper)
+	server := fmt.Sprint(cmp.Or(c.shape.Center, "127.0.0.1"), ":", c.launcher.ZooKeeperPort)
 	return cluster.Connect(ctx, cluster.Config{Servers: []string{server}, Root: "/storm", SessionTimeout: startLimit, ConnectTimeout: startLimit}, zap.NewNop())
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// This file holds the command lines of the parts of each kind of cluster.
+// This file starts the daemons of each kind of cluster. Storm's get the command lines of its own script.
 
 package rig
 
@@ -8,77 +8,76 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
-)
 
-// part is one daemon.
-type part struct {
-	name string
-	node int
-	port int // listens on it when it is up
-	// argv gives the command line; with Storm's script that takes JVMs of its own.
-	argv func(context.Context) ([]string, error)
-}
+	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/testbed"
+)
 
 func supervisorName(i int) string { return fmt.Sprintf("supervisor%d", i) }
 
-// parts are the cluster's daemons in the order of their start.
-func (c *Cluster) parts() []part {
+// parts returns the cluster's daemons in the order of their start.
+func (c *Cluster) parts() []string {
 	if c.Kind == Gust {
-		return []part{c.gust("gust", 0, c.nimbus, "dev", "--dir", c.folder(0))}
+		return []string{site.Dev}
 	}
-	var parts []part
-	if c.Kind == Three {
-		parts = append(parts, c.gust("zookeeper", 0, c.zookeeper, "zookeeper"), c.gust("nimbus", 0, c.nimbus, "nimbus"))
-		for i, port := range c.supervisors {
-			parts = append(parts, c.gust(supervisorName(i), i, port, "supervisor"))
-		}
-		return parts
+	names := []string{site.ZooKeeper, site.Nimbus}
+	for i := range c.shape.Hosts {
+		names = append(names, supervisorName(i))
 	}
-	parts = append(parts, c.stock("zookeeper", 0, c.zookeeper, "", "org.apache.storm.command.DevZookeeper"),
-		c.stock("nimbus", 0, c.nimbus, "nimbus.childopts", "org.apache.storm.daemon.nimbus.Nimbus"))
-	for i, port := range c.supervisors {
-		parts = append(parts, c.stock(supervisorName(i), i, port, "supervisor.childopts", "org.apache.storm.daemon.supervisor.Supervisor"))
-	}
-	return parts
+	return names
 }
 
-func (c *Cluster) gust(name string, node, port int, args ...string) part {
-	argv := append([]string{c.site.Gust}, args...)
-	argv = append(argv, "--config", filepath.Join(c.conf(node), "storm.yaml"), "--storm-home", c.site.Home)
-	return part{name: name, node: node, port: port, argv: func(context.Context) ([]string, error) { return argv, nil }}
+// startPart starts a daemon of the cluster's kind, and waits until it listens on a port.
+func (c *Cluster) startPart(ctx context.Context, name string, port int) error {
+	if c.Kind.IsGust() {
+		if _, err := c.launcher.Launch(name); err != nil {
+			return err
+		}
+		return c.listening(ctx, name, port)
+	}
+	childopts := strings.TrimRight(name, "0123456789") + ".childopts"
+	if name == site.ZooKeeper {
+		childopts = ""
+	}
+	return c.startStock(ctx, name, port, childopts, c.launcher.StockClass(name))
 }
 
-// stock is a daemon as Storm's script runs it. The script asks for each value
-// that it needs with a JVM: the log configuration, the daemon's own options
-// (but for ZooKeeper), the log directory and the library path.
-func (c *Cluster) stock(name string, node, port int, childopts, class string) part {
-	argv := func(ctx context.Context) ([]string, error) {
-		options := c.site.childopts[childopts]
-		if c.Kind == Script {
-			keys := []string{"storm.log4j2.conf.dir", "storm.log.dir", "java.library.path"}
-			if childopts != "" {
-				keys = append([]string{childopts}, keys...)
+// listening waits for a daemon's port. Starts are timed, so it checks often, and in the same way for gust and Storm.
+func (c *Cluster) listening(ctx context.Context, name string, port int) error {
+	return testbed.Await(ctx, name+" to listen", poll, func() (bool, error) { return site.Listens(ctx, port), c.launcher.Daemon(name).Ended() })
+}
+
+// startStock runs a daemon as Storm's script does. The script asks for each value that it needs with a JVM: the log configuration,
+// the daemon's own options (except for ZooKeeper), the log directory and the library path.
+func (c *Cluster) startStock(ctx context.Context, name string, port int, childopts, class string) error {
+	options, conf, home := c.site.childopts[childopts], c.launcher.ConfDir(name), c.site.Stock
+	if c.Kind == Script {
+		keys := []string{"storm.log4j2.conf.dir", "storm.log.dir", "java.library.path"}
+		if childopts != "" {
+			keys = append([]string{childopts}, keys...)
+		}
+		for _, key := range keys {
+			value, err := c.site.confValue(ctx, conf, key)
+			if err != nil {
+				return err
 			}
-			for _, key := range keys {
-				value, err := c.site.confValue(ctx, c.conf(node), key)
-				if err != nil {
-					return nil, err
-				}
-				if key == childopts {
-					options = value
-				}
+			if key == childopts {
+				options = value
 			}
 		}
-		home := c.site.Stock
-		path := strings.Join([]string{filepath.Join(home, "lib", "*"), filepath.Join(home, "extlib", "*"), c.conf(node)}, ":")
-		line := []string{
-			c.site.Java, "-server", "-Ddaemon.name=" + name, "-Dstorm.options=", "-Dstorm.home=" + home,
-			"-Dstorm.log.dir=" + c.logs(node), "-Dstorm.conf.file=", "-cp", path,
-		}
-		line = append(line, strings.Fields(options)...)
-		return append(line, "-Djava.deserialization.disabled=true", "-Dlogfile.name="+name+".log",
-			"-Dlog4j.configurationFile="+filepath.Join(home, "log4j2", "cluster.xml"), class), nil
 	}
-	return part{name: name, node: node, port: port, argv: argv}
+	path := strings.Join([]string{filepath.Join(home, "lib", "*"), filepath.Join(home, "extlib", "*"), conf}, ":")
+	argv := slices.Concat([]string{
+		c.site.Java, "-server", "-Ddaemon.name=" + name, "-Dstorm.options=", "-Dstorm.home=" + home,
+		"-Dstorm.log.dir=" + c.launcher.LogDir(name), "-Dstorm.conf.file=", "-cp", path,
+	}, strings.Fields(options), []string{
+		"-Djava.deserialization.disabled=true", "-Dlogfile.name=" + name + ".log",
+		"-Dlog4j.configurationFile=" + filepath.Join(home, "log4j2", "cluster.xml"), class,
+	})
+	if _, err := c.launcher.LaunchCommand(name, argv); err != nil {
+		return err
+	}
+	return c.listening(ctx, name, port)
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/gust-stream/gust/federation/sites"
 	"github.com/gust-stream/gust/internal/testbed"
@@ -41,9 +42,8 @@ func (s *Site) PeerConfs(names ...string) (map[string][]string, error) {
 
 // Crash is kill -9 of all daemons, the last one first, and of the workers.
 func (c *Cluster) Crash() error {
-	for i := range c.running {
-		c.running[len(c.running)-1-i].Kill()
+	for _, d := range slices.Backward(c.launcher.Daemons()) {
+		d.Kill()
 	}
-	c.running = nil
 	return c.Stop()
 }

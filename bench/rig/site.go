@@ -5,7 +5,6 @@
 package rig
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,7 +68,13 @@ func NewSite(ctx context.Context, dir string) (*Site, error) {
 	if err := os.MkdirAll(s.conf, 0o755); err != nil {
 		return nil, fmt.Errorf("prepare %s: %w", dir, err)
 	}
-	if err := copyBinary(cmp.Or(os.Getenv("GUST_BIN"), filepath.Join(root, "bin", "gust")), s.Gust); err != nil {
+	binary := os.Getenv("GUST_BIN")
+	if binary == "" {
+		if binary, err = testbed.Binary(); err != nil {
+			return nil, err
+		}
+	}
+	if err := copyBinary(binary, s.Gust); err != nil {
 		return nil, err
 	}
 	if err := os.Symlink("gust", s.Storm); err != nil && !errors.Is(err, os.ErrExist) {
@@ -86,7 +91,7 @@ func NewSite(ctx context.Context, dir string) (*Site, error) {
 func copyBinary(from, to string) error {
 	in, err := os.Open(from)
 	if err != nil {
-		return fmt.Errorf("copy gust (make build makes it): %w", err)
+		return fmt.Errorf("copy gust: %w", err)
 	}
 	defer func() { _ = in.Close() }() // only read
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {

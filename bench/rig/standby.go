@@ -5,12 +5,14 @@
 package rig
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
-	"slices"
 	"syscall"
 	"time"
 
+	"github.com/gust-stream/gust/compat-tests/site"
 	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/thrift/leader"
 	"github.com/gust-stream/gust/thrift/rpc"
@@ -19,30 +21,35 @@ import (
 // standbyHost differs from the leader's host, by which Storm tells Nimbuses apart.
 const standbyHost = "127.0.0.2"
 
-// standbyNode is the number of the standby's directory.
-func (c *Cluster) standbyNode() int { return len(c.shape.Hosts) + 1 }
+const standbyName = "standby"
 
-// seeds returns the entries of nimbus.seeds. Storm's cannot have ports, so Storm's supervisors do not find the standby.
-func (c *Cluster) seeds(center string) string {
-	if c.standby == 0 || !c.Kind.IsGust() {
-		return fmt.Sprintf("%q", center)
+// prepareStandby gives the second Nimbus a port and a storm.yaml. Storm's seeds cannot have ports, so its supervisors do not find it.
+func (c *Cluster) prepareStandby() error {
+	ports, err := testbed.Ports(1)
+	if err != nil {
+		return err
 	}
-	return fmt.Sprintf(`"%s:%d", "%s:%d"`, center, c.nimbus, standbyHost, c.standby)
+	c.standby = ports[0]
+	l := c.launcher
+	if c.Kind.IsGust() {
+		seeds := fmt.Sprintf(`nimbus.seeds: ["%s:%d", "%s:%d"]`, cmp.Or(l.Center, "localhost"), l.NimbusPort, standbyHost, c.standby)
+		l.More = append([]string{seeds}, l.More...)
+	}
+	l.MoreOf = map[string][]string{standbyName: {"storm.local.hostname: " + standbyHost, fmt.Sprint("nimbus.thrift.port: ", c.standby)}}
+	return errors.Join(l.WriteConf(), l.WriteConfOf(standbyName))
 }
 
 // StartStandby starts the second Nimbus of a cluster whose shape has one.
 func (c *Cluster) StartStandby(ctx context.Context) error {
-	node := c.standbyNode()
-	if err := c.writeConf(node); err != nil {
-		return err
-	}
-	p := c.stock("standby", node, c.standby, "nimbus.childopts", "org.apache.storm.daemon.nimbus.Nimbus")
-	if c.Kind.IsGust() {
-		p = c.gust("standby", node, c.standby, "nimbus")
-	}
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
-	return c.startPart(ctx, p)
+	if !c.Kind.IsGust() {
+		return c.startStock(ctx, standbyName, c.standby, "nimbus.childopts", c.launcher.StockClass(site.Nimbus))
+	}
+	if _, err := c.launcher.LaunchCommand(standbyName, []string{c.site.Gust, site.Nimbus}); err != nil {
+		return err
+	}
+	return c.listening(ctx, standbyName, c.standby)
 }
 
 // DialStandby connects to the second Nimbus, whether it leads or not.
@@ -58,5 +65,5 @@ func (c *Cluster) StandbyLeader(ctx context.Context) (*leader.Nimbus, error) {
 
 // SignalNimbus sends a signal to the first Nimbus.
 func (c *Cluster) SignalNimbus(signal syscall.Signal) {
-	c.running[slices.IndexFunc(c.running, func(p *testbed.Process) bool { return p.Name == "nimbus" })].Signal(signal)
+	c.launcher.Daemon(site.Nimbus).Signal(signal)
 }
