@@ -6,4 +6,5 @@
 //
 // It holds tests only. GUST_COMPAT=record asks stock and writes testdata,
 // GUST_COMPAT=live asks both, else gust is compared with what was recorded.
+// That comparison needs the build tag live.
 package client

@@ -32,7 +32,7 @@ func newAiling(t *testing.T, conf ...string) *ailing {
 	testbed.NeedPython(t)
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	check(t, err)
-	s := site.Prepare(t, site.Options{Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 1, More: append(quick(), conf...)})
+	s := site.Prepare(t, site.Options{Dir: dir, Supervisors: map[string]string{"one": "localhost"}, Slots: 1, JVMs: 1, More: append(quick(), conf...)})
 	r := &rig{t: t, dir: dir, port: s.NimbusPort, out: t.TempDir()}
 	t.Cleanup(func() { r.end(s.Stop) })
 	check(t, s.Start(t.Context()))

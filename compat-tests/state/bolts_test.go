@@ -162,7 +162,6 @@ func (b *bolts) killGust() {
 	if err := b.cluster.Kill(site.Dev); err != nil {
 		b.t.Fatal(err)
 	}
-	//nolint:errcheck // a value of another type is a mistake in this test, and the panic fails it
 	if err := b.cluster.StartDaemon(b.ctx, site.Dev); err != nil {
 		b.t.Fatal(err)
 	}
