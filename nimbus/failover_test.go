@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/move"
@@ -267,6 +268,7 @@ func failAt(t *testing.T, p pair, op operation, f fault, step int) bool {
 
 func TestTheLeaderIsPausedAtEveryWrite(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	failAtEveryWrite(t, nil, pauseFault())
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/lifecycle"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -97,6 +98,7 @@ func TestARebalanceWithoutAWaitChangesOneWorkerAndStopsNoSpout(t *testing.T) {
 
 func TestSpoutsPauseUntilTheNewWorkerIsUp(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	s := startFourWorkers(t)
 	s.sup.Mute(true)
 	s.ok(s.Client(t).Rebalance(t.Context(), "wc", splitFirstCounter(1)))

@@ -20,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/multilang/component"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -100,6 +101,7 @@ func TestWorkerNeedsItsArguments(t *testing.T) {
 // the topology names.
 func TestComponentAsStormStartsIt(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	dir, pids := t.TempDir(), t.TempDir()
 	binary := filepath.Join(dir, component.Binary)
 	if text, err := exec.CommandContext(t.Context(), "go", "build", "-o", binary, "../examples/go-wordcount").CombinedOutput(); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/localstate"
 	"github.com/gust-stream/gust/supervisor/slot"
 )
@@ -90,6 +91,7 @@ func (s *site) approved() map[string]int32 {
 
 func TestTwinTakesTheWorkersPlace(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	site := newSite(t, 1, standbyConf)
 	sup, _ := site.start(standbyned)
 	site.Nimbus.submit(topology, nil)
@@ -177,6 +179,7 @@ func TestTwinGoesWithTheAssignment(t *testing.T) {
 
 func TestTwinEndsWithTheSupervisor(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	site := newSite(t, 1, standbyConf)
 	sup, stop := site.start(standbyned)
 	site.Nimbus.submit(topology, nil)

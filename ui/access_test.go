@@ -17,6 +17,7 @@ import (
 	"github.com/gust-stream/gust/federation/sitestore"
 	"github.com/gust-stream/gust/federation/span"
 	"github.com/gust-stream/gust/internal/httpd"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 )
 
@@ -58,6 +59,7 @@ const as = "X-Forwarded-User"
 
 func TestRights(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	site, id := withWords(t, config.Conf{config.TopologyGroups: []any{"team"}, config.TopologyReadonlyUsers: []any{"reader"}})
 	must(t, site.State.AddEvents(t.Context(), []cluster.Event{{Topology: id, Why: "of words"}, {Topology: "gone-1-1", Why: "of gone"}}))
 	b := serveSite(t, site, config.Conf{

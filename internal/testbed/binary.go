@@ -56,8 +56,11 @@ func buildBinary() (string, error) {
 	if _, err := runGo(root, "build", "-trimpath", "-buildvcs=false", "-o", binary, "./cmd/gust"); err != nil {
 		return "", err
 	}
-	if err := os.Symlink("gust", filepath.Join(dir, "storm")); err != nil && !errors.Is(err, fs.ErrExist) {
-		return "", err
+	// The second link lets the binary find the checkout's Storm home, as bin/gust does.
+	for link, target := range map[string]string{"storm": "gust", "../storm-home": "../storm-home/" + Version} {
+		if err := os.Symlink(target, filepath.Join(dir, link)); err != nil && !errors.Is(err, fs.ErrExist) {
+			return "", err
+		}
 	}
 	return binary, statSources(root)
 }

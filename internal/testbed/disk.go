@@ -15,6 +15,7 @@ import (
 // SmallDisk mounts a tmpfs of a size such as "8m" on a directory, which it makes, until the test ends. That takes root.
 func SmallDisk(tb testing.TB, dir, size string) {
 	tb.Helper()
+	Long(tb) // "make check" may cut a test off, which would leave the disk mounted
 	NeedRoot(tb, "to mount a disk")
 	err := errors.Join(os.MkdirAll(dir, 0o700), syscall.Mount("gust-test", dir, "tmpfs", 0, "size="+size))
 	if errors.Is(err, os.ErrPermission) {

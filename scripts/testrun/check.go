@@ -15,7 +15,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"time"
 )
 
 func runCheck(ctx context.Context, o options, logs string) error {
@@ -46,8 +45,8 @@ func runCheck(ctx context.Context, o options, logs string) error {
 		})
 	}
 	if len(further) > 0 {
-		fmt.Fprintf(os.Stdout, "== NOT tested in %s: %s and %d more packages; run make check again to go on, or make test\n",
-			time.Since(report.began).Round(time.Second), further[0].name, len(further)-1)
+		fmt.Fprintf(os.Stdout, "== packages NOT tested: %d, the next being %s; run make check again, with ARGS=-within=10m for all\n",
+			len(further), further[0].name)
 	}
 	return report.verdict(ctx.Err() != nil)
 }

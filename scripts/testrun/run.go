@@ -86,6 +86,9 @@ func command(ctx context.Context, dir string, argv ...string) *exec.Cmd {
 		if errors.Is(context.Cause(ctx), errHangs) && strings.HasSuffix(argv[0], ".test") && cmd.Process.Signal(syscall.SIGQUIT) == nil {
 			<-time.After(5 * time.Second)
 		}
+		if argv[0] == "go" && syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) == nil {
+			<-time.After(time.Second) // lets it remove its work directory
+		}
 		return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	}
 	return cmd

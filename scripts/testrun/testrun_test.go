@@ -163,6 +163,7 @@ func TestTheWorkflowRunsEveryArea(t *testing.T) {
 
 // The tiers must keep the tests that CONTRIBUTING.md promises, and the second must have all of the first.
 func TestTiers(t *testing.T) {
+	testbed.Long(t)
 	t.Chdir("../..")
 	names := func(all bool) (names []string) {
 		listed, err := listPackages(t.Context(), tierTags(all))

@@ -31,6 +31,7 @@ import (
 
 func TestContract(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	program := testbed.Gust(t)
 	t.Run("only written", func(t *testing.T) { onlyWritten(t, newBed(t, program)) }) // alone, for it looks at the heap
 	t.Run("expiring", func(t *testing.T) { expiring(t, newBed(t, program)) })

@@ -26,6 +26,7 @@ import (
 
 func TestARoundOfRequests(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	k := connect(t, start(t, newFake(), nil)).hello()
 	session := k.open(definition("ann", 1))
 	var batch stateapi.Batch

@@ -19,6 +19,7 @@ import (
 
 func TestFullMemory(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	testbed.NeedRoot(t, "to mount a disk")
 	dir := t.TempDir()
 	if err := syscall.Mount("none", dir, "tmpfs", 0, "size=8m"); err != nil {

@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 func withBlobs() config.Conf {
@@ -359,6 +360,7 @@ func TestLocalizeHostileRequest(t *testing.T) {
 
 func TestLocalizeGarbage(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	bomb := zipped(t, make([]byte, 64<<20+1)) // package cluster unpacks no more
 	for key, data := range map[string][]byte{
 		"-stormconf.ser": []byte("not gzip"), "-stormcode.ser": []byte("not gzip"), "-stormjar.jar": []byte("not a zip"),

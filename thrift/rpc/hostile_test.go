@@ -282,6 +282,7 @@ func TestSlowReaderLeavesItsPlace(t *testing.T) {
 }
 
 func TestManyShortConnections(t *testing.T) {
+	testbed.Long(t)
 	s := start(t, Config{}, echo())
 	msg := request(t, "getTopologyConf", thrift.CALL, 1, &storm.NimbusGetTopologyConfArgs{ID: "short"})
 	reply := make([]byte, len(msg)+1) // the answer has a stop more than the call

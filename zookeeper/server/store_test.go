@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/wal"
 	"github.com/gust-stream/gust/zookeeper/jute"
 	"github.com/gust-stream/gust/zookeeper/tree"
@@ -257,6 +258,7 @@ func TestMachineCrashWithOldMark(t *testing.T) {
 // wrong, and says where.
 func TestFlippedBits(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	h := record(t)
 	dir := t.TempDir()
 	newest := len(h.marks) - 1
@@ -330,6 +332,7 @@ func TestLogCutBelowAcknowledged(t *testing.T) {
 // TestSnapshotsReplaceLogs rotates, prunes, recovers, repairs, and refuses damage that the backup copy has too.
 func TestSnapshotsReplaceLogs(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	dir := t.TempDir()
 	s := open1(t, dir)
 	r, err := s.recover()

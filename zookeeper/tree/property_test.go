@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/zookeeper/jute"
 )
 
@@ -244,6 +245,7 @@ func TestWatchedBytesAreBounded(t *testing.T) {
 // TestEventsAreBounded changes one path often in one multi, with many clients watching all of it.
 func TestEventsAreBounded(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	tr := New()
 	c := &Client{ID: 1, Session: 1}
 	tr.OpenSession(1, 4000, 0, nil)
