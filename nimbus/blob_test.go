@@ -11,6 +11,7 @@ import (
 
 	"github.com/apache/thrift/lib/go/thrift"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
 	"github.com/gust-stream/gust/thrift/storm"
 )
@@ -167,6 +168,7 @@ func TestBlobFaults(t *testing.T) {
 
 func TestListBlobsInPages(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	site := nimbustest.Start(t, nimbustest.Options{})
 	c := site.Client(t)
 	const blobs = 130

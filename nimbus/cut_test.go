@@ -17,6 +17,7 @@ import (
 
 	"github.com/gust-stream/gust/cluster"
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/internal/testbed/zktest"
 	"github.com/gust-stream/gust/nimbus"
 	"github.com/gust-stream/gust/nimbus/nimbustest"
@@ -175,6 +176,7 @@ func cutEverywhere(t *testing.T, servers []string) {
 
 func TestConnectionCutAtEveryRequest(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	cutEverywhere(t, nil)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/zap"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -45,6 +46,7 @@ func written(t *testing.T, n, m int) (dir string, bodies []string, positions []u
 // TestTornTail cuts the tail at every byte, in three ways: the file ends, zeros follow, something else follows.
 func TestTornTail(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	const durable, loose = 4, 4
 	dir, bodies, positions := written(t, durable, loose)
 	content, err := os.ReadFile(last(t, dir))
@@ -93,6 +95,7 @@ func TestTornTail(t *testing.T) {
 // TestFlippedByte flips every byte of what was durable: all records but the one are there, and that one is there too or named.
 func TestFlippedByte(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	const durable = 6
 	dir, bodies, positions := written(t, durable, 0)
 	path := last(t, dir)

@@ -215,6 +215,7 @@ func TestFullDisk(t *testing.T) {
 // TestModel plays random steps against a list. A crash loses some of what was not synced, from a record on.
 func TestModel(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		dir := memory(t)
 		o := Options{FileSize: int64(rapid.IntRange(1, 3000).Draw(rt, "file"))}

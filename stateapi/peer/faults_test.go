@@ -205,6 +205,7 @@ func TestAnOldNotificationBringsNoOldState(t *testing.T) {
 // A replica host closes a connection that sends more than 64 shards at once.
 func TestManyShardsGoToOneHost(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	s := newSite(t, 1, 0)
 	s.pace = 20 << 20
 	s.start("m0")

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
@@ -116,6 +117,7 @@ func (b *bolt) writeUntilFenced() error {
 }
 
 func TestMoveWhileWriting(t *testing.T) {
+	testbed.Long(t)
 	for _, c := range []struct{ replicas, machines int }{{0, 2}, {1, 2}, {1, 3}, {2, 4}} {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			m := newMoving(t, c.replicas, c.machines)

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi/replica"
 )
 
@@ -51,6 +52,7 @@ func settle(t *rapid.T, c *replica.Config, s replica.Site) (made int) {
 
 func TestSeveralReplicasGoToMachinesThatJoin(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	rapid.Check(t, func(t *rapid.T) {
 		replicas, racks := rapid.IntRange(2, 5).Draw(t, "copies"), rapid.SampledFrom([]int{0, 0, 2, 4}).Draw(t, "racks")
 		few := replicas + rapid.IntRange(1, 3).Draw(t, "few")

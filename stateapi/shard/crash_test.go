@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/gust-stream/gust/internal/testbed"
 )
 
 // child checks what an earlier process left, goes on from there, and prints every round that is committed.
@@ -79,6 +81,7 @@ func write(s *Store, i int) error {
 // it. What was committed is there, and no more than the round that was under way.
 func TestKill(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	dir := folders(t).ArenaDir
 	done := [4]int{}
 	for i := range 14 {

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 )
@@ -167,6 +168,7 @@ func TestShortenedArena(t *testing.T) {
 // complete ones.
 func TestStartCutShort(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	base := folders(t).ArenaDir
 	c := Config{Dir: base + "/disk", ArenaDir: base + "/memory"}
 	r := start(t, c)

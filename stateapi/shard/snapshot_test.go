@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -32,6 +33,7 @@ type history struct {
 // ten segments or shrinks to one, so that images are of segments that have split or merged since.
 func TestHistory(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	h := &history{t: t, r: rand.New(rand.NewPCG(seed, 0)), c: folders(t), want: map[string][]byte{}}

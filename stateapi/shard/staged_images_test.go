@@ -69,6 +69,7 @@ func imageFiles(t *testing.T, c Config) []string {
 // TestALargeStagedStateIsWrittenWhileItArrives takes snapshots in the middle of a load, and reads the result back from the disk. Whatever
 // disturbs the order of the stream must make the store write the state again.
 func TestALargeStagedStateIsWrittenWhileItArrives(t *testing.T) {
+	testbed.Long(t)
 	pieces, content := largeState(t)
 	most := len(pieces) * 3 / 4
 	for name, test := range map[string]struct {

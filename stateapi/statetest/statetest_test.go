@@ -8,6 +8,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 )
 
@@ -17,6 +18,7 @@ func TestMemory(t *testing.T) { Run(t, NewMemory()) }
 
 // TestCasesCanFail breaks the contract in one way after the other: some case must see each.
 func TestCasesCanFail(t *testing.T) {
+	testbed.Long(t)
 	cases, err := Cases()
 	if err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 )
@@ -110,6 +111,7 @@ func sumOf(key, value []byte) uint32 {
 
 func TestKilledWriter(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	dir := memoryDir(t)
 	a, err := arena.Create(dir, 16*arena.Region)
 	if err != nil {

@@ -124,6 +124,7 @@ func TestSmallNamespacesShareSlots(t *testing.T) {
 
 func TestDeletedEntriesGiveMemoryBack(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	table := newTable1(t)
 	const count = 1_000_000
 	fill(t, table, 0, count)
@@ -159,6 +160,7 @@ func TestTooLarge(t *testing.T) {
 
 func TestDamagedImages(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	table := newTable1(t)
 	if err := errors.Join(table.Put([]byte("k"), []byte("v")), table.Put([]byte("long"), noise(50_000))); err != nil {
 		t.Fatal(err)

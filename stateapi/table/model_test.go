@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/gust-stream/gust/internal/testbed"
 	"github.com/gust-stream/gust/stateapi"
 	"github.com/gust-stream/gust/stateapi/arena"
 	"github.com/gust-stream/gust/stateapi/segment"
@@ -248,6 +249,7 @@ func (m *modeled) read(t *rapid.T) {
 
 func TestTableIsAMap(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	dir := memoryDir(t)
 	rapid.Check(t, func(t *rapid.T) {
 		a, err := arena.Create(dir, 4*arena.Region)

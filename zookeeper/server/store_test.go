@@ -202,6 +202,7 @@ func (h history) checkRecovered(t *testing.T, dir string, k int, what string) {
 // before the cut) is there, and nothing else is.
 func TestCrashAtEveryByte(t *testing.T) {
 	t.Parallel()
+	testbed.Long(t)
 	h := record(t)
 	dir := t.TempDir()
 	for cut := range len(h.log) + 1 {
