@@ -5,10 +5,13 @@
 package cluster
 
 import (
+	"cmp"
 	"maps"
+	"net/url"
 	"strconv"
 	"time"
 
+	"github.com/gust-stream/gust/internal/stormver"
 	"github.com/gust-stream/gust/thrift/storm"
 )
 
@@ -18,6 +21,7 @@ const (
 	beatMeta   = "gust.worker.heartbeat.frequency.secs"
 	javaMeta   = "gust.java"
 	limitsMeta = "gust.limits.fault"
+	fieldsMeta = "gust.state.fields.java"
 )
 
 // javaMissing is the only value of javaMeta.
@@ -72,6 +76,28 @@ func SetNoJava(info *storm.SupervisorInfo) {
 
 // NoJava reports whether a supervisor's entry says that it cannot start Java workers. Those of Apache Storm never do.
 func NoJava(info *storm.SupervisorInfo) bool { return info.SchedulerMeta[javaMeta] == javaMissing }
+
+// SetFieldStateJava notes in a supervisor's entry that it can keep the fields of Java bolts, and with which major version of Java it runs
+// the workers of each Storm release. The key "" stands for all other releases, and version 0 is unknown.
+func SetFieldStateJava(info *storm.SupervisorInfo, java map[string]int) {
+	versions := url.Values{}
+	for release, major := range java {
+		versions.Set(release, strconv.Itoa(major))
+	}
+	setMeta(info, fieldsMeta, versions.Encode())
+}
+
+// FieldStateJava returns what SetFieldStateJava has noted for a Storm release, and false if it was not called.
+func FieldStateJava(info *storm.SupervisorInfo, release string) (major int, found bool) {
+	text, found := info.SchedulerMeta[fieldsMeta]
+	versions, _ := url.ParseQuery(text) // What cannot be read is unknown.
+	byRelease := map[string]any{}
+	for key := range versions {
+		byRelease[key] = versions.Get(key)
+	}
+	major, _ = strconv.Atoi(cmp.Or(stormver.OfLine(byRelease, release), versions.Get("")))
+	return major, found
+}
 
 // SetLimitsFault notes in a supervisor's entry why it cannot enforce resource limits.
 func SetLimitsFault(info *storm.SupervisorInfo, why string) {

@@ -410,10 +410,19 @@ keys:
   - key: gust.state.ttl.max.gap.secs
     checks: [{is: IsInteger}]
     doc: "How long a keyed state with a time to live may have been unused, according to the clock of the machine that opens it. After a longer gap the task refuses to start, because a wrong clock would expire its entries. Without it, the limit is one week. Set it for a topology or a component."
+  - key: gust.state.fields
+    checks: [{is: IsType, type: java.lang.Object}] # auto or a map, which Nimbus checks at a submit
+    doc: "The ordinary fields of Java bolts that are kept in keyed state: a map from components to lists of fields, or auto for all that a bolt's execute can change. Set it for a topology. See docs/develop/field-state.md."
+  - key: gust.state.trident
+    checks: [{is: IsBoolean}]
+    doc: Whether Trident's MemoryMapState is kept in keyed state. Set it for a topology. See docs/develop/trident-state.md.
+  - key: gust.state.warnings
+    checks: [{is: IsStringList}]
+    doc: Nimbus sets this in a topology's conf if the submit leaves keyed state of an earlier one behind, and gust's commands print it. Do not set it.
   - key: gust.state.on.change
     checks: [{is: IsString}]
     default: refuse
-    doc: "What happens when a component with keyed state is submitted with a different number of tasks: refuse rejects the topology, and drop starts it with empty state."
+    doc: "What happens when a component with keyed state is submitted with a different number of tasks, or with classes that do not fit its stored values: refuse rejects the topology, and drop starts it with empty state."
   - key: gust.state.take.stale
     checks: [{is: IsBoolean}, {is: NotNull}]
     default: false

@@ -205,9 +205,11 @@ const (
 	GustStateErasure = "gust.state.erasure"
 	// GustStateFailureDomain: The supervisor's failure domain, such as the name of its rack. Replicas of keyed state are placed in other domains. Unset means its host.
 	GustStateFailureDomain = "gust.state.failure.domain"
+	// GustStateFields: The ordinary fields of Java bolts that are kept in keyed state: a map from components to lists of fields, or auto for all that a bolt's execute can change. Set it for a topology. See docs/develop/field-state.md.
+	GustStateFields = "gust.state.fields"
 	// GustStateMemoryMaxMb: Memory in MB that all keyed states of a machine may take together; unset means as much as the tmpfs has.
 	GustStateMemoryMaxMb = "gust.state.memory.max.mb"
-	// GustStateOnChange: What happens when a component with keyed state is submitted with a different number of tasks: refuse rejects the topology, and drop starts it with empty state.
+	// GustStateOnChange: What happens when a component with keyed state is submitted with a different number of tasks, or with classes that do not fit its stored values: refuse rejects the topology, and drop starts it with empty state.
 	GustStateOnChange = "gust.state.on.change"
 	// GustStatePeersPort: Port on which a supervisor receives replicas of other supervisors' keyed state; 0 picks a free port.
 	GustStatePeersPort = "gust.state.peers.port"
@@ -229,10 +231,14 @@ const (
 	GustStateTls = "gust.state.tls"
 	// GustStateTlsOptional: Whether a daemon with gust.state.tls also exchanges unencrypted state with daemons that lack it. Set it only while a running cluster turns TLS on or off.
 	GustStateTlsOptional = "gust.state.tls.optional"
+	// GustStateTrident: Whether Trident's MemoryMapState is kept in keyed state. Set it for a topology. See docs/develop/trident-state.md.
+	GustStateTrident = "gust.state.trident"
 	// GustStateTtlMaxGapSecs: How long a keyed state with a time to live may have been unused, according to the clock of the machine that opens it. After a longer gap the task refuses to start, because a wrong clock would expire its entries. Without it, the limit is one week. Set it for a topology or a component.
 	GustStateTtlMaxGapSecs = "gust.state.ttl.max.gap.secs"
 	// GustStateTtlSecs: The time to live of the entries in a bolt's keyed state, from their last put. It is a number, or a map from components to numbers. Set it for a topology or a component. Without it, or with 0, entries never expire. See docs/develop/keyed-state.md.
 	GustStateTtlSecs = "gust.state.ttl.secs"
+	// GustStateWarnings: Nimbus sets this in a topology's conf if the submit leaves keyed state of an earlier one behind, and gust's commands print it. Do not set it.
+	GustStateWarnings = "gust.state.warnings"
 	// GustStragglerPolicy: What Nimbus does about executors that are slower than the others of their component: report, move or off. A topology may set it too. See docs/operate/moving-tasks.md.
 	GustStragglerPolicy = "gust.straggler.policy"
 	// GustSupervisorLogMaxBytes: Size in bytes at which the file with the captured output of a worker is rotated.
@@ -1518,6 +1524,9 @@ var keyTable = [...]keySpec{
 	{key: GustStateReplayEarly, field: "GUST_STATE_REPLAY_EARLY", class: classGust, def: "true", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustStateTtlSecs, field: "GUST_STATE_TTL_SECS", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.lang.Object"}}}},
 	{key: GustStateTtlMaxGapSecs, field: "GUST_STATE_TTL_MAX_GAP_SECS", class: classGust, def: "", checks: []check{{is: "IsInteger"}}},
+	{key: GustStateFields, field: "GUST_STATE_FIELDS", class: classGust, def: "", checks: []check{{is: "IsType", a: []string{"java.lang.Object"}}}},
+	{key: GustStateTrident, field: "GUST_STATE_TRIDENT", class: classGust, def: "", checks: []check{{is: "IsBoolean"}}},
+	{key: GustStateWarnings, field: "GUST_STATE_WARNINGS", class: classGust, def: "", checks: []check{{is: "IsStringList"}}},
 	{key: GustStateOnChange, field: "GUST_STATE_ON_CHANGE", class: classGust, def: `"refuse"`, checks: []check{{is: "IsString"}}},
 	{key: GustStateTakeStale, field: "GUST_STATE_TAKE_STALE", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
 	{key: GustStateProviderOverride, field: "GUST_STATE_PROVIDER_OVERRIDE", class: classGust, def: "false", checks: []check{{is: "IsBoolean"}, {is: "NotNull"}}},
@@ -1537,33 +1546,33 @@ var keyIndex = [...]uint16{
 	405, 136, 179, 182, 293, 527, 526, 528, 529, 590, 589, 588, 530, 571, 573, 569, 572, 570, 568, 585,
 	537, 538, 575, 541, 539, 540, 574, 542, 546, 545, 543, 544, 525, 548, 551, 562, 559, 547, 561, 557,
 	549, 558, 550, 560, 556, 602, 600, 601, 603, 597, 604, 599, 598, 518, 519, 520, 521, 595, 596, 514,
-	584, 535, 587, 536, 534, 586, 608, 611, 614, 606, 626, 605, 613, 616, 607, 623, 617, 625, 620, 609,
-	610, 615, 612, 624, 618, 619, 622, 621, 522, 532, 533, 567, 531, 564, 563, 566, 565, 579, 578, 583,
-	591, 594, 593, 581, 577, 576, 582, 580, 592, 523, 524, 511, 517, 513, 515, 516, 512, 554, 552, 555,
-	553, 435, 433, 631, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360, 362, 368, 359,
-	365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325, 328, 446, 267,
-	337, 324, 270, 508, 509, 510, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216, 418, 330, 269,
-	331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151, 153, 155, 154,
-	162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130, 470, 134, 445,
-	444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299, 449, 473, 474,
-	475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306, 264, 110, 266,
-	135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 632, 310, 239, 241, 242, 240, 248, 305, 261,
-	247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245, 238, 203, 452,
-	206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467, 464, 479, 466,
-	465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205, 276, 627, 628,
-	487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202, 199, 198, 201,
-	200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426, 415, 232, 236,
-	262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174, 169, 168, 171,
-	170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25, 24, 101, 83,
-	90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79, 80, 74, 75,
-	76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49, 50, 498, 499,
-	89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51, 29, 57, 28,
-	27, 204, 128, 16, 17, 98, 106, 500, 88, 48, 41, 44, 39, 43, 42, 38, 12, 11, 45, 37,
-	46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64, 501, 502, 65,
-	99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 503, 504, 505, 0, 629, 506, 507, 9, 31,
-	15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375, 346, 347, 376,
-	377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344, 350, 345, 494,
-	301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 630,
+	584, 535, 587, 536, 534, 586, 608, 611, 614, 606, 629, 605, 613, 616, 623, 607, 626, 617, 628, 620,
+	609, 610, 615, 612, 627, 618, 619, 624, 622, 621, 625, 522, 532, 533, 567, 531, 564, 563, 566, 565,
+	579, 578, 583, 591, 594, 593, 581, 577, 576, 582, 580, 592, 523, 524, 511, 517, 513, 515, 516, 512,
+	554, 552, 555, 553, 435, 433, 634, 371, 370, 372, 354, 356, 355, 348, 373, 374, 369, 363, 361, 360,
+	362, 368, 359, 365, 364, 366, 367, 358, 357, 353, 441, 271, 272, 340, 339, 334, 268, 416, 417, 325,
+	328, 446, 267, 337, 324, 270, 508, 509, 510, 421, 332, 218, 277, 336, 329, 144, 327, 143, 278, 216,
+	418, 330, 269, 331, 326, 166, 146, 142, 145, 150, 159, 158, 157, 156, 161, 160, 163, 148, 152, 151,
+	153, 155, 154, 162, 149, 141, 338, 342, 333, 217, 341, 300, 133, 468, 391, 132, 469, 390, 131, 130,
+	470, 134, 445, 444, 443, 442, 436, 440, 438, 439, 437, 320, 312, 471, 273, 275, 274, 212, 472, 299,
+	449, 473, 474, 475, 448, 431, 430, 219, 291, 476, 495, 496, 497, 309, 308, 307, 304, 302, 303, 306,
+	264, 110, 266, 135, 186, 214, 213, 321, 323, 322, 97, 284, 215, 237, 635, 310, 239, 241, 242, 240,
+	248, 305, 261, 247, 246, 244, 243, 251, 259, 258, 257, 256, 249, 255, 254, 250, 260, 253, 252, 245,
+	238, 203, 452, 206, 451, 454, 457, 453, 455, 456, 224, 139, 140, 138, 458, 459, 477, 478, 463, 467,
+	464, 479, 466, 465, 265, 447, 450, 311, 480, 481, 482, 483, 484, 485, 486, 147, 164, 187, 432, 205,
+	276, 630, 631, 487, 285, 488, 223, 222, 489, 286, 195, 193, 288, 289, 290, 220, 192, 287, 197, 202,
+	199, 198, 201, 200, 194, 221, 196, 335, 409, 414, 413, 422, 229, 424, 425, 410, 411, 412, 228, 426,
+	415, 232, 236, 262, 407, 408, 490, 491, 178, 234, 230, 235, 233, 167, 177, 176, 173, 172, 175, 174,
+	169, 168, 171, 170, 231, 283, 263, 279, 191, 423, 188, 280, 282, 281, 7, 294, 295, 26, 47, 25,
+	24, 101, 83, 90, 8, 123, 125, 126, 124, 122, 91, 5, 118, 119, 120, 121, 117, 78, 81, 79,
+	80, 74, 75, 76, 77, 66, 71, 72, 23, 20, 22, 21, 14, 1, 13, 32, 30, 73, 93, 49,
+	50, 498, 499, 89, 84, 67, 10, 111, 53, 54, 52, 2, 3, 105, 104, 94, 129, 62, 61, 51,
+	29, 57, 28, 27, 204, 128, 16, 17, 98, 106, 500, 88, 48, 41, 44, 39, 43, 42, 38, 12,
+	11, 45, 37, 46, 58, 102, 55, 63, 127, 113, 114, 115, 116, 112, 40, 35, 56, 33, 34, 64,
+	501, 502, 65, 99, 100, 103, 19, 4, 87, 82, 86, 85, 95, 96, 503, 504, 505, 0, 632, 506,
+	507, 9, 31, 15, 68, 69, 70, 36, 59, 165, 492, 92, 190, 18, 109, 107, 108, 493, 351, 375,
+	346, 347, 376, 377, 378, 343, 461, 389, 383, 381, 380, 382, 388, 379, 385, 384, 386, 387, 352, 344,
+	350, 345, 494, 301, 226, 225, 227, 292, 6, 189, 60, 427, 429, 428, 633,
 }
 
 // idleGroups are the keys that have no effect in gust.

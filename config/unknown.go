@@ -7,6 +7,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"github.com/gust-stream/gust/internal/spelling"
 )
 
 // UnknownKeys returns one warning for each key of conf that looks like Storm's or gust's but is in no table, sorted. The warning
@@ -98,30 +100,9 @@ func nearest(key string) string {
 		if d := len(k) - len(key); d > maxSlips || d < -maxSlips {
 			continue
 		}
-		if n := editDistance(key, strings.ToLower(k)); n < slips {
+		if n := spelling.Distance(key, strings.ToLower(k)); n < slips {
 			best, slips = k, n
 		}
 	}
 	return best
-}
-
-// editDistance counts the insertions, deletions and changes of a byte that lead from a to b.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			change := diagonal
-			if a[i] != b[j] {
-				change++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(row[j+1]+1, row[j]+1, change)
-		}
-	}
-	return row[len(b)]
 }

@@ -53,6 +53,8 @@ type Config struct {
 	WorkerStores config.Conf
 	// NoJava is set if Java workers cannot start here. It is reported to Nimbus, which then does not prefer them to Go workers.
 	NoJava bool
+	// JavaVersions has the major version of Java for each entry of gust.worker.java.home.map, and under "" for all other workers.
+	JavaVersions map[string]int
 	// Intervals replace some of Storm's default intervals for workers. The values are seconds, by conf key.
 	Intervals map[string]int
 

@@ -76,6 +76,8 @@ func (s *Supervisor) info() *storm.SupervisorInfo {
 	}
 	if s.cfg.NoJava {
 		cluster.SetNoJava(info)
+	} else if s.cfg.State.Dir != "" {
+		cluster.SetFieldStateJava(info, s.cfg.JavaVersions)
 	}
 	return info
 }

@@ -63,7 +63,7 @@ func playWorker(args []string) {
 	if told("die") {
 		os.Exit(3) //nolint:forbidigo // it plays a program
 	}
-	if slices.Contains(args, "org.gust.launcher.Twin") {
+	if slices.Contains(args, "--standby") {
 		playStandby(told)
 	}
 	if told("stubborn") {
@@ -94,7 +94,7 @@ func playWorker(args []string) {
 	}
 }
 
-// playStandby imitates launcher/Twin.java. Files in playDir change that: "barren" makes it exit at once, and "deaf" keeps it
+// playStandby imitates Twin.java. Files in playDir change that: "barren" makes it exit at once, and "deaf" keeps it
 // from answering.
 func playStandby(told func(string) bool) {
 	if told("barren") {

@@ -43,7 +43,7 @@ func (s *site) standbys() map[string]int {
 		text, _ := os.ReadFile(filepath.Join("/proc", entry.Name(), "cmdline")) // it may have ended
 		args := strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")
 		id := args[len(args)-1]
-		if slices.Contains(args, "org.gust.launcher.Twin") && property(args, "storm.local.dir") == s.layout().Local && !fileExists(s.layout().WorkerPids(id)) {
+		if slices.Contains(args, "--standby") && property(args, "storm.local.dir") == s.layout().Local && !fileExists(s.layout().WorkerPids(id)) {
 			found[id] = pid
 		}
 	}

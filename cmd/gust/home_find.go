@@ -181,3 +181,14 @@ func sameFile(a, b string) bool {
 	y, errY := os.Stat(b)
 	return errX == nil && errY == nil && os.SameFile(x, y)
 }
+
+// javaVersions returns supervisor.Config.JavaVersions. A Java that cannot be used has version 0, and its workers report why.
+func javaVersions(conf config.Conf) map[string]int {
+	homes := config.Merge(conf.Map(config.GustWorkerJavaHomeMap), config.Conf{"": os.Getenv("JAVA_HOME")})
+	versions := map[string]int{}
+	for release := range homes {
+		java, _ := stormhome.JavaIn(context.Background(), homes.String(release, ""), release)
+		versions[release] = java.Major
+	}
+	return versions
+}

@@ -75,6 +75,7 @@ func buildSupervisor(conf config.Conf, sources config.Sources, bind string, deps
 		return nil, err
 	}
 	cfg.BindHost, cfg.NoJava = bind, lacksJava(sources)
+	cfg.JavaVersions = javaVersions(conf)
 	if dev { // its workers end with it, and read the completed storm.yaml that it writes
 		cfg.KillWorkersOnStop, cfg.ConfFile = true, ""
 	}

@@ -8,6 +8,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 )
 
@@ -26,12 +27,20 @@ func (s *support) compatibility(file string) ([]byte, error) {
 	b := bytes.NewBuffer(written)
 	b.WriteString(generatedBelow + "\n| Keys | Status | Details |\n|---|---|---|\n")
 	outcomes := map[string]string{"refuse": "are refused", "protect": "are refused unless `gust.unenforced.keys` lists the key", "warn": "get a warning"}
+	var rows []string
+	keys := map[string][]string{} // Keys with the same details share a row.
 	for _, r := range s.Rules {
 		if r.Action == "enforce" { // no difference from Storm
 			continue
 		}
-		names := strings.Join(strings.Fields(r.Key+" "+r.Fallback), "`, `")
-		fmt.Fprintf(b, "| `%s` | differs | Some values (%s) %s, because %s. |\n", names, r.values(), outcomes[r.Action], r.Reason)
+		details := fmt.Sprintf("Some values (%s) %s, because %s.", r.values(), outcomes[r.Action], r.Reason)
+		if keys[details] == nil {
+			rows = append(rows, details)
+		}
+		keys[details] = append(keys[details], strings.Fields(r.Key+" "+r.Fallback)...)
+	}
+	for _, details := range rows {
+		fmt.Fprintf(b, "| `%s` | differs | %s |\n", strings.Join(slices.Compact(slices.Sorted(slices.Values(keys[details]))), "`, `"), details)
 	}
 	for _, group := range s.WithoutEffect {
 		fmt.Fprintf(b, "| `%s` | no | No effect: %s. |\n", strings.Join(group.Keys, "`, `"), group.Reason)

@@ -18,7 +18,7 @@ var demo string
 //go:embed gust-plugins.jar
 var plugins string
 
-// State returns the JAR of the keyed state provider.
+// State returns the library for Java workers: the launcher, the state provider and field state.
 func State() []byte { return []byte(state) }
 
 // Demo returns the JAR of the demo topology.

@@ -77,6 +77,7 @@ func scriptJobs(second bool) []job {
 		script("lint", "nice -n 3 scripts/lint", inputOther+`\.md$`),
 		script("Go API of the releases", "nice -n 3 scripts/apidiff", allCode, inputMatch+"^scripts/tools/apidiff/"),
 		script("web page: format, types, built files", "nice -n 3 npm -s --prefix ui/web run check", inputMatch+"^ui/web/"),
+		script("Java library", "scripts/java-test", inputMatch+`\.java$|^stateapi/java/|^scripts/java-test`),
 		script("Python package", "scripts/python-test", python),
 		browser,
 	}

@@ -1,13 +1,13 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- SPDX-License-Identifier: Apache-2.0 -->
-<!-- Keyed state for stock Storm workers. The gust binary carries the JAR; README.md says how it is used. -->
+<!-- All that gust adds to a stock Storm worker. The gust binary carries the JAR; README.md says how it is used. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.github.guststream</groupId>
   <artifactId>gust-state</artifactId>
   <version>1</version>
   <properties>
-    <!-- The oldest release that the JAR works with: what compiles against it links with all newer ones. -->
+    <!-- What compiles against this release links with all newer ones. Ticks.java bridges the one difference of 2.2. -->
     <storm.version>2.4.0</storm.version>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -19,6 +19,12 @@
       <artifactId>storm-client</artifactId>
       <version>${storm.version}</version>
       <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <version>5.14.2</version>
+      <scope>test</scope>
     </dependency>
   </dependencies>
   <build>
@@ -34,6 +40,52 @@
             <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <excludes><exclude>**/launcher/**</exclude></excludes>
+            </configuration>
+          </execution>
+          <!-- A warm standby JVM works on Java 11 too. -->
+          <execution>
+            <id>launcher</id>
+            <goals><goal>compile</goal></goals>
+            <configuration>
+              <release>11</release>
+              <useIncrementalCompilation>false</useIncrementalCompilation>
+              <includes><include>**/launcher/**</include></includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <version>3.5.4</version>
+        <configuration>
+          <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+          <redirectTestOutputToFile>true</redirectTestOutputToFile>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-checkstyle-plugin</artifactId>
+        <version>3.6.0</version>
+        <configuration>
+          <configLocation>${project.basedir}/checkstyle.xml</configLocation>
+          <!-- scripts/java-test passes the files of the whole repository that are newer than this check. -->
+          <sourceDirectories><sourceDirectory>${project.basedir}/../..</sourceDirectory></sourceDirectories>
+          <includeResources>false</includeResources>
+          <includeTestResources>false</includeTestResources>
+        </configuration>
+        <dependencies>
+          <dependency>
+            <groupId>com.puppycrawl.tools</groupId>
+            <artifactId>checkstyle</artifactId>
+            <version>12.3.1</version>
+          </dependency>
+        </dependencies>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

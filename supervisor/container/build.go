@@ -55,11 +55,10 @@ func (c Command) Build() (*Invocation, error) {
 		"-Djava.io.tmpdir="+filepath.Join(c.Host.LocalDir, "workers", c.WorkerID, "tmp"),
 		"-cp", classPath,
 	)
-	if c.TwinJar != "" {
-		// The JAR comes last, so that it cannot shadow any of the worker's classes or files.
+	if c.TwinJar != "" && c.TwinJar != c.StateJar {
 		args[len(args)-1] += ":" + c.TwinJar
-		args = append(args, standbyClass)
 	}
+	args = append(args, c.launcherArgs()...)
 	args = append(args, main, c.Topology.ID, c.SupervisorID)
 	// Workers before 2.0.0 send no heartbeats to the supervisor and take no such argument.
 	if !stormver.Parse(version).Before(2, 0) {

@@ -72,6 +72,24 @@ func (c Command) frameworkClassPath(version string) (path []string, own bool, er
 	return path, false, nil
 }
 
+// launcherClass prepares a JVM for what gust adds to a worker, and then runs the worker's own main class.
+const launcherClass = "io.github.guststream.launcher.Launcher"
+
+// launcherArgs returns what precedes the worker's main class. A worker to which gust adds nothing starts exactly as on Storm.
+func (c Command) launcherArgs() []string {
+	var options []string
+	if c.TwinJar != "" {
+		options = append(options, "--standby")
+	}
+	if c.Topology.Conf[config.GustStateFields] != nil || c.Topology.Conf.Bool(config.GustStateTrident, false) {
+		options = append(options, "--extend")
+	}
+	if options == nil {
+		return nil
+	}
+	return slices.Insert(options, 0, launcherClass)
+}
+
 // mainClass returns the class from supervisor.worker.version.main.map, or else the default of that major version.
 func (c Command) mainClass(version string) (string, error) {
 	value, found, err := c.forVersion(config.SupervisorWorkerVersionMainMap, version)

@@ -17,7 +17,7 @@ import (
 	"github.com/gust-stream/gust/localstate"
 )
 
-// stateJar writes the JAR of the keyed state provider, unless it is there, and returns its path.
+// stateJar writes gust's library for Java workers, unless it is there, and returns its path.
 func stateJar(layout localstate.Layout) (string, error) {
 	path, err := placeJar(layout, "gust-state", jars.State())
 	if err != nil {

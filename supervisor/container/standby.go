@@ -20,7 +20,7 @@ import (
 	"github.com/gust-stream/gust/internal/platform"
 )
 
-// These are the one-byte messages between a standby JVM and its supervisor. launcher/Twin.java uses the same values.
+// These are the one-byte messages between a standby JVM and its supervisor. Twin.java in stateapi/java uses the same values.
 const (
 	messageUp    = 'u' // the JVM is running and reads its socket
 	messageWarm  = 'w' // all classes are loaded
@@ -87,7 +87,7 @@ func (l *Launcher) prepare(cmd Command) (*Twin, error) {
 	host := cmd.Host
 	state := stamps(host)
 	var err error
-	if cmd.TwinJar, err = standbyJar(l.cfg.Layout); err != nil {
+	if cmd.TwinJar, err = stateJar(l.cfg.Layout); err != nil {
 		return nil, err
 	}
 	path, invocation, user, err := l.resolve(&cmd)

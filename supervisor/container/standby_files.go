@@ -2,12 +2,9 @@
 
 package container
 
-// This file keeps a standby JVM's files apart from those of the running worker, and writes the JAR of its launcher.
+// This file keeps a standby JVM's files apart from those of the running worker.
 
 import (
-	"archive/zip"
-	"bytes"
-	"embed"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -19,13 +16,6 @@ import (
 	"github.com/gust-stream/gust/internal/atomicfile"
 	"github.com/gust-stream/gust/localstate"
 )
-
-// standbyClass is the class that a standby JVM begins with; launcher/make.sh compiles it, and lists the classes that it
-// loads.
-const standbyClass = "org.gust.launcher.Twin"
-
-//go:embed launcher/Twin.class launcher/classes.txt launcher/quiet.xml
-var standbyFiles embed.FS
 
 // standbyPrefix begins the name of the directory that a standby JVM has for artifacts.
 const standbyPrefix = ".twin-"
@@ -87,40 +77,6 @@ func (w *Worker) removeStandbyArtifacts() error {
 		return err
 	}
 	return errors.Join(above.RemoveAll(filepath.Base(target)), above.Close())
-}
-
-// standbyJar writes the jar of the standby JVM's class, unless it is there, and returns its path.
-func standbyJar(layout localstate.Layout) (string, error) {
-	jar, err := packStandby()
-	if err != nil {
-		return "", fmt.Errorf("pack the classes of the warm standby JVM: %w", err)
-	}
-	return placeJar(layout, "gust-twin", jar)
-}
-
-// packStandby builds the JAR, with the same bytes every time.
-func packStandby() ([]byte, error) {
-	var jar bytes.Buffer
-	z := zip.NewWriter(&jar)
-	dir := strings.ReplaceAll(standbyClass[:strings.LastIndexByte(standbyClass, '.')], ".", "/")
-	for _, name := range []string{"Twin.class", "classes.txt", "quiet.xml"} {
-		data, err := standbyFiles.ReadFile("launcher/" + name)
-		if err != nil {
-			return nil, err
-		}
-		if comment, rest, ok := bytes.Cut(data, []byte("\n")); ok && bytes.HasPrefix(comment, []byte("#")) {
-			data = rest
-		}
-		f, err := z.Create(dir + "/" + name)
-		if err == nil {
-			_, err = f.Write(data)
-		}
-		if err != nil {
-			return nil, err
-		}
-	}
-	err := z.Close()
-	return jar.Bytes(), err
 }
 
 // standbyObstacle returns an error if the worker's JVM options rule out a standby JVM. Before any class of ours runs, such a

@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -74,10 +73,10 @@ func TestTwinBecomesWorker(t *testing.T) {
 	}
 	standby, ended := s.prepare(t, cmd)
 	args := argv(standby.Pid())
-	if i := slices.Index(args, standbyClass); i < 0 || args[i+1] != "org.apache.storm.daemon.worker.Worker" || args[len(args)-1] != cmd.WorkerID {
+	if i := slices.Index(args, "--standby"); i < 0 || args[i-1] != launcherClass || args[i+1] != "org.apache.storm.daemon.worker.Worker" || args[len(args)-1] != cmd.WorkerID {
 		t.Errorf("twin runs as %s", quote(args))
 	}
-	if i := slices.Index(args, "-cp"); !strings.HasSuffix(args[i+1], "/stormjar.jar:"+filepath.Join(s.layout.Supervisor(), "launcher", filepath.Base(args[i+1]))) {
+	if i := slices.Index(args, "-cp"); !strings.HasSuffix(args[i+1], "/stormjar.jar") || strings.Count(args[i+1], filepath.Join(s.layout.Supervisor(), "launcher")) != 1 {
 		t.Errorf("class path is %s", args[i+1])
 	}
 	for _, name := range []string{"gc.log", "worker.pid", "worker.yaml"} {
@@ -314,11 +313,11 @@ func TestTwinThatCannotBeStarted(t *testing.T) {
 func TestTwinJarIsWrittenOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, standsBy)
-	path, err := standbyJar(s.layout)
+	path, err := stateJar(s.layout)
 	must(t, err)
 	before, err := os.Stat(path)
 	must(t, err)
-	again, err := standbyJar(s.layout)
+	again, err := stateJar(s.layout)
 	must(t, err)
 	after, err := os.Stat(again)
 	must(t, err)
@@ -326,30 +325,10 @@ func TestTwinJarIsWrittenOnce(t *testing.T) {
 		t.Errorf("%s was written again as %s", path, again)
 	}
 	must(t, os.WriteFile(path, []byte("damaged"), 0o600))
-	_, err = standbyJar(s.layout)
+	_, err = stateJar(s.layout)
 	must(t, err)
 	if info, err := os.Stat(path); err != nil || info.Size() != before.Size() {
 		t.Errorf("a damaged jar stays: %v, %v", info, err)
-	}
-}
-
-// TestTwinClassIsOfItsSource compiles the source and compares what the classes do, since compilers number things differently.
-func TestTwinClassIsOfItsSource(t *testing.T) {
-	t.Parallel()
-	testbed.NeedJava(t)
-	out := t.TempDir()
-	source, class := filepath.Join("launcher", "Twin.java"), filepath.Join("launcher", "Twin.class")
-	if text, err := exec.CommandContext(t.Context(), "javac", "--release", "11", "-g:none", "-d", out, source).CombinedOutput(); err != nil {
-		t.Fatalf("javac: %v: %s", err, text)
-	}
-	number := regexp.MustCompile(`#\d+`)
-	show := func(path string) string {
-		text, err := exec.CommandContext(t.Context(), "javap", "-c", "-p", "-constants", path).Output()
-		must(t, err)
-		return number.ReplaceAllString(string(text), "#")
-	}
-	if diff := cmp.Diff(show(filepath.Join(out, "org/gust/launcher/Twin.class")), show(class)); diff != "" {
-		t.Errorf("launcher/make.sh has to be run: the class is not of its source (-source +class):\n%s", diff)
 	}
 }
 

@@ -50,7 +50,8 @@ func run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if java.Major != referenceJava && recordedHash(jar) == sum {
+		// CI also builds the JARs whose sources are unchanged, to prove that their bytes come from those sources.
+		if (java.Major != referenceJava || os.Getenv("CI") == "") && recordedHash(jar) == sum {
 			continue
 		}
 		if err := build(ctx, jar, project, sum); err != nil {
@@ -74,14 +75,14 @@ func eachFile(dir string, do func(name string, data []byte) error) error {
 	})
 }
 
-// sourceHash covers a project's pom.xml and Java files.
+// sourceHash covers a project's pom.xml, Java files and resources.
 func sourceHash(project string) (string, error) {
 	all, err := os.ReadFile(filepath.Join(project, "pom.xml"))
 	if err != nil {
 		return "", err
 	}
 	err = eachFile(filepath.Join(project, "src", "main"), func(name string, data []byte) error {
-		if strings.HasSuffix(name, ".java") {
+		if strings.HasSuffix(name, ".java") || strings.HasPrefix(name, "resources/") {
 			all = fmt.Appendf(all, "%s %d\n%s", name, len(data), data)
 		}
 		return nil

@@ -36,9 +36,7 @@ final class Rejoin {
 
     /** Starts the work in a thread that ends by itself; only the first call does. */
     void begin(Map<String, Object> conf, TopologyContext context) {
-        if (begun.getAndSet(true) || Boolean.FALSE.equals(conf.get(ENABLED)) || Boolean.FALSE.equals(conf.get("topology.enable.message.timeouts"))
-                || context.getComponentTasks(CheckpointSpout.CHECKPOINT_COMPONENT_ID).isEmpty()
-                || context.getThisWorkerTasks().containsAll(context.getTaskToComponent().keySet())) {
+        if (begun.getAndSet(true) || !isWanted(conf, context) || context.getComponentTasks(CheckpointSpout.CHECKPOINT_COMPONENT_ID).isEmpty()) {
             return;
         }
         Thread thread = new Thread(() -> {
@@ -50,6 +48,19 @@ final class Rejoin {
         }, "gust-rejoin");
         thread.setDaemon(true);
         thread.start();
+    }
+
+    /** Reports whether early replay is on, and there are other workers whose tuples this one's predecessor may have lost. */
+    static boolean isWanted(Map<String, Object> conf, TopologyContext context) {
+        return !Boolean.FALSE.equals(conf.get(ENABLED)) && !Boolean.FALSE.equals(conf.get("topology.enable.message.timeouts"))
+                && !context.getThisWorkerTasks().containsAll(context.getTaskToComponent().keySet());
+    }
+
+    /** Returns the topology's assignment if this worker has taken another's place, and otherwise null. Each caller has a mark of its own. */
+    static Assignment assignmentIfReplacing(Map<String, Object> conf, TopologyContext context, String mark) throws Exception {
+        boolean again = ranHereBefore(conf, context, mark);
+        Assignment assignment = Ticks.assignment(conf, context);
+        return again || assignedLater(assignment, context.getThisTaskId()) ? assignment : null;
     }
 
     /** Tells that a task has done a step of a recovery. */
@@ -82,9 +93,8 @@ final class Rejoin {
     }
 
     private void run(Map<String, Object> conf, TopologyContext context) throws Exception {
-        boolean again = ranHereBefore(conf, context);
-        Assignment assignment = Ticks.assignment(conf, context);
-        if (!again && !assignedLater(assignment, context.getThisTaskId())) {
+        Assignment assignment = assignmentIfReplacing(conf, context, "state.opened");
+        if (assignment == null) {
             return; // the topology begins: nothing is lost, and an early time-out would count tuples twice
         }
         long interval = number(conf, "topology.state.checkpoint.interval.ms", 1000);
@@ -119,8 +129,8 @@ final class Rejoin {
     }
 
     /** Whether this slot has had a worker of this topology, by a mark beside its logs. */
-    private static boolean ranHereBefore(Map<String, Object> conf, TopologyContext context) throws IOException {
-        return !new File(ConfigUtils.workerArtifactsRoot(conf, context.getStormId(), context.getThisWorkerPort()), "state.opened").createNewFile();
+    private static boolean ranHereBefore(Map<String, Object> conf, TopologyContext context, String mark) throws IOException {
+        return !new File(ConfigUtils.workerArtifactsRoot(conf, context.getStormId(), context.getThisWorkerPort()), mark).createNewFile();
     }
 
     /** Whether a task got its slot later than another one. */
@@ -132,7 +142,7 @@ final class Rejoin {
     }
 
     /** The tasks of the topology's own spouts. Go workers keep time without ticks. */
-    private static List<Integer> javaSpouts(Map<String, Object> conf, TopologyContext context) {
+    static List<Integer> javaSpouts(Map<String, Object> conf, TopologyContext context) {
         Map<?, ?> onGo = conf.get("gust.topology.engines") instanceof Map<?, ?> engines ? engines : Map.of();
         List<Integer> tasks = new ArrayList<>();
         for (String spout : context.getRawTopology().get_spouts().keySet()) {

@@ -127,6 +127,10 @@ final class TaskState implements AutoCloseable {
         dirty = Changes.like(all);
     }
 
+    synchronized boolean hasChanges() {
+        return !dirty.isEmpty();
+    }
+
     synchronized boolean isPrepared() {
         return prepared != null;
     }

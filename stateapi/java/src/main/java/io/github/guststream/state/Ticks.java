@@ -50,7 +50,15 @@ final class Ticks implements AutoCloseable {
                 Map.of(), Map.of(Constants.SYSTEM_COMPONENT_ID, Map.of(Constants.SYSTEM_TICK_STREAM_ID, new Fields("rate_secs"))), context.getStormId());
         tick = new KryoTupleSerializer(conf, system).serialize(
                 new TupleImpl(system, new Values(0), Constants.SYSTEM_COMPONENT_ID, (int) Constants.SYSTEM_TASK_ID, Constants.SYSTEM_TICK_STREAM_ID));
-        transport = TransportFactory.makeContext(conf, null);
+        transport = transport(conf);
+    }
+
+    private static IContext transport(Map<String, Object> conf) throws ReflectiveOperationException {
+        try {
+            return TransportFactory.makeContext(conf, null);
+        } catch (NoSuchMethodError e) { // Storm 2.2 takes no registry of metrics.
+            return (IContext) TransportFactory.class.getMethod("makeContext", Map.class).invoke(null, conf);
+        }
     }
 
     /** Reads where the topology's executors are. */

@@ -109,7 +109,9 @@ public final class Twin {
                 Twin.class.getResourceAsStream("classes.txt"), StandardCharsets.US_ASCII))) {
             long begun = System.nanoTime();
             for (String name = names.readLine(); name != null && released.getCount() > 0; name = names.readLine()) {
-                initialize(name);
+                if (!name.startsWith("#")) {
+                    initialize(name);
+                }
                 long worked = System.nanoTime() - begun;
                 if (worked >= SLICE_NANOS) {
                     // Ends early when the word comes.

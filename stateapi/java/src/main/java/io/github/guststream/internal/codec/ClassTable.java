@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import java.io.ObjectStreamClass;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+
+/**
+ * The names and types of the fields of each stored class, kept once for a whole state.
+ *
+ * <p>Each class is one line of text, and values refer to it by the line's hash. The tables of several tasks can therefore be merged without
+ * touching a value, which rescaling needs.
+ */
+final class ClassTable {
+    private static final String SERIAL_VERSION = "serialVersionUID";
+
+    private final Map<Long, String> lines = new LinkedHashMap<>();
+    private final Map<Layout, Long> written = new IdentityHashMap<>();
+    private final Map<Long, Stored> resolved = new HashMap<>();
+    private boolean changed;
+
+    /** A stored class, with today's field for each stored one. */
+    record Stored(Layout layout, Field[] fields) {}
+
+    ClassTable(byte[] stored) {
+        if (stored != null) {
+            new String(stored, StandardCharsets.UTF_8).lines().forEach(line -> lines.put(hash(line), line));
+        }
+    }
+
+    /** Computes the 64-bit FNV-1a hash of a text's UTF-8. */
+    static long hash(String text) {
+        long hash = 0xcbf29ce484222325L;
+        for (byte octet : text.getBytes(StandardCharsets.UTF_8)) {
+            hash = (hash ^ octet & 0xFF) * 0x100000001b3L;
+        }
+        return hash;
+    }
+
+    /** Enters a class as it is today, and returns the number by which values refer to it. */
+    long idOf(Layout layout) {
+        Long id = written.get(layout);
+        if (id == null) {
+            StringBuilder line = new StringBuilder(layout.type.getName());
+            describe(layout).forEach((name, type) -> line.append('\t').append(name).append(':').append(type));
+            id = hash(line.toString());
+            changed |= lines.put(id, line.toString()) == null;
+            written.put(layout, id);
+        }
+        return id;
+    }
+
+    private static Map<String, String> describe(Layout layout) {
+        Map<String, String> types = new LinkedHashMap<>();
+        for (Field field : layout.fields) {
+            if (layout.form == Layout.Form.FIELDS || !Modifier.isTransient(field.getModifiers())) {
+                types.put(layout.nameOf(field), field.getGenericType().getTypeName());
+            }
+        }
+        if (layout.form == Layout.Form.SERIALIZED) {
+            types.put(SERIAL_VERSION, Long.toString(ObjectStreamClass.lookup(layout.type).getSerialVersionUID()));
+        }
+        return types;
+    }
+
+    boolean takeChanged() {
+        boolean was = changed;
+        changed = false;
+        return was;
+    }
+
+    byte[] toBytes() {
+        return lines.values().stream().map(line -> line + "\n").collect(Collectors.joining()).getBytes(StandardCharsets.UTF_8);
+    }
+
+    void resolveAll() {
+        lines.keySet().forEach(this::resolve);
+    }
+
+    /** Finds today's class for a stored one. It may have more fields, but must have all stored ones with the same types. */
+    Stored resolve(long id) {
+        Stored stored = resolved.get(id);
+        if (stored == null) {
+            if (!lines.containsKey(id)) {
+                throw CodecException.damaged("a class is not in the state's table of classes");
+            }
+            stored = match(lines.get(id).split("\t"));
+            resolved.put(id, stored);
+        }
+        return stored;
+    }
+
+    private static Stored match(String[] parts) {
+        Layout layout = Layout.of(load(parts[0]));
+        Map<String, String> today = describe(layout);
+        List<Field> fields = new ArrayList<>();
+        for (int i = 1; i < parts.length; i++) {
+            String[] field = parts[i].split(":", 2);
+            if (field.length != 2) {
+                throw CodecException.damaged("the description of " + parts[0] + " lacks a type");
+            }
+            String type = today.get(field[0]);
+            if (!field[1].equals(type)) {
+                throw new CodecException(CodecException.Problem.CHANGED_CLASS, "the class " + parts[0] + " has changed: its field " + field[0]
+                        + (type == null ? " is gone" : " was " + field[1] + " and is now " + type));
+            }
+            Arrays.stream(layout.fields).filter(f -> layout.nameOf(f).equals(field[0])).forEach(fields::add);
+        }
+        return new Stored(layout, fields.toArray(Field[]::new));
+    }
+
+    static Class<?> load(String name) {
+        try {
+            return Class.forName(name, false, Objects.requireNonNullElse(Thread.currentThread().getContextClassLoader(), ClassTable.class.getClassLoader()));
+        } catch (ClassNotFoundException | LinkageError e) {
+            throw new CodecException(CodecException.Problem.CHANGED_CLASS, "the stored class " + name + " is no longer in the topology's JAR", e);
+        }
+    }
+}

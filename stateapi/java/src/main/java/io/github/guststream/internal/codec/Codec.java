@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import java.lang.reflect.Field;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Encodes and decodes the values of one state. It is not safe for concurrent use, and all its failures are {@link CodecException}s.
+ *
+ * <p>Values refer to a table of classes. Whoever stores a value must store {@link #classes()} in the same write if {@link #classesChanged()}.
+ */
+public final class Codec {
+    /** The limit of a state's values. */
+    public static final int MAX_BYTES = 64 << 20;
+
+    /** Linked structures are encoded recursively. Only the pages that they use of this stack take memory. */
+    private static final long DEEP_STACK = 1L << 30;
+
+    private final ClassTable classTable;
+    private final Originals originals;
+    private final Consumer<Object> visitor;
+    private final Output out = new Output();
+    private final Set<Layout> verified = new HashSet<>();
+    private final Set<Field> skipped = new HashSet<>();
+    private int snapshotObjects;
+
+    /** Creates a codec for values that stand alone. The table of classes is null for a new state. */
+    public Codec(byte[] classes) {
+        this(classes, new Originals(null), object -> { });
+    }
+
+    /** Creates a codec for a bolt's fields. The visitor sees each mutable object before it is encoded. */
+    public Codec(byte[] classes, Originals originals, Consumer<Object> visitor) {
+        this.classTable = new ClassTable(classes);
+        this.originals = originals;
+        this.visitor = visitor;
+    }
+
+    /** Reports whether a value is immutable and equals exactly those values that have the same bytes. Only such a key can be found by its bytes. */
+    public static boolean isPlain(Object value) {
+        if (value instanceof String || value instanceof Integer || value instanceof Long || value == null || value instanceof Enum<?>) {
+            return true;
+        }
+        Layout layout = Layout.of(value.getClass());
+        return layout.immutable && (layout.value != null || Layout.isScalar(layout.type));
+    }
+
+    /** Encodes a value. The first value of each class is also decoded, so that a fault shows now and not during a recovery. */
+    public byte[] encode(Object value) {
+        out.clear();
+        if (out.scalar(value)) {
+            return out.take();
+        }
+        return withEnoughStack(() -> write(GraphWriter.Mode.VALUE, writer -> writer.root(value, 0), GraphReader::value));
+    }
+
+    /** Encodes a key after a byte that says what it belongs to. */
+    public byte[] encode(int prefix, Object key) {
+        out.clear();
+        if (out.put(prefix).scalar(key)) {
+            return out.take();
+        }
+        byte[] bytes = encode(key);
+        return out.put(prefix).raw(bytes).take();
+    }
+
+    public Object decode(byte[] bytes) {
+        return decode(bytes, 0);
+    }
+
+    /** Decodes the value that takes all bytes from an offset on. */
+    public Object decode(byte[] bytes, int offset) {
+        Input in = new Input(bytes, offset);
+        if (!in.atScalar()) {
+            return withEnoughStack(() -> new GraphReader(this, new Input(bytes, offset), false).value());
+        }
+        Object value = in.scalar();
+        in.expectEnd();
+        return value;
+    }
+
+    /** Enters all that a field holds into the {@link Originals}, and fails if it could not be stored. */
+    public void survey(String path, Object value) {
+        withEnoughStack(() -> write(GraphWriter.Mode.SURVEY, writer -> writer.fields(Collections.singletonMap(path, value)), GraphReader::fields));
+    }
+
+    /** Encodes fields as one graph, so that the objects which they share stay shared. */
+    public byte[] snapshot(Map<String, Object> fields) {
+        return withEnoughStack(() -> write(GraphWriter.Mode.SNAPSHOT, writer -> writer.fields(fields), GraphReader::fields));
+    }
+
+    /** Decodes a snapshot into the {@link Originals}, and returns the value for each field. If it fails, they may be partly restored. */
+    public Map<String, Object> restore(byte[] snapshot) {
+        Map<String, Object> fields = withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), true).fields());
+        originals.redirectAliases();
+        return fields;
+    }
+
+    /** Decodes a snapshot into new objects. */
+    public Map<String, Object> inspect(byte[] snapshot) {
+        return withEnoughStack(() -> new GraphReader(this, new Input(snapshot, 0), false).fields());
+    }
+
+    /** Fails unless all stored classes fit today's. Decoding checks only those that it meets. */
+    public void checkClasses() {
+        classTable.resolveAll();
+    }
+
+    /** Reports whether the table of classes has grown since the last call. */
+    public boolean classesChanged() {
+        return classTable.takeChanged();
+    }
+
+    public byte[] classes() {
+        return classTable.toBytes();
+    }
+
+    private byte[] write(GraphWriter.Mode mode, Consumer<GraphWriter> root, Consumer<GraphReader> readBack) {
+        while (true) {
+            out.clear();
+            GraphWriter writer = new GraphWriter(this, out, mode, mode == GraphWriter.Mode.SNAPSHOT ? snapshotObjects : 4);
+            try {
+                root.accept(writer);
+            } catch (GraphWriter.Retry e) {
+                continue;
+            }
+            if (mode == GraphWriter.Mode.SNAPSHOT) {
+                snapshotObjects = writer.objects();
+            }
+            byte[] bytes = writer.finish();
+            if (!writer.unverified().isEmpty()) {
+                readBack.accept(new GraphReader(this, new Input(bytes, 0), false));
+                verified.addAll(writer.unverified());
+            }
+            return bytes;
+        }
+    }
+
+    private static <T> T withEnoughStack(Supplier<T> work) {
+        try {
+            return work.get();
+        } catch (StackOverflowError overflow) {
+            try {
+                return CompletableFuture.supplyAsync(work, task -> new Thread(null, task, "gust-deep-graph", DEEP_STACK).start()).join();
+            } catch (CompletionException e) {
+                throw e.getCause() instanceof CodecException known ? known
+                        : new CodecException(CodecException.Problem.UNSUPPORTED, "its objects are nested too deeply (" + e.getCause() + ")");
+            }
+        }
+    }
+
+    ClassTable classTable() {
+        return classTable;
+    }
+
+    Originals originals() {
+        return originals;
+    }
+
+    void visit(Object mutable) {
+        visitor.accept(mutable);
+    }
+
+    boolean isVerified(Layout layout) {
+        return verified.contains(layout);
+    }
+
+    /** Returns the transient fields that have held something which cannot be stored. */
+    Set<Field> skipped() {
+        return skipped;
+    }
+}

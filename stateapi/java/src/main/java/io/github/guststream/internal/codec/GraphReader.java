@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import java.io.IOException;
+import java.lang.reflect.Array;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+
+/** Decodes one graph that a {@link GraphWriter} has written. */
+final class GraphReader {
+    private final Codec codec;
+    private final Input in;
+    private final boolean restoring;
+    private final List<Object> objects = new ArrayList<>();
+    /** The numbers of the objects whose content has been read. */
+    private final BitSet complete = new BitSet(0);
+    private final List<SerialStreams.Reader> streams = new ArrayList<>();
+    private final List<Runnable> assignments = new ArrayList<>();
+    private final List<Runnable> insertions = new ArrayList<>();
+    private int cycles;
+    private int depth;
+
+    /** A reference to an object that does not exist until its content has been read. */
+    private record Pending(int number) {}
+
+    /** A reader that is restoring fills the bolt's {@link Originals}. Any other creates new objects. */
+    GraphReader(Codec codec, Input in, boolean restoring) {
+        this.codec = codec;
+        this.in = in;
+        this.restoring = restoring;
+    }
+
+    Object value() {
+        return whole(this::read);
+    }
+
+    Map<String, Object> fields() {
+        return whole(() -> {
+            if (in.next() != Tag.CONTAINER || in.next() != ContainerType.HASH_MAP.ordinal()) {
+                throw CodecException.damaged("it is not a snapshot");
+            }
+            Map<String, Object> values = new LinkedHashMap<>();
+            objects.add(values);
+            for (int left = in.count(); left > 0; left--) {
+                String path = in.string();
+                try {
+                    values.put(path, read());
+                } catch (RuntimeException | LinkageError e) {
+                    throw unreadable(e).in(path);
+                }
+            }
+            return values;
+        });
+    }
+
+    private <T> T whole(Supplier<T> root) {
+        try {
+            if (in.peek() == Tag.STREAMS) {
+                in.next();
+                for (int left = in.count(); left > 0; left--) {
+                    streams.add(new SerialStreams.Reader(in.raw(in.count()), codec.classTable(), this::read));
+                }
+            }
+            T value = root.get();
+            in.expectEnd();
+            assignments.forEach(Runnable::run);
+            insertions.forEach(Runnable::run);
+            return value;
+        } catch (IOException | RuntimeException | LinkageError e) {
+            throw unreadable(e);
+        }
+    }
+
+    private static CodecException unreadable(Throwable cause) {
+        return cause instanceof CodecException known ? known
+                : new CodecException(CodecException.Problem.UNREADABLE, "its value cannot be read back (" + cause + ")", cause);
+    }
+
+    private Object read() {
+        Object value = readOrPending();
+        if (value instanceof Pending) {
+            throw CodecException.damaged("an object is needed to create itself");
+        }
+        return value;
+    }
+
+    private Object readOrPending() {
+        if (in.atScalar()) {
+            return in.scalar();
+        }
+        int tag = in.next();
+        return switch (tag) {
+            case Tag.ENUM -> enumConstant(ClassTable.load(in.string()), in.string());
+            case Tag.CONSTANT -> constant(ClassTable.load(in.string()), in.string());
+            case Tag.MARK -> mark(codec.originals().named(in.fixed(Long.BYTES)));
+            case Tag.REFERENCE -> reference(Math.toIntExact(in.unsigned()));
+            case Tag.ORIGINAL -> {
+                Object original = codec.originals().named(in.fixed(Long.BYTES));
+                yield object(in.next(), restoring ? original : null);
+            }
+            default -> object(tag, null);
+        };
+    }
+
+    private static Object enumConstant(Class<?> type, String name) {
+        return Arrays.stream(type.getEnumConstants()).filter(c -> ((Enum<?>) c).name().equals(name)).findAny().orElseThrow(() -> gone(type, name));
+    }
+
+    private static Object constant(Class<?> type, String name) {
+        Field field = Arrays.stream(type.getDeclaredFields()).filter(f -> f.getName().equals(name)).findAny().orElseThrow(() -> gone(type, name));
+        field.setAccessible(true);
+        return Layout.get(field, null);
+    }
+
+    private static CodecException gone(Class<?> type, String name) {
+        return new CodecException(CodecException.Problem.CHANGED_CLASS, "the class " + type.getName() + " has changed: its constant " + name + " is gone");
+    }
+
+    private Object mark(Object found) {
+        if (found == null || !codec.originals().isMark(found)) {
+            throw new CodecException(CodecException.Problem.CHANGED_CLASS, "it refers to a lambda, logger or formatter that the bolt no longer creates");
+        }
+        return found;
+    }
+
+    private Object reference(int number) {
+        if (!complete.get(number)) {
+            cycles++;
+        }
+        return Objects.requireNonNullElseGet(objects.get(number), () -> new Pending(number));
+    }
+
+    private Object object(int tag, Object original) {
+        int number = objects.size();
+        objects.add(null);
+        Object value = switch (tag) {
+            case Tag.PRIMITIVES -> in.primitives();
+            case Tag.VALUE -> ValueType.ALL.get(in.next()).rebuild(read());
+            case Tag.ARRAY -> array(number, original);
+            case Tag.CONTAINER -> container(number, original);
+            case Tag.OBJECT -> byFields(number, original);
+            case Tag.SERIALIZED -> serialized();
+            default -> throw CodecException.damaged("unknown tag " + tag);
+        };
+        value = codec.originals().restore(original, value);
+        objects.set(number, value);
+        complete.set(number);
+        return value;
+    }
+
+    private static boolean isA(Object original, Class<?> type) {
+        return original != null && original.getClass() == type;
+    }
+
+    private Object array(int number, Object original) {
+        Class<?> type = ClassTable.load(in.string());
+        int length = in.count();
+        Object[] array = (Object[]) (isA(original, type) && Array.getLength(original) == length ? original : Array.newInstance(type.componentType(), length));
+        objects.set(number, array);
+        Arrays.setAll(array, i -> read());
+        return array;
+    }
+
+    private Object container(int number, Object original) {
+        ContainerType type = ContainerType.ALL.get(in.next());
+        int before = cycles;
+        Object order = type.hasOrder() ? read() : null;
+        boolean incomplete = cycles != before || order instanceof Comparator<?> && depth == 0;
+        Object container = isA(original, type.type()) ? original : type.create(order);
+        objects.set(number, container);
+        List<Object> content = new ArrayList<>();
+        for (int left = in.count(); left > 0; left--) {
+            before = cycles;
+            content.add(read());
+            incomplete |= cycles != before;
+            if (container instanceof Map<?, ?>) {
+                content.add(read());
+            }
+        }
+        // Keys that are part of a cycle may still lack the fields that order or hash them, and a comparator may consult a field that comes later.
+        if (incomplete && type.inspectsElements()) {
+            insertions.add(() -> fill(container, content));
+            fillProvisionally(container, content);
+        } else {
+            fill(container, content);
+        }
+        return container;
+    }
+
+    // A record's constructor or the hash code of an enclosing key may look at the container before the graph is complete.
+    private static void fillProvisionally(Object container, List<Object> content) {
+        try {
+            fill(container, content);
+        } catch (RuntimeException expected) {
+            // The second attempt reports a failure that lasts.
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private static void fill(Object container, List<Object> content) {
+        if (container instanceof Map<?, ?> map) {
+            map.clear();
+            for (int i = 0; i < content.size(); i += 2) {
+                ((Map<Object, Object>) map).put(content.get(i), content.get(i + 1));
+            }
+        } else {
+            ((Collection<?>) container).clear();
+            ((Collection<Object>) container).addAll(content);
+        }
+    }
+
+    private Object byFields(int number, Object original) {
+        ClassTable.Stored stored = codec.classTable().resolve(in.fixed(Long.BYTES));
+        if (Record.class.isAssignableFrom(stored.layout().type)) {
+            return byConstructor(stored);
+        }
+        Object object = isA(original, stored.layout().type) ? original : stored.layout().allocate();
+        objects.set(number, object);
+        for (Field field : stored.fields()) {
+            if (in.peek() == Tag.SKIPPED) {
+                in.next();
+                continue;
+            }
+            Object value = readOrPending();
+            if (value instanceof Pending pending) {
+                assignments.add(() -> Layout.set(field, object, objects.get(pending.number)));
+            } else {
+                Layout.set(field, object, value);
+            }
+        }
+        return object;
+    }
+
+    private Object byConstructor(ClassTable.Stored stored) {
+        Constructor<?> constructor = stored.layout().canonicalConstructor();
+        // An added component gets the default of its type.
+        Object[] arguments = Arrays.stream(constructor.getParameterTypes()).map(type -> Array.get(Array.newInstance(type, 1), 0)).toArray();
+        for (Field field : stored.fields()) {
+            arguments[stored.layout().components.indexOf(field.getName())] = read();
+        }
+        try {
+            return constructor.newInstance(arguments);
+        } catch (ReflectiveOperationException e) {
+            throw unreadable(Objects.requireNonNullElse(e.getCause(), e));
+        }
+    }
+
+    private Object serialized() {
+        try {
+            return streams.get(depth++).readObject();
+        } catch (IOException | ClassNotFoundException e) {
+            throw unreadable(e);
+        } finally {
+            depth--;
+        }
+    }
+}

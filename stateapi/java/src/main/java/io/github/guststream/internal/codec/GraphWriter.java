@@ -1,0 +1,292 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.ConcurrentModificationException;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Encodes one graph of objects. Each object is written once, and later occurrences refer to it by its number. */
+final class GraphWriter {
+    /** What a writer does with {@link Originals}. */
+    enum Mode { VALUE, SNAPSHOT, SURVEY }
+
+    /** Ends an attempt that has found a transient field to leave out. */
+    static final class Retry extends RuntimeException {}
+
+    private final Codec codec;
+    private final Output out;
+    private final Mode mode;
+    private final Map<Object, Integer> numbers;
+    /** The numbers of the objects that are being written, and that a reader can create only from their whole content. */
+    private final Set<Integer> unfinished = new HashSet<>();
+    private final List<SerialStreams.Writer> streams = new ArrayList<>();
+    private final Set<Layout> unverified = new HashSet<>();
+    private int count;
+    private int depth;
+    private long nestedPath;
+
+    GraphWriter(Codec codec, Output out, Mode mode, int expectedObjects) {
+        this.codec = codec;
+        this.out = out;
+        this.mode = mode;
+        numbers = new IdentityHashMap<>(expectedObjects);
+    }
+
+    int objects() {
+        return count;
+    }
+
+    /** Returns the classes that were written and have never been read back. */
+    Set<Layout> unverified() {
+        return unverified;
+    }
+
+    byte[] finish() {
+        byte[] main = out.take();
+        if (streams.isEmpty()) {
+            return main;
+        }
+        out.put(Tag.STREAMS).unsigned(streams.size());
+        for (SerialStreams.Writer stream : streams) {
+            byte[] bytes = stream.toBytes();
+            out.unsigned(bytes.length).raw(bytes);
+        }
+        return out.raw(main).take();
+    }
+
+    /** Writes a bolt's fields as a map from their paths. */
+    void fields(Map<String, Object> values) {
+        count++;
+        out.put(Tag.CONTAINER).put(ContainerType.HASH_MAP.ordinal()).unsigned(values.size());
+        values.forEach((path, value) -> {
+            try {
+                out.string(path);
+                root(value, ClassTable.hash(path));
+            } catch (CodecException e) {
+                throw e.in(path);
+            }
+        });
+    }
+
+    void root(Object value, long path) {
+        try {
+            write(value, path);
+        } catch (ConcurrentModificationException e) {
+            throw new CodecException(CodecException.Problem.CONCURRENT_CHANGE, "another thread changes it", e);
+        } catch (CodecException | Retry e) {
+            throw e;
+        } catch (RuntimeException | LinkageError e) {
+            throw new CodecException(CodecException.Problem.UNSUPPORTED, "it cannot be encoded (" + e + ")", e);
+        }
+    }
+
+    private static long below(long path, long step) {
+        return Long.rotateLeft(path * 0x9E3779B97F4A7C15L, 29) + step + 1;
+    }
+
+    private void write(Object value, long path) {
+        if (!out.scalar(value)) {
+            object(value, path, false);
+        }
+    }
+
+    /** Writes anything but a scalar. Only a field is assignable, that is, can get its value after the rest has been read. */
+    private void object(Object value, long path, boolean assignable) {
+        Layout layout = Layout.of(value.getClass());
+        if (byName(value, layout, path)) {
+            return;
+        }
+        int number = count;
+        // Equal keys must have equal bytes whether or not their parts are shared.
+        Integer known = layout.value != null && layout.immutable ? null : numbers.putIfAbsent(value, number);
+        if (known != null) {
+            if (unfinished.contains(known) && !assignable) {
+                throw new CodecException(CodecException.Problem.UNSUPPORTED, "it holds a cycle through " + layout.type.getName() + " that cannot be read back");
+            }
+            out.put(Tag.REFERENCE).unsigned(known);
+            return;
+        }
+        count++;
+        if (!layout.immutable) {
+            codec.visit(value);
+        }
+        if (mode != Mode.VALUE && (!layout.immutable || layout.type == Object.class)) {
+            name(value, path, Tag.ORIGINAL);
+        }
+        boolean createdLast = layout.form == Layout.Form.VALUE || layout.form == Layout.Form.SERIALIZED || value instanceof Record;
+        if (createdLast) {
+            unfinished.add(number);
+        }
+        content(value, layout, path);
+        if (createdLast) {
+            unfinished.remove(number);
+        }
+    }
+
+    /** Writes an enum, a constant or a mark, and reports whether the value was one. */
+    private boolean byName(Object value, Layout layout, long path) {
+        if (value instanceof Enum<?> constant) {
+            out.put(Tag.ENUM).string(constant.getDeclaringClass().getName()).string(constant.name());
+            return true;
+        }
+        for (Field constant : layout.constants) {
+            if (Layout.get(constant, null) == value) {
+                out.put(Tag.CONSTANT).string(constant.getDeclaringClass().getName()).string(constant.getName());
+                return true;
+            }
+        }
+        return (layout.form == Layout.Form.MARKED || codec.originals().isBolt(value)) && name(value, path, Tag.MARK);
+    }
+
+    private boolean name(Object value, long path, int tag) {
+        if (mode == Mode.SURVEY) {
+            codec.originals().add(value, path);
+        }
+        Long name = codec.originals().nameOf(value);
+        if (name != null) {
+            out.put(tag).fixed(name, Long.BYTES);
+        }
+        return name != null;
+    }
+
+    private void content(Object value, Layout layout, long path) {
+        switch (layout.form) {
+            case PRIMITIVES -> out.primitives(value);
+            case VALUE -> {
+                out.put(Tag.VALUE).put(layout.value.ordinal());
+                write(layout.value.simplify(value), below(path, 0));
+            }
+            case ARRAY -> {
+                out.put(Tag.ARRAY).string(layout.type.getName());
+                elements((Object[]) value, path);
+            }
+            case CONTAINER -> container(value, layout.container, path);
+            case FIELDS -> {
+                out.put(Tag.OBJECT).fixed(idOf(layout), Long.BYTES);
+                for (Field field : layout.fields) {
+                    field(field, Layout.get(field, value), below(path, field.getName().hashCode()), !(value instanceof Record));
+                }
+            }
+            case SERIALIZED -> serialized(value, layout, path);
+            default -> throw Refusals.refuse(layout.type);
+        }
+    }
+
+    long idOf(Layout layout) {
+        needsReadBack(layout);
+        return codec.classTable().idOf(layout);
+    }
+
+    private void needsReadBack(Layout layout) {
+        if (!codec.isVerified(layout)) {
+            unverified.add(layout);
+        }
+    }
+
+    private void field(Field field, Object value, long path, boolean assignable) {
+        if (out.scalar(value)) {
+            return;
+        }
+        boolean optional = Modifier.isTransient(field.getModifiers());
+        if (optional && codec.skipped().contains(field)) {
+            out.put(Tag.SKIPPED);
+            return;
+        }
+        try {
+            object(value, path, assignable);
+        } catch (CodecException e) {
+            if (!optional || e.problem() != CodecException.Problem.UNSUPPORTED) {
+                throw e;
+            }
+            codec.skipped().add(field);
+            throw new Retry();
+        }
+    }
+
+    private void elements(Object[] elements, long path) {
+        out.unsigned(elements.length);
+        for (int i = 0; i < elements.length; i++) {
+            write(elements[i], below(path, i));
+        }
+    }
+
+    private void container(Object value, ContainerType type, long path) {
+        out.put(Tag.CONTAINER).put(type.ordinal());
+        if (type.hasOrder()) {
+            write(type.order(value), below(path, -2));
+        }
+        if (value instanceof Collection<?> collection) {
+            elements(toArray(collection), path);
+            return;
+        }
+        Set<? extends Map.Entry<?, ?>> live = ((Map<?, ?>) value).entrySet();
+        Collection<? extends Map.Entry<?, ?>> entries = type == ContainerType.CONCURRENT_HASH_MAP ? new ArrayList<>(live) : live;
+        int left = entries.size();
+        out.unsigned(left);
+        for (Map.Entry<?, ?> entry : entries) {
+            Object key = entry.getKey();
+            long entryPath = mode != Mode.SURVEY ? 0 : below(path, Codec.isPlain(key) ? ClassTable.hash(String.valueOf(key)) : left);
+            write(key, below(entryPath, 0));
+            write(entry.getValue(), below(entryPath, 1));
+            left--;
+        }
+        if (left != 0) {
+            throw new ConcurrentModificationException();
+        }
+    }
+
+    // Unlike Collection.toArray, an iterator notices a change by another thread.
+    private static Object[] toArray(Collection<?> collection) {
+        List<Object> elements = new ArrayList<>(collection.size());
+        for (Object element : collection) {
+            elements.add(element);
+        }
+        return elements.toArray();
+    }
+
+    private void serialized(Object value, Layout layout, long path) {
+        needsReadBack(layout);
+        out.put(Tag.SERIALIZED);
+        long outerPath = nestedPath;
+        nestedPath = path;
+        try {
+            if (depth == streams.size()) {
+                streams.add(new SerialStreams.Writer(new ByteArrayOutputStream(), this));
+            }
+            streams.get(depth++).writeRoot(value);
+        } catch (IOException e) {
+            throw new CodecException(CodecException.Problem.UNSUPPORTED, "Java cannot serialize its " + layout.type.getName() + " (" + e + ")", e);
+        }
+        depth--;
+        nestedPath = outerPath;
+    }
+
+    /**
+     * Writes an object that a serialized one holds, unless it is better left in the stream, and reports whether it did. The private parts of a
+     * serial form stay there, because they often refer to each other.
+     */
+    boolean takeBack(Object value) {
+        Class<?> type = value.getClass();
+        if (Layout.isScalar(type) || value instanceof Enum<?> || value instanceof IOException) {
+            return false; // A stream that fails writes its exception.
+        }
+        Layout layout = Layout.of(type);
+        boolean part = type.isArray() || layout.form == Layout.Form.SERIALIZED && !(Layout.isJdk(type) && Modifier.isPublic(type.getModifiers()));
+        if (part && !numbers.containsKey(value) && !codec.originals().isBolt(value)) {
+            return false;
+        }
+        nestedPath = below(nestedPath, -3);
+        object(value, nestedPath, false);
+        return true;
+    }
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import java.io.Externalizable;
+import java.io.Serializable;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.objenesis.ObjenesisStd;
+import org.objenesis.instantiator.ObjectInstantiator;
+
+/** How the instances of one class are stored. It is decided once for each class, from the class alone. */
+final class Layout {
+    /** The ways to store an object. A MARKED one has no content that could be stored, so it must exist again when the bolt starts. */
+    enum Form { ENUM, VALUE, PRIMITIVES, ARRAY, CONTAINER, FIELDS, SERIALIZED, MARKED, REFUSED }
+
+    private static final Set<Class<?>> SCALARS = Set.of(String.class, Boolean.class, Byte.class, Short.class, Character.class, Integer.class,
+            Long.class, Float.class, Double.class);
+    private static final Set<String> SERIAL_METHODS = Set.of("writeObject", "readObject", "writeReplace", "readResolve");
+    private static final ClassValue<Layout> LAYOUTS = new ClassValue<>() {
+        @Override
+        protected Layout computeValue(Class<?> type) {
+            return new Layout(type);
+        }
+    };
+
+    final Class<?> type;
+    final Form form;
+    final ValueType value;
+    final ContainerType container;
+    /** The instance fields that classes outside the JDK declare, in the order in which they are stored. */
+    final Field[] fields;
+    /** Whether all that an instance holds is fixed at its construction. */
+    final boolean immutable;
+    /** The static final fields that may hold an instance, which programs then compare by identity. */
+    final List<Field> constants;
+    /** The names of a record's components, in the order of its constructor. */
+    final List<String> components;
+
+    private volatile ObjectInstantiator<?> instantiator;
+    private volatile Constructor<?> constructor;
+
+    private Layout(Class<?> type) {
+        this.type = type;
+        value = ValueType.of(type);
+        container = ContainerType.of(type);
+        form = chooseForm();
+        fields = form == Form.FIELDS || form == Form.SERIALIZED ? instanceFields(type) : new Field[0];
+        immutable = form == Form.ENUM || value != null && value.isImmutable() || SCALARS.contains(type) || type == Class.class
+                || type.getName().startsWith("java.time.") || type.getName().startsWith("java.util.Collections$Empty")
+                || (form == Form.FIELDS || Comparator.class.isAssignableFrom(type))
+                && Arrays.stream(fields).allMatch(f -> Modifier.isFinal(f.getModifiers()) && isScalar(f.getType()));
+        constants = form == Form.MARKED || form == Form.FIELDS && immutable ? constantFields() : List.of();
+        components = type.isRecord() ? Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList() : List.of();
+    }
+
+    static Layout of(Class<?> type) {
+        return LAYOUTS.get(type);
+    }
+
+    static boolean isScalar(Class<?> type) {
+        return type.isPrimitive() || type.isEnum() || SCALARS.contains(type);
+    }
+
+    /** Reports whether a class belongs to a module, whose fields reflection may not read. Topologies are on the class path. */
+    static boolean isJdk(Class<?> type) {
+        return type.getModule().isNamed();
+    }
+
+    private Form chooseForm() {
+        if (Enum.class.isAssignableFrom(type)) {
+            return Form.ENUM;
+        } else if (value != null) {
+            return Form.VALUE;
+        } else if (container != null) {
+            return Form.CONTAINER;
+        } else if (type.isArray()) {
+            return type.getComponentType().isPrimitive() ? Form.PRIMITIVES : Form.ARRAY;
+        } else if (Refusals.describe(type) != null) {
+            return Form.REFUSED;
+        }
+        boolean serializable = Serializable.class.isAssignableFrom(type);
+        if (type.isHidden()) {
+            return serializable ? Form.SERIALIZED : Form.MARKED;
+        } else if (!serializable && Refusals.isStateless(type)) {
+            return Form.MARKED;
+        } else if (hasJdkState()) {
+            return serializable ? Form.SERIALIZED : Form.REFUSED;
+        }
+        return serializable && hasSerialForm() ? Form.SERIALIZED : Form.FIELDS;
+    }
+
+    /** Skeletons such as AbstractMap and Number have no state. Their transient fields are only cached views and counters of changes. */
+    boolean hasJdkState() {
+        for (Class<?> c = type; c != null && c != Object.class; c = c.getSuperclass()) {
+            if (isJdk(c) && (!Modifier.isAbstract(c.getModifiers())
+                    || Arrays.stream(c.getDeclaredFields()).anyMatch(f -> (f.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean hasSerialForm() {
+        for (Class<?> c = type; c != null && !isJdk(c); c = c.getSuperclass()) {
+            if (Arrays.stream(c.getDeclaredMethods()).anyMatch(m -> SERIAL_METHODS.contains(m.getName()))) {
+                return true;
+            }
+        }
+        return Externalizable.class.isAssignableFrom(type);
+    }
+
+    // Scalars come first, so that an object in a cycle usually has its hash code before it is met again.
+    private static Field[] instanceFields(Class<?> type) {
+        List<Field> found = new ArrayList<>();
+        for (Class<?> c = type; c != null && !isJdk(c); c = c.getSuperclass()) {
+            Arrays.stream(c.getDeclaredFields()).filter(f -> !Modifier.isStatic(f.getModifiers())).forEach(found::add);
+        }
+        found.forEach(f -> f.setAccessible(true));
+        found.sort(Comparator.comparing((Field f) -> !isScalar(f.getType())).thenComparing(Field::getName));
+        return found.toArray(Field[]::new);
+    }
+
+    private List<Field> constantFields() {
+        Class<?>[] owners = type.isHidden() ? type.getNestHost().getNestMembers() : new Class<?>[] {type, type.getEnclosingClass()};
+        return Arrays.stream(owners).filter(Objects::nonNull).flatMap(c -> Arrays.stream(c.getDeclaredFields()))
+                .filter(f -> Modifier.isStatic(f.getModifiers()) && Modifier.isFinal(f.getModifiers()) && f.getType().isAssignableFrom(type))
+                .filter(Field::trySetAccessible).toList();
+    }
+
+    /** Returns a field's stored name. One that a subclass hides gets the name of its class too. */
+    String nameOf(Field field) {
+        boolean hidden = Arrays.stream(fields).anyMatch(f -> f != field && f.getName().equals(field.getName())
+                && field.getDeclaringClass().isAssignableFrom(f.getDeclaringClass()));
+        return hidden ? field.getDeclaringClass().getName() + "." + field.getName() : field.getName();
+    }
+
+    /** Creates an instance without running a constructor. */
+    Object allocate() {
+        if (instantiator == null) {
+            instantiator = new ObjenesisStd(false).getInstantiatorOf(type);
+        }
+        return instantiator.newInstance();
+    }
+
+    Constructor<?> canonicalConstructor() {
+        if (constructor == null) {
+            Object[] types = Arrays.stream(type.getRecordComponents()).map(RecordComponent::getType).toArray();
+            Constructor<?> found = Arrays.stream(type.getDeclaredConstructors()).filter(c -> Arrays.equals(c.getParameterTypes(), types)).findAny().get();
+            found.setAccessible(true);
+            constructor = found;
+        }
+        return constructor;
+    }
+
+    static Object get(Field field, Object owner) {
+        try {
+            return field.get(owner);
+        } catch (IllegalAccessException e) {
+            throw new CodecException(CodecException.Problem.UNSUPPORTED, field + " cannot be read", e);
+        }
+    }
+
+    static void set(Field field, Object owner, Object value) {
+        try {
+            field.set(owner, value);
+        } catch (IllegalAccessException | IllegalArgumentException e) {
+            throw new CodecException(CodecException.Problem.CHANGED_CLASS, field + " does not take its stored value", e);
+        }
+    }
+}

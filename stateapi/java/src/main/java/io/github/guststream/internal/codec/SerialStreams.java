@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.codec;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.ObjectInputFilter;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
+import java.io.ObjectStreamClass;
+import java.io.Serializable;
+import java.util.function.Supplier;
+
+/**
+ * The Java serialization streams of one value, for JDK classes and for classes with a serial form of their own.
+ *
+ * <p>Objects that gust can encode itself are taken back out of a stream and leave a placeholder, so they need not be serializable and keep their
+ * identity. They may in turn hold serialized objects while that stream is in the middle of one, so each depth has a stream of its own.
+ */
+final class SerialStreams {
+    private SerialStreams() {}
+
+    /** Stands for the next value of the main encoding. Its name is stored. */
+    private static final class Nested implements Serializable {
+        private static final long serialVersionUID = 1;
+    }
+
+    /** The writing end of one depth. */
+    static final class Writer extends ObjectOutputStream {
+        private final ByteArrayOutputStream bytes;
+        private final GraphWriter graph;
+        private boolean atRoot;
+
+        Writer(ByteArrayOutputStream bytes, GraphWriter graph) throws IOException {
+            super(bytes);
+            this.bytes = bytes;
+            this.graph = graph;
+            enableReplaceObject(true);
+        }
+
+        void writeRoot(Object object) throws IOException {
+            atRoot = true;
+            writeObject(object);
+            flush();
+        }
+
+        byte[] toBytes() {
+            return bytes.toByteArray();
+        }
+
+        @Override
+        protected Object replaceObject(Object object) {
+            boolean root = atRoot;
+            atRoot = false;
+            return !root && object != null && graph.takeBack(object) ? new Nested() : object;
+        }
+
+        @Override
+        protected void annotateClass(Class<?> type) throws IOException {
+            // Java serialization would silently drop a renamed field, so these classes are in the table too.
+            boolean listed = !Layout.isJdk(type) && !type.isInterface() && Layout.of(type).form == Layout.Form.SERIALIZED;
+            writeBoolean(listed);
+            if (listed) {
+                writeLong(graph.idOf(Layout.of(type)));
+            }
+        }
+    }
+
+    /** The reading end of one depth. */
+    static final class Reader extends ObjectInputStream {
+        private final ClassTable classes;
+        private final Supplier<Object> nested;
+
+        Reader(byte[] bytes, ClassTable classes, Supplier<Object> nested) throws IOException {
+            super(new ByteArrayInputStream(bytes));
+            this.classes = classes;
+            this.nested = nested;
+            enableResolveObject(true);
+            // Hash tables announce a few slots for each element. A longer array can only be damage.
+            long maxLength = 8L * bytes.length + 1024;
+            setObjectInputFilter(seen -> seen.arrayLength() > maxLength ? ObjectInputFilter.Status.REJECTED : ObjectInputFilter.Status.ALLOWED);
+        }
+
+        @Override
+        protected Class<?> resolveClass(ObjectStreamClass stored) throws IOException {
+            if (readBoolean()) {
+                return classes.resolve(readLong()).layout().type;
+            }
+            try {
+                return super.resolveClass(stored);
+            } catch (ClassNotFoundException e) {
+                return ClassTable.load(stored.getName());
+            }
+        }
+
+        @Override
+        protected Object resolveObject(Object object) {
+            return object instanceof Nested ? nested.get() : object;
+        }
+    }
+}

@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import io.github.guststream.internal.codec.CodecException;
+import io.github.guststream.internal.store.Store;
+import io.github.guststream.state.InternalStore;
+import io.github.guststream.state.StateException;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.apache.storm.ICredentialsListener;
+import org.apache.storm.task.IBolt;
+import org.apache.storm.task.OutputCollector;
+import org.apache.storm.task.TopologyContext;
+import org.apache.storm.tuple.Tuple;
+import org.apache.storm.utils.Utils;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a bolt whose fields are kept. It commits them between calls of {@code execute}, and passes on the bolt's acks only after that.
+ *
+ * <p>A commit that fails ends the worker. Its acks are never sent, so the next worker starts from the previous commit and gets the tuples again.
+ */
+public final class FieldBolt implements IBolt, ICredentialsListener {
+    private static final Logger LOG = LoggerFactory.getLogger(FieldBolt.class);
+    /** How many mutable values of each map a commit compares with their stored bytes, while tuples arrive and afterwards. */
+    private static final int BUSY_COMPARISONS = 4;
+    private static final int IDLE_COMPARISONS = 1000;
+
+    /** What a task needs from its worker. */
+    record Environment(BiFunction<Map<String, Object>, TopologyContext, Store> stores, Function<Object, List<FieldChoice>> choices, LongSupplier clock) {}
+
+    private final IBolt bolt;
+    private final String component;
+    private final FieldSettings settings;
+    private final Environment environment;
+    private HoldingCollector acks;
+    private Warnings warnings;
+    private CommitPace pace;
+    private Thread executor;
+    /** It is null if the bolt runs as on Storm. */
+    private FieldState state;
+    private boolean executed;
+    /** It stays set if {@code execute} throws, which may leave the fields half changed. */
+    private boolean executing;
+    private boolean hadInput;
+    private boolean hadUnanchoredInput;
+    private long compared;
+
+    FieldBolt(IBolt bolt, String component, FieldSettings settings, Environment environment) {
+        this.bolt = bolt;
+        this.component = component;
+        this.settings = settings;
+        this.environment = environment;
+    }
+
+    public static IBolt around(IBolt bolt, String component, FieldSettings settings) {
+        return new FieldBolt(bolt, component, settings, new Environment(
+                (conf, context) -> InternalStore.open(FieldState.PART, FieldState.ENCODER, conf, context),
+                user -> Selection.choose(user, settings), System::nanoTime));
+    }
+
+    @Override
+    public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector collector) {
+        executor = Thread.currentThread();
+        warnings = new Warnings(component, conf, collector);
+        Object user = Selection.userBolt(bolt);
+        List<FieldChoice> choices = choose(user);
+        if (choices.isEmpty()) {
+            bolt.prepare(conf, context, collector);
+            return;
+        }
+        acks = new HoldingCollector(collector);
+        bolt.prepare(conf, context, acks);
+        try {
+            state = new FieldState(component, user, choices, () -> environment.stores.apply(conf, context));
+        } catch (FieldException | CodecException e) {
+            cannotKeep(e);
+            return;
+        }
+        try {
+            state.restore(settings.dropOnChange());
+        } catch (FieldException | CodecException e) {
+            throw fatal(e); // Even with auto, a bolt must not start from zero beside its stored state.
+        }
+        pace = new CommitPace(environment.clock.getAsLong());
+        CommitWhenIdle.tasks().add(this);
+        commit(0);
+    }
+
+    private List<FieldChoice> choose(Object user) {
+        try {
+            return environment.choices.apply(user);
+        } catch (FieldException e) {
+            if (!settings.auto()) {
+                throw fatal(e);
+            }
+            LOG.info(e.withRemedy("None of its fields is kept.").describe(component));
+            return List.of();
+        }
+    }
+
+    @Override
+    public void execute(Tuple tuple) {
+        if (state == null) {
+            bolt.execute(tuple);
+            return;
+        }
+        observe(tuple);
+        executed = true;
+        compared = 0;
+        executing = true;
+        try {
+            bolt.execute(tuple);
+        } catch (CodecException e) {
+            throw fatal(e);
+        }
+        executing = false;
+        // The executor may never be idle, and its other tasks may get no further tuple.
+        long now = environment.clock.getAsLong();
+        for (FieldBolt task : CommitWhenIdle.tasks()) {
+            if (task.state != null && task.pace.isDue(now) && (task.executed || task.acks.isWaiting())) {
+                task.commit(BUSY_COMPARISONS);
+            }
+        }
+    }
+
+    private void observe(Tuple tuple) {
+        if (hadUnanchoredInput || hadInput && HoldingCollector.isAnchored(tuple) || Utils.isSystemId(tuple.getSourceComponent())) {
+            return;
+        }
+        hadInput = true;
+        InternalStore.inputArrived();
+        if (!HoldingCollector.isAnchored(tuple)) {
+            hadUnanchoredInput = true;
+            warnings.unanchored(state.paths(), tuple.getSourceComponent());
+        }
+    }
+
+    /** Does what is due while the executor's queue is empty, and reports whether that has released acks. */
+    boolean idle() {
+        if (state == null) {
+            return false;
+        }
+        long now = environment.clock.getAsLong();
+        if (acks.isWaiting()) {
+            return pace.isAllowed(now) && commit(BUSY_COMPARISONS);
+        }
+        if (!executed && pace.isAuditDue(now)) {
+            audit(now);
+        } else if (pace.isDue(now) && (executed || compared < state.mutableValues())) {
+            compared += IDLE_COMPARISONS;
+            commit(IDLE_COMPARISONS);
+        }
+        return false;
+    }
+
+    /** Commits although no tuple has come since the last commit. Any change of the snapshot is then another thread's. */
+    private void audit(long now) {
+        FieldState audited = state;
+        byte[] before = audited.snapshot();
+        if (commit(IDLE_COMPARISONS)) {
+            audited.changedSince(before).forEach(path -> warnings.otherThread(path, null));
+        }
+        pace.audited(now, audited.encodingNanos());
+    }
+
+    private boolean commit(int comparisons) {
+        int covered = acks.count();
+        long start = environment.clock.getAsLong();
+        try {
+            state.commit(comparisons);
+        } catch (CodecException e) {
+            if (e.problem() != CodecException.Problem.CONCURRENT_CHANGE || settings.auto()) {
+                cannotKeep(e);
+            } else {
+                warnings.otherThread(e.field(), null);
+                long now = environment.clock.getAsLong();
+                pace.committed(now, now - start, CommitWhenIdle.tasks().size());
+            }
+            return false;
+        } catch (FieldException e) {
+            cannotKeep(e);
+            return false;
+        } catch (StateException e) {
+            // Storm ends an executor with an interrupt, and takes any other cause for a crash.
+            throw e.reason() == StateException.Reason.INTERRUPTED ? new IllegalStateException(new InterruptedException(e.getMessage())) : e;
+        }
+        executed = false;
+        acks.release(covered);
+        pace.committed(environment.clock.getAsLong(), state.encodingNanos(), CommitWhenIdle.tasks().size());
+        warnings.afterCommit(state);
+        return true;
+    }
+
+    /** Ends the worker if the user has named the fields. A bolt that {@code auto} has chosen goes on without field state. */
+    private void cannotKeep(RuntimeException cause) {
+        if (!settings.auto()) {
+            throw fatal(cause);
+        }
+        warnings.abandoned(FieldException.of(cause));
+        if (state != null) {
+            state.abandon();
+            state = null;
+        }
+        acks.stopHolding();
+    }
+
+    private FieldStateError fatal(RuntimeException cause) {
+        executing = true; // Nothing more may be committed.
+        return new FieldStateError(FieldException.of(cause).describe(component));
+    }
+
+    @Override
+    public void setCredentials(Map<String, String> credentials) {
+        if (bolt instanceof ICredentialsListener listener) {
+            listener.setCredentials(credentials);
+        }
+    }
+
+    /** Commits what unanchored tuples and kept references have changed. What the bolt's own cleanup does to its fields is not stored. */
+    @Override
+    public void cleanup() {
+        // Storm waits only briefly for the executor's thread. Tuples whose acks are held come again, so their effect is better left out.
+        boolean atRest = state != null && pace != null && (executor == Thread.currentThread() || !executor.isAlive()) && !executing;
+        try {
+            if (atRest && (hadUnanchoredInput || !acks.isWaiting() || state.mutableValues() > 0)) {
+                state.commit(Integer.MAX_VALUE);
+            }
+        } catch (StateException | CodecException | FieldException e) {
+            LOG.warn("Bolt {} could not commit its fields once more before it ended: {}", component, e.getMessage());
+        }
+        bolt.cleanup();
+        if (atRest) {
+            state.close();
+        }
+    }
+}

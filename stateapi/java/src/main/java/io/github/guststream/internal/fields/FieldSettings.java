@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import java.io.Serializable;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** What a topology's configuration says about one bolt's fields. With {@code auto}, there are no paths. */
+public record FieldSettings(boolean auto, List<String> paths, boolean dropOnChange) implements Serializable {
+    static final String KEY = "gust.state.fields";
+    static final String ON_CHANGE = "gust.state.on.change";
+
+    /** Returns null if none of the bolt's fields is to be kept. Nimbus has checked the form of the value. */
+    public static FieldSettings of(Map<String, Object> conf, String component) {
+        Object value = conf.get(KEY) instanceof Map<?, ?> byComponent ? byComponent.get(component) : conf.get(KEY);
+        boolean drop = "drop".equals(conf.get(ON_CHANGE));
+        if ("auto".equals(value)) {
+            return new FieldSettings(true, List.of(), drop);
+        }
+        Collection<?> paths = value instanceof Collection<?> list ? list : Stream.ofNullable(value).toList();
+        return paths.isEmpty() ? null : new FieldSettings(false, paths.stream().map(String::valueOf).distinct().toList(), drop);
+    }
+}

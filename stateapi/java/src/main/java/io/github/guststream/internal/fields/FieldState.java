@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import io.github.guststream.internal.codec.Codec;
+import io.github.guststream.internal.codec.CodecException;
+import io.github.guststream.internal.codec.Originals;
+import io.github.guststream.internal.store.Keys;
+import io.github.guststream.internal.store.Store;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The kept fields of one task. All of them are committed in one write, so they agree with each other after a crash. */
+final class FieldState {
+    static final String PART = "fields";
+    static final String ENCODER = "gust fields 1";
+
+    private static final Logger LOG = LoggerFactory.getLogger(FieldState.class);
+
+    private final String component;
+    private final Store store;
+    private final Originals originals;
+    private final SharedValues shared = new SharedValues();
+    private final Map<String, Kept> fields = new TreeMap<>();
+    private Codec codec;
+    private byte[] snapshot;
+    private long encodingNanos;
+
+    /** One field. It has a map, or else an obstacle that says why it is part of the snapshot. */
+    private static final class Kept {
+        private final FieldPath field;
+        private String obstacle;
+        private StoredMap map;
+
+        Kept(FieldPath field, String obstacle) {
+            this.field = field;
+            this.obstacle = obstacle;
+        }
+    }
+
+    /** Finds the fields of a bolt that has been prepared, and checks that their content can be stored. Only then is the store opened. */
+    FieldState(String component, Object bolt, List<FieldChoice> choices, Supplier<Store> opener) {
+        this.component = component;
+        originals = new Originals(bolt);
+        choices.forEach(choice -> fields.put(choice.path(), new Kept(new FieldPath(bolt, choice.path()), choice.obstacle())));
+        fields.keySet().removeIf(path -> choices.stream().anyMatch(outer -> path.startsWith(outer.path() + ".")));
+        Codec surveyor = new Codec(null, originals, mutable -> { });
+        fields.forEach((path, kept) -> {
+            Object value = kept.field.get();
+            if (kept.obstacle == null && (value == null || value.getClass() != HashMap.class)) {
+                kept.obstacle = value == null ? "it is null after prepare" : "it is a " + value.getClass().getTypeName() + " and not a plain HashMap";
+            }
+            if (kept.obstacle != null) {
+                surveyor.survey(path, value);
+            }
+        });
+        store = opener.get();
+    }
+
+    /** Gives the fields their stored content. A field that has none keeps what {@code prepare} has loaded. Nothing is committed. */
+    void restore(boolean dropOnChange) {
+        Map<String, Catalog.Line> stored = Catalog.read(store);
+        try {
+            check(stored, dropOnChange);
+        } catch (FieldException e) {
+            if (!dropOnChange) {
+                throw e;
+            }
+            LOG.warn("Bolt {} starts with empty state, because {} is drop and {}", component, FieldSettings.ON_CHANGE, e.getMessage());
+            store.entries().forEachRemaining(entry -> store.delete(entry.getKey()));
+            stored.clear();
+        }
+        codec = new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, this::visit);
+        stored.values().stream().filter(line -> line.map() != Catalog.SNAPSHOT).forEach(this::restoreMap);
+        snapshot = store.get(Keys.snapshot());
+        if (snapshot != null) {
+            codec.restore(snapshot).forEach((path, value) -> Optional.ofNullable(fields.get(path)).ifPresent(kept -> kept.field.set(value)));
+        }
+        fields.values().stream().filter(kept -> kept.map == null && kept.obstacle == null).forEach(this::replaceMap);
+        writeCatalog();
+    }
+
+    /** Checks that the stored state fits the bolt, before anything is changed. */
+    private void check(Map<String, Catalog.Line> stored, boolean dropOnChange) {
+        try {
+            for (Catalog.Line line : stored.values()) {
+                if (fields.containsKey(line.path())) {
+                    checkField(line, fields.get(line.path()).field);
+                } else if (!dropOnChange) {
+                    throw new FieldException(line.path(), "it has stored state, but is no longer among the kept fields",
+                            "The stored state is untouched. Name it in " + FieldSettings.KEY + " again," + FieldException.OR_DROP + "discard it.");
+                }
+            }
+            byte[] bytes = store.get(Keys.snapshot());
+            if (bytes != null) {
+                new Codec(store.get(Keys.classes(Catalog.SNAPSHOT)), originals, mutable -> { }).inspect(bytes).forEach(this::checkType);
+            }
+        } catch (CodecException e) {
+            if (dropOnChange && e.problem() != CodecException.Problem.CHANGED_CLASS) {
+                throw e; // Damage is not a change, and no reason to delete the rest.
+            }
+            throw new FieldException(e.field(), e.getMessage(), FieldException.REVERT);
+        }
+    }
+
+    private void checkField(Catalog.Line line, FieldPath field) {
+        String arguments = field.typeArguments();
+        if (!line.typeArguments().isEmpty() && !arguments.isEmpty() && !line.typeArguments().equals(arguments)) {
+            throw new FieldException(line.path(), "its type has changed from " + line.typeArguments() + " to " + arguments, FieldException.REVERT);
+        }
+        if (line.map() != Catalog.SNAPSHOT) {
+            checkType(line.path(), field.get() instanceof Map<?, ?> map ? map : new HashMap<>());
+            try {
+                new Codec(store.get(Keys.classes(line.map()))).checkClasses();
+            } catch (CodecException e) {
+                throw e.in(line.path());
+            }
+        }
+    }
+
+    private void checkType(String path, Object value) {
+        if (fields.containsKey(path) && !fields.get(path).field.accepts(value)) {
+            throw new FieldException(path, "its type has changed, and does not take the stored " + (value == null ? null : value.getClass().getTypeName()),
+                    FieldException.REVERT);
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private void restoreMap(Catalog.Line line) {
+        Kept kept = fields.get(line.path());
+        if (kept != null) {
+            MapTable table = new MapTable(line.path(), line.map(), true, store, originals, shared);
+            if (kept.obstacle == null) {
+                kept.map = new StoredMap(table);
+                kept.field.set(kept.map);
+                return;
+            } else if (kept.field.get() instanceof Map<?, ?> existing) {
+                existing.clear();
+                ((Map<Object, Object>) existing).putAll(table.detach());
+            } else {
+                kept.field.set(table.detach());
+            }
+        }
+        MapTable.erase(store, line.map());
+    }
+
+    private void replaceMap(Kept kept) {
+        BitSet taken = new BitSet();
+        tables().forEach(table -> taken.set(table.number()));
+        int number = taken.nextClearBit(1);
+        if (!(kept.field.get() instanceof HashMap<?, ?> plain) || plain.getClass() != HashMap.class) {
+            kept.obstacle = "its stored value is not a plain HashMap";
+        } else if (number > Keys.MAX_MAP) {
+            kept.obstacle = "the bolt has more than " + Keys.MAX_MAP + " maps";
+        } else {
+            kept.map = new StoredMap(new MapTable(kept.field.path(), number, false, store, originals, shared));
+            kept.map.putAll(plain);
+            kept.field.set(kept.map);
+        }
+    }
+
+    private Stream<MapTable> tables() {
+        return fields.values().stream().filter(kept -> kept.map != null).map(kept -> kept.map.table());
+    }
+
+    private void writeCatalog() {
+        List<Catalog.Line> lines = new ArrayList<>();
+        fields.forEach((path, kept) -> {
+            String how = kept.map != null ? "map" : "snapshot, because " + kept.obstacle;
+            LOG.info("Bolt {} keeps its field {} as a {}", component, path, how);
+            lines.add(new Catalog.Line(path, kept.map != null ? kept.map.table().number() : Catalog.SNAPSHOT, kept.field.typeArguments(), how));
+        });
+        Catalog.write(store, lines);
+    }
+
+    private void visit(Object mutable) {
+        if (!shared.isShared(mutable, null) && mutable instanceof StoredMap map) {
+            map.table().needsSnapshots("another kept field refers to it");
+        }
+    }
+
+    /** Commits all fields, and compares up to so many of each map's other mutable values with their stored bytes. */
+    void commit(int comparisons) {
+        encodingNanos = 0;
+        moveMapsToSnapshot();
+        do {
+            for (Kept kept : fields.values()) {
+                if (kept.map != null) {
+                    long start = System.nanoTime();
+                    kept.map.table().flush(comparisons);
+                    encodingNanos += kept.map.table().pinnedSlots() > 0 ? System.nanoTime() - start : 0;
+                }
+            }
+            writeSnapshot();
+        } while (moveMapsToSnapshot());
+        store.commit();
+    }
+
+    /** Makes part of the snapshot the maps whose entries can no longer be stored singly, and reports whether there were any. */
+    private boolean moveMapsToSnapshot() {
+        boolean moved = false;
+        for (Kept kept : fields.values()) {
+            if (kept.map != null && (kept.field.get() != kept.map || kept.map.table().obstacle() != null)) {
+                MapTable table = kept.map.table();
+                HashMap<Object, Object> plain = table.detach();
+                kept.obstacle = "the bolt has assigned another object to it";
+                if (kept.field.get() == kept.map) {
+                    kept.obstacle = table.obstacle();
+                    kept.field.set(plain);
+                }
+                MapTable.erase(store, table.number());
+                kept.map = null;
+                moved = true;
+            }
+        }
+        if (moved) {
+            writeCatalog();
+        }
+        return moved;
+    }
+
+    private void writeSnapshot() {
+        long start = System.nanoTime();
+        Map<String, Object> values = snapshotFields();
+        byte[] bytes = values.isEmpty() ? null : codec.snapshot(values);
+        if (codec.classesChanged()) {
+            store.put(Keys.classes(Catalog.SNAPSHOT), codec.classes());
+        }
+        if (bytes == null && snapshot != null) {
+            store.delete(Keys.snapshot());
+        } else if (!Arrays.equals(bytes, snapshot)) {
+            store.put(Keys.snapshot(), bytes);
+        }
+        snapshot = bytes;
+        encodingNanos += System.nanoTime() - start;
+    }
+
+    /** Returns the fields of the snapshot by their paths. */
+    Map<String, Object> snapshotFields() {
+        Map<String, Object> values = new LinkedHashMap<>();
+        fields.forEach((path, kept) -> {
+            if (kept.map == null) {
+                values.put(path, kept.field.get());
+            }
+        });
+        return values;
+    }
+
+    /** Returns the last snapshot, or null if all fields are maps. */
+    byte[] snapshot() {
+        return snapshot;
+    }
+
+    /** Returns the paths of the fields in which the last snapshot differs from an earlier one. */
+    List<String> changedSince(byte[] earlier) {
+        if (earlier == null || snapshot == null || Arrays.equals(earlier, snapshot)) {
+            return List.of();
+        }
+        Map<String, Object> before = codec.inspect(earlier);
+        Map<String, Object> now = codec.inspect(snapshot);
+        return before.keySet().stream().filter(path -> !Arrays.equals(codec.encode(before.get(path)), codec.encode(now.get(path)))).toList();
+    }
+
+    /** Calls an action with the path and the thread's name for each map that another thread has changed. */
+    void forOtherWriters(BiConsumer<String, String> action) {
+        fields.forEach((path, kept) -> {
+            if (kept.map != null && kept.map.table().otherWriter() != null) {
+                action.accept(path, kept.map.table().otherWriter());
+            }
+        });
+    }
+
+    /** Returns how long the last commit took to encode the snapshot and mutable values, whose cost does not follow the number of tuples. */
+    long encodingNanos() {
+        return encodingNanos;
+    }
+
+    /** Returns the highest number of mutable values that one map has on the heap. */
+    int mutableValues() {
+        return tables().mapToInt(MapTable::pinnedSlots).max().orElse(0);
+    }
+
+    Set<String> paths() {
+        return fields.keySet();
+    }
+
+    /** Gives the bolt plain maps again, and leaves the store as it was at the last commit. */
+    void abandon() {
+        for (Kept kept : fields.values()) {
+            if (kept.map != null && kept.field.get() == kept.map) {
+                kept.field.set(kept.map.table().detach());
+            }
+        }
+        close();
+    }
+
+    void close() {
+        store.close();
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import io.github.guststream.internal.codec.Codec;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.apache.storm.Config;
+import org.apache.storm.task.IErrorReporter;
+
+/** Tells the user what weakens or endangers one task's field state. Each warning is given once, as one of the component's errors. */
+final class Warnings {
+    private static final String OTHER_THREAD = "Such changes are not covered by acks. Change the field only in execute, or remove it from "
+            + FieldSettings.KEY + ".";
+    /** An ack may wait for five times a snapshot's duration, so this warns at half of the message timeout. */
+    private static final int SLOW_FRACTION = 10;
+
+    private final String component;
+    private final IErrorReporter reporter;
+    private final long timeoutSeconds;
+    private final Set<String> given = new HashSet<>();
+
+    Warnings(String component, Map<String, Object> conf, IErrorReporter reporter) {
+        this.component = component;
+        this.reporter = reporter;
+        timeoutSeconds = conf.get(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS) instanceof Number seconds ? seconds.longValue() : 30;
+    }
+
+    private void once(String kind, Collection<String> paths, String reason, String remedy) {
+        if (given.add(kind)) {
+            reporter.reportError(new FieldStateError(new FieldException(String.join(", ", paths), reason, remedy).describe(component)));
+        }
+    }
+
+    void unanchored(Collection<String> paths, String source) {
+        once("unanchored", paths, "it is kept, but the tuples from " + source + " are not anchored, so a crash loses those that came after the last commit",
+                "To lose none, give the spout's tuples message ids, anchor them in every bolt, and run ackers.");
+    }
+
+    void otherThread(String path, String thread) {
+        once("thread " + path, List.of(path), (thread == null ? "another thread" : "the thread " + thread) + " changes it", OTHER_THREAD);
+    }
+
+    void abandoned(FieldException cause) {
+        reporter.reportError(new FieldStateError(cause.withRemedy("The bolt goes on as on Storm, and none of its fields is stored from now on. List"
+                + " its other fields in " + FieldSettings.KEY + " in place of auto.").describe(component)));
+    }
+
+    void afterCommit(FieldState state) {
+        state.forOtherWriters(this::otherThread);
+        if (state.snapshot() != null && state.snapshot().length > Codec.MAX_BYTES / 2) {
+            once("large", state.snapshotFields().keySet(), "its snapshot takes " + (state.snapshot().length >> 20) + " of at most " + (Codec.MAX_BYTES >> 20)
+                    + " MiB", FieldException.SHRINK);
+        }
+        if (state.encodingNanos() > TimeUnit.SECONDS.toNanos(timeoutSeconds) / SLOW_FRACTION) {
+            once("slow", state.paths(), "encoding it takes " + TimeUnit.NANOSECONDS.toMillis(state.encodingNanos()) + " ms, and acks wait five times as long,"
+                    + " which approaches the message timeout of " + timeoutSeconds + " s", FieldException.SHRINK);
+        }
+    }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.store;
+
+/** The keys of a state's own records. They begin with a byte that begins neither an encoded value nor an entry of a map. */
+public final class Keys {
+    /** The highest number that a map can have. It is the first byte of the keys of its entries. */
+    public static final int MAX_MAP = 254;
+    private static final byte RECORD = (byte) 0xFF;
+
+    private Keys() {}
+
+    public static boolean isRecord(byte[] key) {
+        return key.length > 0 && key[0] == RECORD;
+    }
+
+    public static byte[] catalog() {
+        return new byte[] {RECORD, 0};
+    }
+
+    public static byte[] snapshot() {
+        return new byte[] {RECORD, 1};
+    }
+
+    /** Returns the key of a map's table of classes. Number 0 is for all other values. */
+    public static byte[] classes(int map) {
+        return new byte[] {RECORD, 2, (byte) map};
+    }
+
+    public static byte[] size(int map) {
+        return new byte[] {RECORD, 3, (byte) map};
+    }
+}

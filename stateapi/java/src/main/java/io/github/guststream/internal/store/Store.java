@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.store;
+
+import java.util.Iterator;
+import java.util.Map;
+
+/** One state of a task, in bytes. Reads see the changes that have not been committed yet. */
+public interface Store extends AutoCloseable {
+    int MAX_KEY_BYTES = 32 << 10;
+
+    /** Returns null if there is no such key. */
+    byte[] get(byte[] key);
+
+    void put(byte[] key, byte[] value);
+
+    void delete(byte[] key);
+
+    /** Yields each key that exists now once. Changes during the iteration may or may not show in the values. */
+    Iterator<Map.Entry<byte[], byte[]>> entries();
+
+    /** Makes all changes durable in one write, on every replica. It does nothing if there are none. */
+    void commit();
+
+    /** Drops the changes since the last commit. */
+    void discard();
+
+    @Override
+    void close();
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.worker;
+
+import io.github.guststream.internal.fields.CommitWhenIdle;
+import io.github.guststream.internal.fields.FieldBolt;
+import io.github.guststream.internal.fields.FieldSettings;
+import java.io.IOException;
+import java.io.Serializable;
+import java.util.Map;
+import org.apache.storm.Thrift;
+import org.apache.storm.daemon.StormCommon;
+import org.apache.storm.generated.Bolt;
+import org.apache.storm.generated.ComponentObject;
+import org.apache.storm.generated.InvalidTopologyException;
+import org.apache.storm.generated.JavaObject;
+import org.apache.storm.generated.StormTopology;
+import org.apache.storm.task.IBolt;
+import org.apache.storm.utils.ConfigUtils;
+import org.apache.storm.utils.Utils;
+
+/** Changes the topology and its configuration as the worker reads them. What is stored stays as it was submitted. */
+public final class Extensions {
+    private Extensions() {}
+
+    /** The launcher calls this before the worker's main class. */
+    public static void install() {
+        ConfigUtils.setInstance(new ConfigUtils() {
+            @Override
+            public Map<String, Object> readSupervisorStormConfImpl(Map<String, Object> conf, String topologyId) throws IOException {
+                return CommitWhenIdle.configure(super.readSupervisorStormConfImpl(conf, topologyId));
+            }
+        });
+        StormCommon.setInstance(new StormCommon() {
+            @Override
+            protected StormTopology systemTopologyImpl(Map<String, Object> conf, StormTopology topology) throws InvalidTopologyException {
+                return wrap(conf, super.systemTopologyImpl(conf, topology));
+            }
+        });
+    }
+
+    /** Storm builds the system topology several times, so this has no side effects and runs none of the topology's code. */
+    static StormTopology wrap(Map<String, Object> conf, StormTopology system) {
+        system.get_bolts().forEach((id, bolt) -> {
+            FieldSettings settings = FieldSettings.of(conf, id);
+            if (settings != null && !Utils.isSystemId(id) && !bolt.get_bolt_object().is_set_shell()) {
+                bolt.set_bolt_object(ComponentObject.serialized_java(Utils.javaSerialize(new WithFields(bolt, id, settings))));
+            }
+        });
+        return system;
+    }
+
+    /** Turns into the bolt when its task deserializes it. */
+    private record WithFields(Bolt component, String id, FieldSettings settings) implements Serializable {
+        private Object readResolve() {
+            Object bolt = Utils.getSetComponentObject(component.get_bolt_object());
+            return FieldBolt.around((IBolt) (bolt instanceof JavaObject described ? Thrift.instantiateJavaObject(described) : bolt), id, settings);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.launcher;
+
+import java.lang.reflect.InvocationTargetException;
+import java.util.Arrays;
+import org.gust.launcher.Twin;
+
+/**
+ * Prepares a JVM and then runs the worker's own main class in it.
+ *
+ * <p>Usage: {@code Launcher [--standby] [--extend] MAIN_CLASS ARGUMENT...}. With {@code --standby}, the JVM loads a worker's classes and waits
+ * until its supervisor releases it. With {@code --extend}, the worker gets the extensions that its topology's configuration asks for.
+ */
+public final class Launcher {
+    private static final int OLDEST_JAVA = 17;
+
+    private Launcher() {}
+
+    public static void main(String[] args) throws Throwable {
+        String[] rest = Arrays.copyOfRange(args, 1, args.length);
+        try {
+            if (args[0].equals("--standby")) {
+                String[] afterRelease = args.clone();
+                afterRelease[0] = Launcher.class.getName();
+                Twin.main(afterRelease);
+            } else if (args[0].equals("--extend")) {
+                extend();
+                main(rest);
+            } else {
+                Class.forName(args[0]).getMethod("main", String[].class).invoke(null, (Object) rest);
+            }
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+    }
+
+    private static void extend() throws ReflectiveOperationException {
+        if (Runtime.version().feature() < OLDEST_JAVA) {
+            throw new IllegalStateException("gust.state.fields and gust.state.trident need Java " + OLDEST_JAVA + " or later, and this worker runs on Java "
+                    + Runtime.version().feature() + ". Set JAVA_HOME or gust.worker.java.home.map for the supervisor.");
+        }
+        Class.forName("io.github.guststream.internal.worker.Extensions").getMethod("install").invoke(null);
+    }
+}

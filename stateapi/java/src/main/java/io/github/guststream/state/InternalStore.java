@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.state;
+
+import io.github.guststream.internal.store.Store;
+import java.util.Iterator;
+import java.util.Map;
+import org.apache.storm.task.TopologyContext;
+
+/** Gives gust's other packages a {@link Store} on the supervisor's state server. It is not for topologies, and may change in any release. */
+public final class InternalStore implements Store {
+    private static final EarlyReplay REPLAY = new EarlyReplay();
+
+    private final TaskState state;
+
+    private InternalStore(TaskState state) {
+        this.state = state;
+    }
+
+    /** Opens the state "component/part" of the context's task, whose entries never expire. */
+    public static Store open(String part, String encoder, Map<String, Object> conf, TopologyContext context) {
+        String socket = System.getenv(KeyValueStateProvider.SOCKET);
+        if (socket == null || socket.isEmpty()) {
+            throw new IllegalStateException("The state of " + context.getThisComponentId() + " cannot be kept, because this worker's supervisor"
+                    + " has no state server. Set gust.state.enabled: true in its storm.yaml.");
+        }
+        Definition definition = KeyValueStateProvider.definition(part, conf, context, encoder);
+        TaskState state = new TaskState(socket, definition, KeyValueStateProvider.patience(conf), false, Expiry.Settings.of(0, 0));
+        REPLAY.begin(conf, context);
+        return new InternalStore(state);
+    }
+
+    /** Reports that a task has received its first tuple from another component, so the rest of the topology has found this worker. */
+    public static void inputArrived() {
+        REPLAY.inputArrived();
+    }
+
+    @Override
+    public byte[] get(byte[] key) {
+        return state.get(key);
+    }
+
+    @Override
+    public void put(byte[] key, byte[] value) {
+        state.put(key, value);
+    }
+
+    @Override
+    public void delete(byte[] key) {
+        state.delete(key);
+    }
+
+    @Override
+    public Iterator<Map.Entry<byte[], byte[]>> entries() {
+        Iterator<TaskState.Entry> entries = state.entries();
+        return new Iterator<>() {
+            @Override
+            public boolean hasNext() {
+                return entries.hasNext();
+            }
+
+            @Override
+            public Map.Entry<byte[], byte[]> next() {
+                TaskState.Entry entry = entries.next();
+                return Map.entry(entry.key(), entry.value());
+            }
+        };
+    }
+
+    @Override
+    public void commit() {
+        if (state.hasChanges()) {
+            state.commitNow();
+        }
+    }
+
+    @Override
+    public void discard() {
+        if (state.hasChanges()) {
+            state.rollback();
+        }
+    }
+
+    @Override
+    public void close() {
+        state.close();
+    }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.apache.storm.Config;
+import org.apache.storm.policy.IWaitStrategy;
+import org.apache.storm.utils.ReflectionUtils;
+import org.apache.storm.utils.Utils;
+import org.junit.jupiter.api.Test;
+
+class CommitsTest {
+    static class Counter extends Task.Bolt {
+        final Map<String, Integer> counts = new HashMap<>();
+        transient long total;
+        Object extra;
+
+        void count() {
+            counts.merge("a", 1, Integer::sum);
+            total++;
+        }
+    }
+
+    private final Task task = new Task("counts", "total", "extra");
+    private final Counter bolt = task.start(new Counter());
+
+    @Test
+    void allFieldsGoIntoOneWrite() {
+        int before = task.store.writes();
+        task.commit(bolt::count);
+        assertEquals(before + 1, task.store.writes());
+        task.execute(bolt::count);
+        Counter next = task.start(new Counter());
+        assertEquals("{a=1} 1", next.counts + " " + next.total);
+    }
+
+    @Test
+    void acksWaitForTheCommit() {
+        task.execute(bolt::count);
+        bolt.collector.fail(Task.tuple("split", true, bolt::count));
+        assertEquals(List.of(), task.outcomes);
+        task.idle();
+        assertEquals(List.of("ack", "fail"), task.outcomes);
+        task.store.failCommits(new IllegalStateException("no room"));
+        assertThrows(IllegalStateException.class, () -> task.commit(bolt::count));
+        assertEquals(2, task.outcomes.size());
+    }
+
+    @Test
+    void anExecutorThatIsNeverIdleCommitsToo() {
+        task.now += TimeUnit.HOURS.toNanos(1);
+        task.execute(bolt::count);
+        assertEquals(List.of("ack"), task.outcomes);
+    }
+
+    @Test
+    void theWaitStrategyCommits() throws InterruptedException {
+        Map<String, Object> conf = new HashMap<>(Utils.readDefaultConfig());
+        conf.put(FieldSettings.KEY, "auto");
+        conf = CommitWhenIdle.configure(CommitWhenIdle.configure(conf));
+        IWaitStrategy strategy = ReflectionUtils.newInstance((String) conf.get(Config.TOPOLOGY_BOLT_WAIT_STRATEGY));
+        strategy.prepare(conf, IWaitStrategy.WaitSituation.BOLT_WAIT);
+        task.execute(bolt::count);
+        task.now += TimeUnit.HOURS.toNanos(1);
+        assertEquals(0, strategy.idle(0));
+        assertEquals(List.of("ack"), task.outcomes);
+        assertEquals(1, strategy.idle(0));
+    }
+
+    @Test
+    void snapshotsTakeAFifthOfTheTime() {
+        CommitPace pace = new CommitPace(0);
+        pace.committed(0, 0, 1);
+        assertTrue(pace.isAllowed(0) && !pace.isDue(CommitPace.INTERVAL - 1) && pace.isDue(CommitPace.INTERVAL));
+        long second = TimeUnit.SECONDS.toNanos(1);
+        pace.committed(0, second, 1);
+        assertFalse(pace.isAllowed(4 * second - 1) || pace.isDue(4 * second - 1));
+        assertTrue(pace.isAllowed(4 * second) && pace.isDue(4 * second));
+    }
+
+    @Test
+    void aGrowingSnapshotIsAnnouncedAndThenRefused() {
+        task.conf = Map.of(Config.TOPOLOGY_MESSAGE_TIMEOUT_SECS, 0);
+        Counter slow = task.start(new Counter());
+        task.commit(() -> slow.extra = new byte[33 << 20]);
+        Task.assertMentions(task.errors.toString(), "approaches the message timeout", "33 of at most 64 MiB");
+        Task.assertFatal(() -> task.commit(() -> slow.extra = new byte[64 << 20]), "Bolt count, field extra", "64 MiB", "plain HashMap");
+        assertEquals(33 << 20, ((byte[]) task.start(new Counter()).extra).length);
+    }
+
+    @Test
+    void unanchoredInputIsReportedOnceAndCommittedAtTheEnd() {
+        task.wrapper.execute(Task.tuple("__system", false, bolt::count));
+        assertEquals(List.of(), task.errors);
+        task.wrapper.execute(Task.tuple("split", false, bolt::count));
+        task.wrapper.execute(Task.tuple("split", false, bolt::count));
+        assertEquals(1, task.errors.size());
+        Task.assertMentions(task.errors.get(0), "from split are not anchored");
+        task.wrapper.cleanup();
+        assertEquals(3, task.start(new Counter()).total);
+    }
+
+    @Test
+    void aHalfExecutedTupleIsNeverCommitted() {
+        assertThrows(NullPointerException.class, () -> task.execute(() -> bolt.counts.put("a", (int) ++bolt.total + bolt.extra.hashCode())));
+        task.wrapper.cleanup();
+        assertEquals(0, task.start(new Counter()).total);
+    }
+
+    @Test
+    void writesOfOtherThreadsAreReportedOnce() {
+        for (int i = 0; i < 2; i++) {
+            CompletableFuture.runAsync(bolt::count, work -> new Thread(work, "timer").start()).join();
+            task.idle();
+        }
+        assertEquals(2, task.errors.size());
+        Task.assertMentions(task.errors.toString(), "field counts: the thread timer changes it", "field total: another thread changes it");
+    }
+
+    @Test
+    void aBoltThatAutoChoseGoesOnWithoutFieldState() {
+        task.settings = new FieldSettings(true, List.of(), false);
+        Counter chosen = task.start(new Counter());
+        task.commit(chosen::count);
+        task.commit(() -> chosen.extra = Thread.currentThread());
+        task.execute(chosen::count);
+        assertEquals(3, task.outcomes.size());
+        assertEquals(Map.of("a", 2), chosen.counts);
+        Task.assertMentions(task.errors.get(0), "field extra: it holds a thread", "goes on as on Storm");
+        assertEquals(1, task.start(new Counter()).total);
+    }
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import io.github.guststream.internal.store.Keys;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.storm.ICredentialsListener;
+import org.apache.storm.task.OutputCollector;
+import org.apache.storm.task.TopologyContext;
+import org.apache.storm.topology.BasicBoltExecutor;
+import org.apache.storm.topology.BasicOutputCollector;
+import org.apache.storm.topology.OutputFieldsDeclarer;
+import org.apache.storm.topology.WindowedBoltExecutor;
+import org.apache.storm.topology.base.BaseBasicBolt;
+import org.apache.storm.tuple.Tuple;
+import org.apache.storm.tuple.Values;
+import org.junit.jupiter.api.Test;
+
+class RestoreTest {
+    static class Service {
+        static final Service DEFAULT = new Service();
+        HashMap<Object, Object> totals = new HashMap<>();
+    }
+
+    static class Sample extends Task.Bolt {
+        Map<Object, Object> counts;
+        Map<Object, Object> view;
+        Object extra;
+        Service service = new Service();
+        Service best = Service.DEFAULT;
+        final StringBuilder text = new StringBuilder();
+        final StringBuilder alias = text;
+        int capacity = 2;
+        final Map<String, Integer> recent = new LinkedHashMap<>(4, 1, true) {
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<String, Integer> eldest) {
+                return size() > capacity;
+            }
+        };
+        final Queue<String> longest = new PriorityQueue<>(Comparator.comparing(String::length).reversed());
+
+        class Inner {
+            Sample bolt() {
+                return Sample.this;
+            }
+        }
+
+        @Override
+        public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector given) {
+            super.prepare(conf, context, given);
+            counts = new HashMap<>(Map.of("a", 0, "b", 0));
+            view = Collections.unmodifiableMap(counts);
+        }
+    }
+
+    static class Retyped extends Task.Bolt {
+        Map<String, Long> counts = new HashMap<>();
+        long capacity;
+    }
+
+    static class Basic extends BaseBasicBolt {
+        private long total;
+
+        @Override
+        public void execute(Tuple tuple, BasicOutputCollector collector) {
+            total++;
+        }
+
+        @Override
+        public void declareOutputFields(OutputFieldsDeclarer declarer) {}
+    }
+
+    static class Derived extends Basic {}
+
+    static class Listener extends Sample implements ICredentialsListener {
+        @Override
+        public void setCredentials(Map<String, String> credentials) {
+            extra = credentials;
+        }
+    }
+
+    private static Sample afterCrash(Task task, Consumer<Sample> action) {
+        Sample bolt = task.start(new Sample());
+        task.commit(() -> action.accept(bolt));
+        return task.start(new Sample());
+    }
+
+    @Test
+    void executorsAndSuperclassesAreLookedThrough() {
+        Task task = new Task("total");
+        task.start(new BasicBoltExecutor(new Derived()));
+        task.commit(() -> { });
+        Basic next = new Derived();
+        task.start(new BasicBoltExecutor(next));
+        assertEquals(1, next.total);
+    }
+
+    @Test
+    void credentialsAreForwarded() {
+        Task task = new Task("counts");
+        Listener bolt = task.start(new Listener());
+        task.wrapper.setCredentials(Map.of("token", "t"));
+        assertEquals(Map.of("token", "t"), bolt.extra);
+    }
+
+    @Test
+    void wrongPathsAreExplained() {
+        Task.assertFatal(() -> new Task("cuonts").start(new Sample()), "Bolt count, field cuonts", "Did you mean counts?");
+        Task.assertFatal(() -> new Task("service.total").start(new Sample()), "Did you mean totals?");
+        Task.assertFatal(() -> new Task("service.DEFAULT").start(new Sample()), "it is static");
+        Task.assertFatal(() -> new Task("extra.size").start(new Sample()), "extra is null", "Name extra itself");
+    }
+
+    @Test
+    void whatPrepareLoadsCountsOnlyAtTheFirstStart() {
+        for (String obstacle : Arrays.asList(null, "it escapes")) {
+            Task task = new Task("counts", "service.totals");
+            task.obstacle = obstacle;
+            Sample next = afterCrash(task, bolt -> bolt.service.totals.put("b", bolt.counts.remove("b")));
+            assertEquals("{a=0} {b=0}", next.counts + " " + next.service.totals);
+        }
+    }
+
+    @Test
+    void onlyAPlainHashMapIsReplaced() {
+        Task task = new Task("recent", "service.totals");
+        Sample next = afterCrash(task, bolt -> Stream.of("a", "b", "a").forEach(key -> bolt.recent.put(key, 1)));
+        next.recent.put("c", 1);
+        assertEquals("{a=1, c=1}", next.recent.toString());
+        assertInstanceOf(StoredMap.class, next.service.totals);
+        Task.assertMentions(task.how("recent"), "snapshot", "not a plain HashMap");
+    }
+
+    @Test
+    void aSnapshotIsRestoredIntoTheExistingObjects() {
+        Task task = new Task("counts", "text", "best");
+        task.obstacle = "it escapes";
+        Sample next = afterCrash(task, bolt -> {
+            bolt.counts.put("a", 5);
+            bolt.text.append("x");
+            bolt.best = new Service();
+            bolt.best.totals.put("a", 1);
+        });
+        assertEquals("5 x {a=1} {}", next.view.get("a") + " " + next.alias + " " + next.best.totals + " " + Service.DEFAULT.totals);
+    }
+
+    @Test
+    void aFieldChangesBetweenMapAndSnapshot() {
+        Task task = new Task("counts");
+        afterCrash(task, bolt -> bolt.counts.put("a", 1));
+        task.obstacle = "it escapes";
+        assertEquals(Map.of("a", 1, "b", 2), afterCrash(task, bolt -> bolt.counts.put("b", 2)).view);
+        assertEquals(2, task.store.size());
+        task.obstacle = null;
+        assertEquals(Map.of("b", 2), afterCrash(task, bolt -> bolt.counts.remove("a")).counts);
+        assertNull(task.store.get(Keys.snapshot()));
+    }
+
+    @Test
+    void aReassignedMapIsStillKept() {
+        Task task = new Task("counts");
+        Sample bolt = task.start(new Sample());
+        task.commit(() -> bolt.counts = new HashMap<>());
+        task.commit(() -> bolt.counts.put("z", 1));
+        assertEquals(Map.of("z", 1), task.start(new Sample()).counts);
+    }
+
+    @Test
+    void keysWithUncertainBytesAreFoundByEquality() {
+        for (List<Object> keys : List.<List<Object>>of(List.of(new Values("a", 1), List.of("a", 1)), List.of("k".repeat(40_000), "k".repeat(40_000)))) {
+            assertEquals(7, afterCrash(new Task("counts"), bolt -> bolt.counts.put(keys.get(0), 7)).counts.get(keys.get(1)));
+        }
+    }
+
+    @Test
+    void sharedValuesStayShared() {
+        Sample next = afterCrash(new Task("counts", "extra"), bolt -> bolt.extra = bolt.counts.compute("a", (key, old) -> new long[1]));
+        assertSame(next.extra, next.counts.get("a"));
+        next = afterCrash(new Task("counts", "service.totals"), bolt -> bolt.service.totals.put(1, bolt.counts.compute("a", (key, old) -> new long[1])));
+        assertSame(next.service.totals.get(1), next.counts.get("a"));
+    }
+
+    @Test
+    void theBoltAndItsLambdasAreMarks() {
+        Sample next = afterCrash(new Task("counts", "longest"), bolt -> {
+            bolt.counts.put("a", bolt.new Inner());
+            bolt.longest.addAll(List.of("a", "ccc", "bb"));
+        });
+        assertSame(next, ((Sample.Inner) next.counts.get("a")).bolt());
+        assertEquals("ccc bb", next.longest.remove() + " " + next.longest.remove());
+    }
+
+    @Test
+    void partsOfTheWorkerAreRefused() {
+        Task.assertFatal(() -> new Task("collector").start(new Sample()), "field collector: it holds a collector");
+        Runnable lambda = () -> { };
+        Map.of("a tuple", Task.tuple("split", true, lambda), "a thread", Thread.currentThread(), "a connection", new java.net.Socket(), "a lambda", lambda)
+                .forEach((what, part) -> {
+                    Task task = new Task("counts");
+                    Task.assertFatal(() -> afterCrash(task, bolt -> bolt.counts.put("a", List.of(part))), "Bolt count, field counts: it holds " + what);
+                    assertEquals(List.of(), task.outcomes);
+                    assertEquals(0, task.start(new Sample()).counts.get("a"));
+                });
+        Task.assertMentions(Selection.refusal(new WindowedBoltExecutor(Task.fake(org.apache.storm.topology.IWindowedBolt.class, (m, a) -> null))), "windowed");
+        Task.assertMentions(Selection.refusal(new org.apache.storm.coordination.CoordinatedBolt(null)), "batch bolt");
+    }
+
+    @Test
+    void aChangedTypeIsRefusedUnlessTheStateIsDropped() {
+        for (String path : List.of("counts", "capacity")) {
+            Task task = new Task(path);
+            task.start(new Sample());
+            Task.assertFatal(() -> task.start(new Retyped()), "field " + path + ": its type has changed", "gust.state.on.change: drop");
+            assertEquals(0, task.store.writes());
+            task.settings = new FieldSettings(false, List.of(), true);
+            Retyped next = task.start(new Retyped());
+            assertEquals("{} 0", next.counts + " " + next.capacity);
+        }
+    }
+
+    @Test
+    void aStoredFieldIsNotDiscardedInSilence() {
+        Task task = new Task("counts", "capacity");
+        afterCrash(task, bolt -> bolt.capacity = 9);
+        task.paths = List.of("capacity");
+        Task.assertFatal(() -> task.start(new Sample()), "field counts: it has stored state");
+        task.settings = new FieldSettings(false, List.of(), true);
+        assertEquals(9, task.start(new Sample()).capacity);
+        assertEquals(2, task.store.size());
+    }
+}

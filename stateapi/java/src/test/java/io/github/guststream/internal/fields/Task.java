@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.guststream.internal.store.MemoryStore;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.apache.storm.task.IBolt;
+import org.apache.storm.task.IOutputCollector;
+import org.apache.storm.task.OutputCollector;
+import org.apache.storm.task.TopologyContext;
+import org.apache.storm.tuple.MessageId;
+import org.apache.storm.tuple.Tuple;
+
+/** Runs a bolt as its executor would, with a store in memory and a clock that the test advances. */
+final class Task {
+    /** A bolt that runs the action in each tuple, and acks it. */
+    static class Bolt implements IBolt {
+        OutputCollector collector;
+
+        @Override
+        public void prepare(Map<String, Object> conf, TopologyContext context, OutputCollector given) {
+            collector = given;
+        }
+
+        @Override
+        public void execute(Tuple tuple) {
+            ((Runnable) tuple.getValue(0)).run();
+            collector.ack(tuple);
+        }
+
+        @Override
+        public void cleanup() {}
+    }
+
+    final List<String> errors = new ArrayList<>();
+    final List<String> outcomes = new ArrayList<>();
+    MemoryStore store = new MemoryStore();
+    FieldSettings settings = new FieldSettings(false, List.of(), false);
+    Map<String, Object> conf = Map.of();
+    List<String> paths;
+    String obstacle;
+    FieldBolt wrapper;
+    long now;
+
+    Task(String... paths) {
+        this.paths = List.of(paths);
+    }
+
+    /** Starts a bolt on what the previous one has committed. */
+    <B extends IBolt> B start(B bolt) {
+        store = store.reopen();
+        CommitWhenIdle.tasks().clear();
+        wrapper = new FieldBolt(bolt, "count", settings, new FieldBolt.Environment((c, context) -> store,
+                user -> paths.stream().map(path -> new FieldChoice(path, obstacle)).toList(), () -> now));
+        wrapper.prepare(conf, null, new OutputCollector(fake(IOutputCollector.class, (method, args) ->
+                method.equals("reportError") ? errors.add(((Throwable) args[0]).getMessage()) : outcomes.add(method))));
+        return bolt;
+    }
+
+    static <T> T fake(Class<T> type, BiFunction<String, Object[], Object> answer) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, args) -> answer.apply(method.getName(), args)));
+    }
+
+    static Tuple tuple(String source, boolean anchored, Runnable action) {
+        MessageId id = anchored ? MessageId.makeRootId(1, 2) : MessageId.makeUnanchored();
+        return fake(Tuple.class, (method, args) -> Map.of("getMessageId", id, "getSourceComponent", source, "getValue", action).get(method));
+    }
+
+    void execute(Runnable action) {
+        wrapper.execute(tuple("split", true, action));
+    }
+
+    /** Lets the executor find its queue empty after more time than any rest between snapshots takes. */
+    void idle() {
+        now += TimeUnit.HOURS.toNanos(1);
+        wrapper.idle();
+    }
+
+    void commit(Runnable action) {
+        execute(action);
+        idle();
+    }
+
+    String how(String path) {
+        return Catalog.read(store).get(path).how();
+    }
+
+    static void assertMentions(String message, String... parts) {
+        Arrays.stream(parts).forEach(part -> assertTrue(message.contains(part), message + " lacks " + part));
+    }
+
+    static void assertFatal(Runnable action, String... parts) {
+        assertMentions(assertThrows(FieldStateError.class, action::run).getMessage(), parts);
+    }
+}
