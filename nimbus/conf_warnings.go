@@ -29,7 +29,7 @@ func (n *Nimbus) warnOfConf(t *model.Topology) {
 			own[key] = value
 		}
 	}
-	warnings := config.TopologyWarnings(own)
+	warnings := append(own.Strings(config.GustStateWarnings), config.TopologyWarnings(own)...)
 	if !n.plugins.Schedules() || !config.JavaScheduled(t.Code.Conf) { // A Java scheduler may read any key.
 		warnings = append(warnings, n.cfg.Scheduler.Warnings(own, t.Code.Conf, t.Code.Tasks)...)
 	}

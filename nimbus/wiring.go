@@ -59,7 +59,7 @@ func (n *Nimbus) createParts() {
 	n.scaleout = scaleout.New()
 	n.plugins = plugins.New(cfg.pluginHost(), n.log)
 	n.admission = &admission.Checker{Conf: cfg.Conf, Version: cfg.Version, Plugins: n.plugins}
-	n.engines = &engines.Chooser{Version: cfg.Version, NoJava: cfg.NoJava, Model: n.model, Blobs: n.blobs, Log: n.log}
+	n.engines = &engines.Chooser{Version: cfg.Version, NoJava: cfg.NoJava, Conf: cfg.Conf, Model: n.model, Blobs: n.blobs, Log: n.log}
 	n.credentials = credentials.New(credentials.Config{
 		TokenLifetime: cfg.tokenLifetime, Format: cluster.FormatOf(cfg.Conf),
 		RenewEvery: time.Duration(max(cfg.Conf.Int(config.NimbusCredentialRenewersFreqSecs, 600), 1)) * time.Second,

@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -142,6 +143,9 @@ func (l *jarLine) run(ctx context.Context) error {
 		fmt.Fprintln(os.Stderr, "warning: a LocalCluster has no supervisor that keeps state, so", stormcli.InMemoryProvider, "is used instead of gust's provider")
 		l.options = append(l.options, config.TopologyStateProvider+"="+stormcli.InMemoryProvider)
 	}
+	if l.class == localCluster && (conf[config.GustStateFields] != nil || conf.Bool(config.GustStateTrident, false)) {
+		fmt.Fprintln(os.Stderr, "warning: a LocalCluster keeps neither fields nor Trident state; use gust dev to try them")
+	}
 	if l.provider, err = stormcli.WriteProviderJar(); err != nil { // only a main class that refers to the provider's class needs it
 		fmt.Fprintln(os.Stderr, "warning: gust's state provider is not on the class path:", err)
 	} else {
@@ -151,7 +155,22 @@ func (l *jarLine) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return runProgram(ctx, argv, l.quiet)
+	began := time.Now()
+	if err := runProgram(ctx, argv, l.quiet); err != nil || l.class == localCluster {
+		return err
+	}
+	printStateWarnings(ctx, conf, began)
+	return nil
+}
+
+// printStateWarnings does not wait long for Nimbus, because a main class need not have submitted anything.
+func printStateWarnings(ctx context.Context, conf config.Conf, since time.Time) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	if nimbus, err := dialNimbus(ctx, conf); err == nil {
+		defer nimbus.Close() //nolint:errcheck // the answers have been read
+		termtext.PrintWarnings(os.Stderr, stormcli.StateWarnings(ctx, nimbus, since))
+	}
 }
 
 // runProgram runs a program of the user's on this process's standard streams. Its exit status becomes that of the command. If quiet is

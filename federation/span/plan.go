@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/fieldstate"
 	"github.com/gust-stream/gust/thrift/storm"
 	"github.com/gust-stream/gust/topology"
 )
@@ -39,6 +40,8 @@ type Component struct {
 	Streams []string `json:"streams"`
 	// Stateful says that it is one of Storm's stateful bolts.
 	Stateful bool `json:"stateful,omitempty"`
+	// KeepsFields says that gust.state.fields names fields of it, so that it has keyed state as soon as it runs.
+	KeepsFields bool `json:"keeps_fields,omitempty"`
 }
 
 // Tasks returns the number of tasks.
@@ -63,10 +66,12 @@ func NewPlan(conf config.Conf, system *storm.StormTopology, tasks topology.Tasks
 		Pending: int(conf.Int(config.GustTopologyBorderPending, 0)), Failures: int(conf.Int(config.GustTopologyBorderFailures, 0)),
 		MaxExpanded: topology.DecompressionLimit(conf, system),
 	}
+	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // Nimbus refuses a malformed value.
 	for i, id := range tasks {
 		if i == 0 || tasks[i-1] != id {
 			p.Components = append(p.Components, Component{
 				ID: id, First: int32(i + 1), Streams: topology.Streams(system, id), Stateful: topology.Stateful(system, id),
+				KeepsFields: len(fields.Components[id]) > 0,
 			})
 		}
 		p.Components[len(p.Components)-1].Last = int32(i + 1)

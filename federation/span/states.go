@@ -218,6 +218,8 @@ func (s Span) withStates(here string, next Placement, r Slide) (Placement, error
 		case !keyed && m.Stateful:
 			return next, fmt.Errorf("%s is a stateful bolt, and site %s has %w of it: it has not opened one yet, or %s is not gust's",
 				m.ID, m.from, ErrNoState, config.TopologyStateProvider)
+		case !keyed && m.KeepsFields:
+			return next, fmt.Errorf("%s keeps its fields, and site %s has %w of it yet; try again when it runs", m.ID, m.from, ErrNoState)
 		case !keyed:
 		case !lost && here == s.Home:
 			announce = true

@@ -19,7 +19,7 @@ func (p Plan) strandedTasks(theirs Placement) (all []move) {
 			old, next, site := ours.Came[task], theirs.Came[task], ours.SiteOf(c, task)
 			stays := site == theirs.SiteOf(c, task) && old.Version == next.Version
 			taken := theirs.SiteOf(c, task) == ours.Deputy && ours.Standbys[site] == ours.Deputy && next.Version != "" && next.Of == old.Version
-			if (c.Stateful || len(old.States) > 0) && !stays && !taken {
+			if (c.Stateful || c.KeepsFields || len(old.States) > 0) && !stays && !taken {
 				all = append(all, move{c, task, site})
 			}
 		}

@@ -95,7 +95,10 @@ func Send(ctx context.Context, nimbus *leader.Nimbus, d *Topology, o Options) (R
 		return Result{}, stormcli.Explain(err)
 	}
 	done.ID = summary.ID
-	done.Warning = replicationWarning(ctx, nimbus, done.ID)
+	saved, _ := stormcli.TopologyConf(ctx, nimbus, done.ID) // The warnings are also events.
+	termtext.PrintWarnings(o.Warnings, saved.Strings(config.GustStateWarnings))
+	done.Warnings = append(done.Warnings, saved.Strings(config.GustStateWarnings)...)
+	done.Warning = replicationWarning(ctx, nimbus, saved)
 	if done.Warning != "" {
 		_, _ = fmt.Fprintln(o.Progress, "Warning:", done.Warning) // the topology runs all the same
 	}
@@ -125,9 +128,8 @@ func whyNotAllowed(ctx context.Context, nimbus storm.Nimbus, name string) error 
 
 // replicationWarning returns the warning that Nimbus records as an event when keyed state cannot be replicated as configured.
 // Thrift's submit call cannot return it. The result is empty if there is no warning or if Nimbus does not answer.
-func replicationWarning(ctx context.Context, nimbus storm.Nimbus, id string) string {
-	conf, err := stormcli.TopologyConf(ctx, nimbus, id)
-	if err != nil {
+func replicationWarning(ctx context.Context, nimbus storm.Nimbus, conf config.Conf) string {
+	if conf == nil {
 		return ""
 	}
 	wanted, err := replica.ParseRedundancy(int(conf.Int(config.GustStateCopies, 1)), conf.String(config.GustStateErasure, replica.NoCode))

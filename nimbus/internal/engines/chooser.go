@@ -23,6 +23,8 @@ type Chooser struct {
 	// Version and NoJava describe Nimbus's own machine, which stands in for the supervisors until one has registered.
 	Version string
 	NoJava  bool
+	// Conf is Nimbus's conf.
+	Conf config.Conf
 
 	Model *model.Model
 	Blobs Blobs
@@ -65,6 +67,9 @@ func (ch *Chooser) ForRebalance(id string, c *model.Code) (*model.Code, error) {
 // withEngines returns the code with an engine chosen for each component, replacing any choice in its conf. The components of a
 // running topology keep their engines where possible.
 func (ch *Chooser) withEngines(c *model.Code, jar fs.FS) (*model.Code, error) {
+	if err := ch.checkFieldState(c.Conf, c.User, ch.Model.Supervisors()); err != nil {
+		return nil, apierr.AsInvalid(err)
+	}
 	plan, err := engine.Decide(engine.Input{
 		Conf: c.Conf, Topology: c.System, Jar: jar, Homes: ch.homes(), NoJava: ch.noJava(), Running: ch.runningEngines(c),
 	})

@@ -84,7 +84,8 @@ const (
 // tasks would find each other's keys. If the conf says so, it orders those states to be dropped instead. It modifies c, which must
 // not be shared yet.
 func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error {
-	delete(c.Conf, config.GustStateDrop) // Neither a submitter nor another site may set this key.
+	delete(c.Conf, config.GustStateDrop) // Neither a submitter nor another site may set these keys.
+	delete(c.Conf, config.GustStateWarnings)
 	if err := rc.checkLoads(ctx, c.Conf.String(config.TopologyName, "")); err != nil {
 		return err
 	}
@@ -120,6 +121,7 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 	if c.Conf.String(config.GustTopologyWorkerEngine, "") == topology.DataflowEngine {
 		return rc.checkUpgrade(c.Conf, topology.StagesOf(c.User), known)
 	}
+	rc.noteUnused(c, tasks, known)
 	var drop []string
 	for _, line := range known {
 		component := componentOf(line.Component)
@@ -138,6 +140,19 @@ func (rc *Controller) CheckTaskCounts(ctx context.Context, c *model.Code) error 
 		c.Conf[config.GustStateDrop] = dropEntries(drop, tasks)
 	}
 	return nil
+}
+
+// noteUnused puts a warning into the conf for each known state that the topology leaves behind.
+func (rc *Controller) noteUnused(c *model.Code, tasks map[string]int32, known []statestore.StateComponent) {
+	var states []string
+	for _, line := range known {
+		if line.Topology == c.Conf.String(config.TopologyName, "") && line.Owner == c.Submitter() {
+			states = append(states, line.Component)
+		}
+	}
+	if warnings := unusedStates(c.Conf, tasks, states, time.Duration(rc.cfg.Conf.Int(config.GustStateRetainSecs, 0))*time.Second); warnings != nil {
+		c.Conf[config.GustStateWarnings] = warnings
+	}
 }
 
 // tasksChanged refuses a submit that gives the component of a state another number of tasks, and names the commands that help.

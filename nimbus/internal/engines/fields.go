@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The checks that a topology's Java workers can keep the fields and the Trident state that its conf asks for.
+
+package engines
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/gust-stream/gust/cluster"
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/fieldstate"
+	"github.com/gust-stream/gust/internal/spelling"
+	"github.com/gust-stream/gust/internal/stormver"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+// checkFieldState refuses a topology whose gust.state.fields or gust.state.trident could not be honoured. The names of the fields are
+// checked by the worker, which alone loads the classes.
+func (ch *Chooser) checkFieldState(conf config.Conf, topo *storm.StormTopology, supervisors map[string]*storm.SupervisorInfo) error {
+	key, err := fieldStateKey(conf, topo)
+	if key == "" || err != nil {
+		return err
+	}
+	for _, id := range slices.Sorted(maps.Keys(supervisors)) {
+		info := supervisors[id]
+		if cluster.NoJava(info) {
+			continue
+		}
+		wanted := cmp.Or(topo.GetStormVersion(), ch.Conf.String(config.SupervisorWorkerDefaultVersion, ""), info.GetVersion())
+		release, _ := stormver.Choose(ch.Conf.Map(config.SupervisorWorkerVersionClasspathMap), info.GetVersion(), wanted)
+		switch java, keeps := cluster.FieldStateJava(info, release.Version); {
+		case !keeps:
+			return fmt.Errorf("%s needs keyed state and a gust newer than 0.2.0 on every supervisor; upgrade the one on %s, or set %s: true there",
+				key, info.Hostname, config.GustStateEnabled)
+		case !fieldstate.WorksOn(release.Version):
+			return fmt.Errorf("%s works on Storm 2.2 to 2.8, and the workers on %s would run Storm %s; submit with one of those releases and give "+
+				"the supervisors its libraries (see gust storm-home), or remove the key", key, info.Hostname, release.Version)
+		case java != 0 && java < fieldstate.OldestJava:
+			return fmt.Errorf("%s needs Java %d or later, and the workers on %s would run on Java %d; set JAVA_HOME or %s for that supervisor. "+
+				"The JAR need not be compiled again", key, fieldstate.OldestJava, info.Hostname, java, config.GustWorkerJavaHomeMap)
+		}
+	}
+	return nil
+}
+
+// fieldStateKey checks both keys against the topology's bolts, and returns one that applies to any of them, or "".
+func fieldStateKey(conf config.Conf, topo *storm.StormTopology) (key string, _ error) {
+	settings, err := fieldstate.Parse(conf[config.GustStateFields])
+	if err != nil {
+		return "", fmt.Errorf("%s %w", config.GustStateFields, err)
+	}
+	bolts := slices.Sorted(maps.Keys(topo.Bolts))
+	for _, id := range slices.Sorted(maps.Keys(settings.Components)) {
+		switch bolt := topo.Bolts[id]; {
+		case topo.Spouts[id] != nil:
+			return "", fmt.Errorf("%s names the spout %q, but only the fields of bolts can be kept; remove it", config.GustStateFields, id)
+		case bolt == nil:
+			return "", fmt.Errorf("%s names the bolt %q, which the topology does not have%s", config.GustStateFields, id, spelling.Hint(id, bolts))
+		case bolt.BoltObject.IsSetShell():
+			return "", fmt.Errorf("%s names the bolt %q, which is not written in Java; remove it, and use keyed state in its code", config.GustStateFields, id)
+		}
+	}
+	for _, id := range bolts {
+		bolt := topo.Bolts[id]
+		own, _ := config.ParseJSON([]byte(bolt.Common.GetJSONConf())) // The submit has checked it.
+		for _, misplaced := range []string{config.GustStateFields, config.GustStateTrident} {
+			if own.Has(misplaced) {
+				return "", fmt.Errorf("the bolt %q sets %s in its own configuration; set it for the topology instead", id, misplaced)
+			}
+		}
+		if settings.Covers(id) && !bolt.BoltObject.IsSetShell() {
+			key = config.GustStateFields
+		} else if conf.Bool(config.GustStateTrident, false) && bytes.Contains(bolt.BoltObject.SerializedJava, []byte("org.apache.storm.trident.")) {
+			key = config.GustStateTrident
+		}
+	}
+	return key, nil
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file finds the states of an earlier submit that a topology would leave behind.
+
+package replication
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/fieldstate"
+	"github.com/gust-stream/gust/stateapi"
+)
+
+// maxUnused bounds the warnings, which become part of the topology's conf.
+const maxUnused = 20
+
+// unusedStates returns a warning for each of a topology's states that no task would open. tasks has the number of tasks of each component.
+func unusedStates(conf config.Conf, tasks map[string]int32, states []string, retain time.Duration) (warnings []any) {
+	fields, _ := fieldstate.Parse(conf[config.GustStateFields]) // The choice of engines refuses a malformed value.
+	fate := "It stays stored"
+	if retain > 0 {
+		fate = fmt.Sprintf("It is deleted %.0f s after its last use (%s)", retain.Seconds(), config.GustStateRetainSecs)
+	}
+	for _, state := range slices.Compact(slices.Sorted(slices.Values(states))) {
+		component := stateapi.ComponentOf(state, func(component string) bool { return tasks[component] > 0 })
+		var why string
+		switch {
+		case strings.HasPrefix(state, "$") || len(warnings) == maxUnused:
+			continue
+		case tasks[component] == 0:
+			why = fmt.Sprintf("the topology has no component %q any more, and a renamed one starts with empty state", component)
+		case state == component+fieldstate.Suffix && !fields.Covers(component):
+			why = fmt.Sprintf("%s does not name the bolt %q, which starts from zero", config.GustStateFields, component)
+		case strings.HasPrefix(state, component+fieldstate.TridentInfix) && !conf.Bool(config.GustStateTrident, false):
+			why = config.GustStateTrident + " is not set, so Trident starts with empty state"
+		default:
+			continue
+		}
+		warnings = append(warnings, fmt.Sprintf("the state %q is left behind: %s. %s. To go on with it, kill the topology and submit it as before", state, why, fate))
+	}
+	return warnings
+}
