@@ -12,12 +12,15 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strconv"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/internal/cli/demoview"
+	"github.com/gust-stream/gust/internal/fieldstate"
 	"github.com/gust-stream/gust/internal/jars"
 	"github.com/gust-stream/gust/internal/stormhome"
 	"github.com/gust-stream/gust/thrift/leader"
@@ -36,6 +39,9 @@ func newDemo() *cobra.Command {
 		Long: `Starts a one-machine cluster in a temporary directory and submits a word count with Storm's Java
 client. It then shows the words, tasks and workers until you press Ctrl-C or the time is up. Ports
 that are in use are replaced by free ones.
+
+The word count keeps its counts in a plain HashMap. On Java 17 or later, the demo kills its worker
+once, to show that they go on.
 
 The demo needs Java. If it finds no Storm home, it first downloads one with Maven, as "gust
 storm-home" does.
@@ -121,6 +127,30 @@ func provideHome(cmd *cobra.Command, d *daemonSettings, builtIn bool) error {
 // demo is one run of the demo.
 type demo struct {
 	jar, class, dir string
+	options         []string // for the submit
+}
+
+// keepsFields reports whether the built-in word count runs where field state works.
+func (r demo) keepsFields(ctx context.Context, conf config.Conf, sources config.Sources) bool {
+	java, _ := stormhome.FindJava(ctx, sources.StormVersion) // The submit reports a missing Java.
+	return r.class == jars.DemoClass && conf.Bool(config.GustStateEnabled, true) &&
+		java.Major >= fieldstate.OldestJava && fieldstate.WorksOn(sources.StormVersion)
+}
+
+// killWorker kills the worker whose pid the built-in spout has written.
+func (r demo) killWorker() error {
+	text, err := os.ReadFile(filepath.Join(r.dir, "out", "pid"))
+	if err != nil {
+		return err
+	}
+	pid, err := strconv.Atoi(string(text))
+	if err != nil {
+		return err
+	}
+	if err := syscall.Kill(pid, syscall.SIGKILL); !errors.Is(err, syscall.ESRCH) {
+		return err
+	}
+	return nil
 }
 
 func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run demo) error {
@@ -133,6 +163,10 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run dem
 	if err != nil {
 		return err
 	}
+	var kill func() error
+	if run.keepsFields(ctx, conf, sources) {
+		run.options, kill = []string{config.GustStateFields + `={"count": ["counts"]}`}, run.killWorker
+	}
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "Starting the cluster state, Nimbus and a supervisor in one process ...\n")
 	err = runDev(ctx, devSite{conf: conf, sources: sources, bind: d.bind, log: log, confDir: sources.ConfDir}, func(ctx context.Context) error {
@@ -142,7 +176,7 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run dem
 		}
 		view := demoview.New(out, demoview.Demo{
 			Name: demoName, Counts: filepath.Join(run.dir, "out"), NimbusPort: conf.Int(config.NimbusThriftPort, 0),
-			Dial: func(ctx context.Context) (*leader.Nimbus, error) { return dialNimbus(ctx, conf) },
+			Dial: func(ctx context.Context) (*leader.Nimbus, error) { return dialNimbus(ctx, conf) }, KillWorker: kill,
 		})
 		return view.Run(ctx, began)
 	})
@@ -156,7 +190,7 @@ func runDemo(ctx context.Context, cmd *cobra.Command, d *daemonSettings, run dem
 // submit runs "storm jar" against the demo's own conf.
 func (r demo) submit(ctx context.Context, d *daemonSettings, sources config.Sources) error {
 	line := jarLine{
-		settings: settings{stormHome: sources.StormHome, readDir: sources.ConfDir}, confDir: sources.ConfDir,
+		settings: settings{stormHome: sources.StormHome, readDir: sources.ConfDir, options: r.options}, confDir: sources.ConfDir,
 		jar: r.jar, class: r.class, args: []string{demoName, filepath.Join(r.dir, "out")},
 		jvmOptions: []string{"-XX:TieredStopAtLevel=1"}, // the client ends before the optimizing compiler would pay off
 		quiet:      d.level != "debug",

@@ -34,6 +34,8 @@ type Demo struct {
 	// NimbusPort is shown to the user, and Dial connects to that Nimbus.
 	NimbusPort int64
 	Dial       func(context.Context) (*leader.Nimbus, error)
+	// KillWorker is called once while the counts grow, unless it is nil.
+	KillWorker func() error
 }
 
 // View draws one demo.
@@ -46,6 +48,7 @@ type View struct {
 	at      time.Time
 	// firstAck is the time from the start of the daemons to the first acked tuple, 0 until then.
 	firstAck time.Duration
+	crash    crash
 }
 
 // New returns a view that writes to out.
@@ -110,10 +113,26 @@ func (v *View) draw(ctx context.Context) error {
 	}
 	writeTopology(&page, info)
 	v.writeWords(&page, counts, now)
+	if v.demo.KillWorker != nil {
+		text, err := v.crash.step(now, sum(counts), v.killWorker)
+		if err != nil {
+			return err
+		}
+		page.WriteString(text)
+	}
 	fmt.Fprintf(&page, "\nFrom another terminal: gust storm list -c nimbus.thrift.port=%d\n\n", v.demo.NimbusPort)
 	v.before, v.at = counts, now
 	_, err = io.WriteString(v.out, page.String())
 	return err
+}
+
+// killWorker returns the last total that the worker has written.
+func (v *View) killWorker() (int64, error) {
+	if err := v.demo.KillWorker(); err != nil {
+		return 0, err
+	}
+	counts, err := readCounts(v.demo.Counts)
+	return sum(counts), err
 }
 
 func (v *View) topology(ctx context.Context) (*storm.TopologyInfo, error) {

@@ -38,6 +38,7 @@ final class SentenceSpout extends BaseRichSpout {
     public void open(Map<String, Object> conf, TopologyContext context, SpoutOutputCollector collector) {
         this.collector = collector;
         this.lastBurst = System.nanoTime() - PAUSE_NANOS;
+        Results.write(Path.of(results, "pid"), Long.toString(ProcessHandle.current().pid()));
     }
 
     @Override
