@@ -61,7 +61,7 @@ public final class FieldBolt implements IBolt, ICredentialsListener {
     public static IBolt around(IBolt bolt, String component, FieldSettings settings) {
         return new FieldBolt(bolt, component, settings, new Environment(
                 (conf, context) -> InternalStore.open(FieldState.PART, FieldState.ENCODER, conf, context),
-                user -> Selection.choose(user, settings), System::nanoTime));
+                user -> Selection.choose(user, component, settings), System::nanoTime));
     }
 
     @Override

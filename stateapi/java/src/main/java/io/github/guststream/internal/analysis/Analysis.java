@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import io.github.guststream.internal.analysis.Finding.How;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** The state of one bolt or spout, as its byte code shows it. An instance is not safe for concurrent use. */
+public final class Analysis {
+    private static final long STEPS = 1_000_000;
+    /** The steps for walking the finished heap, which are cheaper and keep no memory. */
+    private static final long READING_STEPS = 20_000_000;
+    /** How many calls deep libraries are followed. If that takes too many steps, the next depth is tried. */
+    private static final int[] LIBRARY_DEPTHS = {5, 2, 0};
+    private static final int MAX_PATH = 4;
+    private static final Pattern SETUP_FLAG = Pattern.compile("(?i).*(init(ed|iali[sz]ed|done)?|connected|prepared|registered|setup)_?");
+
+    private final Heap heap;
+    private final Classes classes;
+    private final Instance bolt;
+    private final Escapes escapes;
+    private final Set<Instance> shared;
+
+    private Analysis(ClassLoader files, String type, List<String> serialized, int libraryDepth) {
+        Budget budget = new Budget(STEPS);
+        classes = new Classes(files, budget);
+        for (String supertype : classes.supertypes(type)) {
+            if (classes.find(supertype) == null) {
+                throw new AnalysisException("the class " + supertype.replace('/', '.') + " is missing or cannot be read");
+            }
+        }
+        classes.adopt(type);
+        serialized.stream().filter(other -> classes.is(other, "org/apache/storm/topology/IComponent")).forEach(classes::adopt);
+        heap = new Heap(classes, budget);
+        bolt = new Interpreter(heap, serialized, libraryDepth).run(type);
+        budget.add(READING_STEPS);
+        escapes = new Escapes(heap, bolt);
+        shared = data(List.of(heap.statics), List.of(bolt));
+    }
+
+    /**
+     * Analyses a class, or throws an {@link AnalysisException}. The class loader is asked only for resources. {@code serialized} names the classes
+     * of the objects that were submitted with the component, which show what implements the interfaces that its constructor takes.
+     */
+    public static Analysis of(ClassLoader files, String className, Collection<String> serialized) {
+        List<String> types = serialized.stream().map(name -> name.replace('.', '/')).distinct().sorted().toList();
+        AnalysisException failure = null;
+        for (int depth : LIBRARY_DEPTHS) {
+            try {
+                return new Analysis(files, className.replace('.', '/'), types, depth);
+            } catch (AnalysisException e) {
+                failure = e;
+            } catch (RuntimeException e) {
+                throw new AnalysisException("its byte code is not understood (" + e + ")"); // No verifier has seen these classes.
+            }
+        }
+        throw failure;
+    }
+
+    /** Returns why no field can be kept of a bolt that Storm's client has wrapped in a class, or null. */
+    public static String refusalOfExecutor(String className) {
+        if (className.matches("org\\.apache\\.storm\\.topology\\.\\w*WindowedBoltExecutor")) {
+            return "it is a windowed bolt, whose window Storm rebuilds by replaying tuples";
+        }
+        return className.matches("org\\.apache\\.storm\\.(coordination|trident)\\..*")
+                ? "it is a batch bolt, whose batches Storm rebuilds by replaying them" : null;
+    }
+
+    /** Returns the fields that {@code execute} can change, the static ones last. */
+    public List<Finding> changedFields() {
+        List<Finding> found = changedFields("", List.of(bolt));
+        for (String name : heap.statics.fields.keySet()) {
+            if (changes(List.of(bolt, heap.statics), name, Phase.EXECUTE) && !holdsOnlyTools(heap.statics, name) && !name.contains(".$")) {
+                found.add(new Finding(Member.simpleName(name), How.NOT_COVERED, "it is static, so all tasks of a worker share it"));
+            }
+        }
+        return found;
+    }
+
+    /** The chain holds the objects from the bolt to the owner of the fields. */
+    private List<Finding> changedFields(String prefix, List<Instance> chain) {
+        Instance owner = last(chain);
+        List<Finding> found = new ArrayList<>();
+        for (ClassInfo.Field field : classes.fields(owner.type)) {
+            String name = classes.key(owner.type, field.member());
+            Role role = classes.role(field.member().type());
+            boolean assigned = owner.isAssigned(name, Phase.EXECUTE);
+            boolean changed = changes(chain, name, Phase.EXECUTE) || changes(chain, name, Phase.THREAD);
+            if (role == Role.COLLECTOR || role == Role.KEYED_STATE || !changed || !assigned && isViewOfSibling(owner, name)) {
+                continue;
+            }
+            if (role != Role.TUPLE && !role.isState() || holdsOnlyTools(owner, name)) {
+                if (assigned && !heap.nullChecked.contains(owner.field(name))) {
+                    found.add(new Finding(prefix + name, How.REFUSED, "execute sets it up, and might not do so again once other fields are restored"));
+                }
+                continue;
+            }
+            Finding whole = judge(prefix + name, chain, field);
+            List<Finding> parts = assigned || whole.how() == How.NOT_COVERED ? List.of() : parts(whole.path(), chain, owner.targets(name));
+            boolean divide = parts.stream().anyMatch(part -> part.how() != How.SNAPSHOT) || !parts.isEmpty()
+                    && (!whole.canBeKept() || contents(chain, name).stream().anyMatch(o -> o.lambda != null || classes.role(o.type) != Role.DATA));
+            found.addAll(divide ? parts : List.of(whole));
+        }
+        return found;
+    }
+
+    /** Returns the changed fields of a helper object, if it certainly has one class of the application. */
+    private List<Finding> parts(String path, List<Instance> chain, Set<Instance> helpers) {
+        if (chain.size() == MAX_PATH || helpers.stream().map(helper -> helper.type).distinct().count() != 1
+                || helpers.stream().anyMatch(helper -> !classes.isOwn(helper.type) || helper.isAssigned(Instance.ELEMENTS, Phase.EXECUTE))) {
+            return List.of();
+        }
+        Map<String, Finding> parts = new LinkedHashMap<>();
+        helpers.forEach(helper -> changedFields(path + ".", append(chain, helper)).forEach(part -> parts.merge(part.path(), part, Analysis::worse)));
+        return List.copyOf(parts.values());
+    }
+
+    /** Returns how a field such as {@code service.totals} would be kept, whether or not it changes. */
+    public Finding field(String path) {
+        return locate(List.of(bolt), path).map(at -> judge(path, at.chain, at.field)).reduce(Analysis::worse)
+                .orElse(new Finding(path, How.NOT_COVERED, "the byte code shows no such field"));
+    }
+
+    /** Returns why the declared type of a field rules it out, or null. Unlike what may flow into a field, this is certain. */
+    public String refusalOfType(String path) {
+        return locate(List.of(bolt), path).flatMap(at -> at.field.mentionedTypes().stream())
+                .filter(type -> Classes.isJdk(type) || classes.role(type) != Role.CONNECTION) // A library's class was judged by its name.
+                .map(this::refusal).filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    private record Location(List<Instance> chain, ClassInfo.Field field) {}
+
+    private Stream<Location> locate(List<Instance> chain, String path) {
+        String[] steps = path.split("\\.", 2);
+        if (steps.length == 2) {
+            return last(chain).targets(steps[0]).stream().flatMap(next -> locate(append(chain, next), steps[1]));
+        }
+        return classes.fields(last(chain).type).stream().filter(f -> f.member().name().equals(path)).limit(1).map(f -> new Location(chain, f));
+    }
+
+    private Finding judge(String path, List<Instance> chain, ClassInfo.Field field) {
+        Instance owner = last(chain);
+        String name = classes.key(owner.type, field.member());
+        Set<Instance> objects = owner.targets(name);
+        Set<String> types = new LinkedHashSet<>(field.mentionedTypes());
+        for (Instance object : contents(chain, name)) {
+            types.add(object.type);
+            if (classes.role(object.type) == Role.DATA) {
+                classes.fields(object.type).forEach(inner -> types.addAll(inner.mentionedTypes()));
+            }
+        }
+        String refused = types.stream().filter(type -> refusal(type) != null).min(Comparator.comparing(classes::role)).orElse(null);
+        if (refused != null) {
+            // A library's client or cache is built again by prepare, and no ack depends on it.
+            boolean service = classes.role(refused) != Role.TUPLE && !owner.isAssigned(name, Phase.EXECUTE)
+                    && objects.stream().noneMatch(o -> classes.isOwn(o.type) || Containers.isContainer(o.type, classes));
+            return new Finding(path, service ? How.NOT_COVERED : How.REFUSED, refusal(refused));
+        } else if (changes(chain, name, Phase.THREAD)) {
+            return new Finding(path, changes(chain, name, Phase.EXECUTE) ? How.REFUSED : How.NOT_COVERED, "another thread changes it");
+        }
+        String exclusion = exclusion(chain, name, field);
+        if (exclusion != null) {
+            return new Finding(path, How.NOT_COVERED, exclusion);
+        }
+        String obstacle = escapes.obstacle(owner, name);
+        if (obstacle == null && chain.size() > 1 && classes.is(owner.type, "java/lang/Record")) {
+            obstacle = "it is a component of a record";
+        }
+        for (int i = 0; obstacle == null && i < chain.size() - 1; i++) {
+            obstacle = chain.get(i).isAssigned(path.split("\\.")[i], Phase.EXECUTE) ? "execute replaces the object that holds it" : null;
+        }
+        if (obstacle != null) {
+            return new Finding(path, How.SNAPSHOT, obstacle);
+        }
+        boolean compact = objects.stream().flatMap(map -> map.targets(Instance.ELEMENTS).stream()).allMatch(value -> classes.is(value.type, "java/lang/Enum"))
+                || field.mentionedTypes().size() == 3 && classes.isValue(field.mentionedTypes().get(2)) && !field.signature().contains("[");
+        return new Finding(path, compact ? How.COMPACT_MAP : How.TRACKED_MAP,
+                "it is a plain HashMap of " + (compact ? "immutable" : "mutable") + " values that nothing else refers to");
+    }
+
+    /** Returns why restoring a field might do harm or have no effect, or null. */
+    private String exclusion(List<Instance> chain, String name, ClassInfo.Field field) {
+        Instance owner = last(chain);
+        Set<Instance> objects = owner.targets(name);
+        if (!name.equals(field.member().name())) {
+            return "a field of a subclass hides it";
+        } else if (changes(chain, name, Phase.INIT_STATE)) {
+            return "initState sets it, so it follows the bolt's KeyValueState";
+        } else if (objects.stream().anyMatch(o -> shared.contains(o) && data(List.of(o), chain).stream().anyMatch(part -> part.isChanged(Phase.EXECUTE)))) {
+            return "a static field holds the same object, so all tasks of a worker share it";
+        } else if (objects.stream().anyMatch(o -> o.lambda != null || classes.is(o.type, "java/lang/ThreadLocal"))) {
+            return "it is a lambda or a ThreadLocal, whose content cannot be stored";
+        } else if (objects.stream().anyMatch(o -> o.type.equals(Instance.NANO_TIME))) {
+            return "it holds a reading of System.nanoTime, which means nothing in another JVM";
+        } else if (field.signature().matches("Z|.*Boolean;") && SETUP_FLAG.matcher(name).matches()) {
+            return "by its name it records a setup that a new worker must repeat";
+        } else if (!owner.isAssigned(name, Phase.EXECUTE)
+                && objects.stream().anyMatch(o -> o.origin != null && !classes.isConcrete(o.type) && !Containers.isContainer(o.type, classes))) {
+            return "its class is chosen at run time";
+        }
+        return null;
+    }
+
+    private String refusal(String type) {
+        String what = classes.role(type).refusal;
+        return what == null ? null : "it holds " + what + " (" + type.replace('/', '.') + ")";
+    }
+
+    private boolean changes(List<Instance> chain, String name, Phase phase) {
+        return last(chain).isAssigned(name, phase) || data(last(chain).targets(name), chain).stream().anyMatch(object -> object.isChanged(phase));
+    }
+
+    /** Returns the data that some objects reach, without going back through their owners. */
+    private Set<Instance> data(Collection<Instance> roots, List<Instance> owners) {
+        return heap.reach(roots, null, object -> !owners.contains(object) && classes.role(object.type).isState());
+    }
+
+    /** Returns the data of a field, and the other objects that the field or its data refers to directly. */
+    private Set<Instance> contents(List<Instance> chain, String name) {
+        Set<Instance> all = new LinkedHashSet<>(last(chain).targets(name));
+        data(last(chain).targets(name), List.of(bolt)).forEach(object -> object.fields.values().forEach(field -> all.addAll(field.objects)));
+        all.remove(bolt);
+        return all;
+    }
+
+    /** Recognizes a tool or a connection, and a collection of tools, such as metrics by their names. */
+    private boolean holdsOnlyTools(Instance owner, String name) {
+        Set<Instance> objects = owner.targets(name);
+        return !objects.isEmpty() && objects.stream().allMatch(object -> !classes.role(object.type).isState() && classes.role(object.type) != Role.TUPLE
+                || heap.reach(object.targets(Instance.ELEMENTS), null, part -> Classes.isJdk(part.type) || classes.role(part.type) == Role.TOOL).stream()
+                        .anyMatch(part -> classes.role(part.type) == Role.TOOL));
+    }
+
+    /** A view or a lambda shows the restored content of the field that it refers to, because snapshots are restored in place. */
+    private boolean isViewOfSibling(Instance owner, String name) {
+        return !owner.targets(name).isEmpty() && owner.targets(name).stream().allMatch(view -> {
+            Stream<Instance> bases = view.lambda == null ? view.targets(Instance.BASE).stream()
+                    : view.fields.values().stream().flatMap(captured -> captured.objects.stream());
+            return bases.anyMatch(base -> owner.fields.keySet().stream().anyMatch(other -> !other.equals(name) && owner.targets(other).contains(base)));
+        });
+    }
+
+    private static Finding worse(Finding a, Finding b) {
+        return a.how() == How.REFUSED || b.how() != How.REFUSED && a.how().compareTo(b.how()) >= 0 ? a : b;
+    }
+
+    private static Instance last(List<Instance> chain) {
+        return chain.get(chain.size() - 1);
+    }
+
+    private static List<Instance> append(List<Instance> chain, Instance next) {
+        return Stream.concat(chain.stream(), Stream.of(next)).toList();
+    }
+}

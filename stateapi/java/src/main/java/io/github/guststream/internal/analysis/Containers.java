@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import io.github.guststream.internal.analysis.Statement.Kind;
+import java.lang.reflect.Modifier;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Stands in for collections, streams and the JDK's other holders of data. Each has keys and elements, and the erased types of a method show what
+ * it does with them: an Object is an element, a collection brings its elements, and a function is called with them.
+ */
+final class Containers {
+    private static final String MAP = "java/util/Map";
+    private static final String ENTRY = "java/util/Map$Entry";
+    private static final String COLLECTOR = "java/util/stream/Collector";
+    private static final Pattern COVERED = Pattern.compile("java/util/(?!function/).*|java/nio/\\w*Buffer|java/sql/(Timestamp|Date)|\\[.*"
+            + "|java/lang/(Object|Record|Enum|Number|Iterable|Comparable|CharSequence|Appendable|String(Builder|Buffer)|ThreadLocal|ref/.*)");
+    private static final Pattern LIBRARY = Pattern.compile("java/util/(Map|Collection|Iterator)|.*/common/collect/(Multimap|Table)");
+    private static final Pattern CHANGES = Pattern.compile("(add|put|set|remove|retain|replace|clear|compute|merge|offer|poll|push|pop|take|drain|sort|fill"
+            + "|shuffle|swap|rotate|reverse|append|insert|delete|inc|incr|increment|decrement|accumulate|accept|combine|update|adjust|record|reset|roll|flip"
+            + "|or(?!Else)|and|xor|getAnd|compareAnd|weakCompareAnd|lazySet|\\w+ThenReset|enqueue|dequeue|\\$plus\\$eq|\\$minus\\$eq)([A-Z].*)?");
+    private static final Pattern LOOKUPS = Pattern.compile("get|count|equals|deepEquals|hash.*|toString|compare(To)?|append|(is|non)Null|frequency"
+            + "|(contains|remove|retain|floor|ceiling|higher|lower|head|tail|sub).*|.*[iI]ndexOf|binarySearch");
+    private static final Pattern VIEWS = Pattern.compile("values|keys|elements|entries|reversed|row|column|.*[iI]terator|(key|entry|element|cell)Set"
+            + "|(sub|head|tail|descending|navigable|as)[A-Z].*");
+    private static final Pattern WRAPPERS = Pattern.compile("(unmodifiable|synchronized|checked).*|newSetFromMap|asList|asLifoQueue|enumeration|wrap");
+
+    private final Heap heap;
+    private final Classes classes;
+    private final Interpreter interpreter;
+    private final Map<String, Boolean> libraryContainers = new HashMap<>();
+    private final Map<String, Optional<Member>> functions = new HashMap<>();
+
+    Containers(Heap heap, Interpreter interpreter) {
+        this.heap = heap;
+        this.interpreter = interpreter;
+        classes = heap.classes;
+    }
+
+    /** Judges by its name whether a method changes its receiver. */
+    static boolean changes(Member method) {
+        return CHANGES.matcher(method.name()).matches();
+    }
+
+    static boolean isContainer(String type, Classes classes) {
+        return COVERED.matcher(type).matches() || classes.supertypes(type).stream().anyMatch(LIBRARY.asMatchPredicate());
+    }
+
+    /** Reports whether this class stands in for a method of a type. Its implementation may be null. */
+    boolean covers(String type, Member method, ClassInfo.Method implementation) {
+        String owner = implementation == null ? type : implementation.member.owner();
+        return classes.role(owner) == Role.DATA && (COVERED.matcher(owner).matches() || method.name().equals("arraycopy") && Classes.isJdk(owner)
+                || (implementation == null || !implementation.isStatic())
+                && libraryContainers.computeIfAbsent(type, unused -> isContainer(type, classes)));
+    }
+
+    /** The receiver is null for a static method. */
+    void call(Call call, Instance receiver) {
+        Member method = call.method();
+        if (receiver == null) {
+            callStatic(call);
+        } else if (method.name().equals("clone")) {
+            Instance clone = call.create(receiver.type);
+            copy(receiver, clone);
+            classes.fields(receiver.type).forEach(f -> receiver.read(f.member().name(), f.member().type()).flowTo(clone.field(f.member().name())));
+            call.result().add(clone);
+        } else if (method.parameters().equals(List.of(COLLECTOR))) {
+            collect(call.arguments().get(0), receiver.elements(), call.result());
+        } else if (method.name().equals("drainTo") || method.name().equals("toArray")) {
+            Node targets = heap.node().add(call.create("[Ljava/lang/Object;"));
+            call.arguments().stream().limit(1).forEach(argument -> argument.flowTo(targets));
+            targets.each(target -> fill(call, receiver, target));
+            targets.flowTo(call.result());
+            if (changes(method)) {
+                receiver.write(Instance.ELEMENTS, call.phase());
+            }
+        } else if (!method.owner().equals(Classes.OBJECT)) {
+            callOn(call, receiver);
+        }
+    }
+
+    private void callOn(Call call, Instance receiver) {
+        Member method = call.method();
+        String name = method.name();
+        String type = method.type();
+        boolean stores = method.isConstructor() || changes(method) && !method.owner().equals("java/util/Optional");
+        if (stores) {
+            receiver.write(Instance.ELEMENTS, call.phase());
+        }
+        if (method.isConstructor() && !Classes.isJdk(method.owner()) && !method.owner().equals("org/apache/storm/tuple/Values")) {
+            call.arguments().forEach(argument -> argument.flowTo(receiver.field("[wrapped"))); // A library's collection may keep what the JDK's copy.
+        }
+        Node produced = stores ? receiver.elements() : heap.node();
+        takeArguments(call, receiver, produced);
+        if (classes.isValue(type) || method.isConstructor()) {
+            return;
+        }
+        if (type.equals(Classes.OBJECT)) {
+            (name.endsWith("Key") ? receiver.keys() : receiver.elements()).flowTo(call.result());
+            produced.flowTo(call.result());
+        } else if (stores && classes.is(receiver.type, type)) {
+            call.result().add(receiver);
+        } else if (type.equals(ENTRY) || VIEWS.matcher(name).matches() || !Classes.isJdk(method.owner())) {
+            call.result().add(view(call, receiver, type));
+        } else {
+            Instance result = call.create(type);
+            if (name.startsWith("flatMap")) {
+                produced.each(inner -> copy(inner, result));
+            } else {
+                produced.flowTo(result.elements());
+            }
+            if (!name.matches("(map|flatMap)(To.*)?")) {
+                copy(receiver, result);
+            }
+            if (type.equals("java/util/Comparator")) {
+                result.elements().flowTo(receiver.elements());
+                result.field("[wrapped").add(receiver);
+            }
+            call.result().add(result);
+        }
+    }
+
+    /** Sends to {@code produced} the elements that the arguments supply. */
+    private void takeArguments(Call call, Instance container, Node produced) {
+        String name = call.method().name();
+        List<String> types = call.method().parameters();
+        boolean lookup = LOOKUPS.matcher(name).matches();
+        boolean keyed = classes.is(container.type, MAP) || classes.is(container.type, ENTRY);
+        for (int i = 0; i < types.size(); i++) {
+            Node argument = call.arguments().get(i);
+            String type = types.get(i);
+            if (function(type) != null) {
+                Node first = keyed && !name.equals("merge") ? container.keys() : name.matches("collect|reduce") ? produced : container.elements();
+                apply(call, i, first, container.elements(), produced);
+                if (call.method().isConstructor() || container.type.equals("java/util/Comparator")) {
+                    argument.flowTo(container.field("[function"));
+                }
+            } else if (lookup || classes.isValue(type)) {
+                continue;
+            } else if (type.startsWith("[") || classes.is(type, "java/lang/Iterable") || classes.is(type, MAP) || type.startsWith("java/util/")) {
+                argument.each(other -> {
+                    other.keys().flowTo(container.keys());
+                    other.elements().flowTo(produced);
+                });
+            } else {
+                argument.flowTo(keyed && i == 0 && types.size() > 1 ? container.keys() : produced);
+            }
+        }
+    }
+
+    private void callStatic(Call call) {
+        Member method = call.method();
+        String name = method.name();
+        List<Node> arguments = call.arguments();
+        if (name.equals("arraycopy")) {
+            arguments.get(0).each(from -> arguments.get(2).each(to -> fill(call, from, to)));
+        } else if (name.startsWith("requireNonNull")) {
+            arguments.forEach(argument -> argument.flowTo(call.result()));
+        } else if (method.type().equals(COLLECTOR)) {
+            createCollector(call);
+        } else if (!arguments.isEmpty() && WRAPPERS.matcher(name).matches()) {
+            arguments.get(0).each(base -> call.result().add(view(call, base, method.type())));
+        } else if (!arguments.isEmpty() && Member.isPrimitive(method.type()) && (changes(method) || name.equals("copy"))) {
+            arguments.get(0).each(target -> {
+                target.write(Instance.ELEMENTS, call.phase());
+                takeArguments(call, target, target.elements());
+            });
+        } else if (!classes.isValue(method.type())) {
+            Instance result = call.create(method.type());
+            takeArguments(call, result, result.elements());
+            if (method.type().equals(Classes.OBJECT)) {
+                result.elements().flowTo(call.result());
+            } else {
+                call.result().add(result);
+            }
+        }
+    }
+
+    /** A collector's keys are its input, and its elements are its results. */
+    private void createCollector(Call call) {
+        String name = call.method().name();
+        List<String> types = call.method().parameters();
+        Instance collector = call.create(COLLECTOR);
+        call.result().add(collector);
+        if (name.matches("counting|joining|(summing|averaging).*")) {
+            return;
+        }
+        boolean toMap = name.matches("to.*Map");
+        Node input = collector.keys();
+        Node values = heap.node();
+        Node keys = toMap || name.matches("(grouping|partitioning)By.*") ? heap.node() : values;
+        for (int i = 0; i < types.size(); i++) {
+            if (types.get(i).equals(COLLECTOR)) {
+                collect(call.arguments().get(i), input, keys == values ? collector.elements() : values);
+            } else if (types.get(i).endsWith("/Supplier")) {
+                apply(call, i, input, input, collector.elements());
+            } else if (function(types.get(i)) != null) {
+                apply(call, i, toMap && i == 2 ? values : input, values, i == 0 ? keys : values);
+            }
+        }
+        if (keys == values) {
+            input.flowTo(values);
+        } else if (!toMap && !types.contains(COLLECTOR)) {
+            Instance group = call.create("java/util/List");
+            input.flowTo(group.elements());
+            values.add(group);
+        }
+        collector.elements().add(call.create(keys != values ? MAP : name.matches("m..By|reducing") ? "java/util/Optional" : "java/util/Collection"));
+        collector.elements().each(result -> {
+            keys.flowTo(result.keys());
+            values.flowTo(result.elements());
+        });
+    }
+
+    private static void collect(Node collectors, Node input, Node results) {
+        collectors.each(collector -> {
+            input.flowTo(collector.keys());
+            collector.elements().flowTo(results);
+            if (collector.origin != null) {
+                collector.elements().each(result -> input.flowTo(result.elements()));
+            }
+        });
+    }
+
+    /** Returns the method of one of the JDK's functional interfaces, or null for any other type. */
+    private Member function(String type) {
+        if (!type.startsWith("java/util/function/") && !type.equals("java/util/Comparator") && !type.equals("java/lang/Runnable")) {
+            return null;
+        }
+        return functions.computeIfAbsent(type, unused -> classes.methods(type).filter(m -> Modifier.isAbstract(m.access)).map(m -> m.member).findFirst())
+                .orElse(null);
+    }
+
+    private void apply(Call call, int argument, Node first, Node second, Node result) {
+        Member function = function(call.method().parameters().get(argument));
+        List<Node> values = List.of(first, second).subList(0, function.parameters().size());
+        interpreter.call(Kind.CALL_VIRTUAL, call.nested(call.phase(), function, values, Member.isPrimitive(function.type()) ? heap.node() : result),
+                call.arguments().get(argument));
+    }
+
+    private Instance view(Call call, Instance base, String type) {
+        String name = call.method().name();
+        Instance view = call.create(type);
+        view.field(Instance.BASE).add(base);
+        if (name.matches("entrySet|entries") && !type.equals(ENTRY)) {
+            view.elements().add(view(call, base, ENTRY));
+        } else if (name.matches("keys|.*[kK]eySet")) {
+            base.keys().flowTo(view.elements());
+        } else {
+            copy(base, view);
+            if (!name.matches("iterator|values|unmodifiable.*")) {
+                copy(view, base);
+            }
+        }
+        return view;
+    }
+
+    private static void fill(Call call, Instance from, Instance to) {
+        to.write(Instance.ELEMENTS, call.phase());
+        copy(from, to);
+    }
+
+    private static void copy(Instance from, Instance to) {
+        from.keys().flowTo(to.keys());
+        from.elements().flowTo(to.elements());
+    }
+}

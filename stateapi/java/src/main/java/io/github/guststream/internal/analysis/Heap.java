@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/** The abstract objects of one component, and the work that remains until their references are complete. */
+final class Heap {
+    static final String EMITTED = "emitted";
+
+    final Classes classes;
+    final Budget budget;
+    /** Its fields are the static fields of the application's classes. */
+    final Instance statics;
+    /** The objects that leave the analysed code, by words that complete "it is". */
+    final Map<String, Node> escapes = new LinkedHashMap<>();
+    /** The fields that are compared with null, as those are that are created at their first use. */
+    final Set<Node> nullChecked = new HashSet<>();
+
+    private final Map<List<Object>, Instance> objects = new HashMap<>();
+    private final Queue<Runnable> work = new ArrayDeque<>();
+
+    Heap(Classes classes, Budget budget) {
+        this.classes = classes;
+        this.budget = budget;
+        statics = new Instance(this, Classes.OBJECT, new TreeMap<>());
+    }
+
+    void later(Runnable step) {
+        budget.spend(1);
+        work.add(step);
+    }
+
+    void settle() {
+        while (!work.isEmpty()) {
+            work.remove().run();
+        }
+    }
+
+    Node node() {
+        return new Node(this);
+    }
+
+    Node escape(String how) {
+        return escapes.computeIfAbsent(how, unused -> node());
+    }
+
+    /** Returns the object of a type that belongs to a place. */
+    Instance at(Object place, String type) {
+        return objects.computeIfAbsent(List.of(place, type), unused -> new Instance(this, type, new LinkedHashMap<>(2)));
+    }
+
+    /** Returns an object of which only a supertype is known, or null for a value. */
+    Instance unknown(Object origin, String field, String type) {
+        if (classes.isValue(type)) {
+            return null;
+        }
+        Instance object = at(List.of(origin, field), type);
+        object.origin = origin;
+        object.depth = Frame.MAX_DEPTH - 1;
+        return object;
+    }
+
+    /** Returns the object as one of a type, or null if it cannot have that type. */
+    Instance cast(Instance object, String type) {
+        if (classes.isValue(type)) {
+            return null;
+        } else if (classes.is(object.type, type)) {
+            return object;
+        } else if (classes.isConcrete(object.type) && (object.origin == null || !classes.is(type, object.type))) {
+            return null;
+        } else if (object.origin == null) {
+            return classes.is(type, object.type) || classes.find(object.type) == null && !object.type.startsWith("[") ? object : null;
+        }
+        Node casts = object.field(Instance.CASTS).add(object);
+        Instance same = objects.computeIfAbsent(List.of(casts, type), unused -> new Instance(this, type, object.fields));
+        same.origin = object.origin;
+        same.depth = object.depth;
+        casts.add(same);
+        return same;
+    }
+
+    Node cast(Node from, String type) {
+        Node to = node();
+        from.each(object -> to.add(cast(object, type)));
+        return to;
+    }
+
+    /** Returns the admitted objects that can be reached from some roots through admitted objects, without using one field, which may be null. */
+    Set<Instance> reach(Collection<Instance> roots, Node without, Predicate<Instance> admitted) {
+        Set<Instance> found = new LinkedHashSet<>();
+        Deque<Instance> open = new ArrayDeque<>(roots);
+        while (!open.isEmpty()) {
+            Instance next = open.remove();
+            budget.spend(1);
+            if (!found.contains(next) && admitted.test(next)) {
+                found.add(next);
+                next.fields.values().stream().filter(field -> field != without).forEach(field -> open.addAll(field.objects));
+            }
+        }
+        return found;
+    }
+}

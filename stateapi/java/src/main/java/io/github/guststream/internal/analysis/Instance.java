@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** Stands for all objects that one instruction creates in one context, or that come from one place in code that is not analysed. */
+final class Instance {
+    /** The elements of an array or a collection, or the values of a map. Like the next three, it is a field that no class can declare. */
+    static final String ELEMENTS = "[elements";
+    static final String KEYS = "[keys";
+    /** The object of which this one is a view, an iterator or an entry. */
+    static final String BASE = "[base";
+    /** The same object of an unknown class, under the other types to which it is cast. */
+    static final String CASTS = "[casts";
+    /** The type of the one primitive that is followed: a result of System.nanoTime. */
+    static final String NANO_TIME = "java/lang/System$nanoTime";
+
+    final String type;
+    final Map<String, Node> fields;
+    /** When each field is assigned. A container's changes count as assignments of its elements. */
+    final Map<String, Set<Phase>> writes = new LinkedHashMap<>(2);
+    /** It is null if the class is known exactly. Otherwise it identifies the place from which the object, or one that holds it, has come. */
+    Object origin;
+    /** The length of the chain of objects that have created this one. */
+    int depth;
+    Statement lambda;
+    boolean usedByThread;
+
+    private final Heap heap;
+
+    Instance(Heap heap, String type, Map<String, Node> fields) {
+        this.heap = heap;
+        this.type = type;
+        this.fields = fields;
+        heap.budget.spend(4);
+    }
+
+    Node field(String name) {
+        return fields.computeIfAbsent(name, unused -> new Node(heap));
+    }
+
+    Set<Instance> targets(String name) {
+        return fields.containsKey(name) ? fields.get(name).objects : Set.of();
+    }
+
+    /** Returns a field for reading. An unknown object holds further unknown objects. */
+    Node read(String name, String fieldType) {
+        return origin == null ? field(name) : field(name).add(heap.unknown(origin, name, fieldType));
+    }
+
+    Node elements() {
+        return read(ELEMENTS, Classes.OBJECT);
+    }
+
+    Node keys() {
+        return field(KEYS);
+    }
+
+    void write(String name, Phase phase) {
+        if (writes.computeIfAbsent(name, unused -> EnumSet.noneOf(Phase.class)).add(phase) && fields.containsKey(BASE)) {
+            field(BASE).each(base -> base.write(name, phase));
+        }
+    }
+
+    boolean isAssigned(String name, Phase phase) {
+        return writes.getOrDefault(name, Set.of()).contains(phase);
+    }
+
+    boolean isChanged(Phase phase) {
+        return writes.values().stream().anyMatch(phases -> phases.contains(phase));
+    }
+}

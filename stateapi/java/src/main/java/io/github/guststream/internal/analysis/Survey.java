@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.zip.ZipFile;
+
+/**
+ * The program behind {@code gust explain} and {@code gust doctor}. Its arguments are a topology's JARs, which must not be on its class path.
+ *
+ * <p>Each line of its input has the class names in one serialized component, in their order and separated by spaces. It answers each with one line of JSON.
+ */
+public final class Survey {
+    private static final Pattern EXECUTORS = Pattern.compile("org\\.apache\\.storm\\.topology\\."
+            + "(BasicBoltExecutor|CheckpointTupleForwarder|(Base)?StatefulBoltExecutor)");
+
+    private Survey() {}
+
+    public static void main(String[] args) throws IOException {
+        List<ZipFile> jars = new ArrayList<>();
+        for (String path : args) {
+            jars.add(new ZipFile(path));
+        }
+        ClassLoader files = resourcesOf(jars);
+        PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
+        new String(System.in.readAllBytes(), StandardCharsets.UTF_8).lines().forEach(line -> out.println(describe(files, List.of(line.split(" ")))));
+    }
+
+    /** Unlike a URLClassLoader, the result cannot load the JARs' classes, and does not follow their manifests and indexes to other places. */
+    private static ClassLoader resourcesOf(List<ZipFile> jars) {
+        return new ClassLoader() {
+            @Override
+            public InputStream getResourceAsStream(String name) {
+                InputStream provided = super.getResourceAsStream(name);
+                ZipFile jar = jars.stream().filter(candidate -> candidate.getEntry(name) != null).findFirst().orElse(null);
+                try {
+                    return provided != null || jar == null ? provided : jar.getInputStream(jar.getEntry(name));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        };
+    }
+
+    static String describe(ClassLoader files, List<String> serialized) {
+        // The executors' own fields hold only the JDK's collections.
+        String type = serialized.stream().filter(name -> !EXECUTORS.matcher(name).matches() && !name.startsWith("java.")).findFirst().orElse("");
+        String start = "{\"class\":" + quote(type);
+        String refusal = Analysis.refusalOfExecutor(type);
+        if (refusal != null) {
+            return start + ",\"refusal\":" + quote(refusal) + "}";
+        }
+        try {
+            return start + ",\"fields\":" + Analysis.of(files, type, serialized).changedFields().stream().map(Survey::toJson).toList() + "}";
+        } catch (AnalysisException e) {
+            return start + ",\"error\":" + quote(e.getMessage()) + "}";
+        }
+    }
+
+    private static String toJson(Finding finding) {
+        String how = finding.how().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+        return "{\"path\":" + quote(finding.path()) + ",\"how\":" + quote(how) + ",\"reason\":" + quote(finding.reason()) + "}";
+    }
+
+    private static String quote(String text) {
+        return text.codePoints().mapToObj(c -> c < ' ' || c == '"' || c == '\\' ? String.format("\\u%04x", c) : Character.toString(c))
+                .collect(Collectors.joining("", "\"", "\""));
+    }
+}

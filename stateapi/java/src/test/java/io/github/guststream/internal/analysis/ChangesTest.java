@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which fields are state, and which of them cannot be kept. */
+class ChangesTest {
+    private final Bolts bolts = new Bolts();
+
+    private void expect(String name, String findings, String members, String prepare, String execute) {
+        bolts.add(name, members, prepare, execute, are(name, findings));
+    }
+
+    private static Consumer<Analysis> are(String name, String findings) {
+        return analysis -> assertEquals(findings, Bolts.summary(analysis), () -> name + ": " + analysis.changedFields());
+    }
+
+    @TestFactory
+    Stream<DynamicTest> findsWhatExecuteChanges(@TempDir Path dir) throws IOException {
+        expect("Total", "total SNAPSHOT", "private long total; int step;", "step = 2;", "total += step;");
+        bolts.add("Inherited", "extends Total {}", are("Inherited", "total SNAPSHOT"));
+        expect("Grid", "grid SNAPSHOT", "double[][] grid = new double[2][2]; int[] limits = {1};", "", "grid[0][limits[0]]++;");
+        expect("Accessor", "n SNAPSHOT", "private long n; class Inner { void count() { n++; } }", "", "new Inner().count();");
+        expect("Lambda", "seen SNAPSHOT", "Set<String> seen = new HashSet<>();", "", "Arrays.stream(k.split(\" \")).forEach(seen::add);");
+        expect("StoredLambda", "seen SNAPSHOT", "Set<String> seen = new HashSet<>(); Consumer<String> add;", "add = seen::add;", "add.accept(k);");
+        expect("ThroughView", "m SNAPSHOT", "Map<String, Long> m = new HashMap<>(); Set<String> keys = m.keySet();", "", "keys.iterator().remove();");
+        expect("Element", "all SNAPSHOT", "List<AtomicLong> all = new ArrayList<>();", "all.add(new AtomicLong());", "all.get(0).incrementAndGet();");
+        expect("Drained", "q SNAPSHOT", "BlockingQueue<String> q = new LinkedBlockingQueue<>();", "", "q.drainTo(new ArrayList<>());");
+        expect("TwoHelpers", "a SNAPSHOT", "static class Sum { int n; void add() { n++; } } Sum a = new Sum(), b = new Sum();", "b.add();", "a.add();");
+        expect("Service", "service.totals COMPACT_MAP", "static class S { java.sql.Connection db; Map<String, Long> totals = new HashMap<>(); } S service;",
+                "service = new S();", "service.totals.put(k, 1L); service.db.setAutoCommit(true);");
+        expect("Injected", "sink.totals COMPACT_MAP", "interface Sink { void on(String k); } Sink sink; Injected(Sink s) { sink = s; }"
+                + "static class Submitted implements Sink { Map<String, Long> totals = new HashMap<>(); public void on(String k) { totals.put(k, 1L); } }",
+                "", "sink.on(k);");
+        String guava = "org.apache.storm.shade.com.google.common.";
+        expect("Multiset", "words SNAPSHOT", guava + "collect.Multiset<String> words = " + guava + "collect.HashMultiset.create();", "", "words.add(k);");
+        expect("Bloom", "seen SNAPSHOT", guava + "hash.BloomFilter<Long> seen;",
+                "seen = " + guava + "hash.BloomFilter.create(" + guava + "hash.Funnels.longFunnel(), 100);", "seen.put(1L);");
+        expect("Rotating", "m SNAPSHOT", "org.apache.storm.utils.RotatingMap<String, Long> m = new org.apache.storm.utils.RotatingMap<>(2);",
+                "", "m.rotate();");
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> leavesOutWhatIsNoState(@TempDir Path dir) throws IOException {
+        expect("Lookup", "", "Map<String, Long> m = new HashMap<>(); public void cleanup() { m.clear(); }", "m.put(\"\", 1L);",
+                "new ArrayList<>(m.keySet()).remove(k); m.get(k);");
+        expect("Tools", "", "Random r = new Random(); java.text.DateFormat f = new java.text.SimpleDateFormat();"
+                + "org.apache.storm.metric.api.MultiCountMetric metric = new org.apache.storm.metric.api.MultiCountMetric();"
+                + "Map<String, com.codahale.metrics.Counter> counters = new HashMap<>();", "",
+                "r.setSeed(1); f.setLenient(true); metric.scope(k).incr(); counters.computeIfAbsent(k, x -> new com.codahale.metrics.Counter()).inc();");
+        expect("LazySocket", "n SNAPSHOT", "java.net.Socket s; int n;", "", "if (s == null) s = new java.net.Socket(); n++;");
+        expect("Clock", "due NOT_COVERED, spent SNAPSHOT", "long due, spent;", "",
+                "long now = System.nanoTime(); due = now + 5; spent = System.nanoTime() - now;");
+        expect("Expiring", "m NOT_COVERED", "org.apache.storm.utils.TimeCacheMap<String, Long> m;", "m = new org.apache.storm.utils.TimeCacheMap<>(1);",
+                "m.put(k, 1L);");
+        expect("Flag", "initialized NOT_COVERED", "boolean initialized;", "", "initialized = true;");
+        expect("Static", "Static.ALL NOT_COVERED, Static.n NOT_COVERED", "static int n; static final List<String> ALL = new ArrayList<>();", "",
+                "n++; ALL.add(k);");
+        expect("Singleton", "mine NOT_COVERED, Singleton.ALL NOT_COVERED", "static List<String> ALL = new ArrayList<>(); List<String> mine;", "mine = ALL;",
+                "mine.add(k);");
+        bolts.add("Shell", "extends ShellBolt { int n; public void execute(Tuple t) { n++; super.execute(t); } }", are("Shell", "n SNAPSHOT"));
+        bolts.add("Keyed", "extends BaseStatefulBolt<%1$s> { %1$s state; long sum; int n; public void initState(%1$s s) { state = s; sum = s.get(1L); }"
+                .formatted("org.apache.storm.state.KeyValueState<Long, Long>") + "public void execute(Tuple t) { state.put(1L, ++sum); n++; } }",
+                are("Keyed", "sum NOT_COVERED, n SNAPSHOT"));
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> refusesWhatBelongsToARunningWorker(@TempDir Path dir) throws IOException {
+        expect("Signature", "m REFUSED", "Map<String, List<Tuple>> m = new HashMap<>();", "", "m.clear();");
+        expect("Raw", "all REFUSED", "List<Object> all = new ArrayList<>();", "", "all.add(new Object[] {t});");
+        expect("Collectors", "all REFUSED", "List<Object> all = new ArrayList<>();", "", "all.add(out);");
+        expect("Threads", "all REFUSED", "List<Object> all = new ArrayList<>();", "", "all.add(new Thread());");
+        expect("Sockets", "all REFUSED", "static class Peer { java.net.Socket s; } List<Peer> all = new ArrayList<>();", "", "all.add(new Peer());");
+        expect("Flushed", "all REFUSED", "List<String> all = new Vector<>();",
+                "new Timer().schedule(new TimerTask() { public void run() { all.clear(); } }, 1);", "all.add(k);");
+        expect("Pooled", "n NOT_COVERED", "int n; Executor pool;", "pool = Executors.newCachedThreadPool();", "pool.execute(() -> n++);");
+        expect("SetUpOnce", "s REFUSED, n SNAPSHOT", "java.net.Socket s; int n;", "", "if (n++ == 0) s = new java.net.Socket();");
+        expect("TupleValues", "all SNAPSHOT", "List<Object> all = new ArrayList<>();", "", "all.add(t.getValues());");
+        return bolts.tests(dir);
+    }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.analysis;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.github.guststream.internal.analysis.Finding.How;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which maps may be replaced. Each bolt's field {@code m} is judged. */
+class EscapeTest {
+    private static final String COUNTS = "private Map<String, Long> m = new HashMap<>(); ";
+    private static final String LISTS = "private Map<String, List<String>> m = new HashMap<>(); ";
+    private static final String APPEND = "m.computeIfAbsent(k, x -> new ArrayList<>()).add(k); ";
+
+    private final Bolts bolts = new Bolts();
+
+    private void expect(How how, String reason, String name, String members, String prepare, String execute) {
+        bolts.add(name, members, prepare, execute, analysis -> {
+            Finding finding = analysis.field("m");
+            assertTrue(finding.how() == how && finding.reason().contains(reason), name + ": " + finding);
+        });
+    }
+
+    private void compact(String name, String members, String execute) {
+        expect(How.COMPACT_MAP, "", name, COUNTS + members, "", "m.merge(k, 1L, Long::sum); " + execute);
+    }
+
+    private void snapshot(String name, String reason, String members, String prepare, String execute) {
+        expect(How.SNAPSHOT, reason, name, members, prepare, execute);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> onlyAPlainHashMapIsReplaced(@TempDir Path dir) throws IOException {
+        String field = "Map<String, Long> m; ";
+        snapshot("Linked", "LinkedHashMap", field, "m = new LinkedHashMap<>();", "");
+        snapshot("Subclass", "not a plain", field, "m = new HashMap<String, Long>() {};", "");
+        snapshot("Either", "TreeMap", field, "m = context == null ? new HashMap<>() : new TreeMap<>();", "");
+        snapshot("Wrapped", "not a plain", field, "m = Collections.synchronizedMap(new HashMap<>());", "");
+        snapshot("Given", "may keep a reference", field + "Given(Map<String, Long> given) { m = given; }", "", "");
+        snapshot("Reassigned", "assigns another", COUNTS, "", "m = new HashMap<>();");
+        expect(How.COMPACT_MAP, "", "Factory", field + "Object other; static Map<String, Long> make() { return new HashMap<>(); }",
+                "m = make(); other = make();", "");
+        expect(How.COMPACT_MAP, "", "Guava", field, "m = org.apache.storm.shade.com.google.common.collect.Maps.newHashMap();", "");
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> readingIsNoEscape(@TempDir Path dir) throws IOException {
+        compact("Printed", "", "LOG.info(\"{} {} {}\", k, m, m.keySet()); System.out.println(m); out.emit(new Values(k + m, String.format(\"%s\", m)));");
+        compact("Copied", "", "out.emit(new Values(new HashMap<>(m), new ArrayList<>(m.keySet())));");
+        compact("Iterated", "", "for (Map.Entry<String, Long> e : m.entrySet()) out.emit(new Values(e.getKey(), e.getValue()));");
+        compact("Sorted", "", "out.emit(new Values(m.entrySet().stream().sorted(Map.Entry.comparingByValue()).limit(3)"
+                + ".collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, (a, b) -> a, LinkedHashMap::new))));");
+        compact("Getter", "public Map<String, Long> get() { return m; } static int size(Map<?, ?> x) { return x.size(); }", "size(get());");
+        compact("Inner", "class Adder { void add(String k) { m.put(k, 1L); } } Adder adder = new Adder();", "adder.add(k);");
+        compact("SlotReused", "", "{ Object a = m; a.hashCode(); } { Object b = new ArrayList<>(); if (k != null) out.emit(new Values(b)); }");
+        expect(How.COMPACT_MAP, "", "Gauge", COUNTS, "context.registerGauge(\"size\", () -> m.size());", "");
+        expect(How.TRACKED_MAP, "", "Lists", LISTS, "m.put(\"\", new ArrayList<>());", APPEND + "out.emit(new Values(new ArrayList<>(m.get(k))));");
+        expect(How.TRACKED_MAP, "", "Slots", "Map<String, long[]> m = new HashMap<>();", "", "m.computeIfAbsent(k, x -> new long[2])[0]++;");
+        return bolts.tests(dir);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> aMapThatEscapesGetsSnapshots(@TempDir Path dir) throws IOException {
+        String alias = COUNTS + "Object alias; ";
+        snapshot("Alias", "field alias", alias, "alias = m;", "");
+        snapshot("AliasFirst", "field alias", alias, "Map<String, Long> local = new HashMap<>(); alias = local; m = local;", "");
+        snapshot("View", "field alias", alias, "alias = Collections.unmodifiableMap(m);", "");
+        snapshot("Keys", "field alias", alias, "alias = m.keySet();", "");
+        snapshot("Bound", "field alias", alias, "alias = (Function<String, Long>) m::get;", "");
+        snapshot("Ordering", "field alias", alias, "alias = new TreeSet<String>(Comparator.<String, Long>comparing(m::get).reversed());", "");
+        snapshot("InList", "field alias", alias, "alias = new ArrayList<>(Arrays.asList(m));", "");
+        snapshot("Caught", "field alias", alias, "Object o = null; try { o = m; context.toString(); o = null; } catch (Error e) { alias = o; }", "");
+        snapshot("Static", "static field", COUNTS + "static Object all;", "all = m;", "");
+        snapshot("TaskData", "setTaskData", COUNTS, "context.setTaskData(\"m\", m);", "");
+        snapshot("Emitted", "emitted", COUNTS, "", "out.emit(t, new Values(1L << k.length(), k.isEmpty() ? null : m));");
+        snapshot("Entries", "emitted", COUNTS, "", "out.emit(new Values(m.entrySet().stream().collect(Collectors.toList())));");
+        snapshot("Boxed", "emitted", COUNTS + "static class Box { Object o; }", "", "Box b = new Box(); b.o = m; out.emit(Collections.singletonList(b));");
+        snapshot("Native", "passed to", COUNTS + "native void send(Object o);", "", "send(m);");
+        snapshot("Reflected", "reflection", alias, "", "alias = getClass().getDeclaredField(\"m\").get(this);");
+        snapshot("Watched", "another thread", COUNTS, "new Thread(() -> m.size()).start();", "");
+        snapshot("PreparedValue", "field first", LISTS + "List<String> first;", "first = new ArrayList<>(); m.put(\"\", first);", APPEND);
+        snapshot("KeptValue", "field last", LISTS + "Object last;", "", APPEND + "m.forEach((key, value) -> last = value);");
+        snapshot("EmittedValue", "emitted", LISTS, "", APPEND + "out.emit(new Values(m.get(k)));");
+        snapshot("ShallowCopy", "emitted", LISTS, "", APPEND + "out.emit(new Values(new HashMap<>(m)));");
+        snapshot("SharedPart", "field total", "long[] total = {0}; Map<String, Object[]> m = new HashMap<>();", "", "m.put(k, new Object[] {total});");
+        return bolts.tests(dir);
+    }
+}

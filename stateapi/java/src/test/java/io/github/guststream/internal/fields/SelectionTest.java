@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package io.github.guststream.internal.fields;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.github.guststream.internal.analysis.Finding;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.storm.coordination.CoordinatedBolt;
+import org.apache.storm.topology.WindowedBoltExecutor;
+import org.apache.storm.tuple.Tuple;
+import org.junit.jupiter.api.Test;
+
+/** What the worker makes of the analysis. */
+class SelectionTest {
+    private static final FieldSettings AUTO = new FieldSettings(true, List.of(), false);
+
+    static class Count extends Task.Bolt {
+        static int all;
+        Map<String, Long> counts = new HashMap<>();
+        long total;
+        Object other;
+
+        @Override
+        public void execute(Tuple tuple) {
+            counts.put(tuple.getString(0), total++ + all++);
+        }
+    }
+
+    static class Join extends Count {
+        List<Tuple> pending = new ArrayList<>();
+
+        @Override
+        public void execute(Tuple tuple) {
+            super.execute(tuple);
+            pending.add(tuple);
+        }
+    }
+
+    private static List<FieldChoice> choose(Object bolt, String path) {
+        return Selection.choose(bolt, "count", path == null ? AUTO : new FieldSettings(false, List.of(path), false));
+    }
+
+    private static String refusal(Object bolt, String path) {
+        return assertThrows(FieldException.class, () -> choose(bolt, path)).describe("count");
+    }
+
+    @Test
+    void autoSelectsWhatExecuteChanges() {
+        assertEquals(List.of(new FieldChoice("counts", null), new FieldChoice("total", "it is not a map")), choose(new Count(), null));
+    }
+
+    @Test
+    void aBoltThatHoldsTuplesKeepsOnlyNamedFields() {
+        Task.assertMentions(refusal(new Join(), null), "field pending", "a tuple");
+        Task.assertMentions(refusal(new Join(), "pending"), "field pending", "a tuple");
+        Task.assertMentions(refusal(new Join(), "collector"), "a collector");
+        assertEquals(List.of(new FieldChoice("counts", null)), choose(new Join(), "counts"));
+    }
+
+    @Test
+    void windowedAndBatchBoltsAreRefused() {
+        Task.assertMentions(refusal(new WindowedBoltExecutor(Task.fake(org.apache.storm.topology.IWindowedBolt.class, (m, a) -> null)), "sum"), "windowed");
+        Task.assertMentions(refusal(new CoordinatedBolt(null), null), "batch");
+    }
+
+    @Test
+    void anAliasFromTheSubmittingProgramPreventsReplacement() {
+        Count bolt = new Count();
+        bolt.other = List.of(bolt.counts);
+        assertNotNull(choose(bolt, "counts").get(0).obstacle());
+    }
+
+    @Test
+    void theChoiceIsWrittenAsConfiguration() {
+        assertEquals("gust.state.fields: {\"count\": [\"a.b\"]}", Selection.asConfiguration("count",
+                List.of(new Finding("a.b", Finding.How.SNAPSHOT, ""), new Finding("c", Finding.How.NOT_COVERED, ""))));
+    }
+}
