@@ -38,6 +38,7 @@ type doctorFlags struct {
 	timeout         time.Duration
 	offline, strict bool
 	rolesGiven      bool
+	noFields        bool
 }
 
 func newDoctor() *cobra.Command {
@@ -52,6 +53,8 @@ migration, and what to do about it. It changes nothing.
 It also checks this machine's Storm home, Java, ports, directories, limits and shared memory, so run
 it as the daemons' user. Like the daemons, it first runs storm-env.sh. It warns of ports without
 authentication and of secrets that others can read, and checks certificates, JAAS files and keytabs.
+
+For each running Java topology, it lists the fields that a crash would erase, as gust explain does.
 
 With --daemons none, it checks only what a client needs: the keys, the login and the way to Nimbus.
 That is the default for a user's ~/.storm/storm.yaml.
@@ -99,6 +102,7 @@ it is 3 if something differs.`,
 	flags.StringSliceVar(&d.roles, "daemons", []string{"nimbus", "supervisor", "ui", "logviewer"}, "the daemons that are to run on this machine; also zookeeper, gateway and drpc, or none")
 	flags.DurationVar(&d.timeout, "timeout", 10*time.Second, "how long to wait for each connection and answer")
 	flags.BoolVar(&d.offline, "offline", false, "do not contact Nimbus, ZooKeeper or the KDC")
+	flags.BoolVar(&d.noFields, "no-fields", false, noFieldsUsage)
 	flags.BoolVar(&d.strict, "strict", false, "exit with status 3 if something differs")
 	return cmd
 }
@@ -112,7 +116,7 @@ func (d *doctorFlags) takeHomeAround(file string) {
 }
 
 func (d *doctorFlags) examine(ctx context.Context) (doctor.Report, error) {
-	in := doctor.Input{Timeout: d.timeout}
+	in := doctor.Input{Timeout: d.timeout, SkipFields: d.noFields, Progress: os.Stderr}
 	client := slices.Equal(d.roles, []string{"none"})
 	for _, name := range d.roles {
 		if doctor.DaemonNamed(name) == 0 && !client {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/gust-stream/gust/config"
 	"github.com/gust-stream/gust/federation/sites"
+	"github.com/gust-stream/gust/internal/cli/discovery"
 	"github.com/gust-stream/gust/internal/cli/submit"
 	"github.com/gust-stream/gust/internal/stormcli"
 	"github.com/gust-stream/gust/internal/termtext"
@@ -39,11 +40,14 @@ type explained struct {
 	Command   []string      `json:"command,omitempty"`
 	// Stage is set for the components of a dataflow.
 	Stage *explainedStage `json:"stage,omitempty"`
+	// State is set for the Java components of a running topology.
+	State *explainedState `json:"state,omitempty"`
 }
 
 func newExplain() *cobra.Command {
 	var s settings
 	var from source
+	var noFields bool
 	cmd := &cobra.Command{
 		Use:   "explain TOPOLOGY|FILE",
 		Short: "Show which components run on Go workers and which on Java workers, and why",
@@ -52,6 +56,10 @@ running topology, or the YAML file or Go program of one that has not been submit
 
 To override the choice, set gust.topology.worker.engine to auto, java or go, for the topology or for
 one component.
+
+For a running Java topology, it also lists the fields that a crash would erase, how gust would keep
+each or why it cannot, and the configuration that keeps them. This needs Java 17, Storm's libraries
+and the right to download the topology's JAR. None of the topology's code runs.
 
 For a dataflow, it shows each stage with its tasks and operators, and whether its results are exactly
 once or at least once.`,
@@ -70,11 +78,12 @@ once or at least once.`,
 				}
 				return s.explainFile(cmd, d)
 			}
-			return s.ask(cmd.Context(), func(n *leader.Nimbus) error { return s.explainRunning(cmd, n, args[0]) })
+			return s.ask(cmd.Context(), func(n *leader.Nimbus) error { return s.explainRunning(cmd, n, args[0], !noFields) })
 		},
 	}
 	s.registerWithJSON(cmd)
 	from.register(cmd)
+	cmd.Flags().BoolVar(&noFields, "no-fields", false, noFieldsUsage)
 	return cmd
 }
 
@@ -97,11 +106,11 @@ func (s *settings) explainFile(cmd *cobra.Command, d *submit.Topology) error {
 	if err != nil {
 		return stormcli.Explain(err)
 	}
-	return s.printPlan(cmd.OutOrStdout(), plan, system)
+	return s.printPlan(cmd.OutOrStdout(), plan, system, discovery.Report{})
 }
 
 // explainRunning asks Nimbus for what it decided and gives the reasons for it.
-func (s *settings) explainRunning(cmd *cobra.Command, nimbus *leader.Nimbus, name string) error {
+func (s *settings) explainRunning(cmd *cobra.Command, nimbus *leader.Nimbus, name string, withFields bool) error {
 	ctx := cmd.Context()
 	summary, err := nimbus.GetTopologySummaryByName(ctx, name)
 	if err != nil {
@@ -148,7 +157,13 @@ func (s *settings) explainRunning(cmd *cobra.Command, nimbus *leader.Nimbus, nam
 			plan.Components[component] = choice
 		}
 	}
-	return s.printPlan(cmd.OutOrStdout(), plan, system)
+	var fields discovery.Report
+	if withFields {
+		if fields, err = s.discoverFields(cmd, discovery.Input{Nimbus: nimbus, ID: id, Conf: conf, Topology: system}); err != nil {
+			return err
+		}
+	}
+	return s.printPlan(cmd.OutOrStdout(), plan, system, fields)
 }
 
 // needsJar says whether the reasons lie in the JAR.
@@ -196,7 +211,7 @@ func downloadJar(ctx context.Context, nimbus *leader.Nimbus, id string) (*zip.Re
 }
 
 // printPlan prints the user's components, then the system's. The text for a dataflow has its stages instead.
-func (s *settings) printPlan(out io.Writer, plan engine.Plan, t *storm.StormTopology) error {
+func (s *settings) printPlan(out io.Writer, plan engine.Plan, t *storm.StormTopology, fields discovery.Report) error {
 	stages, order := explainStages(t)
 	if len(order) > 0 && !s.json {
 		return printStages(out, stages, order, plan.Components[order[0]].Reason)
@@ -216,6 +231,9 @@ func (s *settings) printPlan(out io.Writer, plan engine.Plan, t *storm.StormTopo
 		if c.Child != nil {
 			row.Command = c.Child.Command
 		}
+		if state := fields.Components[id]; state != nil {
+			row.State = &explainedState{state, fields.Configuration}
+		}
 		rows = append(rows, row)
 	}
 	if s.json {
@@ -226,7 +244,7 @@ func (s *settings) printPlan(out io.Writer, plan engine.Plan, t *storm.StormTopo
 	for _, r := range rows {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", r.Component, r.Engine, r.Reason)
 	}
-	return table.Flush()
+	return errors.Join(table.Flush(), printFields(out, fields))
 }
 
 // isPath tells a file or directory from the name of a topology, which has no dot, and a slash only behind its site.

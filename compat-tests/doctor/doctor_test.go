@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/gust-stream/gust/compat-tests/harness"
 	"github.com/gust-stream/gust/compat-tests/site"
+	"github.com/gust-stream/gust/internal/cli/discovery"
 	"github.com/gust-stream/gust/internal/doctor"
 	"github.com/gust-stream/gust/internal/testbed"
 )
@@ -45,14 +47,17 @@ type report struct {
 	status int
 }
 
-func examine(t *testing.T, cluster *site.Site) (r report) {
+// command runs gust with the cluster's conf, and asks for JSON.
+func command(t *testing.T, cluster *site.Site, args ...string) *exec.Cmd {
 	t.Helper()
-	binary, noBinary := testbed.Binary()
-	home, noHome := testbed.Home()
-	must(t, noBinary, noHome)
-	cmd := exec.CommandContext(t.Context(), binary, "doctor", filepath.Join(cluster.ClientConf(), "storm.yaml"),
-		"--daemons", "nimbus,supervisor", "--timeout", "1m", "--json")
-	cmd.Env, cmd.Stderr = append(os.Environ(), "STORM_HOME="+home), t.Output()
+	cmd := exec.CommandContext(t.Context(), testbed.Gust(t), append(args, "--config", filepath.Join(cluster.ClientConf(), "storm.yaml"), "--json")...)
+	cmd.Env, cmd.Stderr = append(os.Environ(), "STORM_HOME="+testbed.Need(t, testbed.Home)), t.Output()
+	return cmd
+}
+
+func examine(t *testing.T, cluster *site.Site, flags ...string) (r report) {
+	t.Helper()
+	cmd := command(t, cluster, append([]string{"doctor", "--daemons", "nimbus,supervisor", "--timeout", "1m"}, flags...)...)
 	out, _ := cmd.Output() // the status is part of the result
 	must(t, json.Unmarshal(out, &r.Report))
 	r.status = cmd.ProcessState.ExitCode()
@@ -83,10 +88,39 @@ func examineRunning(t *testing.T, cluster *site.Site) (r report) {
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	must(t, testbed.Await(ctx, "a worker on its port", 50*time.Millisecond, func() (bool, error) {
-		r = examine(t, cluster)
+		r = examine(t, cluster, "--no-fields")
 		return r.has(doctor.Works, "port", "in use by a worker") && !r.has(doctor.Differs, "", "it has no workers"), nil
 	}))
 	return r
+}
+
+// checkFields expects both commands to find the map of the topology "plain", and the doctor to find Trident's state too.
+func checkFields(t *testing.T, cluster *site.Site) {
+	t.Helper()
+	_, err := harness.Submit(t.Context(), cluster.Dir, harness.Submission{
+		Main: "org.gust.compat.TridentWordCount", Args: []string{"trident", filepath.Join(cluster.Dir, "out"), "topology.workers=1"},
+	})
+	must(t, err)
+	r := examine(t, cluster)
+	r.want(t, doctor.Works, "plain", "count, field counts: lost in a crash; can be kept as a compact map")
+	r.want(t, doctor.Works, "plain", `gust.state.fields: {"count":["counts"]}`)
+	r.want(t, doctor.Works, "trident", "gust.state.trident: true")
+
+	var rows []struct {
+		Component string
+		State     *discovery.Component
+	}
+	out, err := command(t, cluster, "explain", "plain").Output()
+	must(t, err, json.Unmarshal(out, &rows))
+	explained := map[string]*discovery.Component{}
+	for _, row := range rows {
+		if row.State != nil {
+			explained[row.Component] = row.State
+		}
+	}
+	if !reflect.DeepEqual(explained, r.State["plain"].Components) {
+		t.Errorf("the doctor found %q, and explain printed %s", r.State["plain"].Lines(), out)
+	}
 }
 
 func TestGustCluster(t *testing.T) {
@@ -104,4 +138,5 @@ func TestGustCluster(t *testing.T) {
 	if r.status != 0 {
 		t.Errorf("exit status %d", r.status)
 	}
+	checkFields(t, cluster)
 }

@@ -27,4 +27,5 @@ func TestStockCluster(t *testing.T) {
 	if r.status != 0 || r.Counts[doctor.Blocks] != 0 {
 		t.Errorf("exit status %d with %d findings that block", r.status, r.Counts[doctor.Blocks])
 	}
+	checkFields(t, cluster)
 }

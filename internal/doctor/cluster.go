@@ -87,9 +87,11 @@ func parseConf(text string, err error) (config.Conf, error) {
 	return config.ParseJSON([]byte(text))
 }
 
-// isGust tells gust's Nimbus by the defaults of its own keys, which nobody would write into a storm.yaml of Storm all at once.
-func (s snapshot) isGust() bool {
-	return s.conf.Has(config.GustStateShards) && s.conf.Has(config.GustMetricsDevPort) && s.conf.Has(config.GustFederationPort)
+func (s snapshot) isGust() bool { return IsGust(s.conf) }
+
+// IsGust recognizes gust's Nimbus by the defaults of its own keys, which nobody would write into a storm.yaml of Storm all at once.
+func IsGust(conf config.Conf) bool {
+	return conf.Has(config.GustStateShards) && conf.Has(config.GustMetricsDevPort) && conf.Has(config.GustFederationPort)
 }
 
 // includes reports whether the cluster has a daemon on this machine.

@@ -6,6 +6,7 @@ package doctor
 
 import (
 	"context"
+	"io"
 	"slices"
 	"time"
 
@@ -31,6 +32,10 @@ type Input struct {
 	Dial func(context.Context) (*leader.Nimbus, error)
 	// Timeout bounds each look-up of a name and each connection.
 	Timeout time.Duration
+	// SkipFields leaves out the analysis of the topologies' JARs.
+	SkipFields bool
+	// Progress gets a line now and then during a long download. It may be nil.
+	Progress io.Writer
 }
 
 // Examine runs all checks. A check that cannot be made is a finding, so there is no error.
@@ -41,7 +46,8 @@ func Examine(ctx context.Context, in Input) Report {
 	java, noJava := stormhome.FindJava(ctx, in.Sources.StormVersion)
 	found := survey(ctx, in)
 	ofCluster, needsJava := found.judge(in, java.Major)
-	return NewReport(slices.Concat(
+	ofFields, state := found.checkFields(ctx, in)
+	report := NewReport(slices.Concat(
 		judgeKeys(in),
 		checkRuntime(in, java, noJava, needsJava),
 		checkReleases(ctx, in),
@@ -53,7 +59,10 @@ func Examine(ctx context.Context, in Input) Report {
 		checkTridentRoot(in),
 		checkSecurity(ctx, in),
 		ofCluster,
+		ofFields,
 	))
+	report.State = state
+	return report
 }
 
 // examineClient checks what a user needs to reach the cluster. It leaves out the topologies and the other machines, which are judged by

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/gust-stream/gust/internal/cli/discovery"
 )
 
 // Verdict is the result of one check.
@@ -35,6 +37,7 @@ const (
 	Cluster    Area = "cluster"
 	Machines   Area = "machine"
 	Topologies Area = "topology"
+	Fields     Area = "fields"
 )
 
 // Finding is the verdict on one key, topology, machine or resource.
@@ -64,6 +67,8 @@ type Report struct {
 	Verdict  Verdict         `json:"verdict"`
 	Counts   map[Verdict]int `json:"counts"`
 	Findings []Finding       `json:"findings"`
+	// State has the data behind the findings in the area Fields, by the topologies' names.
+	State map[string]discovery.Report `json:"state,omitempty"`
 }
 
 // NewReport sums findings up.
@@ -94,6 +99,7 @@ func (r Report) Print(out io.Writer) error {
 		{Cluster, "Cluster"},
 		{Machines, "Machines of the cluster"},
 		{Topologies, "Topologies"},
+		{Fields, "State in fields"},
 	} {
 		title := section.title + "\n"
 		for _, f := range r.Findings {
@@ -103,6 +109,9 @@ func (r Report) Print(out io.Writer) error {
 			fmt.Fprintf(&page, "%s  %-9s  %s", title, f.Verdict, printable(f.Subject))
 			title = ""
 			separator := ": "
+			if f.Area == Fields {
+				separator = ":" + indent
+			}
 			for line := range strings.Lines(f.Detail) {
 				page.WriteString(separator + printable(strings.TrimSuffix(line, "\n")))
 				separator = indent

@@ -47,6 +47,11 @@ func JavaIn(ctx context.Context, home, stormVersion string) (Java, error) {
 	return javaIn(ctx, home, "Storm "+stormVersion, MinJava(stormVersion))
 }
 
+// JavaFor is FindJava for something other than Storm, which the error names, and which needs at least the given version.
+func JavaFor(ctx context.Context, user string, least int) (Java, error) {
+	return javaIn(ctx, os.Getenv("JAVA_HOME"), user, least)
+}
+
 func javaIn(ctx context.Context, home, user string, least int) (Java, error) {
 	hint := " (on Debian: apt-get install default-jre-headless)"
 	if least > 17 { // Debian 12 has no newer one

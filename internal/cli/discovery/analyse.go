@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file downloads a topology's JARs and runs the analysis on them.
+
+package discovery
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/fieldstate"
+	"github.com/gust-stream/gust/internal/jars"
+	"github.com/gust-stream/gust/internal/stormcli"
+	"github.com/gust-stream/gust/internal/stormcli/blobs"
+	"github.com/gust-stream/gust/internal/stormhome"
+	"github.com/gust-stream/gust/localstate"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+const (
+	mainClass = "io.github.guststream.internal.analysis.Survey"
+	// timeLimit ends a JVM that hangs. The analysis limits its own steps, and takes seconds.
+	timeLimit = 5 * time.Minute
+)
+
+// Input is a running topology, and what is needed to analyse it.
+type Input struct {
+	Nimbus storm.Nimbus
+	// OnStorm says that Nimbus is Apache Storm's, whose workers ignore gust's keys.
+	OnStorm  bool
+	ID       string
+	Conf     config.Conf
+	Topology *storm.StormTopology
+	// Sources has this machine's Storm home.
+	Sources config.Sources
+	// Progress gets a line now and then during a long download. It may be nil.
+	Progress io.Writer
+}
+
+// Discover reports on a topology's Java components. If the analysis cannot run, each component has the reason as its Error.
+func Discover(ctx context.Context, in Input) Report {
+	components := javaComponents(in.Conf, in.Topology)
+	pending := slices.DeleteFunc(slices.Collect(maps.Values(components)), func(c *Component) bool { return c.Trident != nil })
+	if len(pending) > 0 {
+		if err := analyse(ctx, in, pending); err != nil {
+			for _, c := range pending {
+				c.Error = err.Error()
+			}
+		}
+	}
+	return newReport(components, in.Conf, in.OnStorm)
+}
+
+func analyse(ctx context.Context, in Input, components []*Component) error {
+	if _, err := config.ClientJar(in.Sources.StormHome); in.Sources.StormHome == "" || err != nil {
+		return errors.New(`this machine lacks Storm's libraries; set STORM_HOME or run "gust storm-home"`)
+	}
+	java, err := stormhome.JavaFor(ctx, "the analysis", fieldstate.OldestJava)
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "gust-fields-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // the result does not depend on it
+	classpath := []string{filepath.Join(dir, "gust-state.jar")}
+	if err := os.WriteFile(classpath[0], jars.State(), 0o600); err != nil {
+		return err
+	}
+	for _, libraries := range config.WorkerLibs(in.Sources.StormHome) {
+		classpath = append(classpath, stormhome.Jars(libraries)...)
+	}
+	args := append([]string{
+		"-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", strings.Join(classpath, string(os.PathListSeparator)), mainClass,
+	}, stormhome.Jars(filepath.Join(in.Sources.StormHome, "extlib"))...)
+	for i, key := range slices.Concat([]string{in.ID + "-" + localstate.TopologyJar}, in.Topology.DependencyJars, in.Topology.DependencyArtifacts) {
+		path := filepath.Join(dir, fmt.Sprint(i, ".jar"))
+		if err := download(ctx, in, key, path); err != nil {
+			return err
+		}
+		args = append(args, path)
+	}
+	return runAnalysis(ctx, java.Path, args, components)
+}
+
+func download(ctx context.Context, in Input, key, path string) error {
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	client := blobs.Client{Nimbus: in.Nimbus, Progress: cmp.Or(in.Progress, io.Discard)}
+	err = client.Download(ctx, key, func() (io.Writer, error) { return file, nil })
+	if _, denied := errors.AsType[*storm.AuthorizationException](err); denied {
+		err = fmt.Errorf("you may not download %s (%w); run this as the topology's owner or as an administrator", key, stormcli.Explain(err))
+	} else if err != nil {
+		err = fmt.Errorf("download %s: %w", key, stormcli.Explain(blobs.Explain(key, err)))
+	}
+	return errors.Join(err, file.Close())
+}
+
+// runAnalysis sends one line for each component, and reads one line of JSON into each.
+func runAnalysis(ctx context.Context, java string, args []string, components []*Component) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, timeLimit, fmt.Errorf("no result after %v", timeLimit))
+	defer cancel()
+	var questions, stderr bytes.Buffer
+	for _, c := range components {
+		fmt.Fprintln(&questions, strings.Join(c.classes, " "))
+	}
+	cmd := exec.CommandContext(ctx, java, args...)
+	cmd.Stdin, cmd.Stderr, cmd.WaitDelay = &questions, &stderr, time.Minute
+	out, err := cmd.Output()
+	if err != nil {
+		message, _, _ := strings.Cut(cmp.Or(stderr.String(), string(out)), "\n\tat ")
+		return fmt.Errorf("run %s: %w: %.500s", java, cmp.Or(context.Cause(ctx), err), strings.Join(strings.Fields(message), " "))
+	}
+	// The JVM prints its own warnings to the same stream.
+	answers := slices.DeleteFunc(slices.Collect(bytes.Lines(out)), func(line []byte) bool { return line[0] != '{' })
+	if len(answers) != len(components) {
+		return fmt.Errorf("%s answered for %d of %d components", java, len(answers), len(components))
+	}
+	for i, answer := range answers {
+		if err := json.Unmarshal(answer, components[i]); err != nil {
+			return fmt.Errorf("read the result of the analysis: %w", err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package discovery
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/jars"
+	"github.com/gust-stream/gust/internal/javastream"
+	"github.com/gust-stream/gust/internal/testbed"
+	"github.com/gust-stream/gust/thrift/storm"
+)
+
+func wantText(t *testing.T, r Report, parts ...string) {
+	t.Helper()
+	text := strings.Join(r.Lines(), "\n")
+	for _, part := range parts {
+		if absent, negated := strings.CutPrefix(part, "!"); strings.Contains(text, absent) == negated {
+			t.Errorf("want %q in:\n%s", part, text)
+		}
+	}
+}
+
+func TestReport(t *testing.T) {
+	const all = `gust.state.fields: {"count":["service.totals","n"]}`
+	for name, c := range map[string]struct {
+		conf    string
+		onStorm bool
+		want    []string
+	}{
+		"nothing kept": {`{}`, false, []string{all, "gust.state.trident: true", "join: auto skips", "not covered, because it belongs to a spout"}},
+		"auto":         {`{"gust.state.fields":"auto","gust.state.trident":true}`, false, []string{"n: kept", "seen: lost", "State: kept", "!gust.state"}},
+		"auto for one": {`{"gust.state.fields":{"count":"auto"}}`, false, []string{"totals: kept as a compact map", "!gust.state.fields"}},
+		"on Storm":     {`{"gust.state.fields":"auto","gust.state.trident":true}`, true, []string{all, "!: kept"}},
+		"partly named": {`{"gust.state.fields":{"count":["service"],"join":["seen"]}}`, false, []string{
+			`{"count":["service","n"],"join":["seen"]}`, "totals: kept as a snapshot", "seen: kept", "!auto skips",
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			conf, err := config.ParseJSON([]byte(c.conf))
+			if err != nil {
+				t.Fatal(err)
+			}
+			wantText(t, newReport(map[string]*Component{
+				"count": {Fields: []Field{{Path: "service.totals", How: "compact map"}, {Path: "n", How: "snapshot"}, {Path: "C.all", How: notCovered}}},
+				"join":  {Fields: []Field{{Path: "pending", How: refused}, {Path: "seen", How: "snapshot"}}},
+				"spout": {Fields: []Field{{Path: "offset", How: "snapshot"}}, spout: true},
+				"b-0":   {Trident: &TridentState{}},
+			}, conf, c.onStorm), c.want...)
+		})
+	}
+}
+
+// blobStore has one content for all keys.
+type blobStore struct {
+	storm.Nimbus
+	content []byte
+	refusal error
+}
+
+func (b *blobStore) BeginBlobDownload(context.Context, string) (*storm.BeginDownloadResult_, error) {
+	return &storm.BeginDownloadResult_{}, b.refusal
+}
+
+func (b *blobStore) DownloadBlobChunk(context.Context, string) (chunk []byte, _ error) {
+	chunk, b.content = b.content, nil
+	return chunk, nil
+}
+
+func boltOf(classes ...string) *storm.Bolt {
+	var data []byte
+	for _, name := range classes {
+		data = append(binary.BigEndian.AppendUint16(append(data, "sr"...), uint16(len(name))), name+"12345678\x02\x00\x00xp"...)
+	}
+	return &storm.Bolt{BoltObject: &storm.ComponentObject{SerializedJava: data}}
+}
+
+func TestDiscover(t *testing.T) {
+	testbed.NeedJava(t)
+	home := testbed.Need(t, testbed.Home)
+	topology := &storm.StormTopology{Bolts: map[string]*storm.Bolt{
+		"count":   boltOf("org.apache.storm.topology.BasicBoltExecutor", "org.apache.storm.testing.TestWordCounter"),
+		"window":  boltOf("org.apache.storm.topology.WindowedBoltExecutor"),
+		"absent":  boltOf("app.Absent"),
+		"b-0":     boltOf(tridentPackage+"topology.TridentBoltExecutor", memoryMapState),
+		"__acker": boltOf("org.apache.storm.daemon.Acker"),
+	}}
+	for name, c := range map[string]struct {
+		store          blobStore
+		home, javaHome string
+		want           []string
+	}{
+		"analysed":   {store: blobStore{content: jars.Demo()}, want: []string{`{"count":["counts"]}`, "a windowed bolt", "app.Absent is missing"}},
+		"no access":  {store: blobStore{refusal: &storm.AuthorizationException{Msg: "denied"}}, want: []string{"may not download t-1-stormjar.jar"}},
+		"no blob":    {store: blobStore{refusal: &storm.KeyNotFoundException{}}, want: []string{"does not exist"}},
+		"no archive": {store: blobStore{content: []byte("text")}, want: []string{"ZipException"}},
+		"no Java":    {javaHome: t.TempDir(), want: []string{"absent, count, window were not analysed: no Java"}},
+		"no Storm":   {home: t.TempDir(), want: []string{"gust storm-home"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			temporary := t.TempDir()
+			t.Setenv("TMPDIR", temporary)
+			t.Setenv("JAVA_HOME", cmp.Or(c.javaHome, os.Getenv("JAVA_HOME")))
+			r := Discover(t.Context(), Input{Nimbus: &c.store, ID: "t-1", Topology: topology, Sources: config.Sources{StormHome: cmp.Or(c.home, home)}})
+			wantText(t, r, append(c.want, "gust.state.trident: true", "!__acker")...)
+			if left, err := os.ReadDir(temporary); len(left) > 0 || err != nil {
+				t.Errorf("files left: %v, %v", left, err)
+			}
+		})
+	}
+}
+
+func TestSerializedClasses(t *testing.T) {
+	got := serializedClasses(javastream.PartialKeyGrouping([]string{"word"}))
+	if slices.Index(got, "org.apache.storm.grouping.PartialKeyGrouping") != 0 || !slices.Contains(got, "org.apache.storm.tuple.Fields") {
+		t.Errorf("classes: %q", got)
+	}
+}
+
+func FuzzSerializedClasses(f *testing.F) {
+	f.Add(javastream.PartialKeyGrouping([]string{"word"}))
+	f.Add(boltOf("two words", "line\n").BoltObject.SerializedJava)
+	f.Add([]byte("r\x00\x01A12345678"))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		for _, name := range serializedClasses(data) {
+			if name == "" || strings.ContainsAny(name, " \r\n/") {
+				t.Errorf("%q is taken for a class", name)
+			}
+		}
+	})
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// This file compares what the analysis has found with a topology's configuration.
+
+package discovery
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/gust-stream/gust/config"
+	"github.com/gust-stream/gust/internal/fieldstate"
+)
+
+// The values of [Field.How] for a field that is not selected. A refused one also makes auto skip its bolt.
+const (
+	refused    = "refused"
+	notCovered = "not covered"
+)
+
+// Field is a field that changes while tuples are processed.
+type Field struct {
+	Path string `json:"path"`
+	// How is "compact map", "tracked map", "snapshot", "refused" or "not covered".
+	How    string `json:"how"`
+	Reason string `json:"reason"`
+	// Kept says that the running topology's configuration selects it.
+	Kept bool `json:"kept"`
+}
+
+func (f Field) canBeKept() bool { return f.How != refused && f.How != notCovered }
+
+// TridentState describes a topology's use of MemoryMapState.
+type TridentState struct {
+	Kept bool `json:"kept"`
+}
+
+// Component is the state of one bolt or spout.
+type Component struct {
+	Class  string  `json:"class,omitempty"`
+	Fields []Field `json:"fields,omitempty"`
+	// Refusal says why none of its fields can be kept.
+	Refusal string `json:"refusal,omitempty"`
+	// Error says why it was not analysed.
+	Error   string        `json:"error,omitempty"`
+	Trident *TridentState `json:"trident,omitempty"`
+
+	classes []string
+	spout   bool
+}
+
+func (c *Component) skippedByAuto() bool {
+	return slices.ContainsFunc(c.Fields, func(f Field) bool { return f.How == refused })
+}
+
+// Report is the state of a topology's Java components.
+type Report struct {
+	Components map[string]*Component `json:"components"`
+	// Configuration has the keys to set so that more is kept. Their values include what is kept already.
+	Configuration map[string]any `json:"configuration,omitempty"`
+}
+
+// Complete reports whether every component was analysed.
+func (r Report) Complete() bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Values(r.Components)), func(c *Component) bool { return c.Error != "" })
+}
+
+func newReport(components map[string]*Component, conf config.Conf, onStorm bool) Report {
+	if onStorm {
+		conf = config.Conf{}
+	}
+	r := Report{Components: components, Configuration: map[string]any{}}
+	settings, _ := fieldstate.Parse(conf[config.GustStateFields]) // Nimbus has checked it.
+	wanted := map[string]any{}
+	maps.Copy(wanted, conf.Map(config.GustStateFields))
+	for id, c := range components {
+		if c.Trident != nil {
+			if c.Trident.Kept = conf.Bool(config.GustStateTrident, false); !c.Trident.Kept {
+				r.Configuration[config.GustStateTrident] = true
+			}
+		}
+		named := settings.Components[id]
+		if missing := c.markKept(named, settings.Covers(id) && named == nil); len(missing) > 0 {
+			wanted[id] = slices.Concat(named, missing)
+			r.Configuration[config.GustStateFields] = wanted
+		}
+	}
+	return r
+}
+
+// markKept marks the fields that the configuration selects, and returns the others that auto would select.
+func (c *Component) markKept(named []string, auto bool) (missing []string) {
+	skipped := c.skippedByAuto()
+	for i := range c.Fields {
+		f := &c.Fields[i]
+		if c.spout {
+			f.How, f.Reason = notCovered, "it belongs to a spout"
+		}
+		selected := f.canBeKept() && !skipped
+		f.Kept = auto && selected || slices.Contains(named, f.Path)
+		if outer := slices.IndexFunc(named, func(path string) bool { return strings.HasPrefix(f.Path, path+".") }); outer >= 0 {
+			f.Kept, f.How, f.Reason = true, "snapshot", "it is kept as part of "+named[outer]
+		}
+		if selected && !f.Kept {
+			missing = append(missing, f.Path)
+		}
+	}
+	return missing
+}
