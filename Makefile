@@ -120,13 +120,13 @@ debian-root: ## install Debian into build/debian, for the tests of the manual
 	@scripts/setup --debootstrap
 	@scripts/debian-root build/debian
 
-# What the tests need is made in three lanes: one compiles, one waits for Maven and one for npm. The linters are built later by their own
-# job, while tests of clusters wait.
+# What the tests need is made in three lanes: one compiles, one waits for Maven and one for npm.
 test-packages: setup
 	@scripts/setup --shellcheck
 
 test-go-parts:
 	@GOGC=400 $(MAKE) -s -j1 build released
+	@scripts/lint --tools
 
 test-other-parts: test-packages
 	@$(MAKE) -s -j1 storm-home storm-stock topologies multilang-children kafka $(MORE_PARTS)
@@ -153,7 +153,7 @@ gen: setup ## regenerate thrift/storm.thrift, its Go code and the tables
 	@scripts/gen
 
 gen-check: gen ## prove that the generated code is current
-	@git diff --exit-code -- thrift config docs/reference/config.md docs/start/compatibility.md internal/jars
+	@git diff --exit-code -- thrift config docs/reference/config.md docs/start/compatibility.md internal/runtimes/jars
 
 compat: build released storm-home storm-older storm-stock storm-redis storm-hdfs zookeeper kafka kdc s3 topologies jres multilang-children ## every scenario on stock Storm and on gust, compared
 	@scripts/compat all

@@ -63,7 +63,7 @@ func tierTags(second bool) []string {
 	return nil
 }
 
-// scriptJobs returns the jobs that are not Go tests. Those that only compute run with a lower priority, so that they delay the tests less.
+// scriptJobs returns the jobs that are not Go tests. They keep the normal priority: with a lower one, the linter starves beside the JVMs.
 func scriptJobs(second bool) []job {
 	script := func(name, line string, inputs ...string) job {
 		return job{name: name, area: "checks", argv: strings.Fields(line), inputs: inputs}
@@ -74,9 +74,9 @@ func scriptJobs(second bool) []job {
 		browser.env = []string{"GUST_UI_SHORT=1"}
 	}
 	jobs := []job{
-		script("lint", "nice -n 3 scripts/lint", inputOther+`\.md$`),
-		script("Go API of the releases", "nice -n 3 scripts/apidiff", allCode, inputMatch+"^scripts/tools/apidiff/"),
-		script("web page: format, types, built files", "nice -n 3 npm -s --prefix ui/web run check", inputMatch+"^ui/web/"),
+		script("lint", "scripts/lint", inputOther+`\.md$`),
+		script("Go API of the releases", "scripts/apidiff", allCode, inputMatch+"^scripts/tools/apidiff/"),
+		script("web page: format, types, built files", "npm -s --prefix ui/web run check", inputMatch+"^ui/web/"),
 		script("Java library", "scripts/java-test", inputMatch+`\.java$|^stateapi/java/|^scripts/java-test`),
 		script("Python package", "scripts/python-test", python),
 		browser,
@@ -84,7 +84,7 @@ func scriptJobs(second bool) []job {
 	if second {
 		jobs = append(jobs,
 			script("Python package, live", "scripts/python-test -m live", python, allCode),
-			script("builds for macOS and ARM", "nice -n 3 scripts/cross-build", allCode))
+			script("builds for macOS and ARM", "scripts/cross-build", allCode))
 	}
 	return jobs
 }
